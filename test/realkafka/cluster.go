@@ -117,7 +117,7 @@ func (c *Cluster) runAll() error {
 // layOut decides the identity and the ports of every server.
 func (c *Cluster) layOut() error {
 	count := c.config.Controllers + c.config.Brokers
-	ports, err := freePorts(2 * count)
+	ports, err := FreePorts(2 * count)
 	if err != nil {
 		return err
 	}

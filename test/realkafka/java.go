@@ -66,7 +66,7 @@ func classArchive(ctx context.Context, version string, j java) (string, error) {
 
 // train starts one server with both roles, which loads what either needs, and has it write its classes when it stops.
 func train(ctx context.Context, j java, dir, file string) error {
-	ports, err := freePorts(2)
+	ports, err := FreePorts(2)
 	if err != nil {
 		return err
 	}

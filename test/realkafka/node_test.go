@@ -80,13 +80,13 @@ func TestUnsecuredToken(t *testing.T) {
 }
 
 func TestFreePorts(t *testing.T) {
-	ports, err := freePorts(20)
+	ports, err := FreePorts(20)
 	require.NoError(t, err)
-	seen := map[int]bool{}
-	for _, p := range ports {
-		require.False(t, seen[p])
-		seen[p] = true
+	require.Len(t, ports, 20)
+	for i, p := range ports {
+		require.Equal(t, ports[0]+i, p)
 		require.GreaterOrEqual(t, p, lowestPort)
 		require.Less(t, p, highestPort)
+		require.False(t, claim(p), "nothing listens there yet, but it is given away")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"sync"
 )
 
 // The ports lie below what kernels give to outgoing connections, so that a stopped server finds its port free again.
@@ -15,30 +16,34 @@ const (
 	highestPort = 32000
 )
 
-// FreePorts returns ports of the loopback interface that nothing listens on, for other servers of a test. A server that is
-// stopped finds its port free again.
-func FreePorts(count int) ([]int, error) { return freePorts(count) }
+// claims keeps the sockets of claim from the garbage collector, which would close them.
+var claims sync.Map
 
-// freePorts returns ports of the loopback interface that nothing listens on.
-func freePorts(count int) ([]int, error) {
-	var ports []int
-	var held []net.Listener
-	defer func() {
-		for _, l := range held {
-			l.Close()
+// FreePorts returns consecutive ports of the loopback interface that nothing listens on. No test gets them
+// again while this process runs, so a server that is stopped finds its port free again.
+func FreePorts(count int) ([]int, error) {
+	for range 100 {
+		var ports []int
+		for port := lowestPort + rand.IntN(highestPort-lowestPort-count); len(ports) < count && claim(port); port++ {
+			ports = append(ports, port)
 		}
-	}()
-	for tries := 0; len(ports) < count; tries++ {
-		if tries > 100*count {
-			return nil, errors.New("no free ports on the loopback interface")
+		if len(ports) == count {
+			return ports, nil
 		}
-		port := lowestPort + rand.IntN(highestPort-lowestPort)
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		held = append(held, l)
-		ports = append(ports, port)
 	}
-	return ports, nil
+	return nil, errors.New("no free ports on the loopback interface")
+}
+
+// claim reports whether a port is free, and keeps it. The port of a server that starts or is stopped looks
+// free, too. So the claim is a UDP socket of the same number: tests in other processes see it, no server
+// minds it, and it ends with this process.
+func claim(port int) bool {
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	held, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return false
+	}
+	claims.Store(port, held)
+	l, err := net.Listen("tcp", address)
+	return err == nil && l.Close() == nil
 }

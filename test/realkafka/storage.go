@@ -84,7 +84,7 @@ func (c *Cluster) FormatDisks(id int32) error { return c.format([]*node{c.find(i
 
 // AddBroker adds a broker with the next node id and starts it.
 func (c *Cluster) AddBroker(options ...StartOption) (int32, error) {
-	ports, err := freePorts(1)
+	ports, err := FreePorts(1)
 	if err != nil {
 		return 0, err
 	}

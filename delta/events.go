@@ -232,7 +232,7 @@ func (w *partitionWalk) leaderEmptied() bool {
 
 // enough reports whether a partition takes records of producers with acks=all.
 func (w *partitionWalk) enough(p *image.Partition) bool {
-	least, _ := w.minISR.Of(w.topic.Name(), p.Leader)
+	least, _ := w.minISR.Needed(w.topic.Name(), p)
 	return len(p.Isr) >= least
 }
 

@@ -87,7 +87,7 @@ func (d *Delta) Changes() iter.Seq[Change] {
 			return true
 		}
 		recreated := make(map[string]struct{})
-		if !each(d.brokerChanges()) || !each(d.deletions(recreated)) {
+		if !each(d.brokerChanges()) || !each(d.deletions(recreated)) || !d.mayPlace() {
 			return
 		}
 		for t := range d.TouchedTopics() {
@@ -96,6 +96,12 @@ func (d *Delta) Changes() iter.Seq[Change] {
 			}
 		}
 	}
+}
+
+// mayPlace reports whether a topic can have other partitions, replicas or racks. Most records change
+// an ISR, and to compare all partitions of its topic would cost far more than the change.
+func (d *Delta) mayPlace() bool {
+	return d.snapshot || d.newTopics || d.RacksMoved() || slices.ContainsFunc(d.sources, func(s source) bool { return s.effects&assigns != 0 })
 }
 
 // deletions are the deleted topics; those of them that are there again are
@@ -197,6 +203,8 @@ func CompareTopic(baseImage, nextImage *image.MetadataImage, before, after image
 			c.Kind, c.Partition = ReplicasChanged, number
 			c.ReplicasBefore, c.ReplicasAfter = slices.Clone(old), slices.Clone(p.Replicas)
 			changes = append(changes, c)
+		} else if baseImage.Cluster() == nextImage.Cluster() {
+			continue
 		}
 		c := identity
 		c.Kind, c.Partition = RacksChanged, number

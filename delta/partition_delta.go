@@ -48,14 +48,47 @@ func (d *Delta) replayPartition(r *record.PartitionRecord) error {
 	return nil
 }
 
-// replayPartitionChange merges a change into a partition
-// (PartitionRegistration.merge). A missing list keeps the old one, an empty
-// one clears it.
+// ResetPacker makes k an empty Packer for ReplayRun. Unless the delta is a snapshot's it will decline all records,
+// since a run does not tell their offsets.
+func (d *Delta) ResetPacker(k *image.Packer) {
+	if d.snapshot {
+		d.builder.Topics().ResetPacker(k)
+	} else {
+		*k = image.Packer{}
+	}
+}
+
+// ReplayRun is Replay for each record of a run of k. An error is that of each of them.
+func (d *Delta) ReplayRun(k *image.Packer, run *image.Run) error {
+	ref, err := d.find(run.TopicID)
+	if err == nil {
+		d.builder.Topics().SetRun(ref, k, run)
+	}
+	return err
+}
+
 func (d *Delta) replayPartitionChange(r *record.PartitionChangeRecord) error {
 	ref, err := d.find(r.TopicID)
 	if err != nil {
 		return err
 	}
+	if onlyIsrAndLeader(r) && d.builder.Topics().ChangeIsr(ref, r.PartitionID, nodes(r.Isr), kafka.NodeID(r.Leader), r.Leader != noLeaderChange) {
+		d.touch(ref)
+	} else if err := d.merge(ref, r); err != nil {
+		return err
+	}
+	d.note(source{ref: ref, number: r.PartitionID, kind: record.TypePartitionChangeRecord, effects: effectsOf(r)})
+	return nil
+}
+
+func onlyIsrAndLeader(r *record.PartitionChangeRecord) bool {
+	return r.Replicas == nil && r.RemovingReplicas == nil && r.AddingReplicas == nil && r.Directories == nil &&
+		r.EligibleLeaderReplicas == nil && r.LastKnownElr == nil && r.LeaderRecoveryState == noRecoveryStateChange
+}
+
+// merge merges any change into a partition (PartitionRegistration.merge). A missing list keeps the old
+// one, an empty one clears it.
+func (d *Delta) merge(ref image.TopicRef, r *record.PartitionChangeRecord) error {
 	topics := d.builder.Topics()
 	p := topics.Scratch()
 	if !topics.Partition(ref, r.PartitionID, p) {
@@ -84,11 +117,7 @@ func (d *Delta) replayPartitionChange(r *record.PartitionChangeRecord) error {
 	if err := settleDirectories(p); err != nil {
 		return err
 	}
-	if err := d.setPartition(ref, r.PartitionID, p); err != nil {
-		return err
-	}
-	d.note(source{ref: ref, number: r.PartitionID, kind: record.TypePartitionChangeRecord, effects: effectsOf(r)})
-	return nil
+	return d.setPartition(ref, r.PartitionID, p)
 }
 
 // effectsOf says what a change does beside touching the topic.

@@ -2,6 +2,7 @@ package delta
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -56,6 +57,9 @@ func (d *Delta) note(s source) {
 	}
 	if d.sources == nil {
 		d.sources = d.firstRow[:0]
+	}
+	if n := len(d.sources); n == cap(d.sources) {
+		d.sources = slices.Grow(d.sources, 2*n) // append would copy the thousands of an outage five times
 	}
 	s.offset = d.at
 	d.sources = append(d.sources, s)

@@ -3,6 +3,7 @@ package delta
 import (
 	"fmt"
 	"iter"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -14,6 +15,9 @@ import (
 // touch notes that a record names a topic. Records of one topic come
 // together, so that most repetitions are dropped at once; Apply drops the rest.
 func (d *Delta) touch(ref image.TopicRef) {
+	if d.snapshot {
+		return // it names them all
+	}
 	n := len(d.touched)
 	if n == 0 {
 		d.touched = d.first[:0]
@@ -92,12 +96,33 @@ func (d *Delta) removeTopicConfigs(name string) {
 // settleTopics makes the list of touched topics one of distinct, living ones.
 func (d *Delta) settleTopics() {
 	if d.snapshot {
-		d.touched = nil // all of them
 		d.deleted = d.missingTopics()
 		return
 	}
-	slices.Sort(d.touched)
-	d.touched = slices.Compact(d.touched)
+	if len(d.touched) > 1 {
+		d.touched = distinct(d.touched)
+	}
+}
+
+// distinct sorts refs and drops repetitions. An outage names one topic in ten, and then a bit for each topic
+// is far less work than to sort: TestDistinctIsSorted.
+func distinct(refs []image.TopicRef) []image.TopicRef {
+	words := int(slices.Max(refs))/64 + 1
+	if words > 4*len(refs) {
+		slices.Sort(refs)
+		return slices.Compact(refs)
+	}
+	set := make([]uint64, words)
+	for _, ref := range refs {
+		set[ref/64] |= 1 << (ref % 64)
+	}
+	refs = refs[:0]
+	for i, word := range set {
+		for ; word != 0; word &= word - 1 {
+			refs = append(refs, image.TopicRef(64*i+bits.TrailingZeros64(word)))
+		}
+	}
+	return refs
 }
 
 // missingTopics is the topics of the base that the new image lacks.

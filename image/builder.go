@@ -4,24 +4,33 @@ import "github.com/kraftside/kraftside/internal/kafka"
 
 // Builder makes the next image from one that stays as it is. Only package delta may use
 // it: delta has the rules of replay, and the builder has the parts. It belongs to one
-// goroutine, and only one builder may work at a time.
+// goroutine. Others may build on the same image meanwhile.
 //
 // A part is copied when it is first changed, and only the changed nodes of it. Builder is
 // a value, so that a delta of one record needs no extra memory for it. It must not be
 // copied once it is in use.
 type Builder struct {
-	img    MetadataImage
+	img    *MetadataImage
 	topics TopicsBuilder
 	owned  struct{ features, cluster, configs, quotas, acls, scram, tokens bool }
 }
 
 // NewBuilder starts from base.
-func NewBuilder(base *MetadataImage) Builder { return Builder{img: *base} }
+func NewBuilder(base *MetadataImage) Builder {
+	// What a change costs is mostly its allocations, and most changes are of topics: so these three share one.
+	next := new(struct {
+		img    MetadataImage
+		topics TopicsImage
+		root   [14]*vectorUpper // for 114,688 topics
+	})
+	next.img, next.topics.rows.root = *base, next.root[:0]
+	return Builder{img: &next.img, topics: TopicsBuilder{img: &next.topics}}
+}
 
 // Topics is the builder of the topics.
 func (b *Builder) Topics() *TopicsBuilder {
 	if !b.topics.inUse() {
-		b.topics = NewTopicsBuilder(b.img.topics)
+		b.topics.start(b.img.topics)
 	}
 	return &b.topics
 }
@@ -123,7 +132,7 @@ func (b *Builder) Build(p Provenance) *MetadataImage {
 	if b.topics.inUse() {
 		img.topics = b.topics.Build()
 	}
-	return &img
+	return img
 }
 
 // own copies a part of the image unless the builder has done so.

@@ -1,6 +1,11 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import (
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
 
 // dirSlot is a log directory as a small number: a position in its broker's
 // list of known directories, or one of the reserved ids.
@@ -11,6 +16,7 @@ const (
 	slotMigrating  dirSlot = 13
 	slotUnassigned dirSlot = 14
 	slotLost       dirSlot = 15
+	dirHints               = 32
 	denseBrokers           = 4096
 	noSlot         dirSlot = 255
 )
@@ -21,14 +27,20 @@ const (
 // broker's directories past the thirteenth have no slot; the rows that name
 // them are kept unpacked.
 type directoryTable struct {
-	dense  [][]kafka.UUID // by broker id, below denseBrokers
+	owner  owner
+	dense  []brokerSlots // by broker id, below denseBrokers
 	sparse map[kafka.NodeID][]kafka.UUID
+}
+
+type brokerSlots struct {
+	known []kafka.UUID
+	hints [dirHints]dirSlot // by the last bits of an id, which are random
 }
 
 func (t *directoryTable) of(broker kafka.NodeID) []kafka.UUID {
 	if uint32(broker) < denseBrokers {
 		if int(broker) < len(t.dense) {
-			return t.dense[broker]
+			return t.dense[broker].known
 		}
 		return nil
 	}
@@ -36,19 +48,31 @@ func (t *directoryTable) of(broker kafka.NodeID) []kafka.UUID {
 }
 
 // slot returns the slot of a directory, or noSlot.
-func (t *directoryTable) slot(broker kafka.NodeID, dir kafka.UUID) dirSlot {
+func (t *directoryTable) slot(broker kafka.NodeID, dir *kafka.UUID) dirSlot {
 	for i, known := range t.of(broker) {
-		if known == dir {
+		if known == *dir {
 			return dirSlot(i)
 		}
 	}
-	switch dir {
+	switch *dir {
 	case kafka.DirMigrating:
 		return slotMigrating
 	case kafka.DirUnassigned:
 		return slotUnassigned
 	case kafka.DirLost:
 		return slotLost
+	}
+	return noSlot
+}
+
+// guess is slot with one comparison and no call, for a snapshot asks three million times. It gives noSlot also
+// for some directories that have one.
+func (t *directoryTable) guess(broker kafka.NodeID, dir *kafka.UUID) dirSlot {
+	if uint(broker) < uint(len(t.dense)) {
+		b := &t.dense[broker]
+		if s := b.hints[dir[15]%dirHints]; int(s) < len(b.known) && b.known[s] == *dir {
+			return s
+		}
 	}
 	return noSlot
 }
@@ -66,29 +90,23 @@ func (t *directoryTable) directory(broker kafka.NodeID, s dirSlot) kafka.UUID {
 	return t.of(broker)[s]
 }
 
-// with returns a table that also has a slot for the directory, and that slot. It returns
-// noSlot if the broker has no slot left. t does not change.
-func (t *directoryTable) with(broker kafka.NodeID, dir kafka.UUID) (*directoryTable, dirSlot) {
-	known := t.of(broker)
-	if len(known) == dirSlots {
-		return t, noSlot
+// with returns a table in which a broker has these directories: t itself if w owns it, or a copy.
+func (t *directoryTable) with(broker kafka.NodeID, dirs []kafka.UUID, w owner) *directoryTable {
+	if t.owner != w {
+		c := &directoryTable{w, slices.Clone(t.dense), map[kafka.NodeID][]kafka.UUID{}}
+		maps.Copy(c.sparse, t.sparse)
+		t = c
 	}
-	grown := append(append(make([]kafka.UUID, 0, len(known)+1), known...), dir)
-	return t.withBroker(broker, grown), dirSlot(len(known))
-}
-
-func (t *directoryTable) withBroker(broker kafka.NodeID, dirs []kafka.UUID) *directoryTable {
-	c := &directoryTable{dense: t.dense, sparse: t.sparse}
-	if uint32(broker) < denseBrokers {
-		c.dense = make([][]kafka.UUID, max(len(t.dense), int(broker)+1))
-		copy(c.dense, t.dense)
-		c.dense[broker] = dirs
-		return c
+	if uint32(broker) >= denseBrokers {
+		t.sparse[broker] = dirs
+		return t
 	}
-	c.sparse = make(map[kafka.NodeID][]kafka.UUID, len(t.sparse)+1)
-	for id, d := range t.sparse {
-		c.sparse[id] = d
+	for len(t.dense) <= int(broker) {
+		t.dense = append(t.dense, brokerSlots{})
 	}
-	c.sparse[broker] = dirs
-	return c
+	t.dense[broker] = brokerSlots{known: dirs}
+	for s, dir := range slices.Backward(dirs) {
+		t.dense[broker].hints[dir[15]%dirHints] = dirSlot(s)
+	}
+	return t
 }

@@ -10,97 +10,70 @@ type freshIndex struct {
 	byID, byName flatTable
 }
 
-// flatTable is a hash table with linear probing. It keeps 1 + ordinal, so that
-// the zero entry is a free slot, and never gets fuller than
-// seven eighths.
+// flatTable is a hash table with linear probing, half full at most. Nearly every search is for a new
+// topic, to learn that it is not there. That reads only tags, which are small enough to stay in the cache.
 type flatTable struct {
-	slots []trieEntry
-	used  int
+	entries []trieEntry // in the order in which they came
+	tags    []uint8     // by slot: 0 if it is free, or some bits of the hash
+	slots   []uint32    // places in entries
+	// late are the slots of the last entries, not yet written. Each write waits for memory; many in a row wait together.
+	late []uint32
 }
 
 const minFlatTable = 64
 
-// slot is where the search for a hash begins.
-func (t *flatTable) slot(hash uint32) int { return int(hash) & (len(t.slots) - 1) }
+func tagOf(hash uint32) uint8 { return uint8(hash>>24) | 1 }
 
 // find returns the ordinal of the first entry with the hash whose row is the
 // one that is looked for.
 func (t *flatTable) find(hash uint32, rows *vector, is func(*topicRow) bool) (ordinal, bool) {
-	if t.used == 0 {
+	if len(t.entries) == 0 {
 		return 0, false
 	}
-	for i := t.slot(hash); t.slots[i].ord != 0; i = (i + 1) & (len(t.slots) - 1) {
-		if e := t.slots[i]; e.hash == hash && is(rows.at(e.ord-1)) {
-			return e.ord - 1, true
+	last := uint32(len(t.tags) - 1)
+	for i := hash & last; t.tags[i] != 0; i = (i + 1) & last {
+		if t.tags[i] != tagOf(hash) {
+			continue
+		}
+		t.catchUp()
+		if e := t.entries[t.slots[i]]; e.hash == hash && is(rows.at(e.ord)) {
+			return e.ord, true
 		}
 	}
 	return 0, false
 }
 
 func (t *flatTable) insert(e trieEntry) {
-	if 8*t.used >= 7*len(t.slots) {
+	if 2*len(t.entries) == len(t.tags) {
 		t.grow()
 	}
-	i := t.slot(e.hash)
-	for t.slots[i].ord != 0 {
-		i = (i + 1) & (len(t.slots) - 1)
+	last := uint32(len(t.tags) - 1)
+	i := e.hash & last
+	for t.tags[i] != 0 {
+		i = (i + 1) & last
 	}
-	t.slots[i] = trieEntry{e.hash, e.ord + 1}
-	t.used++
+	t.tags[i], t.entries, t.late = tagOf(e.hash), append(t.entries, e), append(t.late, i)
+}
+
+func (t *flatTable) catchUp() {
+	first := len(t.entries) - len(t.late)
+	for n, i := range t.late {
+		t.slots[i] = uint32(first + n)
+	}
+	t.late = t.late[:0]
 }
 
 func (t *flatTable) grow() {
-	old := t.slots
-	t.slots, t.used = make([]trieEntry, max(minFlatTable, 2*len(old))), 0
+	old, n := t.entries, max(minFlatTable, 4*len(t.tags))
+	*t = flatTable{make([]trieEntry, 0, n/2), make([]uint8, n), make([]uint32, n), make([]uint32, 0, len(old))}
 	for _, e := range old {
-		if e.ord != 0 {
-			t.insert(trieEntry{e.hash, e.ord - 1})
-		}
+		t.insert(e)
 	}
 }
 
 // trie makes the trie of all entries. The table is used up.
 func (t *flatTable) trie(w owner) trie {
-	entries := t.slots[:0]
-	for _, e := range t.slots {
-		if e.ord != 0 {
-			entries = append(entries, trieEntry{e.hash, e.ord - 1})
-		}
-	}
-	t.slots = nil
-	return trie{bulkTrie(entries, make([]trieEntry, len(entries)), 0, w)}
-}
-
-// bulkTrie makes the node over entries, whose order it changes. spare is of the
-// same length.
-//
-// It sorts the entries by child, by counting, into spare. One level below, both slices change
-// their roles. So the whole trie needs no memory but these two and its own.
-func bulkTrie(entries, spare []trieEntry, depth uint, w owner) *trieNode {
-	if len(entries) == 0 {
-		return nil
-	}
-	if len(entries) <= trieLeaf || depth >= trieDepth {
-		return &trieNode{owner: w, entries: append(make([]trieEntry, 0, len(entries)), entries...)}
-	}
-	var end [trieFan]int
-	for _, e := range entries {
-		end[e.kid(depth)]++
-	}
-	for i := 1; i < trieFan; i++ {
-		end[i] += end[i-1]
-	}
-	n := &trieNode{owner: w, kids: new([trieFan]*trieNode)}
-	next := end // falls from the end of each child's entries to their start
-	for i := len(entries) - 1; i >= 0; i-- {
-		k := entries[i].kid(depth)
-		next[k]--
-		spare[next[k]] = entries[i]
-	}
-	for k, start := range next {
-		n.kids[k] = bulkTrie(spare[start:end[k]], entries[start:end[k]], depth+1, w)
-	}
-	return n
+	return trie{new(bulkTrie(t.entries, make([]trieEntry, len(t.entries)), 0, w))}
 }
 
 // index makes the tries of what the flat tables hold, if they are in use.
@@ -116,7 +89,7 @@ func (b *TopicsBuilder) findID(id kafka.TopicID) (ordinal, bool) {
 	if b.fresh == nil {
 		return b.img.findID(id)
 	}
-	return b.fresh.byID.find(hashID(id), &b.img.rows, func(r *topicRow) bool { return r.data != "" && r.id() == id })
+	return b.fresh.byID.find(hashID(id), &b.img.rows, func(r *topicRow) bool { return r.hasID(&id) })
 }
 
 func (b *TopicsBuilder) findName(name string) (ordinal, bool) {

@@ -2,6 +2,7 @@ package image
 
 import (
 	"encoding/binary"
+	"math/bits"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -41,42 +42,51 @@ const (
 	rowAbsent = 0xFE // there is no such partition
 	noLeader  = 7
 
-	minRowSize = 4 // a marker and a 24-bit place
+	minRowSize = 4  // a marker and a 24-bit place
+	rowRoom    = 32 // the largest row fits
 )
 
 // smallest is the layout that every other one contains.
 var smallest = layout{idBytes: 2, leaderEpochBytes: 1, partitionEpochBytes: 1}
 
-func (l layout) size() int {
-	n := 2 + int(l.leaderEpochBytes) + int(l.partitionEpochBytes) + int(l.replicas)*int(l.idBytes) + int(l.dirBytes)
+func (l *layout) size() int {
+	n := l.replicasAt() + int(l.replicas)*int(l.idBytes) + int(l.dirBytes)
 	if l.elr {
 		n += 2
 	}
 	return n
 }
 
-// contains reports whether a row that needs m fits into l. The number of
-// replicas must be the same.
-func (l layout) contains(m layout) bool {
-	return l.replicas == m.replicas && l.idBytes >= m.idBytes && l.dirBytes >= m.dirBytes &&
-		l.leaderEpochBytes >= m.leaderEpochBytes && l.partitionEpochBytes >= m.partitionEpochBytes &&
-		(l.elr || !m.elr)
+// holds reports whether a row fits the layout.
+func (l *layout) holds(r *packed) bool {
+	beyond := uint64(uint32(r.leaderEpoch))>>(8*l.leaderEpochBytes%64) | uint64(uint32(r.partitionEpoch))>>(8*l.partitionEpochBytes%64) |
+		uint64(uint32(r.replicaBits()))>>(8*l.idBytes%64) | uint64(r.slotBits())>>(2*l.dirBytes%64)
+	return beyond == 0 && l.replicas == r.count && (l.elr || r.elr|r.lastKnown == 0)
 }
 
-// union is the smallest layout that contains both; m.replicas counts.
-func (l layout) union(m layout) layout {
-	return layout{
-		replicas:            m.replicas,
-		idBytes:             max(l.idBytes, m.idBytes),
-		dirBytes:            max(l.dirBytes, m.dirBytes),
-		leaderEpochBytes:    max(l.leaderEpochBytes, m.leaderEpochBytes),
-		partitionEpochBytes: max(l.partitionEpochBytes, m.partitionEpochBytes),
-		elr:                 l.elr || m.elr,
+// widen makes the layout just wide enough to hold a row, and gives it the row's number of replicas.
+func (l *layout) widen(r *packed) {
+	l.replicas = r.count
+	l.idBytes = max(l.idBytes, numberBytes(int32(r.replicaBits())))
+	l.dirBytes = max(l.dirBytes, uint8(bits.Len8(uint8(r.slotBits()))+1)/2)
+	l.leaderEpochBytes = max(l.leaderEpochBytes, numberBytes(r.leaderEpoch))
+	l.partitionEpochBytes = max(l.partitionEpochBytes, numberBytes(r.partitionEpoch))
+	l.elr = l.elr || r.elr|r.lastKnown != 0
+}
+
+// numberBytes is how many bytes a number takes: 1, 2 or 4.
+func numberBytes(v int32) uint8 {
+	switch u := uint32(v); {
+	case u <= 0xFF:
+		return 1
+	case u <= 0xFFFF:
+		return 2
 	}
+	return 4
 }
 
-// layoutBits are the two bytes that a layout takes in a chunk's header.
-func (l layout) bits() uint16 {
+// bits are the two bytes that a layout takes in a chunk's header.
+func (l *layout) bits() uint16 {
 	b := uint16(l.replicas) | uint16(l.idBytes)<<3 | uint16(l.dirBytes)<<6 |
 		uint16(l.leaderEpochBytes)<<8 | uint16(l.partitionEpochBytes)<<11
 	if l.elr {
@@ -96,115 +106,62 @@ func layoutOf(b uint16) layout {
 	}
 }
 
-// packed is a partition in the numbers of a row, and the layout it needs.
-type packed struct {
-	need           layout
-	isr, leader    uint8
-	elr, lastKnown uint8
-	slots          [maxPackedReplicas]dirSlot
-	newDirectory   bool // some directory has no slot yet
-}
-
-// pack works out the row of p; ok is false if p must be wide. A row holds what nearly all
-// partitions of a cluster are at nearly all times: a few replicas, no reassignment, and an
-// ISR and a leader that are among the replicas. So they are kept as positions in that list.
-func (p *Partition) pack(dirs *directoryTable) (r packed, ok bool) {
-	if len(p.Replicas) > maxPackedReplicas || len(p.Directories) != len(p.Replicas) ||
-		len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 || uint8(p.LeaderRecoveryState) > 1 {
-		return r, false
-	}
-	if r.isr, ok = packSubset(p.Replicas, p.Isr); !ok {
-		return r, false
-	}
-	if r.leader, ok = p.packLeader(); !ok {
-		return r, false
-	}
-	r.need = layout{
-		replicas:            uint8(len(p.Replicas)),
-		idBytes:             2,
-		leaderEpochBytes:    numberBytes(int32(p.LeaderEpoch)),
-		partitionEpochBytes: numberBytes(p.PartitionEpoch),
-	}
-	if len(p.Elr)+len(p.LastKnownElr) > 0 { // only while the ISR is below min.insync.replicas (KIP-966)
-		if !r.packElr(p) {
-			return r, false
+// putRow writes a row that fits the layout to the start of to, and spoils the rest of to: each field
+// is stored at its largest, which takes no loop, and the next one overwrites what the layout does not have.
+func (l *layout) putRow(to *[rowRoom]byte, r *packed) {
+	to[0], to[1] = r.isr, r.leader
+	binary.LittleEndian.PutUint32(to[2:], uint32(r.leaderEpoch))
+	binary.LittleEndian.PutUint32(to[2+l.leaderEpochBytes:], uint32(r.partitionEpoch))
+	at := l.replicasAt()
+	if ids := &r.replicas; l.idBytes == 2 {
+		binary.LittleEndian.PutUint64(to[at:at+8], uint64(ids[0])|uint64(ids[1])<<16|uint64(ids[2])<<32|uint64(ids[3])<<48)
+	} else {
+		for i, id := range ids {
+			binary.LittleEndian.PutUint32(to[at+4*i:], uint32(id))
 		}
 	}
-	return r, r.packReplicas(p, dirs)
-}
-
-func (p *Partition) packLeader() (uint8, bool) {
-	at := noLeader
-	if p.Leader != kafka.NoNode {
-		if at = position(p.Replicas, p.Leader); at < 0 {
-			return 0, false
-		}
-	}
-	return uint8(at) | uint8(p.LeaderRecoveryState)<<4, true
-}
-
-func (r *packed) packElr(p *Partition) (ok bool) {
-	r.need.elr = true
-	if r.elr, ok = packSubset(p.Replicas, p.Elr); !ok {
-		return false
-	}
-	r.lastKnown, ok = packSubset(p.Replicas, p.LastKnownElr)
-	return ok
-}
-
-func (r *packed) packReplicas(p *Partition, dirs *directoryTable) bool {
-	for i, id := range p.Replicas {
-		if uint32(id) > 0xFFFF { // node.id may be as large as 2147483647
-			r.need.idBytes = 4
-		}
-		s := dirs.slot(id, p.Directories[i])
-		switch {
-		case s == noSlot:
-			r.newDirectory = true
-		case s > 3:
-			r.need.dirBytes = 2
-		case s > 0:
-			r.need.dirBytes = max(r.need.dirBytes, 1)
-		}
-		r.slots[i] = s
-	}
-	return !r.newDirectory
-}
-
-// numberBytes is how many bytes an epoch takes: 1, 2 or 4.
-func numberBytes(v int32) uint8 {
-	switch u := uint32(v); {
-	case u <= 0xFF:
-		return 1
-	case u <= 0xFFFF:
-		return 2
-	}
-	return 4
-}
-
-// appendRow adds the row of p to b.
-func (l layout) appendRow(b []byte, p *Partition, r *packed) []byte {
-	b = append(b, r.isr, r.leader)
-	b = appendNumber(b, uint32(p.LeaderEpoch), l.leaderEpochBytes)
-	b = appendNumber(b, uint32(p.PartitionEpoch), l.partitionEpochBytes)
-	for _, id := range p.Replicas {
-		b = appendNumber(b, uint32(id), l.idBytes)
-	}
+	at += int(l.replicas * l.idBytes)
 	switch l.dirBytes {
 	case 1:
-		b = append(b, byte(r.slots[0]|r.slots[1]<<2|r.slots[2]<<4|r.slots[3]<<6))
+		to[at] = byte(r.slots[0] | r.slots[1]<<2 | r.slots[2]<<4 | r.slots[3]<<6)
 	case 2:
-		b = append(b, byte(r.slots[0]|r.slots[1]<<4), byte(r.slots[2]|r.slots[3]<<4))
+		to[at], to[at+1] = byte(r.slots[0]|r.slots[1]<<4), byte(r.slots[2]|r.slots[3]<<4)
 	}
 	if l.elr {
-		b = append(b, r.elr, r.lastKnown)
+		at += int(l.dirBytes)
+		to[at], to[at+1] = r.elr, r.lastKnown
 	}
-	return b
 }
+
+// getState reads a row up to its replicas into r, which is zero. It returns the rest.
+func (l *layout) getState(row string, r *packed) string {
+	r.count, r.isr, r.leader = l.replicas, row[0], row[1]
+	at := 2
+	r.leaderEpoch = int32(number(row, &at, l.leaderEpochBytes))
+	r.partitionEpoch = int32(number(row, &at, l.partitionEpochBytes))
+	for i := range l.replicas {
+		r.replicas[i] = kafka.NodeID(number(row, &at, l.idBytes))
+	}
+	return row[at:]
+}
+
+// getRow is the inverse of putRow, for an r that is zero.
+func (l *layout) getRow(row string, r *packed) {
+	directories := l.getState(row, r)
+	for i := range int(l.replicas) {
+		r.slots[i] = l.directorySlot(directories, i)
+	}
+	if l.elr {
+		r.elr, r.lastKnown = directories[l.dirBytes], directories[l.dirBytes+1]
+	}
+}
+
+// replicasAt is where in a row the replicas begin.
+func (l *layout) replicasAt() int { return 2 + int(l.leaderEpochBytes) + int(l.partitionEpochBytes) }
 
 // appendMarker adds a row that is rowAbsent or rowWide. at is the place of a
 // wide row behind the rows, below 1<<24.
-func (l layout) appendMarker(b []byte, marker byte, at int) []byte {
+func (l *layout) appendMarker(b []byte, marker byte, at int) []byte {
 	b = append(b, marker, byte(at), byte(at>>8), byte(at>>16))
 	for n := minRowSize; n < l.size(); n++ {
 		b = append(b, 0)
@@ -216,35 +173,14 @@ func (l layout) appendMarker(b []byte, marker byte, at int) []byte {
 func widePlace(row string) int { return int(row[1]) | int(row[2])<<8 | int(row[3])<<16 }
 
 // readRow fills p, which is reset, from a row that is neither absent nor wide.
-func (l layout) readRow(row string, dirs *directoryTable, p *Partition) {
-	at := 2
-	p.LeaderEpoch = kafka.Epoch(number(row, &at, l.leaderEpochBytes))
-	p.PartitionEpoch = int32(number(row, &at, l.partitionEpochBytes))
-	for range l.replicas {
-		p.Replicas = append(p.Replicas, kafka.NodeID(number(row, &at, l.idBytes)))
-	}
-	l.readDirectories(row[at:], dirs, p)
-	at += int(l.dirBytes)
-	p.Isr = appendSubset(p.Isr, p.Replicas, row[0])
-	p.Leader = kafka.NoNode
-	if slot := row[1] & 7; slot != noLeader {
-		p.Leader = p.Replicas[slot]
-	}
-	p.LeaderRecoveryState = int8(row[1] >> 4)
-	if l.elr {
-		p.Elr = appendSubset(p.Elr, p.Replicas, row[at])
-		p.LastKnownElr = appendSubset(p.LastKnownElr, p.Replicas, row[at+1])
-	}
-}
-
-func (l layout) readDirectories(column string, dirs *directoryTable, p *Partition) {
-	for i, id := range p.Replicas {
-		p.Directories = append(p.Directories, dirs.directory(id, l.directorySlot(column, i)))
-	}
+func (l *layout) readRow(row string, dirs *directoryTable, p *Partition) {
+	var r packed
+	l.getRow(row, &r)
+	r.unpack(dirs, p)
 }
 
 // directorySlot is the slot of replica i.
-func (l layout) directorySlot(column string, i int) dirSlot {
+func (l *layout) directorySlot(column string, i int) dirSlot {
 	switch l.dirBytes {
 	case 1:
 		return dirSlot(column[0] >> (2 * i) & 3)
@@ -255,22 +191,12 @@ func (l layout) directorySlot(column string, i int) dirSlot {
 }
 
 // readReplicas adds the replicas of a row to list.
-func (l layout) readReplicas(row string, list []kafka.NodeID) []kafka.NodeID {
-	at := 2 + int(l.leaderEpochBytes) + int(l.partitionEpochBytes)
+func (l *layout) readReplicas(row string, list []kafka.NodeID) []kafka.NodeID {
+	at := l.replicasAt()
 	for range l.replicas {
 		list = append(list, kafka.NodeID(number(row, &at, l.idBytes)))
 	}
 	return list
-}
-
-func appendNumber(b []byte, v uint32, bytes uint8) []byte {
-	switch bytes {
-	case 1:
-		return append(b, byte(v))
-	case 2:
-		return binary.LittleEndian.AppendUint16(b, uint16(v))
-	}
-	return binary.LittleEndian.AppendUint32(b, v)
 }
 
 func number(s string, at *int, bytes uint8) uint32 {

@@ -65,9 +65,9 @@ type BrokerDirectories struct {
 
 // Directories lists the directory slots that packed rows refer to, by broker.
 func (t *TopicsImage) Directories() (all []BrokerDirectories) {
-	for id, dirs := range t.dirs.dense {
-		if len(dirs) > 0 {
-			all = append(all, BrokerDirectories{kafka.NodeID(id), dirs})
+	for id, b := range t.dirs.dense {
+		if len(b.known) > 0 {
+			all = append(all, BrokerDirectories{kafka.NodeID(id), b.known})
 		}
 	}
 	sparse := make([]kafka.NodeID, 0, len(t.dirs.sparse))
@@ -90,7 +90,7 @@ func (b *TopicsBuilder) LoadDirectories(all []BrokerDirectories) error {
 		if d.Broker < 0 || len(d.Directories) > dirSlots {
 			return fmt.Errorf("%w: broker %d with %d directories", ErrBadRows, d.Broker, len(d.Directories))
 		}
-		b.img.dirs = b.img.dirs.withBroker(d.Broker, slices.Clone(d.Directories))
+		b.img.dirs = b.img.dirs.with(d.Broker, slices.Clone(d.Directories), b.owner)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (b *TopicsBuilder) LoadRows(ref TopicRef, key uint32, rows string) error {
 		return err
 	}
 	b.flush()
-	row := b.img.rows.edit(ordinal(ref), b.owner, &b.rootOwned)
+	row := b.img.rows.edit(ordinal(ref), b.owner)
 	b.img.partitions += chunk(rows).count()
 	if old := row.chunk(key); old != "" {
 		b.img.partitions -= old.count()
@@ -143,7 +143,7 @@ func (c chunk) check(dirs *directoryTable) error {
 	return nil
 }
 
-func (l layout) valid() bool {
+func (l *layout) valid() bool {
 	number := func(n uint8) bool { return n == 1 || n == 2 || n == 4 }
 	return l.replicas <= maxPackedReplicas && (l.idBytes == 2 || l.idBytes == 4) && l.dirBytes <= 2 &&
 		number(l.leaderEpochBytes) && number(l.partitionEpochBytes)
@@ -168,21 +168,8 @@ func (c chunk) checkRow(i int, l layout, size int, dirs *directoryTable) error {
 	return l.checkDirectories(row, dirs)
 }
 
-func validSubset(code, replicas uint8) bool {
-	if code >= subsetCodes {
-		return false
-	}
-	s := &subsets[code]
-	for _, p := range s.pos[:s.len] {
-		if p >= replicas {
-			return false
-		}
-	}
-	return true
-}
-
-func (l layout) checkDirectories(row string, dirs *directoryTable) error {
-	at := 2 + int(l.leaderEpochBytes) + int(l.partitionEpochBytes) + int(l.replicas)*int(l.idBytes)
+func (l *layout) checkDirectories(row string, dirs *directoryTable) error {
+	at := l.replicasAt() + int(l.replicas)*int(l.idBytes)
 	var replicas [maxPackedReplicas]kafka.NodeID
 	for i, id := range l.readReplicas(row, replicas[:0]) {
 		s := l.directorySlot(row[at:], i)

@@ -11,14 +11,15 @@ const (
 )
 
 type subset struct {
-	len int
-	pos [maxPackedReplicas]uint8
+	len   int
+	pos   [maxPackedReplicas]uint8
+	needs uint8 // replicas: one more than the highest position
 }
 
 var (
 	// subsets is the list of replica positions behind each code, shortest first.
 	subsets = allSubsets()
-	// subsetCode is the code of a list of positions, each plus one in three bits.
+	// subsetCode is the code of each subsetKey; subsetCodes for a list that is no selection.
 	subsetCode = indexSubsets()
 )
 
@@ -33,6 +34,7 @@ func allSubsets() (all [subsetCodes]subset) {
 			longer := s
 			longer.pos[longer.len] = p
 			longer.len++
+			longer.needs = max(s.needs, p+1)
 			all[n] = longer
 			n++
 		}
@@ -49,43 +51,28 @@ func (s *subset) has(p uint8) bool {
 	return false
 }
 
+// subsetKey is a list of positions, each plus one in three bits.
+type subsetKey uint
+
+func (k subsetKey) with(position uint) subsetKey { return k<<3 | subsetKey(position+1) }
+
 func indexSubsets() (index [1 << (3 * maxPackedReplicas)]uint8) {
+	for key := range index {
+		index[key] = subsetCodes
+	}
 	for code, s := range subsets {
-		key := 0
-		for i, p := range s.pos[:s.len] {
-			key |= int(p+1) << (3 * i)
+		var key subsetKey
+		for _, p := range s.pos[:s.len] {
+			key = key.with(uint(p))
 		}
 		index[key] = uint8(code)
 	}
 	return index
 }
 
-// packSubset returns the code of list as an ordered selection of replicas; ok
-// is false if it is none.
-func packSubset(replicas, list []kafka.NodeID) (code uint8, ok bool) {
-	if len(list) > len(replicas) {
-		return 0, false
-	}
-	key, used := 0, 0
-	for i, id := range list {
-		p := position(replicas, id)
-		if p < 0 || used>>p&1 == 1 {
-			return 0, false
-		}
-		used |= 1 << p
-		key |= (p + 1) << (3 * i)
-	}
-	return subsetCode[key], true
-}
-
-// position returns where id stands in at most four replicas, or -1.
-func position(replicas []kafka.NodeID, id kafka.NodeID) int {
-	for p, r := range replicas {
-		if r == id {
-			return p
-		}
-	}
-	return -1
+// validSubset reports whether a code is a selection from so many replicas.
+func validSubset(code, replicas uint8) bool {
+	return code < subsetCodes && subsets[code].needs <= replicas
 }
 
 // appendSubset adds the replicas that code selects to list.

@@ -2,6 +2,7 @@ package image
 
 import (
 	"iter"
+	"sync"
 
 	"github.com/tidwall/btree"
 )
@@ -29,14 +30,21 @@ type tree[T any] interface {
 
 type sharing[T any] struct{ *btree.BTreeG[T] }
 
-func (s sharing[T]) fork() tree[T] { return sharing[T]{s.Copy()} }
+// forking is held for a copy, which writes to the original that it shares its nodes from now on. Predictions
+// build on a published image while the writer does. Who only reads does not look at that.
+var forking sync.Mutex
+
+func (s sharing[T]) fork() tree[T] {
+	forking.Lock()
+	defer forking.Unlock()
+	return sharing[T]{s.Copy()}
+}
 
 func newTable[T any](less func(a, b T) bool) table[T] {
 	return table[T]{sharing[T]{btree.NewBTreeGOptions(less, btree.Options{NoLocks: true, Degree: 16})}}
 }
 
-// copy returns a table that can be changed without changing t. Only the one
-// goroutine that builds images may call it.
+// copy returns a table that can be changed without changing t.
 func (t table[T]) copy() table[T] { return table[T]{t.tree.fork()} }
 
 func (t table[T]) len() int { return t.tree.Len() }

@@ -85,12 +85,9 @@ func (t *TopicsImage) At(ref TopicRef) (Topic, bool) {
 
 func (t *TopicsImage) findID(id kafka.TopicID) (ordinal, bool) {
 	h := hashID(id)
-	for _, e := range t.byID.bucket(h) {
-		if e.hash != h {
-			continue
-		}
-		if row := t.rows.at(e.ord); row.data != "" && row.id() == id {
-			return e.ord, true
+	for rest := seek(t.byID.bucket(h), h); len(rest) > 0; rest = seek(rest[1:], h) {
+		if t.rows.at(rest[0].ord).hasID(&id) {
+			return rest[0].ord, true
 		}
 	}
 	return 0, false
@@ -98,12 +95,9 @@ func (t *TopicsImage) findID(id kafka.TopicID) (ordinal, bool) {
 
 func (t *TopicsImage) findName(name string) (ordinal, bool) {
 	h := hashName(name)
-	for _, e := range t.byName.bucket(h) {
-		if e.hash != h {
-			continue
-		}
-		if row := t.rows.at(e.ord); row.data != "" && row.name() == name {
-			return e.ord, true
+	for rest := seek(t.byName.bucket(h), h); len(rest) > 0; rest = seek(rest[1:], h) {
+		if row := t.rows.at(rest[0].ord); row.data != "" && row.name() == name {
+			return rest[0].ord, true
 		}
 	}
 	return 0, false
@@ -149,6 +143,8 @@ func (r *topicRow) id() (id kafka.TopicID) {
 	copy(id[:], r.data)
 	return id
 }
+
+func (r *topicRow) hasID(id *kafka.TopicID) bool { return r.data != "" && r.data[:16] == string(id[:]) }
 
 func (r *topicRow) name() string {
 	n, start := r.nameLen()
@@ -238,51 +234,6 @@ func (t Topic) AppendReplicas(list []kafka.NodeID, number int32) ([]kafka.NodeID
 		return list, false
 	}
 	return c.replicas(int(number)%chunkRows, list)
-}
-
-// Replicas walks over the replicas of the partitions 0, 1, 2 and so on, and
-// ends at the first number that is missing.
-type Replicas struct {
-	topic  Topic
-	chunk  chunk
-	layout layout
-	size   int
-	next   int32
-}
-
-// Replicas returns a walk over the replicas of the partitions.
-func (t Topic) Replicas() Replicas {
-	r := Replicas{topic: t}
-	r.open(t.row.first())
-	return r
-}
-
-func (r *Replicas) open(c chunk) {
-	if r.chunk = c; c != "" {
-		r.layout = c.layout()
-		r.size = r.layout.size()
-	}
-}
-
-// Next adds the replicas of the next partition to list; false if there is no
-// partition of the next number. It allocates only to grow list.
-func (r *Replicas) Next(list []kafka.NodeID) ([]kafka.NodeID, bool) {
-	i := int(r.next) % chunkRows
-	if i == 0 && r.next > 0 {
-		r.open(r.topic.row.chunk(uint32(r.next) / chunkRows))
-	}
-	if r.chunk == "" || i >= r.chunk.rows() {
-		return list, false
-	}
-	r.next++
-	row := r.chunk.row(i, r.size)
-	switch row[0] {
-	case rowAbsent:
-		return list, false
-	case rowWide:
-		return readWideReplicas(r.chunk.wide(row, r.size), list), true
-	}
-	return r.layout.readReplicas(row, list), true
 }
 
 // Partitions yields the number of each partition, ascending, and the

@@ -24,19 +24,19 @@ const MaxPartitions = 1 << 24
 // The chunk that was changed last is kept open, unpacked for change in place,
 // until another chunk is changed: records of one topic come together.
 type TopicsBuilder struct {
-	img       TopicsImage
-	owner     owner
-	rootOwned bool
-	fresh     *freshIndex // in place of the tries, if there was no topic
+	img   *TopicsImage
+	owner owner
+	fresh *freshIndex // in place of the tries, if there was no topic
 
-	open    *openChunk // from openChunks, until Build
-	isOpen  bool
+	open    *openChunk // from openChunks, from when it is needed until Build
+	patched []byte     // in place of open, see ChangeIsr
 	openOrd ordinal
 	openKey uint32
+	isOpen  bool
 }
 
-// inUse reports whether b was made by NewTopicsBuilder.
-func (b *TopicsBuilder) inUse() bool { return b.open != nil }
+// inUse reports whether b was started.
+func (b *TopicsBuilder) inUse() bool { return b.owner != 0 }
 
 var lastOwner atomic.Uint64
 
@@ -44,12 +44,27 @@ var openChunks = sync.Pool{New: func() any { return new(openChunk) }}
 
 // NewTopicsBuilder starts from base.
 func NewTopicsBuilder(base *TopicsImage) TopicsBuilder {
-	open := openChunks.Get().(*openChunk)
-	b := TopicsBuilder{img: *base, owner: owner(lastOwner.Add(1)), open: open}
-	if b.img.topics == 0 {
+	b := TopicsBuilder{img: new(TopicsImage)}
+	b.start(base)
+	return b
+}
+
+func (b *TopicsBuilder) start(base *TopicsImage) {
+	b.owner = owner(lastOwner.Add(1))
+	root := append(b.img.rows.root, base.rows.root...) // into the room that NewBuilder has left
+	*b.img = *base
+	b.img.rows.root = root
+	if base.topics == 0 {
 		b.fresh = new(freshIndex)
 	}
-	return b
+}
+
+// borrow returns b.open.
+func (b *TopicsBuilder) borrow() *openChunk {
+	if b.open == nil {
+		b.open = openChunks.Get().(*openChunk)
+	}
+	return b.open
 }
 
 // TopicRef is a topic of a builder. It is valid until the topic is removed.
@@ -58,7 +73,7 @@ type TopicRef ordinal
 // FindID finds a topic by its id.
 func (b *TopicsBuilder) FindID(id kafka.TopicID) (TopicRef, bool) {
 	// The row of a new topic stays empty until its first chunk is closed.
-	if b.isOpen && b.openKey == 0 && kafka.TopicID(b.open.head[:16]) == id {
+	if b.isOpen && *(*kafka.TopicID)(b.open.head) == id {
 		return TopicRef(b.openOrd), true
 	}
 	o, ok := b.findID(id)
@@ -67,7 +82,7 @@ func (b *TopicsBuilder) FindID(id kafka.TopicID) (TopicRef, bool) {
 
 // FindName finds a topic by its name.
 func (b *TopicsBuilder) FindName(name string) (TopicRef, bool) {
-	if b.isOpen && b.openKey == 0 && string(b.open.head[topicHead:]) == name {
+	if b.isOpen && string(b.open.head[topicHead:]) == name {
 		return TopicRef(b.openOrd), true
 	}
 	o, ok := b.findName(name)
@@ -100,9 +115,9 @@ func (b *TopicsBuilder) Add(id kafka.TopicID, name string) (TopicRef, error) {
 	}
 	b.flush()
 	o := b.newOrdinal()
-	b.img.rows.edit(o, b.owner, &b.rootOwned)
+	b.img.rows.edit(o, b.owner)
 	b.isOpen, b.openOrd, b.openKey = true, o, 0
-	b.open.reset()
+	b.borrow().reset()
 	b.open.head = appendTopicHead(b.open.head[:0], id, name)
 	b.insert(id, name, o)
 	b.img.topics++
@@ -129,7 +144,7 @@ func (b *TopicsBuilder) Remove(ref TopicRef) {
 	b.img.partitions -= topic.NumPartitions()
 	b.img.byID.remove(trieEntry{hashID(topic.ID()), o}, b.owner)
 	b.img.byName.remove(trieEntry{hashName(topic.Name()), o}, b.owner)
-	*b.img.rows.edit(o, b.owner, &b.rootOwned) = topicRow{}
+	*b.img.rows.edit(o, b.owner) = topicRow{}
 	b.img.free = &freeOrdinal{ord: o, next: b.img.free}
 }
 
@@ -137,14 +152,14 @@ func (b *TopicsBuilder) Remove(ref TopicRef) {
 func (b *TopicsBuilder) Clear(ref TopicRef) {
 	topic := b.Topic(ref)
 	b.img.partitions -= topic.NumPartitions()
-	row := b.img.rows.edit(ordinal(ref), b.owner, &b.rootOwned)
+	row := b.img.rows.edit(ordinal(ref), b.owner)
 	n, start := row.nameLen()
 	row.data, row.more = row.data[:start+n], nil
 }
 
 // Scratch is a partition for the caller to use until Build, with the memory
 // that earlier builders left.
-func (b *TopicsBuilder) Scratch() *Partition { return &b.open.callers }
+func (b *TopicsBuilder) Scratch() *Partition { return &b.borrow().callers }
 
 // Partition reads a partition into p; false, with p undefined, if there is
 // none of that number.
@@ -163,30 +178,35 @@ func (b *TopicsBuilder) SetPartition(ref TopicRef, number int32, p *Partition) e
 		return fmt.Errorf("partition %d: numbers from 0 to %d are possible", number, MaxPartitions-1)
 	}
 	b.openFor(ordinal(ref), uint32(number)/chunkRows)
-	r, fits := p.pack(b.img.dirs)
-	if r.newDirectory && b.learnDirectories(p) { // mostly there is nothing to learn, so pack comes first
-		r, fits = p.pack(b.img.dirs)
+	var r packed
+	fits := r.pack(p, b.img.dirs)
+	if r.slotBits() == noSlot && b.learnDirectories(p) { // mostly there is nothing to learn, so pack comes first
+		fits = r.pack(p, b.img.dirs)
 	}
-	i := int(number) % chunkRows
+	b.setRow(int(number)%chunkRows, p, &r, fits)
+	return nil
+}
+
+// setRow is openChunk.set, and counts a partition that is new.
+func (b *TopicsBuilder) setRow(i int, p *Partition, r *packed, isPacked bool) {
 	if i >= b.open.n || b.open.rows[i*b.open.size] == rowAbsent {
 		b.img.partitions++
 	}
-	b.open.set(i, p, &r, fits, b.img.dirs)
-	return nil
+	b.open.set(i, p, r, isPacked)
 }
 
 // learnDirectories gives the directories of p slots; false if some broker has
 // no slot left.
 func (b *TopicsBuilder) learnDirectories(p *Partition) bool {
 	for i, id := range p.Replicas {
-		if b.img.dirs.slot(id, p.Directories[i]) != noSlot {
+		if b.img.dirs.slot(id, &p.Directories[i]) != noSlot {
 			continue
 		}
-		grown, slot := b.img.dirs.with(id, p.Directories[i])
-		if slot == noSlot {
+		known := b.img.dirs.of(id)
+		if len(known) == dirSlots {
 			return false
 		}
-		b.img.dirs = grown
+		b.img.dirs = b.img.dirs.with(id, append(slices.Clip(known), p.Directories[i]), b.owner)
 	}
 	return true
 }
@@ -197,12 +217,11 @@ func (b *TopicsBuilder) openFor(o ordinal, key uint32) {
 		return
 	}
 	b.flush()
+	b.borrow()
 	b.isOpen, b.openOrd, b.openKey = true, o, key
 	row := b.img.rows.at(o)
-	if key == 0 {
-		n, start := row.nameLen()
-		b.open.head = append(b.open.head[:0], row.data[:start+n]...)
-	}
+	n, start := row.nameLen()
+	b.open.head = append(b.open.head[:0], row.data[:start+n]...)
 	if c := row.chunk(key); c != "" {
 		b.open.load(c)
 	} else {
@@ -210,14 +229,15 @@ func (b *TopicsBuilder) openFor(o ordinal, key uint32) {
 	}
 }
 
-// flush packs the open chunk into its topic.
+// flush packs the open chunk into its topic. After it no byte of a topic changes.
 func (b *TopicsBuilder) flush() {
+	b.patched = nil
 	if !b.isOpen {
 		return
 	}
 	b.isOpen = false
 	b.open.settle(b.img.dirs)
-	row := b.img.rows.edit(b.openOrd, b.owner, &b.rootOwned)
+	row := b.img.rows.edit(b.openOrd, b.owner)
 	size := b.open.packedSize()
 	if b.openKey == 0 {
 		buf := append(make([]byte, 0, len(b.open.head)+size), b.open.head...)
@@ -251,7 +271,8 @@ func frozen(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b))
 func (b *TopicsBuilder) Build() *TopicsImage {
 	b.flush()
 	b.index()
-	openChunks.Put(b.open)
-	img := b.img
-	return &img
+	if b.open != nil {
+		openChunks.Put(b.open)
+	}
+	return b.img
 }

@@ -261,9 +261,9 @@ func TestSubsetsAreACode(t *testing.T) {
 	replicas := []kafka.NodeID{10, 11, 12, 13}
 	for code := range uint8(subsetCodes) {
 		list := appendSubset(nil, replicas, code)
-		back, ok := packSubset(replicas, list)
-		require.True(t, ok)
-		require.Equal(t, code, back)
+		r := packed{count: 4, replicas: [4]kafka.NodeID(replicas)}
+		require.True(t, r.setSubset(&r.isr, list))
+		require.Equal(t, code, r.isr)
 		seen[subsets[code]] = true
 	}
 	require.Len(t, seen, subsetCodes)

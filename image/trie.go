@@ -1,5 +1,7 @@
 package image
 
+import "slices"
+
 // trie is a persistent map from a 32-bit hash to ordinals: eight bytes an
 // entry, in leaves of at most trieLeaf entries. It does not hold the keys:
 // the caller compares the key in the topic's own row. Two versions share
@@ -16,115 +18,106 @@ type trieEntry struct {
 // kid is the child that the entry belongs to under a node of the depth.
 func (e trieEntry) kid(depth uint) uint32 { return e.hash >> (depth * trieBits) % trieFan }
 
-// trieNode is a leaf (kids is nil) or an inner node (entries is nil).
+// trieNode is a leaf (kids is nil) or an inner node (entries is nil); owner is that of the one that it has.
+// Children lie in the array itself, so that a search reads memory once for each level.
 type trieNode struct {
 	owner   owner
 	entries []trieEntry
-	kids    *[trieFan]*trieNode
+	kids    *[trieFan]trieNode
 }
 
 const (
-	trieBits  = 3
+	trieBits  = 4
 	trieFan   = 1 << trieBits
-	trieLeaf  = 32
+	trieLeaf  = 64
 	trieDepth = 32 / trieBits // levels that the hash can tell apart
-	// leafRoom is what a new leaf has room for: about twice what a split
-	// leaves it with.
-	leafRoom = 8
 )
 
 // bucket returns the entries among which those of hash are. It may hold
 // entries of other hashes.
 func (t trie) bucket(hash uint32) []trieEntry {
 	n := t.root
-	for shift := uint(0); n != nil; shift += trieBits {
-		if n.kids == nil {
-			return n.entries
+	if n == nil {
+		return nil
+	}
+	for ; n.kids != nil; hash >>= trieBits {
+		n = &n.kids[hash%trieFan]
+	}
+	return n.entries
+}
+
+// seek returns the entries from the first one with the hash on.
+func seek(entries []trieEntry, hash uint32) []trieEntry {
+	for i := range entries {
+		if entries[i].hash == hash {
+			return entries[i:]
 		}
-		n = n.kids[hash>>shift%trieFan]
 	}
 	return nil
 }
 
 // insert adds an entry; w may change the nodes that it owns in place.
-func (t *trie) insert(e trieEntry, w owner) { t.root = t.root.insert(e, 0, w) }
-
-func (n *trieNode) insert(e trieEntry, depth uint, w owner) *trieNode {
-	if n == nil {
-		return &trieNode{owner: w, entries: append(make([]trieEntry, 0, leafRoom), e)}
+func (t *trie) insert(e trieEntry, w owner) {
+	n, depth := t.leaf(e, w)
+	n.entries = append(n.entries, e)
+	if len(n.entries) > trieLeaf {
+		*n = bulkTrie(n.entries, make([]trieEntry, len(n.entries)), depth, w)
 	}
-	n = n.own(w)
+}
+
+// remove takes an entry out, if it is there. Inner nodes stay, as the places of removed topics do.
+func (t *trie) remove(e trieEntry, w owner) {
+	n, _ := t.leaf(e, w)
+	if i := slices.Index(n.entries, e); i >= 0 {
+		n.entries = slices.Delete(n.entries, i, i+1)
+	}
+}
+
+// leaf returns the leaf that an entry belongs to, for writing. It copies what w does not own yet.
+func (t *trie) leaf(e trieEntry, w owner) (n *trieNode, depth uint) {
+	if t.root == nil {
+		t.root = new(trieNode)
+	} else if t.root.owner != w {
+		t.root = new(*t.root)
+	}
+	for n = t.root; n.kids != nil; depth++ {
+		if n.owner != w {
+			n.owner, n.kids = w, new(*n.kids)
+		}
+		n = &n.kids[e.kid(depth)]
+	}
+	if n.owner != w {
+		n.owner, n.entries = w, append(make([]trieEntry, 0, len(n.entries)+1), n.entries...)
+	}
+	return n, depth
+}
+
+// bulkTrie makes the node over entries, whose order it changes. spare is of the
+// same length.
+//
+// It sorts the entries by child, by counting, into spare. One level below, both slices change
+// their roles. So the whole trie needs no memory but these two and its own.
+func bulkTrie(entries, spare []trieEntry, depth uint, w owner) trieNode {
 	// Below trieDepth the hash has no bits left that could tell entries apart.
-	if n.kids == nil && len(n.entries) >= trieLeaf && depth < trieDepth {
-		n.split(depth, w)
+	if len(entries) <= trieLeaf || depth >= trieDepth {
+		return trieNode{owner: w, entries: append(make([]trieEntry, 0, len(entries)), entries...)}
 	}
-	if n.kids == nil {
-		n.entries = append(n.entries, e)
-		return n
-	}
-	i := e.kid(depth)
-	n.kids[i] = n.kids[i].insert(e, depth+1, w)
-	return n
-}
-
-// split turns a full leaf into an inner node.
-func (n *trieNode) split(depth uint, w owner) {
-	entries := n.entries
-	n.entries, n.kids = nil, new([trieFan]*trieNode)
+	var end [trieFan]int
 	for _, e := range entries {
-		i := e.kid(depth)
-		n.kids[i] = n.kids[i].insert(e, depth+1, w)
+		end[e.kid(depth)]++
 	}
-}
-
-// remove takes an entry out, if it is there.
-func (t *trie) remove(e trieEntry, w owner) { t.root = t.root.remove(e, 0, w) }
-
-func (n *trieNode) remove(e trieEntry, depth uint, w owner) *trieNode {
-	if n == nil {
-		return nil
+	for i := 1; i < trieFan; i++ {
+		end[i] += end[i-1]
 	}
-	n = n.own(w)
-	if n.kids != nil {
-		i := e.kid(depth)
-		n.kids[i] = n.kids[i].remove(e, depth+1, w)
-		if n.childless() {
-			return nil
-		}
-		return n
+	n := trieNode{owner: w, kids: new([trieFan]trieNode)}
+	next := end // falls from the end of each child's entries to their start
+	for i := len(entries) - 1; i >= 0; i-- {
+		k := entries[i].kid(depth)
+		next[k]--
+		spare[next[k]] = entries[i]
 	}
-	for i := range n.entries {
-		if n.entries[i] == e {
-			n.entries = append(n.entries[:i], n.entries[i+1:]...)
-			break
-		}
-	}
-	if len(n.entries) == 0 {
-		return nil
+	for k, start := range next {
+		n.kids[k] = bulkTrie(spare[start:end[k]], entries[start:end[k]], depth+1, w)
 	}
 	return n
-}
-
-func (n *trieNode) childless() bool {
-	for _, k := range n.kids {
-		if k != nil {
-			return false
-		}
-	}
-	return true
-}
-
-// own returns n if w owns it, or a copy that w owns.
-func (n *trieNode) own(w owner) *trieNode {
-	if n.owner == w {
-		return n
-	}
-	c := &trieNode{owner: w}
-	if n.kids != nil {
-		kids := *n.kids
-		c.kids = &kids
-	} else {
-		c.entries = append(make([]trieEntry, 0, len(n.entries)+1), n.entries...)
-	}
-	return c
 }

@@ -48,12 +48,8 @@ func (v *vector) at(o ordinal) *topicRow {
 
 // edit returns the row of an ordinal, for writing. It copies what w does not
 // own yet: an image that is published must never change, and this is all that keeps it so
-// (invariant 2). rootOwned reports whether w owns the root, and is set.
-func (v *vector) edit(o ordinal, w owner, rootOwned *bool) *topicRow {
-	if !*rootOwned {
-		v.root = append(make([]*vectorUpper, 0, len(v.root)+1), v.root...)
-		*rootOwned = true
-	}
+// (invariant 2). The root must be a copy already.
+func (v *vector) edit(o ordinal, w owner) *topicRow {
 	upper := v.ownUpper(int(o>>(leafBits+2*nodeBits)), w)
 	node := upper.ownNode(int(o>>(leafBits+nodeBits)%nodeKids), w)
 	return &node.ownLeaf(int(o>>leafBits%nodeKids), w).rows[o%leafRows]

@@ -266,19 +266,3 @@ func RacksOf(cluster *image.ClusterImage) *Racks {
 		}
 	})
 }
-
-// HashTopic computes the hash of a topic. The memory of scratch is used again.
-func HashTopic(h *Hasher, scheme Scheme, racks *Racks, t image.Topic, scratch *[]kafka.NodeID) (int64, error) {
-	n := int32(t.NumPartitions())
-	h.Begin(scheme, racks, t.ID(), t.Name(), n)
-	walk := t.Replicas()
-	for p := range n {
-		replicas, ok := walk.Next((*scratch)[:0])
-		*scratch = replicas
-		if !ok {
-			return 0, ErrPartitionGap
-		}
-		h.Partition(p, replicas)
-	}
-	return h.Sum()
-}

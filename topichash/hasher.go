@@ -57,8 +57,8 @@ const (
 	magic = 0 // the first byte of both forms, to tell later forms apart
 )
 
-// Hasher computes hashes. After NewHasher it allocates only when a partition
-// has more replicas than any before, beyond a few. A Hasher belongs to one
+// Hasher computes hashes. After NewHasher it allocates only for more replicas
+// or partitions than any before. A Hasher belongs to one
 // goroutine.
 //
 // A topic is hashed by Begin, one Partition for each of its partitions in
@@ -83,6 +83,7 @@ type Hasher struct {
 	xxh3   xxh3.Hasher
 	murmur murmur3.Hash128
 	ranks  []int
+	alike  alike
 }
 
 // NewHasher returns a Hasher, about 20 KiB in size.
@@ -202,7 +203,10 @@ func (h *Hasher) putBytes(b []byte) {
 
 // putUTF16 adds the UTF-16 code units of s and then their number.
 func (h *Hasher) putUTF16(s string) {
-	units := h.putASCII(s)
+	units := 0
+	if to := h.buf[h.pos:]; 2*len(s) <= len(to) && putASCII(to, s) {
+		units, h.pos = len(s), h.pos+2*len(s)
+	}
 	for _, r := range s[units:] {
 		h.room(4)
 		n := putRune(h.buf[h.pos:], r)
@@ -210,23 +214,6 @@ func (h *Hasher) putUTF16(s string) {
 		units += n / 2
 	}
 	h.putInt32(int32(units))
-}
-
-// putASCII adds the code units of as much of s as it can do fast, all but a
-// few of an ASCII string, and returns their number.
-func (h *Hasher) putASCII(s string) int {
-	to := h.buf[h.pos:]
-	n := 0
-	for ; len(s)-n >= 4 && len(to) >= 8; n += 4 { // four at a time
-		x := uint64(s[n]) | uint64(s[n+1])<<16 | uint64(s[n+2])<<32 | uint64(s[n+3])<<48
-		if x&0x0080008000800080 != 0 {
-			break
-		}
-		binary.LittleEndian.PutUint64(to, x)
-		to = to[8:]
-	}
-	h.pos += 2 * n
-	return n
 }
 
 // reset starts a stream in the given scheme.

@@ -16,6 +16,9 @@ var ErrBadRow = errors.New("not the history of a topic's hash")
 // TakeChanged returns the names of the topics whose history changed, or which
 // lost their last subscriber, since the last call: what a store has to write.
 func (c *Cache) TakeChanged() []string {
+	if len(c.changed) == 0 { // as after nearly every batch, and sorting nothing allocates too
+		return nil
+	}
 	names := slices.Sorted(maps.Keys(c.changed))
 	clear(c.changed)
 	return names

@@ -21,6 +21,9 @@ const (
 	// longer: a copy of constant size costs a few moves, where one of the
 	// true size costs a call. The surplus is overwritten by what follows.
 	shortRack = 64
+
+	weightBits = 2    // for each rack
+	maxWeights = 4096 // node ids
 )
 
 // Racks holds the rack of each registered broker, prepared for hashing: which
@@ -31,6 +34,10 @@ type Racks struct {
 	base   kafka.NodeID // node id of dense[0]
 	dense  []int32
 	sparse map[kafka.NodeID]int32 // instead of dense
+
+	// weights, by node id, count one in the bits of the broker's rack. So their sum tells the racks of three
+	// replicas, whatever their order. A broker that is not in it has to be looked up by rank.
+	weights []uint64
 
 	// unusual: there is a sparse table, or a rack with a long encoding.
 	unusual bool
@@ -73,6 +80,7 @@ func NewRacks(brokers iter.Seq2[kafka.NodeID, string]) *Racks {
 	names := slices.Compact(slices.SortedFunc(maps.Values(byBroker), compareUTF16))
 	r := &Racks{kafka: encodeRacks(names, appendKafkaRack), kip: encodeRacks(names, appendKIPRack)}
 	r.index(byBroker, names)
+	r.weigh(len(names))
 	r.unusual = r.sparse != nil || slices.ContainsFunc(r.kafka, codedRack.isLong) || slices.ContainsFunc(r.kip, codedRack.isLong)
 	return r
 }
@@ -111,6 +119,19 @@ func (r *Racks) index(byBroker map[kafka.NodeID]string, names []string) {
 	r.sparse = make(map[kafka.NodeID]int32, len(byBroker))
 	for id, name := range byBroker {
 		r.sparse[id] = ranks[name]
+	}
+}
+
+func (r *Racks) weigh(racks int) {
+	end := int64(r.base) + int64(len(r.dense))
+	if racks > 64/weightBits || end < 0 || end > maxWeights {
+		return
+	}
+	r.weights = make([]uint64, end)
+	for id := range r.weights {
+		if rank := r.rank(kafka.NodeID(id)); rank != noRank {
+			r.weights[id] = 1 << (weightBits * (rank - 1))
+		}
 	}
 }
 

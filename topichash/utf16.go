@@ -49,6 +49,24 @@ func putRune(b []byte, r rune) int {
 	return 4
 }
 
+// putASCII writes the code units of s into b, which has room for twice its bytes. They are wrong unless s
+// is ASCII, which it reports.
+func putASCII(b []byte, s string) bool {
+	var all uint64
+	i := 0
+	for ; i+4 <= len(s); i += 4 {
+		four := s[i : i+4]
+		x := uint64(four[0]) | uint64(four[1])<<16 | uint64(four[2])<<32 | uint64(four[3])<<48
+		binary.LittleEndian.PutUint64(b[2*i:2*i+8], x)
+		all |= x
+	}
+	for ; i < len(s); i++ {
+		b[2*i], b[2*i+1] = s[i], 0
+		all |= uint64(s[i])
+	}
+	return all&0x0080008000800080 == 0
+}
+
 // appendKafkaRack adds a rack as released Kafka does: its length in code
 // units, the code units, and the length again.
 func appendKafkaRack(b []byte, rack string) []byte {

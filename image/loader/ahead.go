@@ -1,6 +1,8 @@
 package loader
 
 import (
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
@@ -10,16 +12,44 @@ import (
 // enough that handing one over costs little, and so many that one side may be
 // held up for a moment without the other.
 const (
-	slabRecords = 256
-	slabs       = 12
+	slabSteps   = 512
+	slabRecords = 4096
+	slabs       = 8
 )
 
-// slab is consecutive data records of a snapshot, decoded.
+// slab is consecutive data records of a snapshot, decoded or packed.
 type slab struct {
 	decoder record.Decoder
-	frames  []byte // the records' bytes, which strings of theirs alias
-	records []decoded
+	frames  []byte       // the records' bytes, which strings of theirs alias
+	packer  image.Packer // it learns of log directories each time the slab comes back
+	steps   []step
+	records int
 	err     error // what came after the records; io.EOF at the end
+}
+
+// step is a record, or a run of partitions with the position of its first record.
+type step struct {
+	decoded
+	run image.Run
+}
+
+// add takes record i of a batch.
+func (s *slab) add(b *recordbatch.Batch, r *recordbatch.Record, i int) {
+	s.records++
+	if n := len(s.steps); n > 0 && i > 0 {
+		if last := &s.steps[n-1]; last.run.Len > 0 && r.Offset == last.offset+kafka.Offset(last.run.Len) && s.packer.Pack(&last.run, r.Value) {
+			return
+		}
+	}
+	s.steps = append(s.steps, step{})
+	next := &s.steps[len(s.steps)-1]
+	if s.packer.Pack(&next.run, r.Value) {
+		next.offset, next.epoch, next.index = r.Offset, b.LeaderEpoch, i
+		return
+	}
+	start := len(s.frames)
+	s.frames = append(s.frames, r.Value...)
+	next.decoded = decode(&s.decoder, s.frames[start:], b, r.Offset, i)
 }
 
 // ahead decodes a snapshot ahead of its replay.
@@ -29,8 +59,7 @@ type ahead struct {
 	filling *slab
 	free    chan *slab
 	full    chan *slab // closed after the slab with an error
-	// unknownTags is how many were seen; it is read after full is closed.
-	unknownTags int
+	all     []*slab
 }
 
 func decodeAhead(next func() (recordbatch.Batch, error)) *ahead {
@@ -39,17 +68,22 @@ func decodeAhead(next func() (recordbatch.Batch, error)) *ahead {
 		s := new(slab)
 		s.decoder.BorrowStrings() // a delta keeps no reference to a record
 		s.decoder.Hold()
+		a.all = append(a.all, s)
 		a.free <- s
 	}
 	go a.run()
 	return a
 }
 
-// stop ends the decoding and waits until next is called no more.
-func (a *ahead) stop() {
+// stop ends the decoding and waits until next is called no more. It returns how many unknown tags were seen.
+func (a *ahead) stop() (unknownTags int) {
 	close(a.free)
 	for range a.full {
 	}
+	for _, s := range a.all {
+		unknownTags += s.decoder.UnknownTags()
+	}
+	return unknownTags
 }
 
 // run fills slabs until next fails or free is closed.
@@ -61,7 +95,9 @@ func (a *ahead) run() {
 			err = a.decode(&b)
 		}
 		if err != nil {
-			a.hand(err)
+			if a.take() { // the last good record may have filled a slab
+				a.hand(err)
+			}
 			return
 		}
 	}
@@ -77,7 +113,7 @@ func (a *ahead) take() bool {
 		return false
 	}
 	s.decoder.Release()
-	s.frames, s.records, s.err = s.frames[:0], s.records[:0], nil
+	s.frames, s.steps, s.records, s.err = s.frames[:0], s.steps[:0], 0, nil
 	a.filling = s
 	return true
 }
@@ -86,7 +122,6 @@ func (a *ahead) take() bool {
 func (a *ahead) hand(err error) {
 	s := a.filling
 	s.err, a.filling = err, nil
-	a.unknownTags += s.decoder.UnknownTags()
 	a.full <- s // never blocks: there are not more slabs
 }
 
@@ -96,14 +131,12 @@ func (a *ahead) decode(b *recordbatch.Batch) error {
 	}
 	var r recordbatch.Record
 	for i := 0; a.batches.Next(&r); i++ {
-		if !a.take() {
+		if a.filling == nil && !a.take() {
 			return nil
 		}
 		s := a.filling
-		start := len(s.frames)
-		s.frames = append(s.frames, r.Value...)
-		s.records = append(s.records, decode(&s.decoder, s.frames[start:], b, r.Offset, i))
-		if len(s.records) == slabRecords {
+		s.add(b, &r, i)
+		if len(s.steps) == slabSteps || s.records == slabRecords {
 			a.hand(nil)
 		}
 	}

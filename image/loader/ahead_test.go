@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,15 +13,16 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/wire"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// largeSnapshot is the batches of a snapshot of topics, one record each, in
-// several slabs. The record at bad cannot be decoded.
+// largeSnapshot is the batches of a snapshot of topics, one record each.
+// The record at bad cannot be decoded.
 func largeSnapshot(t *testing.T, bad int) (batches []recordbatch.Batch, topics int) {
 	const perBatch = 100
 	var records []logged
-	for i := range 5*slabRecords + 17 {
+	for i := range 5*slabSteps + 17 {
 		r := frame(t, kafka.Offset(i), &record.TopicRecord{Name: fmt.Sprintf("topic-%d", i), TopicID: kafka.UUID{byte(i), byte(i >> 8), 1}})
 		if i == bad {
 			r.value = []byte{1, 126, 3}
@@ -55,11 +58,9 @@ func (r *reader) next() (recordbatch.Batch, error) {
 	return b, nil
 }
 
-// A snapshot that is decoded ahead of its replay is one to whoever loads it: an
-// error names its record, whatever was decoded behind it, and nothing of the
-// snapshot is left.
-func TestSnapshotIsDecodedAhead(t *testing.T) {
-	for _, bad := range []int{-1, 0, slabRecords - 1, slabRecords, 3*slabRecords + 5, 5*slabRecords + 16} {
+// A snapshot is loaded whole or not at all: an error names its record, and nothing of the snapshot is left.
+func TestSnapshotWithBadRecord(t *testing.T) {
+	for _, bad := range []int{-1, 0, slabSteps - 1, slabSteps, 3*slabSteps + 5, 5*slabSteps + 16} {
 		for _, policy := range []UnknownPolicy{Stop, Skip} {
 			batches, topics := largeSnapshot(t, bad)
 			var skipped []*ReplayError
@@ -93,7 +94,7 @@ func requireAt(t *testing.T, bad int, e *ReplayError) {
 
 func TestSnapshotThatCannotBeRead(t *testing.T) {
 	damaged := errors.New("damaged")
-	for _, n := range []int{0, 1, slabRecords / 100, 3 * slabRecords / 100} {
+	for _, n := range []int{0, 1, slabSteps / 100, 3 * slabSteps / 100} {
 		batches, _ := largeSnapshot(t, -1)
 		l := New(image.Empty(), Options{})
 		r := &reader{t: t, batches: batches[:n], err: damaged}
@@ -101,4 +102,99 @@ func TestSnapshotThatCannotBeRead(t *testing.T) {
 		r.closed = true
 		require.True(t, image.Empty().Equal(l.Image()))
 	}
+}
+
+// topicsOfTen is a batch with topics of ten partitions, each of which has the tags.
+func topicsOfTen(t *testing.T, topics int, tags ...wire.RawTag) []recordbatch.Batch {
+	var records []logged
+	add := func(m record.Message) { records = append(records, frame(t, kafka.Offset(len(records)), m)) }
+	for i := range topics {
+		id, replicas := kafka.NewUUID(1, uint64(i)), []int32{1, 2, 3}
+		add(&record.TopicRecord{Name: fmt.Sprint("topic-", i), TopicID: id})
+		for p := range int32(10) {
+			add(&record.PartitionRecord{TopicID: id, PartitionID: p, Replicas: replicas, Isr: replicas, Leader: 1, Directories: []kafka.UUID{{1}, {2}, {3}}, UnknownTags: tags})
+		}
+	}
+	return []recordbatch.Batch{*rebatch(t, records)}
+}
+
+func loaded(t *testing.T, batches []recordbatch.Batch) *Loader {
+	l := New(image.Empty(), Options{})
+	require.NoError(t, l.LoadSnapshot(1, 1, 0, (&reader{t: t, batches: batches, err: io.EOF}).next))
+	return l
+}
+
+// A topic is one allocation and its share of the indexes. A partition is none.
+func TestAllocationsOfASnapshot(t *testing.T) {
+	const topics = 4000 // enough to fill all slabs
+	of := func(batches []recordbatch.Batch) float64 {
+		return testing.AllocsPerRun(1, func() { loaded(t, batches) })
+	}
+	require.Less(t, of(topicsOfTen(t, 2*topics))-of(topicsOfTen(t, topics)), 2.0*topics)
+}
+
+func TestUnknownTagsOfASnapshotCountOnce(t *testing.T) {
+	tagged := loaded(t, topicsOfTen(t, 1000, wire.RawTag{Tag: 9}))
+	require.Equal(t, 10_000, tagged.UnknownTags())
+	require.True(t, tagged.Image().Equal(loaded(t, topicsOfTen(t, 1000)).Image()))
+}
+
+// untidy is topics whose partitions are now and then out of order, of another shape or version, in a new directory,
+// or of a topic that is not there.
+func untidy(t *testing.T, g *rand.Rand) (records []logged) {
+	rare := func() int32 { return g.Int32N(40) / 39 }
+	offset := kafka.Offset(0)
+	add := func(m record.Message, version int16) {
+		raw, err := record.AppendFrame(nil, m, version)
+		require.NoError(t, err)
+		records = append(records, logged{offset: offset, epoch: 1, value: raw})
+		offset += kafka.Offset(1 + rare())
+	}
+	for i := range int32(200) {
+		if rare() == 0 {
+			add(&record.TopicRecord{Name: fmt.Sprint("topic-", i), TopicID: kafka.UUID{1, byte(i)}}, 0)
+		}
+		for p := range g.Int32N(1 << g.IntN(11)) {
+			n := 3 - rare()
+			replicas := []int32{g.Int32N(50), 60, 61}[:n]
+			add(&record.PartitionRecord{
+				TopicID: kafka.UUID{1, byte(i - rare())}, PartitionID: p - 3*rare(), Replicas: replicas, Isr: replicas[rare():], Leader: 60,
+				LeaderEpoch: p, Directories: []kafka.UUID{{1, 15: byte(i / 50)}, {2}, {3}}[:n],
+			}, int16(2-rare()))
+		}
+	}
+	return records
+}
+
+// Runs make the image, and the refusals, that their records make one by one in a log.
+func TestRunsAreTheirRecords(t *testing.T) {
+	for seed := range uint64(4) {
+		var got, want []string
+		skipping := func(into *[]string) *Loader {
+			return New(image.Empty(), Options{Unknown: Skip, OnSkip: func(e *ReplayError) {
+				*into = append(*into, fmt.Sprintln(e.Offset, e.Epoch, e.Index, e.Type, e.Version, e.Err))
+			}})
+		}
+		snapshot, log, file := skipping(&got), skipping(&want), &reader{t: t, err: io.EOF}
+		for records := range slices.Chunk(untidy(t, rand.New(rand.NewPCG(seed, 1))), 500) {
+			b := rebatch(t, records)
+			file.batches = append(file.batches, *b)
+			require.NoError(t, log.Append(b))
+		}
+		require.NoError(t, snapshot.LoadSnapshot(1, 1, 0, file.next))
+		require.True(t, log.Image().Equal(snapshot.Image()), "seed %d", seed)
+		require.NotEmpty(t, want)
+		require.Equal(t, want, got, "seed %d", seed)
+	}
+}
+
+func TestDamageRightAfterAFullSlab(t *testing.T) {
+	var records []logged
+	for i := range kafka.Offset(slabSteps) {
+		records = append(records, frame(t, i, &record.NoOpRecord{}))
+	}
+	b := *rebatch(t, records)
+	b.Count++
+	r := &reader{t: t, batches: []recordbatch.Batch{b}, err: io.EOF}
+	require.ErrorIs(t, New(image.Empty(), Options{}).LoadSnapshot(1, 1, 0, r.next), recordbatch.ErrCorrupt)
 }

@@ -7,7 +7,6 @@ package loader
 import (
 	"errors"
 	"fmt"
-	"io"
 	"sync/atomic"
 
 	"github.com/kraftside/kraftside/delta"
@@ -205,70 +204,6 @@ func (l *Loader) begin(b *recordbatch.Batch, offset kafka.Offset) error {
 		l.publish(image.Provenance{Offset: offset - 1, Epoch: b.LeaderEpoch, AppendTime: b.MaxTimestamp})
 	}
 	l.inTxn = true
-	return nil
-}
-
-// LoadSnapshot replaces the image by that of a snapshot. It reads the snapshot batch by
-// batch from next until that returns io.EOF, and publishes the change as one delta. The
-// last record that the snapshot stands for has the offset endOffset - 1, and was written
-// at the given time. After an error the image is the old one. next is called on another
-// goroutine, but not after LoadSnapshot has returned.
-func (l *Loader) LoadSnapshot(endOffset kafka.Offset, epoch kafka.Epoch, time int64, next func() (recordbatch.Batch, error)) error {
-	l.forget()
-	l.open = delta.NewSnapshot(l.Image())
-	if err := l.replaySnapshot(next); err != nil {
-		l.forget() // half a snapshot would look like a cluster that has lost topics
-		return fmt.Errorf("load snapshot %d-%d: %w", endOffset, epoch, err)
-	}
-	l.publish(image.Provenance{Offset: endOffset - 1, Epoch: epoch, AppendTime: time})
-	return nil
-}
-
-func (l *Loader) replaySnapshot(next func() (recordbatch.Batch, error)) error {
-	a := decodeAhead(next)
-	defer func() {
-		a.stop()
-		l.unknownTags += a.unknownTags
-	}()
-	for s := range a.full {
-		for i := range s.records {
-			if err := l.replayDecoded(&s.records[i]); err != nil {
-				return err
-			}
-		}
-		if s.err == io.EOF {
-			return nil
-		}
-		if s.err != nil {
-			return s.err
-		}
-		a.free <- s
-	}
-	return nil
-}
-
-func (l *Loader) replayDecoded(d *decoded) error {
-	err := d.err
-	if err == nil {
-		err = l.replaySnapshotRecord(d.message)
-	}
-	if err == nil {
-		return nil
-	}
-	refusal := d.refusal(err)
-	refusal.Snapshot = true
-	return l.refuse(refusal)
-}
-
-func (l *Loader) replaySnapshotRecord(m record.Message) error {
-	switch m.(type) {
-	case *record.BeginTransactionRecord, *record.EndTransactionRecord, *record.AbortTransactionRecord:
-		return fmt.Errorf("%w: %s in a snapshot", ErrTransaction, m.Type().RecordName())
-	}
-	if err := l.open.Replay(m); err != nil {
-		return err
-	}
-	l.note(m)
 	return nil
 }
 

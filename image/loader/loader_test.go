@@ -274,7 +274,7 @@ func topicRecord(t testing.TB, offset kafka.Offset, name string) logged {
 }
 
 func frame(t testing.TB, offset kafka.Offset, m record.Message) logged {
-	raw, err := record.AppendFrame(nil, m, 0)
+	raw, err := record.AppendFrame(nil, m, m.Type().HighestVersion())
 	require.NoError(t, err)
 	return logged{offset: offset, epoch: 1, time: 1000 + int64(offset), value: raw}
 }

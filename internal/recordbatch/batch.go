@@ -270,3 +270,14 @@ func readHeader(b []byte) Header {
 		Count:           int32(be.Uint32(b[57:])),
 	}
 }
+
+// ParseHeader reads the header of a batch whose records are not at hand, so its CRC is not checked.
+func ParseHeader(b *[HeaderSize]byte) (Header, error) {
+	size, err := frameSize(b[:])
+	if err != nil {
+		return Header{}, err
+	}
+	h := readHeader(b[:])
+	h.Size = size
+	return h, nil
+}

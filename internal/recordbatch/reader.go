@@ -15,8 +15,8 @@ const blockSize = 1 << 20
 const blocksAhead = 2
 
 // Reader reads the batches of a segment or a snapshot file one after the
-// other. Its memory is one block of 1 MiB (two, with ReadAhead), or of the
-// largest batch.
+// other. Its memory is one block of 1 MiB (two, with ReadAhead), or a little
+// more than the largest batch.
 //
 // Next ends with io.EOF after the last batch, also where the rest of the file
 // is zeros, as an unclean shutdown or preallocation leaves it. A file that
@@ -198,17 +198,18 @@ func (f *filler) fill(b *block, tail []byte) error {
 	}
 	b.buf = append(b.buf[:0], tail...) // a tail may be longer than this block
 	n := len(tail)
-	b.batches, b.used = b.batches[:0], 0
-	for {
+	for start := f.position; ; {
+		b.batches, b.used = b.batches[:0], 0
 		m, readErr := io.ReadFull(f.src, b.buf[n:cap(b.buf)])
 		n += m
 		b.buf = b.buf[:n]
 		err := f.split(b)
-		f.position += int64(b.used)
+		f.position = start + int64(b.used)
 		switch {
-		case errors.Is(err, ErrPartial) && readErr == nil && b.used == 0:
-			// One batch larger than the block: room grows with what has
-			// arrived, whatever length the batch claims.
+		case errors.Is(err, ErrPartial) && readErr == nil && b.used < blockSize/2:
+			// A large batch does not fit. In a snapshot a small one comes before each: with that alone
+			// in a block, nothing would be read ahead. Room grows with what has arrived, whatever
+			// length the batch claims.
 			b.grow()
 		case errors.Is(err, ErrPartial) && readErr == nil:
 			return nil // the rest of the batch comes with the next block
@@ -224,12 +225,12 @@ func (f *filler) fill(b *block, tail []byte) error {
 	}
 }
 
-// grow makes room for the first batch of the block, but at most twice the bytes that have
-// arrived.
+// grow makes room for the next batch of the block, but at most ten times the bytes that have
+// arrived: one step to the batches of a snapshot. These differ a little in size, so it rounds up.
 func (b *block) grow() {
-	size := 2 * len(b.buf)
-	if claimed, err := frameSize(b.buf); err == nil && claimed > len(b.buf) {
-		size = min(size, claimed)
+	size := 10 * len(b.buf)
+	if claimed, err := frameSize(b.tail()); err == nil && claimed > len(b.tail()) {
+		size = min(size, (b.used+claimed+blockSize-1)/blockSize*blockSize)
 	}
 	grown := make([]byte, len(b.buf), size)
 	copy(grown, b.buf)

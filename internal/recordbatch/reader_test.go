@@ -312,3 +312,21 @@ func TestReaderReset(t *testing.T) {
 		})
 	}
 }
+
+// Kafka's writer of snapshots leaves a small batch after each full one. Alone in a block, it would be
+// all that is read ahead.
+func TestSmallBatchSharesItsBlockWithALargeOne(t *testing.T) {
+	var file []byte
+	for _, size := range []int{10, 3 * blockSize, 10, 3 * blockSize} {
+		var err error
+		file, err = Append(file, Header{}, []Record{{Value: make([]byte, size)}})
+		require.NoError(t, err)
+	}
+	f := filler{src: bytes.NewReader(file)}
+	var first, second block
+	require.NoError(t, f.fill(&first, nil))
+	require.Len(t, first.batches, 3)
+	require.Equal(t, io.EOF, f.fill(&second, first.tail()))
+	require.Len(t, second.batches, 1)
+	require.EqualValues(t, len(file), f.position)
+}

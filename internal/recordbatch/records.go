@@ -54,11 +54,14 @@ func (d *Decoder) Start(b *Batch) error {
 
 // Next reads the next record into r. It returns false at the end of the batch
 // and at the first record that cannot be read: Err tells which.
+func (d *Decoder) Next(r *Record) bool { return d.nextKeyless(r) || d.nextAny(r) }
+
+// nextAny reads every record that there can be.
 //
 // The CRC proves that the bytes are those that were written, and not that they make sense. So no
 // length is trusted. A position of -1 stands for a failed read, and passes through the reads that
 // follow: this way most fields need no check of their own.
-func (d *Decoder) Next(r *Record) bool {
+func (d *Decoder) nextAny(r *Record) bool {
 	if d.err != nil || d.index >= d.header.Count {
 		if d.err == nil && d.pos != len(d.data) {
 			d.fail("%d bytes follow the last of %d records", len(d.data)-d.pos, d.header.Count)

@@ -32,6 +32,7 @@ type Reader struct {
 
 	unknownTags int
 	borrow      bool
+	lastList    *stringList
 }
 
 // NewReader returns a Reader over b, which must not change while it is read.
@@ -166,9 +167,11 @@ func (r *Reader) Int64() int64 {
 func (r *Reader) Float64() float64 { return math.Float64frombits(uint64(r.Int64())) }
 
 // UUID reads 16 bytes.
-func (r *Reader) UUID() (u kafka.UUID) {
-	copy(u[:], r.next(16))
-	return u
+func (r *Reader) UUID() kafka.UUID {
+	if b := r.next(16); len(b) == 16 {
+		return kafka.UUID(b)
+	}
+	return kafka.UUID{}
 }
 
 // Uvarint reads an unsigned varint of at most five bytes (Kafka's

@@ -152,7 +152,7 @@ func (r *Reader) Int32s(dst []int32, n int) []int32 {
 	}
 	dst = Sized(dst, n)
 	for i := range dst {
-		dst[i] = int32(binary.BigEndian.Uint32(b[4*i:]))
+		dst[i] = int32(binary.BigEndian.Uint32(b[4*i : 4*i+4]))
 	}
 	return dst
 }
@@ -166,7 +166,7 @@ func (r *Reader) CompactInt32s(dst []int32) []int32 {
 	r.pos += 1 + len(b)
 	dst = dst[:n]
 	for i := range dst {
-		dst[i] = int32(binary.BigEndian.Uint32(b[4*i:]))
+		dst[i] = int32(binary.BigEndian.Uint32(b[4*i : 4*i+4]))
 	}
 	return dst
 }
@@ -209,34 +209,6 @@ func (r *Reader) UUIDs(dst []kafka.UUID, n int) []kafka.UUID {
 	dst = Sized(dst, n)
 	for i := range dst {
 		copy(dst[i][:], b[16*i:])
-	}
-	return dst
-}
-
-// Strings reads n classic strings into dst; the result is nil if n < 0.
-func (r *Reader) Strings(dst []string, n int) []string {
-	if n < 0 {
-		return nil
-	}
-	dst = Sized(dst, 0)
-	for ; n > 0 && r.OK(); n-- {
-		dst = Extend(dst)
-		last := &dst[len(dst)-1]
-		*last = r.String(*last)
-	}
-	return dst
-}
-
-// CompactStrings is Strings for the compact form.
-func (r *Reader) CompactStrings(dst []string, n int) []string {
-	if n < 0 {
-		return nil
-	}
-	dst = Sized(dst, 0)
-	for ; n > 0 && r.OK(); n-- {
-		dst = Extend(dst)
-		last := &dst[len(dst)-1]
-		*last = r.CompactString(*last)
 	}
 	return dst
 }

@@ -1,0 +1,26 @@
+package image
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// Several goroutines may build on one table. It takes the race detector to see it fail.
+func TestCopiesAtOnce(t *testing.T) {
+	base := newTable(cmp.Less[int])
+	base.set(-1)
+	var builders sync.WaitGroup
+	for i := range 8 {
+		builders.Go(func() {
+			own := base.copy()
+			own.set(i)
+			assert.Equal(t, []int{-1, i}, slices.Collect(own.all()))
+			assert.Equal(t, []int{-1}, slices.Collect(base.all()))
+		})
+	}
+	builders.Wait()
+}

@@ -1,0 +1,74 @@
+package wire
+
+import (
+	"bytes"
+	"slices"
+	"unsafe"
+)
+
+// Strings reads n classic strings into dst; the result is nil if n < 0.
+func (r *Reader) Strings(dst []string, n int) []string {
+	if n < 0 {
+		return nil
+	}
+	dst = Sized(dst, 0)
+	for ; n > 0 && r.OK(); n-- {
+		dst = Extend(dst)
+		last := &dst[len(dst)-1]
+		*last = r.String(*last)
+	}
+	return dst
+}
+
+// CompactStrings is Strings for the compact form.
+func (r *Reader) CompactStrings(dst []string, n int) []string {
+	if n < longList || r.borrow {
+		return r.eachCompactString(dst, n)
+	}
+	if r.lastList == nil {
+		r.lastList = new(stringList)
+	}
+	last, start := r.lastList, r.pos
+	if n == len(last.strings) && bytes.HasPrefix(r.Rest(), last.encoded) {
+		r.pos += len(last.encoded)
+		if EqualStrings(dst, last.strings) {
+			return dst
+		}
+		return append(dst[:0], last.strings...)
+	}
+	if dst = r.eachCompactString(dst, n); r.OK() {
+		last.encoded, last.strings = append(last.encoded[:0], r.buf[start:r.pos]...), append(last.strings[:0], dst...)
+	}
+	return dst
+}
+
+// stringList is a long list that was read. Each member of a group repeats the topics of the others, and one
+// comparison tells that. The same bytes are the same strings: TestRepeatedListIsReadAnew.
+type stringList struct {
+	encoded []byte
+	strings []string
+}
+
+const longList = 8
+
+func (r *Reader) eachCompactString(dst []string, n int) []string {
+	if n < 0 {
+		return nil
+	}
+	dst = Sized(dst, 0)
+	for ; n > 0 && r.OK(); n-- {
+		dst = Extend(dst)
+		last := &dst[len(dst)-1]
+		*last = r.CompactString(*last)
+	}
+	return dst
+}
+
+// EqualStrings is slices.Equal. A Reader gives the very same strings again, which one comparison of the
+// lists' memory shows.
+func EqualStrings(a, b []string) bool {
+	memory := func(list []string) string {
+		return unsafe.String((*byte)(unsafe.Pointer(unsafe.SliceData(list))), len(list)*int(unsafe.Sizeof("")))
+	}
+	return memory(a) == memory(b) || slices.Equal(a, b)
+}

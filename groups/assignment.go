@@ -14,6 +14,18 @@ import (
 // the garbage collector, even if it has many topics.
 type packer struct{ memory []int32 }
 
+// packerFor returns one that need not grow.
+func packerFor[T any](lists []T, size func(*T) int) packer {
+	n := 0
+	for i := range lists {
+		n += size(&lists[i])
+	}
+	if n == 0 {
+		return packer{}
+	}
+	return packer{make([]int32, 0, n)}
+}
+
 func (p *packer) copy(list []int32) []int32 {
 	start := len(p.memory)
 	p.memory = append(p.memory, list...)
@@ -23,10 +35,12 @@ func (p *packer) copy(list []int32) []int32 {
 // fill adds n times v.
 func (p *packer) fill(v int32, n int) []int32 {
 	start := len(p.memory)
-	for range n {
-		p.memory = append(p.memory, v)
+	p.memory = slices.Grow(p.memory, n)[:start+n]
+	list := slices.Clip(p.memory[start:])
+	for i := range list {
+		list[i] = v
 	}
-	return p.memory[start:len(p.memory):len(p.memory)]
+	return list
 }
 
 // epochs copies the epochs of n partitions. Where the record has none, or not
@@ -44,7 +58,7 @@ func packPartitions(in []record.TopicPartitions) []TopicPartitions {
 	if len(in) == 0 {
 		return nil
 	}
-	var p packer
+	p := packerFor(in, func(t *record.TopicPartitions) int { return len(t.Partitions) })
 	out := make([]TopicPartitions, len(in))
 	for i := range in {
 		out[i].TopicID, out[i].Partitions = in[i].TopicID, p.copy(in[i].Partitions)
@@ -52,18 +66,42 @@ func packPartitions(in []record.TopicPartitions) []TopicPartitions {
 	return sortPartitions(out)
 }
 
-// packOwned copies an assignment with its epochs.
-func packOwned(in []record.CurrentTopicPartitions, memberEpoch int32) []TopicPartitions {
+// packOwned copies an assignment with its epochs, unless it is the old one: in a rebalance most members only get
+// the next epoch.
+func packOwned(in []record.CurrentTopicPartitions, memberEpoch int32, old []TopicPartitions) []TopicPartitions {
 	if len(in) == 0 {
 		return nil
 	}
-	var p packer
+	if isOwned(in, memberEpoch, old) {
+		return old
+	}
+	p := packerFor(in, func(t *record.CurrentTopicPartitions) int { return 2 * len(t.Partitions) })
 	out := make([]TopicPartitions, len(in))
 	for i := range in {
 		out[i].TopicID, out[i].Partitions = in[i].TopicID, p.copy(in[i].Partitions)
 		out[i].Epochs = p.epochs(in[i].AssignmentEpochs, len(in[i].Partitions), memberEpoch)
 	}
 	return sortPartitions(out)
+}
+
+func isOwned(in []record.CurrentTopicPartitions, memberEpoch int32, old []TopicPartitions) bool {
+	if len(in) != len(old) {
+		return false
+	}
+	for i := range in {
+		t, o := &in[i], &old[i]
+		switch {
+		case t.TopicID != o.TopicID || !slices.Equal(t.Partitions, o.Partitions):
+			return false
+		case len(t.AssignmentEpochs) == len(t.Partitions):
+			if !slices.Equal(t.AssignmentEpochs, o.Epochs) {
+				return false
+			}
+		case slices.ContainsFunc(o.Epochs, func(epoch int32) bool { return epoch != max(memberEpoch, 0) }):
+			return false
+		}
+	}
+	return true
 }
 
 // packByName copies the assignment of a classic member.

@@ -36,7 +36,7 @@ func (s *Shard) consumerMember(id, member string, v *record.ConsumerGroupMemberM
 		s.memberTombstone(g, member)
 		return
 	}
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowMember
 	n.InstanceID, n.RackID = orEmpty(v.InstanceID), orEmpty(v.RackID)
 	n.ClientID, n.ClientHost = v.ClientID, v.ClientHost
@@ -74,7 +74,7 @@ func (s *Shard) consumerTarget(id, member string, v *record.ConsumerGroupTargetA
 
 // setTarget is what a member of a consumer or share group is to get.
 func (s *Shard) setTarget(g *group, member string, partitions []record.TopicPartitions) {
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowTarget
 	n.Target = packPartitions(partitions)
 	s.put()
@@ -90,18 +90,13 @@ func (s *Shard) consumerCurrent(id, member string, v *record.ConsumerGroupCurren
 		s.currentTombstone(g, member)
 		return
 	}
-	m := g.modern
-	if old := m.members[member]; old != nil {
-		s.disown(m, old) // first, because its old partitions are not known any more after the change
-	}
-	n := m.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowCurrent
 	n.Epoch, n.PreviousEpoch, n.State = v.MemberEpoch, v.PreviousMemberEpoch, memberState(v.State)
-	n.Assigned = packOwned(v.AssignedPartitions, v.MemberEpoch)
-	n.PendingRevocation = packOwned(v.PartitionsPendingRevocation, v.MemberEpoch)
+	n.Assigned = packOwned(v.AssignedPartitions, v.MemberEpoch, n.Assigned)
+	n.PendingRevocation = packOwned(v.PartitionsPendingRevocation, v.MemberEpoch, n.PendingRevocation)
 	s.put()
-	s.store(g, n)
-	s.own(g, n)
+	s.reown(g, s.store(g, n), n)
 }
 
 // memberState is the state of a member of a consumer or share group. A number

@@ -37,5 +37,5 @@
 //     created. So Options.NewGroupEpoch may change.
 //   - A member exists if its metadata (5, 10, 19) or its current assignment
 //     (8, 14, 22) was seen. A target assignment (7, 13, 21) alone is not enough.
-//   - A change of a member makes a new Member. That is why Freeze is cheap.
+//   - A change of a member that was shown makes a new Member. That is why Freeze is cheap.
 package groups

@@ -28,6 +28,7 @@ func (s *Shard) Member(group, id string) *Member {
 		return nil
 	}
 	if m := g.modern.members[id]; m != nil && m.rows&rowExists != 0 {
+		g.modern.shown = true
 		return m
 	}
 	return nil
@@ -91,6 +92,7 @@ func (s *Shard) freezeModern(v *Group, m *modernGroup) {
 // the last time, so that their order is known. A large group is listed after every batch of its
 // records while it rebalances, and sorting it each time would take most of the time.
 func (m *modernGroup) list() []*Member {
+	m.shown = true
 	all := make([]*Member, 0, m.size)
 	add := func(n *Member) {
 		if n != nil && n.rows&rowExists != 0 {

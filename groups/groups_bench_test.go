@@ -4,6 +4,8 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -40,9 +42,40 @@ func bigGroup(tb testing.TB, n int) (out []Record) {
 	return out
 }
 
+// moves are two rebalances of bigGroup, in which each member gives up a partition and gets it back.
+func moves(tb testing.TB, n int) (out []Record) {
+	var decoder record.Decoder
+	whole := bigGroup(tb, n)
+	for _, r := range whole {
+		key, err := decoder.Key(r.Key)
+		require.NoError(tb, err)
+		value, _, err := decoder.Value(key.Type(), r.Value)
+		require.NoError(tb, err)
+		switch v := value.(type) {
+		case *record.ConsumerGroupTargetAssignmentMemberValue:
+			v.TopicPartitions[0].Partitions = v.TopicPartitions[0].Partitions[1:]
+		case *record.ConsumerGroupCurrentMemberAssignmentValue:
+			v.MemberEpoch, v.AssignedPartitions[0].Partitions = 2, v.AssignedPartitions[0].Partitions[1:]
+		}
+		r.Value = recordtest.Value(tb, value, 0)
+		out = append(out, r)
+	}
+	return append(out, whole...)
+}
+
 func BenchmarkReplayConsumerGroup(b *testing.B) {
-	log := bigGroup(b, 1000)
-	s := NewShard(0, Options{})
+	replayForever(b, NewShard(0, Options{}), bigGroup(b, 1000))
+}
+
+// The group was looked at, as it is when rebalances are explained.
+func BenchmarkReplayMoves(b *testing.B) {
+	s, log := NewShard(0, Options{}), moves(b, 1000)
+	s.Replay(&log[0])
+	s.Freeze("g")
+	replayForever(b, s, log)
+}
+
+func replayForever(b *testing.B, s *Shard, log []Record) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		s.Replay(&log[i%len(log)])

@@ -62,7 +62,8 @@ type modernGroup struct {
 	target targetMetadata
 	// members has also target assignments of members that do not exist.
 	members map[string]*Member
-	size    int // members that exist
+	size    int  // members that exist
+	shown   bool // some member may be held outside the shard
 	// order is that of the members that existed when they were last listed, nil
 	// if they were not; added are those that came since.
 	order, added []string
@@ -181,11 +182,17 @@ func (s *Shard) targetMetadataTombstone(g *group) {
 	s.setTargetMetadata(g, removedEpoch, 0)
 }
 
-// edit returns a copy of the member to be changed and stored, or a new one.
-func (m *modernGroup) edit(id string) *Member {
-	if old := m.members[id]; old != nil {
-		n := *old // groups that were frozen share the old one
-		return &n
+// edit returns the member to be changed and stored, or a new one.
+//
+// Whoever was shown a member keeps it, so it is a copy. But nobody has looked at a group yet while it is restored
+// or read again, and then the member itself will do: TestUnseenIsSeen.
+func (s *Shard) edit(g *group, id string) *Member {
+	m := g.modern
+	if old := m.members[id]; old != nil && m.shown {
+		return new(*old)
+	} else if old != nil {
+		s.edited, s.unedited = old, *old
+		return old
 	}
 	n := &Member{ID: id, PreviousEpoch: -1, RebalanceTimeoutMs: -1}
 	if m.types == &typesOf[Streams] {
@@ -194,16 +201,20 @@ func (m *modernGroup) edit(id string) *Member {
 	return n
 }
 
-// store replaces the member that has the same id. A member without any record is removed.
+// store replaces the member that has the same id, and returns that. A member without any record is removed.
 //
 // Counts and indexes over members are kept up to date here, from the difference between
 // the old and the new member. A group can have thousands of members, and a rebalance
 // writes several records for each, so counting again each time would be too slow.
-func (s *Shard) store(g *group, n *Member) {
-	m, old := g.modern, g.modern.members[n.ID]
-	s.past.keepMember(m, n.ID, old)
+func (s *Shard) store(g *group, n *Member) (old *Member) {
+	m, old := g.modern, &s.unedited
+	if n != s.edited {
+		old = m.members[n.ID]
+		s.past.keepMember(m, n.ID, old)
+		m.members[n.ID] = n
+	}
 	if old == nil {
-		old = &Member{}
+		old = &nobody
 	}
 	came := count(n.rows&rowExists) - count(old.rows&rowExists)
 	m.size += came
@@ -216,11 +227,13 @@ func (s *Shard) store(g *group, n *Member) {
 	}
 	if n.rows == 0 {
 		delete(m.members, n.ID)
-	} else {
-		m.members[n.ID] = n
 	}
 	s.changed(g)
+	return old
 }
+
+// nobody stands for a member of which there is no record.
+var nobody Member
 
 func count(rows memberRows) int {
 	if rows == 0 {
@@ -259,7 +272,7 @@ func (s *Shard) currentTombstone(g *group, id string) {
 	if old != nil {
 		s.disown(m, old)
 	}
-	n := m.edit(id)
+	n := s.edit(g, id)
 	n.rows |= rowCurrent
 	n.Epoch, n.PreviousEpoch, n.State = removedEpoch, removedEpoch, MemberStable
 	n.Assigned, n.PendingRevocation = nil, nil
@@ -274,7 +287,7 @@ func (s *Shard) targetTombstone(g *group, id string) {
 	if old == nil || old.rows&rowTarget == 0 {
 		return
 	}
-	n := g.modern.edit(id)
+	n := s.edit(g, id)
 	n.rows &^= rowTarget
 	n.Target = nil
 	n.setStreams(func(t *StreamsMember) { t.Target = Tasks{} })

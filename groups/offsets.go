@@ -331,12 +331,14 @@ func (s *Shard) offsetTombstone(g *group, k offsetKey) {
 // Offsets returns a copy of a group's offsets, including those of open transactions. They
 // are sorted by topic and partition, and the offset in effect comes first. A group id can
 // have offsets although the group does not exist.
-func (s *Shard) Offsets(id string) []CommittedOffset {
-	g := s.groups[id]
+func (s *Shard) Offsets(id string) []CommittedOffset { return s.AppendOffsets(nil, id) }
+
+// AppendOffsets appends Offsets to a list.
+func (s *Shard) AppendOffsets(out []CommittedOffset, id string) []CommittedOffset {
+	g, before := s.groups[id], len(out)
 	if g == nil {
-		return nil
+		return out
 	}
-	var out []CommittedOffset
 	for topic, t := range g.offsets {
 		t.all(func(p int32, c committed) {
 			out = append(out, c.export(topic, p, noProducer))
@@ -345,7 +347,7 @@ func (s *Shard) Offsets(id string) []CommittedOffset {
 	if g.pending > 0 {
 		out = s.appendPending(out, g)
 	}
-	slices.SortFunc(out, func(a, b CommittedOffset) int {
+	slices.SortFunc(out[before:], func(a, b CommittedOffset) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
 	return out

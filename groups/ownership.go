@@ -1,8 +1,10 @@
 package groups
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -26,19 +28,87 @@ type ownedPartition struct {
 	partition int32
 }
 
+// reown has the member own what n does, in place of what old did.
+//
+// A rebalance writes the assignment of every member anew, and moves few partitions. While no partition has two
+// owners, one that a member keeps can show no anomaly, so only the difference is looked at. It comes to
+// the same as disown and own: TestDifferenceIsWhole.
+func (s *Shard) reown(g *group, old, n *Member) {
+	if len(g.modern.owned.more) > 0 {
+		s.disown(g.modern, old)
+		s.own(g, n)
+		return
+	}
+	lose := func(p ownedPartition) {
+		if !n.owns(p) {
+			g.modern.owned.remove(p, n.ID)
+		}
+	}
+	gain := func(p ownedPartition) { s.claim(g, n, p) }
+	beyond(old.Assigned, n.Assigned, lose)
+	beyond(old.PendingRevocation, n.PendingRevocation, lose)
+	beyond(n.Assigned, old.Assigned, gain)
+	beyond(n.PendingRevocation, old.PendingRevocation, gain)
+}
+
+// beyond calls each with the partitions of a that b lacks; with more of a, if b has a topic twice. Both are sorted.
+func beyond(a, b []TopicPartitions, each func(ownedPartition)) {
+	if same(a, b) {
+		return
+	}
+	for i := range a {
+		topic := &a[i].TopicID
+		for len(b) > 0 && b[0].TopicID != *topic && bytes.Compare(b[0].TopicID[:], topic[:]) < 0 {
+			b = b[1:]
+		}
+		var others []int32
+		if len(b) > 0 && b[0].TopicID == *topic {
+			others = b[0].Partitions
+		}
+		if slices.Equal(a[i].Partitions, others) {
+			continue
+		}
+		for _, p := range a[i].Partitions {
+			for len(others) > 0 && others[0] < p {
+				others = others[1:]
+			}
+			if len(others) == 0 || others[0] != p {
+				each(ownedPartition{*topic, p})
+			}
+		}
+	}
+}
+
+// owns reports whether owned yields the partition.
+func (m *Member) owns(p ownedPartition) bool {
+	for _, list := range [...][]TopicPartitions{m.Assigned, m.PendingRevocation} {
+		i := sort.Search(len(list), func(i int) bool { return bytes.Compare(list[i].TopicID[:], p.topic[:]) >= 0 })
+		for ; i < len(list) && list[i].TopicID == p.topic; i++ {
+			if _, found := slices.BinarySearch(list[i].Partitions, p.partition); found {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // own adds what the member owns.
 func (s *Shard) own(g *group, n *Member) {
+	for p := range n.owned() {
+		s.claim(g, n, p)
+	}
+}
+
+func (s *Shard) claim(g *group, n *Member, p ownedPartition) {
 	m := g.modern
 	if m.owned.by == nil {
 		m.owned.by = make(map[ownedPartition]string)
 	}
-	for p := range n.owned() {
-		for _, other := range m.owned.add(p, n.ID) {
-			if o := m.members[other]; o.Epoch >= n.Epoch {
-				s.anomaly(PartitionOwned, g.id, fmt.Sprintf(
-					"partition %d of topic %s goes to member %.64q at epoch %d, and member %.64q has it at epoch %d",
-					p.partition, p.topic, n.ID, n.Epoch, other, o.Epoch))
-			}
+	for _, other := range m.owned.add(p, n.ID) {
+		if o := m.members[other]; o.Epoch >= n.Epoch {
+			s.anomaly(PartitionOwned, g.id, fmt.Sprintf(
+				"partition %d of topic %s goes to member %.64q at epoch %d, and member %.64q has it at epoch %d",
+				p.partition, p.topic, n.ID, n.Epoch, other, o.Epoch))
 		}
 	}
 }
@@ -113,6 +183,7 @@ func (s *Shard) Owners(id string, of []TopicPartitions) (owners []*Member) {
 	if g == nil || g.modern == nil {
 		return nil
 	}
+	g.modern.shown = true
 	o := &g.modern.owned
 	var ids []string
 	for i := range of {

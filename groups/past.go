@@ -38,6 +38,7 @@ func (s *Shard) Remember(id string) {
 	p := &s.past
 	p.group, p.was = g, *g
 	if g.modern != nil {
+		g.modern.shown = true
 		p.modern = *g.modern
 	}
 }

@@ -32,6 +32,11 @@ type Row struct {
 	Timestamp int64
 }
 
+// IsOffset reports whether the row is of an offset, committed or pending.
+func (r *Row) IsOffset() bool {
+	return r.Kind == RowPending || r.Kind == RowRecord && isOffsetKey(r.Key)
+}
+
 // Effect is a change of the rows. It replaces the row with the same identity, or deletes
 // it. A deletion has only the identity. Deleting a row that does not exist has no effect.
 type Effect struct {
@@ -75,11 +80,8 @@ type Outcome struct {
 
 // reset empties the outcome and keeps the memory.
 func (o *Outcome) reset() {
-	*o = Outcome{
-		Effects:      o.Effects[:0],
-		Subscribed:   o.Subscribed[:0],
-		Unsubscribed: o.Unsubscribed[:0],
-	}
+	o.Group, o.Change, o.Anomaly = "", 0, nil
+	o.Effects, o.Subscribed, o.Unsubscribed = o.Effects[:0], o.Subscribed[:0], o.Unsubscribed[:0]
 }
 
 // put adds the row of the current record.

@@ -44,6 +44,8 @@ type Shard struct {
 	out       Outcome
 	keys      []byte // memory of the keys and values of effects
 	restoring bool
+	edited    *Member // in place; it was unedited before
+	unedited  Member
 
 	decoder      record.Decoder
 	reader       wire.Reader
@@ -52,7 +54,10 @@ type Shard struct {
 	lastOffsets  *topicOffsets // in lastGroup
 	subscription record.ConsumerProtocolSubscription
 	assignment   record.ConsumerProtocolAssignment
-	lastTopics   []string
+	lastTopics   []string // what names returned last,
+	lastListed   []string // and for what
+	ending       []pendingKey
+	spare        []transaction // empty ones
 	past         past
 }
 

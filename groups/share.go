@@ -36,7 +36,7 @@ func (s *Shard) shareMember(id, member string, v *record.ShareGroupMemberMetadat
 		s.memberTombstone(g, member)
 		return
 	}
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowMember
 	n.RackID, n.ClientID, n.ClientHost = orEmpty(v.RackID), v.ClientID, v.ClientHost
 	n.SubscribedTopics = s.names(v.SubscribedTopicNames)
@@ -73,7 +73,7 @@ func (s *Shard) shareCurrent(id, member string, v *record.ShareGroupCurrentMembe
 		s.currentTombstone(g, member)
 		return
 	}
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowCurrent
 	n.Epoch, n.PreviousEpoch, n.State = v.MemberEpoch, v.PreviousMemberEpoch, memberState(v.State)
 	// Several members of a share group read the same partition (KIP-932), so nobody owns

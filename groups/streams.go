@@ -52,7 +52,7 @@ func (s *Shard) streamsMember(id, member string, v *record.StreamsGroupMemberMet
 		s.memberTombstone(g, member)
 		return
 	}
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowMember
 	n.InstanceID, n.RackID = orEmpty(v.InstanceID), orEmpty(v.RackID)
 	n.ClientID, n.ClientHost = v.ClientID, v.ClientHost
@@ -101,7 +101,7 @@ func (s *Shard) streamsTarget(id, member string, v *record.StreamsGroupTargetAss
 		s.targetTombstone(g, member)
 		return
 	}
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowTarget
 	n.setStreams(func(t *StreamsMember) {
 		t.Target = Tasks{
@@ -121,7 +121,7 @@ func (s *Shard) streamsCurrent(id, member string, v *record.StreamsGroupCurrentM
 		s.currentTombstone(g, member)
 		return
 	}
-	n := g.modern.edit(member)
+	n := s.edit(g, member)
 	n.rows |= rowCurrent
 	n.Epoch, n.PreviousEpoch, n.State = v.MemberEpoch, v.PreviousMemberEpoch, streamsMemberState(v.State)
 	n.setStreams(func(t *StreamsMember) {
@@ -217,4 +217,17 @@ func (t *Topology) topics(s *Shard) []string {
 		lists = append(lists, sub.Sources, TopicNames(sub.RepartitionSources), TopicNames(sub.Changelogs))
 	}
 	return s.names(lists...)
+}
+
+// Inputs are the topics that the tasks of a subtopology read: each task the partition of its number.
+func (g *StreamsGroup) Inputs(subtopology string) []string {
+	if g == nil || g.Topology == nil {
+		return nil
+	}
+	for _, s := range g.Topology.Subtopologies {
+		if s.ID == subtopology {
+			return append(TopicNames(s.RepartitionSources), s.Sources...)
+		}
+	}
+	return nil
 }

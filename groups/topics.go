@@ -1,6 +1,10 @@
 package groups
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/wire"
+)
 
 // topicGroups are the groups that subscribe to a topic.
 type topicGroups struct {
@@ -61,7 +65,7 @@ func (s *Shard) unsubscribe(g *group, topic string) {
 // resubscribe replaces one reason to subscribe by another. The new topics go
 // first, so that a topic in both is never without a group.
 func (s *Shard) resubscribe(g *group, before, after []string) {
-	if same(before, after) {
+	if same(before, after) || slices.Equal(before, after) {
 		return
 	}
 	for _, topic := range after {
@@ -76,18 +80,21 @@ func (s *Shard) resubscribe(g *group, before, after []string) {
 // shared with the rest of the shard. The members of a group mostly have the
 // same list, which is shared too.
 func (s *Shard) names(lists ...[]string) []string {
+	if len(lists) == 1 && wire.EqualStrings(lists[0], s.lastListed) {
+		return s.lastTopics
+	}
 	var all []string
 	for i, list := range lists {
 		if i == 0 || !same(list, lists[i-1]) {
 			all = append(all, list...)
 		}
 	}
-	slices.Sort(all)
-	all = slices.Compact(all)
-	switch {
-	case len(all) == 0:
+	if len(all) == 0 {
 		return nil
-	case slices.Equal(all, s.lastTopics):
+	}
+	s.lastListed = append(s.lastListed[:0], all...)
+	slices.Sort(all)
+	if all = slices.Compact(all); slices.Equal(all, s.lastTopics) {
 		return s.lastTopics
 	}
 	for i, name := range all {
@@ -100,6 +107,6 @@ func (s *Shard) names(lists ...[]string) []string {
 }
 
 // same reports whether two lists are one.
-func same(a, b []string) bool {
+func same[T any](a, b []T) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
 }

@@ -32,7 +32,7 @@ type pendingOffset struct {
 func (s *Shard) addPending(g *group, k offsetKey, v *record.OffsetCommitValue) {
 	tx := s.transactions[s.cur.ProducerID]
 	if tx == nil {
-		tx = make(transaction, 1)
+		tx = s.newTransaction()
 		s.transactions[s.cur.ProducerID] = tx
 	}
 	key := pendingKey{group: g, partition: k.partition}
@@ -68,17 +68,42 @@ func (s *Shard) EndTransaction(producerID int64, commit bool) Outcome {
 	}
 	delete(s.transactions, producerID)
 	s.out.Change |= OffsetsChanged
-	for _, k := range tx.sorted() {
-		c := tx[k]
+	s.ending = tx.appendSorted(s.ending[:0])
+	for _, k := range s.ending {
 		k.group.pending--
 		rowKey := s.key1(k.group.id, k.topic, k.partition)
 		s.drop(RowPending, producerID, rowKey)
 		if commit {
-			s.install(k, c, rowKey)
+			s.install(k, tx[k], rowKey)
 		}
 		s.release(k.group)
 	}
+	clear(s.ending)
+	s.recycle(tx)
 	return s.out
+}
+
+// A producer that processes each message exactly once ends a transaction ten times a second. So the memory of
+// some is used again, unless it is so large that to empty it would cost the next ones more than to make theirs.
+const (
+	spareTransactions = 16
+	smallTransaction  = 64 // offsets
+)
+
+func (s *Shard) recycle(tx transaction) {
+	if len(s.spare) < spareTransactions && len(tx) <= smallTransaction {
+		clear(tx)
+		s.spare = append(s.spare, tx)
+	}
+}
+
+func (s *Shard) newTransaction() (tx transaction) {
+	last := len(s.spare) - 1
+	if last < 0 {
+		return transaction{}
+	}
+	tx, s.spare[last], s.spare = s.spare[last], nil, s.spare[:last]
+	return tx
 }
 
 // install commits an offset unless the committed one is newer.
@@ -100,13 +125,14 @@ const storedOffset = 4
 
 // offsetRow encodes an offset as a value that holds all that is kept of any version.
 func (s *Shard) offsetRow(c *committed) []byte {
-	v := record.OffsetCommitValue{Offset: c.offset, LeaderEpoch: c.leaderEpoch, CommitTimestamp: c.commitTimestamp}
+	v := &s.offsetValue
+	*v = record.OffsetCommitValue{Offset: c.offset, LeaderEpoch: c.leaderEpoch, CommitTimestamp: c.commitTimestamp}
 	if c.detail != nil {
 		v.Metadata, v.TopicID = c.detail.metadata, c.detail.topicID
 	}
 	start := len(s.keys)
 	// The texts were read from a record, so they are not too long to be written.
-	s.keys, _ = record.AppendValue(s.keys, &v, storedOffset)
+	s.keys, _ = record.AppendValue(s.keys, v, storedOffset)
 	return s.keys[start:len(s.keys):len(s.keys)]
 }
 
@@ -128,12 +154,15 @@ func (s *Shard) removePending(g *group, k offsetKey) {
 	}
 }
 
-// sorted are the keys of the transaction in order, so that effects are a
+// appendSorted adds the keys of the transaction in order, so that effects are a
 // function of the log.
-func (tx transaction) sorted() []pendingKey {
-	keys := slices.Collect(maps.Keys(tx))
+func (tx transaction) appendSorted(keys []pendingKey) []pendingKey {
+	keys = slices.AppendSeq(keys, maps.Keys(tx))
 	slices.SortFunc(keys, func(a, b pendingKey) int {
-		return cmp.Or(strings.Compare(a.group.id, b.group.id), strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
+		if a.group == b.group && a.topic == b.topic {
+			return cmp.Compare(a.partition, b.partition)
+		}
+		return cmp.Or(strings.Compare(a.group.id, b.group.id), strings.Compare(a.topic, b.topic))
 	})
 	return keys
 }

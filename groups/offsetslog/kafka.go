@@ -39,6 +39,10 @@ const (
 	// tailInterval is the least time between two fetches from a broker, unless
 	// one brought something and left more.
 	tailInterval = 100 * time.Millisecond
+	// busyInterval is that time after an answer of busyBytes or more. Each answer of such a
+	// log costs a synced commit of the store, and few large ones cost less than many small ones.
+	busyInterval = 250 * time.Millisecond
+	busyBytes    = 64 << 10
 	// maxWait is how long a broker may hold back an answer that is empty.
 	maxWait = 500 * time.Millisecond
 	// answerTimeout is how much longer than that an answer may take.

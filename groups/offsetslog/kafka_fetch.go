@@ -159,14 +159,15 @@ func (k *Kafka) fetched(b *broker, asked []*kafkaPartition, offsets []kafka.Offs
 	if err != nil || resp.ThrottleMillis > 0 && len(resp.Topics) == 0 {
 		return nil // a quota leaves nothing for us now
 	}
-	found := make(map[int32]*kmsg.FetchResponseTopicPartition, len(asked))
+	found, bytes := make(map[int32]*kmsg.FetchResponseTopicPartition, len(asked)), 0
 	for i := range resp.Topics {
 		for j := range resp.Topics[i].Partitions {
 			rp := &resp.Topics[i].Partitions[j]
 			found[rp.Partition] = rp
-			k.budget.spend(len(rp.RecordBatches), time.Now())
+			bytes += len(rp.RecordBatches)
 		}
 	}
+	k.budget.spend(bytes, time.Now())
 	moved, again := false, false
 	for i, p := range asked {
 		if !k.leads(b, p) || p.startDue || p.next != offsets[i] {
@@ -187,6 +188,8 @@ func (k *Kafka) fetched(b *broker, asked []*kafkaPartition, offsets []kafka.Offs
 		// A healthy broker holds back an answer with nothing in it. One that does not
 		// must not make a busy loop of us.
 		b.notBefore = later(b.notBefore, b.sent.Add(maxWait))
+	case bytes >= busyBytes && !slices.ContainsFunc(asked, func(p *kafkaPartition) bool { return p.behind }):
+		b.notBefore = later(b.notBefore, b.sent.Add(busyInterval))
 	}
 	return nil
 }

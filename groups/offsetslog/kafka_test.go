@@ -312,6 +312,22 @@ func TestKafkaLoadsAndFollows(t *testing.T) {
 	})
 }
 
+func TestKafkaFetchesABusyLogLessOften(t *testing.T) {
+	for bytes, interval := range map[int]time.Duration{1: tailInterval, busyBytes: busyInterval} {
+		bubble(t, func(t *testing.T, w *world) {
+			w.createTopic(1)
+			r := w.start(newRecorder(), nil)
+			r.after(soon)
+			answers := 0
+			for range 100 {
+				w.produce(0, "a="+strings.Repeat("x", bytes))
+				answers += min(1, len(r.after(20*time.Millisecond)))
+			}
+			require.InDelta(t, int(2*time.Second/interval), answers, 2)
+		})
+	}
+}
+
 func TestKafkaTombstonesAreNotEmptyValues(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)

@@ -65,11 +65,13 @@ func (r *reader) follow(id int32, topic kafka.TopicID) *partition {
 }
 
 func (r *reader) tooOld(p *partition) bool {
-	if r.deleteRetention == nil {
+	away := time.Since(p.caughtUp)
+	// From one fetch to the next nobody is away, and it takes time to learn the limit.
+	if r.deleteRetention == nil || away < maxWait {
 		return false
 	}
 	limit := r.deleteRetention()
-	return limit > 0 && time.Since(p.caughtUp) > limit
+	return limit > 0 && away > limit
 }
 
 // wentStale reports whether a partition that was followed has been out of reach

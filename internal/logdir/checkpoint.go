@@ -6,10 +6,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -18,6 +20,7 @@ import (
 const (
 	leaderEpochFile   = "leader-epoch-checkpoint"       // in a partition's directory
 	highWatermarkFile = "replication-offset-checkpoint" // in the log directory
+	logStartFile      = "log-start-offset-checkpoint"   // there, too
 )
 
 // maxCheckpoint bounds the checkpoint files: a million partitions on one
@@ -65,19 +68,48 @@ func EpochAt(starts []EpochStart, offset kafka.Offset) kafka.Epoch {
 // partition's high watermark was never above the end of its log there.
 func HighWatermarks(logDir, topic string) (map[int32]kafka.Offset, error) {
 	marks := make(map[int32]kafka.Offset)
-	err := readCheckpoint(filepath.Join(logDir, highWatermarkFile), 3, func(fields []string) error {
-		if fields[0] != topic {
-			return nil
+	err := EachHighWatermark(logDir, func(of string, partition int32, offset kafka.Offset) {
+		if of == topic {
+			marks[partition] = offset
 		}
+	})
+	return marks, err
+}
+
+// EachHighWatermark is HighWatermarks for all topics.
+func EachHighWatermark(logDir string, take func(topic string, partition int32, offset kafka.Offset)) error {
+	return readOffsets(filepath.Join(logDir, highWatermarkFile), take)
+}
+
+// HighWatermarksAt is when the broker last wrote them.
+func HighWatermarksAt(logDir string) (time.Time, error) {
+	path := filepath.Join(logDir, highWatermarkFile)
+	info, err := os.Stat(path)
+	if err != nil {
+		return time.Time{}, explain(path, err)
+	}
+	return info.ModTime(), nil
+}
+
+// EachLogStart reads where those logs start that do so inside their first segment, after DeleteRecords, and
+// those with tiered storage. The broker writes it every log.flush.start.offset.checkpoint.interval.ms (1 min).
+func EachLogStart(logDir string, take func(topic string, partition int32, offset kafka.Offset)) error {
+	return readOffsets(filepath.Join(logDir, logStartFile), take)
+}
+
+// readOffsets reads a file of Kafka's OffsetCheckpointFile form.
+func readOffsets(path string, take func(topic string, partition int32, offset kafka.Offset)) error {
+	return readCheckpoint(path, 3, func(fields []string) error {
 		partition, err := strconv.ParseInt(fields[1], 10, 32)
 		if err != nil {
 			return err
 		}
 		offset, err := strconv.ParseInt(fields[2], 10, 64)
-		marks[int32(partition)] = kafka.Offset(offset)
+		if err == nil {
+			take(fields[0], int32(partition), kafka.Offset(offset))
+		}
 		return err
 	})
-	return marks, err
 }
 
 // readCheckpoint reads a file of Kafka's CheckpointFile form: a line with the

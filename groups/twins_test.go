@@ -1,0 +1,105 @@
+package groups
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/groups/record/recordtest"
+)
+
+// drawnAssignment is in any order, and may have a topic or a partition twice.
+func drawnAssignment(g *rand.Rand, from, span int32) []record.CurrentTopicPartitions {
+	list := make([]record.CurrentTopicPartitions, g.IntN(3))
+	for i := range list {
+		list[i].TopicID = recordtest.TopicID(g.IntN(2))
+		for range g.IntN(4) {
+			list[i].Partitions = append(list[i].Partitions, from+g.Int32N(span))
+			if g.IntN(3) > 0 {
+				list[i].AssignmentEpochs = append(list[i].AssignmentEpochs, g.Int32N(2))
+			}
+		}
+	}
+	return list
+}
+
+func TestDifferenceIsWhole(t *testing.T) {
+	g := rand.New(rand.NewPCG(1, 1))
+	fast, slow := NewShard(0, Options{}), NewShard(0, Options{})
+	a, b := fast.modern("g", Consumer, false), slow.modern("g", Consumer, false)
+	for range 5000 {
+		number := g.Int32N(3) // its partitions overlap with those of the next member
+		n := &Member{ID: string('a' + number), Epoch: g.Int32N(3), rows: rowCurrent}
+		n.Assigned, n.PendingRevocation = packOwned(drawnAssignment(g, 4*number, 5), 0, nil), packOwned(drawnAssignment(g, 4*number, 5), 0, nil)
+		fast.reown(a, fast.store(a, n), n)
+		slow.disown(b.modern, slow.store(b, n))
+		slow.own(b, n)
+		require.Equal(t, b.modern.owned, a.modern.owned)
+		require.Equal(t, slow.Anomalies(), fast.Anomalies())
+	}
+	require.NotZero(t, fast.Anomalies().Counts[PartitionOwned])
+}
+
+func TestKeptAssignmentIsACopy(t *testing.T) {
+	g, kept := rand.New(rand.NewPCG(1, 2)), 0
+	var old []TopicPartitions
+	for range 10_000 {
+		in, epoch := drawnAssignment(g, 0, 2), g.Int32N(3)-1
+		got := packOwned(in, epoch, old)
+		require.Equal(t, packOwned(in, epoch, nil), got)
+		if len(got) > 0 && same(got, old) {
+			kept++
+		}
+		old = got
+	}
+	require.NotZero(t, kept)
+}
+
+func TestNamesDoNotDependOnTheLastOnes(t *testing.T) {
+	g, s := rand.New(rand.NewPCG(1, 3)), NewShard(0, Options{})
+	list := []string{"a", "a", "b"} // changed in place, as the decoder does
+	for range 2000 {
+		list[g.IntN(3)] = string('a' + g.Int32N(3))
+		lists := [][]string{list[:g.IntN(4)], list[g.IntN(4):]}[:1+g.IntN(2)]
+		require.Equal(t, slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...)))), s.names(lists...))
+	}
+}
+
+// A shard that changes members in place is one that copies them, and no way to get a member gives one that changes.
+func TestUnseenIsSeen(t *testing.T) {
+	for seed := range uint64(30) {
+		for _, log := range logsOf(t, seed) {
+			unseen, seen := NewShard(0, Options{}), NewShard(0, Options{})
+			held := map[*Member]Member{}
+			for i := range log {
+				play(unseen, log[i:i+1])
+				play(seen, log[i:i+1])
+				for _, id := range seen.GroupIDs() {
+					if g := seen.Freeze(id); i == len(log)/2 {
+						for _, m := range look(unseen, g, seed%3) {
+							held[m] = *m
+						}
+					}
+				}
+			}
+			require.True(t, seen.Equal(unseen), "seed %d", seed)
+			for m, was := range held {
+				require.Equal(t, was, *m, "seed %d", seed)
+			}
+		}
+	}
+}
+
+// look gets members of a group from another shard, in one of the three ways.
+func look(s *Shard, g *Group, way uint64) []*Member {
+	switch {
+	case way == 0 || len(g.Members) == 0 || g.Type == Classic:
+		return s.Freeze(g.ID).Members
+	case way == 1:
+		return []*Member{s.Member(g.ID, g.Members[0].ID)}
+	}
+	return s.Owners(g.ID, g.Members[0].Assigned)
+}

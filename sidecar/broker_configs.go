@@ -119,10 +119,11 @@ var errNoConfigs = errors.New("the answer has no configurations")
 func describeBroker(ctx context.Context, client *kgo.Client, id kafka.NodeID) (configs []brokerconfig.Config, err error) {
 	ctx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
+	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance)
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms = true
 	req.Resources = []kmsg.DescribeConfigsRequestResource{
-		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: admin.BrokerConfigs()},
+		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names},
 	}
 	resp, err := req.RequestWith(ctx, client.Broker(int(id)))
 	if err == nil && len(resp.Resources) != 1 {

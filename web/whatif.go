@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"math"
 	"net/http"
 
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -98,7 +99,7 @@ func newPlan(v *pipeline.View, body []byte) (*whatif.Plan, error) {
 	if in.More() {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "there is something after the list of changes")
 	}
-	plan, err := whatif.NewPlan(v.Image, changes)
+	plan, err := whatif.Cluster{Image: v.Image, BrokerConfigs: v.BrokerConfigs, History: v.Changes(math.MaxInt64)}.Plan(changes)
 	switch {
 	case errors.Is(err, whatif.ErrNotFound):
 		return nil, fail(http.StatusNotFound, codeNotFound, "%v", err)

@@ -40,7 +40,7 @@ const maxMoves = 100
 // moves runs the group's assignor on the topics at the end of the plan; nil if it is none of
 // Kafka's, or not a group of consumers, or members may be removed meanwhile.
 func (w *walk) moves() *Moves {
-	if w.losesTopic() != "" || w.racksOpen() {
+	if w.losesTopic() != "" || w.overlooked() != "" || w.racksOpen() || w.topicsOpen() || w.assignsAsIn41() {
 		return nil
 	}
 	g := w.atEnd()
@@ -49,7 +49,7 @@ func (w *walk) moves() *Moves {
 	if err != nil || len(g.Members) == 0 || g.Type == groups.Share && !next.Exact {
 		return nil
 	}
-	out := &Moves{Partitions: assigned(next), Exact: next.Exact && w.resizings() <= 1}
+	out := &Moves{Partitions: assigned(next), Exact: next.Exact && w.resizings() <= 1 && !w.tasksAsBefore44()}
 	stopped := make(map[*groups.Member]struct{})
 	for _, m := range next.Moves(g) {
 		if m.Standby || m.From == nil {
@@ -71,10 +71,36 @@ func (w *walk) moves() *Moves {
 	return out
 }
 
-// racksOpen reports whether the assignment depends on racks that the controller has yet to choose.
+// racksOpen reports whether the assignment depends on racks in a way that is not known: librdkafka has
+// rules of its own for them, the leader may assign while a broker is down and not again when it is
+// back, or the controller has yet to choose them.
 func (w *walk) racksOpen() bool {
-	return w.g.Type == groups.Classic && slices.ContainsFunc(w.g.Members, func(m *groups.Member) bool { return m.RackID != "" }) &&
+	if w.g.Type != groups.Classic || !slices.ContainsFunc(w.g.Members, func(m *groups.Member) bool { return m.RackID != "" }) {
+		return false
+	}
+	return w.g.EachWatches() || slices.ContainsFunc(w.p.steps, func(s step) bool { return s.unfences || s.rolls }) ||
 		slices.ContainsFunc(w.topics(), func(name string) bool { _, open := w.p.open[name]; return open })
+}
+
+// topicsOpen reports whether the group may read a new topic, or may not.
+func (w *walk) topicsOpen() bool {
+	return slices.ContainsFunc(w.p.created(), func(name string) bool { return w.mayWant(name) != "" })
+}
+
+// assignsAsIn41 reports whether a share or streams group may have a coordinator of Kafka 4.1, whose
+// previews of their assignors were written anew for 4.2.
+func (w *walk) assignsAsIn41() bool {
+	return (w.g.Type == groups.Share || w.g.Type == groups.Streams) &&
+		w.endsUpTo(newest41) && w.p.End().Features().MetadataVersion() < supports42
+}
+
+// tasksAsBefore44 reports whether the assignor of a streams group is older than the one that is followed.
+func (w *walk) tasksAsBefore44() bool { return w.g.Type == groups.Streams && w.endsUpTo(newest43) }
+
+// endsUpTo reports whether the coordinator after the plan says that it supports no later metadata.version.
+func (w *walk) endsUpTo(newest int16) bool {
+	level := w.p.coordinatorLevels(w.g.Partition)[len(w.p.steps)]
+	return level > 0 && level <= newest
 }
 
 // isCooperative reports whether members of a classic group keep what they have while they join
@@ -83,10 +109,7 @@ func isCooperative(g *groups.Group) bool { return strings.HasPrefix(g.Assignor, 
 
 // atEnd is the group with what its expressions match after the plan.
 func (w *walk) atEnd() *groups.Group {
-	var created []string
-	for i := range w.p.steps {
-		created = append(created, w.p.steps[i].created...)
-	}
+	created := w.p.created()
 	if len(created) == 0 || len(w.g.Regexes) == 0 {
 		return w.g.Group
 	}
@@ -140,10 +163,9 @@ func (p *Plan) racksAtEnd(topic string, partition int32) (racks []string) {
 	if !ok {
 		return nil
 	}
-	replicas, _ := t.AppendReplicas(nil, partition)
-	for _, id := range replicas {
-		if rack := p.rackSeen(len(p.images)-1, id, false); rack != "" {
-			racks = append(racks, rack)
+	for _, r := range replicasOf(p.End(), t, partition) {
+		if r.told() != "" {
+			racks = append(racks, r.rack)
 		}
 	}
 	return racks

@@ -79,7 +79,7 @@ func (b *builder) comeBack(broker *image.Broker, rack *string) error {
 	if err := b.step(registers, func(r *recorder) { r.add(registration) }); err != nil {
 		return err
 	}
-	unfenced := step{after: fmt.Sprintf("broker %d is unfenced", broker.ID), cause: registers.cause}
+	unfenced := step{after: fmt.Sprintf("broker %d is unfenced", broker.ID), cause: registers.cause, unfences: true}
 	if err := b.step(unfenced, func(r *recorder) {
 		r.add(&record.BrokerRegistrationChangeRecord{BrokerID: int32(broker.ID), BrokerEpoch: registration.BrokerEpoch, Fenced: -1})
 		b.partitions(func(t image.Topic, number int32, p *image.Partition) {

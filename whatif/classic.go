@@ -2,7 +2,6 @@ package whatif
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftside/kraftside/groups"
 )
@@ -18,9 +17,9 @@ func (w *walk) classic() (*Prediction, bool) {
 		return w.refused("it has no members, which would join again", w.p.resizes)
 	}
 	out := &Prediction{Bump: IfHeartbeatFallsInside, Reason: "a classic group has no hash"}
-	racks := w.g.WatchesRacks()
+	leader := w.watcher()
 	for number := range w.p.steps {
-		if n := w.seenBy(out, number, racks); n > 0 {
+		if n := w.seenBy(out, number, leader) + w.matchedBy(out, number) + w.lostBy(out, number) + w.revealedBy(out, number); n > 0 {
 			out.Max += n
 			out.Steps = append(out.Steps, Step{After: w.p.steps[number].after})
 		}
@@ -28,14 +27,32 @@ func (w *walk) classic() (*Prediction, bool) {
 	if out.Max == 0 {
 		return nil, false
 	}
-	when := "its leader joins again if it asks for metadata in between"
-	if slices.ContainsFunc(w.topics(), func(name string) bool { return w.p.staysDifferent(name, racks) }) {
-		out.Bump, out.Min = Certain, 1
-		when = "its leader joins again when it sees that, within metadata.max.age.ms (5 minutes)"
-	}
-	out.Why = add(out.Why, when)
+	w.concludeClassic(out, leader)
 	w.joinMore(out)
 	return out, true
+}
+
+// concludeClassic tells whether the leader is sure to join again, or what that depends on.
+func (w *walk) concludeClassic(out *Prediction, leader *watcher) {
+	most := unchanged
+	for _, name := range w.topics() {
+		if !w.mayOverlook(name) {
+			most = max(most, w.p.sight(name, leader).end)
+		}
+	}
+	if name := w.overlooked(); name != "" {
+		out.Why = add(out.Why, fmt.Sprintf("%s was deleted and made again: Java's clients that ran then may not see partitions that are added, and then nobody reads them; restart these clients", name))
+	}
+	switch most {
+	case changedForAll:
+		out.Bump, out.Min = Certain, 1
+		out.Why = add(out.Why, "its leader joins again when it sees that, within metadata.max.age.ms (5 minutes)")
+	case changedForSome:
+		out.Why = add(out.Why, "whether its leader joins again depends on its client: from Kafka 4.4 on, Java's leaves out brokers that are down, "+
+			"have no rack, or were down when it last assigned")
+	case changedBack:
+		out.Why = add(out.Why, "its leader joins again if it asks for metadata in between")
+	}
 }
 
 // joinMore adds the rebalances that follow because members join again one by one.
@@ -89,15 +106,17 @@ func (w *walk) pollInterval() string {
 }
 
 // seenBy is how often a step changes what the leader sees. It adds why.
-func (w *walk) seenBy(out *Prediction, number int, racks bool) (moments int) {
+func (w *walk) seenBy(out *Prediction, number int, leader *watcher) (moments int) {
 	step := &w.p.steps[number]
 	for _, name := range w.topics() {
-		n := w.p.sight(sightKey{topic: name, racks: racks}).parts[number]
+		n := w.p.sight(name, leader).parts[number]
 		switch {
 		case n == 0:
 			continue
 		case step.spread:
 			moments += n
+		case step.rolls:
+			moments = n
 		default:
 			moments = 1
 		}

@@ -30,7 +30,8 @@
 // brokers of new partitions where their racks differ. What such a hash will be
 // is not told, only that it changes. Groups whose records say less (those of
 // Kafka 4.0) are predicted as far as their coordinator compares anything.
-// Whether a new topic matches the pattern of a classic client is in no record.
+// Whether a new topic matches the pattern of a classic client is in no record,
+// see pattern.go.
 // What members do by themselves, joining or leaving because of a
 // change, is not predicted.
 //

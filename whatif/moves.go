@@ -170,6 +170,7 @@ func (b *builder) explainMove(m *move, begin, end *step) {
 			m.partition, m.stalled))
 	case slices.Equal(before, after) && !slices.Equal(before, during):
 		begin.say(name, fmt.Sprintf("partition %d moves within its racks; while data moves the racks of its old and its new replicas count", m.partition))
+	case slices.Equal(before, after): // its new brokers have no rack
 	case len(lost) == 0:
 		begin.say(name, fmt.Sprintf("partition %d gets a replica in %s", m.partition, strings.Join(gained, " ")))
 	case len(gained) == 0:
@@ -224,6 +225,9 @@ func less(a, b []string) (rest []string) {
 // coordinators, and touches topics. Only partitions that the change is about are asked for: others
 // get their leaders back without it.
 func (b *builder) preferLeaders(about func(image.Topic, int32, *image.Partition) bool) error {
+	if !b.plan.leadersReturn {
+		return nil
+	}
 	return b.step(step{after: "the preferred replicas lead again", spread: true}, func(r *recorder) {
 		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
 			if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.Isr, p.Replicas[0]) &&

@@ -2,10 +2,14 @@ package whatif
 
 import (
 	"fmt"
+	"iter"
 	"regexp"
+	"sync"
 
+	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups/assignor"
+	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -38,7 +42,12 @@ type Plan struct {
 	open        map[string]opening
 	expressions map[string]*regexp.Regexp // nil: it cannot be read
 	releases    map[int32][]int16         // see coordinatorLevels
-	scratch     []kafka.NodeID
+	stems       map[stem]int              // how many topics have each
+	uptimes     func() []uptime
+	deleted     func() map[string]bool
+	// leadersReturn: the controller has preferred replicas lead again by itself.
+	leadersReturn bool
+	scratch       []kafka.NodeID
 }
 
 // opening is from where on something is left to the controller, and what.
@@ -56,6 +65,8 @@ type step struct {
 	spread bool
 	// rolls: brokers restart one after the other, each in another release.
 	rolls bool
+	// unfences: a broker that was down serves clients again.
+	unfences bool
 	// racks: the racks of some broker changed, and with them hashes of topics
 	// that no record names.
 	racks bool
@@ -73,9 +84,24 @@ type step struct {
 	moved   map[int32]struct{} // partitions of __consumer_offsets with another coordinator
 }
 
-// NewPlan checks changes against an image, each as the ones before leave it,
-// and replays them. The error is a *ChangeError, or ErrTooLarge.
+// Cluster is what is known of a cluster before a plan.
+type Cluster struct {
+	Image *image.MetadataImage
+	// BrokerConfigs are what brokers told. With nil, Kafka's defaults are assumed.
+	BrokerConfigs *brokerconfig.Told
+	// History is how it came to the image, the newest entry first. With nil, any broker may have
+	// been down at any time.
+	History iter.Seq[*history.Entry]
+}
+
+// NewPlan is the Plan of a Cluster of which only the image is known.
 func NewPlan(base *image.MetadataImage, changes []Change) (*Plan, error) {
+	return Cluster{Image: base}.Plan(changes)
+}
+
+// Plan checks changes against the image, each as the ones before leave it,
+// and replays them. The error is a *ChangeError, or ErrTooLarge.
+func (c Cluster) Plan(changes []Change) (*Plan, error) {
 	if len(changes) == 0 {
 		return nil, invalid("the plan has no changes")
 	}
@@ -83,14 +109,18 @@ func NewPlan(base *image.MetadataImage, changes []Change) (*Plan, error) {
 		return nil, fmt.Errorf("%w: it has %d changes, at most %d are allowed", ErrTooLarge, len(changes), maxChanges)
 	}
 	b := &builder{plan: &Plan{
-		images: []*image.MetadataImage{base},
+		images: []*image.MetadataImage{c.Image},
 		lines:  make(map[lineKey]*line),
 		sights: make(map[sightKey]*sight),
 		hasher: topichash.NewHasher(),
 		open:   make(map[string]opening),
 
-		expressions: make(map[string]*regexp.Regexp),
-		releases:    make(map[int32][]int16),
+		expressions:   make(map[string]*regexp.Regexp),
+		releases:      make(map[int32][]int16),
+		stems:         make(map[stem]int),
+		uptimes:       sync.OnceValue(c.uptimes),
+		deleted:       sync.OnceValue(c.deletedTopics),
+		leadersReturn: c.BrokerConfigs.LeadersReturn(c.Image.Cluster()),
 	}}
 	for i := range changes {
 		if kind := changes[i].Kind; (kind == Upgrade || kind == Downgrade) && len(changes) > 1 {
@@ -110,6 +140,14 @@ func (p *Plan) Start() *image.MetadataImage { return p.images[0] }
 // End is the image after the plan. Where the controller would choose something, it has an
 // invented value.
 func (p *Plan) End() *image.MetadataImage { return p.images[len(p.images)-1] }
+
+// created are the topics that the plan creates.
+func (p *Plan) created() (names []string) {
+	for i := range p.steps {
+		names = append(names, p.steps[i].created...)
+	}
+	return names
+}
 
 // builder makes the steps.
 type builder struct {

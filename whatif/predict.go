@@ -27,7 +27,8 @@ const (
 	// Certain: it will be, whenever members send heartbeats.
 	Certain Bump = "certain"
 	// IfHeartbeatFallsInside: it will be if a member heartbeats between some
-	// of the steps; otherwise the coordinator sees no difference.
+	// of the steps; otherwise the coordinator sees no difference. Of a classic group:
+	// it depends on its clients.
 	IfHeartbeatFallsInside Bump = "ifHeartbeatFallsInside"
 	// AtNextEvent: the plan makes the hash untrue that the coordinator holds,
 	// and the coordinator does not notice until something else touches the

@@ -14,6 +14,8 @@ import (
 const (
 	newest40   = 25 // 4.0-IV3
 	supports41 = 26 // 4.1-IV0
+	supports42 = 28 // 4.2-IV0
+	newest43   = 30 // 4.3-IV0
 	// newest41 is 4.2-IV1. Brokers of 4.1 support it with unstable.feature.versions.enable, which their
 	// streams groups need. By that they are not told from brokers of 4.2, but by the records of a group.
 	newest41 = 29
@@ -154,7 +156,7 @@ func (b *builder) above40() (above, options []string) {
 // restart: the preferred replica, which leads again as soon as it is in sync. Otherwise a partition
 // changes its release once, in whatever order the brokers restart.
 func (p *Plan) mayReturn(partition int32) bool {
-	if len(p.steps) == 0 || !p.steps[0].rolls {
+	if len(p.steps) == 0 || !p.steps[0].rolls || !p.leadersReturn {
 		return false
 	}
 	var state image.Partition
@@ -170,4 +172,14 @@ func (p *Plan) restarts(id kafka.NodeID) bool {
 	before, ok := p.Start().Cluster().Broker(id)
 	after, _ := p.End().Cluster().Broker(id)
 	return ok && supported(before) != supported(after)
+}
+
+// numRestarts is how many brokers a roll restarts.
+func (p *Plan) numRestarts() (n int) {
+	for b := range p.Start().Cluster().Brokers() {
+		if p.restarts(b.ID) {
+			n++
+		}
+	}
+	return n
 }

@@ -2,102 +2,149 @@ package whatif
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/image"
 )
 
-// sightKey names what such a leader sees of a topic: the number of partitions, and the racks of
-// each if it has a client.rack.
-type sightKey struct {
-	topic string
-	racks bool
-	// patient: a broker that is down is in the rack where it was, as for Java's clients from Kafka
-	// 4.4 on. Brokers do not tell its rack, which others take for another one.
-	patient bool
-}
-
-// sight is what clients see of a topic through a plan.
+// sight is what the leader of a classic group sees of a topic through a plan: the number of
+// partitions, and the racks of each if it has a client.rack.
 type sight struct {
-	at    []int // what is seen in each image, by a number
-	parts []int // how often that changes with each step
+	parts []int // how often that may change with each step
+	end   notice
 }
 
-func (p *Plan) sight(key sightKey) *sight {
+// notice is what clients notice of a topic after changes. The later ones weigh more.
+type notice int
+
+const (
+	unchanged      notice = iota
+	changedBack           // it was another one in between
+	changedForSome        // clients; which of them a group has is in no record
+	changedForAll
+)
+
+type sightKey struct{ topic, watcher string }
+
+func (p *Plan) sight(topic string, leader *watcher) *sight {
+	key := sightKey{topic, leader.key}
 	if s := p.sights[key]; s != nil {
 		return s
 	}
-	now := p.seen(key, 0)
-	s, all := &sight{at: make([]int, len(p.images)), parts: make([]int, len(p.steps))}, [][]string{now}
+	s := &sight{parts: make([]int, len(p.steps))}
 	for i := range p.steps {
-		s.at[i+1] = s.at[i]
-		if !p.steps[i].touches(key.topic) && !(key.racks && p.images[i].Cluster() != p.images[i+1].Cluster()) {
-			continue
+		before, after := p.images[i], p.images[i+1]
+		switch {
+		case leader.racks && p.steps[i].rolls && p.partitions(topic, i) > 0:
+			s.parts[i] = 2 * p.numRestarts() // each goes and comes back
+		case p.steps[i].touches(topic), leader.racks && before.Cluster() != after.Cluster():
+			s.parts[i], _ = leader.compare(topic, before, after)
 		}
-		next := p.seen(key, i+1)
-		s.parts[i] = differences(now, next)
-		if s.at[i+1] = slices.IndexFunc(all, func(v []string) bool { return slices.Equal(v, next) }); s.at[i+1] < 0 {
-			s.at[i+1], all = len(all), append(all, next)
-		}
-		now = next
+	}
+	if slices.ContainsFunc(s.parts, func(n int) bool { return n > 0 }) {
+		_, end := leader.compare(topic, p.Start(), p.End())
+		s.end = max(end, changedBack)
 	}
 	p.sights[key] = s
 	return s
 }
 
-// seen has an element for each partition: its racks, if they count.
-func (p *Plan) seen(key sightKey, image int) []string {
-	t, ok := p.images[image].Topics().ByName(key.topic)
-	if !ok {
-		return nil
+// compare counts the partitions that may be seen in another way. Those that are new come at once.
+func (w *watcher) compare(topic string, before, after *image.MetadataImage) (n int, most notice) {
+	old, was := before.Topics().ByName(topic)
+	now, is := after.Topics().ByName(topic)
+	switch {
+	case was != is, is && old.NumPartitions() != now.NumPartitions():
+		return 1, changedForAll
+	case !is || !w.racks:
+		return 0, unchanged
 	}
-	list := make([]string, t.NumPartitions())
-	for i := range list {
-		if !key.racks {
-			continue
+	for number := range int32(now.NumPartitions()) {
+		if d := w.compareRacks(replicasOf(before, old, number), replicasOf(after, now, number)); d != unchanged {
+			n, most = n+1, max(most, d)
 		}
-		replicas, _ := t.AppendReplicas(nil, int32(i))
-		racks := make([]string, len(replicas))
-		for j, id := range replicas {
-			racks[j] = p.rackSeen(image, id, key.patient)
-		}
-		slices.Sort(racks)
-		list[i] = strings.Join(slices.Compact(racks), "\n")
+	}
+	return n, most
+}
+
+// replica is the broker of one.
+type replica struct {
+	id             nodeID
+	rack           string
+	registered, up bool
+}
+
+func replicasOf(m *image.MetadataImage, t image.Topic, partition int32) []replica {
+	ids, _ := t.AppendReplicas(nil, partition)
+	list := make([]replica, len(ids))
+	for i, id := range ids {
+		b, ok := m.Cluster().Broker(id)
+		rack, _ := m.Cluster().Rack(id)
+		list[i] = replica{id: id, rack: rack, registered: ok, up: ok && !b.Fenced}
 	}
 	return list
 }
 
-// rackSeen is the rack of a broker for clients.
-func (p *Plan) rackSeen(image int, id kafka.NodeID, patient bool) string {
-	b, ok := p.images[image].Cluster().Broker(id)
-	switch {
-	case patient && !ok && image > 0: // it was unregistered
-		return p.rackSeen(image-1, id, patient)
-	case !ok || b.Fenced && !patient || b.Rack == nil:
+// told is the rack that brokers tell clients: none of a broker that is down.
+func (r replica) told() string {
+	if !r.up {
 		return ""
 	}
-	return *b.Rack
+	return r.rack
 }
 
-// differences counts the partitions that are seen in another way. Those that are new come at once.
-func differences(a, b []string) (n int) {
-	if len(a) != len(b) {
-		return 1
+// compareRacks compares the replicas of a partition. Most clients compare the sets of racks that they are
+// told. Java's from Kafka 4.4 on look for a rack that only one side has, and whose broker is not down
+// on the other side (ConsumerCoordinator.PartitionRackInfo).
+func (w *watcher) compareRacks(before, after []replica) notice {
+	if slices.Equal(before, after) {
+		return unchanged
 	}
-	for i := range a {
-		if a[i] != b[i] {
-			n++
+	java := unchanged
+	for _, r := range after {
+		java = max(java, w.gains(r, before))
+	}
+	for _, r := range before {
+		java = max(java, w.loses(r, after))
+	}
+	if slices.Equal(toldRacks(before), toldRacks(after)) {
+		return min(java, changedForSome)
+	}
+	return max(java, changedForSome)
+}
+
+func toldRacks(replicas []replica) (racks []string) {
+	for _, r := range replicas {
+		racks = append(racks, r.told())
+	}
+	slices.Sort(racks)
+	return slices.Compact(racks)
+}
+
+// gains tells whether the rack of a replica is new to Java's client.
+func (w *watcher) gains(r replica, before []replica) notice {
+	if r.told() == "" {
+		return unchanged
+	}
+	d := changedForAll
+	for _, old := range before {
+		switch {
+		case old.rack == r.rack && (old.id == r.id || w.saw(old.id)):
+			return unchanged
+		case old.rack == r.rack, old.id == r.id && !w.saw(old.id), !old.registered:
+			d = changedForSome
 		}
 	}
-	return n
+	return d
 }
 
-// staysDifferent reports whether a leader sees another topic after the plan than before it, whichever
-// client it has.
-func (p *Plan) staysDifferent(topic string, racks bool) bool {
-	differs := func(patient bool) bool {
-		s := p.sight(sightKey{topic, racks, patient})
-		return s.at[0] != s.at[len(s.at)-1]
+// loses tells whether Java's client misses the rack of a former replica.
+func (w *watcher) loses(old replica, after []replica) notice {
+	stands := func(r replica) bool { return r.id == old.id && !r.up || old.registered && r.told() == old.rack }
+	switch {
+	case old.registered && old.rack == "", slices.ContainsFunc(after, stands):
+		return unchanged
+	case old.up && w.saw(old.id):
+		return changedForAll
 	}
-	return differs(false) && differs(true)
+	return changedForSome
 }

@@ -3,6 +3,7 @@ package whatif_test
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -31,6 +33,7 @@ type story struct {
 //	group             makes groups with a member each, one a line: id, type, topics
 //	                  or, behind a slash, a regular expression
 //	offsets           records of groups, one a line
+//	told              NAME=VALUE stands in the file of broker 1
 //	wait seconds=N    lets time pass
 //	whatif            changes as JSON, one a line: which groups they bump
 //	outages           changes likewise: what they take from partitions
@@ -61,6 +64,9 @@ func (s *story) command(t *testing.T, d *datadriven.TestData) string {
 		for _, line := range lines {
 			s.Groups(s.partition(line), line)
 		}
+	case "told":
+		name, value, _ := strings.Cut(d.Input, "=")
+		s.BrokerTold(1, []brokerconfig.Config{{Name: name, Value: value}})
 	case "wait":
 		var n int
 		d.ScanArgs(t, "seconds", &n)
@@ -154,7 +160,8 @@ func (s *story) plan(t *testing.T, lines []string) (*whatif.Plan, error) {
 		require.NoError(t, json.Unmarshal([]byte(line), &c), line)
 		changes = append(changes, c)
 	}
-	return whatif.NewPlan(s.View().Image, changes)
+	v := s.View()
+	return whatif.Cluster{Image: v.Image, BrokerConfigs: v.BrokerConfigs, History: v.Changes(math.MaxInt64)}.Plan(changes)
 }
 
 func (s *story) outages(t *testing.T, lines []string) string {

@@ -11,11 +11,9 @@ import (
 // that its expressions match.
 func (w *walk) topics() []string {
 	all := slices.Clone(w.g.SubscribedTopics)
-	for i := range w.p.steps {
-		for _, name := range w.p.steps[i].created {
-			if w.matches(name) {
-				all = append(all, name)
-			}
+	for _, name := range w.p.created() {
+		if w.matches(name) {
+			all = append(all, name)
 		}
 	}
 	slices.Sort(all)

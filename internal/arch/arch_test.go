@@ -90,7 +90,7 @@ var layers = map[string]layer{
 		imports: []string{"brokerconfig", "groups", "groups/record", "topichash", "history", "image", "delta", "internal/rowvalue"}, pure: true},
 	"whatif": {
 		why:     "predicts the bumps and outages of a planned change, by replaying the records that the controller would write",
-		imports: []string{"internal/nearest", "brokerconfig", "groups", "groups/assignor", "topichash", "image", "delta", "metadatalog/record"}, pure: true},
+		imports: []string{"internal/nearest", "brokerconfig", "groups", "groups/assignor", "topichash", "history", "image", "delta", "metadatalog/record"}, pure: true},
 	"store": {
 		why:     "keeps image, hashes, groups, history and offsets in Pebble",
 		imports: []string{"image", "delta", "topichash", "groups", "rebalance", "metadatalog/record", "groups/record", "internal/wire"}},

@@ -70,6 +70,7 @@ func (w *Whatif) Text(t *cli.Text) {
 		t.Printf("%s\n", t.Bold("none of "+total+" will rebalance"))
 	}
 	w.possible(t)
+	w.possibleClassic(t)
 	if later := w.of(whatif.AtNextEvent); len(later) > 0 {
 		t.Printf("\n%s\n", t.Yellow(fmt.Sprintf("%s later, when something else touches their topics or moves their coordinator:",
 			count(len(later), "group will rebalance", "groups will rebalance"))))
@@ -91,7 +92,7 @@ func (w *Whatif) Text(t *cli.Text) {
 // possible shows those that depend on when members heartbeat. Where many end as
 // they began, they are summed up.
 func (w *Whatif) possible(t *cli.Text) {
-	groups := w.of(whatif.IfHeartbeatFallsInside)
+	groups := slices.DeleteFunc(w.of(whatif.IfHeartbeatFallsInside), isClassic)
 	var back []*api.Prediction
 	if !t.Wide {
 		back = slices.DeleteFunc(slices.Clone(groups), func(p *api.Prediction) bool { return !endsAsItBegan(p) })
@@ -116,6 +117,17 @@ func (w *Whatif) possible(t *cli.Text) {
 	t.Printf("\n%d groups read a topic in the plan and end with the hash they have, but rebalance %s if members heartbeat while it happens:\n  %s\n",
 		len(back), times(api.Bumps{Max: most}), few(names))
 }
+
+// possibleClassic shows those in which clients decide, and no heartbeat.
+func (w *Whatif) possibleClassic(t *cli.Text) {
+	groups := slices.DeleteFunc(w.of(whatif.IfHeartbeatFallsInside), func(p *api.Prediction) bool { return !isClassic(p) })
+	if len(groups) > 0 {
+		t.Printf("\n%s may rebalance, which depends on the clients:\n", count(len(groups), "classic group", "classic groups"))
+		t.Table("  ", predictionRows(t, groups))
+	}
+}
+
+func isClassic(p *api.Prediction) bool { return p.Type == "classic" }
 
 func endsAsItBegan(p *api.Prediction) bool {
 	return p.Final.Before != nil && p.Final.After != nil && *p.Final.Before == *p.Final.After

@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"testing"
@@ -42,10 +44,11 @@ type pulses struct {
 	mu      sync.Mutex
 	rejoins []string         // that a coordinator made members do
 	last    map[string]error // of the last heartbeat in a group
+	answers map[*pulse]int   // how many heartbeats of each succeeded
 }
 
 func (w *world) beatAll(t *testing.T, all []*pulse) *pulses {
-	p := &pulses{w: w, last: map[string]error{}}
+	p := &pulses{w: w, last: map[string]error{}, answers: map[*pulse]int{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for i, g := range all {
@@ -68,7 +71,9 @@ func (p *pulses) run(ctx context.Context, g *pulse) {
 			wait = heartbeat / 4
 		}
 		p.mu.Lock()
-		p.last[g.id] = err
+		if p.last[g.id] = err; err == nil {
+			p.answers[g]++
+		}
 		p.mu.Unlock()
 		select {
 		case <-ctx.Done():
@@ -109,6 +114,23 @@ func (p *pulses) rejoined() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.rejoins)
+}
+
+// answered returns a check that complains until each member has got n answers from now on.
+func (p *pulses) answered(n int) func() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	before := maps.Clone(p.answers)
+	return func() error {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		for g, now := range p.answers {
+			if now-before[g] < n {
+				return errors.Join(fmt.Errorf("a member of %s has %d answers of %d", g.id, now-before[g], n), p.last[g.id])
+			}
+		}
+		return nil
+	}
 }
 
 // problem is why the last heartbeat of a group failed.

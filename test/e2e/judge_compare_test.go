@@ -3,153 +3,107 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// score counts what was drawn, and how well it was predicted.
-type score struct {
-	plans, groups            map[string]int // by kind: plans, and groups that rebalanced
-	wrong                    int            // predictions
-	certain, possible, later int            // predictions
-	came                     int            // possible ones that did
-	rebalanced, moved        int            // groups, and plans that rebalanced any
-	exact, counted           int            // groups whose moves were named, and only counted
-}
+// mismatch is what of a prediction did not come true.
+type mismatch struct{ kind, what string }
 
-func newScore() *score { return &score{plans: map[string]int{}, groups: map[string]int{}} }
+// The kinds of mismatches.
+const (
+	missedGroup    = "missed group"
+	falseCertain   = "false certain"
+	outsideRange   = "count outside its range"
+	refusalDiffers = "refusal that differs"
+	otherEnd       = "end of an application"
+	otherHash      = "other hash"
+	otherMoves     = "other moves"
+)
 
-func (s *score) String() string {
-	var b strings.Builder
-	for _, list := range []struct {
-		name   string
-		counts map[string]int
-	}{{"plans", s.plans}, {"groups that rebalanced", s.groups}} {
-		fmt.Fprintf(&b, "%s:\n", list.name)
-		for _, kind := range slices.Sorted(maps.Keys(list.counts)) {
-			fmt.Fprintf(&b, "  %-40s %4d\n", kind, list.counts[kind])
-		}
-	}
-	fmt.Fprintf(&b, "%d plans rebalanced something, %d groups in all; %d certain, %d possible of which %d did, %d at the next event; moves of %d groups named, of %d counted; %d predictions wrong",
-		s.moved, s.rebalanced, s.certain, s.possible, s.came, s.later, s.exact, s.counted, s.wrong)
-	return b.String()
-}
+// How much a prediction says of moves.
+const (
+	movesNamed   = "exact"
+	movesCounted = "only counted"
+	movesUntold  = "not told"
+)
 
-// compare holds what happened against what was predicted.
-func (j *judge) compare(name string, changes []whatif.Change, predicted map[string]api.Prediction, before clusterBefore) string {
+// compare holds what happened against what was predicted, and returns how many groups rebalanced.
+func (j *judge) compare(predicted map[string]api.Prediction, before *clusterBefore) (rebalanced int) {
 	require.Empty(j.t, j.pulses.rejoined(), "members that joined again")
-	rebalanced := 0
+	told := map[string]bool{}
 	for _, g := range j.groups {
-		now := j.log.rebalances(g.id)
-		p, n := predicted[g.id], len(now)-before.rebalances[g.id]
-		if n > 0 {
+		p, came := predicted[g.id], j.log.rebalances(g.id)[before.rebalances[g.id]:]
+		j.score.count(groupsJudged, g.form)
+		j.score.count(predictions, fmt.Sprintf("%s, rebalanced: %t", cmp.Or(p.Bump, whatif.No), len(came) > 0))
+		if len(came) > 0 {
 			rebalanced++
-			j.score.groups[g.form]++
+			told[toldOf(p.Moves)] = true
+			j.score.count(groupsRebalanced, g.form)
+			j.score.count(movesOfGroups, toldOf(p.Moves))
 		}
-		j.score.count(p.Bump, n)
-		wrong := g.wrong(p, now, n)
-		if p.Moves != nil && wrong == "" && n > 0 {
-			wrong = j.compareMoves(g, p.Moves, before)
-		}
-		if wrong != "" {
-			j.score.wrong++
+		if m := j.wrong(g, p, came, before); m != nil {
 			said, err := json.Marshal(p)
 			require.NoError(j.t, err)
-			j.t.Errorf("%s: %s (%s): %s\nstored: %v\npredicted: %s\n%s", name, g.id, g.form, wrong, now[max(0, before.rebalances[g.id]-1):], said, before.story(g, changes))
+			m.what = fmt.Sprintf("%s (%s): %s\nstored: %v\npredicted: %s", g.id, g.form, m.what, came, said)
+			j.report(m, before, g.id)
 		}
 	}
-	j.score.rebalanced += rebalanced
-	if rebalanced > 0 {
-		j.score.moved++
+	for _, least := range []string{movesUntold, movesCounted, movesNamed} {
+		if told[least] {
+			j.score.count(plans, "rebalanced something")
+			j.score.count(movesOfPlans, "at worst "+least)
+			break
+		}
 	}
-	return fmt.Sprintf("%2d groups predicted, %2d rebalanced", len(predicted), rebalanced)
+	return rebalanced
 }
 
-func (j *judge) compareMoves(g *judged, p *api.Moves, before clusterBefore) string {
-	now, _ := j.all.View().Group(g.id)
-	wrong := wrongMoves(g.kind.String(), p, before.owners[g.id].moved(ownersOf(now.Group, before.image)))
+func toldOf(m *api.Moves) string {
 	switch {
-	case wrong != "":
-	case p.Exact:
-		j.score.exact++
-	default:
-		j.score.counted++
+	case m == nil:
+		return movesUntold
+	case m.Exact:
+		return movesNamed
 	}
-	return wrong
+	return movesCounted
 }
 
-// wrong says what of a prediction did not come true, if the group rebalanced n
-// times, the last time as the end of now says.
-func (g *judged) wrong(p api.Prediction, now []storedHash, n int) string {
+// wrong holds the prediction of a group against the rebalances that came; nil if it was right.
+func (j *judge) wrong(g *judged, p api.Prediction, came []storedHash, before *clusterBefore) *mismatch {
 	ended, err := g.ended()
+	require.NoError(j.t, err)
+	n := len(came)
+	often := fmt.Sprintf("it rebalanced %d times", n)
 	switch {
-	case err != nil:
-		return err.Error()
 	case g.app != nil && ended != p.Ends:
-		return fmt.Sprintf("the application has ended: %t", ended)
+		return &mismatch{otherEnd, fmt.Sprintf("the application has ended: %t", ended)}
 	case ended:
-		return "" // how often it tries before is its own affair
+		return nil // how often it tries before is its own affair
+	case n > 0 && (p.Bumps.Max == 0 || p.Bump == whatif.AtNextEvent):
+		return &mismatch{missedGroup, often}
+	case n == 0 && p.Bump == whatif.Certain:
+		return &mismatch{falseCertain, often}
 	case n < p.Bumps.Min || n > p.Bumps.Max:
-		return fmt.Sprintf("it rebalanced %d times", n)
-	case n > 0 && p.Final.After != nil && p.Bump != whatif.AtNextEvent && int64(*p.Final.After) != now[len(now)-1].Hash:
-		return "it ends with another hash"
-	}
-	return ""
-}
-
-func (s *score) count(bump whatif.Bump, n int) {
-	switch bump {
-	case whatif.Certain:
-		s.certain++
-	case whatif.IfHeartbeatFallsInside:
-		s.possible++
-		if n > 0 {
-			s.came++
-		}
-	case whatif.AtNextEvent:
-		s.later++
-	}
-}
-
-// clusterBefore is the cluster as it was before a plan.
-type clusterBefore struct {
-	image      *image.MetadataImage
-	rebalances map[string]int // of each group until then
-	owners     map[string]owners
-}
-
-// story is a group and a plan in the form of the stories of package whatif.
-func (m *clusterBefore) story(g *judged, changes []whatif.Change) string {
-	var b strings.Builder
-	fmt.Fprintln(&b, "brokers")
-	for broker := range m.image.Cluster().Brokers() {
-		rack, _ := m.image.Cluster().Rack(broker.ID)
-		fmt.Fprintln(&b, strings.TrimSpace(fmt.Sprint(broker.ID, " ", rack)))
-	}
-	for i, name := range append([]string{kafka.OffsetsTopic}, g.topics...) {
-		topic, ok := m.image.Topics().ByName(name)
-		if !ok {
-			continue
-		}
-		fmt.Fprintf(&b, "----\n\ntopic t%d %s\n", i, name)
-		for _, p := range topic.Partitions() {
-			fmt.Fprintln(&b, strings.Trim(strings.ReplaceAll(fmt.Sprint(p.Replicas), " ", ","), "[]"))
+		return &mismatch{outsideRange, often}
+	case endsOtherwise(p, came):
+		return &mismatch{otherHash, "it ends with another hash"}
+	case n > 0 && p.Moves != nil:
+		now, _ := j.all.View().Group(g.id)
+		if what := wrongMoves(g.kind.String(), p.Moves, before.owners[g.id].moved(ownersOf(now.Group, before.Image))); what != "" {
+			return &mismatch{otherMoves, what}
 		}
 	}
-	fmt.Fprintf(&b, "----\n\ngroup\n%s %s %s\n----\n\nwhatif\n", g.id, g.kind, strings.Join(g.topics, " "))
-	for _, c := range changes {
-		text, _ := json.Marshal(c) // as it was sent
-		fmt.Fprintf(&b, "%s\n", text)
-	}
-	return b.String() + "----\n"
+	return nil
+}
+
+// endsOtherwise reports whether the last rebalance has stored another hash than was predicted.
+func endsOtherwise(p api.Prediction, came []storedHash) bool {
+	return len(came) > 0 && p.Final.After != nil && int64(*p.Final.After) != came[len(came)-1].Hash
 }

@@ -47,18 +47,18 @@ func (j *judge) populate() {
 		j.topics = append(j.topics, name)
 	}
 	j.create(j.t, "unread", []int32{1, 3}, []int32{2, 1})
+	j.create(j.t, kept, j.pair())
 	j.waited = []string{"late"}
 	j.beat()
-	if j.Version() >= "4.2" { // whose clients know all that is asked for
-		j.javaGroups()
-		j.applications()
-	}
+	j.javaGroups()
+	j.applications()
 	j.librdkafka()
+	j.connectWorker()
 	eventually(j.t, "every group has members and topics", func() error {
 		for _, g := range j.groups {
 			shown, ok := j.all.View().Group(g.id)
 			// Streams groups are not ready while a topic is missing.
-			if !ok || len(shown.Members) != g.members || len(shown.SubscribedTopics) == 0 || shown.State != groups.Stable && shown.State != groups.NotReady {
+			if !ok || len(shown.Members) != g.members || len(shown.SubscribedTopics) == 0 && len(g.topics) > 0 || shown.State != groups.Stable && shown.State != groups.NotReady {
 				return fmt.Errorf("%s: %v, last heartbeat: %v", g.id, shown, j.pulses.problem(g.id))
 			}
 		}
@@ -67,12 +67,15 @@ func (j *judge) populate() {
 	j.quiet()
 }
 
-// pair are two brokers.
-func (j *judge) pair() []int32 {
-	all := j.BrokerIDs()
+// shuffled are the brokers in an order of the seed.
+func (j *judge) shuffled() []int32 {
+	all := slices.Clone(j.brokers)
 	j.random.Shuffle(len(all), func(a, b int) { all[a], all[b] = all[b], all[a] })
-	return all[:2]
+	return all
 }
+
+// pair are two brokers.
+func (j *judge) pair() []int32 { return j.shuffled()[:2] }
 
 // some are one to three topics that exist, and at times one that does not.
 func (j *judge) some() (topics []string) {
@@ -94,7 +97,7 @@ func (j *judge) add(form string, kind groups.Type, topics []string) *judged {
 // beat has groups of members that only heartbeat, of which there can be many.
 func (j *judge) beat() {
 	var members []*pulse
-	for i := range 30 {
+	for i := range 10 {
 		form := []string{"uniform", "range", "share", "streams", "uniform"}[i%5]
 		kind := map[string]groups.Type{"uniform": groups.Consumer, "range": groups.Consumer, "share": groups.Share, "streams": groups.Streams}[form]
 		if kind != groups.Consumer && j.is("4.0") {
@@ -115,50 +118,106 @@ func (j *judge) beat() {
 	}
 	if !j.is("4.0") {
 		g := j.add("regular expression", groups.Consumer, []string{"t-0"})
-		members = append(members, &pulse{kind: g.kind, id: g.id, expression: "la.*|t-0"})
+		members = append(members, &pulse{kind: g.kind, id: g.id, expression: "la.*|t-0|t-1-.*"})
 		g.members++
 	}
 	j.pulses = j.beatAll(j.t, members)
 }
 
-// javaGroups are groups of Kafka's own clients, all in one virtual machine.
-func (j *judge) javaGroups() {
-	machine, err := j.StartMember(j.t.Context(), "GroupMembers", "many", "java")
-	require.NoError(j.t, err)
-	const strategy, prefix = "partition.assignment.strategy", "org.apache.kafka.clients.consumer."
-	for _, d := range []struct {
-		form     string
-		kind     groups.Type
-		settings []string
-	}{
-		{"classic range", groups.Classic, []string{strategy, prefix + "RangeAssignor"}},
-		{"classic range with racks", groups.Classic, []string{strategy, prefix + "RangeAssignor", "client.rack", "rack-1"}},
-		{"classic cooperative", groups.Classic, []string{strategy, prefix + "CooperativeStickyAssignor"}},
-		{"consumer of Java", groups.Consumer, []string{"group.protocol", "consumer"}},
-		{"share of Java", groups.Share, nil},
-	} {
-		g := j.add(d.form, d.kind, j.some())
-		for i := range 2 {
-			j.start(machine, fmt.Sprintf("%s-%d", g.id, i), g, d.settings)
-		}
-	}
+// clients are the members of a group, as they are configured.
+type clients struct {
+	form          string
+	kind          groups.Type
+	settings      []string // names and values
+	racks, static bool
+	join          []string // the request, unless it is to start with some topics
 }
+
+// pattern matches two topics of the beginning, and those of the plans create-matched.
+const pattern = "^t-1.*"
+
+// kept is a topic that no plan deletes. Without any topic a classic client of librdkafka leaves its
+// group, and then no record tells of it.
+const kept = "t-1-kept"
 
 // pollingInterval is the max.poll.interval.ms of Java's clients.
 const pollingInterval = 8 * time.Second
 
-func (j *judge) start(machine *jvm.Process, client string, g *judged, settings []string) {
-	g.members++
-	requests := [][]string{{"in", g.id}, {"set", "metadata.max.age.ms", "1000"}, {"set", "max.poll.interval.ms", fmt.Sprint(pollingInterval.Milliseconds())}}
-	for pair := range slices.Chunk(settings, 2) {
-		requests = append(requests, append([]string{"set"}, pair...))
+// javaGroups are groups of Kafka's own clients, all in one virtual machine.
+func (j *judge) javaGroups() {
+	machine, err := j.StartMember(j.t.Context(), "GroupMembers", "many", "java")
+	require.NoError(j.t, err)
+	by := func(assignor string) []string {
+		return []string{"partition.assignment.strategy", "org.apache.kafka.clients.consumer." + assignor + "Assignor"}
 	}
-	join := "start"
-	if g.kind == groups.Share {
-		join = "share"
+	for _, c := range []clients{
+		{form: "classic range", kind: groups.Classic, settings: by("Range")},
+		{form: "classic range with racks", kind: groups.Classic, settings: by("Range"), racks: true},
+		{form: "classic round robin, static", kind: groups.Classic, settings: by("RoundRobin"), static: true},
+		{form: "classic cooperative", kind: groups.Classic, settings: by("CooperativeSticky")},
+		{form: "classic with a pattern", kind: groups.Classic, join: []string{"match", pattern}},
+		{form: "consumer of Java", kind: groups.Consumer, settings: []string{"group.protocol", "consumer"}},
+		{form: "share of Java", kind: groups.Share, join: append([]string{"share"}, j.some()...)},
+	} {
+		if c.kind == groups.Share && j.is("4.0") {
+			continue
+		}
+		c.settings = append(c.settings, "metadata.max.age.ms", "1000", "retry.backoff.ms", "400", "max.poll.interval.ms", fmt.Sprint(pollingInterval.Milliseconds()))
+		j.start(c, func(group, client string) func(...string) {
+			tell := j.teller(machine, client)
+			tell("in", group)
+			tell("idle")
+			return tell
+		})
 	}
-	for _, r := range append(requests, append([]string{join}, g.topics...)) {
-		_, err := machine.Ask(append([]string{client}, r...)...)
+}
+
+func (j *judge) librdkafka() {
+	for _, c := range []clients{
+		{form: "classic of librdkafka", kind: groups.Classic, join: append([]string{"start", kept}, j.some()...)},
+		{form: "classic of librdkafka with racks", kind: groups.Classic, join: append([]string{"start", kept}, j.some()...), racks: true},
+		{form: "classic of librdkafka with a pattern", kind: groups.Classic, join: []string{"start", pattern}},
+		{form: "consumer of librdkafka", kind: groups.Consumer, settings: []string{"group.protocol", "consumer"}},
+	} {
+		j.start(c, func(group, client string) func(...string) {
+			m, err := j.StartLibrdkafka(j.t.Context(), group, client)
+			require.NoError(j.t, err)
+			return j.teller(m)
+		})
+	}
+}
+
+// start has two members join a new group.
+func (j *judge) start(c clients, newMember func(group, client string) (tell func(...string))) {
+	if c.join == nil {
+		c.join = append([]string{"start"}, j.some()...)
+	}
+	g := j.add(c.form, c.kind, c.join[1:])
+	for ; g.members < 2; g.members++ {
+		client := fmt.Sprintf("%s-%d", g.id, g.members)
+		tell := newMember(g.id, client)
+		// No client may take longer to notice something than the judge waits for the next rebalance.
+		tell("set", "reconnect.backoff.max.ms", "500")
+		if c.kind == groups.Classic {
+			tell("set", "heartbeat.interval.ms", fmt.Sprint(heartbeat.Milliseconds()))
+		}
+		for pair := range slices.Chunk(c.settings, 2) {
+			tell("set", pair[0], pair[1])
+		}
+		if c.racks {
+			tell("set", "client.rack", j.rackBut())
+		}
+		if c.static {
+			tell("set", "group.instance.id", client)
+		}
+		tell(c.join...)
+	}
+}
+
+// teller sends requests to a program, each with the same first words.
+func (j *judge) teller(p *jvm.Process, first ...string) func(...string) {
+	return func(words ...string) {
+		_, err := p.Ask(slices.Concat(first, words)...)
 		require.NoError(j.t, err)
 	}
 }
@@ -167,22 +226,38 @@ func (j *judge) start(machine *jvm.Process, client string, g *judged, settings [
 func (j *judge) applications() {
 	j.create(j.t, "out", []int32{1, 2})
 	for _, protocol := range []string{"classic", "streams"} {
+		if protocol == "streams" && j.Version() < "4.2" {
+			continue // the early client of 4.1 leaves and joins by itself
+		}
 		source := "source-of-" + protocol
 		j.create(j.t, source, j.pair(), j.pair())
 		g := j.add("application, "+protocol+" protocol", map[string]groups.Type{"classic": groups.Classic, "streams": groups.Streams}[protocol], []string{source})
 		app, err := j.NewStreamsMember(j.t.Context(), g.id, g.id+"-client")
-		require.NoError(j.t, errors.Join(err, app.Set("group.protocol", protocol), app.Start(realkafka.Count, "out", source)))
+		require.NoError(j.t, errors.Join(err, app.Set("group.protocol", protocol), app.Set("poll.ms", "500"), app.Start(realkafka.Count, "out", source)))
 		g.app, g.members = app, 1
 	}
 }
 
-func (j *judge) librdkafka() {
-	g := j.add("classic of librdkafka", groups.Classic, j.some())
-	for i := range 2 {
-		g.members++
-		m, err := j.StartLibrdkafka(j.t.Context(), g.id, fmt.Sprintf("%s-%d", g.id, i))
-		require.NoError(j.t, err)
-		_, err = m.Ask(append([]string{"start"}, g.topics...)...)
-		require.NoError(j.t, err)
-	}
+// connectWorker is a group of Kafka Connect with a connector.
+func (j *judge) connectWorker() {
+	g := j.add("Kafka Connect", groups.Classic, nil)
+	g.members = 1
+	ports, err := realkafka.FreePorts(1)
+	require.NoError(j.t, err)
+	worker, err := j.StartMember(j.t.Context(), "ConnectWorker", g.id, g.id+"-worker", fmt.Sprint(ports[0]))
+	require.NoError(j.t, err)
+	tell := j.teller(worker)
+	tell("set", "session.timeout.ms", "60000")
+	tell("set", "plugin.discovery", "service_load") // to scan all jars takes long
+	tell("start")
+	eventually(j.t, "the worker takes a connector", func() error {
+		_, err := worker.Ask("connector", "idle", "2")
+		return err
+	})
+	eventually(j.t, "its tasks run", func() error {
+		if n, err := worker.Ask("running", "idle"); n != "2" {
+			return errors.Join(err, fmt.Errorf("%q do", n))
+		}
+		return nil
+	})
 }

@@ -3,7 +3,7 @@
 package e2e
 
 import (
-	"errors"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/whatif"
 )
 
@@ -31,9 +31,13 @@ func (j *judge) kinds() []string {
 	if *onlyOfKinds != "" {
 		return strings.Split(*onlyOfKinds, ",")
 	}
-	all := []string{
-		"reassign", "reassign", "within", "within", "add", "add", "delete", "delete", "create", "create-unread",
-		"rack", "restart", "rolling", "unregister", "unregister-stopped", "coordinator", "add-stopped", "reassign-cordoned",
+	quick := []string{
+		"reassign", "reassign", "reassign", "within", "reassign-cordoned", "add", "add", "add",
+		"delete", "create", "create-matched", "create-unread", "coordinator",
+	}
+	all := append([]string{"rack", "restart", "unregister", "unregister-stopped", "add-stopped"}, quick...)
+	if *drawnSeeds > 0 {
+		all = append(all, slices.Repeat(append(quick, "restart", "rolling-racks", "replace", "add-recreated"), 2)...)
 	}
 	j.random.Shuffle(len(all), func(a, b int) { all[a], all[b] = all[b], all[a] })
 	// What nobody noticed is noticed when a coordinator moves.
@@ -41,12 +45,12 @@ func (j *judge) kinds() []string {
 	if *drawnSeeds == 0 {
 		return all[:12] // so that the other tests have time, too
 	}
-	return append(all, "grow-application", "grow-application") // which do not run again
+	return append(all, "upgrade", "rollback", "grow-application", "grow-application") // which do not run again
 }
 
 // draw makes a plan of a kind; nil if the release or the cluster has none.
 func (j *judge) draw(kind string) *drawn {
-	broker := 1 + j.random.Int32N(3)
+	broker := j.brokers[j.random.IntN(len(j.brokers))]
 	topic := j.topics[j.random.IntN(len(j.topics))]
 	switch kind {
 	case "reassign", "within":
@@ -56,11 +60,12 @@ func (j *judge) draw(kind string) *drawn {
 	case "add":
 		return j.grow(topic, len(j.details(topic).Partitions)+j.random.IntN(4)-1) // not always more
 	case "add-stopped":
-		require.NoError(j.t, j.StopBroker(broker))
-		j.quiet()
+		j.takeDown(broker)
 		d := j.grow(topic, len(j.details(topic).Partitions)+1)
 		d.after = func() { j.startAgain(broker) }
 		return d
+	case "add-recreated":
+		return j.drawGrownAgain()
 	case "grow-application":
 		return j.drawGrownApplication()
 	case "delete":
@@ -68,14 +73,30 @@ func (j *judge) draw(kind string) *drawn {
 	case "create":
 		return j.drawCreated()
 	case "create-unread":
-		j.unread++
-		return j.makeTopic(fmt.Sprintf("unread-%d", j.unread), 1)
-	case "rack", "restart", "rolling":
-		return j.drawRestarts(kind, broker)
+		return j.makeTopic(fmt.Sprint("unread-", j.number), 1)
+	case "create-matched":
+		return j.makeTopic(fmt.Sprint("t-1-", j.number), 2)
+	case "restart":
+		return j.drawRestarts(broker)
+	case "rolling":
+		return j.drawRestarts(j.shuffled()...)
+	case "rack":
+		return j.drawRacks(broker)
+	case "rolling-racks":
+		return j.drawRacks(j.shuffled()...)
+	case "replace":
+		return j.drawReplaced(broker)
+	case "upgrade":
+		return j.drawUpgrade()
+	case "rollback":
+		return j.drawRollback()
 	case "unregister", "unregister-stopped":
 		return j.drawUnregistered(kind, broker)
+	case "coordinator", "coordinator-stale":
+		return j.drawCoordinator()
 	}
-	return j.drawCoordinator()
+	j.t.Fatalf("there are no plans of the kind %q", kind)
+	return nil
 }
 
 func (j *judge) grow(topic string, count int) *drawn {
@@ -83,6 +104,23 @@ func (j *judge) grow(topic string, count int) *drawn {
 		changes:  []whatif.Change{{Kind: whatif.AddPartitions, Topic: topic, Partitions: int32(count)}},
 		carryOut: func() error { return j.tool("TopicCommand --alter --topic %s --partitions %d", topic, count) },
 	}
+}
+
+// drawGrownAgain adds a partition that a former topic of that name had, with a later leader epoch.
+func (j *judge) drawGrownAgain() *drawn {
+	topic := fmt.Sprint("t-1-", j.number)
+	do := func(d *drawn) {
+		require.NoError(j.t, d.carryOut())
+		j.quiet()
+	}
+	do(j.makeTopic(topic, 2))
+	do(j.moveTo(topic, 1, without(j.brokers, []int32{j.details(topic).Partitions[1].Leader})))
+	do(j.deleteTopic(topic))
+	j.rest = usualRest
+	do(j.makeTopic(topic, 1))
+	d := j.grow(topic, 2)
+	d.after = func() { do(j.deleteTopic(topic)); j.rest = usualRest } // else nothing is certain of its readers any more
+	return d
 }
 
 // drawGrownApplication gives the source of an application another partition, with which it ends.
@@ -107,7 +145,7 @@ func (j *judge) makeTopic(topic string, count int) *drawn {
 
 // drawCreated creates a topic that groups wait for, or one that exists.
 func (j *judge) drawCreated() *drawn {
-	if j.random.IntN(4) == 0 {
+	if j.random.IntN(4) == 0 || len(j.waited) == 0 {
 		return j.makeTopic(j.topics[0], 2)
 	}
 	topic := j.waited[0]
@@ -118,57 +156,15 @@ func (j *judge) drawCreated() *drawn {
 func (j *judge) drawDeleted(topic string) *drawn {
 	j.topics = slices.DeleteFunc(j.topics, func(t string) bool { return t == topic })
 	j.waited = append(j.waited, topic)
+	return j.deleteTopic(topic)
+}
+
+func (j *judge) deleteTopic(topic string) *drawn {
+	j.rest = 2 * pollingInterval // for which clients try to commit offsets of the topic
 	return &drawn{
 		changes:  []whatif.Change{{Kind: whatif.DeleteTopic, Topic: topic}},
 		carryOut: func() error { return j.tool("TopicCommand --delete --topic %s", topic) },
 	}
-}
-
-// drawRestarts restarts a broker, in another rack or not, or all of them in turn.
-func (j *judge) drawRestarts(kind string, first int32) *drawn {
-	d, brokers := &drawn{}, []int32{first}
-	if kind == "rolling" {
-		brokers = j.BrokerIDs()
-	}
-	var options []realkafka.StartOption
-	for _, broker := range brokers {
-		id := kafka.NodeID(broker)
-		change := whatif.Change{Kind: whatif.RestartBroker, Broker: &id}
-		if kind == "rack" {
-			rack := fmt.Sprintf("rack-%d", 5+j.random.IntN(100))
-			change = whatif.Change{Kind: whatif.Rack, Broker: &id, Rack: &rack}
-			options = append(options, realkafka.WithRack(rack))
-		}
-		d.changes = append(d.changes, change)
-	}
-	d.carryOut = func() error {
-		for _, broker := range brokers {
-			require.NoError(j.t, j.StopBroker(broker))
-			j.startAgain(broker, options...)
-		}
-		return nil
-	}
-	return d
-}
-
-// drawUnregistered takes back the registration of a broker, which is stopped by the plan or was before.
-func (j *judge) drawUnregistered(kind string, broker int32) *drawn {
-	id := kafka.NodeID(broker)
-	d := &drawn{changes: []whatif.Change{{Kind: whatif.UnregisterBroker, Broker: &id}}}
-	if kind == "unregister-stopped" {
-		require.NoError(j.t, j.StopBroker(broker))
-		j.quiet()
-		j.away = broker
-	} else {
-		d.after = func() { j.startAgain(broker) }
-	}
-	d.carryOut = func() error {
-		if kind != "unregister-stopped" {
-			require.NoError(j.t, j.StopBroker(broker))
-		}
-		return j.tool("ClusterTool unregister --id %d", broker)
-	}
-	return d
 }
 
 // drawMove moves one of a partition's replicas to the broker that has none, from
@@ -179,7 +175,7 @@ func (j *judge) drawMove(within bool) *drawn {
 	j.random.Shuffle(len(names), func(a, b int) { names[a], names[b] = names[b], names[a] })
 	for _, topic := range names {
 		for _, p := range j.details(topic).Partitions.Sorted() {
-			other := without(j.BrokerIDs(), p.Replicas)
+			other := without(j.brokers, p.Replicas)
 			for at := range p.Replicas {
 				if len(other) > 0 && (racks[p.Replicas[at]] == racks[other[0]]) == within {
 					replicas := slices.Clone(p.Replicas)
@@ -193,30 +189,44 @@ func (j *judge) drawMove(within bool) *drawn {
 }
 
 func (j *judge) moveTo(topic string, partition int32, replicas []int32) *drawn {
-	plan := fmt.Appendf(nil, `{"version":1,"partitions":[{"topic":%q,"partition":%d,"replicas":%s}]}`,
-		topic, partition, strings.ReplaceAll(fmt.Sprint(replicas), " ", ","))
+	return j.moveAll(newReplicas{topic, partition, replicas})
+}
+
+// newReplicas is an element of a file for kafka-reassign-partitions.
+type newReplicas struct {
+	Topic     string  `json:"topic"`
+	Partition int32   `json:"partition"`
+	Replicas  []int32 `json:"replicas"`
+}
+
+func (j *judge) moveAll(moves ...newReplicas) *drawn {
+	plan, err := json.Marshal(map[string]any{"version": 1, "partitions": moves})
+	require.NoError(j.t, err)
 	return &drawn{
 		changes:  []whatif.Change{{Kind: whatif.Reassign, Plan: plan}},
-		carryOut: func() error { return j.execute(plan, topic, partition) },
+		carryOut: func() error { return j.execute(plan, moves) },
 	}
 }
 
 // execute carries a reassignment out and waits until it is over.
-func (j *judge) execute(plan []byte, topic string, partition int32) error {
+func (j *judge) execute(plan []byte, moves []newReplicas) error {
 	file := filepath.Join(j.t.TempDir(), "plan.json")
 	require.NoError(j.t, os.WriteFile(file, plan, 0o600))
 	if err := j.tool("reassign.ReassignPartitionsCommand --execute --reassignment-json-file %s", file); err != nil {
 		return err
 	}
-	eventually(j.t, "the partition has moved", func() error {
-		var set kadm.TopicsSet
-		set.Add(topic, partition)
+	var set kadm.TopicsSet
+	for _, m := range moves {
+		set.Add(m.Topic, m.Partition)
+	}
+	eventually(j.t, "the partitions have moved", func() error {
 		running, err := j.admin.ListPartitionReassignments(within(j.t), set)
 		if err == nil && len(running) > 0 {
 			err = fmt.Errorf("%v", running)
 		}
 		return err
 	})
+	j.awaitLeaders()
 	return nil
 }
 
@@ -225,33 +235,27 @@ func (j *judge) drawCordoned(broker int32) *drawn {
 	if j.Version() < "4.3" {
 		return nil
 	}
-	const entity = "ConfigCommand --alter --entity-type brokers --entity-name %d %s cordoned.log.dirs%s"
-	require.NoError(j.t, j.tool(entity, broker, "--add-config", "=*"))
-	j.quiet()
 	for _, topic := range j.topics {
 		for _, p := range j.details(topic).Partitions.Sorted() {
 			if !slices.Contains(p.Replicas, broker) {
+				j.cordon(broker, "*")
 				d := j.moveTo(topic, p.Partition, append(slices.Clone(p.Replicas), broker))
-				carryOut := d.carryOut
-				d.carryOut = func() error {
-					err := carryOut()
-					require.NoError(j.t, j.tool(entity, broker, "--delete-config", ""))
-					j.awaitUncordoned(kafka.NodeID(broker))
-					return err
-				}
+				d.after = func() { j.cordon(broker, "") }
 				return d
 			}
 		}
 	}
-	require.NoError(j.t, j.tool(entity, broker, "--delete-config", ""))
-	j.awaitUncordoned(kafka.NodeID(broker))
 	return nil
 }
 
-// awaitUncordoned waits until the broker has told the controller, and the sidecar knows.
-func (j *judge) awaitUncordoned(id kafka.NodeID) {
-	eventually(j.t, "the broker takes replicas again", func() error {
-		if b, _ := j.all.View().Image.Cluster().Broker(id); len(b.CordonedLogDirs) > 0 {
+// cordon sets cordoned.log.dirs, and waits until the broker has told the controller, and the sidecar knows.
+//
+// A broker that starts takes its settings from its last snapshot, and looks again only if the log still has one
+// of them. So another setting stays: else a snapshot of the wrong moment cordons the broker after each restart.
+func (j *judge) cordon(broker int32, directories string) {
+	j.alterConfig(j.t, kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker), map[string]string{"cordoned.log.dirs": directories, "log.cleaner.backoff.ms": "15000"})
+	eventually(j.t, "the controller knows what is cordoned", func() error {
+		if b, _ := j.all.View().Image.Cluster().Broker(kafka.NodeID(broker)); (len(b.CordonedLogDirs) > 0) != (directories != "") {
 			return fmt.Errorf("cordoned are %v", b.CordonedLogDirs)
 		}
 		return nil
@@ -269,7 +273,13 @@ func (j *judge) drawCoordinator() *drawn {
 		carryOut: func() error { j.coordinateAt(j.t, partition, broker, p.ISR); return nil },
 	}
 	if away := j.away; away != 0 {
-		d.after, j.away = func() { j.startAgain(away) }, 0
+		j.away = 0
+		d.after = func() {
+			j.startAgain(away)
+			// The move took its replica. With two, the next broker that stops could end all writes.
+			replicas := append([]int32{broker}, without(j.brokers, []int32{broker})...)
+			require.NoError(j.t, j.moveTo(kafka.OffsetsTopic, partition, replicas).carryOut())
+		}
 	}
 	return d
 }
@@ -295,23 +305,4 @@ func (j *judge) details(topic string) kadm.TopicDetail {
 	require.NoError(j.t, err)
 	require.NoError(j.t, topics[topic].Err, topic)
 	return topics[topic]
-}
-
-// startAgain starts a broker and waits until it is in every ISR, and the preferred replicas lead.
-func (j *judge) startAgain(broker int32, options ...realkafka.StartOption) {
-	require.NoError(j.t, j.StartBroker(broker, options...))
-	eventually(j.t, "all is as it was", func() error {
-		topics, err := j.admin.ListTopicsWithInternal(within(j.t))
-		if err != nil {
-			return err
-		}
-		for name, topic := range topics {
-			for _, p := range topic.Partitions {
-				if len(p.ISR) < len(p.Replicas) || p.Leader != p.Replicas[0] {
-					err = errors.Join(err, fmt.Errorf("%s-%d: leader %d, %v of %v", name, p.Partition, p.Leader, p.ISR, p.Replicas))
-				}
-			}
-		}
-		return err
-	})
 }

@@ -5,6 +5,7 @@ package e2e
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -15,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -28,6 +29,7 @@ var (
 	firstSeed   = flag.Uint64("seed", 20261130, "from which the first cluster of TestPredictions is drawn; each other has the next one")
 	drawnSeeds  = flag.Int("clusters", 0, "how many clusters TestPredictions draws for each release; 0 for one of the newest, with a part of the plans")
 	onlyOfKinds = flag.String("plans", "", "kinds of plans that TestPredictions draws, separated by commas; empty for all")
+	scoresDir   = flag.String("scores", "", "a directory in which TestPredictions keeps the score of each cluster; those that it finds there are not drawn again")
 )
 
 // TestPredictions holds what a sidecar predicts of plans against what Kafka does
@@ -35,7 +37,7 @@ var (
 // often, and with which hash a group ends. Clusters, groups and plans are drawn
 // from a seed, which a failure names.
 func TestPredictions(t *testing.T) {
-	total := newScore()
+	total := score{}
 	for _, version := range versions(t) {
 		if *drawnSeeds == 0 && version != jvm.Newest {
 			continue // one release shows it; that releases compare alike, TestHashes does
@@ -43,10 +45,9 @@ func TestPredictions(t *testing.T) {
 		for i := range uint64(max(*drawnSeeds, 1)) {
 			seed := *firstSeed + i
 			t.Run(fmt.Sprintf("%s/seed-%d", version, seed), func(t *testing.T) {
-				j := newJudge(t, version, seed, total)
-				for number, kind := range j.kinds() {
-					j.plan(number+1, kind)
-				}
+				s := keptScore(t, func() score { return newJudge(t, version, seed).run() })
+				total.add(s)
+				require.Zero(t, s.mismatches(), "%s", s)
 			})
 		}
 	}
@@ -56,38 +57,48 @@ func TestPredictions(t *testing.T) {
 // judge is a cluster with its groups, and how well they were predicted.
 type judge struct {
 	*world
-	t      *testing.T
-	seed   uint64
-	random *rand.Rand
-	score  *score
-	tools  *jvm.Process // Kafka's own
-	pulses *pulses
-	groups []*judged
-	topics []string      // that groups read, while they exist
-	waited []string      // that groups subscribe to and do not exist
-	unread int           // topics that nobody reads
-	away   int32         // a broker that is stopped and unregistered, or 0
-	rest   time.Duration // without a rebalance, after which no more is to come
+	t             *testing.T
+	seed          uint64
+	random        *rand.Rand
+	score         score
+	tools         *jvm.Process // Kafka's own
+	pulses        *pulses
+	groups        []*judged
+	topics        []string      // that groups read, while they exist
+	waited        []string      // that groups subscribe to and do not exist
+	number        int           // of the plan under way
+	away          int32         // a broker that is stopped and unregistered, or 0
+	rest          time.Duration // without a rebalance, after which no more is to come
+	brokers       []int32       // without those that were replaced
+	release       string        // that the brokers run now
+	leadersReturn bool          // auto.leader.rebalance.enable
 }
 
-func newJudge(t *testing.T, version string, seed uint64, total *score) *judge {
+const usualRest = 6 * heartbeat
+
+func newJudge(t *testing.T, version string, seed uint64) *judge {
 	random := rand.New(rand.NewPCG(seed, 2))
 	racks := [][]string{{"rack-1", "rack-1", "rack-2"}, {"rack-1", "rack-2", "rack-3"}, {"rack-1", "", "rack-2"}}[random.IntN(3)]
 	minISR := 1 + random.IntN(2) // with 2, a replica that leaves the ISR goes to the ELR (KIP-966)
-	j := &judge{t: t, seed: seed, random: random, score: total}
+	elr := min(random.IntN(3), 1)
+	j := &judge{t: t, seed: seed, random: random, score: score{}, release: version, rest: usualRest, leadersReturn: random.IntN(3) > 0}
 	j.world = newWorld(t, realkafka.Config{
 		Version: version, Controllers: 1, Racks: racks,
+		FormatOptions: []string{"--feature", fmt.Sprint("eligible.leader.replicas.version=", elr)},
 		Properties: map[string]string{
 			"min.insync.replicas": fmt.Sprint(minISR),
 			// Java's clients would make a topic again that is deleted.
 			"auto.create.topics.enable": "false",
 			// The leaders return soon, and not after five minutes.
-			"auto.leader.rebalance.enable": "true", "leader.imbalance.check.interval.seconds": "3",
+			"auto.leader.rebalance.enable": fmt.Sprint(j.leadersReturn), "leader.imbalance.check.interval.seconds": "3",
+			// A broker that stands still on a busy machine must not be fenced, or leave an ISR: no plan has that.
+			"broker.session.timeout.ms": "15000", "replica.lag.time.max.ms": "30000",
 			// A member that waits for a broker must not be missed.
 			"group.consumer.session.timeout.ms": "60000", "group.share.session.timeout.ms": "60000", "group.streams.session.timeout.ms": "60000",
 		},
 	})
-	t.Logf("racks %q, min.insync.replicas %d", racks, minISR)
+	t.Logf("racks %q, min.insync.replicas %d, eligible.leader.replicas.version %d, auto.leader.rebalance.enable %t", racks, minISR, elr, j.leadersReturn)
+	j.brokers = j.BrokerIDs()
 	var err error
 	j.tools, err = jvm.StartProcess(t.Context(), version, "Tools", filepath.Join(t.TempDir(), "tools.log"), []string{"-XX:TieredStopAtLevel=1", "-Xmx128m"})
 	require.NoError(t, err)
@@ -103,37 +114,47 @@ func (j *judge) tool(line string, values ...any) error {
 	return err
 }
 
-// plan predicts one plan, carries it out, and compares.
-func (j *judge) plan(number int, kind string) {
-	begin := time.Now()
-	j.rest = 6 * heartbeat
-	d := j.draw(kind)
-	if d == nil {
-		return
+// run judges all plans of the cluster.
+func (j *judge) run() score {
+	for _, kind := range j.kinds() {
+		begin := time.Now()
+		j.number++
+		d := j.draw(kind)
+		if d == nil {
+			j.score.count(notDrawn, kind)
+			continue
+		}
+		result := j.plan(kind, d)
+		if j.rest = usualRest; d.after != nil {
+			d.after()
+			j.quiet()
+		}
+		j.t.Logf("%5.1f s  plan %2d  %-18s  %s", time.Since(begin).Seconds(), j.number, kind, result)
 	}
+	return j.score
+}
+
+// plan predicts one plan, carries it out, and compares. It says what came of it.
+func (j *judge) plan(kind string, d *drawn) string {
 	text, err := json.Marshal(d.changes)
 	require.NoError(j.t, err)
 	predicted, refused := j.predict(text)
-	before := j.now()
+	before := j.now(d.changes)
 	said := d.carryOut()
-	name := fmt.Sprintf("seed %d, plan %d (%s) %s", j.seed, number, kind, text)
-	j.score.plans[kind]++
-	if !assert.Equal(j.t, said != nil, refused != "", "%s: Kafka says %v, and whatif %q", name, said, refused) || said != nil {
-		j.t.Logf("%s: refused: %s", name, refused)
-		return
-	}
-	if kind == "delete" {
-		j.rest = 2 * pollingInterval // for which clients try to commit offsets of the topic
+	j.score.countPlan(kind, d.changes)
+	switch {
+	case (said != nil) != (refused != ""):
+		j.report(&mismatch{refusalDiffers, fmt.Sprintf("Kafka says %v, and whatif %q", said, refused)}, before, "")
+		j.quiet()
+		return "refused by one"
+	case said != nil:
+		j.score.count(plans, "refused by both")
+		return "refused: " + strings.TrimSpace(refused)
 	}
 	j.all.awaitCaughtUp(j.t)
 	j.awaitCertain(predicted, before.rebalances)
 	j.quiet()
-	result := j.compare(name, d.changes, predicted, before)
-	j.t.Logf("%5.1f s  %s  %.300s", time.Since(begin).Seconds(), result, name)
-	if d.after != nil {
-		d.after()
-		j.quiet()
-	}
+	return fmt.Sprintf("%2d groups predicted, %2d rebalanced  %.200s", len(predicted), j.compare(predicted, before), text)
 }
 
 // predict asks the sidecar, by HTTP. It says why if it refuses the plan.
@@ -158,18 +179,19 @@ func (j *judge) predict(plan []byte) (predicted map[string]api.Prediction, refus
 }
 
 // quiet waits until no group has rebalanced for some heartbeats, and the sidecar
-// has read all of both logs.
+// has read all of both logs. Time alone does not tell: a new coordinator may load for long.
 func (j *judge) quiet() {
 	last, since := -1, time.Now()
+	var answered func() error
 	eventually(j.t, "nothing happens any more", func() error {
 		all, err := j.log.all()
 		if err != nil {
 			return err
 		}
 		if n := len(all) + j.log.countGenerations(); n != last {
-			last, since = n, time.Now()
+			last, since, answered = n, time.Now(), j.pulses.answered(5)
 		}
-		if err := j.all.caughtUp(); err != nil {
+		if err := errors.Join(j.all.caughtUp(), answered()); err != nil {
 			return err
 		}
 		if rest := time.Since(since); rest < j.rest {
@@ -194,9 +216,17 @@ func (j *judge) shown() error {
 	return nil
 }
 
-func (j *judge) now() clusterBefore {
+// clusterBefore is the cluster as it was before the changes of a plan.
+type clusterBefore struct {
+	*pipeline.View
+	changes    []whatif.Change
+	rebalances map[string]int // of each group until then
+	owners     map[string]owners
+}
+
+func (j *judge) now(changes []whatif.Change) *clusterBefore {
 	v := j.all.View()
-	now := clusterBefore{image: v.Image, rebalances: map[string]int{}, owners: map[string]owners{}}
+	now := &clusterBefore{View: v, changes: changes, rebalances: map[string]int{}, owners: map[string]owners{}}
 	for _, g := range j.groups {
 		now.rebalances[g.id] = len(j.log.rebalances(g.id))
 		if shown, ok := v.Group(g.id); ok {
@@ -209,18 +239,18 @@ func (j *judge) now() clusterBefore {
 // awaitCertain waits until what is certain has come, but not for ever: else it is a
 // wrong prediction.
 func (j *judge) awaitCertain(predicted map[string]api.Prediction, before map[string]int) {
-	end := time.Now().Add(30 * time.Second)
+	end := time.Now().Add(time.Minute)
 	eventually(j.t, "what is certain comes", func() error {
 		for _, g := range j.groups {
-			p, n := predicted[g.id], len(j.log.rebalances(g.id))-before[g.id]
-			come := p.Bump != whatif.Certain || n >= p.Bumps.Min
+			p, came := predicted[g.id], j.log.rebalances(g.id)[before[g.id]:]
+			come := len(came) >= p.Bumps.Min && !endsOtherwise(p, came)
 			if p.Ends && g.app != nil {
 				ended, err := g.ended()
 				require.NoError(j.t, err)
 				come = ended
 			}
 			if !come && time.Now().Before(end) {
-				return fmt.Errorf("%s rebalanced %d times, predicted %+v\n%s", g.id, n, p, j.all.text(g.id, 0))
+				return fmt.Errorf("%s rebalanced %d times, predicted %+v\n%s", g.id, len(came), p, j.all.text(g.id, 0))
 			}
 		}
 		return nil

@@ -29,7 +29,8 @@ func versions(t *testing.T) []string {
 	}
 	asked := strings.Split(*releases, ",")
 	for _, v := range asked {
-		require.Contains(t, jvm.Versions(), v, "a release that the project is tested against")
+		sameLine := func(known string) bool { return strings.HasPrefix(v, known[:strings.LastIndex(known, ".")+1]) }
+		require.True(t, slices.ContainsFunc(jvm.Versions(), sameLine), "%s is none of %v, and no other patch of them", v, jvm.Versions())
 	}
 	return asked
 }

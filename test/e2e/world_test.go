@@ -139,12 +139,16 @@ func (w *world) leader(t testing.TB, topic string, partition int32) int32 {
 // and returns it. Nothing but the partition of __consumer_offsets is touched.
 func (w *world) moveCoordinator(t testing.TB, partition int32) int32 {
 	t.Helper()
-	topics, err := w.admin.ListTopics(within(t), kafka.OffsetsTopic)
-	require.NoError(t, err)
-	p := topics[kafka.OffsetsTopic].Partitions[partition]
-	require.NoError(t, p.Err)
+	var p kadm.PartitionDetail
+	eventually(t, "another replica is in sync", func() error { // its broker may have just started
+		topics, err := w.admin.ListTopics(within(t), kafka.OffsetsTopic)
+		require.NoError(t, err)
+		if p = topics[kafka.OffsetsTopic].Partitions[partition]; len(p.ISR) < 2 {
+			return fmt.Errorf("the partition is %+v", p)
+		}
+		return p.Err
+	})
 	at := slices.IndexFunc(p.ISR, func(id int32) bool { return id != p.Leader })
-	require.GreaterOrEqual(t, at, 0, "another replica in sync: %+v", p)
 	// Only the replicas that are in sync: another may be unregistered.
 	w.coordinateAt(t, partition, p.ISR[at], p.ISR)
 	return p.ISR[at]

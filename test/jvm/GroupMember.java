@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -24,6 +25,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  *   java GroupMember BOOTSTRAP GROUP CLIENT_ID
  *
  *   set KEY VALUE      a property of the next start
+ *   idle               from the next start on it takes little processor time: polls are long, and a consumer fetches nothing
  *   start TOPIC...     joins the group
  *   match PATTERN      joins it with a regular expression
  *   share TOPIC...     joins a share group
@@ -31,6 +33,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  *   busy MS            a message takes so long: the client does not poll meanwhile
  *   revoking MS        from now on the application needs so long to give up partitions
  *   rebalance REASON   asks for a rebalance
+ *   journal FILE MS    each message takes so long; FILE gets "NOW PARTITION TIMESTAMP" of it, and with 0 of a new partition
  *   stop               leaves the group
  *
  * When the input ends the program ends at once, as if it crashed.
@@ -40,6 +43,9 @@ public class GroupMember {
     private final BlockingQueue<Runnable> wishes = new LinkedBlockingQueue<>(); // a client is for one thread
     private volatile long revoking;
     private volatile boolean ended;
+    private PrintStream journal;
+    private long work;
+    private volatile boolean idle;
     private Thread poller;
     private Consumer<String, String> consumer;
 
@@ -69,6 +75,7 @@ public class GroupMember {
     void answer(String request, List<String> words) throws Exception {
         switch (request) {
             case "set" -> properties.put(words.get(0), words.get(1));
+            case "idle" -> idle = true;
             case "start" -> consume(c -> c.subscribe(words, listener()));
             case "match" -> consume(c -> c.subscribe(Pattern.compile(words.get(0)), listener()));
             case "share" -> share(words);
@@ -76,6 +83,10 @@ public class GroupMember {
             case "busy" -> wishes.add(() -> sleep(Long.parseLong(words.get(0))));
             case "revoking" -> revoking = Long.parseLong(words.get(0));
             case "rebalance" -> wishes.add(() -> consumer.enforceRebalance(String.join(" ", words)));
+            case "journal" -> {
+                journal = new PrintStream(words.get(0));
+                work = Long.parseLong(words.get(1));
+            }
             case "stop" -> {
                 ended = true;
                 poller.join();
@@ -88,13 +99,24 @@ public class GroupMember {
         KafkaConsumer<String, String> started = new KafkaConsumer<>(properties);
         consumer = started;
         subscribe.accept(started);
-        poll(() -> started.poll(Duration.ofMillis(100)), started);
+        poll(() -> started.poll(pollTimeout()).forEach(message -> {
+            note(message.partition(), message.timestamp());
+            sleep(work);
+        }), started);
+    }
+
+    private void note(int partition, long timestamp) {
+        if (journal != null) journal.println(System.currentTimeMillis() + " " + partition + " " + timestamp);
     }
 
     private void share(List<String> topics) {
         KafkaShareConsumer<String, String> started = new KafkaShareConsumer<>(properties);
         started.subscribe(topics);
-        poll(() -> started.poll(Duration.ofMillis(100)), started);
+        poll(() -> started.poll(pollTimeout()), started);
+    }
+
+    private Duration pollTimeout() {
+        return Duration.ofMillis(idle ? 1000 : 100);
     }
 
     private void poll(Runnable once, AutoCloseable client) {
@@ -120,7 +142,10 @@ public class GroupMember {
             }
 
             @Override
-            public void onPartitionsAssigned(Collection<TopicPartition> partitions) { }
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+                partitions.forEach(p -> note(p.partition(), 0));
+                if (idle) consumer.pause(partitions);
+            }
         };
     }
 

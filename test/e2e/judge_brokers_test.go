@@ -1,0 +1,166 @@
+//go:build e2e && unix
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/whatif"
+)
+
+// drawRestarts restarts brokers in turn.
+func (j *judge) drawRestarts(brokers ...int32) *drawn {
+	var changes []whatif.Change
+	for _, broker := range brokers {
+		changes = append(changes, whatif.Change{Kind: whatif.RestartBroker, Broker: new(kafka.NodeID(broker))})
+	}
+	return j.restarts(changes)
+}
+
+// drawRacks restarts brokers in turn, each in another rack.
+func (j *judge) drawRacks(brokers ...int32) *drawn {
+	var changes []whatif.Change
+	for _, broker := range brokers {
+		rack := j.rackBut(j.racksNow()[broker])
+		changes = append(changes, whatif.Change{Kind: whatif.Rack, Broker: new(kafka.NodeID(broker)), Rack: &rack})
+	}
+	return j.restarts(changes)
+}
+
+// rackBut is one of a few racks, so that brokers and clients often share one.
+func (j *judge) rackBut(not ...string) string {
+	racks := without([]string{"rack-1", "rack-2", "rack-3"}, not)
+	return racks[j.random.IntN(len(racks))]
+}
+
+func (j *judge) restarts(changes []whatif.Change) *drawn {
+	return &drawn{changes: changes, carryOut: func() error {
+		for _, c := range changes {
+			var options []realkafka.StartOption
+			if c.Rack != nil {
+				options = append(options, realkafka.WithRack(*c.Rack))
+			}
+			require.NoError(j.t, j.StopBroker(int32(*c.Broker)))
+			j.startAgain(int32(*c.Broker), options...)
+		}
+		return nil
+	}}
+}
+
+// drawUpgrade rolls the brokers to the newest release. From 4.2 on that is a rolling restart like any other.
+func (j *judge) drawUpgrade() *drawn {
+	if j.release == jvm.Newest {
+		return nil
+	}
+	d := j.rollTo(jvm.Newest)
+	for _, from := range []string{"4.0", "4.1"} {
+		if j.is(from) {
+			d.changes = []whatif.Change{{Kind: whatif.Upgrade, From: from}}
+		}
+	}
+	return d
+}
+
+// drawRollback takes an upgrade from 4.0 back.
+func (j *judge) drawRollback() *drawn {
+	if !j.is("4.0") || j.release != jvm.Newest {
+		return nil
+	}
+	d := j.rollTo(j.Version())
+	d.changes = []whatif.Change{{Kind: whatif.Downgrade, To: "4.0"}}
+	return d
+}
+
+func (j *judge) rollTo(release string) *drawn {
+	j.release = release
+	for _, broker := range j.brokers {
+		require.NoError(j.t, j.Release(broker, release))
+	}
+	return j.drawRestarts(j.shuffled()...)
+}
+
+// drawReplaced starts a new broker. The plan gives it all replicas of an old one, and unregisters that.
+func (j *judge) drawReplaced(old int32) *drawn {
+	added, err := j.AddBroker(realkafka.WithRack(j.rackBut()))
+	require.NoError(j.t, err)
+	j.brokers[slices.Index(j.brokers, old)] = added
+	j.quiet()
+	topics, err := j.admin.ListTopicsWithInternal(within(j.t))
+	require.NoError(j.t, err)
+	var moves []newReplicas
+	for _, topic := range topics.Sorted() {
+		for _, p := range topic.Partitions.Sorted() {
+			if at := slices.Index(p.Replicas, old); at >= 0 {
+				moves = append(moves, newReplicas{p.Topic, p.Partition, slices.Replace(slices.Clone(p.Replicas), at, at+1, added)})
+			}
+		}
+	}
+	move, unregister := j.moveAll(moves...), j.drawUnregistered("unregister", old)
+	return &drawn{
+		changes:  slices.Concat(move.changes, unregister.changes),
+		carryOut: func() error { return errors.Join(move.carryOut(), unregister.carryOut()) },
+	}
+}
+
+// drawUnregistered takes back the registration of a broker, which is stopped by the plan or was before.
+func (j *judge) drawUnregistered(kind string, broker int32) *drawn {
+	id := kafka.NodeID(broker)
+	d := &drawn{changes: []whatif.Change{{Kind: whatif.UnregisterBroker, Broker: &id}}}
+	if kind == "unregister-stopped" {
+		j.takeDown(broker)
+		j.away = broker
+	} else {
+		d.after = func() { j.startAgain(broker) }
+	}
+	d.carryOut = func() error {
+		if kind != "unregister-stopped" {
+			require.NoError(j.t, j.StopBroker(broker))
+		}
+		return j.tool("ClusterTool unregister --id %d", broker)
+	}
+	return d
+}
+
+// takeDown stops a broker before a plan, or kills it, and waits until it is fenced.
+func (j *judge) takeDown(broker int32) {
+	end := []func(int32) error{j.StopBroker, j.KillBroker}[j.random.IntN(2)]
+	require.NoError(j.t, end(broker))
+	eventually(j.t, "the broker is fenced", func() error {
+		if b, _ := j.all.View().Image.Cluster().Broker(kafka.NodeID(broker)); !b.Fenced {
+			return errors.New("it is not")
+		}
+		return nil
+	})
+	j.quiet()
+}
+
+// startAgain starts a broker and waits until it has its partitions back.
+func (j *judge) startAgain(broker int32, options ...realkafka.StartOption) {
+	require.NoError(j.t, j.StartBroker(broker, options...))
+	j.awaitLeaders()
+}
+
+// awaitLeaders waits until all replicas are in sync, and the preferred ones lead if the controller sees to that.
+func (j *judge) awaitLeaders() {
+	eventually(j.t, "all is as it was", func() error {
+		topics, err := j.admin.ListTopicsWithInternal(within(j.t))
+		if err != nil {
+			return err
+		}
+		for name, topic := range topics {
+			for _, p := range topic.Partitions {
+				if len(p.ISR) < len(p.Replicas) || j.leadersReturn && p.Leader != p.Replicas[0] {
+					err = errors.Join(err, fmt.Errorf("%s-%d: leader %d, %v of %v", name, p.Partition, p.Leader, p.ISR, p.Replicas))
+				}
+			}
+		}
+		return err
+	})
+}

@@ -14,6 +14,7 @@ type api struct {
 // newAPIs lists every API that is served, by key.
 func newAPIs() map[int16]api {
 	return byKey(
+		serve(1, 11, (*call).listOffsets),
 		serve(0, 13, (*call).metadata),
 		serve(1, 10, (*call).offsetFetch),
 		serve(0, 6, (*call).findCoordinator),

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"strings"
@@ -57,7 +58,7 @@ func (e *endpoint) feedGroups(n int) {
 func (e *endpoint) answered(b *testing.B, q kmsg.Request) int {
 	q.SetVersion(e.server.served[q.Key()].max)
 	at := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9192}
-	c := e.server.newCall(q.GetVersion(), kafka.NoNode, at, at, &session{principal: anonymous})
+	c := e.server.newCall(context.Background(), q.GetVersion(), kafka.NoNode, at, at, &session{principal: anonymous})
 	buffer := e.server.buffers.Get().(*[]byte)
 	*buffer = e.server.served[q.Key()].answer(c, q).AppendTo((*buffer)[:0])
 	n := len(*buffer)

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"maps"
 	"net"
 	"slices"
@@ -15,6 +16,7 @@ import (
 // call is one request under way. It belongs to one goroutine.
 type call struct {
 	*Server
+	ctx     context.Context
 	view    *pipeline.View
 	fresh   freshness
 	version int16
@@ -39,13 +41,13 @@ type call struct {
 
 // newCall is a request on a connection that stands for a broker or for
 // kafka.NoNode. Where sidecars speak each for its broker, it stands for ours.
-func (s *Server) newCall(version int16, broker kafka.NodeID, local, remote net.Addr, session *session) *call {
+func (s *Server) newCall(ctx context.Context, version int16, broker kafka.NodeID, local, remote net.Addr, session *session) *call {
 	v := s.o.View()
 	if s.o.Peer != nil {
 		broker = v.NodeID
 	}
 	return &call{
-		Server: s, view: v, fresh: s.tracker.observe(v, s.o.Now()),
+		Server: s, ctx: ctx, view: v, fresh: s.tracker.observe(v, s.o.Now()),
 		version: version, broker: broker, local: local, remote: remote, session: session,
 	}
 }

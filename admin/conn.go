@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"runtime/debug"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -147,7 +146,7 @@ var (
 // process answers a request. Until the answer is encoded it holds its share of
 // the memory that is for requests.
 func (c *conn) process(ctx context.Context, h header, a api, body []byte) error {
-	leave, err := c.take(ctx, len(body))
+	leave, err := c.laneOf(h.key).take(ctx, len(body))
 	if err != nil {
 		return err
 	}
@@ -160,7 +159,7 @@ func (c *conn) process(ctx context.Context, h header, a api, body []byte) error 
 	if err := q.ReadFrom(body); err != nil { // kmsg calls it a response
 		return fmt.Errorf("%w: %v: a length in its %d bytes goes beyond their end", errMalformed, h, len(body))
 	}
-	response := a.answer(c.newCall(h.version, c.broker, c.LocalAddr(), c.RemoteAddr(), &c.session), q)
+	response := a.answer(c.newCall(ctx, h.version, c.broker, c.LocalAddr(), c.RemoteAddr(), &c.session), q)
 	if response == nil {
 		return fmt.Errorf("%w: %v", errUnanswerable, h)
 	}
@@ -174,23 +173,6 @@ func (c *conn) process(ctx context.Context, h header, a api, body []byte) error 
 	defer c.pending.Release(n)
 	leave()
 	return c.send()
-}
-
-// take waits for a place, and for room for a request of so many bytes, which
-// takes a hundred times as much once it is decoded, if it means harm. leave gives
-// both back, once.
-func (c *conn) take(ctx context.Context, size int) (leave func(), err error) {
-	if err := c.places.Acquire(ctx, 1); err != nil {
-		return nil, err
-	}
-	if err := c.decoding.Acquire(ctx, int64(size)); err != nil {
-		c.places.Release(1)
-		return nil, err
-	}
-	return sync.OnceFunc(func() {
-		c.decoding.Release(int64(size))
-		c.places.Release(1)
-	}), nil
 }
 
 // encode makes c.out, which send gives back.

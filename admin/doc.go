@@ -2,9 +2,9 @@
 // the sidecar knows. So tools and dashboards can ask it instead of the brokers.
 //
 // There is one file for each API, named by its key, so the directory lists what
-// is served. Each request is answered from one pipeline.View. Requests that need
-// a broker's disk, or that change something, are not advertised. If a client
-// sends one anyway, it is refused.
+// is served. Each request is answered from one pipeline.View. ListOffsets alone is
+// passed on to a broker. Other requests that need a broker's disk, or that change
+// something, are not advertised. If a client sends one anyway, it is refused.
 //
 // # Non-obvious
 //

@@ -6,8 +6,10 @@ import "github.com/twmb/franz-go/pkg/kerr"
 // package makes any.
 var (
 	codeNone                               = int16(0)
+	codeUnknownServerError                 = kerr.UnknownServerError.Code
 	codeUnknownTopicOrPartition            = kerr.UnknownTopicOrPartition.Code
 	codeLeaderNotAvailable                 = kerr.LeaderNotAvailable.Code
+	codeNotLeaderOrFollower                = kerr.NotLeaderForPartition.Code
 	codeRequestTimedOut                    = kerr.RequestTimedOut.Code
 	codeReplicaNotAvailable                = kerr.ReplicaNotAvailable.Code
 	codeLoadInProgress                     = kerr.CoordinatorLoadInProgress.Code
@@ -27,6 +29,9 @@ var (
 	codeTransactionalIDAuthorizationFailed = kerr.TransactionalIDAuthorizationFailed.Code
 	codeDelegationTokenRequestNotAllowed   = kerr.DelegationTokenRequestNotAllowed.Code
 	codeGroupIDNotFound                    = kerr.GroupIDNotFound.Code
+	codeFencedLeaderEpoch                  = kerr.FencedLeaderEpoch.Code
+	codeUnknownLeaderEpoch                 = kerr.UnknownLeaderEpoch.Code
+	codeOffsetNotAvailable                 = kerr.OffsetNotAvailable.Code
 	codeUnstableOffsetCommit               = kerr.UnstableOffsetCommit.Code
 	codeResourceNotFound                   = kerr.ResourceNotFound.Code
 	codeDuplicateResource                  = kerr.DuplicateResource.Code

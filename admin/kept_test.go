@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -19,7 +20,7 @@ import (
 // allTopics is the encoded answer to somebody who asks for all topics.
 func (e *endpoint) allTopics(version int16, principal string) []byte {
 	at := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9192}
-	c := e.server.newCall(version, kafka.NoNode, at, at, &session{principal: principal})
+	c := e.server.newCall(context.Background(), version, kafka.NoNode, at, at, &session{principal: principal})
 	q := &kmsg.MetadataRequest{Version: version}
 	return c.metadata(q).AppendTo(nil)
 }
@@ -35,7 +36,7 @@ func (s *Server) forgetAll() {
 func (e *endpoint) encoded(q kmsg.Request, version int16) []byte {
 	at := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9192}
 	q.SetVersion(version)
-	c := e.server.newCall(version, kafka.NoNode, at, at, &session{principal: anonymous})
+	c := e.server.newCall(context.Background(), version, kafka.NoNode, at, at, &session{principal: anonymous})
 	return e.server.served[q.Key()].answer(c, q).AppendTo(nil)
 }
 

@@ -152,7 +152,7 @@ func (e *endpoint) ask(t *testing.T, d *datadriven.TestData) string {
 		require.NoError(t, json.Unmarshal([]byte(d.Input), q))
 	}
 	q.SetVersion(int16(version))
-	c := e.server.newCall(q.GetVersion(), kafka.NodeID(broker), &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9192}, nil, &session{principal: anonymous})
+	c := e.server.newCall(context.Background(), q.GetVersion(), kafka.NodeID(broker), &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9192}, nil, &session{principal: anonymous})
 	r := q.ResponseKind()
 	require.NoError(t, r.ReadFrom(e.server.served[q.Key()].answer(c, q).AppendTo(nil)))
 	return text(t, r)

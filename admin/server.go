@@ -10,12 +10,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -26,6 +28,10 @@ type Options struct {
 	View func() *pipeline.View
 	// Offsets are those that a group has committed, as Shard.Offsets has them.
 	Offsets func(group string) []groups.CommittedOffset
+	// Broker is where ListOffsets is passed on to. Disk is that of the broker View.NodeID, and
+	// answers if this one does not. Either may be nil; without both ListOffsets is not served.
+	Broker func(kafka.NodeID) kmsg.Requestor
+	Disk   *logends.Dir
 	// ClusterID is empty while it is not known.
 	ClusterID func() string
 	// Peer is where the sidecar of a broker is to be asked, of this one's broker
@@ -69,9 +75,11 @@ const (
 const (
 	// maxConnections bounds the connections at a time; one more is closed.
 	maxConnections = 2048
-	// maxRequestBytes bounds a request, and all that are being answered
+	// maxRequestBytes bounds a request, and all of a lane
 	// together. One that names 100,000 topics by their ids has 1.8 MB.
 	maxRequestBytes = 2 << 20
+	// maxRelayed bounds the requests that wait for brokers.
+	maxRelayed = 64
 	// maxPendingBytes bounds the answers that wait for slow readers, all
 	// together.
 	maxPendingBytes = 256 << 20
@@ -98,10 +106,9 @@ type Server struct {
 	listed    kept[pipeline.GroupsVersion]
 	described kept[describedState]
 
-	// places are for requests that are being answered: each may take the
-	// memory of an answer twice. decoding is for their bytes, and pending for
-	// those of answers.
-	places, decoding, pending *semaphore.Weighted
+	direct, relayed lane
+	// pending is for the bytes of answers.
+	pending *semaphore.Weighted
 	// buffers are for answers, which may be large: to clear new memory for each
 	// takes longer than to fill it.
 	buffers sync.Pool
@@ -110,6 +117,7 @@ type Server struct {
 
 	mu          sync.Mutex
 	connections map[net.Conn]struct{}
+	relays      map[kafka.NodeID]*relay
 	running     sync.WaitGroup
 }
 
@@ -128,16 +136,21 @@ func New(o Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	served := newAPIs()
+	if o.Broker == nil && o.Disk == nil {
+		delete(served, kmsg.ListOffsets.Int16())
+	}
 	return &Server{
 		o:           o,
 		door:        d,
-		served:      newAPIs(),
+		served:      served,
 		tracker:     newTracker(o.MaxStaleness, o.BrokerApplied),
-		places:      semaphore.NewWeighted(int64(max(4, 2*runtime.GOMAXPROCS(0)))),
-		decoding:    semaphore.NewWeighted(maxRequestBytes),
+		direct:      newLane(max(4, 2*runtime.GOMAXPROCS(0))),
+		relayed:     newLane(maxRelayed),
 		pending:     semaphore.NewWeighted(maxPendingBytes),
 		buffers:     sync.Pool{New: func() any { return new([]byte) }},
 		connections: map[net.Conn]struct{}{},
+		relays:      map[kafka.NodeID]*relay{},
 	}, nil
 }
 

@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"sync/atomic"
+
 	"github.com/benbjohnson/immutable"
 
 	"github.com/kraftside/kraftside/history"
@@ -26,6 +28,12 @@ func (t *tables) copy() tables {
 type draft struct {
 	tables
 	changed bool // the state differs from the last view, in these tables or elsewhere
+	// moved: a partition of __consumer_offsets was read further. That alone happens with every
+	// commit of offsets, so its view waits for a reader or for the next tick.
+	moved atomic.Bool
+	// waits: the slice is a batch of groups and has told nothing. A source says its progress
+	// after a run of such, and one view does for them all.
+	waits bool
 }
 
 func newDraft() *draft {
@@ -37,6 +45,9 @@ func newDraft() *draft {
 		changes:    newSorted[kafka.Offset, *history.Entry](),
 	}}
 }
+
+// showMoved has a view made if a partition has moved.
+func (d *draft) showMoved() { d.changed = d.changed || d.moved.Load() }
 
 func (d *draft) setGroup(g *Group) {
 	d.groups.Set(g.ID, g)

@@ -23,6 +23,8 @@ type Export struct {
 	Incomplete bool
 	// Completion: it was exported as incomplete, and is over now.
 	Completion bool
+	// Recovery: only its Recovery is to be exported, which came after the rest.
+	Recovery bool
 }
 
 // Pending returns the oldest rebalances that are to be exported, oldest first.
@@ -51,8 +53,9 @@ func (p *Pipeline) Sent(sent []Export) error {
 	return nil
 }
 
-// onBegin has a rebalance exported, if it is ours to export.
+// onBegin has a rebalance watched, and exported if it is ours to export.
 func (s *state) onBegin(r *rebalance.Rebalance) {
+	s.noteBegun(r)
 	switch o := s.Exports; {
 	case o == nil, !s.answers(r.ID.Partition):
 		return

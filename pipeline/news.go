@@ -66,6 +66,7 @@ func (n *news) durable(commit uint64) bool {
 }
 
 func (n *news) tell(r *report) {
+	n.draft.waits = false
 	n.tellHistory(r.entries)
 	for group, list := range r.groups {
 		n.draft.setRebalances(group, list)

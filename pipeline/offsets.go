@@ -19,3 +19,14 @@ func (p *Pipeline) Offsets(group string) []groups.CommittedOffset {
 	}
 	return l.Offsets(group)
 }
+
+// AppendOffsets is Offsets for who asks about all groups again and again: it is told the group's partition
+// of __consumer_offsets, and uses the memory of a list.
+func (p *Pipeline) AppendOffsets(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l := p.state.followed.logs[partition]; l != nil {
+		return l.AppendOffsets(list, group)
+	}
+	return list
+}

@@ -28,6 +28,9 @@ type due struct {
 	// also after a crash, so that it is not sent before the commit.
 	pinned *rebalance.Rebalance
 	commit uint64 // of the store
+	// recovery: only that is due. It has no row here, since earlier releases would refuse one of
+	// another state: the rebalance itself says so.
+	recovery bool
 }
 
 // row is what a store keeps of it.
@@ -50,6 +53,11 @@ func (o *outbox) add(r *rebalance.Rebalance) {
 	o.persist(d)
 }
 
+// addRecovery has the recovery of a rebalance exported.
+func (o *outbox) addRecovery(r *rebalance.Rebalance) {
+	o.due = append(o.due, &due{ExportKey: exportKey(r), group: r.Group, startedAt: r.StartedAt, recovery: true})
+}
+
 func (o *outbox) persist(d *due) {
 	if o.news.Store != nil {
 		o.news.Store.Export(d.ExportKey, d.row())
@@ -69,6 +77,9 @@ func (o *outbox) forget(k store.ExportKey) {
 func (o *outbox) restore(partition int32, rows map[store.ExportKey]store.ExportRow, kept iter.Seq[*rebalance.Rebalance]) (err error) {
 	o.due = slices.DeleteFunc(o.due, func(d *due) bool { return d.Partition == partition })
 	for r := range kept {
+		if r.Recovery != nil && r.Recovery.Due {
+			o.addRecovery(r)
+		}
 		row, there := rows[exportKey(r)]
 		if !there {
 			continue
@@ -94,7 +105,7 @@ func (o *outbox) restore(partition int32, rows map[store.ExportKey]store.ExportR
 // rows is the outbox for a store that was rebuilt.
 func (o *outbox) rows(yield func(store.ExportKey, store.ExportRow) bool) {
 	for _, d := range o.due {
-		if !yield(d.ExportKey, d.row()) {
+		if !d.recovery && !yield(d.ExportKey, d.row()) {
 			return
 		}
 	}
@@ -159,6 +170,10 @@ func (o *outbox) export(d *due, isSlow func(*rebalance.Rebalance) bool) (e Expor
 		o.pin(d, r)
 	}
 	switch {
+	case d.recovery && r.Recovery != nil && r.Recovery.Due:
+		return Export{Rebalance: r, Recovery: true}
+	case d.recovery: // it is not durable yet
+		return e
 	case d.state == store.ExportOpen:
 		return Export{Rebalance: d.pinned, Incomplete: true}
 	case r.Open():
@@ -179,7 +194,7 @@ func (o *outbox) pin(d *due, r *rebalance.Rebalance) {
 // sent notes that a rebalance was exported. One that was open is due once more, when
 // it is over.
 func (o *outbox) sent(e *Export) {
-	i := slices.IndexFunc(o.due, func(d *due) bool { return d.ExportKey == exportKey(e.Rebalance) })
+	i := slices.IndexFunc(o.due, func(d *due) bool { return d.ExportKey == exportKey(e.Rebalance) && d.recovery == e.Recovery })
 	if i < 0 {
 		return
 	}
@@ -190,5 +205,10 @@ func (o *outbox) sent(e *Export) {
 		return
 	}
 	o.due = slices.Delete(o.due, i, i+1)
+	if d.recovery {
+		o.news.explainer.RecoveryExported(e.Rebalance)
+		o.news.endSlice()
+		return
+	}
 	o.forget(d.ExportKey)
 }

@@ -6,7 +6,7 @@
 // snapshot, a batch of group records, a tick of the clock. The two logs are
 // never ordered against each other. A mutex makes the writers take turns; a
 // slice is one batch, so that neither log keeps the other waiting for long.
-// Readers take a View, which never changes, and hold no lock.
+// Readers take a View, which never changes, and wait for no lock.
 //
 // Where to find what:
 //
@@ -124,8 +124,17 @@ func New(o Options) (p *Pipeline, lost error) {
 	return p, lost
 }
 
-// View is the newest state.
-func (p *Pipeline) View() *View { return p.view.Load() }
+// View is the newest state. It never waits: while the writer is at work, it may lack the
+// batches of groups since the last Progress, and how far commits alone have moved a
+// partition since the last tick.
+func (p *Pipeline) View() *View {
+	if p.state.draft.moved.Load() && p.mu.TryLock() {
+		defer p.mu.Unlock()
+		p.state.draft.showMoved()
+		p.publish()
+	}
+	return p.view.Load()
+}
 
 // turn runs f as the writer and publishes what came of it.
 func (p *Pipeline) turn(f func(s *state) error) error {
@@ -134,7 +143,10 @@ func (p *Pipeline) turn(f func(s *state) error) error {
 	waited := len(p.state.news.untold) > 0
 	err := f(p.state)
 	p.state.endOfSlice()
-	p.publish()
+	if !p.state.draft.waits {
+		p.publish()
+	}
+	p.state.draft.waits = false
 	if !waited && len(p.state.news.untold) > 0 {
 		select {
 		case p.wake <- struct{}{}:

@@ -36,7 +36,8 @@ func (s *state) replay(l *groupLog, b *offsetslog.Batch) {
 	l.bumps.End()
 	// The next offset may be beyond the last record: compaction leaves gaps.
 	l.at.Offset, l.at.Epoch = b.Next, b.Epoch
-	s.draft.changed = true
+	s.draft.moved.Store(true)
+	s.draft.waits = true
 	s.persistPosition(l)
 	s.load.goesOn = l.phase != loaded && s.load.records < recordsOfLoad && len(s.news.slice.states) < statesOfLoad
 }
@@ -65,6 +66,7 @@ func (s *state) follow(l *groupLog, progress offsetslog.Progress) {
 	if ends {
 		s.verdicts.markLog(l)
 	}
+	wasRead := l.isRead()
 	l.follow(progress, s.now)
 	if l.isRead() {
 		s.see(l)
@@ -72,7 +74,8 @@ func (s *state) follow(l *groupLog, progress offsetslog.Progress) {
 	if ends {
 		s.verdicts.markLog(l)
 	}
-	s.draft.changed = true
+	s.draft.moved.Store(true)
+	s.draft.changed = s.draft.changed || !wasRead || !l.isRead()
 }
 
 // see keeps that a partition was read to its end until now.

@@ -31,6 +31,7 @@ func restoredState(o Options) (*state, error) {
 		return nil, err
 	}
 	s := newState(o, base)
+	s.ends = endsIn(model)
 	if err := errors.Join(s.restoreVoters(model), s.restoreBrokerConfigs(model), s.verdicts.restoreCoordinators(model)); err != nil {
 		return nil, o.Store.Condemn(err)
 	}

@@ -18,6 +18,7 @@ import (
 type state struct {
 	Options
 	now       time.Time // of the last tick
+	expired   time.Time // when tallies last did
 	metadata  metadataTail
 	followed  followed
 	verdicts  *verdicts
@@ -25,6 +26,7 @@ type state struct {
 	explainer *rebalance.Explainer
 	news      *news
 	outbox    *outbox
+	begun     map[string]*Begun
 	draft     *draft // of the next view
 	load      load
 	storeWait time.Duration  // after which the store wants to be called
@@ -32,6 +34,8 @@ type state struct {
 	untold    error          // why a broker did not tell its configuration, or nil
 	unread    bool           // what the store may hold was not read
 	stats     Stats
+
+	ends map[string][]byte // restored, until TakeEnds
 }
 
 // emptyState is that of a cluster of which nothing is known.
@@ -51,7 +55,7 @@ func newState(o Options, base *image.MetadataImage) *state {
 		o.ClusterID = o.Store.ClusterID()
 	}
 	s.explainer = rebalance.New(base, rebalance.Options{
-		ClusterID: o.ClusterID, Stored: o.Store != nil, Hashes: s.verdicts.cache, OnBegin: s.onBegin,
+		ClusterID: o.ClusterID, Stored: o.Store != nil, Hashes: s.verdicts.cache, OnBegin: s.onBegin, OnTally: s.onTally,
 		OnChange: func(r *rebalance.Rebalance) { s.news.slice.states = append(s.news.slice.states, r) },
 	})
 	s.news = newNews(&s.Options, s.explainer, s.draft)
@@ -71,6 +75,7 @@ const seenInterval = time.Minute
 func (s *state) tick(now time.Time) {
 	s.now = now
 	s.expire()
+	s.expireTallies()
 	if s.metadata.progress.Lag() == 0 {
 		s.explainer.Overtake(now)
 	}
@@ -80,6 +85,7 @@ func (s *state) tick(now time.Time) {
 		}
 	}
 	s.verdicts.markWaiting()
+	s.draft.showMoved()
 }
 
 // expire drops what is older than MaxAge.

@@ -88,6 +88,7 @@ func (s *state) newView() *View {
 		return nil
 	}
 	s.draft.changed = false
+	s.draft.moved.Store(false)
 	v := &View{
 		Image:    s.metadata.loader.Image(),
 		Metadata: s.metadata.progress,
@@ -102,6 +103,7 @@ func (s *state) newView() *View {
 		Assignment: s.followed.assignment,
 		tables:     s.draft.copy(),
 	}
+	v.Partitions = slices.Grow(v.Partitions, len(s.followed.logs))
 	for _, number := range slices.Sorted(maps.Keys(s.followed.logs)) {
 		p := s.followed.logs[number].standing()
 		p.Answers, p.Coordinator = s.answers(number), s.verdicts.coordinators[number].leader

@@ -39,10 +39,11 @@ var (
 	advices = []*advice{&longerPolls, &longerSession, &longerClassicSession, &shorterDelay, &staticMembers, &resetStreams}
 )
 
-// with puts a time in, rounded up to seconds: less would not help.
-func (a *advice) with(ms int64) string {
-	return strings.ReplaceAll(a.do, "TIME", inShort((ms+999)/1000*1000))
-}
+// with puts a time in.
+func (a *advice) with(ms int64) string { return strings.ReplaceAll(a.do, "TIME", roundedUp(ms)) }
+
+// roundedUp is a time in whole seconds: less would not help.
+func roundedUp(ms int64) string { return inShort((ms + 999) / 1000 * 1000) }
 
 // adviseReturn is what keeps a member that came back from being removed again. It was gone for
 // some milliseconds.
@@ -65,14 +66,19 @@ func (t turnover) advise(r *Rebalance) string {
 	if r.Type != groups.Consumer && (r.ProtocolType != "consumer" || len(t) == 1) {
 		return ""
 	}
-	var away int64
+	away := t.longestRestart()
+	if away == 0 || slices.ContainsFunc(t, func(a attendance) bool { return a.alive }) {
+		return ""
+	}
+	return staticMembers.with(away)
+}
+
+// longestRestart is that of the members that are not static, in milliseconds.
+func (t turnover) longestRestart() (away int64) {
 	for i := range t {
 		if a := &t[i]; a.returns > 0 && !a.alive && a.member.InstanceID == "" {
 			away = max(away, a.away)
 		}
 	}
-	if away == 0 || slices.ContainsFunc(t, func(a attendance) bool { return a.alive }) {
-		return ""
-	}
-	return staticMembers.with(away)
+	return away
 }

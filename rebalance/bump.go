@@ -181,6 +181,7 @@ type extractor struct {
 	b         *bump
 	n         *Rebalance
 	diff      memberDiff
+	committed int64 // see groupCommit
 }
 
 // extract looks for every cause, the deciding ones first.
@@ -201,10 +202,12 @@ func (x *extractor) extract() {
 		t.Converted = nil
 	}
 	if x.op.after.Type == groups.Classic {
+		x.pauses()
 		x.classic()
 		return
 	}
 	x.members()
+	x.pauses()
 	x.regexes()
 	x.legacy()
 	x.hash()
@@ -328,6 +331,7 @@ type settlement struct {
 	force, due bool
 	open       bool // something has yet to be read
 	causes     []Cause
+	timeouts   []timeout
 	verdict    *Hash // of the bump's hash, nil if it has none
 }
 
@@ -365,6 +369,9 @@ func (e *Explainer) conclude(b *bump, s *settlement) {
 	i := t.index(b.id)
 	if i < 0 {
 		return // the limits have dropped the rebalance, but not what the next one needs
+	}
+	for _, out := range s.timeouts {
+		t.backdate(i, out)
 	}
 	n := t.edit(t.rebalances[i])
 	n.Settled, n.Causes = true, s.causes

@@ -28,14 +28,18 @@ type classicStep struct {
 
 const classicReason = "Kafka records only that a generation of a classic group is complete, not why it began"
 
+// generationAt is when the generation before began, 0 if that is not known.
+func (x *extractor) generationAt() int64 {
+	if g := x.op.before; g != nil && g.Classic != nil && g.Classic.StateTimestamp > 0 {
+		return max(x.track.ClassicAt, g.Classic.StateTimestamp+x.behind)
+	}
+	return x.track.ClassicAt
+}
+
 // classic compares the members of two generations.
 func (x *extractor) classic() {
-	before, after, t := x.op.before, x.op.after, x.track
-	since := t.ClassicAt
-	if before != nil && before.Classic != nil && before.Classic.StateTimestamp > 0 {
-		since = max(since, before.Classic.StateTimestamp+x.behind)
-	}
-	t.ClassicAt = x.op.timestamp
+	before, after, since := x.op.before, x.op.after, x.generationAt()
+	x.track.ClassicAt = x.op.timestamp
 	add := func(c Cause) {
 		c.Confidence, c.Reason, c.Partition, c.Evidence = Likely, classicReason, -1, []Evidence{x.proof}
 		x.b.Recorded = append(x.b.Recorded, c)

@@ -90,7 +90,13 @@ func (d *difference) partitions(c Cause) {
 		c.Summary = fmt.Sprintf("topic %s has %d partitions, no longer %d", c.Topic, after, before)
 		d.add(c, func(r *history.Source) bool { return int(r.Partition) >= before })
 	}
+	var was, is []kafka.NodeID
 	for p := range int32(min(before, after)) {
+		was, _ = d.before.topic.AppendReplicas(was[:0], p)
+		is, _ = d.after.topic.AppendReplicas(is[:0], p)
+		if d.before.cluster == d.after.cluster && slices.Equal(was, is) {
+			continue
+		}
 		c := c
 		c.Field, c.Partition, c.Before, c.After = FieldRacks, p, d.before.racks(p), d.after.racks(p)
 		c.Summary = fmt.Sprintf("the racks of topic %s changed", c.Topic)

@@ -13,7 +13,8 @@ import (
 // requireExpiry plays the story and forgets, between its batches, what has
 // happened by then: what is said of later rebalances is the same, but for whether
 // a member left or timed out. That is told by when it was last alive, and matters
-// for minutes, while rebalances are kept for hours at least.
+// for minutes, while rebalances are kept for hours at least. So it is with the pause
+// of such a member; and a pause is forgotten with the rebalance in which it began.
 func (s *story) requireExpiry(t *testing.T) {
 	if s.limits != DefaultLimits {
 		return // what was dropped depends on what was read
@@ -42,6 +43,7 @@ func withoutDepartures(r *Rebalance) *Rebalance {
 			c.Kind, c.Summary, c.Reason = MemberLeft, "", ""
 		}
 	}
+	n.Pauses = only(r.Pauses, func(p *Pause) bool { return p.Epoch == r.Epoch && p.Member == "" })
 	return &n
 }
 

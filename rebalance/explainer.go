@@ -54,6 +54,8 @@ type Options struct {
 	// OnBegin is told of every rebalance that was not known, before OnChange.
 	// It may be nil.
 	OnBegin func(*Rebalance)
+	// OnTally is told of every new state of a tally. It may be nil.
+	OnTally func(*Tally)
 	// Stored says that somebody takes the rows.
 	Stored bool
 	// Hashes, in Kafka's scheme, and their past are what explanations are made of. With
@@ -120,6 +122,8 @@ type memory struct {
 	ClassicAt int64 `cbor:"ClassicAt"`
 	// Gone are the last members that left or were removed, the newest last.
 	Gone []gone `cbor:"Gone"`
+	// Tally is the newest one, nil if no rebalance was dropped.
+	Tally *Tally `cbor:"Tally"`
 }
 
 type shareState struct {
@@ -238,6 +242,7 @@ func (e *Explainer) add(t *track, r *Rebalance) {
 		e.OnBegin(r)
 	}
 	if len(t.rebalances) > e.Limits.PerGroup {
+		e.count(t, t.rebalances[0])
 		e.remove(removal{t.partition, t.rebalances[0].ID.Offset, ""})
 		t.rebalances = slices.Delete(t.rebalances, 0, 1) // what refers to it finds nothing
 	}
@@ -280,6 +285,7 @@ func (e *Explainer) dropOldest() {
 		return
 	}
 	if i := t.index(r.id); i >= 0 {
+		e.count(t, t.rebalances[i])
 		e.remove(removal{t.partition, r.id.Offset, ""})
 		t.rebalances = slices.Delete(t.rebalances, i, i+1)
 		e.changed[r.group] = struct{}{}

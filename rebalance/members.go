@@ -174,6 +174,8 @@ type departure struct {
 	// Alive is the last time that a record proves the member alive, 0 for
 	// never.
 	Alive int64 `cbor:"Alive"`
+	// Committed is Alive if that record is a commit, else 0.
+	Committed int64 `cbor:"Committed"`
 	// Since is when the rebalance began in which it had yet to give up
 	// partitions, 0 if there was none.
 	Since int64 `cbor:"Since"`
@@ -212,19 +214,9 @@ func (x *extractor) departure(m *groups.Member, proof []Evidence) departure {
 		(m.State == groups.MemberUnrevokedPartitions || m.State == groups.MemberUnrevokedTasks) {
 		d.Since = last.StartedAt
 	}
-	d.Alive = max(d.Alive, x.lastCommit(m))
+	d.Committed = x.lastRead(m, d.Alive).commit
+	d.Alive = max(d.Alive, d.Committed)
 	return d
-}
-
-// lastCommit is when the member last committed an offset of a partition that
-// it has.
-func (x *extractor) lastCommit(m *groups.Member) (last int64) {
-	for o := range x.shard.OffsetsOf(x.op.group, m.Assigned) {
-		if at := o.CommitTimestamp + x.behind; at <= x.op.timestamp {
-			last = max(last, at)
-		}
-	}
-	return last
 }
 
 // slack is how much later than its session timeout after the last sign of life
@@ -248,6 +240,7 @@ func (s *settlement) departures() {
 		d := &s.b.Departures[i]
 		timeout := s.sessionTimeout(d)
 		kind, reason := s.judge(d, timeout)
+		s.noteTimeout(d, kind, timeout.ms)
 		c := Cause{Kind: kind, Confidence: Likely, Reason: noRecord + reason, Member: d.Member, Partition: -1, Evidence: d.Proof}
 		c.Summary = d.Name + " left"
 		switch {
@@ -271,6 +264,7 @@ func (s *settlement) counting() int64 { return s.b.time - 3*Skew/2 }
 func (s *settlement) judge(d *departure, t sessionTimeout) (Kind, string) {
 	session, timeout := t.ms, t.String()
 	silent := s.b.time - d.Alive
+	stopped, _ := expired(s.b.time, d.Committed, session, d.RebalanceTimeout)
 	switch {
 	case len(s.b.Departures) > 1:
 		return MemberLeft, fmt.Sprintf("; %d members were removed at once, as an administrator does", len(s.b.Departures))
@@ -281,7 +275,7 @@ func (s *settlement) judge(d *departure, t sessionTimeout) (Kind, string) {
 		return MemberTimedOut, "; it had left for a while, and did not come back within the session timeout of " + timeout
 	case d.Alive == 0:
 		return MemberLeft, "; no record shows when it was last alive"
-	case silent < session:
+	case silent < session && stopped != PauseSilent: // a commit may follow the last heartbeat
 		return MemberLeft, "; it was alive " + seconds(silent) + " before, and the session timeout is " + timeout
 	case silent < session+slack(session):
 		return MemberTimedOut, "; the last sign of it is " + seconds(silent) + " old, and the session timeout is " + timeout

@@ -26,7 +26,8 @@ type operationRecord struct {
 	offset    kafka.Offset
 	kind      record.Type
 	tombstone bool
-	name      string // the member, or the regular expression, that it is about
+	name      string         // the member, or the regular expression, that it is about
+	was       *groups.Member // before a record of what it has
 }
 
 // isOffset reports whether a key is that of an offset.
@@ -108,14 +109,17 @@ func (o *operation) follows(kind record.Type, tombstone bool) bool {
 }
 
 // takes adds a record. What it is about is kept only where an epoch may follow,
-// and if asked for of what a member has.
-func (o *operation) takes(r *groups.Record, kind record.Type, rest []byte, named bool) {
+// and of what a member has.
+func (o *operation) takes(r *groups.Record, kind record.Type, rest []byte, shard *groups.Shard) {
 	row := operationRecord{offset: r.Offset, kind: kind, tombstone: r.Value == nil}
 	p := placeOf(kind, row.tombstone)
-	if p == opening || p == current && named {
+	if p == opening || p == current {
 		if name, _, ok := text(rest); ok {
 			row.name = string(name)
 		}
+	}
+	if p == current {
+		row.was = shard.Member(o.group, row.name)
 	}
 	o.closing = o.closing || p == epoch || len(o.records) == 0 && p != opening
 	o.records = append(o.records, row)
@@ -154,7 +158,6 @@ type Partition struct {
 	shard   *groups.Shard
 	op      operation
 	inOp    bool
-	named   bool // the group of op has a rebalance under way
 	next    kafka.Offset
 	behind  int64
 	holes   bool // records are missing, as in a log that was compacted
@@ -203,15 +206,13 @@ func (p *Partition) Before(r *groups.Record) {
 		}
 		p.begin(p.op.group, r, kind)
 	}
-	p.op.takes(r, kind, rest, p.named)
+	p.op.takes(r, kind, rest, p.shard)
 }
 
 // begin starts an operation. The state before it is needed only where the
 // epoch may be raised.
 func (p *Partition) begin(group string, r *groups.Record, kind record.Type) {
 	p.inOp = true
-	t := p.e.groups[group]
-	p.named = t != nil && t.current() != nil && t.current().Open()
 	p.op = operation{group: group, timestamp: r.Timestamp, records: p.op.records[:0]}
 	if at := placeOf(kind, r.Value == nil); at == opening || at == epoch {
 		p.shard.Remember(group)

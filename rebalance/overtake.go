@@ -35,7 +35,7 @@ func (b *bump) setBack(time int64) {
 	b.time -= back
 	for i := range b.Departures { // their times are of the same clock
 		d := &b.Departures[i]
-		d.Alive, d.Since = max(0, d.Alive-back), max(0, d.Since-back)
+		d.Alive, d.Since, d.Committed = max(0, d.Alive-back), max(0, d.Since-back), max(0, d.Committed-back)
 	}
 	if b.Hash != nil {
 		b.Hash.Q.Time, b.Hash.Was.Time = min(b.Hash.Q.Time, time), min(b.Hash.Was.Time, time)

@@ -117,6 +117,10 @@ func (e *Explainer) progress(p *Partition, op *operation) {
 	if r == nil || !r.Open() || r.ID.Partition != p.shard.Partition() {
 		return
 	}
+	if r.PausesKnown {
+		e.followPauses(t, p.shard, op)
+		r = t.current()
+	}
 	if op.reports() {
 		if t.reported(p.shard, op, r) {
 			e.advance(t)
@@ -146,6 +150,8 @@ func (e *Explainer) progress(p *Partition, op *operation) {
 func (e *Explainer) advance(t *track) {
 	r := t.current()
 	if !r.Open() {
+		r = t.edit(r)
+		r.dropUnwanted()
 		e.tell(t, r)
 		return
 	}
@@ -284,12 +290,14 @@ func waitsOf(m *groups.Member, others []*groups.Member) (waits []Wait) {
 	return waits
 }
 
-func (w *Wait) add(s slot) {
-	if n := len(w.Partitions); n > 0 && w.Partitions[n-1].TopicID == s.id && w.Partitions[n-1].Topic == s.topic {
-		w.Partitions[n-1].Partitions = append(w.Partitions[n-1].Partitions, s.partition)
-		return
+func (w *Wait) add(s slot) { w.Partitions = appendSlot(w.Partitions, s) }
+
+func appendSlot(list []groups.TopicPartitions, s slot) []groups.TopicPartitions {
+	if n := len(list); n > 0 && list[n-1].TopicID == s.id && list[n-1].Topic == s.topic {
+		list[n-1].Partitions = append(list[n-1].Partitions, s.partition)
+		return list
 	}
-	w.Partitions = append(w.Partitions, groups.TopicPartitions{TopicID: s.id, Topic: s.topic, Partitions: []int32{s.partition}})
+	return append(list, groups.TopicPartitions{TopicID: s.id, Topic: s.topic, Partitions: []int32{s.partition}})
 }
 
 // slot is one partition.

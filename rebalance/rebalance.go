@@ -55,6 +55,12 @@ type Rebalance struct {
 	// that are taken from one member and given to another. What a classic group takes in one
 	// generation and gives in the next counts in the next.
 	Moved int `cbor:"Moved"`
+	// Pauses are the times in which nobody read partitions, by the records alone. They are final once
+	// it is settled and not open. PausesKnown is false where records do not tell, as of share groups.
+	Pauses      []Pause `cbor:"Pauses"`
+	PausesKnown bool    `cbor:"PausesKnown"`
+	// Recovery is nil unless somebody watched the lag of these partitions.
+	Recovery *Recovery `cbor:"Recovery"`
 	// Replaced says that another log has come in the place of the one that has the
 	// records of it: see Explainer.Replaced.
 	Replaced bool `cbor:"-"`

@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -90,6 +91,8 @@ func (p *player) play(tb testing.TB, e *event, hold bool) {
 //	groups at=S                          records of one partition, one a line, in one batch
 //	explain G [last]                     what is known of the rebalances of a group, oldest first
 //	episodes G                           the same in short, as people would count them
+//	pauses G                             the pauses that have ended, and their sum
+//	remedies G                           what would have helped
 //	finish                               no more of the metadata log follows
 //	limit images=N touches=N undecided=N begins anew with other limits
 //
@@ -133,6 +136,10 @@ func (s *story) command(t *testing.T, d *datadriven.TestData) string {
 		return s.explain(d.CmdArgs[0].Key, d.HasArg("last"))
 	case "episodes":
 		return s.episodes(d.CmdArgs[0].Key)
+	case "pauses":
+		return s.pauses(d.CmdArgs[0].Key)
+	case "remedies":
+		return s.remedies(d.CmdArgs[0].Key)
 	case "finish":
 		s.e.Finish()
 	case "limit":
@@ -234,6 +241,24 @@ func (p *player) episodes(group string) string {
 	return b.String()
 }
 
+func (p *player) pauses(group string) string {
+	list := p.e.Group(group)
+	slices.Reverse(list)
+	var b strings.Builder
+	c := CostOf(PausesOf(list...))
+	fmt.Fprintf(&b, "%d for up to %s, at most %s, %s in sum\n", c.Partitions, seconds(c.Longest), seconds(c.AtMost), seconds(c.Total))
+	writePauses(&b, PausesOf(list...))
+	return b.String()
+}
+
+func (p *player) remedies(group string) string {
+	var b strings.Builder
+	for _, r := range Remedies(p.shard.Freeze(group), p.e.Group(group), 45_000) {
+		fmt.Fprintf(&b, "%s %s, %s in sum\n  %s\n  do: %s\n", r.Confidence, r.Kind, seconds(r.Cost.Total), r.Evidence, r.Do)
+	}
+	return cmp.Or(b.String(), "none\n")
+}
+
 func write(b *strings.Builder, r *Rebalance) {
 	fmt.Fprintf(b, "%s epoch %d after %d at %s, offset %d: ", r.Type, r.Epoch, r.PreviousEpoch, clock(r.StartedAt), r.ID.Offset)
 	switch {
@@ -270,6 +295,20 @@ func write(b *strings.Builder, r *Rebalance) {
 	}
 	for i := range r.Members {
 		writeMember(b, r, &r.Members[i])
+	}
+	writePauses(b, r.Pauses)
+}
+
+func writePauses(b *strings.Builder, list []Pause) {
+	for _, p := range list {
+		fmt.Fprintf(b, "  unread %s from %s", assignment(p.Partitions), clock(p.From))
+		if p.Earliest != p.From {
+			fmt.Fprintf(b, " (or %s)", clock(p.Earliest))
+		}
+		if p.Until > 0 {
+			fmt.Fprintf(b, " to %s", clock(p.Until))
+		}
+		fmt.Fprintf(b, ": %s in epoch %d\n", strings.TrimSpace(p.Member+" "+string(p.Reason)), p.Epoch)
 	}
 }
 

@@ -104,8 +104,8 @@ func few(names []string) string {
 	switch {
 	case last >= fewMembers:
 		return fmt.Sprintf("%d members", len(names))
-	case last == 0:
-		return names[0]
+	case last <= 0:
+		return strings.Join(names, "")
 	}
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }

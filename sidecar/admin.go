@@ -4,10 +4,14 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
@@ -42,6 +46,12 @@ func (s *Sidecar) newAdmin() (*adminEndpoint, error) {
 	}
 	if s.advertisesPeers() {
 		o.Peer = s.adminPeer
+	}
+	if brokers := s.clients.brokers; brokers != nil {
+		o.Broker = func(id kafka.NodeID) kmsg.Requestor { return brokers.Broker(int(id)) }
+	}
+	if s.config.EndsSource() == config.LagDir {
+		o.Disk = logends.NewDir(s.offsetsDirs())
 	}
 	server, err := admin.New(o)
 	if err != nil {

@@ -2,9 +2,11 @@ package sidecar
 
 import (
 	"context"
+	"iter"
 	"net"
 
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
@@ -37,6 +39,9 @@ func (s *Sidecar) newServer() (*server, error) {
 		Log:    s.log,
 		Events: s.events,
 	}
+	o.TraceURL = h.TraceURL
+	o.Tallies = func(since, until int64) iter.Seq2[*rebalance.Tally, error] { return s.pipeline.Tallies(since, until) } // it is opened later
+	o.Lag, o.Ends = s.Lag, s.askLeader
 	o.Metrics, o.Reasons = s.meter.Handler(), s.reasons
 	if s.config.Store.Dir != "" {
 		o.Store = s.storeStatus
@@ -60,6 +65,8 @@ func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 		BrokerApplied: s.brokerApplied,
 		Health:        &s.health,
 		Ready:         func() bool { return s.server.handler.Ready() },
+		Lag:           s.Lag,
+		LagSeries:     s.lagSeries(),
 		SlowAfter:     s.config.Telemetry.SlowAfter,
 		Exporter:      func() *telemetry.Exporter { return s.exporter },
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -47,6 +48,8 @@ type Sidecar struct {
 	admin    *adminEndpoint
 	exporter *telemetry.Exporter // nil: nothing is exported
 	events   *web.Events
+	lag      *lag.Tracker // nil: none is told
+	ends     ends
 	health   health.Cache // for status and metrics
 
 	source    atomic.Pointer[string] // of the metadata log: quorum or dir
@@ -162,6 +165,7 @@ func (s *Sidecar) open() error {
 	err := s.openStore()
 	if err == nil {
 		s.openPipeline()
+		s.openLag()
 		err = s.openExporter() // it sends what the pipeline has taken out of the store
 	}
 	if err != nil {
@@ -286,6 +290,7 @@ func (s *Sidecar) Wait(ctx context.Context) error {
 	defer cancel(nil)
 	var running sync.WaitGroup
 	work := []func(context.Context){s.server.run, s.admin.run, s.tick, s.readMetadata, s.readGroups, s.askBrokers, s.askCoordinators, s.watchNeighbour, s.watchPlace}
+	work = append(work, s.trackLag, s.askShares)
 	if s.exporter != nil {
 		work = append(work, s.exporter.Run)
 	}

@@ -27,7 +27,7 @@ const (
 type pending struct {
 	batch      batch
 	metadata   bool               // its offset has moved
-	partitions map[int32]struct{} // whose offset has moved
+	partitions map[int32]struct{} // whose offset is not the stored one
 	since      time.Time          // the first MaybeCommit that saw effects in it
 }
 
@@ -83,9 +83,12 @@ func (s *Store) MaybeCommit(now time.Time) time.Duration {
 	return 0
 }
 
-// Flush commits what is pending and waits until it is durable.
+// Flush commits what is pending or held back, and waits until it is durable.
 func (s *Store) Flush() error {
 	if s.settleAll() && s.pending.any() {
+		for number := range s.pending.partitions {
+			s.partitions[number].urgent = true
+		}
 		s.handOver()
 		s.await()
 	}
@@ -105,7 +108,7 @@ func (s *Store) handOver() {
 	s.progress = s.now
 	s.commits++
 	number := s.commits
-	s.putOffsets(&p)
+	s.putOffsets(&p, after)
 	s.write(p.batch, pebble.Sync, func() {
 		s.stored = row
 		s.durable.Store(after)
@@ -114,15 +117,21 @@ func (s *Store) handOver() {
 }
 
 // putOffsets adds the offsets that moved. What they are now is what the rows of
-// the batch lead to.
-func (s *Store) putOffsets(p *pending) {
+// the batch lead to. A partition that holds rows back stays where it is, in after too.
+func (s *Store) putOffsets(p *pending, after *Offsets) {
 	if p.metadata {
 		p.batch.put(metadataKey, s.metadata.append(nil))
 	}
 	for number := range p.partitions {
-		if at := s.partitions[number]; at != nil && at.known {
-			p.batch.put(partitionKey(nil, number), at.at.append(nil))
+		moved := s.partitions[number]
+		if !moved.urgent && moved.held.mayWait(number, s.now) {
+			after.Partitions[number] = s.Durable().Partitions[number]
+			s.pending.partitions[number] = struct{}{}
+			continue
 		}
+		moved.held.moveTo(p.batch)
+		moved.urgent = false
+		p.batch.put(partitionKey(nil, number), moved.at.append(nil))
 	}
 }
 

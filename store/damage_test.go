@@ -124,7 +124,7 @@ func (d *damageCase) play(t *testing.T, rng *rand.Rand, damage func(*rand.Rand, 
 	}
 	loaded, err := load(t, s)
 	if err == nil {
-		requireSame(t, d.saved[loaded.slice], loaded, d.what)
+		requirePrefix(t, d.saved, loaded, d.what)
 		require.NoError(t, s.Close(), d.what)
 		return "as it was"
 	}

@@ -73,7 +73,7 @@ func failAt(t *testing.T, template *storetest.Faults) bool {
 	s = open(t, memOptions(fs))
 	loaded := reload(t, s)
 	require.GreaterOrEqual(t, loaded.slice, durable, f.What())
-	requireSame(t, saved[loaded.slice], loaded, f.What())
+	requirePrefix(t, saved, loaded, f.What())
 	require.NoError(t, s.Close())
 	return true
 }

@@ -10,7 +10,8 @@
 // one batch of Pebble: after a crash at any point the store is as some commit
 // left it, and not older than Durable said (invariant 3). What would make a
 // batch too large, a whole image, is written ahead under a generation of its
-// own, which nobody reads until a commit names it.
+// own, which nobody reads until a commit names it. Committed offsets are held
+// back for a while, and the offset of their partition with them: see held.
 //
 // Nothing that happens to the disk stops the process or the writer. Where
 // something does happen (the disk is full, the limit is reached, a write fails,

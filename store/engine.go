@@ -14,7 +14,8 @@ import (
 // read once, at the start.
 const (
 	memTableBytes   = 4 << 20
-	blockCacheBytes = 1 << 20
+	blockCacheBytes = 2*memTableBytes + 1<<20 // Pebble takes the memtables out of it
+	blockBytes      = 32 << 10
 	openFiles       = 64
 	manifestBytes   = 1 << 20 // before it is written anew; Pebble's default is 128 MiB
 )
@@ -40,7 +41,7 @@ func openEngine(o *Options, dir string, cache *pebble.Cache) (*engine, error) {
 		calls:   make(chan func(*pebble.DB) error, 1),
 		results: make(chan error, 1),
 	}
-	options := e.options(cache)
+	options := e.options(cache, o.MaxBytes)
 	if o.tune != nil {
 		o.tune(options)
 	}
@@ -56,7 +57,7 @@ func openEngine(o *Options, dir string, cache *pebble.Cache) (*engine, error) {
 	return e, nil
 }
 
-func (e *engine) options(cache *pebble.Cache) *pebble.Options {
+func (e *engine) options(cache *pebble.Cache, maxBytes int64) *pebble.Options {
 	o := &pebble.Options{
 		Cache:               cache,
 		FS:                  e.guard,
@@ -70,6 +71,13 @@ func (e *engine) options(cache *pebble.Cache) *pebble.Options {
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { e.guard.fail(damaged("%s: %v", info.Path, info.Details)) },
 		},
 	}
+	// Rows change all over the keys, so a compaction writes most of the store anew. Nobody reads
+	// in between. So it waits until flushes may take the slack of the limit: Pebble begins at
+	// half of this threshold.
+	o.L0CompactionThreshold = int(min(max(maxBytes/4/memTableBytes, 4), 32))
+	o.L0StopWritesThreshold = 3 * o.L0CompactionThreshold
+	o.Experimental.TombstoneDenseCompactionThreshold = -1 // which only makes reading faster
+	o.Levels[0].BlockSize = blockBytes                    // and of all below
 	o.Experimental.FileCacheShards = 1
 	// The usual scheduler wakes up ten times a second, for as long as the
 	// process lives if Pebble fails, to see whether more compactions may run

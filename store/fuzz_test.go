@@ -33,7 +33,7 @@ func FuzzReopen(f *testing.F) {
 			require.NotZero(t, xor, "%v", err)
 			require.True(t, isDamage(err), "%v", err)
 		} else {
-			requireSame(t, saved[loaded.slice], loaded, found.what)
+			requirePrefix(t, saved, loaded, found.what)
 		}
 		if xor == 0 {
 			require.GreaterOrEqual(t, loaded.slice, found.atLeast)

@@ -21,6 +21,7 @@ const (
 	rebalancesFamily = 'R'
 	exportsFamily    = 'X'
 	changesFamily    = 'L'
+	talliesFamily    = 'N'
 	chainFamily      = 'C'
 )
 

@@ -55,6 +55,9 @@ type partition struct {
 	// live is true if the caller has the same state as the store, because it loaded or
 	// started the partition. Effects on other partitions would not fit, and are dropped.
 	live bool
+	held held
+	// urgent is true if the next commit must hold all that was read of the partition.
+	urgent bool
 }
 
 // Status is what a store says of itself.
@@ -117,7 +120,7 @@ func (s *Store) Close() error {
 	return errors.Join(err, s.directory.unlock())
 }
 
-// offsets is what the store will hold when pending is committed.
+// offsets is what the store will hold when pending is committed with all that is held back.
 func (s *Store) offsets() *Offsets {
 	o := &Offsets{Metadata: s.metadata.provenance(), Partitions: make(map[int32]PartitionOffset, len(s.partitions))}
 	for number, p := range s.partitions {

@@ -25,8 +25,8 @@ import (
 )
 
 // world is a sidecar's state in plain maps, and a source of random events. Its
-// partition 0 of __consumer_offsets is never started over, and its offset is
-// the number of the slice, so that a store says which slice it is of.
+// partition 0 of __consumer_offsets is never started over and holds nothing back. Its
+// offset is the number of the slice, so that a store says which slice it is of.
 type world struct {
 	t          testing.TB
 	rng        *rand.Rand
@@ -45,6 +45,8 @@ type world struct {
 type worldPartition struct {
 	at   PartitionOffset
 	rows map[string]groups.Row
+	// onlyOffsets is from which slice on nothing but offsets changed.
+	onlyOffsets int
 }
 
 func newWorld(t testing.TB, seed uint64) *world {
@@ -186,7 +188,7 @@ func (w *world) partition(number int32) *worldPartition {
 }
 
 func (w *world) start(number int32) *worldPartition {
-	p := &worldPartition{rows: map[string]groups.Row{}}
+	p := &worldPartition{rows: map[string]groups.Row{}, onlyOffsets: w.slice}
 	w.partitions[number] = p
 	w.store.GroupsStart(number)
 	w.offset(number, 0)
@@ -202,8 +204,16 @@ func (w *world) offset(number int32, next kafka.Offset) {
 func (w *world) group(number int32) {
 	p := w.partition(number)
 	var effects []groups.Effect
+	onlyOffsets := number > 0 && w.rng.IntN(2) == 0
+	if !onlyOffsets {
+		p.onlyOffsets = w.slice
+		effects = append(effects, groups.Effect{Delete: true, Row: groups.Row{Kind: groups.RowGroup}})
+	}
 	for range 1 + w.rng.IntN(5) {
 		row := groups.Row{Kind: groups.RowKind(1 + w.rng.IntN(4)), ProducerID: -1, Key: fmt.Appendf(nil, "key-%d", w.rng.IntN(30))}
+		if onlyOffsets {
+			row.Kind, row.Key = groups.RowKind(1+w.rng.IntN(2)), []byte{0, 1, byte(w.rng.IntN(4))}
+		}
 		if row.Kind == groups.RowPending {
 			row.ProducerID = w.rng.Int64N(3)
 		}
@@ -331,7 +341,7 @@ func (w *world) save() *world {
 		c.rebalances[number] = maps.Clone(rows)
 	}
 	for number, p := range w.partitions {
-		c.partitions[number] = &worldPartition{p.at, maps.Clone(p.rows)}
+		c.partitions[number] = &worldPartition{p.at, maps.Clone(p.rows), p.onlyOffsets}
 	}
 	return c
 }
@@ -453,6 +463,20 @@ func open(t testing.TB, o Options) *Store {
 	require.NoError(t, err)
 	require.Nil(t, warning)
 	return s
+}
+
+// requirePrefix compares a loaded world with the saved one of its slice. A partition may be
+// of an earlier slice, with its offset, if it lacks nothing but committed offsets then.
+func requirePrefix(t testing.TB, saved []*world, loaded *world, message string) {
+	want := saved[loaded.slice].save()
+	for number, p := range want.partitions {
+		for _, earlier := range saved[p.onlyOffsets : loaded.slice+1] {
+			if got := loaded.partitions[number]; got != nil && got.at == earlier.partitions[number].at {
+				want.partitions[number] = earlier.partitions[number]
+			}
+		}
+	}
+	requireSame(t, want, loaded, message)
 }
 
 // requireSame compares two worlds, and shows no more than where they differ.

@@ -82,15 +82,25 @@ func (s *Store) Group(partition int32, effects []groups.Effect) {
 	if s.halt != nil || !s.Live(partition) {
 		return
 	}
+	p := s.partitions[partition]
 	for i := range effects {
 		e := &effects[i]
 		s.key = groupRowKey(s.key[:0], partition, &e.Row)
-		if e.Delete {
-			s.set(s.key, nil)
+		var value []byte
+		if !e.Delete {
+			s.value = appendGroupRow(s.value[:0], &e.Row)
+			value = s.value
+		}
+		if e.IsOffset() {
+			p.held.put(s.key, value, s.now)
 			continue
 		}
-		s.value = appendGroupRow(s.value[:0], &e.Row)
-		s.set(s.key, s.value)
+		s.set(s.key, value)
+		p.urgent = true
+	}
+	if len(p.held.data) > holdBytes {
+		p.held.moveTo(s.pending.batch)
+		p.urgent = true
 	}
 }
 
@@ -115,7 +125,7 @@ func (s *Store) GroupsStart(number int32) {
 		s.set(partitionKey(nil, number), nil)
 		delete(s.pending.partitions, number)
 	}
-	s.partitions[number] = &partition{live: true}
+	s.partitions[number] = &partition{live: true, urgent: true}
 }
 
 // GroupsOffset takes how far a partition was read. All effects before it must

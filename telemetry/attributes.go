@@ -36,6 +36,15 @@ const (
 	membersKey        attribute.Key = "kraftside.rebalance.members"
 	membersOmittedKey attribute.Key = "kraftside.rebalance.members_omitted"
 
+	pausedKey       attribute.Key = "kraftside.pause.partitions"
+	pauseLongestKey attribute.Key = "kraftside.pause.longest_ms"
+	pauseAtMostKey  attribute.Key = "kraftside.pause.at_most_ms"
+	pauseTotalKey   attribute.Key = "kraftside.pause.total_ms"
+
+	recoveryStateKey    attribute.Key = "kraftside.recovery.state"
+	recoveryMessagesKey attribute.Key = "kraftside.recovery.messages"
+	recoveryDurationKey attribute.Key = "kraftside.recovery.duration_ms"
+
 	causeKindKey       attribute.Key = "kraftside.cause.kind"
 	causeConfidenceKey attribute.Key = "kraftside.cause.confidence"
 	causeReasonKey     attribute.Key = "kraftside.cause.reason"

@@ -61,11 +61,11 @@ type waiting struct {
 
 // itemKey tells the items of an outbox apart.
 type itemKey struct {
-	id                     rebalance.ID
-	incomplete, completion bool
+	id                               rebalance.ID
+	incomplete, completion, recovery bool
 }
 
-func keyOf(i Item) itemKey { return itemKey{i.Rebalance.ID, i.Incomplete, i.Completion} }
+func keyOf(i Item) itemKey { return itemKey{i.Rebalance.ID, i.Incomplete, i.Completion, i.Recovery} }
 
 // pageItems is how many items are taken at a time.
 const pageItems = 64

@@ -65,6 +65,18 @@ var observed = []instrument{
 	{"kraftside.otlp.pending", "", false, "Rebalances that the exporter has before it: 64 at most, then there are more. Absent if nothing is exported."},
 	{"kraftside.otlp.oldest", "s", false, "For how long the oldest of them has been tried; 0 if there is none. Absent if nothing is exported."},
 
+	{"kraftside.lag.messages", "", false, "Messages that this sidecar's groups have not committed, all together."},
+	{"kraftside.lag.max", "s", false, "Age of the oldest of them; 0 if there is none."},
+	{"kraftside.lag.groups", "", false, "Groups with committed offsets that this sidecar answers for, by how they get on in their worst partition."},
+	{"kraftside.lag.incomplete.groups", "", false, "Those of them whose lag is not known in some partition, or in any."},
+	{"kraftside.group.lag", "s", false, "Age of the oldest message that a group has not committed: for lag.metrics.groups, and the lag.metrics.worst of those that do not keep up."},
+	{"kraftside.group.lag.messages", "", false, "Messages that such a group has not committed."},
+	{"kraftside.group.until_caught_up", "s", false, "When such a group will have caught up, at the rates of the last minutes; absent unless it is catching up."},
+	{"kraftside.group.topic.lag", "s", false, "Age of the oldest message of a topic that a group has not committed, for lag.metrics.topics."},
+	{"kraftside.group.topic.lag.messages", "", false, "Messages of such a topic that a group has not committed."},
+	{"kraftside.group.until_loss", "s", false, "When retention may delete messages that a group has not committed: the 50 soonest at most, none beyond 24 hours."},
+	{"kraftside.group.lost.messages", "", false, "Messages that were deleted before a group had committed them, until 24 hours after it went on: the 50 with most at most."},
+
 	{"kraftside.admin.connections", "", false, "Connections of Kafka clients to the admin endpoint. Absent if there is none."},
 
 	{"kraftside.store", "By", false, "Size of the store's files at the last commit."},

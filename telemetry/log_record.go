@@ -49,7 +49,11 @@ func (*recorder) ForceFlush(context.Context) error { return nil }
 // says, at the time when it ends.
 func (rec *recorder) record(item Item, root *span) sdklog.Record {
 	var r log.Record
-	r.SetEventName(eventName)
+	name, body := eventName, sentence(item.Rebalance)
+	if item.Recovery {
+		name, body = eventName+".recovery", recoverySentence(item.Rebalance)
+	}
+	r.SetEventName(name)
 	r.SetTimestamp(root.EndTime())
 	r.SetObservedTimestamp(root.EndTime()) // the time of the clock would differ with each retry
 	r.SetSeverity(log.SeverityInfo)
@@ -58,7 +62,7 @@ func (rec *recorder) record(item Item, root *span) sdklog.Record {
 		r.SetSeverity(log.SeverityWarn)
 		r.SetSeverityText("WARN")
 	}
-	r.SetBody(attribute.StringValue(shown(sentence(item.Rebalance))))
+	r.SetBody(attribute.StringValue(shown(body)))
 	r.AddAttributes(root.attributes...)
 	rec.logger.Emit(trace.ContextWithSpanContext(context.Background(), root.context), r)
 	return rec.made

@@ -5,8 +5,8 @@
 //
 // Metrics are read from the newest view at the moment when somebody asks for
 // them; what happens is counted as it does. The number of series is bounded: no
-// label holds a topic or a client, and groups are labels of two metrics alone,
-// which have 50 of them at most.
+// label holds a client, and groups and topics are labels only where something is
+// wrong with them or they were chosen, up to a limit.
 //
 // A trace is a pure function of the rebalance and of settings that are the same
 // for all sidecars of a cluster. The exporter takes rebalances from an outbox
@@ -29,6 +29,7 @@ import (
 
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
 )
@@ -55,6 +56,9 @@ type Options struct {
 	Store func() store.Status
 	// SlowAfter is how long a rebalance is open before its group is named.
 	SlowAfter time.Duration
+	// Lag tells how far groups are behind. It may be nil, and so may what it returns.
+	Lag       func() *lag.Tracker
+	LagSeries LagSeries
 	// Exporter exports rebalances; nil if nothing is exported. It may be nil.
 	Exporter func() *Exporter
 	// AdminConnections is how many Kafka clients are connected to the admin

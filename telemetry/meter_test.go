@@ -3,6 +3,7 @@ package telemetry
 import (
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -25,7 +26,7 @@ import (
 	"github.com/kraftside/kraftside/web/webtest"
 )
 
-// newMeter is the meter of a sidecar in which every metric has a sample.
+// newMeter is the meter of a sidecar in which every metric but those of lag has a sample.
 func newMeter(t *testing.T, change func(*Options)) (*Meter, *webtest.Cluster) {
 	c := webtest.New(t, pipeline.Options{Scope: pipeline.Local, NodeID: 1})
 	c.Metadata(
@@ -93,6 +94,15 @@ func families(t *testing.T, m *Meter) map[string]*dto.MetricFamily {
 	return all
 }
 
+// allFamilies has every metric that there is.
+func allFamilies(t *testing.T, cluster string) map[string]*dto.MetricFamily {
+	m, _ := newMeter(t, func(o *Options) { o.ClusterName = cluster })
+	count(m)
+	all := families(t, troubleMeter(t, cluster))
+	maps.Copy(all, families(t, m))
+	return all
+}
+
 // ours leaves out what the libraries add about the process.
 func ours(text string) string {
 	var kept []string
@@ -142,10 +152,8 @@ func TestOpenMetrics(t *testing.T) {
 // The page says of every metric the name, the type, the labels and the
 // meaning, and of nothing else.
 func TestDocument(t *testing.T) {
-	m, _ := newMeter(t, nil)
-	count(m)
 	var rows []string
-	for name, family := range families(t, m) {
+	for name, family := range allFamilies(t, "") {
 		if strings.HasPrefix(name, "kraftside_") {
 			rows = append(rows, row(name, family))
 		}
@@ -173,9 +181,7 @@ func row(name string, family *dto.MetricFamily) string {
 }
 
 func TestNames(t *testing.T) {
-	m, _ := newMeter(t, nil)
-	count(m)
-	for name, family := range families(t, m) {
+	for name, family := range allFamilies(t, "") {
 		if strings.HasPrefix(name, "kraftside_") {
 			require.Equal(t, family.GetType() == dto.MetricType_COUNTER, strings.HasSuffix(name, "_total"), name)
 		}

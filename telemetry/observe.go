@@ -49,6 +49,9 @@ func (m *Meter) observe(r *reading) {
 	r.partitions(v)
 	r.rebalances(v)
 	r.takeovers(v)
+	if m.o.Lag != nil {
+		r.lag(v, m.o.Lag())
+	}
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

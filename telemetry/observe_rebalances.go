@@ -80,6 +80,11 @@ func (r *reading) takeovers(v *pipeline.View) {
 // setGroups gives a metric its values, of as many groups as it may name.
 func (r *reading) setGroups(name string, all []ofGroup) {
 	slices.SortStableFunc(all, func(a, b ofGroup) int { return cmp.Compare(b.value, a.value) })
+	r.setFirst(name, all)
+}
+
+// setFirst is setGroups for values that have their order.
+func (r *reading) setFirst(name string, all []ofGroup) {
 	for _, one := range all[:min(len(all), maxGroups)] {
 		r.set(name, one.value, "group", cli.Escape(one.group))
 	}

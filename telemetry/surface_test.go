@@ -20,14 +20,12 @@ import (
 )
 
 // anyText matches the labels whose values are not from a list of ours.
-var anyText = regexp.MustCompile(`^(group|kafka_cluster|cluster_id|metadata_version|node_id|version|goversion)$`)
+var anyText = regexp.MustCompile(`^(group|topic|kafka_cluster|cluster_id|metadata_version|node_id|version|goversion)$`)
 
 // TestSurfaceMetrics lists metrics with their labels, and what these can be.
 func TestSurfaceMetrics(t *testing.T) {
-	m, _ := newMeter(t, func(o *Options) { o.ClusterName = "prod-1" })
-	count(m)
 	all := make(surface.Promises)
-	for name, family := range families(t, m) {
+	for name, family := range allFamilies(t, "prod-1") {
 		if strings.HasPrefix(name, "kraftside_") {
 			all.Add(name, strings.ToLower(family.GetType().String()))
 			for _, metric := range family.Metric {
@@ -67,7 +65,7 @@ func TestSurfaceTraces(t *testing.T) {
 	datadriven.Walk(t, filepath.Join("testdata", "traces"), func(t *testing.T, path string) {
 		c := webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			if d.Cmd == "trace" || d.Cmd == "log" {
+			if d.Cmd == "trace" || d.Cmd == "log" || d.Cmd == "recovery" {
 				addItem(all, itemOf(t, c, d), true)
 			} else {
 				command(t, c, d)

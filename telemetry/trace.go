@@ -81,6 +81,10 @@ func (c *converter) spans(item Item) []*span {
 	if c.clusterName != "" {
 		b.common = append(b.common, str(clusterNameKey, c.clusterName))
 	}
+	if item.Recovery {
+		b.recovery()
+		return b.spans
+	}
 	b.root(item)
 	b.records()
 	b.bump()
@@ -161,7 +165,7 @@ func (b *builder) facts() []attribute.KeyValue {
 	if r.SupersededBy > 0 {
 		out = append(out, supersededByKey.Int(int(r.SupersededBy)))
 	}
-	return append(out, b.causeFacts()...)
+	return slices.Concat(out, b.costFacts(), b.causeFacts())
 }
 
 // sentence is why a group rebalanced, as explain says it.

@@ -29,6 +29,7 @@ import (
 //	trace G [back=1] [incomplete] [completion] [metadata-clock=5s] [coordinator-clock=5s]
 //	                         the trace of the newest rebalance of a group, or of one before, with clocks that are ahead
 //	log G [incomplete]       its log record
+//	recovery G               the span and the log record that follow if it catches up 3 s after its end
 //
 // Times are in milliseconds after the second 1,700,000,000. The attributes that
 // every span has are shown at the root alone.
@@ -68,6 +69,11 @@ func command(t *testing.T, c *webtest.Cluster, d *datadriven.TestData) string {
 		require.Equal(t, root.context.TraceID(), record.TraceID())
 		require.Equal(t, root.context.SpanID(), record.SpanID())
 		return logText(&record)
+	case "recovery":
+		item := itemOf(t, c, d)
+		spans := testConverter.spans(item)
+		require.Equal(t, testConverter.spans(Item{Rebalance: item.Rebalance})[0].context, spans[0].parent)
+		return spansText(spans) + logText(new(newRecorder(resource.Empty()).record(item, spans[0])))
 	default:
 		return "unknown command\n"
 	}
@@ -80,6 +86,11 @@ func itemOf(t *testing.T, c *webtest.Cluster, d *datadriven.TestData) Item {
 	newest := 0
 	d.MaybeScanArgs(t, "back", &newest)
 	item := Item{Rebalance: list[newest], Incomplete: d.HasArg("incomplete"), Completion: d.HasArg("completion")}
+	if d.Cmd == "recovery" {
+		r := *item.Rebalance
+		r.Recovery = &rebalance.Recovery{State: rebalance.CaughtUp, Messages: 120, At: r.CompletedAt + 3000}
+		return Item{Rebalance: &r, Recovery: true}
+	}
 	for name, move := range map[string]func(*rebalance.Rebalance, int64){"metadata-clock": moveMetadata, "coordinator-clock": moveCoordinator} {
 		if d.HasArg(name) {
 			var text string

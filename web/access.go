@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/reload"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Access says who may ask. /healthz, /readyz and /metrics are for anyone. /v1
@@ -79,6 +80,17 @@ func (g *guard) protect(h handler) handler {
 		return fail(http.StatusForbidden, codeForbidden,
 			"only clients on this host may ask; others need http.token-file, http.tls.client-ca-file or http.allow-anonymous")
 	}
+}
+
+// ForThisHost lets only clients on this host reach a handler, by the rule of Access.
+func ForThisHost(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !fromThisHost(r) {
+			writeJSON(w, http.StatusForbidden, api.Error{Error: api.ErrorBody{Code: codeForbidden, Message: "only clients on this host may ask, at localhost"}})
+			return
+		}
+		h.ServeHTTP(w, r)
+	})
 }
 
 // hasCertificate reports whether the client proved itself: the handshake verifies

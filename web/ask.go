@@ -172,8 +172,8 @@ func (r *refusal) Error() string {
 
 var errTooLarge = errors.New("the answer is too large")
 
-// request makes one request to one peer, with a body unless that is nil.
-func (c *client) request(ctx context.Context, p peer, target, asker string, sent []byte) ([]byte, error) {
+// open makes one request to one peer, with a body unless that is nil. The caller closes the answer.
+func (c *client) open(ctx context.Context, p peer, target, asker string, sent []byte) (*http.Response, error) {
 	method := http.MethodGet
 	if sent != nil {
 		method = http.MethodPost
@@ -194,14 +194,31 @@ func (c *client) request(ctx context.Context, p peer, target, asker string, sent
 	if err != nil {
 		return nil, c.explain(p, err)
 	}
-	defer response.Body.Close()
+	if err := c.identify(p, response); err != nil {
+		return nil, errors.Join(err, response.Body.Close())
+	}
+	return response, nil
+}
+
+// identify fails if another sidecar has answered than was meant.
+func (c *client) identify(p peer, response *http.Response) error {
 	if its, ours := response.Header.Get(clusterHeader), call(c.clusterID); its != "" && ours != "" && its != ours {
-		return nil, fmt.Errorf("the sidecar there is of another cluster: %.100s, not %s", its, ours)
+		return fmt.Errorf("the sidecar there is of another cluster: %.100s, not %s", its, ours)
 	}
 	// Sidecars of before do not say it.
 	if its := response.Header.Get(brokerHeader); its != "" && its != nodeText(p.broker) {
-		return nil, fmt.Errorf("the sidecar at %s is that of broker %.20s; if broker %s has one, set peers.address", p.address, its, nodeText(p.broker))
+		return fmt.Errorf("the sidecar at %s is that of broker %.20s; if broker %s has one, set peers.address", p.address, its, nodeText(p.broker))
 	}
+	return nil
+}
+
+// request is open for a whole answer.
+func (c *client) request(ctx context.Context, p peer, target, asker string, sent []byte) ([]byte, error) {
+	response, err := c.open(ctx, p, target, asker, sent)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxPeerBytes+1))
 	switch {
 	case err != nil:

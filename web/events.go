@@ -103,7 +103,7 @@ func (e *Events) close() {
 	}
 }
 
-// events answers /v1/events: server-sent events of this sidecar alone, until the
+// events answers /v1/events: server-sent events of this sidecar or of all, until the
 // client leaves.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) error {
 	l := s.o.Events.listen()
@@ -125,20 +125,32 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) error {
 	// nothing more.
 	out.err = out.control.SetReadDeadline(time.Time{})
 	out.write(": listening\n\n")
-	s.stream(r.Context(), l, out)
+	s.stream(r.Context(), l, out, r.URL.Query().Get("scope") == "cluster" && !isLocal(r))
 	return nil
 }
 
 // stream writes the news of a listener until something ends it.
-func (s *Server) stream(ctx context.Context, l *listener, out *eventWriter) {
-	beat := time.NewTicker(eventBeat)
-	defer beat.Stop()
-	for out.err == nil {
+func (s *Server) stream(ctx context.Context, l *listener, out *eventWriter, withPeers bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	peers := newRelay(s.peers)
+	defer peers.readers.Wait()
+	defer cancel()
+	var retry <-chan time.Time
+	if withPeers {
+		retry, out.wants = time.Tick(relayRetry), peers.isNews
+		peers.connect(ctx, s.o.View())
+	}
+	for beat := time.Tick(eventBeat); out.err == nil; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-beat.C:
+		case <-beat:
 			out.write(": still here\n\n")
+		case <-retry:
+			peers.connect(ctx, s.o.View())
+			peers.tellMissing(s.o.View(), out)
+		case h := <-peers.heard:
+			peers.take(h, s.o.View(), out)
 		case n, more := <-l.news:
 			if !more {
 				if l.lost {
@@ -146,24 +158,35 @@ func (s *Server) stream(ctx context.Context, l *listener, out *eventWriter) {
 				}
 				return
 			}
-			s.writeNews(n, out)
+			out.news(s.describe(n))
 		}
 	}
 }
 
-func (s *Server) writeNews(n news, out *eventWriter) {
+func (s *Server) describe(n news) any {
 	if n.change != nil {
-		out.event("change", api.NewChange(n.change))
-		return
+		return new(api.NewChange(n.change))
 	}
-	out.event("rebalance", api.NewRebalance(s.o.View(), n.rebalance))
+	return new(api.NewRebalance(s.o.View(), n.rebalance))
 }
 
 // eventWriter writes events, each at once and whole, until it fails.
 type eventWriter struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
+	wants   func(news any) bool // nil: all
 	err     error
+}
+
+// news writes an *api.Change or an *api.Rebalance.
+func (o *eventWriter) news(v any) {
+	kind := "rebalance"
+	if _, is := v.(*api.Change); is {
+		kind = "change"
+	}
+	if o.wants == nil || o.wants(v) {
+		o.event(kind, v)
+	}
 }
 
 func (o *eventWriter) event(kind string, v any) {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"encoding/json"
 	"errors"
 	"net/http"
 
@@ -10,17 +11,30 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// group answers /v1/groups/{group}. For a group that this sidecar speaks for it answers
-// itself. Else it passes on what the sidecar of the coordinator answers.
+// group answers /v1/groups/{group}.
 func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
-	id, v := r.PathValue("group"), s.o.View()
+	g, err := s.findGroup(r, r.PathValue("group"))
+	if err == nil {
+		writeJSON(w, http.StatusOK, g)
+	}
+	return err
+}
+
+// groupPath is where peers have a group.
+func groupPath(id string) string { return "/v1/groups/" + api.PathElement(id) }
+
+// findGroup is a group as JSON. For a group that this sidecar speaks for it answers
+// itself. Else it passes on what the sidecar of the coordinator answers.
+func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) {
+	v := s.o.View()
 	if g, ok := v.Group(id); ok && v.Answers(g) {
-		writeJSON(w, http.StatusOK, api.NewSingleGroup(v, g))
-		return nil
+		one := api.NewSingleGroup(v, g)
+		one.SetLag(s.o.Lag().Group(id))
+		return json.Marshal(one)
 	}
 	home := homeOf(v, id)
 	if home.Answers && home.Loading {
-		return s.stillLoading(v, id, home.Partition)
+		return nil, s.stillLoading(v, id, home.Partition)
 	}
 	l := lookup{coordinator: home.Coordinator}
 	if !v.Assignment.Known {
@@ -28,19 +42,18 @@ func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
 	}
 	switch {
 	case l.loading != "" && (home.Answers || isLocal(r)):
-		return l.failure(id, nil)
+		return nil, l.failure(id, nil)
 	case home.Answers:
-		return fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
+		return nil, fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
 	case isLocal(r):
-		return fail(http.StatusNotFound, codeNotFound, "no group %.300q among those that this sidecar answers for", id)
+		return nil, fail(http.StatusNotFound, codeNotFound, "no group %.300q among those that this sidecar answers for", id)
 	}
 	// All are asked, and not the coordinator alone: our metadata may be behind, and name an old one.
-	missing := s.peers.ask(r, v, r.URL.EscapedPath(), nil, maxPageBytes).each(l.take)
+	missing := s.peers.ask(r, v, groupPath(id), nil, maxPageBytes).each(l.take)
 	if l.best == nil {
-		return l.failure(id, missing)
+		return nil, l.failure(id, missing)
 	}
-	writeJSON(w, http.StatusOK, l.best.json)
-	return nil
+	return l.best.json, nil
 }
 
 // homeOf is how the partition of __consumer_offsets stands that a group is in;

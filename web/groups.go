@@ -10,15 +10,47 @@ import (
 
 // groups answers /v1/groups.
 func (s *Server) groups(w http.ResponseWriter, r *http.Request) error {
-	q, err := query(r)
+	q, filter, err := parseFilter(r)
 	if err != nil {
 		return err
 	}
+	return s.listGroups(w, r, q, filter)
+}
+
+// summaries answers /v1/summaries.
+func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
+	q, filter, err := parseFilter(r)
+	if err != nil {
+		return err
+	}
+	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		if !filter.Selects(g) {
+			return nil, api.ReadAt{}
+		}
+		one := api.NewSummary(v, g, s.o.Lag().Group(g.ID))
+		return one, one.ReadAt
+	})
+}
+
+func parseFilter(r *http.Request) (url.Values, *api.Filter, error) {
+	q, err := query(r)
+	if err != nil {
+		return nil, nil, err
+	}
 	filter, err := api.ParseFilter(q.Get("verdict"), q.Get("type"), q.Get("state"), q.Get("match"))
 	if err != nil {
-		return fail(http.StatusBadRequest, codeBadRequest, "%v", err)
+		return nil, nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
 	}
-	return s.listGroups(w, r, q, filter)
+	return q, filter, nil
+}
+
+// parseMatch reads the regular expression that selects names. Without one all are selected.
+func parseMatch(q url.Values) (func(name string) bool, error) {
+	filter, err := api.ParseFilter("", "", "", q.Get("match"))
+	if err != nil {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
+	}
+	return func(name string) bool { return filter.Match == nil || filter.Match.MatchString(name) }, nil
 }
 
 // verify answers /v1/verify.
@@ -31,19 +63,25 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
+	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		if !filter.Selects(g) {
+			return nil, api.ReadAt{}
+		}
+		one := api.NewGroup(v, g)
+		one.Lag = api.NewGroupLag(s.o.Lag().Group(g.ID))
+		return one, one.ReadAt
+	})
+}
+
+// pageOfGroups answers with what all sidecars say of their groups. Of describe, see ownGroups.
+func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
 	p, err := parsePage(q)
 	if err != nil {
 		return err
 	}
 	v := s.o.View()
 	asked := s.peers.ask(r, v, r.URL.EscapedPath(), q, p.bytes)
-	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) {
-		if !filter.Selects(g) {
-			return nil, api.ReadAt{}
-		}
-		one := api.NewGroup(v, g)
-		return one, one.ReadAt
-	})
+	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) { return describe(v, g) })
 	if err != nil {
 		return err
 	}

@@ -82,18 +82,23 @@ func (o *Peers) find(v *pipeline.View) (found []peer, missing []api.Missing) {
 		if b.ID == v.NodeID {
 			continue
 		}
-		host, err := o.hostOf(b)
-		p := peer{broker: b.ID, host: host}
-		if err == nil {
-			p.address, err = o.locate(b.ID, host)
-		}
+		p, err := o.beside(b)
 		if err != nil {
-			missing = append(missing, api.Missing{Broker: b.ID, Host: host, Error: err.Error()})
+			missing = append(missing, api.Missing{Broker: b.ID, Host: p.host, Error: err.Error()})
 			continue
 		}
 		found = append(found, p)
 	}
 	return found, missing
+}
+
+// beside is the sidecar of a broker.
+func (o *Peers) beside(b *image.Broker) (p peer, err error) {
+	p.broker = b.ID
+	if p.host, err = o.hostOf(b); err == nil {
+		p.address, err = o.locate(b.ID, p.host)
+	}
+	return p, err
 }
 
 // Host is the host of a broker's sidecar for those who bring no secret there:

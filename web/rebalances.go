@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -21,13 +22,14 @@ const (
 // wanted selects rebalances of a group.
 type wanted struct {
 	last  int
-	since int64 // milliseconds since 1970
-	epoch int32 // -1: any
+	since int64  // milliseconds since 1970
+	epoch int32  // -1: any
+	id    string // empty: any
 	bytes int
 }
 
 func parseWanted(q url.Values) (w wanted, err error) {
-	w.epoch = -1
+	w.epoch, w.id = -1, q.Get("id")
 	if w.last, err = positive(q, "last", defaultLast, maxLast); err != nil {
 		return w, err
 	}
@@ -51,20 +53,23 @@ func parseWanted(q url.Values) (w wanted, err error) {
 }
 
 // parseSince reads a time, 0 if there is none.
-func parseSince(q url.Values) (ms int64, err error) {
-	text := q.Get("since")
+func parseSince(q url.Values) (ms int64, err error) { return parseTime(q, "since", 0) }
+
+// parseTime reads a time as milliseconds since 1970.
+func parseTime(q url.Values, name string, otherwise int64) (ms int64, err error) {
+	text := q.Get(name)
 	if text == "" {
-		return 0, nil
+		return otherwise, nil
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return 0, fail(http.StatusBadRequest, codeBadRequest, "since: %.40q is not a time as in 2006-01-02T15:04:05Z", text)
+		return 0, fail(http.StatusBadRequest, codeBadRequest, "%s: %.40q is not a time as in 2006-01-02T15:04:05Z", name, text)
 	}
 	return at.UnixMilli(), nil
 }
 
 func (w *wanted) has(r *rebalance.Rebalance) bool {
-	return r.StartedAt >= w.since && (w.epoch < 0 || w.epoch == r.Epoch)
+	return r.StartedAt >= w.since && (w.epoch < 0 || w.epoch == r.Epoch) && (w.id == "" || w.id == r.ID.String())
 }
 
 // own are the rebalances that this sidecar holds, newest first, as many as are
@@ -89,22 +94,31 @@ func (w *wanted) own(v *pipeline.View, group string) ([]api.Rebalance, error) {
 	return list, nil
 }
 
-// rebalances answers /v1/groups/{group}/rebalances. All sidecars are asked: each one that
-// follows the group's partition may have some, and the coordinator may have moved.
+// rebalances answers /v1/groups/{group}/rebalances.
 func (s *Server) rebalances(w http.ResponseWriter, r *http.Request) error {
 	q, err := query(r)
 	if err != nil {
 		return err
 	}
+	out, err := s.findRebalances(r, r.PathValue("group"), q)
+	if err == nil {
+		writeJSON(w, http.StatusOK, out)
+	}
+	return err
+}
+
+// findRebalances asks all sidecars: each one that follows the group's partition may have some,
+// and the coordinator may have moved.
+func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.Rebalances, error) {
 	which, err := parseWanted(q)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	id, v := r.PathValue("group"), s.o.View()
-	asked := s.peers.ask(r, v, r.URL.EscapedPath(), q, which.bytes)
+	v := s.o.View()
+	asked := s.peers.ask(r, v, groupPath(id)+"/rebalances", q, which.bytes)
 	own, err := which.own(v, id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	_, exists := v.Group(id)
 	out := api.Rebalances{Group: id, Exists: exists, Completeness: api.NewCompleteness(v, s.o.Now())}
@@ -120,15 +134,15 @@ func (s *Server) rebalances(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	})
 	s.peers.complete(r, v, &out.Completeness, missing)
-	out.Rebalances = api.JoinRebalances(lists...)
+	// Peers of an earlier release do not select by id.
+	out.Rebalances = slices.DeleteFunc(api.JoinRebalances(lists...), func(r api.Rebalance) bool { return which.id != "" && r.ID != which.id })
 	out.Rebalances = out.Rebalances[:min(len(out.Rebalances), which.last)]
 	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
 	out.Gaps = api.FindGaps(out.Rebalances)
 	if !isLocal(r) && !out.Exists && len(out.Rebalances) == 0 {
-		return unknownGroup(&out)
+		return nil, unknownGroup(&out)
 	}
-	writeJSON(w, http.StatusOK, out)
-	return nil
+	return &out, nil
 }
 
 // unknownGroup is the answer if no sidecar has the group. If one did not answer, it may

@@ -1,5 +1,5 @@
 // Package web answers over HTTP what the sidecar knows: whether it lives and
-// is ready, its metrics, and the JSON of /v1, for one sidecar or, by asking
+// is ready, its metrics, the page, and the JSON of /v1, for one sidecar or, by asking
 // the others, for the whole cluster.
 //
 // A request takes one pipeline.View and is answered from it alone, so that the
@@ -16,6 +16,7 @@ package web
 import (
 	"context"
 	"errors"
+	"iter"
 	"log/slog"
 	"net"
 	"net/http"
@@ -23,9 +24,12 @@ import (
 
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/web/ui"
 )
 
 // Options are what a Server answers from. Functions are called on many
@@ -52,6 +56,14 @@ type Options struct {
 	// Reasons are further reasons not to be ready: a port in use, say. It may
 	// be nil.
 	Reasons func() []api.Reason
+	// Lag tells how far groups are behind. It may be nil, and so may what it returns.
+	Lag func() *lag.Tracker
+	// Ends answers peers about the partitions that the neighbour broker leads. It may be nil.
+	Ends lag.Source
+	// Tallies is the method of the pipeline. With nil no rebalance stays counted.
+	Tallies func(since, until int64) iter.Seq2[*rebalance.Tally, error]
+	// TraceURL is where people see a trace, with {traceId} for its id. It may be empty.
+	TraceURL string
 	// Events are what /v1/events streams. Nil: nothing.
 	Events *Events
 	// Metrics serves /metrics. It is nil if there are no metrics.
@@ -101,6 +113,9 @@ func New(o Options) (*Server, error) {
 	if o.Health == nil {
 		o.Health = new(health.Cache)
 	}
+	if o.Lag == nil {
+		o.Lag = func() *lag.Tracker { return nil }
+	}
 	if o.Events == nil {
 		o.Events = NewEvents()
 	}
@@ -123,14 +138,24 @@ func (s *Server) newRoutes() *http.ServeMux {
 	v1("/v1/groups", s.groups)
 	v1("/v1/groups/{group}", s.group)
 	v1("/v1/groups/{group}/rebalances", s.rebalances)
+	v1("/v1/explanation", s.explanation)
+	v1("/v1/summaries", s.summaries)
+	v1("/v1/timeline", inTurn(s.timeline))
+	v1("/v1/brokers", s.brokers)
 	v1("/v1/rebalances", s.allRebalances)
+	v1("/v1/advice", s.advice)
 	v1("/v1/changes", s.changes)
 	v1("/v1/topics", s.topics)
 	v1("/v1/topics/{topic}", s.topic)
 	v1("/v1/subscriptions", s.subscriptions)
 	v1("/v1/verify", s.verify)
-	mux.Handle("/v1/events", s.guard.protect(s.events)) // it takes no place, because it lasts long
+	mux.Handle("/v1/events", s.guard.protect(s.ofCluster(s.events))) // it takes no place, because it lasts long
 	mux.Handle("/v1/whatif", poster(s.guard.protect(places.limit(s.ofCluster(s.whatif)))))
+	// It has places of its own: all peers ask all the time, and wait here while the broker hangs.
+	mux.Handle("/v1/ends", poster(s.guard.protect(newPlaces().limit(s.ofCluster(s.ends)))))
+	for pattern, file := range ui.Routes() {
+		mux.Handle(pattern, file)
+	}
 	open("/", notFound)
 	return mux
 }

@@ -41,6 +41,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		Peers:          []api.PeerStatus{},
 		OpenRebalances: api.NewOpenRebalances(v),
 		Busiest:        api.NewBusiest(v, now),
+		Lag:            api.NewLagStatus(v, s.o.Lag()),
 		RecentChanges:  api.NewRecentChanges(v),
 		Version:        s.o.Version,
 	}
@@ -68,4 +69,10 @@ func call(f func() string) string {
 		return ""
 	}
 	return f()
+}
+
+// brokers answers /v1/brokers.
+func (s *Server) brokers(w http.ResponseWriter, _ *http.Request) error {
+	writeJSON(w, http.StatusOK, api.NewBrokerList(s.o.View().Image))
+	return nil
 }

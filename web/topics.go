@@ -24,8 +24,12 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	matches, err := parseMatch(q)
+	if err != nil {
+		return err
+	}
 	v := s.o.View()
-	topics, more := pageOfTopics(v.Image.Topics(), p) // first, so that peers are asked for these alone
+	topics, more := pageOfTopics(v.Image.Topics(), p, matches) // first, so that peers are asked for these alone
 	subscriptions, lacking := s.subscribers(r, v, topics)
 	out := api.TopicList[json.RawMessage]{Topics: []json.RawMessage{}, Completeness: lacking}
 	describe, bytes := api.NewTopics(v), 0
@@ -66,13 +70,13 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 // The image has them in another order: this keeps the least of those after the
 // page's beginning, so that a page of a large cluster costs one walk and not a
 // copy of all topics.
-func pageOfTopics(all *image.TopicsImage, p page) (topics []image.Topic, more bool) {
+func pageOfTopics(all *image.TopicsImage, p page, matches func(string) bool) (topics []image.Topic, more bool) {
 	for t := range all.All() {
 		if p.begun && t.Name() <= p.after {
 			continue
 		}
 		full := len(topics) > p.limit
-		if full && t.Name() > topics[p.limit].Name() {
+		if full && t.Name() > topics[p.limit].Name() || !matches(t.Name()) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(topics, t, byName)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/textfile"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -29,7 +30,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	body, err := readBody(w, r)
+	body, err := readBody(w, r, "plan")
 	if err != nil {
 		return err
 	}
@@ -73,14 +74,14 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 }
 
 // readBody reads a request's body, as far as it may go.
-func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+func readBody(w http.ResponseWriter, r *http.Request, what string) ([]byte, error) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxPlanBytes))
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large):
-		return nil, fail(http.StatusRequestEntityTooLarge, codeTooLarge, "the plan has more than %d bytes; ask for its parts", large.Limit)
+		return nil, fail(http.StatusRequestEntityTooLarge, codeTooLarge, "the %s has more than %d bytes; ask for its parts", what, large.Limit)
 	case err != nil:
-		return nil, fail(http.StatusBadRequest, codeBadRequest, "read the plan: %v", err)
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "read the %s: %v", what, err)
 	}
 	return body, nil
 }
@@ -99,6 +100,7 @@ func newPlan(v *pipeline.View, body []byte) (*whatif.Plan, error) {
 	if in.More() {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "there is something after the list of changes")
 	}
+	unquoteFiles(changes)
 	plan, err := whatif.Cluster{Image: v.Image, BrokerConfigs: v.BrokerConfigs, History: v.Changes(math.MaxInt64)}.Plan(changes)
 	switch {
 	case errors.Is(err, whatif.ErrNotFound):
@@ -109,4 +111,14 @@ func newPlan(v *pipeline.View, body []byte) (*whatif.Plan, error) {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
 	}
 	return plan, nil
+}
+
+// unquoteFiles takes a plan that is a string for the text of a file, so that a client need not read that itself.
+func unquoteFiles(changes []whatif.Change) {
+	for i := range changes {
+		var text string
+		if json.Unmarshal(changes[i].Plan, &text) == nil && text != "" {
+			changes[i].Plan = textfile.Plain(textfile.Decode([]byte(text)))
+		}
+	}
 }

@@ -77,7 +77,8 @@ secrets: []
 # The sidecars ask each other, so that any of them answers for the whole cluster.
 peers:
   # -- Name of a Secret with a token that the sidecars share. Anyone who has the token may read everything at their HTTP
-  # API. Without a token, a sidecar answers only for the groups that its own broker coordinates.
+  # API. Without a token, a sidecar answers only for the groups that its own broker coordinates. With `source: dir`
+  # it then knows their lag only in partitions of which that broker has a replica.
   tokenSecret: ""
   # -- Key of the token in the Secret.
   tokenKey: token
@@ -129,6 +130,8 @@ kafkaUser:
   enabled: false
   # -- tls or scram-sha-512. The operator creates a Secret with the name of the release for it: see `secrets`.
   authentication: tls
+  # -- Whether it also gets the optional ACLs, which lag needs: it may describe all topics, all groups and the cluster.
+  describe: false
 
 standalone:
   # -- Whether to run one sidecar beside no broker, which answers for the whole cluster. It needs `kafka`.
@@ -174,6 +177,8 @@ monitoring:
     labels: {grafana_dashboard: "1"}
     # -- Annotations, for example the one that names the folder.
     annotations: {}
+    # -- URL of the page, for the links of the dashboard. By default that of `kraftside ui`.
+    page: ""
   rules:
     # -- Whether to create a PrometheusRule with the alerts.
     enabled: false

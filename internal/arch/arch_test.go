@@ -99,25 +99,36 @@ var layers = map[string]layer{
 		why:     "the one writer: feeds both logs, in bounded slices, to everything that keeps state",
 		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/rowvalue", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
 
+	"lag": {
+		why:     "tells how far groups are behind, in messages and in time, and what will come of it",
+		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline"}},
+	"lag/logends": {
+		why:     "reads where the logs of a broker end, from its disk or by asking it, at a limited rate",
+		imports: []string{"internal/refusal", "internal/recordbatch", "internal/logdir", "lag"}},
+	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of what is told of lag", imports: []string{"*", "web/webtest"}, testing: true},
 	"health": {
 		why:     "tells from an image what is wrong with a cluster, and which brokers cannot be restarted now",
 		imports: []string{"brokerconfig", "image"}},
 	"admin": {
 		why:     "answers the read-only requests of Kafka's protocol from the view",
-		imports: []string{"brokerconfig", "internal/wire", "internal/pause", "internal/reload", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "topichash", "rebalance"}},
+		imports: []string{"brokerconfig", "internal/wire", "internal/pause", "internal/reload", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "topichash", "rebalance"}},
 	"web/api": {
 		why:     "the JSON of the HTTP interface as types, for the server, its peers and the commands",
-		imports: []string{"internal/nearest", "health", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif"}},
+		imports: []string{"internal/nearest", "brokerconfig", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif"}},
+	"web/internal/timeline": {
+		why:     "sums up the changes and rebalances of a period in one answer of bounded size",
+		imports: []string{"web/api", "history", "pipeline", "rebalance"}},
+	"web/ui": {why: "holds the page for browsers, and serves its files"},
 	"web": {
 		why:     "HTTP: health, metrics, the JSON API for one sidecar or, by asking its peers, for all",
-		imports: []string{"health", "internal/reload", "web/api", "pipeline", "store", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif"}},
+		imports: []string{"health", "lag", "internal/reload", "internal/command/answer", "internal/cli", "web/api", "internal/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif"}},
 	"web/webtest": {why: "a pipeline fed with lines of text, for tests of what is answered from it", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "metrics, and each rebalance as a trace, a log record and a line, with OpenTelemetry",
-		imports: []string{"health", "internal/pause", "internal/cli", "metadatalog", "image/loader", "groups/offsetslog", "groups", "topichash", "rebalance", "store", "pipeline", "admin", "web", "web/api"}},
+		imports: []string{"health", "lag", "internal/pause", "internal/cli", "metadatalog", "image/loader", "groups/offsetslog", "groups", "topichash", "rebalance", "store", "pipeline", "admin", "web", "web/api"}},
 	"sidecar": {
 		why:     "the process that run is: what starts before what, what is tried again, what stops first",
-		imports: []string{"brokerconfig", "health", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo": {
 		why:     "a recorded cluster, and the player that puts it through the pipeline and tells what happens",
 		imports: []string{"internal/pause", "internal/cli", "internal/recordbatch", "metadatalog", "image", "delta", "image/loader", "topichash", "groups", "groups/offsetslog", "rebalance", "store", "pipeline"}},
@@ -131,8 +142,11 @@ var layers = map[string]layer{
 		why:     "asks sidecars over HTTP for the commands, and makes one answer of what several say",
 		imports: []string{"internal/pause", "internal/cli", "internal/textfile", "web/api", "whatif"}},
 	"internal/command/answer": {
-		why:     "what the commands that ask print: text for people, and the values of the JSON",
-		imports: []string{"internal/cli", "topichash", "pipeline", "web/api", "whatif"}},
+		why:     "what the commands that ask print, and the page says: text for people, and the values of the JSON",
+		imports: []string{"internal/cli", "lag", "topichash", "pipeline", "web/api", "whatif"}},
+	"internal/command/target": {
+		why:     "keeps the names that a user has given to clusters",
+		imports: []string{"internal/cli", "internal/textfile"}},
 	"internal/command/offline": {
 		why:     "answers from files what a sidecar would, by the same pipeline and server",
 		imports: []string{"internal/command/ask", "internal/cli", "internal/command/logfile", "internal/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "web", "web/api", "whatif"}},

@@ -61,6 +61,10 @@ func AppendJSON(b []byte, v any) ([]byte, error) {
 // line feed between values.
 func appendEscaped(b, text []byte) []byte {
 	for len(text) > 0 {
+		if c := text[0]; c >= ' ' && c <= '~' {
+			b, text = append(b, c), text[1:]
+			continue
+		}
 		r, size := utf8.DecodeRune(text)
 		if wire.ActsOnTerminal(r) && r != '\n' || r == 0xfffe || r == 0xffff {
 			b = fmt.Appendf(b, `\u%04X`, r)

@@ -45,12 +45,8 @@ func (o *Output) Print(v any, text func(*Text)) error {
 	var b []byte
 	var err error
 	switch o.Format {
-	case JSONFormat:
-		b, err = AppendJSON(nil, v)
-	case YAMLFormat:
-		if b, err = AppendJSON(nil, v); err == nil {
-			b, err = AppendYAML(nil, b)
-		}
+	case JSONFormat, YAMLFormat:
+		b, err = o.appendEncoded(nil, v)
 	default:
 		t := NewText(o)
 		text(t)
@@ -61,4 +57,16 @@ func (o *Output) Print(v any, text func(*Text)) error {
 	}
 	_, err = o.Out.Write(b)
 	return err
+}
+
+// appendEncoded adds v as JSON or YAML.
+func (o *Output) appendEncoded(b []byte, v any) ([]byte, error) {
+	if o.Format == JSONFormat {
+		return AppendJSON(b, v)
+	}
+	text, err := AppendJSON(nil, v)
+	if err != nil {
+		return b, err
+	}
+	return AppendYAML(b, text)
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
@@ -23,6 +24,8 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/lag/lagtest"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
@@ -43,6 +46,7 @@ type askedCluster struct {
 type askedSidecar struct {
 	*webtest.Cluster
 	server *httptest.Server
+	lag    *lag.Tracker
 }
 
 // start starts the sidecar of a broker, or with kafka.NoNode one for all.
@@ -59,7 +63,8 @@ func (c *askedCluster) start(node kafka.NodeID, access web.Access) {
 	s := &askedSidecar{Cluster: webtest.New(c.t, o)}
 	s.Written = func(partition int32, batch []byte) { c.write(fmt.Sprintf("disk%d", node), partition, batch) }
 	handler, err := web.New(web.Options{
-		View: s.View, Version: "1.2.3", ClusterName: "prod", ClusterID: func() string { return "aaaaaaaaaaaaaaaaaaaaaa" },
+		View: func() *pipeline.View { return s.View() }, Lag: func() *lag.Tracker { return s.lag },
+		Version: "1.2.3", ClusterName: "prod", ClusterID: func() string { return "aaaaaaaaaaaaaaaaaaaaaa" },
 		MetadataSource: func() string { return "quorum" }, GroupsSource: "kafka",
 		Store:  func() store.Status { return store.Status{Persisting: true, Bytes: 3_500_000} },
 		Access: access, Peers: web.Peers{Address: "127.0.0.{id}:" + c.port}, Now: s.Now,
@@ -149,6 +154,7 @@ func (c *askedCluster) expand(text string) string {
 //	file name=F               writes a file
 //	cut name=F at=N           cuts a file off there
 //	flip name=F at=N          damages a byte of a file
+//	trouble                   gives the sidecar for all a cluster whose groups lag
 //	env                       sets variables, one NAME=VALUE a line
 //	run                       runs command lines
 func TestAsked(t *testing.T) {
@@ -181,6 +187,12 @@ func (c *askedCluster) command(t *testing.T, d *datadriven.TestData) string {
 			access.TokenFile = "tokens"
 		}
 		c.start(node, access)
+	case "trouble":
+		synctest.Test(t, func(t *testing.T) {
+			w := lagtest.New(t, nil)
+			w.Trouble()
+			c.sidecars[node].Cluster, c.sidecars[node].lag = w.Cluster, w.Tracker
+		})
 	case "metadata":
 		c.each(func(s *askedSidecar) {
 			if !d.HasArg("node") || s == c.sidecars[node] {

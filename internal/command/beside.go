@@ -3,9 +3,13 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/command/ask"
+	"github.com/kraftside/kraftside/internal/command/target"
 )
 
 // kubernetesCommands are commands that tell where to find the real ones. The program that
@@ -17,9 +21,19 @@ func kubernetesCommands(*cli.Output) []*cobra.Command {
 		all = append(all, &cobra.Command{
 			Use: name, GroupID: kubernetes, Hidden: true, DisableFlagParsing: true,
 			RunE: func(*cobra.Command, []string) error {
-				return cli.Errorf(cli.Failed, "%s: this program was built to run beside a broker and knows no Kubernetes: call that of `make build` on the machine with your kubeconfig", name)
+				return noKubernetes(name)
 			},
 		})
 	}
 	return all
+}
+
+func pinContext(*target.Kubernetes) error { return noKubernetes("find the context") }
+
+func forwardPort(context.Context, target.Kubernetes, *ask.Config) error {
+	return noKubernetes("--target")
+}
+
+func noKubernetes(what string) error {
+	return cli.Errorf(cli.Failed, "%s: this program was built to run beside a broker and knows no Kubernetes: call that of `make build` on the machine with your kubeconfig", what)
 }

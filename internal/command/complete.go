@@ -159,12 +159,12 @@ func groupNames(ctx context.Context, a answerer, begin string) (all []string, er
 }
 
 func topicNames(ctx context.Context, a answerer, _ string) (all []string, err error) {
-	list, err := a.Topics(ctx)
+	list, _, err := a.Topics(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for i := range list.Topics {
-		all = append(all, list.Topics[i].Name)
+	for t := range list {
+		all = append(all, t.Name)
 	}
 	return all, nil
 }

@@ -43,7 +43,7 @@ func demoCommand(out *cli.Output) *cobra.Command {
 Kafka, no Java and no network. It tells what changed in the metadata, which group rebalanced with which hash, and whether
 the hashes that the coordinators stored are those that kraftside computes. The exit code is 1 if one of them is not.
 
-After that the demo goes on like a sidecar until you interrupt it. You can try the commands that ask a sidecar on
+After that the demo goes on like a sidecar until you interrupt it. You can open its page and try the commands that ask a sidecar on
 --http.listen, and Kafka's own tools and clients on --admin.listen. With -o json or yaml it prints only the counts at the end.`,
 		Example: `  kraftside demo
   kraftside demo --once --speed 10`,
@@ -215,7 +215,7 @@ func standing(l demoListeners, since string) string {
 	if l.admin != nil {
 		text += fmt.Sprintf("\nKafka's own tools and clients find it at the bootstrap server %s.\n", l.admin.Addr())
 	}
-	return text + "\nCtrl-C ends it.\n"
+	return text + fmt.Sprintf("\nCtrl-C ends it. See all of it in a browser:\n\n  http://%s/\n", address)
 }
 
 // day is the date on which a recording of some minutes began that ends at a time.

@@ -28,8 +28,9 @@ func explainCommand(out *cli.Output) *cobra.Command {
 		GroupID: live,
 		Short:   "Tell why a group rebalanced, with the records that prove it",
 		Long: `explain tells why a group rebalanced: because of which member, or of which topic, partition and rack, and by which record.
-It also tells what made the coordinator look, if that was another event, how long the rebalance took, and which member
-waited for which. If no record proves a cause, it is marked as likely, and the reason follows.
+It also tells what made the coordinator look, if that was another event, how long the rebalance took, which member
+waited for which, and which partitions nobody read for how long. If no record proves a cause, it is marked as likely, and
+the reason follows.
 
 With --all it explains the rebalances of all groups. Those that one change of the metadata caused are shown together.
 

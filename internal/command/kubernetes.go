@@ -3,6 +3,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"os/signal"
 	"strings"
@@ -12,12 +13,38 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/command/ask"
 	kube "github.com/kraftside/kraftside/internal/command/kubernetes"
+	"github.com/kraftside/kraftside/internal/command/target"
 )
 
 // kubernetesCommands are those that ask an API server.
 func kubernetesCommands(out *cli.Output) []*cobra.Command {
 	return []*cobra.Command{preflightCommand(out), upgradeInPlaceCommand(out)}
+}
+
+func connectTo(k target.Kubernetes) (*kube.Cluster, error) {
+	return kube.Connect(kube.Access{Kubeconfig: k.Kubeconfig, Context: k.Context, Namespace: k.Namespace})
+}
+
+// pinContext writes down the context and the namespace of now. Else "prod" would be whatever kubectl was last used for.
+func pinContext(k *target.Kubernetes) error {
+	cluster, err := connectTo(*k)
+	if err == nil {
+		k.Context, k.Namespace = cluster.Place()
+	}
+	return err
+}
+
+// forwardPort has a client reach a sidecar through the API server, until ctx ends.
+func forwardPort(ctx context.Context, k target.Kubernetes, c *ask.Config) error {
+	cluster, err := connectTo(k)
+	if err != nil {
+		return err
+	}
+	forwarder, err := cluster.Forward(ctx, k.Cluster)
+	c.Dial = forwarder.Dial
+	return err
 }
 
 // brokerFlags say which pods are meant, and which API server is asked.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,6 +26,7 @@ func TestReports(t *testing.T) {
 	defer index.Close()
 	var asked map[string]map[string]int64
 	require.NoError(t, json.NewDecoder(index).Decode(&asked))
+	unexplained := maps.Clone(asked)
 	datadriven.RunTest(t, "testdata/reports", func(t *testing.T, d *datadriven.TestData) string {
 		name := d.CmdArgs[0].Key
 		require.Contains(t, asked, name)
@@ -32,13 +34,16 @@ func TestReports(t *testing.T) {
 		for file, size := range asked[name] {
 			unzip(t, archive, file, size, dir)
 		}
-		delete(asked, name)
-		o := runArgs([]string{"explain", name, "--utc", "--metadata-dir", dir, "--offsets-dir", dir})
+		o := runArgs([]string{d.Cmd, name, "--utc", "--metadata-dir", dir, "--offsets-dir", dir})
 		require.Zero(t, o.code, o.stderr)
+		if d.Cmd == "advise" {
+			return strings.ReplaceAll(o.stdout, "\n\n", "\n")
+		}
+		delete(unexplained, name)
 		first, _, _ := strings.Cut(o.stdout, "\n")
 		return first + "\n"
 	})
-	require.Empty(t, asked, "testdata/reports has nothing about them")
+	require.Empty(t, unexplained, "testdata/reports has nothing about them")
 }
 
 // unzip writes the beginning of a log.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"regexp"
@@ -29,7 +30,9 @@ func execute(args []string, out *cli.Output) error {
 		return err
 	}
 	root.SetArgs(args)
-	err := root.Execute()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel() // which ends a forwarded port
+	err := root.ExecuteContext(ctx)
 	var coded *cli.Error
 	if err != nil && !started && !errors.As(err, &coded) {
 		return cli.Errorf(cli.BadUsage, "%w", err) // from cobra: nothing was done yet

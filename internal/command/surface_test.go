@@ -36,7 +36,7 @@ var calls = []struct {
 	{"status", answer.Status{}, []string{"status FILES -o json", "status --metadata-dir nowhere", "status FILES --server http://127.0.0.1:9464"}},
 	{"groups", answer.Groups{}, []string{
 		"groups FILES -o json", "groups FILES --type share --verdict match --state Stable --match ^f -o json", "groups FILES mailer -o json",
-		"groups FILES nobody", "groups FILES --verdict good", "groups --metadata-dir .", "groups --metadata-dir . --offsets-dir __consumer_offsets-1 -o json",
+		"groups FILES --sort lag -o json", "groups FILES nobody", "groups FILES --verdict good", "groups --metadata-dir .", "groups --metadata-dir . --offsets-dir __consumer_offsets-1 -o json",
 	}},
 	{"topics", answer.Topics{}, []string{"topics FILES -o json", "topics FILES orders --scheme kip -o json", "topics FILES nothing"}},
 	{"explain", answer.Explanation{}, []string{
@@ -47,6 +47,7 @@ var calls = []struct {
 	{"history", answer.History{}, []string{
 		"history FILES -o json", "history FILES --group mailer -o json", "history FILES --topic returns --since 24h -o json", "history FILES --group nobody",
 	}},
+	{"advise", answer.Advice{}, []string{"advise FILES -o json", "advise FILES mailer --since 24h -o json", "advise FILES nobody", "advise FILES mailer reports"}},
 	{"whatif", answer.Whatif{}, []string{
 		"whatif FILES --add-partitions orders=9 --create-topic late=2 --delete-topic returns -o json", "whatif FILES --rack 2=rack-7 --restart-broker 3 -o json",
 		"whatif FILES --unregister-broker 3 -o json", "whatif FILES --move-coordinator 1=3 -o json", "whatif FILES --reassign plan.json -o json",

@@ -35,18 +35,25 @@ For one TOPIC it shows these groups, and the replicas of each partition with the
 			if len(args) == 1 {
 				return showTopic(c, out, a, topics, args[0])
 			}
-			list, err := a.Topics(c.Context())
-			if err != nil {
-				return err
-			}
-			topics.Topics, topics.Scope = list.Topics, a.scope(&list.Completeness)
-			return a.print(out, topics, topics.Text, topics.Lacking())
+			return listTopics(c, out, a, topics)
 		},
 	}
 	scheme = addScheme(c)
 	s.addFlags(c)
 	c.ValidArgsFunction = s.argument(topicNames)
 	return c
+}
+
+func listTopics(c *cobra.Command, out *cli.Output, a *asked, topics *answer.Topics) error {
+	all, has, err := a.Topics(c.Context())
+	if err != nil {
+		return err
+	}
+	topics.Scope = a.scope(has)
+	if err := cli.PrintList(c.Context(), out, "topics", all, topics.Scope, func(t *cli.Text) { topics.Table(t, all) }); err != nil {
+		return err
+	}
+	return a.printNotes(out, topics.Lacking())
 }
 
 func showTopic(c *cobra.Command, out *cli.Output, a *asked, topics *answer.Topics, name string) error {

@@ -33,6 +33,7 @@ type Config struct {
 	Controllers Security
 	Groups      Groups
 	Offsets     Offsets
+	Lag         Lag
 	Store       Store
 	History     History
 	HTTP        HTTP
@@ -53,6 +54,7 @@ func Default() *Config {
 		},
 		Groups:    Groups{MaxBytesPerSecond: 10 * MiB},
 		Offsets:   Offsets{Source: OffsetsKafka},
+		Lag:       Lag{Source: LagAuto, Interval: 2 * time.Second, Metrics: LagMetrics{Worst: 20}},
 		Store:     Store{MaxBytes: 512 * MiB, MinFree: 64 * MiB, OnMismatch: SetAside},
 		History:   History{MaxAge: 30 * 24 * time.Hour},
 		HTTP:      HTTP{Listen: ":9464"},
@@ -82,6 +84,7 @@ func (c *Config) sections() []section {
 			"together or not at all, and so are a certificate and its key.", c.Controllers.settings()},
 		{"groups", "Which groups to follow.", c.Groups.settings()},
 		{"offsets", "Where the group coordinators' log, `__consumer_offsets`, is read.", c.Offsets.settings()},
+		{"lag", "How far groups are behind: see [lag.md](lag.md).", c.Lag.settings()},
 		{"store", "What is kept on disk across restarts.", c.Store.settings()},
 		{"history", "What is kept of what happened, in the store if there is one.", c.History.settings()},
 		{"http", "The HTTP server. Anyone who can reach it may read `/healthz`, `/readyz` and `/metrics`. Only the same host may " +
@@ -122,6 +125,7 @@ func (c *Config) Validate() error {
 		c.Kafka.validate("kafka"),
 		c.Controllers.validate("controllers"),
 		c.validateGroups(),
+		c.validateLag(),
 		c.History.validate(),
 		c.HTTP.validate(),
 		c.validateAdmin(),

@@ -30,6 +30,7 @@ var testVariables = []string{variablePrefix + "CACHE", variablePrefix + "KAFKA_V
 // ClientVariables are the variables of the commands that ask a sidecar, by flag. The
 // environment of a sidecar may have them, for commands that are run beside it.
 var ClientVariables = map[string]string{
+	"target":      variablePrefix + "TARGET",
 	"server":      variablePrefix + "SERVER",
 	"token-file":  variablePrefix + "SERVER_TOKEN_FILE",
 	"ca-file":     variablePrefix + "SERVER_CA_FILE",

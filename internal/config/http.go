@@ -1,6 +1,9 @@
 package config
 
-import "errors"
+import (
+	"errors"
+	"strings"
+)
 
 // HTTP is the HTTP server.
 type HTTP struct {
@@ -8,6 +11,7 @@ type HTTP struct {
 	TokenFile      string
 	TLS            ServerTLS
 	AllowAnonymous bool
+	TraceURL       string // with {traceId} in it
 }
 
 // ServerTLS names files in PEM.
@@ -27,7 +31,13 @@ func (h *HTTP) settings() []setting {
 		{"tls.client-ca-file", filePath(&t.ClientCAFile),
 			"PEM file of authorities; a client with a certificate that one of them signed may read everything (mTLS)"},
 		{"allow-anonymous", boolean(&h.AllowAnonymous), "let anyone who can reach the server read everything"},
+		{"trace-url", checked(&h.TraceURL, "TEMPLATE", "a URL that begins with http:// or https:// and has {traceId} in it", isTraceURL),
+			"where the page links to for the trace of a rebalance, with {traceId} for its id: https://jaeger.example/trace/{traceId}"},
 	}
+}
+
+func isTraceURL(s string) bool {
+	return s == "" || (strings.HasPrefix(s, "http://") || strings.HasPrefix(s, "https://")) && strings.Contains(s, "{traceId}")
 }
 
 func (h *HTTP) validate() error {

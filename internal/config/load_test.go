@@ -75,7 +75,9 @@ var samples = map[string][2]string{
 	"[HOST]:PORT": {":0", "h:9464"}, "HOST[:PORT]": {"{host}:1", "s-{id}.x"},
 	"PORT": {"9200", "0"}, "MECHANISM,…": {"PLAIN,SCRAM-SHA-256", "OAUTHBEARER"}, "FILE|URL": {"/f", "https://h/keys"},
 	"PRINCIPAL,…": {"User:a,User:b", "User:CN=c"}, "SIZE": {"3MiB", "1000000"}, "SECRET": {"s1", "s2"},
-	"URL": {"http://h:4317", "https://h/base"}, "DURATION": {"1m30s", "2h"},
+	"TEMPLATE": {"http://h/trace/{traceId}", "https://h/?id={traceId}"},
+	"URL":      {"http://h:4317", "https://h/base"}, "DURATION": {"1m30s", "2h"},
+	"NUMBER": {"0", "7"}, "EXPRESSION": {"^a|b$", "[x]{1,2}"},
 }
 
 func sample(v value, n int) string {

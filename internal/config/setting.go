@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -130,6 +131,25 @@ func port(target *int) value {
 		},
 		format: strconv.Itoa,
 	}
+}
+
+// count is a number of things.
+func count(target *int, most int) value {
+	return &scalar[int]{
+		target: target, short: "NUMBER", want: fmt.Sprintf("a number from 0 to %d", most), raw: true,
+		parse: func(s string) (int, bool) {
+			n, err := strconv.Atoi(strings.TrimSpace(s))
+			return n, err == nil && n >= 0 && n <= most
+		},
+		format: strconv.Itoa,
+	}
+}
+
+func expression(target *string) value {
+	return checked(target, "EXPRESSION", "a regular expression (RE2), such as ^payments or .* for all", func(s string) bool {
+		_, err := regexp.Compile(s)
+		return err == nil
+	})
 }
 
 func peerAddress(target *string) value {

@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
@@ -30,7 +31,7 @@ import (
 // TestAdminClients asks with kadm, with Kafka's own tools and with librdkafka what
 // one asks a cluster: the cluster itself; one sidecar for all of it, with one
 // address and with one for each broker; and sidecars beside each broker. The
-// answers have to be the same, and no broker may be asked on the way.
+// answers have to be the same, and no client may reach a broker on the way.
 func TestAdminClients(t *testing.T) {
 	if !hasNewest(t) {
 		t.Skip("clients are those of the newest release")
@@ -43,12 +44,24 @@ func TestAdminClients(t *testing.T) {
 		s.compareKadm(t, s.asked.AdminAddress(), true, func(host string, port int) bool {
 			return host == "127.0.0.1" && (port == s.adminPort(t) || slices.Contains(s.BrokerIDs(), int32(port-s.first)))
 		})
+		s.compareTools(t, s.asked.AdminAddress(), lagTool)
+		s.compareExporter(t, s.asked.AdminAddress())
 	})
 	t.Run("one sidecar beside each broker", func(t *testing.T) {
 		all := s.adminLocals(t)
-		s.compareKadm(t, fmt.Sprintf("127.0.0.1:%d", all), true, func(host string, port int) bool {
+		address := fmt.Sprintf("127.0.0.1:%d", all)
+		s.compareKadm(t, address, true, func(host string, port int) bool {
 			return strings.HasPrefix(host, "127.0.0.") && port == all
 		})
+		s.compareTools(t, address, lagTool)
+		s.compareExporter(t, address)
+	})
+	t.Run("beside each disk, and no broker is asked", func(t *testing.T) {
+		address := fmt.Sprintf("127.0.0.1:%d", s.adminLocals(t, func(id int32, c *config.Config) {
+			c.Kafka.Bootstrap, c.Offsets.Source, c.Offsets.Dirs = nil, config.OffsetsDir, []string{s.LogDir(id)}
+		}))
+		s.compareTools(t, address, lagTool)
+		s.compareExporter(t, address)
 	})
 	store := t.TempDir() // which stays until the sidecar ends, after the subtest
 	t.Run("one port", func(t *testing.T) {
@@ -61,7 +74,7 @@ func TestAdminClients(t *testing.T) {
 		s.compareKadm(t, s.asked.AdminAddress(), false, func(host string, port int) bool {
 			return host == "127.0.0.1" && port == s.adminPort(t)
 		})
-		s.compareTools(t, s.asked.AdminAddress())
+		s.compareTools(t, s.asked.AdminAddress(), kafkaTools()...)
 		s.compareLibrdkafka(t, s.asked.AdminAddress())
 	})
 }
@@ -84,12 +97,13 @@ func (b *beside) listensForKafka() error {
 
 // adminLocals starts a sidecar beside each broker, each on the address of its
 // broker's own, and returns their port.
-func (s *adminStage) adminLocals(t *testing.T) int {
+func (s *adminStage) adminLocals(t *testing.T, options ...func(int32, *config.Config)) int {
 	free, err := realkafka.FreePorts(1)
 	require.NoError(t, err)
-	for _, b := range s.locals(t, func(id int32, c *config.Config) {
+	options = append(options, func(id int32, c *config.Config) {
 		c.Admin.Listen, c.Admin.AllowAnonymous, c.Admin.MaxStaleness = fmt.Sprintf("127.0.0.%d:%d", id, free[0]), false, patience
-	}) {
+	})
+	for _, b := range s.locals(t, options...) {
 		eventually(t, "the endpoint of "+b.name+" listens", b.listensForKafka)
 		b.awaitCaughtUp(t)
 	}
@@ -157,6 +171,11 @@ func (s *adminStage) questions(t *testing.T) []question {
 			}
 			return named, err
 		}},
+		{name: "Lag", ask: func(c *kadm.Client) (any, error) { return c.Lag(within(t)) }},
+		{name: "ListStartOffsets", ask: func(c *kadm.Client) (any, error) { return c.ListStartOffsets(within(t)) }},
+		{name: "ListEndOffsets", ask: func(c *kadm.Client) (any, error) { return c.ListEndOffsets(within(t)) }},
+		{name: "ListCommittedOffsets", ask: func(c *kadm.Client) (any, error) { return c.ListCommittedOffsets(within(t), kafka.OffsetsTopic) }},
+		{name: "ListOffsetsAfterMilli", ask: func(c *kadm.Client) (any, error) { return c.ListOffsetsAfterMilli(within(t), 0, "orders") }},
 		{name: "ListConfigResources", ask: func(c *kadm.Client) (any, error) { return c.ListConfigResources(within(t)) }, inAnyOrder: true},
 		{name: "ListConfigResources of groups", ask: func(c *kadm.Client) (any, error) {
 			return c.ListConfigResources(within(t), kadm.ConfigResourceType(kmsg.ConfigResourceTypeGroupConfig))
@@ -194,14 +213,12 @@ func dynamic(all kadm.ResourceConfigs, err error) (kadm.ResourceConfigs, error) 
 func unserved(t *testing.T, c *kadm.Client) map[string]error {
 	topics := kadm.TopicsSet{}
 	topics.Add("orders", 0)
-	ends, err := c.ListEndOffsets(within(t), "orders")
 	producers, producersErr := c.DescribeProducers(within(t), topics)
 	_, dirs := c.DescribeAllLogDirs(within(t), topics)
 	_, transactions := c.ListTransactions(within(t), nil, nil)
 	shares, sharesErr := c.DescribeShareGroupOffsets(within(t), "share")
 	_, create := c.CreateTopic(within(t), 1, 1, nil, "new")
 	return map[string]error{
-		"ListEndOffsets":            cmp.Or(err, ends.Error()),
 		"DescribeProducers":         cmp.Or(producersErr, producers["orders"].Partitions[0].Err),
 		"DescribeAllLogDirs":        dirs,
 		"ListTransactions":          transactions,

@@ -130,7 +130,8 @@ func differencesText() string {
 
 The [admin endpoint](admin.md) gives the same answers as a broker, except for the fields in this table. The sidecar cannot
 know their values, or must not tell them. TestAdmin sends every request in every version to brokers and to the sidecar,
-and compares the answers field by field.
+and compares the answers field by field. ListOffsets differs only where it is
+[answered from the disk](admin.md#offsets-of-partitions-and-lag).
 
 This file is made from a table in test/e2e by ` + "`go test -tags e2e -run TestAdmin ./test/e2e -rewrite`" + `.
 

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,6 +34,7 @@ func since(from int16, name string, q kmsg.Request) adminCase {
 // adminCases are requests of every API that is served, by its key.
 func (s *adminStage) adminCases() map[int16][]adminCase {
 	return map[int16][]adminCase{
+		2:  listOffsetsCases(),
 		3:  s.metadataCases(),
 		9:  s.offsetFetchCases(),
 		10: s.findCoordinatorCases(),
@@ -54,6 +56,33 @@ func (s *adminStage) adminCases() map[int16][]adminCase {
 		77: s.describeSharesCases(),
 		89: s.describeStreamsCases(),
 	}
+}
+
+func listOffsetsCases() []adminCase {
+	of := func(timestamp int64, epoch int32, partitions ...int32) *kmsg.ListOffsetsRequest {
+		q := kmsg.NewPtrListOffsetsRequest()
+		for _, name := range []string{"orders", "returns", "absent"} {
+			t := kmsg.ListOffsetsRequestTopic{Topic: name}
+			for _, p := range partitions {
+				t.Partitions = append(t.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: p, CurrentLeaderEpoch: epoch, Timestamp: timestamp})
+			}
+			q.Topics = append(q.Topics, t)
+		}
+		return q
+	}
+	stable, unknown, debugging := of(-1, -1, 0, 1, 2), of(-1, -1, 0), of(-2, -1, 0, 1, 2)
+	stable.IsolationLevel, unknown.IsolationLevel, debugging.ReplicaID = 1, 9, -2
+	unknown.Topics = unknown.Topics[:1]
+	cases := []adminCase{
+		always("latest", of(-1, -1, 0, 1, 2, 99, -1)), always("earliest", of(-2, -1, 0, 1, 2)),
+		always("twice", of(-1, -1, 0, 1, 0)), always("nothing", of(-1, -1)), always("of followers too", debugging),
+		since(2, "stable", stable), since(2, "unknown isolation", unknown),
+		since(4, "first epoch", of(-1, 0, 0, 1, 2)), since(4, "future epoch", of(-1, 99, 0, 1, 2)),
+	}
+	for _, timestamp := range []int64{0, 1 << 60, -3, -4, -5, -6, -7} {
+		cases = append(cases, always(fmt.Sprint("timestamp ", timestamp), of(timestamp, -1, 2)))
+	}
+	return cases
 }
 
 func (s *adminStage) metadataCases() []adminCase {

@@ -57,6 +57,10 @@ func newAdminStage(t *testing.T, version string) *adminStage {
 			"auto.create.topics.enable":        "false",
 			"super.users":                      "User:ANONYMOUS",
 			"group.initial.rebalance.delay.ms": "0",
+			// Sidecars that read the disks are not to be late.
+			"log.flush.start.offset.checkpoint.interval.ms": "500",
+			"replica.high.watermark.checkpoint.interval.ms": "500",
+			"log.initial.task.delay.ms":                     "500",
 		}}),
 	}
 }
@@ -131,10 +135,28 @@ func (s *adminStage) populate(t *testing.T) {
 	s.alterConfig(t, kmsg.ConfigResourceTypeBroker, "", map[string]string{"log.flush.interval.messages": "12000", "num.io.threads": "3"})
 	s.alterConfig(t, kmsg.ConfigResourceTypeClientMetrics, "subscription", map[string]string{"interval.ms": "60000", "metrics": "org.apache"})
 	s.access(t)
+	s.messages(t)
 	s.members(t)
 	eventually(t, "coordinators of transactions are there", func() error { // a broker creates their log when one is looked for
 		return s.admin.FindTxnCoordinators(within(t), "transactions").Error()
 	})
+}
+
+// messages gives the partitions of orders 20, 21 and 22 messages, and deletes the first two of one.
+func (s *adminStage) messages(t *testing.T) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	require.NoError(t, err)
+	defer client.Close()
+	var records []*kgo.Record
+	for p := range int32(3) {
+		for i := range 20 + p {
+			records = append(records, &kgo.Record{Topic: "orders", Partition: p, Key: fmt.Append(nil, i), Value: []byte("order")})
+		}
+	}
+	require.NoError(t, client.ProduceSync(within(t), records...).FirstErr())
+	deleted, err := s.admin.DeleteRecords(within(t), kadm.OffsetsList{{Topic: "orders", Partition: 2, At: 2}}.Offsets())
+	require.NoError(t, err)
+	require.NoError(t, deleted.Error())
 }
 
 // access makes who may do what, and how much.

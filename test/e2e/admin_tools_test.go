@@ -40,6 +40,8 @@ var (
 	nodes    = regexp.MustCompile(`\(id: \d+ .*`)
 )
 
+var lagTool = tool{class: "consumer.group.ConsumerGroupCommand", args: "--describe --all-groups"}
+
 func kafkaTools() []tool {
 	return []tool{
 		{class: "TopicCommand", args: "--list"},
@@ -49,7 +51,8 @@ func kafkaTools() []tool {
 		{class: "consumer.group.ConsumerGroupCommand", args: "--list --state"},
 		{class: "consumer.group.ConsumerGroupCommand", args: "--describe --all-groups --state"},
 		{class: "consumer.group.ConsumerGroupCommand", args: "--describe --all-groups --members --verbose"},
-		{class: "consumer.group.ConsumerGroupCommand", args: "--describe --group consumer --offsets", refused: "The node does not support LIST_OFFSETS"},
+		lagTool,
+		{class: "GetOffsetShell", args: "--topic orders --time max-timestamp"},
 		{class: "consumer.group.ShareGroupCommand", args: "--list --state"},
 		{class: "consumer.group.ShareGroupCommand", args: "--describe --group share --state"},
 		{class: "consumer.group.ShareGroupCommand", args: "--describe --group share --members"},
@@ -73,11 +76,11 @@ func kafkaTools() []tool {
 
 // compareTools runs Kafka's own tools against the cluster and what is at an
 // address, two at a time.
-func (s *adminStage) compareTools(t *testing.T, address string) {
+func (s *adminStage) compareTools(t *testing.T, address string, tools ...tool) {
 	classPath, err := jvm.ClassPath(t.Context(), s.Version())
 	require.NoError(t, err)
 	places, running := make(chan struct{}, 2), sync.WaitGroup{}
-	for _, one := range kafkaTools() {
+	for _, one := range tools {
 		running.Go(func() {
 			places <- struct{}{}
 			defer func() { <-places }()

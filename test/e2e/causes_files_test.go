@@ -41,10 +41,8 @@ func (s *stage) requireSameFromFiles(t *testing.T) {
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.ids)) {
 			live := rebalances(t, s.all.Address(), id)
-			for i := range live {
-				if live[i].Type == "classic" {
-					live[i].DurationMs = nil // which the coordinator alone knows
-				}
+			for i, r := range s.recorded(id, live) {
+				live[i].DurationMs, live[i].Cost, live[i].Pauses = r.DurationMs, r.Cost, r.Pauses
 			}
 			got, err := files.Rebalances(t.Context(), id, ask.Rebalances{Last: 100, Epoch: -1})
 			if err != nil {
@@ -57,6 +55,20 @@ func (s *stage) requireSameFromFiles(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// recorded are rebalances of a group, by their places in a list, without what no log has: when a classic
+// one began, and what it did to the lag.
+func (s *stage) recorded(group string, list []api.Rebalance) map[int]api.Rebalance {
+	v, found := s.all.View(), make(map[int]api.Rebalance)
+	for _, kept := range v.Rebalances(group) {
+		if i := slices.IndexFunc(list, func(r api.Rebalance) bool { return r.ID == kept.ID.String() }); i >= 0 {
+			r := *kept
+			r.SeenAt, r.Recovery = 0, nil
+			found[i] = api.NewRebalance(v, &r)
+		}
+	}
+	return found
 }
 
 // copyLogs copies the metadata log of a controller and every replica of

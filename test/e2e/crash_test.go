@@ -75,13 +75,16 @@ func (c *cast) killed(t *testing.T) {
 			transaction.open(t)
 		}
 		proxy.forget()
-		var slow []string
-		if when == inLoad {
-			slow = []string{"--groups.max-bytes-per-second", "4KiB"}
+		var flags []string
+		switch when {
+		case inLoad:
+			flags = []string{"--groups.max-bytes-per-second", "4KiB"}
+		case inCompaction: // with little room, a few tables are enough for one
+			flags = []string{"--store.max-bytes", "64MiB"}
 		}
 		ends := c.offsetsEnds(t)
 		held := logged(dir)
-		child := kraftside.run(t, proxy, dir, slow...)
+		child := kraftside.run(t, proxy, dir, flags...)
 		if when != atStart && when != inCompaction {
 			requireResumed(t, proxy, vector)
 		}

@@ -100,6 +100,7 @@ func read(url string) (string, error) {
 // classes are those behind Kafka's scripts.
 var classes = map[string]string{
 	"kafka-cluster.sh":             "ClusterTool",
+	"kafka-configs.sh":             "ConfigCommand",
 	"kafka-leader-election.sh":     "LeaderElectionCommand",
 	"kafka-reassign-partitions.sh": "reassign.ReassignPartitionsCommand",
 }

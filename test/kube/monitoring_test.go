@@ -31,7 +31,9 @@ func TestRules(t *testing.T) {
 		require.Contains(t, []any{"page", "ticket", "info"}, r["labels"].(map[string]any)["severity"])
 	}
 	require.Equal(t, []string{
-		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown", "KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice", "KraftsideNoSidecar", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause",
+		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown", "KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
+		"KraftsideGroupBehind", "KraftsideMessagesAtRisk", "KraftsideMessagesLost", "KraftsideLagUnknown",
+		"KraftsideNoSidecar", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause",
 	}, names)
 }
 

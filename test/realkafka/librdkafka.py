@@ -5,6 +5,7 @@
     set KEY VALUE    a setting of the next start
     start TOPIC...   joins the group
     busy MS          a message takes so long: the client does not poll meanwhile
+    journal FILE MS  each message takes so long; FILE gets "NOW PARTITION TIMESTAMP" of it, and with 0 of a new partition
     stop             leaves the group
 
 When the input ends the program ends at once, as if it crashed.
@@ -21,15 +22,28 @@ bootstrap, group, client = sys.argv[1:4]
 settings = {"bootstrap.servers": bootstrap, "group.id": group, "client.id": client, "topic.metadata.refresh.interval.ms": 1000}
 busy = queue.Queue()
 ended = threading.Event()
+journal, work = None, 0
+
+
+def note(partition, timestamp):
+    journal.write(f"{time.time_ns() // 1000000} {partition} {timestamp}\n")
+
+
+def assigned(_, partitions):
+    for p in partitions:
+        note(p.partition, 0)
 
 
 def poll(topics):
     consumer = Consumer(settings)
-    consumer.subscribe(topics)
+    consumer.subscribe(topics, **({"on_assign": assigned} if journal else {}))
     while not ended.is_set():
         if not busy.empty():
             time.sleep(busy.get() / 1000)
-        consumer.poll(0.1)
+        message = consumer.poll(0.1)
+        if journal and message is not None and not message.error():
+            note(message.partition(), message.timestamp()[1])
+            time.sleep(work)
     consumer.close()
 
 
@@ -44,6 +58,8 @@ for line in sys.stdin:
         poller.start()
     elif request == "busy":
         busy.put(int(words[0]))
+    elif request == "journal":
+        journal, work = open(words[0], "w", buffering=1), int(words[1]) / 1000
     elif request == "stop":
         ended.set()
         poller.join()

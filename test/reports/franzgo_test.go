@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -34,18 +35,27 @@ func beMember(bootstrap, group, client string) {
 		kgo.SessionTimeout(session), kgo.HeartbeatInterval(time.Second), kgo.MetadataMaxAge(time.Second), kgo.MetadataMinAge(100 * time.Millisecond),
 	}
 	var member *kgo.Client
+	j := journal{to: io.Discard}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		words := strings.Fields(lines.Text())
 		switch words[0] {
 		case "instance":
 			opts = append(opts, kgo.InstanceID(words[1]))
+		case "defaults":
+			opts = append(opts, kgo.SessionTimeout(45*time.Second), kgo.HeartbeatInterval(3*time.Second))
+		case "journal":
+			if err := j.open(words[1], words[2]); err != nil {
+				fmt.Println("error", err)
+				continue
+			}
+			opts = append(opts, kgo.OnPartitionsAssigned(j.assigned))
 		case "start":
 			var err error
 			if member, err = kgo.NewClient(append(opts, kgo.ConsumeTopics(words[1:]...))...); err != nil {
 				fmt.Println("error", err)
 				continue
 			}
-			go poll(member)
+			go j.poll(member)
 		case "stop":
 			member.Close()
 		default:
@@ -56,7 +66,36 @@ func beMember(bootstrap, group, client string) {
 	}
 }
 
-func poll(member *kgo.Client) {
-	for !member.PollFetches(context.Background()).IsClientClosed() {
+// journal is where a member writes entries, and how long it works on a message.
+type journal struct {
+	to   io.Writer
+	work time.Duration
+}
+
+func (j *journal) open(file, workMs string) (err error) {
+	if j.work, err = time.ParseDuration(workMs + "ms"); err == nil {
+		j.to, err = os.Create(file)
+	}
+	return err
+}
+
+func (j *journal) assigned(_ context.Context, _ *kgo.Client, topics map[string][]int32) {
+	for _, partitions := range topics {
+		for _, p := range partitions {
+			fmt.Fprintln(j.to, time.Now().UnixMilli(), p, 0)
+		}
+	}
+}
+
+func (j *journal) poll(member *kgo.Client) {
+	for {
+		fetches := member.PollRecords(context.Background(), 1)
+		if fetches.IsClientClosed() {
+			return
+		}
+		fetches.EachRecord(func(r *kgo.Record) {
+			fmt.Fprintln(j.to, time.Now().UnixMilli(), r.Partition, r.Timestamp.UnixMilli())
+			<-time.After(j.work)
+		})
 	}
 }

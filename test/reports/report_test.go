@@ -47,7 +47,7 @@ type outcome struct {
 
 // TestReports brings all of them about, most at once.
 func TestReports(t *testing.T) {
-	s := newStage(t)
+	s := newStage(t, map[string]string{})
 	var mu sync.Mutex
 	var outcomes []outcome
 	t.Run("all", func(t *testing.T) {

@@ -141,8 +141,8 @@ func slow() []report {
 			name: "holds-partitions", client: "Java consumer, new protocol",
 			asked:    "the new member waits for its partitions",
 			source:   "apache/kafka#19723",
-			expected: "holds-partitions rebalanced for 8 s and works again: holds-b (127.0.0.1) joined, and holds-a (127.0.0.1) took 8 s to give up its partitions",
-			says:     []string{`rebalanced for (8|9|1\d)(\.\d)? s`, `holds-b \(127\.0\.0\.1\) joined`, `holds-a \(127\.0\.0\.1\)`},
+			expected: "holds-partitions stood still for 8 s because holds-b (127.0.0.1) joined, and holds-a (127.0.0.1) took 8 s to give up its partitions",
+			says:     []string{`stood still for (8|9|1\d)(\.\d)? s`, `holds-b \(127\.0\.0\.1\) joined`, `holds-a \(127\.0\.0\.1\)`},
 			play: func(s *scene) {
 				topic := s.topic("orders", 4)
 				s.java("holds-a", newProtocol()...).do("start", topic).do("revoking", "8000")
@@ -175,8 +175,8 @@ func slow() []report {
 			name: "slow-to-revoke", client: "Java consumer, classic protocol",
 			asked:    "each deployment stops all consumers for as long as the slowest needs",
 			source:   "fixwikihub.com/articles/kafka-consumer-group-rebalancing-causing-processing-pause",
-			expected: "slow-to-revoke rebalanced for 8 s, and that is over: revoke-b (127.0.0.1) joined (likely)",
-			says:     []string{`rebalanced for (about )?(6|7|8|9|1\d)(\.\d)? s`, `revoke-b \(127\.0\.0\.1\) joined`},
+			expected: "slow-to-revoke stood still for 8 s because revoke-b (127.0.0.1) joined (likely)",
+			says:     []string{`stood still for (at least )?(6|7|8|9|1\d)(\.\d)? s`, `revoke-b \(127\.0\.0\.1\) joined`},
 			play: func(s *scene) {
 				topic := s.topic("orders", 4)
 				s.java("revoke-a").do("start", topic).do("revoking", "8000")
@@ -387,8 +387,8 @@ func started() []report {
 			name: "cooperative", client: "Java consumer, classic protocol, cooperative-sticky",
 			asked:    "two rebalances for one new member",
 			source:   "apache/kafka#12869",
-			expected: "2 partitions of cooperative stood still for 1 s at 14:02: coop-b (127.0.0.1) joined (likely)",
-			says:     []string{`2 partitions of cooperative`, `coop-b \(127\.0\.0\.1\) joined`},
+			expected: "cooperative stood still for 1 s at 14:02 because coop-b (127.0.0.1) joined (likely); 2 of 4 partitions were not read",
+			says:     []string{`2 of 4 partitions were not read`, `coop-b \(127\.0\.0\.1\) joined`},
 			play: func(s *scene) {
 				topic, sticky := s.topic("orders", 4), "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
 				s.java("coop-a", assignor, sticky).do("start", topic)
@@ -661,7 +661,7 @@ func programs() []report {
 			asked:    "two rebalances for one new worker",
 			source:   "apache/kafka#9319",
 			expected: "2 tasks of worker-joins stood still for 1 s: joins-2 (127.0.0.1) joined (likely)",
-			says:     []string{`tasks? .*of worker-joins|worker-joins rebalanced`, `joins-2 \(127\.0\.0\.1\) joined`},
+			says:     []string{`tasks did not run|worker-joins rebalanced`, `joins-2 \(127\.0\.0\.1\) joined`},
 			play: func(s *scene) {
 				w := s.worker("joins-1", delay, "20000").do("start")
 				s.settle(1)
@@ -690,6 +690,12 @@ func programs() []report {
 				b.do("stop")
 				s.settle(1)
 			},
+		},
+		{
+			name: "streams-probing", client: "Kafka Streams, classic protocol", play: warmUp,
+			asked: "minutes after we added an instance the application rebalances again, and nobody came or went", source: "KIP-441",
+			expected: "Kafka Streams looked whether warm-up tasks had caught up (probing.rebalance.interval.ms) (likely)",
+			says:     []string{`warm-up`, `probing\.rebalance\.interval\.ms`},
 		},
 		{
 			name: "streams-grown", client: "Kafka Streams, new protocol", play: stateful("streams"),

@@ -34,14 +34,13 @@ type stage struct {
 	mu      sync.Mutex // the methods of a cluster are for one goroutine
 }
 
-func newStage(t *testing.T) *stage {
+func newStage(t *testing.T, properties map[string]string) *stage {
 	s := &stage{program: filepath.Join(t.TempDir(), "kraftside")}
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace", "-o", s.program, "../../cmd/kraftside").CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 2, Properties: map[string]string{
-		"metadata.log.max.record.bytes.between.snapshots": "100000000", // the logs are read again in the end
-		"auto.create.topics.enable":                       "false",
-	}})
+	properties["metadata.log.max.record.bytes.between.snapshots"] = "100000000" // the logs are read again in the end
+	properties["auto.create.topics.enable"] = "false"
+	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 2, Properties: properties})
 	s.runSidecar(t)
 	return s
 }

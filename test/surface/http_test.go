@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/test/surface"
@@ -50,11 +51,18 @@ var routes = []struct {
 		"/v1/groups/payments/rebalances?since=2026-11-29T22:48:57Z", "/v1/groups/loyalty/rebalances", "/v1/groups/reports/rebalances",
 	}},
 	{"GET /v1/rebalances", api.RebalanceList{}, []string{"/v1/rebalances", "/v1/rebalances?since=2026-11-29T22:48:57Z", "/v1/rebalances?limit=3"}},
+	{"GET /v1/advice", api.Groups[api.GroupAdvice]{}, []string{"/v1/advice", "/v1/advice?group=payments", "/v1/advice?since=2026-11-29T22:48:57Z", "/v1/advice?limit=2"}},
 	{"GET /v1/changes", api.ChangeList{}, []string{
 		"/v1/changes", "/v1/changes?since=2026-11-29T22:48:57Z", "/v1/changes?topic=returns", "/v1/changes?limit=3",
 	}},
+	{"GET /v1/timeline", api.Timeline{}, []string{
+		"/v1/timeline", "/v1/timeline?last=1m", "/v1/timeline?since=2026-11-29T22:48:57Z&until=2026-11-29T22:49:00Z", "/v1/timeline?group=mailer", "/v1/timeline?match=^p",
+	}},
+	{"GET /v1/explanation", api.Explanation{}, []string{"/v1/explanation?group=payments", "/v1/explanation?group=payments&epoch=4&utcOffset=60"}},
+	{"GET /v1/summaries", api.Groups[api.Summary]{}, []string{"/v1/summaries", "/v1/summaries?verdict=stale"}},
+	{"GET /v1/brokers", api.BrokerList{}, []string{"/v1/brokers"}},
 	{"GET /v1/verify", api.Groups[api.Group]{}, []string{"/v1/verify"}},
-	{"GET /v1/topics", api.TopicList[api.Topic]{}, []string{"/v1/topics", "/v1/topics?limit=2"}},
+	{"GET /v1/topics", api.TopicList[api.Topic]{}, []string{"/v1/topics", "/v1/topics?limit=2", "/v1/topics?match=^o"}},
 	{"GET /v1/topics/{topic}", api.OneTopic{}, []string{"/v1/topics/orders"}},
 	{"GET /v1/subscriptions", api.SubscriptionList{}, []string{"/v1/subscriptions?first=orders&last=points"}},
 	{"POST /v1/whatif", api.Whatif[api.Prediction]{}, []string{
@@ -63,6 +71,7 @@ var routes = []struct {
 		`/v1/whatif [{"kind":"rack","broker":2,"rack":"rack-7"},{"kind":"restartBroker","broker":3},{"kind":"unregisterBroker","broker":3}]`,
 		`/v1/whatif [{"kind":"moveCoordinator","partition":1,"broker":3}]`,
 	}},
+	{"POST /v1/ends", lag.Answer{}, nil}, // only a sidecar beside a broker answers
 	{"errors", api.Error{}, []string{
 		"/v1/nothing", "/v1/groups/nobody", "/v1/groups/nobody/rebalances", "/v1/topics/nothing", "/v1/groups?verdict=good", "/v1/groups?limit=none",
 		"/v1/whatif", "/v1/groups []", `/v1/whatif [{"kind":"upgrade","from":"4.0"}]`, `/v1/whatif [{"kind":"deleteTopic","topic":"nothing"}]`,

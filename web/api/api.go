@@ -12,7 +12,9 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -91,6 +93,15 @@ func Node(id kafka.NodeID) *kafka.NodeID {
 		return nil
 	}
 	return &id
+}
+
+// PathElement makes an element of a path of any name. Dots alone would be taken for
+// a step up.
+func PathElement(name string) string {
+	if strings.Trim(name, ".") == "" {
+		return strings.Repeat("%2E", len(name))
+	}
+	return url.PathEscape(name)
 }
 
 // text is null for the empty string.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftside/kraftside/rebalance"
@@ -26,6 +27,8 @@ type Episode struct {
 	MayHaveRun bool `json:"mayHaveRun,omitempty"`
 	// IdleMs is for how long the group had no member.
 	IdleMs int64 `json:"idleMs"`
+	// Cost is that of all steps, left out where records do not tell.
+	Cost *Cost `json:"cost,omitempty"`
 	// ProtocolType is that of the rebalances.
 	ProtocolType string `json:"protocolType,omitempty"`
 	Steps        []Step `json:"steps"` // oldest first
@@ -61,7 +64,7 @@ func newEpisode(e *rebalance.Episode) Episode {
 	out := Episode{
 		StartedAt: Time(first.StartedAt), CompletedAt: timeOf(last.CompletedAt), DurationMs: duration(began, last.CompletedAt),
 		ProtocolType: last.ProtocolType, Why: text(e.Why), Confidence: text(string(e.Confidence)), Advice: text(e.Advice),
-		Restarted: e.Restarted, Joined: e.Joined, Left: e.Left, MayHaveRun: e.MayHaveRun, IdleMs: e.Idle,
+		Restarted: e.Restarted, Joined: e.Joined, Left: e.Left, MayHaveRun: e.MayHaveRun, IdleMs: e.Idle, Cost: newCost(e.Rebalances...),
 	}
 	if last.Unfinished {
 		out.CompletedAt, out.DurationMs = nil, nil
@@ -94,7 +97,7 @@ func EpisodesOf(rebalances []Rebalance, lists ...[]Episode) []Episode {
 		var best *Episode
 		for _, list := range lists {
 			at := slices.IndexFunc(list, func(e Episode) bool { return e.Has(id) })
-			if at >= 0 && (best == nil || len(list[at].Steps) > len(best.Steps)) {
+			if at >= 0 && (best == nil || cmp.Or(len(list[at].Steps)-len(best.Steps), list[at].Cost.knows()-best.Cost.knows()) > 0) {
 				best = &list[at]
 			}
 		}

@@ -32,6 +32,8 @@ type Group struct {
 	// TopicHashes are the hashes of which MetadataHash is made, by name. Lists leave them out.
 	TopicHashes []GroupTopicHash `json:"topicHashes,omitempty"`
 	ReadAt      ReadAt           `json:"readAt"`
+	// Lag is absent if the group has committed no offset, or if the sidecar tells no lag.
+	Lag *GroupLag `json:"lag,omitempty"`
 
 	Classic   *Classic   `json:"classic,omitempty"`
 	Share     *Share     `json:"share,omitempty"`
@@ -115,6 +117,11 @@ type Anomaly struct {
 	Reason    string        `json:"reason"`
 }
 
+func readAt(v *pipeline.View, g *pipeline.Group) ReadAt {
+	partition, _ := v.Partition(g.Partition)
+	return ReadAt{MetadataOffset: Offset(v.Image.Provenance().Offset), Offset: Offset(partition.Next - 1)}
+}
+
 // NewGroup is the group as v has it.
 func NewGroup(v *pipeline.View, g *pipeline.Group) *Group {
 	partition, _ := v.Partition(g.Partition)
@@ -131,11 +138,8 @@ func NewGroup(v *pipeline.View, g *pipeline.Group) *Group {
 		SubscribedTopics: list(g.SubscribedTopics),
 		MetadataHash:     metadataHash(v, g),
 		OutdatedTopics:   g.Answer.Outdated,
-		ReadAt: ReadAt{
-			MetadataOffset: Offset(v.Image.Provenance().Offset),
-			Offset:         Offset(partition.Next - 1),
-		},
-		Anomalies: anomalies(g.Group),
+		ReadAt:           readAt(v, g),
+		Anomalies:        anomalies(g.Group),
 	}
 	n := names{v.Image.Topics()}
 	for i, m := range g.Members {

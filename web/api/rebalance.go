@@ -65,6 +65,9 @@ type Rebalance struct {
 	Hash       *HashChange       `json:"hash"`
 	Members    []RebalanceMember `json:"members"`
 	Moved      int               `json:"moved"`
+	// Cost sums up those of Pauses that have ended. It is left out where records do not tell.
+	Cost   *Cost   `json:"cost,omitempty"`
+	Pauses []Pause `json:"pauses,omitempty"`
 	// TraceID is the id of the trace of this rebalance, as 32 hexadecimal digits. It
 	// derives from the ids of the cluster and of __consumer_offsets, and is null if one
 	// of them is not known.
@@ -147,7 +150,7 @@ func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
 		ID: r.ID.String(), Group: r.Group, Type: r.Type.String(), Epoch: r.Epoch, PreviousEpoch: r.PreviousEpoch, ProtocolType: r.ProtocolType,
 		StartedAt: Time(r.StartedAt), CompletedAt: timeOf(r.CompletedAt), DurationMs: duration(r.StartedAt, r.CompletedAt),
 		TargetAt: timeOf(r.TargetAt), Settled: r.Settled, Causes: []Cause{}, MoreCauses: r.MoreCauses,
-		Members: []RebalanceMember{}, Moved: r.Moved, TraceID: traceID(r.ID), ReplacedLog: r.Replaced,
+		Members: []RebalanceMember{}, Moved: r.Moved, Cost: newCost(r), Pauses: n.pauses(r), TraceID: traceID(r.ID), ReplacedLog: r.Replaced,
 	}
 	if r.SupersededBy > 0 {
 		out.SupersededBy = new(r.SupersededBy)
@@ -252,7 +255,7 @@ func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 	byID := make(map[string]Rebalance)
 	for _, l := range lists {
 		for _, r := range l {
-			if old, ok := byID[r.ID]; !ok || r.knows() > old.knows() {
+			if old, ok := byID[r.ID]; !ok || cmp.Or(r.knows()-old.knows(), r.Cost.knows()-old.Cost.knows()) > 0 {
 				byID[r.ID] = r
 			}
 		}
@@ -283,6 +286,22 @@ func (r *Rebalance) knows() (n int) {
 		}
 	}
 	return n
+}
+
+// Progress grows with each state of a rebalance that says more, whichever sidecar it is from.
+func (r *Rebalance) Progress() int {
+	steps := 0
+	for i := range r.Members {
+		switch m := &r.Members[i]; {
+		case m.ReconciledAt != nil:
+			steps += 3
+		case len(m.WaitedFor) > 0:
+			steps += 2
+		case m.After != nil:
+			steps++
+		}
+	}
+	return r.knows()*(3*len(r.Members)+1) + steps
 }
 
 // FindGaps finds the epochs that are missing between rebalances, newest first.

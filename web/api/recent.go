@@ -60,14 +60,20 @@ func answers(v *pipeline.View, r *rebalance.Rebalance) bool {
 
 // JoinBusiest makes one list of what several sidecars say, most bumps first.
 func JoinBusiest(lists ...[]BusyGroup) []BusyGroup {
-	all, seen := append([]BusyGroup{}, slices.Concat(lists...)...), map[string]bool{}
+	all := append([]BusyGroup{}, slices.Concat(lists...)...)
 	slices.SortFunc(all, func(a, b BusyGroup) int { return cmp.Or(cmp.Compare(b.Bumps, a.Bumps), cmp.Compare(a.Group, b.Group)) })
-	all = slices.DeleteFunc(all, func(g BusyGroup) bool { // while a coordinator moves two may answer
-		again := seen[g.Group]
-		seen[g.Group] = true
+	all = once(all, func(g BusyGroup) string { return g.Group })
+	return all[:min(len(all), maxBusy)]
+}
+
+// once keeps the first entry of each group: while a coordinator moves, two sidecars may answer for it.
+func once[T any](all []T, group func(T) string) []T {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(all, func(entry T) bool {
+		again := seen[group(entry)]
+		seen[group(entry)] = true
 		return again
 	})
-	return all[:min(len(all), maxBusy)]
 }
 
 // NewRecentChanges are the newest changes, with the groups that v speaks for.

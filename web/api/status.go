@@ -31,6 +31,8 @@ type Status struct {
 	// Busiest are the groups with more than one bump in the last 15 minutes, 10
 	// at most, those with most bumps first.
 	Busiest []BusyGroup `json:"busiest"`
+	// Lag is absent if no sidecar tells any.
+	Lag *LagStatus `json:"lag,omitempty"`
 	// RecentChanges are the newest 5 of the metadata, newest first.
 	RecentChanges []RecentChange `json:"recentChanges"`
 	Missing       []Missing      `json:"missing"`
@@ -164,6 +166,7 @@ func (s *Status) Merge(other *Status) {
 
 func (s *Status) join(other *Status, counts func(a, b int) int) {
 	s.OpenRebalances = JoinOpen(s.OpenRebalances, other.OpenRebalances)
+	s.Lag = joinLag(s.Lag, other.Lag, counts)
 	s.Busiest = JoinBusiest(s.Busiest, other.Busiest)
 	s.RecentChanges = joinRecentChanges(s.RecentChanges, other.RecentChanges, counts)
 }

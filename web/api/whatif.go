@@ -100,12 +100,11 @@ type PredictedOutcome struct {
 
 // NewPrediction is what was predicted of a group of v.
 func NewPrediction(v *pipeline.View, g *pipeline.Group, p *whatif.Prediction) *Prediction {
-	partition, _ := v.Partition(g.Partition)
 	out := &Prediction{
 		Group: g.ID, Type: g.Type.String(), Members: len(g.Members), Bump: p.Bump, Bumps: Bumps{p.Min, p.Max}, Ends: p.Ends, Advice: text(p.Advice), Moves: newMoves(p.Moves),
 		Steps: []PredictedBump{}, Why: list(p.Why),
 		Final:  PredictedOutcome{Before: (*Hash)(p.Before), After: (*Hash)(p.After), Reason: text(p.Reason)},
-		ReadAt: ReadAt{MetadataOffset: Offset(v.Image.Provenance().Offset), Offset: Offset(partition.Next - 1)},
+		ReadAt: readAt(v, g),
 	}
 	for _, s := range p.Steps {
 		out.Steps = append(out.Steps, PredictedBump{After: s.After, Hash: (*Hash)(s.Hash)})

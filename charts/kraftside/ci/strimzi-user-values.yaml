@@ -5,7 +5,7 @@ source: quorum
 kafka:
   bootstrap: [prod-kafka-bootstrap:9093]
   controllers: [prod-controllers:9090]
-kafkaUser: {enabled: true, authentication: scram-sha-512}
+kafkaUser: {enabled: true, authentication: scram-sha-512, describe: true}
 secrets: [ks-kraftside]
 state: {kind: volume, volume: kraftside-data}
 extraVolumes:

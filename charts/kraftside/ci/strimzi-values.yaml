@@ -16,6 +16,7 @@ monitoring:
   dashboard:
     enabled: true
     annotations: {grafana_folder: Kafka}
+    page: https://tools.example/kraftside/
 networkPolicy:
   enabled: true
 image: {repository: registry.example.com/kraftside}

@@ -40,6 +40,34 @@
   annotations:
     summary: Static members of group {{ $labels.group }} have lost their place {{ $value }} times
     description: "Two processes have the same group.instance.id, or one restarts again and again. Ask: kraftside explain {{ $labels.group }}"
+- alert: KraftsideGroupBehind
+  expr: max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
+  for: 10m
+  labels: {severity: ticket}
+  annotations:
+    summary: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind
+    description: "That is the age of the oldest message that it has not committed. Ask: kraftside groups {{ $labels.group }}"
+- alert: KraftsideMessagesAtRisk
+  expr: min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
+  for: 10m
+  labels: {severity: ticket}
+  annotations:
+    summary: Group {{ $labels.group }} may lose messages in {{ $value | humanizeDuration }}
+    description: "Retention will delete what it has not committed. Ask: kraftside groups {{ $labels.group }}"
+- alert: KraftsideMessagesLost
+  expr: max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
+  for: 1m
+  labels: {severity: page}
+  annotations:
+    summary: Group {{ $labels.group }} has lost {{ $value }} messages
+    description: "Kafka deleted them before the group had committed them. Ask: kraftside groups {{ $labels.group }}"
+- alert: KraftsideLagUnknown
+  expr: sum by (kafka_cluster) (kraftside_lag_incomplete_groups) > 0
+  for: 30m
+  labels: {severity: info}
+  annotations:
+    summary: The lag of {{ $value }} groups is not known in all partitions
+    description: "No alert on lag can fire for these partitions. Ask: kraftside status"
 - alert: KraftsideNoSidecar
   expr: |-
     max by (cluster_id) (kraftside_brokers * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})

@@ -17,5 +17,5 @@ metadata:
 data:
   {{- /* Two releases give one file: the dashboard has the cluster as a variable. */}}
   kraftside.json: |
-    {{- .Files.Get "files/dashboards/kraftside.json" | nindent 4 }}
+    {{- .Files.Get "files/dashboards/kraftside.json" | replace "http://127.0.0.1:9463" (trimSuffix "/" ($m.page | default "http://127.0.0.1:9463")) | nindent 4 }}
 {{- end }}

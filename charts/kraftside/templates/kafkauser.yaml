@@ -19,4 +19,12 @@ spec:
         operations: [ClusterAction]
       - resource: {type: topic, name: __consumer_offsets, patternType: literal}
         operations: [Read]
+      {{- if .Values.kafkaUser.describe }}
+      - resource: {type: cluster}
+        operations: [Describe, DescribeConfigs]
+      - resource: {type: topic, name: "*", patternType: literal}
+        operations: [Describe]
+      - resource: {type: group, name: "*", patternType: literal}
+        operations: [Describe]
+      {{- end }}
 {{- end }}

@@ -34,8 +34,11 @@ func episode(t *cli.Text, e *api.Episode, word string) {
 		rows = append(rows, []string{fmt.Sprintf("%s %d", word, s.Epoch), t.Format(int64(s.StartedAt)), stepText(t, s)})
 	}
 	t.Table("  ", rows)
+	if text := costText(e.Cost); text != "" {
+		t.Printf("  cost   %s\n", text)
+	}
 	if e.Advice != nil {
-		t.Printf("  do   %s\n", cli.Escape(*e.Advice))
+		t.Printf("  do     %s\n", cli.Escape(*e.Advice))
 	}
 }
 

@@ -19,6 +19,8 @@ type Explanation struct {
 	Scope
 	// Now is the newest state of the group; nil if the group is gone.
 	Now *api.Group `json:"-"`
+	// Unanswered says that Now is nil only because nobody told it.
+	Unanswered bool `json:"-"`
 }
 
 // Text has the newest rebalance first.
@@ -177,6 +179,7 @@ func rebalanceFacts(t *cli.Text, r *api.Rebalance) [][]string {
 	if line := membersText(r); line != "" {
 		out.add("members", line)
 	}
+	out.add("cost", costLines(t, r)...)
 	if r.TraceID != nil {
 		out.add("trace", cli.Name(*r.TraceID))
 	}

@@ -25,6 +25,7 @@ func (a *Groups) details(t *cli.Text, g *api.Group) {
 	t.Fit("", a.facts(t, g))
 	a.topicHashes(t, g)
 	members(t, g)
+	partitionLags(t, g)
 }
 
 // facts are the lines between the head and the members.
@@ -37,6 +38,7 @@ func (a *Groups) facts(t *cli.Text, g *api.Group) (rows [][]string) {
 			rows = append(rows, []string{label, line})
 		}
 	}
+	add("lag", append(lagLines(t, g.Lag), uncommitted(g)...)...)
 	add("hash", hashLines(g)...)
 	if a.Scheme == topichash.KIP && g.MetadataHash.KIP != nil {
 		add("KIP's hash", number(g.MetadataHash.KIP))
@@ -45,17 +47,11 @@ func (a *Groups) facts(t *cli.Text, g *api.Group) (rows [][]string) {
 	if len(g.SubscribedTopics) > 0 && len(g.TopicHashes) == 0 {
 		add("topics", names(g.SubscribedTopics))
 	}
-	for _, m := range g.MissingTopics {
-		line := cli.Name(m.Topic) + " does not exist"
-		if m.Nearest != nil {
-			line += "; is it " + cli.Name(*m.Nearest) + "?"
-		}
-		add("missing", t.Yellow(line))
+	for _, line := range missingLines(t, g) {
+		add("missing", line)
 	}
 	add("static", takeoverLines(t, g)...)
-	if len(g.Unread) > 0 {
-		add("unread", t.Yellow(partitions(g.Unread)+": no member has them"))
-	}
+	add("unread", unreadLines(t, g)...)
 	add("uneven", unevenLines(t, g)...)
 	for i := range g.Regexes {
 		r := &g.Regexes[i]
@@ -74,6 +70,24 @@ func (a *Groups) facts(t *cli.Text, g *api.Group) (rows [][]string) {
 	add("read up to", fmt.Sprintf("metadata offset %s, offset %s of partition %d of %s",
 		number(g.ReadAt.MetadataOffset), number(g.ReadAt.Offset), g.OffsetsPartition, kafka.OffsetsTopic))
 	return rows
+}
+
+func missingLines(t *cli.Text, g *api.Group) (lines []string) {
+	for _, m := range g.MissingTopics {
+		line := cli.Name(m.Topic) + " does not exist"
+		if m.Nearest != nil {
+			line += "; is it " + cli.Name(*m.Nearest) + "?"
+		}
+		lines = append(lines, t.Yellow(line))
+	}
+	return lines
+}
+
+func unreadLines(t *cli.Text, g *api.Group) []string {
+	if len(g.Unread) == 0 {
+		return nil
+	}
+	return []string{t.Yellow(partitions(g.Unread) + ": no member has them")}
 }
 
 func verdictLines(t *cli.Text, g *api.Group) []string {

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/kraftside/kraftside/internal/cli"
@@ -30,7 +31,38 @@ func (a *Groups) Text(t *cli.Text) {
 	for i := range a.Groups {
 		rows = append(rows, groupRow(t, &a.Groups[i]))
 	}
+	if slices.ContainsFunc(a.Groups, func(g api.Group) bool { return g.Lag != nil }) {
+		a.addLag(t, rows)
+	}
 	t.Fit("", rows)
+}
+
+// addLag adds the columns of lag. They come last, so that scripts find the others where they were.
+func (a *Groups) addLag(t *cli.Text, rows [][]string) {
+	head := []string{"LAG"}
+	if t.Wide {
+		head = append(head, "MESSAGES")
+	}
+	rows[0] = append(rows[0], bold(t, head)...)
+	for i := range a.Groups {
+		rows[i+1] = append(rows[i+1], lagCells(t, a.Groups[i].Lag)[:len(head)]...)
+	}
+}
+
+// SortByLag puts first what is furthest behind in time: of the groups, and of the partitions of each.
+func (a *Groups) SortByLag() {
+	lagOf := func(g *api.Group) *api.Lag {
+		if g.Lag == nil {
+			return new(api.Lag)
+		}
+		return &g.Lag.Lag
+	}
+	slices.SortStableFunc(a.Groups, func(g, h api.Group) int { return api.OlderFirst(lagOf(&g), lagOf(&h)) })
+	for i := range a.Groups {
+		if l := a.Groups[i].Lag; l != nil {
+			slices.SortStableFunc(l.Partitions, func(p, q api.PartitionLag) int { return api.OlderFirst(&p.Lag, &q.Lag) })
+		}
+	}
 }
 
 func bold(t *cli.Text, cells []string) []string {

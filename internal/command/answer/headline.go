@@ -38,9 +38,12 @@ func (e *Explanation) newest(t *cli.Text, troubled bool) string {
 		if s.IdleMs > 0 {
 			rebalances += ", and nobody was there for " + span(time.Duration(s.IdleMs)*time.Millisecond)
 		}
-		text := fmt.Sprintf("%s %s: %s%s", who, between(t, s.StartedAt, s.Steps[len(s.Steps)-1].StartedAt), rebalances, strings.Replace(e.ending(s, troubled), " and works", ", and it works", 1))
+		text := fmt.Sprintf("%s %s: %s%s", who, between(t, s.StartedAt, s.Steps[len(s.Steps)-1].StartedAt), rebalances, e.lastClause(s, troubled))
 		if s.MayHaveRun && s.Why != nil {
 			text += ": " + cli.Escape(*s.Why) + " (likely)"
+		}
+		if hurt(s) {
+			text += "; " + costText(s.Cost)
 		}
 		return text
 	}
@@ -51,7 +54,35 @@ func (e *Explanation) newest(t *cli.Text, troubled bool) string {
 			why += " (likely)"
 		}
 	}
+	if hurt(s) {
+		return e.standstill(t, s, why, troubled)
+	}
 	return fmt.Sprintf("%s%s: %s", e.effect(t, s), e.ending(s, troubled), why)
+}
+
+// hurt reports whether records show that partitions were not read.
+func hurt(s *api.Episode) bool { return s.Cost != nil && s.Cost.LongestMs > 0 }
+
+// standstill says for how long partitions were not read, why, and whether they have caught up.
+func (e *Explanation) standstill(t *cli.Text, s *api.Episode, why string, troubled bool) string {
+	c, link := s.Cost, " because "
+	switch {
+	case s.Why == nil:
+		link = ", and "
+	case c.BeganEarlier:
+		link = ", since an earlier rebalance; then "
+	}
+	text := fmt.Sprintf("%s stood still for %s %s%s%s; %s", cli.Name(e.Group), longestText(&c.Unread, ""),
+		between(t, s.StartedAt, s.Steps[len(s.Steps)-1].StartedAt), link, why, notRead(&c.Unread, c.Assigned))
+	if c.Recovery == nil {
+		return text + e.lastClause(s, troubled)
+	}
+	return text + ", and " + recoveryText(c) + e.ending(s, true) // which says better whether it works again
+}
+
+// lastClause is ending where the group is not the subject of the sentence.
+func (e *Explanation) lastClause(s *api.Episode, troubled bool) string {
+	return strings.Replace(e.ending(s, troubled), " and works", ", and it works", 1)
 }
 
 // turnover says how many members came and went in a deployment; empty if it was one.
@@ -117,6 +148,8 @@ func between(t *cli.Text, from, to api.Time) string {
 func (e *Explanation) ending(s *api.Episode, troubled bool) string {
 	g := e.Now
 	switch {
+	case e.Unanswered:
+		return ", and how the group is now is not known"
 	case g == nil:
 		return ", and the group is gone"
 	case len(g.Members) == 0:

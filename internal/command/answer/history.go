@@ -182,6 +182,9 @@ func rebalanceLine(t *cli.Text, r *api.Rebalance) {
 			beneath(t, r.StartedAt, "  set off when "+cli.Escape(c.Trigger.Summary))
 		}
 	}
+	if text := costText(r.Cost); text != "" {
+		beneath(t, r.StartedAt, text)
+	}
 }
 
 // whereText is the record of a bump, which its id ends in.
@@ -202,7 +205,7 @@ func whereText(r *api.Rebalance) string {
 type Followed struct{ seen map[string]bool }
 
 // New is what was not told before: changes, rebalances once it is known why
-// they came, and again when they are over.
+// they came, again when they are over, and when their partitions have caught up.
 func (f *Followed) New(h *History) *History {
 	now, fresh := make(map[string]bool), *h
 	fresh.Events, fresh.Gaps = []Event{}, []api.Gap{}
@@ -226,7 +229,8 @@ func eventKey(e *Event) string {
 	case !r.Settled:
 		return ""
 	}
-	return fmt.Sprint(r.ID, r.CompletedAt != nil || r.SupersededBy != nil)
+	recovered := r.Cost != nil && r.Cost.Recovery != nil && r.Cost.Recovery.At != nil
+	return fmt.Sprint(r.ID, r.CompletedAt != nil || r.SupersededBy != nil, recovered)
 }
 
 // Show prints the new part of a history, if there is one.

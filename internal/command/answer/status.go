@@ -55,6 +55,7 @@ func (a *Status) Text(t *cli.Text) {
 	a.cluster(t)
 	a.wrong(t)
 	a.open(t)
+	a.lagging(t)
 	a.busiest(t)
 	a.recent(t)
 	t.Printf("\n")
@@ -67,7 +68,7 @@ func (a *Status) Text(t *cli.Text) {
 	} else {
 		rows = append(rows, []string{"groups", statesText(t, counts.States)}, []string{"hashes", verdictsText(t, counts.Verdicts)})
 	}
-	t.Fit("", append(rows, a.tails(t)...))
+	t.Fit("", slices.Concat(rows, a.lagRows(t), a.tails(t)))
 	if a.Committed == nil {
 		t.Printf("\n")
 		t.Fit("", a.sidecars(t))

@@ -2,6 +2,7 @@ package answer
 
 import (
 	"fmt"
+	"iter"
 	"strconv"
 
 	"github.com/kraftside/kraftside/internal/cli"
@@ -17,20 +18,20 @@ type Topics struct {
 	Scheme topichash.Scheme `json:"-"`
 }
 
-// Text is a table, a line a topic.
-func (a *Topics) Text(t *cli.Text) {
-	if len(a.Topics) == 0 {
-		t.Printf("%s\n", a.none("topics", " are known"))
-		return
-	}
+// Table has a line for each of the topics.
+func (a *Topics) Table(t *cli.Text, topics iter.Seq[api.Topic]) {
 	head := append([]string{"TOPIC", "PARTITIONS"}, a.hashHead()...)
 	head = append(head, "GROUPS")
 	if t.Wide {
 		head = append(head, "TOUCHED AT", "ID")
 	}
 	rows := [][]string{bold(t, head)}
-	for i := range a.Topics {
-		rows = append(rows, a.row(t, &a.Topics[i]))
+	for topic := range topics {
+		rows = append(rows, a.row(t, &topic))
+	}
+	if len(rows) == 1 {
+		t.Printf("%s\n", a.none("topics", " are known"))
+		return
 	}
 	t.Fit("", rows)
 }

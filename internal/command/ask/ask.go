@@ -14,6 +14,7 @@ package ask
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/url"
 	"sync"
@@ -47,6 +48,8 @@ type Config struct {
 	// ServerName is the name that the certificate has to be for, if that is
 	// not the host of the URL, as behind a port-forward.
 	ServerName string
+	// Dial makes the connections, if they do not go to the hosts of the URLs.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Transport carries the requests, if not the network.
 	Transport http.RoundTripper
 }

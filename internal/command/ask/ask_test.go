@@ -259,6 +259,6 @@ func TestServers(t *testing.T) {
 		require.NotContains(t, err.Error(), "u:p")
 	}
 	for name, want := range map[string]string{"a": "a", ".": "%2E", "..": "%2E%2E", "a/b?c": "a%2Fb%3Fc", "\x1b": "%1B", "...x": "...x"} {
-		require.Equal(t, want, escape(name))
+		require.Equal(t, want, api.PathElement(name))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -83,8 +84,9 @@ func TestSeveralServers(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 2, g.Epoch)
 
-	topics, err := c.Topics(t.Context())
+	all, has, err := c.Topics(t.Context())
 	require.NoError(t, err)
+	topics := api.TopicList[api.Topic]{Topics: slices.Collect(all), Completeness: *has}
 	require.Len(t, topics.Topics, 2)
 	require.Equal(t, []string{"a", "c"}, topics.Topics[0].Groups)
 	require.EqualValues(t, 4, *topics.Topics[0].ChangedAt.Offset)
@@ -187,7 +189,7 @@ func TestServersOfTwoClusters(t *testing.T) {
 		func() error { _, err := c.Verify(t.Context()); return err },
 		func() error { _, err := c.Whatif(t.Context(), nil); return err },
 		func() error { _, err := c.Group(t.Context(), "g"); return err },
-		func() error { _, err := c.Topics(t.Context()); return err },
+		func() error { _, _, err := c.Topics(t.Context()); return err },
 		func() error { _, err := c.AllRebalances(t.Context(), time.Time{}); return err },
 		func() error { _, err := c.Topic(t.Context(), "t"); return err },
 		func() error { _, err := c.Status(t.Context()); return err },

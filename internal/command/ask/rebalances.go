@@ -35,7 +35,7 @@ func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances)
 	}
 	answers, missing, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.Rebalances, error) {
 		a := new(api.Rebalances)
-		_, err := c.get(ctx, s, "/groups/"+escape(group)+"/rebalances", q, a)
+		_, err := c.get(ctx, s, "/groups/"+api.PathElement(group)+"/rebalances", q, a)
 		return a, err
 	}))
 	if err != nil {

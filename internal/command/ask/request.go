@@ -139,12 +139,8 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 	// As between sidecars: what is only asked for may be asked again, if a kept
 	// connection was ended. Without a value the header is not sent.
 	r.Header["Idempotency-Key"] = nil
-	if c.config.TokenFile != "" {
-		token, err := readToken(c.config.TokenFile)
-		if err != nil {
-			return nil, cli.Errorf(cli.BadUsage, "--token-file: %w", err)
-		}
-		r.Header.Set("Authorization", "Bearer "+token)
+	if err := c.authorize(r); err != nil {
+		return nil, err
 	}
 	response, err := c.http.Do(r)
 	if err != nil {
@@ -164,6 +160,19 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 	return body, nil
 }
 
+// authorize gives a request the token, if there is one.
+func (c *Client) authorize(r *http.Request) error {
+	if c.config.TokenFile == "" {
+		return nil
+	}
+	token, err := readToken(c.config.TokenFile)
+	if err != nil {
+		return cli.Errorf(cli.BadUsage, "--token-file: %w", err)
+	}
+	r.Header.Set("Authorization", "Bearer "+token)
+	return nil
+}
+
 func (c *Client) refused(s *server, status int, body []byte) error {
 	r := &refusal{server: s, status: status, token: c.config.TokenFile}
 	var parsed api.Error
@@ -180,6 +189,9 @@ func (c *Client) unreachable(s *server, err error) error {
 	}
 	var certificate *tls.CertificateVerificationError
 	advice := "see whether a sidecar runs there; --server names another, --metadata-dir and --offsets-dir read files instead"
+	if c.config.Dial != nil {
+		advice = "that is a port forwarded to a sidecar, whose pod may just have gone"
+	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		err = fmt.Errorf("no answer within %v", c.config.Timeout)

@@ -48,15 +48,6 @@ func (s *server) url(path string, q url.Values) string {
 	return text
 }
 
-// escape makes an element of a path of any name. Dots alone would be taken for
-// a step up.
-func escape(name string) string {
-	if strings.Trim(name, ".") == "" {
-		return strings.Repeat("%2E", len(name))
-	}
-	return url.PathEscape(name)
-}
-
 // String is how messages call the server.
 func (s *server) String() string { return s.base.String() }
 
@@ -87,14 +78,18 @@ func newTransport(c *Config) (http.RoundTripper, error) {
 		}
 		t.Certificates = []tls.Certificate{pair}
 	}
+	dial := c.Dial
+	if dial == nil {
+		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
+	}
 	return &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
-		DialContext:            (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		DialContext:            dial,
 		TLSClientConfig:        t,
 		TLSHandshakeTimeout:    dialTimeout,
 		DisableCompression:     true, // so that the limits apply to the bytes that are sent
 		MaxResponseHeaderBytes: 64 << 10,
-		MaxIdleConnsPerHost:    1,
+		MaxIdleConnsPerHost:    6, // as many as a browser has
 		IdleConnTimeout:        30 * time.Second,
 	}, nil
 }

@@ -3,6 +3,7 @@ package ask
 import (
 	"context"
 	"errors"
+	"iter"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/cli"
@@ -10,13 +11,13 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Topics are all topics, by name. Next is not set.
-func (c *Client) Topics(ctx context.Context) (*api.TopicList[api.Topic], error) {
+// Topics are all topics, by name.
+func (c *Client) Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Completeness, error) {
 	l, err := fetch(ctx, c, "/topics", nil, nil, by(topicName), joinTopics)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return &api.TopicList[api.Topic]{Topics: l.items, Completeness: l.Completeness}, nil
+	return slices.Values(l.items), &l.Completeness, nil
 }
 
 func topicName(t *api.Topic) string { return t.Name }
@@ -50,7 +51,7 @@ func (c *Client) Topic(ctx context.Context, name string) (*api.OneTopic, error) 
 	}
 	results := each(ctx, c, func(ctx context.Context, s *server) (*list[api.Topic], error) {
 		var t api.OneTopic
-		if _, err := c.get(ctx, s, "/topics/"+escape(name), nil, &t); err != nil {
+		if _, err := c.get(ctx, s, "/topics/"+api.PathElement(name), nil, &t); err != nil {
 			return nil, err
 		}
 		if t.Topic == nil {

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,8 +33,10 @@ type Access struct {
 
 // Cluster is one namespace of a Kubernetes cluster.
 type Cluster struct {
+	config    *rest.Config
 	objects   dynamic.Interface
 	metadata  metadata.Interface
+	context   string
 	namespace string
 	poll      time.Duration // between looks at what changes
 	settle    time.Duration // for how long a container must run before it counts as running
@@ -61,8 +64,9 @@ func Connect(a Access) (*Cluster, error) {
 		return nil, cli.Errorf(cli.BadUsage, "read the kubeconfig: %w; give a namespace with -n", err)
 	}
 	config.UserAgent, config.WarningHandler, config.Timeout = "kraftside", rest.NoWarnings{}, requestTimeout
-	config.QPS = -1 // requests go one after the other, which limits them enough
-	c := &Cluster{namespace: namespace, poll: time.Second, settle: 5 * time.Second}
+	config.QPS = -1              // requests go one after the other, which limits them enough
+	raw, _ := loaded.RawConfig() // it was read above
+	c := &Cluster{config: config, context: cmp.Or(a.Context, raw.CurrentContext), namespace: namespace, poll: time.Second, settle: 5 * time.Second}
 	if c.objects, err = dynamic.NewForConfig(config); err == nil {
 		c.metadata, err = metadata.NewForConfig(config)
 	}
@@ -71,6 +75,9 @@ func Connect(a Access) (*Cluster, error) {
 	}
 	return c, nil
 }
+
+// Place is the context and the namespace that Access came to. In a pod there is no context.
+func (c *Cluster) Place() (context, namespace string) { return c.context, c.namespace }
 
 // The resources that are read.
 var (

@@ -1,6 +1,6 @@
 // Package kubernetes finds the pods of a Kafka cluster's brokers, so that an operator can see what a
-// sidecar would do to them before there is one, and give running sidecars another image without
-// restarting a broker.
+// sidecar would do to them before there is one, give running sidecars another image without
+// restarting a broker, and reach one by a forwarded port.
 //
 // It asks the API server with the kubeconfig of whoever runs the command. Preflight changes nothing:
 // what it creates are dry runs. UpgradeInPlace changes the image of the init container "kraftside" of

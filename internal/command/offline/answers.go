@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -33,6 +34,15 @@ func (f *Files) groups(answer *api.Groups[api.Group], err error) (*api.Groups[ap
 	return answer, err
 }
 
+// Advice is what helps against the rebalances of groups.
+func (f *Files) Advice(ctx context.Context, since time.Time, group string) (*api.Groups[api.GroupAdvice], error) {
+	answer, err := f.client.Advice(ctx, since, group)
+	if err == nil {
+		answer.Missing = f.lacks
+	}
+	return answer, err
+}
+
 // Whatif is what changes would do to the groups.
 func (f *Files) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error) {
 	answer, err := f.client.Whatif(ctx, changes)
@@ -42,13 +52,22 @@ func (f *Files) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whati
 	return answer, err
 }
 
-// Topics are all topics, by name.
-func (f *Files) Topics(ctx context.Context) (*api.TopicList[api.Topic], error) {
-	answer, err := f.client.Topics(ctx)
-	if err == nil {
-		answer.Missing = f.lacks
-	}
-	return answer, err
+// Topics are all topics, by name. Each is described when it is asked for: there may be a million.
+func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness, error) {
+	has := api.NewCompleteness(f.view, f.Newest)
+	has.Missing = f.lacks
+	return func(yield func(api.Topic) bool) {
+		all := f.view.Image.Topics().Sorted()
+		if len(all) == 0 {
+			return
+		}
+		describe, subscriptions := api.NewTopics(f.view), api.NewSubscriptions(f.view, "", all[len(all)-1].Name())
+		for _, t := range all {
+			if !yield(*describe.Topic(t, subscriptions[t.Name()])) {
+				return
+			}
+		}
+	}, &has, nil
 }
 
 // Topic is one topic.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -116,13 +117,14 @@ func TestAnswersAreThoseOfASidecar(t *testing.T) {
 		require.True(t, ok)
 		topics = append(topics, describe.Topic(topic, subscriptions[name]))
 	}
-	list, err := f.Topics(t.Context())
+	all, has, err := f.Topics(t.Context())
 	require.NoError(t, err)
-	require.Empty(t, list.Missing)
-	for i := range list.Topics {
-		list.Topics[i].ChangedAt = nil // a sidecar forgets what was before its groups
+	require.Empty(t, has.Missing)
+	list := slices.Collect(all)
+	for i := range list {
+		list[i].ChangedAt = nil // a sidecar forgets what was before its groups
 	}
-	requireSameJSON(t, topics, list.Topics)
+	requireSameJSON(t, topics, list)
 
 	status, err := f.Status(t.Context())
 	require.NoError(t, err)

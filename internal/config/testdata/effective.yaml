@@ -38,6 +38,13 @@ groups:
 offsets:
   source: kafka
   dirs: []
+lag:
+  source: auto
+  interval: 2s
+  metrics:
+    worst: 20
+    groups: ""
+    topics: ""
 store:
   dir: ""
   max-bytes: 512MiB
@@ -53,6 +60,7 @@ http:
     key-file: ""
     client-ca-file: ""
   allow-anonymous: false
+  trace-url: ""
 admin:
   listen: 127.0.0.1:9192
   advertise:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/test/bench/process"
+	"github.com/kraftside/kraftside/test/realkafka"
 )
 
 // figures are those of one sidecar, in bytes where nothing else is said.
@@ -39,6 +40,26 @@ type subject struct {
 	servers  []string // their addresses
 	receiver *receiver
 	load     *load
+}
+
+// start starts the sidecar and its receiver.
+func (s *subject) start(ctx context.Context, binary string, cluster *realkafka.Cluster) (err error) {
+	if s.receiver, err = newReceiver(); err != nil {
+		return err
+	}
+	s.servers = append(cluster.Bootstrap(), cluster.ControllerBootstrap()...)
+	s.Sidecar, err = process.Start(ctx, binary, append(process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap()), "--store.dir", s.store,
+		// The joins of all groups are not what is measured.
+		"--telemetry.otlp.endpoint", s.receiver.url, "--telemetry.otlp.protocol", "http", "--telemetry.otlp.max-age", "10s")...)
+	if err != nil {
+		s.receiver.close()
+	}
+	return err
+}
+
+func (s *subject) stop() error {
+	defer s.receiver.close()
+	return s.Stop()
 }
 
 // counters only grow, but for the sizes of directories.
@@ -142,6 +163,7 @@ func (s *subject) measure(ctx context.Context, duration time.Duration) (f figure
 	}
 	took := after.at.Sub(before.at).Seconds()
 	rate := func(from, to int64) float64 { return float64(to-from) / took }
+	f.groups = len(s.load.groups)
 	f.peak, f.store, f.series = float64(after.usage.Peak), float64(after.storeBytes), after.series
 	f.commits, f.rebalances = rate(before.commits, after.commits), (after.rebalances-before.rebalances)/took
 	f.cpu = rate(int64(before.usage.CPU), int64(after.usage.CPU)) / float64(time.Second)
@@ -157,18 +179,28 @@ const (
 	fillTimeout    = 5 * time.Minute
 )
 
-// fill has the groups rebalance until the store has as many as it keeps, and says how
-// large it is then.
-func (s *subject) fill(ctx context.Context, f *figures) error {
-	before, err := s.read(ctx)
-	if err != nil {
-		return err
+// fill has the groups rebalance until the stores have as many as they keep, and says how
+// large they are then.
+func fill(ctx context.Context, l *load, subjects []*subject, all []figures) (err error) {
+	before := make([]counters, len(subjects))
+	for i, s := range subjects {
+		if before[i], err = s.read(ctx); err != nil {
+			return err
+		}
 	}
-	n := min(keptRebalances, keptOfGroup*len(s.load.groups))
+	n := min(keptRebalances, keptOfGroup*len(l.groups))
 	progress("%d rebalances", n)
-	if err := s.load.rebalances(ctx, n); err != nil {
+	if err := l.rebalances(ctx, n); err != nil {
 		return err
 	}
+	for i, s := range subjects {
+		err = errors.Join(err, s.awaitFull(ctx, &before[i], n, &all[i]))
+	}
+	return err
+}
+
+// awaitFull waits until n more rebalances are explained, and notes the size of the store.
+func (s *subject) awaitFull(ctx context.Context, before *counters, n int, f *figures) error {
 	for late := time.Now().Add(fillTimeout); ; time.Sleep(time.Second) {
 		after, err := s.read(ctx)
 		if err != nil {

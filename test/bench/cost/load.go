@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -19,39 +18,53 @@ const (
 	topics     = 50
 	partitions = 6 // of each
 	// atOnce is how many requests of one kind are under way at most.
-	atOnce = 16
+	atOnce = 128
 )
 
-// load is what the groups do.
+// load is what the producer and the groups do.
 type load struct {
-	groups  []*group
-	commits atomic.Int64
+	producer producer
+	groups   []*group
+	commits  atomic.Int64
 }
 
 // group is one whose rebalances are one at a time.
 type group struct {
 	*traffic.Group
 	rebalancing sync.Mutex
+	reads       float64 // which share of what is written
+}
+
+// shareRead is how much a group reads of what is written. Of a hundred groups, one reads
+// nothing, and nine fall further and further behind.
+func shareRead(group int) float64 {
+	switch {
+	case group%100 == 0:
+		return 0
+	case group%100 < 10:
+		return 0.5
+	}
+	return 1
 }
 
 // populate creates topics, and groups whose members have what they are to get.
-func populate(ctx context.Context, client *kgo.Client, n int) (*load, error) {
+func populate(ctx context.Context, clients []*kgo.Client, n int) (*load, error) {
 	var names []string
 	for i := range topics {
 		names = append(names, fmt.Sprintf("topic-%d", i))
 	}
-	created, err := kadm.NewClient(client).CreateTopics(ctx, partitions, 1, nil, names...)
+	created, err := kadm.NewClient(clients[0]).CreateTopics(ctx, partitions, 1, nil, names...)
 	if err == nil {
 		err = created.Error()
 	}
 	if err != nil {
 		return nil, err
 	}
-	l := &load{}
+	l := &load{producer: producer{client: clients[0], topics: names}}
 	for i := range n {
 		t := created[names[i%topics]]
 		topic := traffic.Topic{Name: t.Topic, ID: t.ID, Partitions: partitions}
-		l.groups = append(l.groups, &group{Group: traffic.NewGroup(client, fmt.Sprintf("group-%d", i), topic)})
+		l.groups = append(l.groups, &group{Group: traffic.NewGroup(clients[i%len(clients)], fmt.Sprintf("group-%d", i), topic), reads: shareRead(i)})
 	}
 	progress("%d groups join", n)
 	// The first alone, which creates the groups' log.
@@ -77,24 +90,14 @@ func join(ctx context.Context, g *group) error {
 	return g.Settle(ctx)
 }
 
-// start has the groups commit and rebalance until ctx ends. What it returns waits for
-// that, and says what failed.
+// start has the producer write, and the groups commit and rebalance, until ctx ends. What
+// it returns waits for that, and says what failed.
 func (l *load) start(ctx context.Context) (stopped func() error) {
-	var running sync.WaitGroup
-	failed := make(chan error, 2)
-	for _, work := range []struct {
-		every time.Duration
-		do    func(context.Context, *group) error
-	}{
-		{*commitEvery, l.commit},
-		{*rebalanceEvery, rebalance},
-	} {
-		running.Go(func() { failed <- l.each(ctx, work.every, work.do) })
-	}
-	return func() error {
-		running.Wait()
-		return errors.Join(<-failed, <-failed)
-	}
+	var running errgroup.Group
+	running.Go(func() error { return l.producer.run(ctx) })
+	running.Go(func() error { return l.each(ctx, *commitEvery, l.commit) })
+	running.Go(func() error { return l.each(ctx, *rebalanceEvery, rebalance) })
+	return running.Wait
 }
 
 // each does something to one group after the other, to each once in the time given.
@@ -117,7 +120,7 @@ func (l *load) each(ctx context.Context, every time.Duration, do func(context.Co
 }
 
 func (l *load) commit(ctx context.Context, g *group) error {
-	err := g.Commit(ctx)
+	err := g.Commit(ctx, int64(g.reads*float64(l.producer.end.Load())))
 	if err == nil {
 		l.commits.Add(1)
 	}

@@ -2,19 +2,23 @@
 // and 10,000 consumer groups: memory, processor time, what it reads, what its store
 // takes, how many series it has at /metrics and how many spans it exports.
 //
-//	go run ./test/bench/cost [-groups 100,1000,10000] [-for 90s]
+//	go run ./test/bench/cost [-groups 100,1000,10000] [-for 90s] [-programs OLD,NEW]
 //
 // For each number of groups a broker and a controller start anew, and the groups
 // join. Then a sidecar starts that knows nothing yet, with the defaults of run, a store
 // and an OTLP receiver that counts. It follows all groups, since there is one broker.
-// While it is measured, every group commits its offsets every few seconds, and a
-// member of each leaves and joins again now and then. Nobody asks it anything but
-// /metrics, at the beginning and at the end.
+// While it is measured, a producer writes to every partition, every group commits its
+// offsets every few seconds, one in ten falls behind, and a member of each leaves and
+// joins again now and then. Nobody asks it anything but /metrics, at the beginning and
+// at the end.
 //
 // Then the groups rebalance as fast as they can, until the store has as many
 // rebalances as it keeps: it grows with nothing else but the number of groups.
 //
 // Figures per hour are those of the time measured, times what an hour has of it.
+//
+// Processor time depends on what else the machine does. To compare programs, name them
+// with -programs: they run at the same time beside the same broker, a column each.
 package main
 
 import (
@@ -30,6 +34,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/test/realkafka"
@@ -37,6 +42,7 @@ import (
 
 var (
 	counts         = flag.String("groups", "100,1000,10000", "how many groups there are, one measurement each")
+	programs       = flag.String("programs", "", "the programs to measure, instead of one that is built from here")
 	members        = flag.Int("members", 3, "members of each group")
 	commitEvery    = flag.Duration("commit-every", 5*time.Second, "how often a group commits its offsets, as consumers do by default")
 	rebalanceEvery = flag.Duration("rebalance-every", 30*time.Minute, "how often a member of a group leaves and joins again: two rebalances")
@@ -61,9 +67,10 @@ func measureAll(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	binary, err := process.Build(ctx, dir)
-	if err != nil {
-		return err
+	if *programs == "" {
+		if *programs, err = process.Build(ctx, dir); err != nil {
+			return err
+		}
 	}
 	var all []figures
 	for _, count := range strings.Split(*counts, ",") {
@@ -72,17 +79,17 @@ func measureAll(ctx context.Context) error {
 			return fmt.Errorf("-groups: %q is no number of groups", count)
 		}
 		below := filepath.Join(dir, count)
-		f, err := beside(ctx, binary, below, n)
+		f, err := beside(ctx, below, n)
 		if err != nil {
 			return errors.Join(fmt.Errorf("%d groups: %w", n, err), table(all))
 		}
-		all = append(all, f)
+		all = append(all, f...)
 	}
 	return table(all)
 }
 
-// beside measures one sidecar beside a broker with so many groups.
-func beside(ctx context.Context, binary, dir string, n int) (f figures, err error) {
+// beside measures each program beside a broker with so many groups.
+func beside(ctx context.Context, dir string, n int) (f []figures, err error) {
 	progress("%d groups: starting Kafka", n)
 	cluster, err := realkafka.Run(filepath.Join(dir, "kafka"), realkafka.Config{Controllers: 1, Brokers: 1, JavaOptions: realkafka.AsDeployed("1g"), Properties: map[string]string{
 		"offsets.topic.num.partitions": "50",
@@ -96,51 +103,53 @@ func beside(ctx context.Context, binary, dir string, n int) (f figures, err erro
 		return f, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...))
+	clients := make([]*kgo.Client, atOnce) // a broker answers one request of a connection at a time
+	for i := range clients {
+		if clients[i], err = kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner())); err != nil {
+			return f, err
+		}
+		defer clients[i].Close()
+	}
+	l, err := populate(ctx, clients, n)
 	if err != nil {
 		return f, err
 	}
-	defer client.Close()
-	l, err := populate(ctx, client, n)
-	if err != nil {
-		return f, err
+	var subjects []*subject
+	for i, binary := range strings.Split(*programs, ",") {
+		s := &subject{store: filepath.Join(dir, fmt.Sprint("store-", i)), kafka: filepath.Join(dir, "kafka"), load: l}
+		if err := s.start(ctx, binary, cluster); err != nil {
+			return f, err
+		}
+		defer func() { err = errors.Join(err, s.stop()) }()
+		if err := s.Await(ctx, 5*time.Minute, 100*time.Millisecond, "/readyz"); err != nil {
+			return f, err
+		}
+		subjects = append(subjects, s)
 	}
-	receiver, err := newReceiver()
-	if err != nil {
-		return f, err
-	}
-	defer receiver.close()
-	store := filepath.Join(dir, "store")
-	s, err := process.Start(ctx, binary, append(process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap()), "--store.dir", store,
-		// The joins of all groups are not what is measured.
-		"--telemetry.otlp.endpoint", receiver.url, "--telemetry.otlp.protocol", "http", "--telemetry.otlp.max-age", "10s")...)
-	if err != nil {
-		return f, err
-	}
-	defer func() { err = errors.Join(err, s.Stop()) }()
-	if err := s.Await(ctx, 5*time.Minute, 100*time.Millisecond, "/readyz"); err != nil {
-		return f, err
-	}
-	return underLoad(ctx, &subject{
-		Sidecar: s, store: store, kafka: filepath.Join(dir, "kafka"), servers: append(cluster.Bootstrap(), cluster.ControllerBootstrap()...),
-		receiver: receiver, load: l,
-	})
+	return underLoad(ctx, l, subjects)
 }
 
-// underLoad measures after a while of load, and then how large the store becomes.
-func underLoad(ctx context.Context, s *subject) (f figures, err error) {
+// underLoad measures after a while of load, and then how large the stores become.
+func underLoad(ctx context.Context, l *load, subjects []*subject) ([]figures, error) {
 	loaded, cancel := context.WithCancel(ctx)
-	stopped := s.load.start(loaded)
+	stopped := l.start(loaded)
 	progress("warming up for %s", *warmUp)
 	time.Sleep(*warmUp)
 	progress("measuring for %s", *duration)
-	f, err = s.measure(ctx, *duration)
+	all := make([]figures, len(subjects))
+	var measuring errgroup.Group
+	for i, s := range subjects {
+		measuring.Go(func() (err error) {
+			all[i], err = s.measure(ctx, *duration)
+			return err
+		})
+	}
+	err := measuring.Wait()
 	cancel()
 	if err := errors.Join(err, stopped()); err != nil {
-		return f, err
+		return nil, err
 	}
-	f.groups = len(s.load.groups)
-	return f, s.fill(ctx, &f)
+	return all, fill(ctx, l, subjects, all)
 }
 
 func table(all []figures) error {

@@ -48,7 +48,7 @@ func (c *committing) run(ctx context.Context, group *traffic.Group, every time.D
 			return
 		case <-next.C:
 		}
-		if err := group.Commit(ctx); err != nil && ctx.Err() == nil {
+		if err := group.Commit(ctx, c.done.Load()); err != nil && ctx.Err() == nil {
 			c.mu.Lock()
 			c.failed = err
 			c.mu.Unlock()

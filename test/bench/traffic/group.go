@@ -43,7 +43,6 @@ type Group struct {
 
 	mu      sync.Mutex
 	members []*member
-	offset  int64
 }
 
 // member is one that has joined, and what it says it owns.
@@ -143,17 +142,16 @@ func (m *member) take(r *kmsg.ConsumerGroupHeartbeatResponse) (changed bool) {
 	return changed
 }
 
-// Commit commits an offset of each partition, higher than the last: as the first
-// member, or as nobody if there is none.
-func (g *Group) Commit(ctx context.Context) error {
+// Commit commits the same offset of each partition: as the first member, or as nobody if
+// there is none.
+func (g *Group) Commit(ctx context.Context, offset int64) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.offset++
 	t := kmsg.NewOffsetCommitRequestTopic()
 	t.Topic, t.TopicID = g.topic.Name, g.topic.ID
 	for n := range g.topic.Partitions {
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = n, g.offset
+		p.Partition, p.Offset = n, offset
 		t.Partitions = append(t.Partitions, p)
 	}
 	q := kmsg.NewPtrOffsetCommitRequest()

@@ -79,6 +79,50 @@ spec:
           labels:
             severity: page
         -
+          alert: KraftsideGroupBehind
+          annotations:
+            description: 'That is the age of the oldest message that it has not committed. Ask:
+              kraftside groups {{ $labels.group }}'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideGroupBehind.md
+            summary: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind
+          expr: max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
+          for: 10m
+          labels:
+            severity: ticket
+        -
+          alert: KraftsideMessagesAtRisk
+          annotations:
+            description: 'Retention will delete what it has not committed. Ask: kraftside groups
+              {{ $labels.group }}'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMessagesAtRisk.md
+            summary: Group {{ $labels.group }} may lose messages in {{ $value | humanizeDuration
+              }}
+          expr: min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
+          for: 10m
+          labels:
+            severity: ticket
+        -
+          alert: KraftsideMessagesLost
+          annotations:
+            description: 'Kafka deleted them before the group had committed them. Ask: kraftside
+              groups {{ $labels.group }}'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMessagesLost.md
+            summary: Group {{ $labels.group }} has lost {{ $value }} messages
+          expr: max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
+          for: 1m
+          labels:
+            severity: page
+        -
+          alert: KraftsideLagUnknown
+          annotations:
+            description: 'No alert on lag can fire for these partitions. Ask: kraftside status'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideLagUnknown.md
+            summary: The lag of {{ $value }} groups is not known in all partitions
+          expr: sum by (kafka_cluster) (kraftside_lag_incomplete_groups) > 0
+          for: 30m
+          labels:
+            severity: info
+        -
           alert: KraftsideNoSidecar
           annotations:
             description: 'Nobody answers for the groups that it coordinates. Ask: kraftside

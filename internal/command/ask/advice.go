@@ -1,0 +1,33 @@
+package ask
+
+import (
+	"context"
+	"net/url"
+	"time"
+
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// Advice is about the groups that rebalanced at a time or later, at any time if it is zero, by id;
+// about one, unless group is empty. Next is not set.
+func (c *Client) Advice(ctx context.Context, since time.Time, group string) (*api.Groups[api.GroupAdvice], error) {
+	q := url.Values{}
+	if !since.IsZero() {
+		q.Set("since", since.UTC().Format(time.RFC3339Nano))
+	}
+	if group != "" {
+		q.Set("group", group)
+	}
+	l, err := fetch(ctx, c, "/advice", q, nil, by(func(g *api.GroupAdvice) string { return g.Group }), ofMoreRebalances)
+	if err != nil {
+		return nil, err
+	}
+	return &api.Groups[api.GroupAdvice]{Groups: l.items, Completeness: l.Completeness}, nil
+}
+
+func ofMoreRebalances(a, b *api.GroupAdvice) api.GroupAdvice {
+	if b.Rebalances > a.Rebalances {
+		return *b
+	}
+	return *a
+}

@@ -1,0 +1,232 @@
+package lag_test
+
+import (
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/lag/lagtest"
+)
+
+// world is a simulated cluster whose group is g.
+type world struct {
+	*lagtest.World
+	t *testing.T
+}
+
+func simulate(t *testing.T, play func(t *testing.T, w world)) {
+	synctest.Test(t, func(t *testing.T) { play(t, world{lagtest.New(t, nil), t}) })
+}
+
+// lag is that of the group's first partition.
+func (w world) lag() lag.PartitionLag { return w.Tracker.Group("g").Partitions[0] }
+
+// requireAge holds what is told to the true age of a message: its bounds, and how near it is.
+func (w world) requireAge(l *lagtest.Log, offset int64, within time.Duration) {
+	w.t.Helper()
+	told, truth := w.lag().Age, l.Age(offset).Milliseconds()
+	require.InDelta(w.t, truth, told.Likely, float64(within.Milliseconds()))
+	require.True(w.t, told.Least <= truth && truth <= told.Most, "%d ms are not within %+v", truth, told)
+}
+
+// A commit that is newer than the end offset makes no negative lag, and is not ahead of the log.
+func TestCommitAfterEndOffset(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Interval = 6 * time.Second // so old may end offsets be
+		w.Start()
+		w.Interval = time.Second
+		w.Topic("orders", 100)
+		w.Reader("g", "orders", 1000).Every = time.Second
+		w.Run(2 * time.Second)
+		beyond := 0
+		for range 60 {
+			w.Run(time.Second)
+			p := w.lag()
+			require.Equal(t, []any{lag.KeepsUp, int64(0), int64(0)}, []any{p.State, p.Messages, p.Ahead})
+			if p.Committed > p.End {
+				beyond++
+			}
+		}
+		require.Greater(t, beyond, 30)
+	})
+}
+
+func TestAheadOfTheLog(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		orders.Write(100)
+		r := w.Reader("g", "orders", 0)
+		for n := range int64(3) { // MirrorMaker goes on committing
+			r.GoTo(1000 + n)
+			w.Run(2 * time.Second)
+		}
+		require.EqualValues(t, 902, w.lag().Ahead)
+		r.GoTo(100)
+		w.Run(2 * time.Second)
+		require.Zero(t, w.lag().Ahead)
+		orders.Cut(60)
+		w.Run(4 * time.Second)
+		require.EqualValues(t, 40, w.lag().Ahead)
+		require.Zero(t, w.lag().Messages)
+		orders.Write(50)
+		w.Run(4 * time.Second)
+		w.requireAge(orders, 100, 2*time.Second)
+	})
+}
+
+// Whatever producers and the reader do, the age is near the true one and within its bounds. That includes
+// bursts, after which the end offset stays, and lags far longer than a timeline has points for.
+func TestAgeIsTrue(t *testing.T) {
+	for seed := range uint64(8) {
+		simulate(t, func(t *testing.T, w world) {
+			t.Log("seed", seed)
+			random, orders := rand.New(rand.NewPCG(seed, 0)), w.Topic("orders", 0)
+			r := w.Reader("g", "orders", 0)
+			w.Run(4 * time.Second)
+			for range 1200 {
+				switch random.IntN(60) {
+				case 0:
+					orders.Rate = []float64{0, 0, 0.05, 3, 20}[random.IntN(5)]
+				case 1:
+					r.Rate = []float64{0, 0, 1, 5, 100}[random.IntN(5)]
+				case 2, 3:
+					orders.Write(random.IntN(200))
+				}
+				w.Run(2 * time.Second)
+				require.Equal(t, orders.End()-r.Committed, w.lag().Messages)
+				if r.Committed < orders.End() {
+					w.requireAge(orders, r.Committed, max(3*time.Second, orders.Age(r.Committed)/100))
+				}
+			}
+		})
+	}
+}
+
+// The sidecar comes when the application has long been down.
+func TestOlderThanTheSidecar(t *testing.T) {
+	for _, clock := range []time.Duration{0, 20 * time.Second, -time.Hour, 3 * 24 * time.Hour, -20 * 365 * 24 * time.Hour} {
+		simulate(t, func(t *testing.T, w world) {
+			t.Log("the producer's clock is ahead by", clock)
+			orders := w.Topic("orders", 2)
+			w.Tracker, orders.Clock = nil, clock
+			r := w.Reader("g", "orders", 10)
+			w.Run(time.Minute)
+			r.Leave()
+			w.Run(2 * time.Hour)
+			w.Start()
+			w.Run(20 * time.Second)
+			w.requireAge(orders, r.Committed, 2*time.Second)
+			require.Equal(t, lag.Stalled, w.lag().State)
+			require.True(t, w.lag().Age.ByTimestamp)
+		})
+	}
+}
+
+// What the sidecar saw counts, whatever the timestamp of one producer among others says.
+func TestOneWrongClock(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+		orders.Clock = -time.Hour
+		orders.Write(1)
+		orders.Clock, orders.Rate = 0, 10
+		w.Run(time.Minute)
+		w.requireAge(orders, 0, time.Second)
+		require.False(t, w.lag().Age.ByTimestamp)
+	})
+}
+
+func TestWithoutTimestamps(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		orders.Clock = time.Until(time.UnixMilli(-1))
+		orders.Write(100)
+		w.Reader("g", "orders", 0)
+		w.Run(64 * time.Second)
+		require.Equal(t, lag.Age{Likely: 60_000, Least: 60_000, Most: lag.None}, w.lag().Age)
+	})
+}
+
+// The time between two rounds is no lag.
+func TestRareRounds(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Interval = 30 * time.Second
+		w.Start()
+		w.Topic("orders", 10)
+		w.Reader("g", "orders", 100).Every = 700 * time.Millisecond
+		w.Run(time.Minute)
+		for range 10 {
+			w.Run(w.Interval)
+			require.Less(t, w.lag().Age.Likely, int64(1000))
+		}
+	})
+}
+
+func TestTransactions(t *testing.T) {
+	for note, denied := range map[lag.Note][]kmsg.Key{lag.Markers: nil, lag.MayBeMarker: {kmsg.DescribeProducers}} {
+		simulate(t, func(t *testing.T, w world) {
+			orders := w.Topic("orders", 0)
+			orders.Denied = denied
+			r := w.Reader("g", "orders", 0)
+			w.Run(4 * time.Second)
+			orders.Write(5)
+			orders.Commit()
+			r.GoTo(5)
+			w.Run(10 * time.Minute)
+			p := w.lag()
+			require.Equal(t, []any{note, lag.KeepsUp, int64(1), int64(0)}, []any{p.Note, p.State, p.Messages, p.Age.Likely})
+
+			orders.Begin()
+			orders.Write(3)
+			w.Run(time.Minute)
+			w.requireAge(orders, 6, time.Second) // and not that of the marker
+			require.Equal(t, lag.OpenTransaction, w.lag().Note)
+			orders.Commit()
+			w.Run(time.Minute)
+			require.Empty(t, w.lag().Note)
+		})
+	}
+}
+
+// One message that nobody gets past is no marker.
+func TestLastMessage(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		w.Reader("g", "orders", 0)
+		orders.Write(1)
+		w.Run(time.Minute)
+		w.requireAge(orders, 0, time.Second)
+		require.Equal(t, lag.Stalled, w.lag().State)
+	})
+}
+
+// The start offset of a share group stays before what it has acknowledged last, for as long as no more comes.
+func TestShareGroup(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		w.Groups(0, `11 {"groupId":"g"} {"epoch":1}`)
+		tell := func(count int64) {
+			for range 10 {
+				w.Shares = map[string][]lag.ShareOffset{"g": {{Partition: lag.Partition{Topic: "orders"}, At: time.Now().UnixMilli(), Start: 70, Lag: count}}}
+				w.Run(6 * time.Second)
+			}
+		}
+		orders.Write(100)
+		orders.Start = 100
+		tell(0)
+		p := w.lag()
+		require.Equal(t, []any{lag.KeepsUp, int64(0), int64(0), int64(0)}, []any{p.State, p.Messages, p.Age.Likely, p.Lost})
+		orders.Write(3)
+		tell(3)
+		require.EqualValues(t, 3, w.lag().Messages)
+		w.requireAge(orders, 100, time.Second)
+		tell(-1)
+		require.EqualValues(t, 33, w.lag().Messages, "Kafka 4.1 tells only the start offset")
+	})
+}

@@ -1,0 +1,135 @@
+package lagtest
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Log is the one partition of a topic.
+type Log struct {
+	// Rate is how many messages a second its producer writes, and Clock how far that one's clock is ahead.
+	Rate  float64
+	Clock time.Duration
+	// Start is the first offset that is not deleted.
+	Start int64
+	// Denied are the requests about it that are not authorized.
+	Denied []kmsg.Key
+
+	records []entry
+	open    int64   // where the open transaction begins, or -1
+	due     float64 // messages
+}
+
+type entry struct {
+	written   time.Time
+	timestamp int64
+	marker    bool
+}
+
+// MessageBytes is the size of each message.
+const MessageBytes = 100
+
+// End is the high watermark.
+func (l *Log) End() int64 { return int64(len(l.records)) }
+
+// Age is the true age of a message.
+func (l *Log) Age(offset int64) time.Duration { return time.Since(l.records[offset].written) }
+
+// Write appends messages now.
+func (l *Log) Write(messages int) {
+	for range messages {
+		l.records = append(l.records, entry{written: time.Now(), timestamp: time.Now().Add(l.Clock).UnixMilli()})
+	}
+}
+
+// Begin begins a transaction.
+func (l *Log) Begin() { l.open = l.End() }
+
+// Commit ends it.
+func (l *Log) Commit() {
+	l.records, l.open = append(l.records, entry{time.Now(), time.Now().UnixMilli(), true}), -1
+}
+
+// Cut drops the end of the log, as an unclean election does.
+func (l *Log) Cut(end int64) { l.records = l.records[:end] }
+
+// Broker answers what package logends asks, from logs in memory.
+type Broker struct {
+	Logs     map[string]*Log
+	Away     bool
+	Requests int // so far
+}
+
+var errAway = errors.New("connection refused")
+
+// Request implements kmsg.Requestor.
+func (b *Broker) Request(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if b.Requests++; b.Away {
+		return nil, errAway
+	}
+	switch req := req.(type) {
+	case *kmsg.ListOffsetsRequest:
+		resp := kmsg.NewPtrListOffsetsResponse()
+		for _, t := range req.Topics {
+			p := b.Logs[t.Topic].list(t.Partitions[0].Timestamp, req.IsolationLevel == 1)
+			resp.Topics = append(resp.Topics, kmsg.ListOffsetsResponseTopic{Topic: t.Topic, Partitions: []kmsg.ListOffsetsResponseTopicPartition{p}})
+		}
+		return resp, nil
+	case *kmsg.DescribeProducersRequest:
+		resp := kmsg.NewPtrDescribeProducersResponse()
+		for _, t := range req.Topics {
+			p := b.Logs[t.Topic].producers()
+			resp.Topics = append(resp.Topics, kmsg.DescribeProducersResponseTopic{Topic: t.Topic, Partitions: []kmsg.DescribeProducersResponseTopicPartition{p}})
+		}
+		return resp, nil
+	case *kmsg.DescribeLogDirsRequest:
+		var dir kmsg.DescribeLogDirsResponseDir
+		for _, t := range req.Topics {
+			l := b.Logs[t.Topic]
+			sizes := []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: (l.End() - l.Start) * MessageBytes}}
+			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: t.Topic, Partitions: sizes})
+		}
+		return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}, nil
+	}
+	return nil, kerr.UnsupportedVersion
+}
+
+func (l *Log) list(timestamp int64, committed bool) (p kmsg.ListOffsetsResponseTopicPartition) {
+	p.Offset, p.Timestamp = -1, -1
+	switch {
+	case slices.Contains(l.Denied, kmsg.ListOffsets):
+		p.ErrorCode = kerr.TopicAuthorizationFailed.Code
+	case timestamp == -1 && committed && l.open >= 0:
+		p.Offset = l.open
+	case timestamp == -1:
+		p.Offset = l.End()
+	case timestamp == -2:
+		p.Offset = l.Start
+	default:
+		kept := l.records[l.Start:]
+		if i := slices.IndexFunc(kept, func(e entry) bool { return e.timestamp >= timestamp }); i >= 0 {
+			p.Offset, p.Timestamp = l.Start+int64(i), kept[i].timestamp
+		}
+	}
+	return p
+}
+
+func (l *Log) producers() (p kmsg.DescribeProducersResponseTopicPartition) {
+	if slices.Contains(l.Denied, kmsg.DescribeProducers) {
+		p.ErrorCode = kerr.TopicAuthorizationFailed.Code
+		return p
+	}
+	last := l.records[len(l.records)-1]
+	p.ActiveProducers = []kmsg.DescribeProducersResponseTopicPartitionActiveProducer{
+		{LastTimestamp: last.timestamp, CoordinatorEpoch: -1, CurrentTxnStartOffset: l.open},
+	}
+	if last.marker {
+		p.ActiveProducers[0].CoordinatorEpoch = 0
+	}
+	return p
+}

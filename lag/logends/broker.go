@@ -1,0 +1,115 @@
+package logends
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// Broker is a Reader that asks a broker. It needs DESCRIBE on topics, and fetches no message.
+type Broker struct {
+	id     kafka.NodeID
+	broker kmsg.Requestor
+	denied denials
+}
+
+// NewBroker returns the Reader of a broker that requests go to.
+func NewBroker(id kafka.NodeID, broker kmsg.Requestor) *Broker {
+	return &Broker{id: id, broker: broker}
+}
+
+// What ListOffsets takes in the place of a timestamp, and its isolation levels.
+const (
+	latest   = -1
+	earliest = -2
+
+	readUncommitted = 0
+	readCommitted   = 1
+)
+
+// maxPartitions bounds a request.
+const maxPartitions = 5000
+
+// Ends implements Reader.
+func (b *Broker) Ends(ctx context.Context, partitions []lag.Partition) (map[lag.Partition]Offset, error) {
+	return b.offsets(ctx, partitions, latest, readUncommitted)
+}
+
+// Starts implements Reader.
+func (b *Broker) Starts(ctx context.Context, partitions []lag.Partition) (map[lag.Partition]Offset, error) {
+	return b.offsets(ctx, partitions, earliest, readUncommitted)
+}
+
+func (b *Broker) offsets(ctx context.Context, partitions []lag.Partition, which int64, isolation int8) (map[lag.Partition]Offset, error) {
+	offsets := make(map[lag.Partition]Offset, len(partitions))
+	for some := range slices.Chunk(partitions, maxPartitions) {
+		req := newListOffsets(isolation)
+		for _, p := range some {
+			if err := b.denied.of(kmsg.ListOffsets, p.Topic); err != nil {
+				offsets[p] = Offset{Err: err}
+			} else {
+				addTo(req, p, which)
+			}
+		}
+		err := b.list(ctx, req, func(p lag.Partition, o Offset, _ int64) { offsets[p] = o })
+		if err != nil {
+			return nil, err
+		}
+	}
+	return offsets, nil
+}
+
+func newListOffsets(isolation int8) *kmsg.ListOffsetsRequest {
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.IsolationLevel = isolation
+	req.TimeoutMillis = 500 // for tiered storage
+	return req
+}
+
+// addTo takes partitions in the order of their topics.
+func addTo(req *kmsg.ListOffsetsRequest, p lag.Partition, timestamp int64) {
+	if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != p.Topic {
+		req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: p.Topic})
+	}
+	one, topic := kmsg.NewListOffsetsRequestTopicPartition(), &req.Topics[len(req.Topics)-1]
+	one.Partition, one.Timestamp = p.Number, timestamp
+	topic.Partitions = append(topic.Partitions, one)
+}
+
+// list sends a request, unless it is empty.
+func (b *Broker) list(ctx context.Context, req *kmsg.ListOffsetsRequest, take func(p lag.Partition, o Offset, timestamp int64)) error {
+	if len(req.Topics) == 0 {
+		return nil
+	}
+	asked := time.Now()
+	resp, err := req.RequestWith(ctx, b.broker)
+	if err != nil {
+		return fmt.Errorf("broker %d does not tell its offsets: %w", b.id, err)
+	}
+	at := asked.Add(time.Since(asked) / 2)
+	for _, t := range resp.Topics {
+		for i := range t.Partitions {
+			p := &t.Partitions[i]
+			take(lag.Partition{Topic: t.Topic, Number: p.Partition}, Offset{p.Offset, at, b.refused(t.Topic, p.ErrorCode)}, p.Timestamp)
+		}
+	}
+	return nil
+}
+
+func (b *Broker) refused(topic string, code int16) error {
+	switch code {
+	case 0:
+		return nil
+	case kerr.TopicAuthorizationFailed.Code:
+		return b.denied.add(kmsg.ListOffsets, topic, fmt.Errorf("%w; grant the principal DESCRIBE on topic %s", refusal.ForCode(code), topic))
+	}
+	return fmt.Errorf("broker %d answers %w", b.id, refusal.ForCode(code))
+}

@@ -1,0 +1,217 @@
+package logends
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// Dir is a Reader of a broker's disks. It needs no credential. Its end offsets are up to 5 s old
+// (replica.high.watermark.checkpoint.interval.ms).
+type Dir struct {
+	mu    sync.Mutex
+	disks []disk
+}
+
+// disk is a log directory, with its high watermarks as last read.
+type disk struct {
+	path string
+	at   time.Time
+	ends map[lag.Partition]int64
+}
+
+// NewDir returns the Reader of a broker's log.dirs.
+func NewDir(logDirs []string) *Dir {
+	d := new(Dir)
+	for _, path := range logDirs {
+		d.disks = append(d.disks, disk{path: path})
+	}
+	return d
+}
+
+var errNoCheckpoint = errors.New("no replication-offset-checkpoint has the partition; if that lasts, give all log.dirs in offsets.dirs")
+
+// read reads the high watermarks if they are new.
+func (d *disk) read() error {
+	at, err := logdir.HighWatermarksAt(d.path)
+	if err != nil || at.Equal(d.at) {
+		return err
+	}
+	ends := make(map[lag.Partition]int64, len(d.ends))
+	if err := logdir.EachHighWatermark(d.path, into(ends)); err != nil {
+		return err
+	}
+	d.at, d.ends = at, ends
+	return nil
+}
+
+func into(offsets map[lag.Partition]int64) func(string, int32, kafka.Offset) {
+	return func(topic string, partition int32, offset kafka.Offset) {
+		offsets[lag.Partition{Topic: topic, Number: partition}] = int64(offset)
+	}
+}
+
+// disks are those of a broker at one moment.
+type disks struct {
+	all []disk
+	err error // why a partition is on none
+}
+
+// read goes on without a disk that has failed.
+func (d *Dir) read() (now disks) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range d.disks {
+		if err := d.disks[i].read(); err != nil {
+			now.err = refusal.Also(now.err, err)
+		} else {
+			now.all = append(now.all, d.disks[i])
+		}
+	}
+	if now.err == nil {
+		now.err = errNoCheckpoint
+	}
+	return now
+}
+
+// of is the disk with a partition, or nil. Two name it while it moves between them, and afterwards, if
+// the old one has no other partition: then the broker does not write that file any more.
+func (d *disks) of(p lag.Partition) (found *disk) {
+	for i := range d.all {
+		if _, named := d.all[i].ends[p]; named && (found == nil || !found.holds(p)) {
+			found = &d.all[i]
+		}
+	}
+	return found
+}
+
+func (d *disk) dir(p lag.Partition) string {
+	return filepath.Join(d.path, logdir.PartitionName(p.Topic, p.Number))
+}
+
+func (d *disk) holds(p lag.Partition) bool {
+	_, err := os.Stat(d.dir(p))
+	return err == nil
+}
+
+// Ends implements Reader.
+func (d *Dir) Ends(_ context.Context, partitions []lag.Partition) (map[lag.Partition]Offset, error) {
+	now, ends := d.read(), make(map[lag.Partition]Offset, len(partitions))
+	for _, p := range partitions {
+		if on := now.of(p); on != nil {
+			ends[p] = Offset{Offset: on.ends[p], At: on.at}
+		} else {
+			ends[p] = Offset{Err: now.err}
+		}
+	}
+	return ends, nil
+}
+
+// Starts implements Reader.
+func (d *Dir) Starts(_ context.Context, partitions []lag.Partition) (map[lag.Partition]Offset, error) {
+	now, noted := d.read(), make(map[lag.Partition]int64)
+	for i := range now.all {
+		_ = logdir.EachLogStart(now.all[i].path, into(noted)) // without it the segments tell
+	}
+	starts, at := make(map[lag.Partition]Offset, len(partitions)), time.Now()
+	for _, p := range partitions {
+		// What is noted counts even if it is below the first segment, where tiered storage has the rest.
+		if start, ok := noted[p]; ok {
+			starts[p] = Offset{Offset: start, At: at}
+		} else if on := now.of(p); on != nil {
+			start, err := logdir.Start(on.dir(p))
+			starts[p] = Offset{int64(start), at, err}
+		}
+	}
+	return starts, nil
+}
+
+// look implements Reader. Four lookups count as a request.
+func (d *Dir) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
+	now := d.read()
+	for i := range lookups {
+		if on := now.of(lookups[i].Partition); on != nil && ctx.Err() == nil {
+			found = append(found, lookIn(on.dir(lookups[i].Partition), &lookups[i]))
+		}
+	}
+	return found, 1 + len(found)/4
+}
+
+// lookIn finds nothing where files are gone or cannot be read.
+func lookIn(dir string, l *lag.Lookup) lag.Found {
+	f := lag.Found{Partition: l.Partition, Offset: l.Offset}
+	files, err := logdir.List(dir)
+	if err != nil {
+		return f
+	}
+	if l.Size {
+		f.Bytes = size(&files)
+	}
+	w := walk{Lookup: l}
+	switch err := files.Headers(kafka.Offset(l.Offset), w.take); {
+	case w.first != nil:
+		f.Offset = max(l.Offset, int64(w.first.BaseOffset))
+		f.Earliest, f.Latest = timestamps(w.first, f.Offset)
+		if w.open && err == nil {
+			f.Note = lag.OpenTransaction
+		}
+	case err == nil:
+		f.Offset = l.End
+	}
+	return f
+}
+
+// walk goes to the first batch with messages, and on to the end of its transaction.
+type walk struct {
+	*lag.Lookup
+	first *recordbatch.Header
+	open  bool
+}
+
+func (w *walk) take(h *recordbatch.Header) (more bool) {
+	switch {
+	case int64(h.BaseOffset) >= w.End:
+		return false
+	case w.first != nil:
+		w.open = !h.IsControl() || h.ProducerID != w.first.ProducerID
+	case h.IsControl() || h.Count == 0:
+		return true
+	default:
+		w.first, w.open = new(*h), w.Stuck && h.IsTransactional()
+	}
+	return w.open
+}
+
+// timestamps are the bounds of that of a message in a batch.
+func timestamps(h *recordbatch.Header, offset int64) (earliest, latest int64) {
+	switch {
+	case h.Attributes&(recordbatch.LogAppendTime|recordbatch.HasDeleteHorizon) != 0:
+		earliest, latest = h.MaxTimestamp, h.MaxTimestamp
+	case offset == int64(h.BaseOffset):
+		earliest, latest = h.BaseTimestamp, h.BaseTimestamp
+	default:
+		earliest, latest = h.BaseTimestamp, h.MaxTimestamp
+	}
+	if earliest <= 0 {
+		return 0, 0
+	}
+	return earliest, latest
+}
+
+func size(files *logdir.Listing) (bytes int64) {
+	for _, s := range files.Segments {
+		if info, err := os.Stat(s.Path); err == nil { // else retention has just deleted it
+			bytes += info.Size()
+		}
+	}
+	return bytes
+}

@@ -1,0 +1,163 @@
+package lag_test
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/lag/lagtest"
+)
+
+// until runs the world until something is so, and returns how many milliseconds that took.
+func (w world) until(so func() bool) int64 {
+	began := time.Now()
+	for !so() {
+		w.Run(2 * time.Second)
+		require.Less(w.t, time.Since(began), 3*time.Hour)
+	}
+	return time.Since(began).Milliseconds()
+}
+
+func TestCatchesUpWhenItSaid(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 20)
+		r := w.Reader("g", "orders", 0)
+		for _, step := range []struct {
+			rate  float64
+			state lag.State
+		}{{100, lag.KeepsUp}, {10, lag.FallingBehind}, {20, lag.Behind}, {0, lag.Stalled}} {
+			r.Rate = step.rate
+			w.Run(3 * time.Minute)
+			require.Equal(t, step.state, w.lag().State)
+			require.EqualValues(t, lag.None, w.lag().CatchUpIn)
+		}
+		r.Rate = 30
+		w.Run(12 * time.Second)
+		p := w.lag()
+		require.Equal(t, lag.CatchingUp, p.State, "two commits after it stood")
+		require.InDelta(t, 30, p.ReadRate, 0.5)
+		require.InDelta(t, 20, p.WriteRate, 0.5)
+		require.InDelta(t, p.CatchUpIn, w.until(func() bool { return w.lag().AgeAtCommit == 0 }), 10_000)
+	})
+}
+
+func TestCommitsRarely(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 5, "retention.ms", "3600000")
+		r := w.Reader("g", "orders", 100)
+		r.Every = 10 * time.Minute
+		w.Run(20 * time.Minute)
+		for range 30 {
+			w.Run(time.Minute)
+			p := w.lag()
+			require.Equal(t, []any{lag.KeepsUp, int64(0), int64(lag.None)}, []any{p.State, p.AgeAtCommit, p.LossIn})
+		}
+		r.Rate = 0
+		require.InDelta(t, 20*60_000, w.until(func() bool { return w.lag().State == lag.Stalled }), 5000)
+	})
+}
+
+func TestLossIsForeseen(t *testing.T) {
+	for _, rate := range []float64{0, 4} {
+		simulate(t, func(t *testing.T, w world) {
+			orders := w.Topic("orders", 10, "retention.ms", "1200000")
+			r := w.Reader("g", "orders", rate)
+			w.Run(2 * time.Minute)
+			said := w.lag().LossIn
+			require.InEpsilon(t, said, w.until(func() bool { return orders.Age(r.Committed) >= 20*time.Minute }), 0.02)
+		})
+		simulate(t, func(t *testing.T, w world) {
+			const fit = 9000
+			orders := w.Topic("orders", 10, "retention.ms", "9223372036854775807", "retention.bytes", strconv.Itoa(fit*lagtest.MessageBytes))
+			r := w.Reader("g", "orders", rate)
+			w.Run(2 * time.Minute)
+			said := w.lag().LossIn
+			require.InEpsilon(t, said, w.until(func() bool { return orders.End()-r.Committed >= fit }), 0.02)
+		})
+	}
+}
+
+func TestOldTimestampsAreLostSooner(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 10, "retention.ms", "3600000").Clock = -50 * time.Minute
+		w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+		require.InDelta(t, 9*60_000, w.lag().LossIn, 2000)
+	})
+}
+
+func TestCompacted(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 10, "cleanup.policy", "compact", "retention.ms", "1000")
+		w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+		require.Equal(t, lag.Compacted, w.lag().Note)
+		require.EqualValues(t, lag.None, w.lag().LossIn)
+	})
+}
+
+func TestLossIsTold(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 10)
+		r := w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+		r.GoTo(100)
+		for _, orders.Start = range []int64{300, 500} {
+			w.Run(30 * time.Second)
+			require.Equal(t, orders.Start-100, w.lag().Lost)
+			w.requireAge(orders, orders.Start, time.Second)
+		}
+		r.GoTo(orders.End())
+		orders.Rate, r.Every = 0, 0
+		w.Run(time.Minute)
+		require.Equal(t, []any{lag.KeepsUp, int64(400), int64(400)}, []any{w.lag().State, w.lag().Lost, w.Told["g"]}, "after it has gone on")
+		<-time.After(24 * time.Hour)
+		w.Run(2 * time.Second)
+		require.Zero(t, w.lag().Lost)
+	})
+}
+
+// Retention deletes the segment that a slow group reads, and it jumps to the next one within seconds.
+func TestOvertaken(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 100, "retention.ms", "55000")
+		r := w.Reader("g", "orders", 10)
+		w.Run(106 * time.Second)
+		orders.Start = 5000
+		lost := orders.Start - r.Committed
+		r.GoTo(orders.Start)
+		w.Run(31 * time.Second)
+		require.Equal(t, lost, w.lag().Lost)
+	})
+}
+
+// Kafka Streams deletes what it has committed, and the deletion may be seen first.
+func TestPurgeIsNoLoss(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 100)
+		r := w.Reader("g", "orders", 0)
+		for range 20 {
+			w.Run(22 * time.Second)
+			orders.Start += 1000
+			w.Run(8 * time.Second)
+			r.GoTo(orders.Start)
+		}
+		require.Empty(t, w.Told)
+	})
+}
+
+// Retention empties a topic that the group has read up to the last marker.
+func TestMarkerIsNoLoss(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		orders.Write(5)
+		orders.Commit()
+		orders.Start = orders.End()
+		w.Reader("g", "orders", 0).GoTo(5)
+		w.Run(time.Minute)
+		require.Equal(t, []any{lag.KeepsUp, int64(0)}, []any{w.lag().State, w.lag().Lost})
+	})
+}

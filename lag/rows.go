@@ -1,0 +1,80 @@
+package lag
+
+import (
+	"encoding/binary"
+	"strconv"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// saveEvery is how often the timelines that have risen go to the store. What a crash loses of them
+// is looked up when it is needed.
+const saveEvery = 5 * minute
+
+// Save gives all timelines to the store, as before a stop.
+func (t *Tracker) Save() { t.save(true) }
+
+func (t *Tracker) save(all bool) {
+	rows := make(map[string][]byte)
+	for _, l := range t.logs {
+		if len(l.ends) > 0 && (all || l.ends.last().end != l.savedEnd) {
+			rows[l.key()], l.savedEnd = l.row(), l.ends.last().end
+		}
+	}
+	t.savedAt = t.roundAt
+	t.Pipeline.KeepEnds(rows)
+}
+
+// restore reads the timelines back. One that cannot be read is dropped: it only saves lookups.
+func (t *Tracker) restore() {
+	dropped := make(map[string][]byte)
+	for key, row := range t.Pipeline.TakeEnds() {
+		if l, ok := readLog(key, row); ok {
+			l.readAt, t.logs[l.Partition] = t.roundAt, l
+		} else {
+			dropped[key] = nil
+		}
+	}
+	t.Pipeline.KeepEnds(dropped)
+}
+
+// key names the row. No topic has a slash in its name.
+func (l *log) key() string { return l.Topic + "/" + strconv.Itoa(int(l.Number)) }
+
+// row is described in docs/format/store.md.
+func (l *log) row() []byte {
+	b := append(append([]byte(nil), l.id[:]...), byte(len(l.ends)))
+	var before point
+	for _, p := range l.ends {
+		for _, n := range [...]int64{p.at - before.at, p.end - before.end, p.slack} {
+			b = binary.AppendUvarint(b, uint64(n))
+		}
+		before = p
+	}
+	return b
+}
+
+func readLog(key string, row []byte) (*log, bool) {
+	topic, digits, _ := strings.Cut(key, "/")
+	number, err := strconv.ParseUint(digits, 10, 31)
+	l := &log{Partition: Partition{topic, int32(number)}, leader: kafka.NoNode}
+	row = row[copy(l.id[:], row):]
+	if err != nil || l.key() != key || len(row) == 0 || row[0] == 0 || row[0] > maxPoints {
+		return nil, false
+	}
+	count, row, ok := row[0], row[1:], true
+	next := func() int64 {
+		n, size := binary.Uvarint(row)
+		ok, row = ok && size > 0 && n < 1<<57, row[max(size, 0):] // so that no sum of them overflows
+		return int64(n)
+	}
+	var p point
+	for range count {
+		passed := next()
+		p = point{at: p.at + passed, end: p.end + next(), slack: next()}
+		l.ends, ok = append(l.ends, p), ok && passed > 0
+	}
+	l.savedEnd = p.end
+	return l, ok
+}

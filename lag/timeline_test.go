@@ -1,0 +1,53 @@
+package lag
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// However much was dropped, each offset was written within the span that is told, and the row keeps that.
+func TestTimelineKeepsBounds(t *testing.T) {
+	for seed := range uint64(30) {
+		random, now, most := rand.New(rand.NewPCG(seed, 0)), int64(hour), 1
+		var written []int64
+		l := log{Partition: Partition{"orders", 3}, ends: timeline{}.add(now, 0)}
+		for range 2000 {
+			if random.IntN(20) == 0 {
+				most = []int{1, 1, 2, 30}[random.IntN(4)]
+			}
+			for range random.IntN(most) {
+				now += random.Int64N(100)
+				written = append(written, now)
+			}
+			now += 1 + random.Int64N(2*second)
+			l.ends = l.ends.add(now, int64(len(written)))
+		}
+		require.Len(t, l.ends, maxPoints)
+		for offset, at := range written {
+			if s := l.ends.when(int64(offset)); at < s.earliest || at > s.latest {
+				t.Fatalf("seed %d: offset %d was written at %d, not within %+v", seed, offset, at, s)
+			}
+		}
+		back, ok := readLog(l.key(), append(l.row(), "what a later program adds"...))
+		require.True(t, ok)
+		require.Equal(t, []any{l.Partition, l.ends}, []any{back.Partition, back.ends})
+	}
+}
+
+func FuzzRow(f *testing.F) {
+	l := log{Partition: Partition{"orders", 3}, ends: timeline{}.add(1000, 0).add(3000, 7).add(9000, 7)}
+	f.Add(l.key(), l.row())
+	f.Fuzz(func(t *testing.T, key string, row []byte) {
+		l, ok := readLog(key, row)
+		if !ok {
+			return
+		}
+		back, ok := readLog(l.key(), l.row())
+		require.True(t, ok)
+		require.Equal(t, l, back)
+		last := l.ends.last()
+		require.Equal(t, last.at+1, l.ends.add(last.at+1, last.end+1).when(last.end).latest)
+	})
+}

@@ -1,0 +1,146 @@
+package lag_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/store"
+)
+
+// requests is how many the broker gets in a time.
+func (w world) requests(d time.Duration) int {
+	w.Requests = 0
+	w.Run(d)
+	return w.Requests
+}
+
+func TestRateOfRequests(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		var readers []*lagtest.Reader
+		for n := range 100 {
+			topic := fmt.Sprint("t", n)
+			w.Topic(topic, 1)
+			readers = append(readers, w.Reader(fmt.Sprint("g", n), topic, 10))
+		}
+		w.Run(20 * time.Second)
+		require.Equal(t, 30+6, w.requests(time.Minute), "ends every 2 s, starts every 10 s")
+		for _, r := range readers {
+			r.Leave()
+		}
+		require.Less(t, w.requests(time.Minute), 30+6+100)
+		require.Equal(t, 30+6, w.requests(time.Minute), "who stands is looked up once")
+	})
+}
+
+func TestDenied(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		secret := w.Topic("secret", 1)
+		secret.Denied = []kmsg.Key{kmsg.ListOffsets}
+		w.Reader("g", "secret", 0)
+		require.Equal(t, 1, w.requests(time.Minute), "each denial is a line in the broker's log")
+		w.Topic("orders", 10)
+		w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+		g := w.Tracker.Group("g")
+		require.Equal(t, []any{lag.Stalled, int64(600), 1}, []any{g.State, g.Messages, g.Unknown})
+		require.Contains(t, g.Problem, "grant the principal DESCRIBE on topic secret")
+		secret.Denied = nil
+		w.Run(4 * time.Minute)
+		require.False(t, w.Tracker.Group("g").Incomplete())
+	})
+}
+
+// Without news of the end, a group that was behind still is. That one keeps up cannot be said.
+func TestLeaderAway(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 10)
+		w.Reader("g", "orders", 0)
+		w.Reader("fine", "orders", 100)
+		w.Run(time.Minute)
+		w.Away = true
+		w.Run(time.Minute)
+		w.requireAge(orders, 0, time.Second)
+		require.Contains(t, w.lag().Problem, "broker 1 does not tell its offsets")
+		require.Equal(t, lag.Unknown, w.Tracker.Group("fine").State)
+		w.Away = false
+		w.Run(2 * time.Second)
+		require.Equal(t, lag.KeepsUp, w.Tracker.Group("fine").State)
+	})
+}
+
+// Commits that the sidecar cannot read are no stalled group.
+func TestCommitsAway(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 10)
+		r := w.Reader("g", "orders", 100)
+		w.Run(time.Minute)
+		r.Every = 0
+		w.GroupsProgress(offsetslog.Progress{Problem: &offsetslog.Problem{Kind: offsetslog.Unreachable}})
+		w.Run(time.Minute)
+		require.Equal(t, lag.Unknown, w.Tracker.Group("g").State)
+		require.True(t, w.Tracker.Group("g").Incomplete())
+	})
+}
+
+func TestOffsetsLeftBehind(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("old", 10)
+		w.Topic("orders", 10)
+		w.Reader("g", "old", 0).Leave()
+		r := w.Reader("g", "orders", 100)
+		w.Run(time.Minute)
+		require.Equal(t, []any{lag.Unsubscribed, int64(600)}, []any{w.lag().Note, w.lag().Messages})
+		require.Equal(t, lag.KeepsUp, w.Tracker.Group("g").State)
+
+		w.Topic("old", 10) // another one of that name
+		r.Leave()
+		w.Run(time.Minute)
+		require.Len(t, w.Tracker.Group("g").Partitions, 1)
+		require.False(t, w.Tracker.Group("g").Dormant)
+		<-time.After(6 * time.Hour)
+		w.Run(2 * time.Second)
+		require.True(t, w.Tracker.Group("g").Dormant)
+	})
+}
+
+// What was seen is known after a restart, also where no timestamp could tell it.
+func TestRestart(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		open := func() *store.Store {
+			st, _, err := store.Open(dir, store.Options{Now: time.Now()})
+			require.NoError(t, err)
+			return st
+		}
+		st := open()
+		w := world{lagtest.New(t, st), t}
+		orders := w.Topic("orders", 0)
+		w.Reader("g", "orders", 0).Leave()
+		w.Run(10 * time.Second)
+		orders.Clock = time.Hour
+		orders.Write(10)
+		w.Run(6 * time.Minute) // and no Save, as after a crash
+		require.NoError(t, w.Flush())
+		require.NoError(t, st.Close())
+
+		st = open()
+		defer func() { require.NoError(t, st.Close()) }()
+		var err error
+		w.Pipeline, err = pipeline.New(pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Store: st})
+		require.NoError(t, err)
+		w.GroupsProgress(offsetslog.Progress{})
+		w.Start()
+		w.Run(2 * time.Second)
+		w.requireAge(orders, 0, w.Interval)
+	})
+}

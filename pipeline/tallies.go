@@ -1,0 +1,66 @@
+package pipeline
+
+import (
+	"iter"
+	"time"
+
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+const (
+	// tallyAge is how long rebalances stay counted that are not kept whole.
+	tallyAge = 7 * 24 * time.Hour
+	// tallyExpiry is how often older counts are removed.
+	tallyExpiry = 10 * time.Minute
+	// talliesOfTurn are read while the writer waits, which takes a few milliseconds.
+	talliesOfTurn = 4096
+)
+
+// oldestTally is the time of the first one that is kept.
+func (s *state) oldestTally() int64 {
+	age := tallyAge
+	if s.MaxAge > 0 {
+		age = min(age, s.MaxAge)
+	}
+	return max(0, s.now.Add(-age).UnixMilli())
+}
+
+func (s *state) onTally(t *rebalance.Tally) {
+	if s.Store != nil && t.At >= s.oldestTally() {
+		s.Store.Tally(t)
+	}
+}
+
+func (s *state) expireTallies() {
+	if s.expired.IsZero() || s.Store != nil && s.now.Sub(s.expired) >= tallyExpiry && s.Store.ExpireTallies(s.oldestTally()) {
+		s.expired = s.now
+	}
+}
+
+// Tallies yields the counts of the rebalances that no View has any more, of the minutes that begin from since
+// on and before until, in milliseconds since 1970. The newest comes first. They are read from the store, so
+// there are none without one. An error is the last that is yielded.
+func (p *Pipeline) Tallies(since, until int64) iter.Seq2[*rebalance.Tally, error] {
+	return func(yield func(*rebalance.Tally, error) bool) {
+		list, err := p.loadTallies(since, rebalance.Tally{At: until})
+		for ; len(list) > 0; list, err = p.loadTallies(since, list[len(list)-1]) {
+			for i := range list {
+				if !yield(&list[i], nil) {
+					return
+				}
+			}
+		}
+		if err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+func (p *Pipeline) loadTallies(since int64, behind rebalance.Tally) ([]rebalance.Tally, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.state.Store == nil {
+		return nil, nil
+	}
+	return p.state.Store.LoadTallies(max(since, p.state.oldestTally()), behind, talliesOfTurn)
+}

@@ -1,0 +1,52 @@
+package store
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/store/storetest"
+)
+
+// Committed offsets stay out of the commits of others, until something lets them go.
+func TestOffsetsAreHeldBack(t *testing.T) {
+	offset := func(key byte, value []byte) []groups.Effect {
+		return []groups.Effect{{Row: groups.Row{Kind: groups.RowRecord, Key: []byte{0, 1, key}, Value: value}}}
+	}
+	for name, letGo := range map[string]func(w *world){
+		"time":            func(w *world) { w.now = w.now.Add(holdSeconds * time.Second) },
+		"a group changes": func(w *world) { w.store.Group(0, []groups.Effect{{Row: groups.Row{Kind: groups.RowGroup}}}) },
+		"too many":        func(w *world) { w.store.Group(0, offset(2, make([]byte, holdBytes))) },
+		"a flush":         func(w *world) { require.NoError(w.t, w.store.Flush()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, fs := newWorld(t, 1), vfs.NewCrashableMem()
+			w.store = open(t, memOptions(storetest.Cloneable{MemFS: fs}))
+			crash := func(next kafka.Offset) map[string]groups.Row {
+				w.modelRow()
+				w.store.MaybeCommit(w.now)
+				w.store.MaybeCommit(w.now.Add(commitDelay))
+				w.store.await()
+				require.Equal(t, next, w.store.Durable().Partitions[0].Next)
+				left := open(t, memOptions(fs.CrashClone(vfs.CrashCloneCfg{})))
+				defer func() { require.NoError(t, left.Close()) }()
+				require.Equal(t, w.store.Durable(), left.Durable())
+				return reload(t, left).partitions[0].rows
+			}
+			w.start(0)
+			crash(0)
+			for _, value := range []string{"first", "old", "new"} {
+				w.store.Group(0, offset(1, []byte(value)))
+			}
+			w.offset(0, 3)
+			require.Empty(t, crash(0))
+			letGo(w)
+			require.Equal(t, "new", string(crash(3)["1 -1\x00\x01\x01"].Value))
+			require.NoError(t, w.store.Close())
+		})
+	}
+}

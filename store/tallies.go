@@ -1,0 +1,115 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// Tallies are the only rows that are not in memory, too: a week of storms has millions.
+
+// tallyPrefix is the length of a key without the group.
+const tallyPrefix = 1 + 8
+
+func tallyKey(at int64, group string) []byte {
+	return append(binary.BigEndian.AppendUint64([]byte{talliesFamily}, uint64(max(at, 0))), group...)
+}
+
+// Tally takes one, in the place of that of the same group and minute.
+func (s *Store) Tally(t *rebalance.Tally) {
+	if s.halt != nil {
+		return
+	}
+	row := binary.AppendUvarint(nil, uint64(len(t.Counts)))
+	for _, c := range t.Counts {
+		row = append(binary.AppendUvarint(row, uint64(len(c.Kind))), c.Kind...)
+		row = binary.AppendVarint(binary.AppendUvarint(row, uint64(c.Rebalances)), c.Unread)
+	}
+	s.set(tallyKey(t.At, t.Group), row)
+}
+
+func readTally(key, value []byte) (t rebalance.Tally, err error) {
+	if len(key) < tallyPrefix {
+		return t, damaged("row of a tally with a key of %d bytes", len(key))
+	}
+	t.At, t.Group = int64(binary.BigEndian.Uint64(key[1:])), string(key[tallyPrefix:])
+	r := rowReader{rest: value}
+	for n := r.uint32(); n > 0 && !r.bad; n-- {
+		kind := rebalance.Kind(r.bytes(int(r.uint32())))
+		t.Counts = append(t.Counts, rebalance.Count{Kind: kind, Rebalances: int(r.uint32()), Unread: r.int64()})
+	}
+	return t, r.end("tally")
+}
+
+// LoadTallies returns up to so many durable tallies from a time on, the newest first. It begins behind the
+// minute and the group of another one. It waits for the disk. After an error the store has stopped.
+func (s *Store) LoadTallies(since int64, behind rebalance.Tally, most int) ([]rebalance.Tally, error) {
+	if s.await(); s.engine == nil {
+		return nil, s.halt
+	}
+	if behind.At < since {
+		return nil, nil
+	}
+	var list []rebalance.Tally
+	loaded := false
+	s.begin(func(db *pebble.DB) (err error) {
+		list, err = readTallies(db, tallyKey(since, ""), tallyKey(behind.At, behind.Group), most)
+		return err
+	}, func() { loaded = true })
+	if s.await(); !loaded {
+		return nil, s.halt
+	}
+	return list, nil
+}
+
+func readTallies(db *pebble.DB, from, to []byte, most int) (list []rebalance.Tally, err error) {
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return nil, err
+	}
+	for valid := it.Last(); valid && err == nil && len(list) < most; valid = it.Prev() {
+		var t rebalance.Tally
+		t, err = readTally(it.Key(), it.Value())
+		list = append(list, t)
+	}
+	return list, errors.Join(err, it.Close())
+}
+
+// ExpireTallies has those before a time removed, in milliseconds since 1970, and as many more as it takes
+// to keep the rest within a quarter of MaxBytes. It does not wait for the disk, and returns false if
+// that is busy.
+func (s *Store) ExpireTallies(before int64) bool {
+	if s.poll(); s.halt != nil || s.flight != nil {
+		return false
+	}
+	from, _ := family(talliesFamily)
+	now := s.now.UnixMilli()
+	var to []byte
+	var expired []rebalance.Tally
+	s.begin(func(db *pebble.DB) (err error) {
+		if to, err = firstKept(db, before, now, s.o.MaxBytes/4); err == nil {
+			expired, err = readTallies(db, from, to, 1)
+		}
+		return err
+	}, func() {
+		if len(expired) > 0 && s.halt == nil {
+			s.pending.batch.removeRange(from, to)
+		}
+	})
+	return true
+}
+
+// firstKept is the key from which on tallies take so many bytes at most.
+func firstKept(db *pebble.DB, at, now, bytes int64) ([]byte, error) {
+	_, end := family(talliesFamily)
+	for ; ; at += time.Hour.Milliseconds() {
+		used, err := db.EstimateDiskUsage(tallyKey(at, ""), end)
+		if err != nil || int64(used) <= bytes || at > now {
+			return tallyKey(at, ""), err
+		}
+	}
+}

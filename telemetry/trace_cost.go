@@ -1,0 +1,49 @@
+package telemetry
+
+import (
+	"fmt"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// costFacts are the pauses that ended in a rebalance, by the records alone: every sidecar sends the same.
+func (b *builder) costFacts() []attribute.KeyValue {
+	if !b.r.PausesKnown {
+		return nil
+	}
+	c := rebalance.CostOf(b.r.Pauses)
+	return []attribute.KeyValue{
+		pausedKey.Int(c.Partitions), pauseLongestKey.Int64(c.Longest), pauseAtMostKey.Int64(c.AtMost), pauseTotalKey.Int64(c.Total),
+	}
+}
+
+// recovery is the span that follows a trace when the lag is back where it was: from the end of the last
+// pause until then.
+func (b *builder) recovery() {
+	r, s := b.r, b.newSpan("recovery", "catching up")
+	// The root of a slow rebalance has another id if it was sent as incomplete, and nobody has kept that.
+	if r.CompletedAt > 0 && r.CompletedAt-r.StartedAt <= b.slowAfter.Milliseconds() {
+		s.parent = spanContext(b.trace, r.ID.SpanID(roleRebalance))
+	}
+	s.from, s.to = catchingUp(r)
+	s.attributes = append(s.attributes,
+		str(rebalanceIDKey, r.ID.String()), epochKey.Int(int(r.Epoch)), str(summaryKey, recoverySentence(r)),
+		str(recoveryStateKey, string(r.Recovery.State)), recoveryMessagesKey.Int64(r.Recovery.Messages), recoveryDurationKey.Int64(s.to-s.from))
+}
+
+func catchingUp(r *rebalance.Rebalance) (from, to int64) {
+	from = limited(rebalance.CostOf(r.Pauses).Until)
+	return from, max(from, limited(r.Recovery.At))
+}
+
+func recoverySentence(r *rebalance.Rebalance) string {
+	from, to := catchingUp(r)
+	outcome := "was caught up"
+	if r.Recovery.State != rebalance.CaughtUp {
+		outcome = "was not caught up when it was last watched,"
+	}
+	return fmt.Sprintf("lag grew by %d, and %s after %s", r.Recovery.Messages, outcome, seconds(time.Duration(to-from)*time.Millisecond))
+}

@@ -1,0 +1,103 @@
+// Command lag measures how exact lag is on released Kafka. Groups keep up, stop, fall behind and catch up,
+// on a steady, a bursty and a nearly idle topic. Lag in time is held to the times that producers wrote into
+// the messages, and lag in messages to kafka-consumer-groups.sh. It takes 6 minutes.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/sidecar"
+	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/realkafka"
+)
+
+func main() {
+	phase := flag.Duration("phase", time.Minute, "how long the groups do each thing")
+	flag.Parse()
+	if err := measure(*phase); err != nil {
+		fmt.Fprintln(os.Stderr, "lag:", err)
+		os.Exit(1)
+	}
+}
+
+// run is a cluster with its clients and sidecars.
+type run struct {
+	*realkafka.Cluster
+	tools    *jvm.Process
+	topics   []*topic
+	watchers []*watcher
+	running  sync.WaitGroup
+}
+
+func measure(phase time.Duration) error {
+	dir, err := os.MkdirTemp("", "kraftside-lag-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	r := new(run)
+	if r.Cluster, err = realkafka.Run(filepath.Join(dir, "kafka"), realkafka.Config{Controllers: 1, Brokers: 1}); err != nil {
+		return err
+	}
+	defer r.Close()
+	defer r.running.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), 4*phase+10*time.Minute)
+	defer cancel()
+	if r.tools, err = jvm.StartProcess(ctx, r.Version(), "Tools", filepath.Join(dir, "tools.log"), nil); err != nil {
+		return err
+	}
+	if err := errors.Join(r.startTopics(ctx), r.watch(ctx, "kafka", config.OffsetsKafka), r.watch(ctx, "dir", config.OffsetsDir)); err != nil {
+		return err
+	}
+	if err := r.play(ctx, phase); err != nil {
+		return err
+	}
+	return r.report(ctx)
+}
+
+// play has the groups read at so many times the rate of their producers.
+func (r *run) play(ctx context.Context, phase time.Duration) error {
+	for _, speed := range []float64{50, 0, 0.5, 4} {
+		r.set(true, speed)
+		for end := time.Now().Add(phase); time.Now().Before(end); time.Sleep(time.Second) {
+			r.sample()
+		}
+		r.set(false, 0)
+		if speed == 0 {
+			if err := r.watch(ctx, "kafka, started late", config.OffsetsKafka); err != nil {
+				return err
+			}
+		}
+		time.Sleep(20 * time.Second) // until all have the same offsets
+		if err := r.compareMessages(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// watch starts a sidecar with the defaults of run.
+func (r *run) watch(ctx context.Context, name string, source config.OffsetsSource) error {
+	c := config.Default()
+	c.Metadata.Controllers, c.Kafka.Bootstrap = r.ControllerBootstrap(), r.Bootstrap()
+	c.HTTP.Listen, c.Admin.Listen, c.Offsets.Source = "127.0.0.1:0", "", source
+	if source == config.OffsetsDir {
+		c.Metadata.Dir = r.LogDir(1)
+	}
+	s, err := sidecar.Start(c, "", "bench", slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	r.running.Go(func() { _ = s.Wait(ctx) }) // one that fails has no samples
+	r.watchers = append(r.watchers, &watcher{name: name, tracker: s.Lag(), samples: make(map[sample]bool)})
+	return nil
+}

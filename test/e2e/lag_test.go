@@ -1,0 +1,304 @@
+//go:build e2e && unix
+
+package e2e
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// lagStage is a cluster with a sidecar that asks brokers, and one on the disk of each broker. Each case has a
+// topic and a group of its name. Broker 1 coordinates the groups and broker 2 has the topics, so that one
+// sidecar has to ask the other.
+type lagStage struct {
+	*desk
+	disks    map[int32]*beside
+	producer *kgo.Client
+}
+
+// TestLag holds what package lag takes for granted to released Kafka. How exact it is, test/bench/lag measures.
+func TestLag(t *testing.T) {
+	t.Parallel()
+	if !hasNewest(t) {
+		return
+	}
+	s := newLagStage(t)
+	// Most of them wait for the same seconds to pass, so all begin before the first is looked at.
+	var checks []func(*testing.T)
+	for _, begin := range []func(*testing.T) func(*testing.T){s.oldMessages, s.wrongClock, s.appendTime, s.transactions, s.bySize, s.shareGroup, s.permissions, s.losses} {
+		checks = append(checks, begin(t))
+	}
+	for _, check := range append(checks, s.withoutPeer) {
+		check(t)
+	}
+}
+
+func newLagStage(t *testing.T) *lagStage {
+	w := newWorld(t, realkafka.Config{
+		Version: jvm.Newest, Controllers: 1, Brokers: 2,
+		Security: &realkafka.Security{Protocol: "SASL_PLAINTEXT", Users: map[string]string{"limited": "secret"}},
+		Properties: map[string]string{
+			"log.flush.start.offset.checkpoint.interval.ms": "2000",
+			// No broker stops here, and on a busy machine none is to seem so.
+			"broker.session.timeout.ms": "60000", "replica.lag.time.max.ms": "60000",
+		},
+	})
+	w.create(t, kafka.OffsetsTopic, slices.Repeat([][]int32{{1, 2}}, offsetsPartitions)...)
+	s := &lagStage{desk: newDesk(t, newStage(w))}
+	s.producer = s.newClient(t)
+	s.disks = w.locals(t, func(id int32, c *config.Config) { c.Offsets.Source, c.Offsets.Dirs = config.OffsetsDir, w.LogDirs(id) })
+	return s
+}
+
+func (s *lagStage) newClient(t *testing.T, options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Bootstrap()...), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(-1),
+		kgo.MetadataMinAge(100*time.Millisecond), kgo.ProducerBatchCompression(kgo.NoCompression()))...)
+	require.NoError(t, err)
+	t.Cleanup(client.Close)
+	return client
+}
+
+func (s *lagStage) newTopic(t *testing.T, name string, configs map[string]string) {
+	s.create(t, name, []int32{2})
+	s.awaitApplied(t)
+	if configs != nil {
+		s.alterConfig(t, kmsg.ConfigResourceTypeTopic, name, configs)
+		s.awaitApplied(t)
+	}
+}
+
+// write writes a batch with one message of a kilobyte, whose timestamp has an age.
+func write(t *testing.T, producer *kgo.Client, topic string, age time.Duration) {
+	require.NoError(t, producer.ProduceSync(within(t), &kgo.Record{Topic: topic, Value: make([]byte, 1000), Timestamp: time.Now().Add(-age)}).FirstErr())
+}
+
+func offsetIn(topic string, offset int64) (o kadm.Offsets) {
+	o.AddOffset(topic, 0, offset, -1)
+	return o
+}
+
+func (s *lagStage) commit(t *testing.T, name string, offset int64) {
+	eventually(t, "an offset is committed", func() error { return s.admin.CommitAllOffsets(within(t), name, offsetIn(name, offset)) })
+}
+
+// told waits until a sidecar tells of a group's partition what is wanted.
+func told(t *testing.T, b *beside, group, what string, wanted func(*api.PartitionLag) bool) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("sidecar %s tells of %s: %s", b.name, group, what), func() error {
+		var g api.Group
+		body, err := read("http://" + b.Address() + "/v1/groups/" + group)
+		if err != nil || json.Unmarshal([]byte(body), &g) != nil || g.Lag == nil || len(g.Lag.Partitions) == 0 || !wanted(&g.Lag.Partitions[0]) {
+			pause(t, 200*time.Millisecond)
+			return fmt.Errorf("it answers %s (%v)", body, err)
+		}
+		return nil
+	})
+}
+
+// both waits until the lag is known as wanted, by asking and from the disk.
+func (s *lagStage) both(t *testing.T, group, what string, wanted func(*api.PartitionLag) bool) {
+	t.Helper()
+	for _, b := range []*beside{s.all, s.disks[1]} {
+		told(t, b, group, what, func(p *api.PartitionLag) bool { return p.AgeMs != nil && wanted(p) })
+	}
+}
+
+// writtenAt wants an age by which the message is from about a time. What is wrong in these cases is so by an hour.
+func writtenAt(at time.Time) func(*api.PartitionLag) bool {
+	return func(p *api.PartitionLag) bool {
+		return p.ByTimestamp && (time.Since(at)-time.Duration(*p.AgeMs)*time.Millisecond).Abs() < 20*time.Minute
+	}
+}
+
+// oldMessages were written before the sidecars looked, one each hour.
+func (s *lagStage) oldMessages(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "old", nil)
+	for hours := range time.Duration(30) {
+		write(t, s.producer, "old", (30-hours)*time.Hour)
+	}
+	s.awaitCheckpoint(t, "old", 30)
+	s.commit(t, "old", 17)
+	written := time.Now().Add(-13 * time.Hour)
+	return func(t *testing.T) {
+		s.both(t, "old", "the age", writtenAt(written))
+		said, err := s.tools.Ask("consumer.group.ConsumerGroupCommand", "--bootstrap-server", s.Bootstrap()[0], "--describe", "--group", "old", "--timeout", "600000")
+		require.NoError(t, err)
+		s.both(t, "old", "what Kafka's tool does: "+said, func(p *api.PartitionLag) bool {
+			return p.State == "stalled" && strings.Contains(strings.Join(strings.Fields(said), " "), fmt.Sprintf("old old 0 %d %d %d ", p.CommittedOffset, *p.EndOffset, *p.Messages))
+		})
+		p := s.open(t, "KraftsideGroupBehind")
+		p.awaitGauge(t, "kraftside_group_lag_seconds", `group="old"`, 300, true)
+		require.Contains(t, p.types("kraftside groups GROUP --sort lag", "GROUP", "old"), "13 messages, the oldest for 13 h")
+		require.Regexp(t, "furthest behind.* old 13 h", p.types("kraftside status"))
+		p.close()
+	}
+}
+
+// awaitCheckpoint waits until the broker has written an end offset to its disk, so that no sidecar sees
+// the messages come.
+func (s *lagStage) awaitCheckpoint(t *testing.T, topic string, end kafka.Offset) {
+	eventually(t, "the checkpoint has the high watermark", func() error {
+		if marks, err := logdir.HighWatermarks(s.LogDir(2), topic); marks[0] != end {
+			return fmt.Errorf("it has %v (%v)", marks, err)
+		}
+		return nil
+	})
+}
+
+// wrongClock: a producer is hours behind, which shows once a message of it is seen to come.
+func (s *lagStage) wrongClock(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "clock", nil)
+	write(t, s.producer, "clock", 5*time.Hour)
+	s.awaitCheckpoint(t, "clock", 1)
+	s.commit(t, "clock", 0)
+	right := writtenAt(time.Now())
+	return func(t *testing.T) {
+		s.both(t, "clock", "the age", func(p *api.PartitionLag) bool {
+			write(t, s.producer, "clock", 5*time.Hour)
+			return right(p)
+		})
+	}
+}
+
+// appendTime: the broker's clock counts, although the batch still has the producer's first timestamp.
+func (s *lagStage) appendTime(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "appended", map[string]string{"message.timestamp.type": "LogAppendTime"})
+	write(t, s.producer, "appended", 5*time.Hour)
+	s.awaitCheckpoint(t, "appended", 1)
+	s.commit(t, "appended", 0)
+	right := writtenAt(time.Now())
+	return func(t *testing.T) { s.both(t, "appended", "the age", right) }
+}
+
+func (s *lagStage) transactions(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "marker", nil)
+	s.newTopic(t, "open", nil)
+	producer := s.newClient(t, kgo.TransactionalID("lag"), kgo.TransactionTimeout(15*time.Minute))
+	require.NoError(t, producer.BeginTransaction())
+	write(t, producer, "marker", 0)
+	require.NoError(t, producer.EndTransaction(within(t), kgo.TryCommit))
+	require.NoError(t, producer.BeginTransaction())
+	write(t, producer, "open", 0)
+	s.commit(t, "marker", 1)
+	s.commit(t, "open", 0)
+	return func(t *testing.T) {
+		s.both(t, "marker", "nothing to read", func(p *api.PartitionLag) bool {
+			return p.Note == string(lag.Markers) && *p.Messages == 1 && *p.AgeMs == 0
+		})
+		s.both(t, "open", "the transaction", func(p *api.PartitionLag) bool { return p.Note == string(lag.OpenTransaction) })
+	}
+}
+
+func (s *lagStage) bySize(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "small", map[string]string{"retention.ms": "-1", "retention.bytes": "10000000"})
+	write(t, s.producer, "small", 0)
+	s.commit(t, "small", 0)
+	return func(t *testing.T) {
+		s.both(t, "small", "when 10 MB are full", func(p *api.PartitionLag) bool {
+			write(t, s.producer, "small", 0)
+			return p.LossInMs != nil
+		})
+	}
+}
+
+// shareGroup has acknowledged two messages, and then three more came.
+func (s *lagStage) shareGroup(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "shared", nil)
+	s.alterConfig(t, kmsg.ConfigResourceTypeGroupConfig, "shared", map[string]string{"share.auto.offset.reset": "earliest"})
+	s.awaitApplied(t)
+	write(t, s.producer, "shared", 0)
+	write(t, s.producer, "shared", 0)
+	g := s.shares("shared", []string{"shared"})
+	return func(t *testing.T) {
+		s.both(t, "shared", "that it is done", func(p *api.PartitionLag) bool { return *p.EndOffset == 2 && *p.Messages == 0 && *p.AgeMs == 0 })
+		g.end()
+		for range 3 {
+			write(t, s.producer, "shared", 0)
+		}
+		s.both(t, "shared", "what waits", func(p *api.PartitionLag) bool { return *p.Messages == 3 && *p.AgeMs > 0 })
+	}
+}
+
+// permissions: a sidecar may describe two of the topics, and read none.
+func (s *lagStage) permissions(t *testing.T) func(*testing.T) {
+	for _, acl := range []*kadm.ACLBuilder{
+		kadm.NewACLs().Topics(kafka.OffsetsTopic).Operations(kadm.OpRead), kadm.NewACLs().Topics("old", "marker").Operations(kadm.OpDescribe),
+	} {
+		_, err := s.admin.CreateACLs(within(t), acl.Allow("User:limited").AllowHosts("*").ResourcePatternType(kadm.ACLPatternLiteral))
+		require.NoError(t, err)
+	}
+	s.awaitApplied(t)
+	limited := s.sidecar("limited", s.world.t.TempDir(), func(c *config.Config) {
+		c.Kafka.Bootstrap, c.Kafka.SASL = s.SecuredBootstrap(), config.SASL{Mechanism: "PLAIN", Username: "limited", Password: "secret"}
+	})
+	return func(t *testing.T) {
+		told(t, limited, "old", "the age", func(p *api.PartitionLag) bool { return p.ByTimestamp })
+		told(t, limited, "marker", "that it may be one", func(p *api.PartitionLag) bool { return p.Note == string(lag.MayBeMarker) })
+		told(t, limited, "open", "what to grant", func(p *api.PartitionLag) bool {
+			return p.Messages == nil && strings.Contains(p.Problem, "DESCRIBE on topic open")
+		})
+		limited.awaitCaughtUp(t)
+		p := s.open(t, "KraftsideLagUnknown")
+		require.Contains(t, p.types("kraftside status", "status", "status --server "+limited.Address()), "not all is known of")
+		p.close()
+		limited.end(t)
+	}
+}
+
+// losses: two messages are gone, and two more will be in an hour.
+func (s *lagStage) losses(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "losing", map[string]string{"retention.ms": "3600000"})
+	for range 5 {
+		write(t, s.producer, "losing", 0)
+	}
+	s.commit(t, "losing", 1)
+	deleted, err := s.admin.DeleteRecords(within(t), offsetIn("losing", 3))
+	require.NoError(t, errors.Join(err, deleted.Error()))
+	return func(t *testing.T) {
+		s.both(t, "losing", "the loss", func(p *api.PartitionLag) bool { return p.Lost == 2 })
+		p := s.open(t, "KraftsideMessagesLost")
+		p.awaitGauge(t, "kraftside_group_lost_messages", `group="losing"`, 0, true)
+		require.Contains(t, p.types("kraftside groups GROUP", "GROUP", "losing"), "LOST: Kafka deleted 2 messages")
+		p.close()
+
+		p = s.open(t, "KraftsideMessagesAtRisk")
+		p.awaitGauge(t, "kraftside_group_until_loss_seconds", `group="losing"`, 0, true)
+		require.Contains(t, p.types("kraftside groups GROUP", "GROUP", "losing"), "retention may delete unread messages in")
+		p.types("kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic TOPIC --add-config retention.ms=1209600000", "TOPIC", "losing")
+		p.awaitGauge(t, "kraftside_group_until_loss_seconds", `group="losing"`, 0, false)
+		p.close()
+	}
+}
+
+// withoutPeer: the sidecar beside the leader is away. A replica on the disk tells the end, or the leader itself.
+func (s *lagStage) withoutPeer(t *testing.T) {
+	s.disks[2].end(t)
+	asking := s.sidecar("asking", s.world.t.TempDir(), func(c *config.Config) {
+		c.NodeID, c.Groups.Scope, c.Peers.Address = 1, config.ScopeLocal, s.disks[2].config.HTTP.Listen
+	})
+	s.create(t, "twice", []int32{2, 1})
+	write(t, s.producer, "twice", 0)
+	s.commit(t, "twice", 0)
+	for _, b := range []*beside{s.disks[1], asking} {
+		told(t, b, "twice", "the lag", func(p *api.PartitionLag) bool { return p.Messages != nil && *p.Messages == 1 })
+	}
+	told(t, s.disks[1], "old", "who is missing", func(p *api.PartitionLag) bool { return strings.Contains(p.Problem, "the sidecar of broker 2") })
+}

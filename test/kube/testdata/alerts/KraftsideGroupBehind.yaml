@@ -1,0 +1,22 @@
+# payments is ten minutes behind; reports is a little late.
+rule_files: [rules.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - series: kraftside_group_lag_seconds{kafka_cluster="prod", group="payments", instance="10.0.0.1:9464"}
+        values: 600x40
+      - series: kraftside_group_lag_seconds{kafka_cluster="prod", group="reports", instance="10.0.0.1:9464"}
+        values: 40x40
+    alert_rule_test:
+      - alertname: KraftsideGroupBehind
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: KraftsideGroupBehind
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: ticket, kafka_cluster: prod, group: payments}
+            exp_annotations:
+              summary: Group payments is 10m 0s behind
+              description: "That is the age of the oldest message that it has not committed. Ask: kraftside groups payments"
+              runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideGroupBehind.md

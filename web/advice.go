@@ -1,0 +1,28 @@
+package web
+
+import (
+	"net/http"
+
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// advice answers /v1/advice: the groups that rebalanced, with what helps against that.
+func (s *Server) advice(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	since, err := parseSince(q)
+	if err != nil {
+		return err
+	}
+	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		if !q.Has("group") || q.Get("group") == g.ID {
+			if one := api.NewGroupAdvice(v, g, since); one != nil {
+				return one, one.ReadAt
+			}
+		}
+		return nil, api.ReadAt{}
+	})
+}

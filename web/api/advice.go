@@ -1,0 +1,57 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// GroupAdvice is what helps against the rebalances of a group.
+type GroupAdvice struct {
+	Group      string   `json:"group"`
+	Rebalances int      `json:"rebalances"`
+	Remedies   []Remedy `json:"remedies"` // what cost most first
+	ReadAt     ReadAt   `json:"readAt"`
+}
+
+// Remedy is a setting that would have avoided rebalances, or made them cheaper.
+type Remedy struct {
+	Group      string `json:"group"`
+	Kind       string `json:"kind"`
+	Setting    string `json:"setting"`
+	Evidence   string `json:"evidence"`
+	Confidence string `json:"confidence"`
+	Do         string `json:"do"`
+	Price      string `json:"price"`
+	// Cost is that of the pauses that it is about.
+	Cost Unread `json:"cost"`
+	// Epochs are those of the rebalances that it is about, and LastAt is when the last one began.
+	Epochs []int32 `json:"epochs"`
+	LastAt Time    `json:"lastAt"`
+}
+
+// NewGroupAdvice looks at the rebalances of a group since a time, in milliseconds since 1970. It is
+// nil if there are none.
+func NewGroupAdvice(v *pipeline.View, g *pipeline.Group, since int64) *GroupAdvice {
+	list := slices.DeleteFunc(slices.Clone(v.Rebalances(g.ID)), func(r *rebalance.Rebalance) bool { return r.StartedAt < since })
+	if len(list) == 0 {
+		return nil
+	}
+	out := &GroupAdvice{Group: g.ID, Rebalances: len(list), Remedies: []Remedy{}, ReadAt: readAt(v, g)}
+	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
+	session, _ := configs.Group(g.Coordinator, g.ID, g.Type.String()+".session.timeout.ms")
+	for _, r := range rebalance.Remedies(g.Group, list, session) {
+		last := r.Rebalances[len(r.Rebalances)-1]
+		one := Remedy{
+			Group: g.ID, Kind: r.Kind, Setting: r.Setting, Evidence: r.Evidence, Confidence: string(r.Confidence), Do: r.Do, Price: r.Price,
+			Cost: newUnread(r.Cost, last), LastAt: Time(last.StartedAt),
+		}
+		for _, of := range r.Rebalances {
+			one.Epochs = append(one.Epochs, of.Epoch)
+		}
+		out.Remedies = append(out.Remedies, one)
+	}
+	return out
+}

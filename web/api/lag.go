@@ -1,0 +1,225 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// Lag is how far a group is behind, in a partition or in all of them. Messages and ages are null if the
+// state is unknown.
+type Lag struct {
+	State    string `json:"state"`
+	Messages *int64 `json:"messages"`
+	// AgeMs is how old the oldest message is that the group has not committed. The true age is between
+	// MinAgeMs and MaxAgeMs, which is null if nothing bounds it.
+	AgeMs       *int64 `json:"ageMs"`
+	MinAgeMs    *int64 `json:"minAgeMs"`
+	MaxAgeMs    *int64 `json:"maxAgeMs"`
+	ByTimestamp bool   `json:"byTimestamp,omitempty"`
+	// ReadRate and WriteRate are messages a second.
+	ReadRate    float64 `json:"readRate"`
+	WriteRate   float64 `json:"writeRate"`
+	CatchUpInMs *int64  `json:"catchUpInMs"`
+	// LossInMs is when retention may delete what the group has not committed, and Lost how much it has.
+	LossInMs *int64 `json:"lossInMs"`
+	Lost     int64  `json:"lost,omitempty"`
+	// Ahead is by how many offsets the group is beyond the end of the log.
+	Ahead   int64  `json:"ahead,omitempty"`
+	Problem string `json:"problem,omitempty"`
+}
+
+// GroupLag is the lag of a group.
+type GroupLag struct {
+	Lag
+	AsOf              Time `json:"asOf"`
+	UnknownPartitions int  `json:"unknownPartitions,omitempty"`
+	// Dormant says that the group has no member, and has not committed for hours.
+	Dormant bool `json:"dormant,omitempty"`
+	// Partitions are by topic and number. Lists leave them out.
+	Partitions []PartitionLag `json:"partitions,omitempty"`
+}
+
+// PartitionLag is the lag of a group in a partition.
+type PartitionLag struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Members are the ids of those that have the partition; several only in a share group.
+	Members         []string `json:"members"`
+	CommittedOffset int64    `json:"committedOffset"`
+	EndOffset       *int64   `json:"endOffset"`
+	Lag
+	// CommittedAt is when the committed offset last changed, and AgeAtCommitMs what AgeMs was then.
+	CommittedAt   *Time  `json:"committedAt"`
+	AgeAtCommitMs *int64 `json:"ageAtCommitMs"`
+	Note          string `json:"note,omitempty"`
+}
+
+// known is null for lag.None.
+func known(n int64) *int64 {
+	if n < 0 {
+		return nil
+	}
+	return &n
+}
+
+func newLag(l *lag.Lag) Lag {
+	out := Lag{
+		State: l.State.String(), ReadRate: rate(l.ReadRate), WriteRate: rate(l.WriteRate), ByTimestamp: l.Age.ByTimestamp,
+		CatchUpInMs: known(l.CatchUpIn), LossInMs: known(l.LossIn), Lost: l.Lost, Ahead: l.Ahead, Problem: l.Problem,
+	}
+	if l.State != lag.Unknown {
+		out.Messages, out.AgeMs, out.MinAgeMs, out.MaxAgeMs = known(l.Messages), known(l.Age.Likely), known(l.Age.Least), known(l.Age.Most)
+	}
+	return out
+}
+
+func rate(r float64) float64 { return math.Round(r*100) / 100 }
+
+// NewGroupLag is the lag of a group without its partitions; nil for nil.
+func NewGroupLag(g *lag.Group) *GroupLag {
+	if g == nil {
+		return nil
+	}
+	return &GroupLag{Lag: newLag(&g.Lag), AsOf: Time(g.At), UnknownPartitions: g.Unknown, Dormant: g.Dormant}
+}
+
+// SetLag gives a group its lag, which may be nil, with each partition and who has it.
+func (g *Group) SetLag(l *lag.Group) {
+	if g.Lag = NewGroupLag(l); l == nil {
+		return
+	}
+	owners := g.owners()
+	for i := range l.Partitions {
+		p := &l.Partitions[i]
+		one := PartitionLag{
+			Topic: p.Topic, Partition: p.Number, Members: list(owners[p.Partition]), CommittedOffset: p.Committed, EndOffset: known(p.End),
+			Lag: newLag(&p.Lag), CommittedAt: timeOf(p.CommittedAt), Note: string(p.Note),
+		}
+		if p.State != lag.Unknown {
+			one.AgeAtCommitMs = known(p.AgeAtCommit)
+		}
+		g.Lag.Partitions = append(g.Lag.Partitions, one)
+	}
+}
+
+// owners are the members that read each partition.
+func (g *Group) owners() map[lag.Partition][]string {
+	owners := make(map[lag.Partition][]string)
+	for i := range g.Members {
+		m := &g.Members[i]
+		has := []Assignment{m.Assigned, m.PendingRevocation}
+		if m.Streams != nil && g.Streams != nil {
+			has = []Assignment{g.Streams.sources(m.Streams.Assigned.Active), g.Streams.sources(m.Streams.PendingRevocation.Active)}
+		}
+		for _, a := range has {
+			for topic, numbers := range a {
+				for _, number := range numbers {
+					p := lag.Partition{Topic: topic, Number: number}
+					owners[p] = append(owners[p], m.MemberID)
+				}
+			}
+		}
+	}
+	return owners
+}
+
+// sources are the partitions that tasks read: each has those of its number.
+func (s *Streams) sources(tasks Assignment) Assignment {
+	a := make(Assignment)
+	for _, sub := range s.Subtopologies {
+		for _, topic := range slices.Concat(sub.SourceTopics, sub.RepartitionSourceTopics) {
+			a[topic] = tasks[sub.ID]
+		}
+	}
+	return a
+}
+
+// OlderFirst orders lags by age, then by messages. What is unknown comes last.
+func OlderFirst(a, b *Lag) int {
+	size := func(l *Lag) (age, messages int64) {
+		if l.AgeMs == nil || l.Messages == nil {
+			return -1, -1
+		}
+		return *l.AgeMs, *l.Messages
+	}
+	ageA, messagesA := size(a)
+	ageB, messagesB := size(b)
+	return cmp.Or(cmp.Compare(ageB, ageA), cmp.Compare(messagesB, messagesA))
+}
+
+// LagStatus is the lag of many groups in short.
+type LagStatus struct {
+	// States counts groups.
+	States map[string]int `json:"states"`
+	// Incomplete counts those whose lag is not known in some partition, and Problem says why of one.
+	Incomplete int    `json:"incomplete"`
+	Problem    string `json:"problem,omitempty"`
+	// Worst are 10 at most of those that do not keep up, have lost messages or are ahead of the log.
+	Worst []LaggingGroup `json:"worst"`
+}
+
+// LaggingGroup is a group with its lag.
+type LaggingGroup struct {
+	Group string `json:"group"`
+	GroupLag
+}
+
+const maxLagging = 10
+
+// NewLagStatus is that of the groups that v answers for; nil without a tracker.
+func NewLagStatus(v *pipeline.View, t *lag.Tracker) *LagStatus {
+	if t == nil {
+		return nil
+	}
+	s := &LagStatus{States: make(map[string]int)}
+	for g := range t.Groups(v) {
+		s.States[g.State.String()]++
+		if g.Incomplete() {
+			s.Incomplete, s.Problem = s.Incomplete+1, cmp.Or(s.Problem, g.Problem)
+		}
+		if g.State > lag.KeepsUp || g.Lost > 0 || g.Ahead > 0 {
+			s.Worst = append(s.Worst, LaggingGroup{g.ID, *NewGroupLag(g)})
+		}
+	}
+	s.Worst = worst(s.Worst)
+	return s
+}
+
+// worst puts losses first. Groups that somebody has left behind are further behind than all that are in use,
+// and must not hide those.
+func worst(all []LaggingGroup) []LaggingGroup {
+	rank := func(g *LaggingGroup) int {
+		switch {
+		case g.Dormant:
+			return 2
+		case g.Lost == 0:
+			return 1
+		}
+		return 0
+	}
+	slices.SortFunc(all, func(a, b LaggingGroup) int {
+		return cmp.Or(cmp.Compare(rank(&a), rank(&b)), OlderFirst(&a.Lag, &b.Lag), cmp.Compare(a.Group, b.Group))
+	})
+	all = once(all, func(g LaggingGroup) string { return g.Group })
+	return list(all[:min(len(all), maxLagging)])
+}
+
+// joinLag makes one of what two sidecars say, either of which may be nil. counts joins numbers of groups.
+func joinLag(a, b *LagStatus, counts func(a, b int) int) *LagStatus {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	out := &LagStatus{
+		States: make(map[string]int), Incomplete: counts(a.Incomplete, b.Incomplete), Problem: cmp.Or(a.Problem, b.Problem),
+		Worst: worst(slices.Concat(a.Worst, b.Worst)),
+	}
+	addTo(out.States, a.States)
+	for state, n := range b.States {
+		out.States[state] = counts(out.States[state], n)
+	}
+	return out
+}

@@ -1,0 +1,34 @@
+package api
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/lag"
+)
+
+func TestLagOfSeveralSidecars(t *testing.T) {
+	group := func(id string, age, lost int64, dormant bool) LaggingGroup {
+		return LaggingGroup{id, *NewGroupLag(&lag.Group{Lag: lag.Lag{State: lag.Stalled, Age: lag.Age{Likely: age}, Lost: lost}, Dormant: dormant})}
+	}
+	left, moving, losing := group("left", 900, 5, true), group("moving", 50, 0, false), group("losing", 10, 1, false)
+	var s Status
+	s.AddPeer(&Status{Lag: &LagStatus{States: map[string]int{"stalled": 2}, Worst: []LaggingGroup{moving, left}}})
+	s.AddPeer(&Status{}) // of an earlier release
+	s.AddPeer(&Status{Lag: &LagStatus{States: map[string]int{"stalled": 2, "unknown": 1}, Incomplete: 1, Problem: "denied", Worst: []LaggingGroup{losing, moving}}})
+	require.Equal(t, &LagStatus{
+		States: map[string]int{"stalled": 4, "unknown": 1}, Incomplete: 1, Problem: "denied", Worst: []LaggingGroup{losing, moving, left},
+	}, s.Lag)
+}
+
+func TestMembersOfStreamsPartitions(t *testing.T) {
+	g := Group{
+		Streams: &Streams{Subtopologies: []Subtopology{{ID: "0", SourceTopics: []string{"in"}}, {ID: "1", RepartitionSourceTopics: []string{"by-key"}}}},
+		Members: []Member{
+			{MemberID: "a", Streams: &StreamsMember{Assigned: Tasks{Active: Assignment{"0": {1}}, Standby: Assignment{"1": {1}}}}},
+			{MemberID: "b", Streams: &StreamsMember{PendingRevocation: Tasks{Active: Assignment{"1": {1}}}}},
+		},
+	}
+	require.Equal(t, map[lag.Partition][]string{{Topic: "in", Number: 1}: {"a"}, {Topic: "by-key", Number: 1}: {"b"}}, g.owners())
+}

@@ -1,0 +1,77 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// ends answers /v1/ends, which peers ask each other: where the logs end that the broker beside this
+// sidecar leads.
+func (s *Server) ends(w http.ResponseWriter, r *http.Request) error {
+	v := s.o.View()
+	if s.o.Ends == nil || v.NodeID == kafka.NoNode {
+		return fail(http.StatusNotFound, codeNotFound, "this sidecar is beside no broker")
+	}
+	body, err := readBody(w, r, "question")
+	if err != nil {
+		return err
+	}
+	var q lag.Question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return fail(http.StatusBadRequest, codeBadRequest, "the body is not a question for end offsets: %v", err)
+	}
+	// Only names that the image has come near the broker or its disk.
+	var state image.Partition
+	foreign := func(p lag.Partition) bool {
+		topic, ok := v.Image.Topics().ByName(p.Topic)
+		return !ok || p.Number < 0 || !topic.Partition(p.Number, &state) || state.Leader != v.NodeID
+	}
+	// What is read is for all who ask, so it goes on if this one gives up.
+	a, err := s.o.Ends(context.WithoutCancel(r.Context()), v.NodeID, q.Without(foreign))
+	if err != nil {
+		return fail(http.StatusServiceUnavailable, codeIncomplete, "%v", err)
+	}
+	writeJSON(w, http.StatusOK, a)
+	return nil
+}
+
+var errNoBroker = errors.New("the broker is not registered")
+
+// AskPeer is a lag.Source that asks the sidecar beside the leader.
+func (s *Server) AskPeer(ctx context.Context, leader kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.peers.Timeout)
+	defer cancel()
+	a := new(lag.Answer)
+	body, err := s.postEnds(ctx, leader, q)
+	if err == nil {
+		err = json.Unmarshal(body, a)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the sidecar of broker %d tells no end offsets: %w", leader, err)
+	}
+	return a, nil
+}
+
+func (s *Server) postEnds(ctx context.Context, leader kafka.NodeID, q *lag.Question) ([]byte, error) {
+	v := s.o.View()
+	b, ok := v.Image.Cluster().Broker(leader)
+	if !ok {
+		return nil, errNoBroker
+	}
+	p, err := s.peers.beside(b)
+	if err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(q)
+	if err != nil {
+		return nil, err
+	}
+	return s.peers.request(ctx, p, "/v1/ends", nodeText(v.NodeID), body)
+}

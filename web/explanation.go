@@ -1,0 +1,85 @@
+package web
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/cli"
+	words "github.com/kraftside/kraftside/internal/command/answer"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// explanation answers /v1/explanation. The group is a parameter, since a browser cannot put every name in a path.
+func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	zone, err := parseZone(q)
+	if err != nil {
+		return err
+	}
+	if !q.Has("group") {
+		return fail(http.StatusBadRequest, codeBadRequest, "group: it is missing")
+	}
+	got, err := s.findRebalances(r, q.Get("group"), url.Values{"last": {"1"}, "id": q["id"], "epoch": q["epoch"]})
+	if err != nil {
+		return err
+	}
+	if len(got.Rebalances) == 0 && q.Get("id")+q.Get("epoch") != "" {
+		return fail(http.StatusNotFound, codeNotFound, "no sidecar that answered keeps this rebalance of group %.300q", got.Group)
+	}
+	writeJSON(w, http.StatusOK, s.explain(r, got, cli.Clock{Now: s.o.Now(), Zone: zone}))
+	return nil
+}
+
+func (s *Server) explain(r *http.Request, got *api.Rebalances, clock cli.Clock) *api.Explanation {
+	e := &words.Explanation{Group: got.Group, Rebalances: got.Rebalances, Episodes: got.Episodes}
+	if got.Exists {
+		e.Now = s.groupIfKnown(r, got.Group)
+	}
+	e.Unanswered = e.Now == nil && (got.Exists || len(got.Missing)+len(got.Loading) > 0)
+	out := &api.Explanation{
+		Words: e.Words(clock), Rebalance: first(got.Rebalances), Episode: first(got.Episodes), Group: e.Now,
+		Now: api.Time(clock.Now.UnixMilli()), Completeness: got.Completeness,
+	}
+	if one := out.Rebalance; one != nil && one.TraceID != nil && s.o.TraceURL != "" {
+		out.TraceURL = new(strings.ReplaceAll(s.o.TraceURL, "{traceId}", url.QueryEscape(*one.TraceID)))
+	}
+	out.NameFormerTopics(s.o.View())
+	return out
+}
+
+// groupIfKnown is nil if the sidecar of the coordinator does not tell. Others still have the rebalances.
+func (s *Server) groupIfKnown(r *http.Request, id string) (g *api.Group) {
+	if encoded, err := s.findGroup(r, id); err != nil || json.Unmarshal(encoded, &g) != nil {
+		return nil
+	}
+	return g
+}
+
+func first[T any](list []T) *T {
+	if len(list) == 0 {
+		return nil
+	}
+	return &list[0]
+}
+
+// parseZone reads an offset and no name, since the image of the container has no table of zones.
+func parseZone(q url.Values) (*time.Location, error) {
+	text := q.Get("utcOffset")
+	if text == "" || text == "0" {
+		return time.UTC, nil
+	}
+	const most = 18 * 60
+	minutes, err := strconv.Atoi(text)
+	if err != nil || minutes < -most || minutes > most {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "utcOffset: %.40q is not a number of minutes from -%d to %[2]d", text, most)
+	}
+	name := "UTC" + time.Time{}.In(time.FixedZone("", 60*minutes)).Format("-07:00")
+	return time.FixedZone(name, 60*minutes), nil
+}

@@ -1,0 +1,129 @@
+// Package timeline sums up a period in one answer of bounded size: the changes of the metadata, and a lane
+// of rebalances for each group.
+package timeline
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// Question selects what a timeline has.
+type Question struct {
+	// Since and Until are in milliseconds since 1970.
+	Since, Until int64
+	Selects      func(group string) bool
+}
+
+// Tallies is the method of a pipeline.Pipeline.
+type Tallies func(since, until int64) iter.Seq2[*rebalance.Tally, error]
+
+// builder is a timeline under way.
+type builder struct {
+	q Question
+	api.Timeline
+	lanes map[string]*api.Lane
+}
+
+// New is the part of one sidecar, for Join. The tallies may be nil.
+func New(v *pipeline.View, tallies Tallies, q Question) *api.Timeline {
+	b := &builder{q: q, lanes: make(map[string]*api.Lane)}
+	for newest := range v.NewestRebalances() {
+		b.addRebalances(v.Rebalances(newest.Group))
+	}
+	b.addChanges(v)
+	if tallies != nil {
+		b.addCounts(tallies)
+	}
+	for _, l := range b.lanes {
+		b.Lanes = append(b.Lanes, *l)
+	}
+	return &b.Timeline
+}
+
+// lane is that of a group, with some more rebalances in its sums.
+func (b *builder) lane(group string, rebalances int, unread int64) *api.Lane {
+	l := b.lanes[group]
+	if l == nil {
+		l = &api.Lane{Group: group, Rebalances: []api.LaneRebalance{}, Counts: []api.LaneCount{}}
+		b.lanes[group] = l
+	}
+	l.Total, l.UnreadMs = l.Total+rebalances, l.UnreadMs+unread
+	return l
+}
+
+// addRebalances takes those of one group, the newest first.
+func (b *builder) addRebalances(list []*rebalance.Rebalance) {
+	b.FirstAt = earlier(b.FirstAt, new(api.Time(list[len(list)-1].StartedAt)))
+	if !b.q.Selects(list[0].Group) {
+		return
+	}
+	for i, r := range slices.Backward(list) {
+		from, until := extent(r, list[max(i-1, 0)])
+		if from > b.q.Until || !r.Open() && until < b.q.Since {
+			continue
+		}
+		one := api.LaneRebalance{ID: r.ID.String(), Epoch: r.Epoch, From: api.Time(from), Cause: string(r.Kind()), UnreadMs: r.Unread()}
+		if !r.Open() {
+			one.Until = new(api.Time(until))
+		}
+		l := b.lane(r.Group, 1, one.UnreadMs)
+		l.Rebalances = append(l.Rebalances, one)
+	}
+}
+
+// extent is when a rebalance began and ended. One that was not completed ends with the next.
+func extent(r, next *rebalance.Rebalance) (from, until int64) {
+	from, until = r.StartedAt, r.CompletedAt
+	if r.SeenAt > 0 {
+		from = min(from, r.SeenAt)
+	}
+	if until == 0 {
+		until = next.StartedAt
+	}
+	return from, max(from, until)
+}
+
+func (b *builder) addChanges(v *pipeline.View) {
+	setOffs := api.NewSetOffs(v, func(r *rebalance.Rebalance) bool { return b.lanes[r.Group] != nil })
+	for e := range v.Changes(math.MaxInt64) {
+		id := api.ChangeID{Offset: e.Offset, Timestamp: api.Time(e.Time)}
+		b.FirstAt = earlier(b.FirstAt, &id.Timestamp)
+		if linked := b.link(id, setOffs.By(e)); len(e.Changes) > 0 && (linked || b.q.Since <= e.Time && e.Time <= b.q.Until) {
+			b.Changes = append(b.Changes, change(id, e))
+		}
+	}
+}
+
+// change tells two things at most. A broker that returns in another rack is two, and the second one matters.
+func change(id api.ChangeID, e *history.Entry) api.TimelineChange {
+	c := api.TimelineChange{ChangeID: id, Kind: string(e.Changes[0].Kind), Summary: e.Changes[0].Summary(), MoreChanges: max(len(e.Changes)-2, 0) + e.More}
+	if len(e.Changes) > 1 {
+		c.Summary += "; " + e.Changes[1].Summary()
+	}
+	return c
+}
+
+// link names a change in the rebalances that it set off, and reports whether one is in the period.
+func (b *builder) link(id api.ChangeID, setOff []api.SetOff) (linked bool) {
+	for _, s := range setOff {
+		list := b.lanes[s.Group].Rebalances
+		if at := slices.IndexFunc(list, func(r api.LaneRebalance) bool { return r.ID == s.ID }); at >= 0 {
+			list[at].SetOffBy, linked = append(list[at].SetOffBy, id), true
+		}
+	}
+	return linked
+}
+
+// earlier is the earlier one of two times, of which nil is none.
+func earlier(a, b *api.Time) *api.Time {
+	if a == nil || b != nil && *b < *a {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,94 @@
+package web
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/web/internal/timeline"
+)
+
+// maxTimelineBytes has room for the rebalances and the counts of 10,000 groups.
+const maxTimelineBytes = 2 * maxPageBytes
+
+// timeline makes the answer of /v1/timeline.
+func (s *Server) timeline(r *http.Request) (*api.Timeline, error) {
+	q, err := query(r)
+	if err != nil {
+		return nil, err
+	}
+	now := s.o.Now()
+	which, bytes, err := parseTimeline(q, now)
+	if err != nil {
+		return nil, err
+	}
+	v := s.o.View()
+	asked := s.peers.ask(r, v, r.URL.EscapedPath(), q, bytes)
+	parts := []*api.Timeline{timeline.New(v, s.o.Tallies, which)}
+	parts[0].Completeness = api.NewCompleteness(v, now)
+	missing := asked.parsed(func(a answer) error {
+		part := new(api.Timeline)
+		err := json.Unmarshal(a.body, part)
+		if err == nil {
+			parts = append(parts, part)
+		}
+		return err
+	})
+	out := timeline.Join(parts, bytes)
+	out.Since, out.Until, out.Now = api.Time(which.Since), api.Time(which.Until), api.Time(now.UnixMilli())
+	s.peers.complete(r, v, &out.Completeness, missing)
+	return out, nil
+}
+
+func parseTimeline(q url.Values, now time.Time) (which timeline.Question, bytes int, err error) {
+	// What a coordinator has just written may seem to be in the future, by a clock that is ahead.
+	if which.Until, err = parseTime(q, "until", now.Add(time.Minute).UnixMilli()); err != nil {
+		return which, 0, err
+	}
+	last, err := cli.ParseDuration(cmp.Or(q.Get("last"), "1h"))
+	if err != nil {
+		return which, 0, fail(http.StatusBadRequest, codeBadRequest, "last: %v", err)
+	}
+	if which.Since, err = parseTime(q, "since", min(which.Until, now.UnixMilli())-last.Milliseconds()); err != nil {
+		return which, 0, err
+	}
+	if which.Since > which.Until {
+		return which, 0, fail(http.StatusBadRequest, codeBadRequest, "since: it is later than until")
+	}
+	matches, err := parseMatch(q)
+	if err != nil {
+		return which, 0, err
+	}
+	only, one := q.Get("group"), q.Has("group")
+	which.Selects = func(group string) bool { return (!one || group == only) && matches(group) }
+	bytes, err = positive(q, "bytes", maxTimelineBytes, maxTimelineBytes)
+	return which, bytes, err
+}
+
+// inTurn makes one answer for a client and one for a peer at a time, and has others wait: all who have the
+// page open ask at the same event, and each answer may take tens of megabytes while it is made. It is sent
+// after the turn, so that nobody waits for a slow client.
+func inTurn(build func(*http.Request) (*api.Timeline, error)) handler {
+	turns := map[bool]*sync.Mutex{false: {}, true: {}}
+	alone := func(r *http.Request) (*api.Timeline, error) {
+		turn := turns[isLocal(r)]
+		turn.Lock()
+		defer turn.Unlock()
+		if err := r.Context().Err(); err != nil {
+			return nil, err
+		}
+		return build(r)
+	}
+	return func(w http.ResponseWriter, r *http.Request) error {
+		t, err := alone(r)
+		if err == nil {
+			writeJSON(w, http.StatusOK, t)
+		}
+		return err
+	}
+}

@@ -1,0 +1,30 @@
+// The address of a view is behind the #, so the page works under any path. Names are parameters, so they may be any text.
+import { computed, signal } from "@preact/signals";
+
+export type Params = Record<string, string | number | undefined>;
+
+const hash = signal(location.hash);
+addEventListener("hashchange", () => {
+  hash.value = location.hash;
+});
+
+export const view = computed(() => hash.value.replace(/^#\/?|\?.*/g, ""));
+const params = computed(() => new URLSearchParams(hash.value.replace(/^[^?]*/, "")));
+
+export const param = (name: string) => params.value.get(name) ?? undefined;
+
+export function query(all: Params): string {
+  const given = Object.entries(all).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]));
+  return given.length ? `?${new URLSearchParams(given)}` : "";
+}
+
+export const href = (name: string, all: Params = {}) => `#/${name}${query(all)}`;
+
+/** This view with some other parameters. */
+export const here = (changed: Params) => href(view.value, { ...Object.fromEntries(params.value), ...changed });
+
+/** Changes parameters without a step in the browser's history. */
+export function amend(changed: Params) {
+  history.replaceState(null, "", here(changed));
+  hash.value = location.hash;
+}

@@ -1,0 +1,134 @@
+import { effect } from "@preact/signals";
+import { type FunctionComponent, render } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { href, param, view } from "./address";
+import type * as api from "./api";
+import { type Answer, listening, useAnswer } from "./live";
+import { Badge, Title } from "./parts";
+import { dark, utc } from "./preferences";
+import { ask, needsToken, token } from "./server";
+import { Group } from "./views/group";
+import { Groups } from "./views/groups";
+import { Rebalance } from "./views/rebalance";
+import { Sidecars } from "./views/sidecars";
+import { Start } from "./views/start";
+import { Topic } from "./views/topic";
+import { Topics } from "./views/topics";
+import { Whatif } from "./views/whatif";
+import { shown } from "./words";
+
+/** The first view of a tab is the one that it leads to. */
+const tabs: Record<string, Record<string, FunctionComponent<{ status: Answer<api.Status> }>>> = {
+  Timeline: { "": Start, rebalance: Rebalance },
+  Groups: { groups: Groups, group: Group },
+  Topics: { topics: Topics, topic: Topic },
+  "What if": { whatif: Whatif },
+  Sidecars: { sidecars: Sidecars },
+};
+const views = new Map(Object.values(tabs).flatMap((tab) => Object.entries(tab)));
+
+function Page() {
+  const status = useAnswer([], () => ask<api.Status>("status"));
+  const View = views.get(view.value) ?? NoView;
+  const subject = JSON.stringify([view.value, param("id"), param("name")]);
+  const main = useRef<HTMLElement>(null);
+  const last = useRef(subject);
+  // As after a link to another document, keyboards and screen readers go on at its beginning.
+  useEffect(() => {
+    if (last.current === subject) return;
+    last.current = subject;
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [subject]);
+  return (
+    <>
+      <Header status={status} />
+      <main ref={main} tabIndex={-1}>
+        <View key={subject} status={status} />
+      </main>
+    </>
+  );
+}
+
+const NoView = () => <Title text="There is no such view" />;
+
+function Header({ status }: { status: Answer<api.Status> }) {
+  const flip = (on: typeof utc) => () => {
+    on.value = !on.value;
+  };
+  return (
+    <header>
+      <div class="brand">
+        <img src="icon.svg" alt="" />
+        <strong>kraftside</strong>
+        <span>{shown(status.value?.cluster ?? status.value?.clusterId ?? "")}</span>
+      </div>
+      <nav aria-label="Views">
+        {Object.entries(tabs).map(([name, tab]) => (
+          <a key={name} href={href(Object.keys(tab)[0] ?? "")} aria-current={Object.hasOwn(tab, view.value) && "page"}>
+            {name}
+          </a>
+        ))}
+      </nav>
+      <div class="switches">
+        <Freshness status={status} />
+        <button type="button" aria-pressed={utc.value} onClick={flip(utc)}>
+          UTC
+        </button>
+        <button type="button" aria-pressed={dark.value} onClick={flip(dark)}>
+          Dark
+        </button>
+      </div>
+    </header>
+  );
+}
+
+function Freshness({ status: { value, error } }: { status: Answer<api.Status> }) {
+  if (error) return <Badge tone="bad">no answer</Badge>;
+  if (!value) return null;
+  if (value.metadata.source === "recording") return <Badge>recording</Badge>;
+  if (!value.ready)
+    return (
+      <a href={href("sidecars")} class="badge warn">
+        not ready
+      </a>
+    );
+  return listening.value ? <Badge tone="good">live</Badge> : <Badge>polling</Badge>;
+}
+
+function TokenForm() {
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current?.focus(), []);
+  const submit = (e: Event) => {
+    e.preventDefault();
+    token.value = field.current?.value.trim() ?? "";
+    needsToken.value = false;
+  };
+  return (
+    <main>
+      <Title text="This sidecar wants a token" />
+      {token.value && (
+        <p class="notice bad" role="alert">
+          That token is none of the sidecar's.
+        </p>
+      )}
+      <p>
+        Take a line of its <code>http.token-file</code>. It stays in the memory of this tab.
+      </p>
+      <form class="controls" onSubmit={submit}>
+        <label>
+          Token
+          <input ref={field} type="password" autocomplete="off" pattern="[ -~]+" title="A token has characters of ASCII only" required />
+        </label>
+        <button type="submit">Go on</button>
+      </form>
+    </main>
+  );
+}
+
+const App = () => (needsToken.value ? <TokenForm /> : <Page />);
+
+effect(() => {
+  document.documentElement.style.colorScheme = dark.value ? "dark" : "light";
+});
+render(<App />, document.body);

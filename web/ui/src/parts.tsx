@@ -1,0 +1,170 @@
+// What several views show alike.
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { amend, href, param } from "./address";
+import type * as api from "./api";
+import type { Answer } from "./live";
+import { Refusal } from "./server";
+import { count, named, number, second, shown, spaced, span } from "./words";
+
+export type Tone = "good" | "warn" | "bad" | "plain";
+
+export const Badge = (p: { tone?: Tone; children: ComponentChildren }) => <span class={`badge ${p.tone ?? "plain"}`}>{p.children}</span>;
+export const GroupLink = ({ id }: { id: string }) => <a href={href("group", { id })}>{named(id)}</a>;
+export const TopicLink = ({ name }: { name: string }) => <a href={href("topic", { name })}>{named(name)}</a>;
+export const Lines = ({ of }: { of: string[] }) => (
+  <>
+    {of.map((line) => (
+      <p key={line}>{shown(line)}</p>
+    ))}
+  </>
+);
+
+export function Title(p: { text: string; children?: ComponentChildren }) {
+  useEffect(() => {
+    document.title = `${p.text} · kraftside`;
+  }, [p.text]);
+  return (
+    <div class="title">
+      <h1>{p.text}</h1>
+      {p.children}
+    </div>
+  );
+}
+
+export const Card = (p: { title: string; children: ComponentChildren }) => (
+  <section class="card">
+    <h2>{p.title}</h2>
+    {p.children}
+  </section>
+);
+
+export type Completeness = Pick<api.Groups, "missing" | "loading">;
+
+export const lacks = (has: Partial<Completeness>) => Boolean(has.missing?.length || has.loading?.length);
+
+/** An answer, below what is wrong with it. */
+export function Answered<T extends Partial<Completeness>>(p: { answer: Answer<T>; children: (value: T) => ComponentChildren }) {
+  const { value, error } = p.answer;
+  return (
+    <>
+      {error && (
+        <p class="notice bad" role="alert">
+          {error instanceof Refusal ? shown(error.message) : "The sidecar does not answer"}. {value && "What you see is its last answer."}
+        </p>
+      )}
+      {value && lacks(value) && <Lacking {...value} />}
+      {value
+        ? p.children(value)
+        : !error && (
+            <p role="status" class="dim">
+              Loading…
+            </p>
+          )}
+    </>
+  );
+}
+
+function Lacking({ missing = [], loading = [] }: Partial<Completeness>) {
+  const lines = missing.map((m) => (m.broker < 0 ? m.error : `broker ${m.broker}: ${m.error}`));
+  if (loading.length) lines.unshift(`${count(loading.length, "partition")} of __consumer_offsets still loading`);
+  return (
+    <div class="notice warn" role="status">
+      <p>
+        <strong>Incomplete: groups may be missing here.</strong> <a href={href("sidecars")}>See the sidecars</a>
+      </p>
+      <Lines of={lines.slice(0, 3)} />
+    </div>
+  );
+}
+
+const rowsAtOnce = 100;
+
+/** On a narrow screen each row is a block, and each cell has the name of its column. */
+export function Table<T>(p: { label: string; rows: T[]; columns: Record<string, (row: T) => ComponentChildren>; empty?: string }) {
+  const [most, setMost] = useState(rowsAtOnce);
+  const columns = Object.entries(p.columns);
+  if (!p.rows.length) return <p class="dim">{p.empty ?? "None."}</p>;
+  return (
+    <>
+      <table aria-label={p.label}>
+        <thead>
+          <tr>
+            {columns.map(([name]) => (
+              <th key={name} scope="col">
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {p.rows.slice(0, most).map((row, i) => (
+            <tr key={i}>
+              {columns.map(([name, cell]) => (
+                <td key={name} data-column={name}>
+                  <div>{cell(row)}</div>
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {p.rows.length > most && (
+        <button type="button" onClick={() => setMost(2 * most)}>
+          Show more ({number(p.rows.length - most)} left)
+        </button>
+      )}
+    </>
+  );
+}
+
+/** The parameter q of the address. It changes when typing rests, since a sidecar may be asked for it. */
+export function Search({ label }: { label: string }) {
+  const [typed, setTyped] = useState<string>();
+  useEffect(() => {
+    if (typed === undefined) return;
+    const timer = setTimeout(() => {
+      amend({ q: typed || undefined, after: undefined });
+      setTyped(undefined);
+    }, 200);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={typed ?? param("q") ?? ""}
+      onInput={(e) => setTyped(e.currentTarget.value)}
+    />
+  );
+}
+
+const verdictTones: Record<string, Tone> = { match: "good", pending: "warn", stale: "warn", drift: "bad" };
+const stateTones: Record<string, Tone> = { Stable: "good", Empty: "plain" };
+
+export const Verdict = ({ of }: { of: string }) => <Badge tone={verdictTones[of]}>{of}</Badge>;
+export const State = ({ of }: { of: string }) => <Badge tone={stateTones[of] ?? "warn"}>{of}</Badge>;
+
+export const grows = (lag?: api.Lag) => lag?.state === "fallingBehind" || lag?.state === "stalled";
+
+export function Lag({ of }: { of?: api.Lag & { unknownPartitions?: number } }) {
+  if (!of) return <span class="dim">–</span>;
+  if (of.ageMs === null || of.messages === null) return <span class="dim">not known</span>;
+  const age = of.ageMs < second ? "0 s" : span(Math.round(of.ageMs / second) * second);
+  return (
+    <span>
+      {(of.maxAgeMs === null || of.unknownPartitions) && "at least "}
+      {age} <span class="dim">· {count(of.messages, "message")}</span>{" "}
+      {of.state !== "keepsUp" && <Badge tone={grows(of) ? "bad" : "warn"}>{spaced(of.state)}</Badge>}{" "}
+      {of.lost && <Badge tone="bad">{number(of.lost)} lost</Badge>}
+      {of.ahead && <Badge tone="warn">ahead of the log</Badge>}
+    </span>
+  );
+}
+
+/** Gives each of some racks a colour. Beyond six they come again, so the name is always beside it. */
+export function rackColours(racks: (string | null)[]): (rack: string | null | undefined) => string {
+  const sorted = [...new Set(racks.filter((rack) => rack !== null))].sort();
+  return (rack) => `chip ${rack == null ? "grey" : `hue${sorted.indexOf(rack) % 6}`}`;
+}

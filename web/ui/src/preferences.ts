@@ -1,0 +1,14 @@
+import { signal } from "@preact/signals";
+
+/** A switch that the browser remembers, where it lets pages store anything. */
+function remembered(name: string, otherwise: boolean) {
+  const on = signal(otherwise);
+  try {
+    on.value = (localStorage.getItem(name) ?? String(otherwise)) === "true";
+    on.subscribe((value) => (value === otherwise ? localStorage.removeItem(name) : localStorage.setItem(name, String(value))));
+  } catch {}
+  return on;
+}
+
+export const utc = remembered("kraftside.utc", false);
+export const dark = remembered("kraftside.dark", matchMedia("(prefers-color-scheme: dark)").matches);

@@ -1,0 +1,123 @@
+// Marks are links and no picture, so that keyboards and screen readers have them, too. Only lanes in sight are in the document.
+import { scaleTime, scaleUtc } from "d3-scale";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type * as api from "../api";
+import { lacks } from "../parts";
+import { utc } from "../preferences";
+import { stamp } from "../words";
+import { listen, type Move } from "./gestures";
+import { ChangeLane, Lane, laneHeight, type Scale } from "./lanes";
+import { type Change, type Mark, marksOf } from "./marks";
+import type { Period } from "./period";
+import { pointed } from "./tip";
+
+/** Lanes beyond each edge, so that Tab finds the next one. */
+const spare = 3;
+
+const scaleOf = ({ period, width }: Scale) => (utc.value ? scaleUtc : scaleTime)([period.from, period.to], [0, width]);
+
+export function Chart(p: { timeline: api.Timeline; changes: Change[]; chosen: Change[]; period: Period; move: Move }) {
+  const { lanes, now } = p.timeline;
+  const { chart, axis, width, top, height, measure } = useViewport(p.move);
+  const scale = { period: p.period, width };
+  const [first, end] = [Math.max(0, Math.floor(top / laneHeight) - spare), Math.ceil((top + height) / laneHeight) + spare];
+  const chosen = pointed.value?.changes ?? p.chosen;
+  const lit = useMemo(() => new Set(chosen.flatMap((c) => c.setOff.map((s) => s.rebalance.id))), [chosen]);
+  const flags = marksOf(p.changes, p.period, width);
+  return (
+    <section
+      class="chart"
+      ref={chart}
+      onScroll={measure}
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and takes the keys that move the time
+      tabIndex={0}
+      aria-label="Changes and rebalances over time"
+      aria-describedby="keys"
+    >
+      <div class="head">
+        <div class="axis" ref={axis} aria-hidden="true">
+          <Ticks {...scale} />
+        </div>
+        <ChangeLane marks={flags} chosen={chosen} />
+      </div>
+      <div class="lanes" style={{ height: `${Math.max(lanes.length, 1) * laneHeight}px` }}>
+        <svg aria-hidden="true" style={{ top: `${top}px`, height: `min(${height}px, 100% - ${top}px)` }}>
+          <Grid {...scale} timeline={p.timeline} />
+          <path class="links" d={links(chosen, flags, scale, top, (lane) => first <= lane && lane < end)} />
+        </svg>
+        <ol aria-label="Groups, the worst first">
+          {lanes.slice(first, end).map((lane, i) => (
+            <Lane key={lane.group} {...scale} lane={lane} index={first + i} of={lanes.length} now={now} lit={lit.size ? lit : undefined} />
+          ))}
+        </ol>
+        {!lanes.length && <p class="dim">{lacks(p.timeline) ? "No rebalance is known" : "No rebalance"} in this period.</p>}
+      </div>
+    </section>
+  );
+}
+
+/** Which part of the chart is in sight. */
+function useViewport(move: Move) {
+  const chart = useRef<HTMLElement>(null);
+  const axis = useRef<HTMLDivElement>(null);
+  const [size, setSize] = useState({ width: 0, top: 0, height: 0 });
+  const [measure] = useState(
+    () => () =>
+      setSize({ width: axis.current?.clientWidth ?? 0, top: chart.current?.scrollTop ?? 0, height: chart.current?.clientHeight ?? 0 }),
+  );
+  useLayoutEffect(() => {
+    if (!chart.current || !axis.current) return;
+    const [observer, stop] = [new ResizeObserver(measure), listen(chart.current, axis.current, move)];
+    observer.observe(chart.current);
+    measure(); // before the first picture
+    return () => {
+      observer.disconnect();
+      stop();
+    };
+  }, [move, measure]);
+  return { chart, axis, measure, ...size };
+}
+
+const ticksOf = (scale: Scale) => scaleOf(scale).ticks(Math.max(2, scale.width / 130));
+
+function Ticks(scale: Scale) {
+  const [x, ticks] = [scaleOf(scale), ticksOf(scale)];
+  const digits = ticks.some((t) => t.getMilliseconds()) ? 23 : ticks.some((t) => t.getSeconds()) ? 19 : 16;
+  const label = (time: string) => (time.endsWith("00:00:00.000") ? time.slice(0, 10) : time.slice(11, digits));
+  return (
+    <>
+      {ticks.map((t) => (
+        <span key={+t} style={{ left: `${x(t)}px` }}>
+          {label(stamp(+t))}
+        </span>
+      ))}
+    </>
+  );
+}
+
+/** Time that the answer is not about is shaded: the future, and what dragging brings into sight. */
+function Grid({ timeline, ...scale }: Scale & { timeline: api.Timeline }) {
+  const x = scaleOf(scale).clamp(true);
+  const end = x(Math.min(Date.parse(timeline.until), Date.parse(timeline.now)));
+  return (
+    <>
+      <rect width={x(Date.parse(timeline.since))} height="100%" />
+      <rect x={end} width={scale.width - end} height="100%" />
+      {ticksOf(scale).map((t) => (
+        <line key={+t} x1={x(t)} x2={x(t)} y2="100%" />
+      ))}
+    </>
+  );
+}
+
+/** A path from each change down and over to the rebalances that it set off. */
+function links(changes: Change[], flags: Mark<Change>[], scale: Scale, top: number, inSight: (lane: number) => boolean): string {
+  const x = scaleOf(scale).clamp(true);
+  const paths = changes.flatMap((c) => {
+    const from = 1 + (flags.find((f) => f.from <= c.from && c.to <= f.to)?.left ?? x(c.from));
+    return c.setOff
+      .filter((s) => inSight(s.lane))
+      .map((s) => `M${from},0V${(s.lane + 0.5) * laneHeight - top}H${x(Date.parse(s.rebalance.from))}`);
+  });
+  return paths.join("");
+}

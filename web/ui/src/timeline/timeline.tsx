@@ -1,0 +1,166 @@
+import type { ComponentChildren } from "preact";
+import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { amend, here, href, param } from "../address";
+import type * as api from "../api";
+import { useAnswer } from "../live";
+import { Answered, Card, Search, Table } from "../parts";
+import { ask, containing } from "../server";
+import { count, dated, named, second } from "../words";
+import { families } from "./causes";
+import { Chart } from "./chart";
+import type { Move } from "./gestures";
+import { type Change, changesOf, mostFirst } from "./marks";
+import { fixed, following, inAddress, inQuestion, moved, type Period, zoomed } from "./period";
+import { effectOf, leave, summaryOf, Tip } from "./tip";
+
+interface Props {
+  /** Without one it is of all groups. */
+  group?: string;
+  /** What a view shows below the chart. */
+  children: (timeline: api.Timeline, changes: Change[]) => ComponentChildren;
+}
+
+export function Timeline(p: Props) {
+  const question = { ...inQuestion(), group: p.group, match: containing(param("q")) };
+  const answer = useAnswer([question], () => ask<api.Timeline>("timeline", question));
+  return <Answered answer={answer}>{(timeline) => <Loaded {...p} timeline={timeline} />}</Answered>;
+}
+
+function Loaded({ timeline, group, children }: Props & { timeline: api.Timeline }) {
+  const changes = useMemo(() => changesOf(timeline), [timeline]);
+  const [from = NaN, to = NaN] = param("changes")?.split("-").map(Number) ?? [];
+  const chosen = useMemo(() => changes.filter((c) => from <= c.from && c.to <= to), [changes, from, to]);
+  return (
+    <>
+      <Movable timeline={timeline} changes={changes} chosen={chosen} searches={group === undefined} />
+      <Legend />
+      <Omitted {...timeline} />
+      <Tip />
+      {chosen.length > 0 && <Chosen changes={chosen} />}
+      {children(timeline, changes)}
+    </>
+  );
+}
+
+/** While the period moves, only this is drawn again. The address follows when it rests, and with it the question. */
+function Movable({ searches, ...p }: { timeline: api.Timeline; changes: Change[]; chosen: Change[]; searches: boolean }) {
+  const [moving, setMoving] = useState<Period>();
+  const period = moving ?? fixed() ?? following(p.timeline);
+  const shown = useRef(period);
+  shown.current = period;
+  const move: Move = useCallback((change) => {
+    leave();
+    setMoving((last) => change(last ?? shown.current));
+  }, []);
+  useEffect(() => {
+    if (!moving) return;
+    const timer = setTimeout(() => {
+      amend(inAddress(moving));
+      setMoving(undefined);
+    }, 300);
+    return () => clearTimeout(timer);
+  }, [moving]);
+  return (
+    <>
+      <div class="controls">
+        <Periods period={period} move={move} />
+        {searches && <Search label="Find a group" />}
+        <span class="dim period">
+          {dated(period.from)} to {fixed() || moving ? dated(period.to) : "now"}
+        </span>
+      </div>
+      <Chart {...p} period={period} move={move} />
+    </>
+  );
+}
+
+function Periods({ period, move }: { period: Period; move: Move }) {
+  const lasting = (last?: string) => here({ last, from: undefined, to: undefined });
+  return (
+    <>
+      <nav class="buttons" aria-label="Period until now">
+        {["15m", "1h", "6h", "24h", "7d"].map((last) => (
+          <a key={last} href={lasting(last)} aria-current={!fixed() && param("last") === last}>
+            {last}
+          </a>
+        ))}
+        <a
+          href={lasting(fixed() ? `${Math.max(60, Math.round((period.to - period.from) / second))}s` : param("last"))}
+          aria-current={!fixed()}
+        >
+          Now
+        </a>
+      </nav>
+      <div class="buttons">
+        <button type="button" aria-label="Earlier" onClick={() => move((p) => moved(p, -0.5))}>
+          ←
+        </button>
+        <button type="button" aria-label="Zoom out" onClick={() => move((p) => zoomed(p, 2))}>
+          −
+        </button>
+        <button type="button" aria-label="Zoom in" onClick={() => move((p) => zoomed(p, 0.5))}>
+          +
+        </button>
+        <button type="button" aria-label="Later" onClick={() => move((p) => moved(p, 0.5))}>
+          →
+        </button>
+      </div>
+    </>
+  );
+}
+
+const Legend = () => (
+  <p class="legend">
+    <span>
+      <i class="flag strong" /> change that set something off
+    </span>
+    {families.map((f) => (
+      <span key={f.name}>
+        <i class={`bar ${f.hue}`} /> {f.name}
+      </span>
+    ))}
+    <span>
+      <i class="bar grey open" /> open
+    </span>
+    <span id="keys">Drag or ← → to move; Ctrl and wheel, pinch or + − to zoom</span>
+  </p>
+);
+
+function Omitted({ moreLanes, moreChanges, countedSince }: api.Timeline) {
+  const all = [
+    moreLanes && `${count(moreLanes, "group")} or more with less harm`,
+    moreChanges && count(moreChanges, "change"),
+    countedSince && `counts of older rebalances before ${dated(countedSince)}`,
+  ].filter(Boolean);
+  return all.length ? <p class="notice warn">Left out: {all.join("; ")}. Choose a shorter period, or find a group.</p> : null;
+}
+
+const namedAtMost = 30;
+
+const Chosen = ({ changes }: { changes: Change[] }) => (
+  <Card title="Chosen changes">
+    <Table
+      label="Chosen changes"
+      rows={mostFirst(changes)}
+      columns={{
+        Time: (c) => dated(c.from),
+        Change: summaryOf,
+        Offset: (c) => c.offset,
+        Effect: (c) => (
+          <>
+            {effectOf(c) || <span class="dim">none of the rebalances shown</span>}
+            <div class="wrap">
+              {c.setOff.slice(0, namedAtMost).map(({ group, rebalance: { id } }) => (
+                <a key={id} href={href("rebalance", { group, id })}>
+                  {named(group)}
+                </a>
+              ))}
+              {c.setOff.length > namedAtMost && "…"}
+            </div>
+          </>
+        ),
+      }}
+    />
+    <a href={here({ changes: undefined })}>Close</a>
+  </Card>
+);

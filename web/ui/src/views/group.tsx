@@ -1,0 +1,172 @@
+import { href, param } from "../address";
+import type * as api from "../api";
+import { useAnswer } from "../live";
+import { Answered, Badge, Card, Lag, Lines, State, Table, Title, TopicLink } from "../parts";
+import { ask, explain } from "../server";
+import { Timeline } from "../timeline/timeline";
+import { callers, dated, host, named, number, partitions, shown, spaced, span } from "../words";
+import { epochWord } from "./rebalance";
+
+export function Group() {
+  const id = param("id") ?? "";
+  const answer = useAnswer([id], () => explain(id));
+  const g = answer.value?.group;
+  return (
+    <>
+      <Title text={named(id)}>{g && <Standing {...g} />}</Title>
+      <Answered answer={answer}>
+        {({ words, rebalance }) => (
+          <>
+            {words.sentence && (
+              <p class="sentence">
+                {shown(words.sentence)} {rebalance && <a href={href("rebalance", { group: id, id: rebalance.id })}>Details</a>}
+              </p>
+            )}
+            {words.remarks.length > 0 && (
+              <div class="notice warn">
+                <Lines of={words.remarks} />
+              </div>
+            )}
+            {g && <Facts g={g} words={words} />}
+            <Timeline group={id}>
+              {({ lanes: [lane] }) => (
+                <>
+                  {g && <Members {...g} />}
+                  {lane && <Rebalances {...lane} />}
+                </>
+              )}
+            </Timeline>
+          </>
+        )}
+      </Answered>
+    </>
+  );
+}
+
+const Standing = (g: api.Group) => (
+  <>
+    <State of={g.state} />
+    <Badge>{g.type} group</Badge>
+    <Badge>
+      {epochWord(g.type)} {g.epoch}
+    </Badge>
+    <Badge>{g.coordinator === null ? "no coordinator" : `coordinator: broker ${g.coordinator}`}</Badge>
+    {g.classic?.generationAt && !g.classic.rebalancing && <span class="dim">as of {dated(g.classic.generationAt)}</span>}
+  </>
+);
+
+const Facts = ({ g, words }: { g: api.Group; words: api.Words }) => (
+  <div class="cards">
+    <Card title="Verdict on its hash">
+      <Lines of={words.verdict} />
+      {g.metadataHash.since && <ChangeAt time={g.metadataHash.since} group={g.group} />}
+    </Card>
+    <Card title="Topics and lag">
+      <p class="wrap">
+        {g.subscribedTopics.map((name) => (
+          <TopicLink key={name} name={name} />
+        ))}
+      </p>
+      {words.lag.length ? (
+        <Lines of={words.lag} />
+      ) : (
+        <p class="dim">No lag is known: it has committed nothing, or no sidecar reads end offsets.</p>
+      )}
+    </Card>
+  </div>
+);
+
+/** A verdict holds since the time of a record of the metadata log. */
+function ChangeAt({ time, group }: { time: string; group: string }) {
+  const { value } = useAnswer([time], () => ask<api.Timeline>("timeline", { since: time, until: time, group }), "once");
+  const change = value?.changes.find((c) => c.timestamp === time);
+  return change ? (
+    <p>
+      <strong>What changed then:</strong> {shown(change.summary)}
+    </p>
+  ) : null;
+}
+
+const labelled = (parts: Record<string, string | undefined>) =>
+  Object.entries(parts)
+    .flatMap(([label, text]) => (text ? `${label} ${text}`.trim() : []))
+    .join("; ");
+const tasks = (t: api.Tasks) => labelled({ active: partitions(t.active), standby: partitions(t.standby), "warm-up": partitions(t.warmup) });
+
+function holdings(m: api.Member): string {
+  const [has, target] = m.streams
+    ? [tasks(m.streams.assigned), tasks(m.streams.target)]
+    : [partitions(m.assigned), partitions(m.target ?? m.assigned)];
+  return labelled({
+    "": has || "nothing",
+    "has to give up": m.streams ? tasks(m.streams.pendingRevocation) : partitions(m.pendingRevocation),
+    "is to have": target === has ? "" : target || "nothing",
+    "runs connector": m.classic?.connectors?.map(shown).join(", "),
+    "standby or warm-up": partitions(m.classic?.standbyTasks),
+  });
+}
+
+function Members({ members, lag }: api.Group) {
+  const call = callers(members);
+  return (
+    <>
+      <Card title="Members">
+        <Table
+          label="Members"
+          rows={members}
+          columns={{
+            Member: (m) => (
+              <>
+                {call(m.memberId)} <small>{shown(m.memberId)}</small>
+              </>
+            ),
+            Host: (m) => host(m.clientHost),
+            Rack: (m) => shown(m.rackId ?? "–"),
+            State: (m) => m.state ?? "–",
+            Has: holdings,
+          }}
+        />
+      </Card>
+      {lag?.partitions && (
+        <Card title="Lag by partition">
+          <Table
+            label="Lag by partition"
+            rows={lag.partitions}
+            columns={{
+              Partition: (p) => (
+                <>
+                  <TopicLink name={p.topic} /> {p.partition}
+                </>
+              ),
+              Member: (p) => p.members.map(call).join(", ") || "nobody",
+              Committed: (p) => number(p.committedOffset),
+              End: (p) => number(p.endOffset),
+              Lag: (p) => (
+                <>
+                  <Lag of={p} /> <small>{spaced(p.note ?? "")}</small>
+                </>
+              ),
+            }}
+          />
+        </Card>
+      )}
+    </>
+  );
+}
+
+const Rebalances = ({ group, rebalances }: api.Lane) => (
+  <Card title="Rebalances in this period">
+    <Table
+      label="Rebalances"
+      rows={rebalances.toReversed()}
+      empty="Only their number is kept."
+      columns={{
+        Time: (r) => <a href={href("rebalance", { group, id: r.id })}>{dated(r.from)}</a>,
+        Epoch: (r) => r.epoch,
+        Cause: (r) => spaced(r.cause),
+        Took: (r) => (!r.until ? "open" : r.until === r.from ? "–" : span(Date.parse(r.until) - Date.parse(r.from))),
+        "Not read for": (r) => (r.unreadMs ? span(r.unreadMs) : "–"),
+      }}
+    />
+  </Card>
+);

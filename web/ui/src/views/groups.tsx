@@ -1,0 +1,93 @@
+import { amend, param } from "../address";
+import type * as api from "../api";
+import { useAnswer } from "../live";
+import { Answered, GroupLink, grows, Lag, Search, State, Table, Title, Verdict } from "../parts";
+import { askAll } from "../server";
+import { count, hour, minute, number, second, shown, spaced } from "../words";
+
+const ages = { "over 10 s": 10 * second, "over 1 min": minute, "over 10 min": 10 * minute, "over 1 h": hour };
+
+const protocolOf = (g: api.Summary) => [g.protocolType, g.assignor].flatMap((word) => word || []);
+
+/** The words by which each filter finds a group. Its name in lower case is a parameter of the address. */
+const filters: Record<string, (g: api.Summary) => string[]> = {
+  Type: (g) => [g.type],
+  Protocol: protocolOf,
+  State: (g) => [g.state],
+  Verdict: (g) => [g.verdict],
+  Lag: (g) => Object.entries(ages).flatMap(([word, ms]) => ((g.lag?.ageMs ?? 0) > ms ? word : [])),
+  Trend: (g) => (g.lag ? [grows(g.lag) ? "grows" : spaced(g.lag.state)] : []),
+};
+
+function selected(groups: api.Summary[]): api.Summary[] {
+  const text = param("q")?.toLowerCase() ?? "";
+  let rest = groups.filter((g) => g.group.toLowerCase().includes(text));
+  for (const [name, wordsOf] of Object.entries(filters)) {
+    const wanted = param(name.toLowerCase())?.split(",");
+    if (wanted) rest = rest.filter((g) => wordsOf(g).some((word) => wanted.includes(word)));
+  }
+  // The lag of groups that keep up changes all the time, and would make rows jump.
+  const age = ({ lag }: api.Summary) => (lag && lag.state !== "keepsUp" && !lag.dormant ? (lag.ageMs ?? 0) : 0);
+  return rest.sort((a, b) => age(b) - age(a));
+}
+
+export const useSummaries = () => useAnswer([], () => askAll<api.Groups>("summaries"));
+
+export function Groups() {
+  const answer = useSummaries();
+  return (
+    <>
+      <Title text="Groups" />
+      <Answered answer={answer}>{(all) => <List {...all} />}</Answered>
+    </>
+  );
+}
+
+function List({ groups }: api.Groups) {
+  const rows = selected(groups);
+  return (
+    <>
+      <div class="controls">
+        <Search label="Find a group" />
+        {Object.entries(filters).map(([name, wordsOf]) => (
+          <Filter key={name} name={name} words={groups.flatMap(wordsOf)} />
+        ))}
+      </div>
+      <p class="dim" role="status">
+        {number(rows.length)} of {count(groups.length, "group")}; those that are behind come first.
+      </p>
+      <div class="card">
+        <Table
+          label="Groups"
+          rows={rows}
+          columns={{
+            Group: (g) => <GroupLink id={g.group} />,
+            Type: (g) => g.type,
+            Protocol: (g) => shown(protocolOf(g).join(", ")) || "–",
+            State: (g) => <State of={g.state} />,
+            Members: (g) => number(g.members),
+            Coordinator: (g) => (g.coordinator === null ? "none" : `broker ${g.coordinator}`),
+            Verdict: (g) => <Verdict of={g.verdict} />,
+            Lag: (g) => <Lag of={g.lag} />,
+          }}
+        />
+      </div>
+    </>
+  );
+}
+
+function Filter({ name, words }: { name: string; words: string[] }) {
+  const chosen = param(name.toLowerCase()) ?? "";
+  return (
+    <label>
+      {name}
+      <select value={chosen} onChange={(e) => amend({ [name.toLowerCase()]: e.currentTarget.value || undefined })}>
+        {[...new Set(["", ...words, chosen])].map((word) => (
+          <option key={word} value={word}>
+            {shown(word) || "any"}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}

@@ -1,0 +1,143 @@
+// What a rebalance did to members: for how long, and with which partitions.
+import { scaleLinear } from "d3-scale";
+import type * as api from "../api";
+import { Badge, Table } from "../parts";
+import { type Assignment, callers, host, partitions, ranges, shown, spaced, span } from "../words";
+
+/** The partitions of one assignment that another lacks. */
+function without(all: Assignment | null, others: Assignment | null): string {
+  const known = new Map(Object.entries(others ?? {}));
+  const rest = Object.entries(all ?? {}).map(([topic, numbers]) => [topic, numbers.filter((n) => !known.get(topic)?.includes(n))] as const);
+  return partitions(Object.fromEntries(rest.filter(([, numbers]) => numbers.length)));
+}
+
+interface Row {
+  name: string;
+  detail: string;
+  from: number;
+  /** null: it did not end in this rebalance. */
+  to: number | null;
+  hue: string;
+  did: string;
+}
+
+function memberRow(m: api.RebalanceMember, r: api.Rebalance, from: number, call: (id: string) => string): Row {
+  const row = { name: call(m.memberId), detail: host(m.clientHost), from, to: m.reconciledAt ? Date.parse(m.reconciledAt) : null };
+  if (!r.targetAt) return { ...row, hue: "grey", did: "no target assignment" };
+  if (!m.after) return { ...row, to: from, hue: "grey", did: "left" };
+  const [revoked, assigned] = [without(m.before, m.after), without(m.after, m.before)];
+  const waited = m.waitedFor.map((w) => call(w.memberId)).join(", ");
+  const [revoke, wait, assign] = m.reconciledAt ? ["revoked", "waited for", "assigned"] : ["to revoke", "waiting for", "to get"];
+  const did = [revoked && `${revoke} ${revoked}`, waited && `${wait} ${waited}`, assigned && `${assign} ${assigned}`].filter(Boolean);
+  return { ...row, hue: waited ? "hue3" : revoked ? "hue1" : "hue2", did: did.join("; ") || "kept what it had" };
+}
+
+const pauseRow = (p: api.Pause): Row => ({
+  name: "not read",
+  detail: partitions(p.partitions),
+  from: Date.parse(p.from),
+  to: p.until ? Date.parse(p.until) : null,
+  hue: "hue4",
+  did: spaced(p.reason),
+});
+
+const endOf = (m: api.RebalanceMember) => (m.after ? (m.durationMs ?? Number.MAX_VALUE) : -1);
+
+export function Gantt({ r, now }: { r: api.Rebalance; now: string }) {
+  // The log of a classic group has only the end.
+  const begin = r.completedAt && r.durationMs ? Date.parse(r.completedAt) - r.durationMs : Date.parse(r.startedAt);
+  const call = callers(r.members);
+  const members = r.members.toSorted((a, b) => endOf(b) - endOf(a));
+  const rows = [...members.map((m) => memberRow(m, r, begin, call)), ...(r.pauses ?? []).map(pauseRow)];
+  const end = Math.max(begin + 1, ...rows.map((row) => row.to ?? 0), r.completedAt || r.supersededBy ? 0 : Date.parse(now));
+  const x = scaleLinear([Math.min(begin, ...rows.map((row) => row.from)), end], [0, 100]);
+  const timed = (row: Row) => row.to !== row.from || r.type !== "classic";
+  return (
+    <div class="gantt">
+      {r.type === "classic" ? (
+        <p class="dim">The log of a classic group has only the end of a rebalance, and no time of each member.</p>
+      ) : (
+        <Slowest member={members[0]} call={call} />
+      )}
+      <Table
+        label="Members over time"
+        rows={rows}
+        columns={{
+          Who: (row) => (
+            <>
+              {row.name} <small>{row.detail}</small>
+            </>
+          ),
+          When: (row) => (
+            <div class="span">
+              <span
+                class={`bar ${row.hue}${row.to === null ? " open" : ""}`}
+                style={{ marginLeft: `${x(row.from)}%`, width: `${x(row.to ?? end) - x(row.from)}%` }}
+              />
+            </div>
+          ),
+          Took: (row) => (row.to === null ? "not done" : timed(row) ? span(row.to - row.from) : "–"),
+          What: (row) => row.did,
+        }}
+      />
+    </div>
+  );
+}
+
+/** Who was done last may only have waited. Then it says for whom. */
+function Slowest({ member, call }: { member?: api.RebalanceMember; call: (id: string) => string }) {
+  if (!member?.durationMs) return null;
+  const kept = member.waitedFor.map((w) => `${call(w.memberId)} to give up ${partitions(w.partitions)}`).join(", and for ");
+  return (
+    <p>
+      <Badge tone="warn">slowest</Badge> <strong>{call(member.memberId)}</strong> was done after {span(member.durationMs)}
+      {kept && `: it waited for ${kept}`}.
+    </p>
+  );
+}
+
+interface Move {
+  topic: string;
+  partition: number;
+  before: string[];
+  after: string[];
+}
+
+/** The partitions whose members changed. In a share group each may have several. */
+function movesOf(members: api.RebalanceMember[]): Move[] {
+  const all = new Map<string, Move>();
+  const note = (m: api.RebalanceMember, side: "before" | "after") => {
+    for (const [topic, numbers] of Object.entries(m[side] ?? {})) {
+      for (const partition of numbers) {
+        const move = all.get(`${partition} ${topic}`) ?? { topic, partition, before: [], after: [] };
+        move[side].push(m.memberId);
+        all.set(`${partition} ${topic}`, move);
+      }
+    }
+  };
+  for (const m of members) {
+    note(m, "before");
+    note(m, "after");
+  }
+  return [...all.values()].filter((move) => String(move.before) !== String(move.after));
+}
+
+export function Moves({ members, targetAt, type, protocolType }: api.Rebalance) {
+  if (!targetAt) return <p class="dim">It has no target assignment.</p>;
+  const call = callers(members);
+  const names = (ids: string[] = []) => ids.map(call).join(", ") || <span class="dim">nobody</span>;
+  const alike = Map.groupBy(movesOf(members), (m) => JSON.stringify([m.topic, m.before, m.after]));
+  return (
+    <Table
+      label="Moves"
+      rows={[...alike.values()]}
+      empty="Nothing: every member kept what it had."
+      columns={{
+        [type === "streams" || protocolType === "connect" ? "Tasks" : "Partitions"]: (all) =>
+          `${shown(all[0]?.topic ?? "")} ${ranges(all.map((m) => m.partition))}`,
+        From: ([m]) => names(m?.before),
+        To: ([m]) => names(m?.after),
+      }}
+    />
+  );
+}

@@ -1,0 +1,46 @@
+// A plan is in the address, so a link has all of it and the sidecar keeps nothing. A long one is compressed.
+import { href } from "../address";
+import type * as api from "../api";
+import { Refusal } from "../server";
+
+/** What a sidecar takes. */
+const maxBytes = 4 << 20;
+const readable = 400;
+const tooLarge = () => new Refusal(413, "The plan has more than 4 MiB: ask for its parts");
+
+export async function addressOf(plan: api.Change[]): Promise<string> {
+  const text = JSON.stringify(plan);
+  if (text.length <= readable) return href("whatif", { plan: plan.length ? text : undefined });
+  if (text.length > maxBytes) throw tooLarge();
+  const packed = await new Response(new Blob([text]).stream().pipeThrough(new CompressionStream("deflate"))).arrayBuffer();
+  return href("whatif", { plan: btoa(Array.from(new Uint8Array(packed), (byte) => String.fromCharCode(byte)).join("")) });
+}
+
+export async function planOf(parameter = "[]"): Promise<api.Change[]> {
+  try {
+    const plan: api.Change[] = JSON.parse(parameter.startsWith("[") ? parameter : await unpack(parameter));
+    if (plan.every((change) => typeof change.kind === "string")) return plan;
+  } catch {} // however it is broken, the same helps
+  throw new Refusal(400, "This link has no plan that can be read: it may have been cut off");
+}
+
+function unpack(text: string): Promise<string> {
+  let bytes = 0;
+  const limit = new TransformStream<Uint8Array>({
+    transform(chunk, out) {
+      bytes += chunk.length;
+      if (bytes > maxBytes) throw tooLarge();
+      out.enqueue(chunk);
+    },
+  });
+  const packed = new Blob([Uint8Array.from(atob(text), (c) => c.charCodeAt(0))]);
+  return new Response(packed.stream().pipeThrough(new DecompressionStream("deflate")).pipeThrough(limit)).text();
+}
+
+/** The sidecar reads the text, as it reads a file of the command line. PowerShell writes UTF-16. */
+export async function reassignment(file: File): Promise<api.Change> {
+  if (file.size > maxBytes) throw tooLarge();
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = bytes[0] === 0xff || bytes[1] === 0 ? "utf-16le" : bytes[0] === 0xfe || bytes[0] === 0 ? "utf-16be" : "utf-8";
+  return { kind: "reassign", plan: new TextDecoder(encoding).decode(bytes) };
+}

@@ -1,0 +1,205 @@
+import { href, param } from "../address";
+import type * as api from "../api";
+import { useAnswer } from "../live";
+import { Answered, Badge, Card, Lines, rackColours, Table, Title, TopicLink } from "../parts";
+import { explain } from "../server";
+import { clock, dated, minute, named, shown, span, stamp } from "../words";
+import { Gantt, Moves } from "./members";
+
+export function Rebalance() {
+  const [group, id, epoch] = [param("group") ?? "", param("id"), param("epoch")];
+  const answer = useAnswer([group, id, epoch], () => explain(group, id, epoch));
+  const r = answer.value?.rebalance;
+  return (
+    <>
+      <Title text={`Rebalance of ${named(group)}`}>{r && <Standing {...r} />}</Title>
+      <Answered answer={answer}>{(e) => (r ? <Explained {...e} r={r} /> : <p>No rebalance of it is known.</p>)}</Answered>
+    </>
+  );
+}
+
+export const epochWord = (type: string) => (type === "classic" ? "generation" : "epoch");
+
+const Standing = (r: api.Rebalance) => (
+  <>
+    <Badge>
+      {epochWord(r.type)} {r.epoch}
+    </Badge>
+    <Badge>{dated(r.startedAt)}</Badge>
+    {r.durationMs !== null && <Badge>took {span(r.durationMs)}</Badge>}
+    {r.supersededBy !== null ? (
+      <Badge>
+        {epochWord(r.type)} {r.supersededBy} came before it was done
+      </Badge>
+    ) : (
+      !r.completedAt && <Badge tone="warn">open</Badge>
+    )}
+  </>
+);
+
+function Explained({ r, words, episode, traceUrl, now }: api.Explanation & { r: api.Rebalance }) {
+  const at = Date.parse(r.startedAt);
+  return (
+    <>
+      <p class="sentence">{shown(words.sentence)}</p>
+      <p class="wrap">
+        <a href={href("group", { id: r.group })}>The group</a>
+        <a href={href("", { from: at - 2 * minute, to: at + minute })}>What else happened then</a>
+        {traceUrl ? (
+          <a href={traceUrl} rel="noreferrer">
+            Its trace
+          </a>
+        ) : (
+          r.traceId && (
+            <span class="dim">
+              trace <code>{r.traceId}</code>
+            </span>
+          )
+        )}
+      </p>
+      <Why {...r} />
+      <Card title="Members">
+        <Gantt r={r} now={now} />
+        {!r.completedAt && <Lines of={words.members} />}
+      </Card>
+      <div class="cards">
+        <Card title="What moved">
+          <Moves {...r} />
+        </Card>
+        {words.cost.length > 0 && (
+          <Card title="What it cost">
+            <Lines of={words.cost} />
+          </Card>
+        )}
+        {r.hash && <Hash {...r.hash} />}
+      </div>
+      {episode && episode.steps.length > 1 && <Steps {...episode} r={r} />}
+    </>
+  );
+}
+
+function Why({ causes, moreCauses, settled }: api.Rebalance) {
+  const colour = rackColours(causes.flatMap((c) => (c.field === "racks" ? [...c.before, ...c.after] : [])));
+  const racks = (all: string[]) => (
+    <div class="chips">
+      {all.length
+        ? all.map((rack, i) => (
+            <span key={i} class={colour(rack)}>
+              {named(rack)}
+            </span>
+          ))
+        : "none"}
+    </div>
+  );
+  return (
+    <Card title="Why">
+      {!settled && <p>Not known yet: the metadata log has to be read further.</p>}
+      {[...Map.groupBy(causes, (c) => c.summary).values()].map(
+        (alike) =>
+          alike[0] && (
+            <div class="cause" key={alike[0].summary}>
+              <Cause {...alike[0]} evidence={alike.flatMap((c) => c.evidence)} />
+              {alike[0].field === "racks" && (
+                <Table
+                  label="Racks of the partitions"
+                  rows={alike}
+                  columns={{
+                    Partition: (c) => (
+                      <>
+                        <TopicLink name={c.topic ?? ""} /> {c.partition}
+                      </>
+                    ),
+                    "Racks before": (c) => racks(c.before),
+                    "Racks after": (c) => racks(c.after),
+                  }}
+                />
+              )}
+            </div>
+          ),
+      )}
+      {moreCauses && <p>And {moreCauses} more.</p>}
+    </Card>
+  );
+}
+
+const Cause = (c: api.Cause) => (
+  <div>
+    <p>
+      <strong>{shown(c.summary)}</strong> <Badge tone={c.confidence === "certain" ? "good" : "warn"}>{c.confidence}</Badge>
+    </p>
+    {c.reason && <p>{shown(c.reason)}</p>}
+    {c.kind !== "metadata" && c.before.length + c.after.length > 0 && (
+      <p>{shown(`${c.before.join(" ") || "none"} → ${c.after.join(" ") || "none"}`)}</p>
+    )}
+    <Records of={c.evidence} />
+    {c.trigger && (
+      <>
+        <p>Set off when {shown(c.trigger.summary)}</p>
+        <Records of={c.trigger.evidence} />
+      </>
+    )}
+    {c.advice && <Advice text={c.advice} />}
+  </div>
+);
+
+const Advice = ({ text }: { text: string }) => (
+  <p class="notice plain">
+    <strong>What helps:</strong> {shown(text)}
+  </p>
+);
+
+function Records({ of }: { of: api.Evidence[] }) {
+  const line = (e: api.Evidence) =>
+    [e.record, `${e.log} offset ${e.offset}`, e.timestamp && stamp(e.timestamp), e.detail].filter(Boolean).join(" · ");
+  return (
+    <ul class="records" aria-label="Records">
+      {[...new Set(of.map(line))].map((text) => (
+        <li key={text}>{shown(text)}</li>
+      ))}
+    </ul>
+  );
+}
+
+const Hash = (h: api.HashChange) => (
+  <Card title="Hash">
+    <dl>
+      <dt>before</dt>
+      <dd>
+        <code>{h.before ?? "none"}</code>
+      </dd>
+      <dt>after</dt>
+      <dd>
+        <code>{h.after}</code>
+      </dd>
+      <dt>computed</dt>
+      <dd>
+        {h.computed === h.after ? (
+          <Badge tone="good">the same</Badge>
+        ) : (
+          <>
+            <code>{h.computed}</code> {h.verdict} {h.reason}
+          </>
+        )}
+      </dd>
+    </dl>
+  </Card>
+);
+
+const Steps = ({ steps, advice, r }: api.Episode & { r: api.Rebalance }) => (
+  <Card title="Rebalances that belong together">
+    <Table
+      label="Steps"
+      rows={steps}
+      columns={{
+        Rebalance: (s) => (
+          <a href={href("rebalance", { group: r.group, id: s.id })} aria-current={s.id === r.id}>
+            {epochWord(r.type)} {s.epoch}
+          </a>
+        ),
+        Time: (s) => clock(s.startedAt),
+        Why: (s) => shown(s.cause ?? "not known yet") + (s.confidence === "likely" ? " (likely)" : ""),
+      }}
+    />
+    {advice && <Advice text={advice} />}
+  </Card>
+);

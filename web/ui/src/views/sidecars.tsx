@@ -1,0 +1,163 @@
+import type * as api from "../api";
+import type { Answer } from "../live";
+import { Answered, Badge, Card, Table, Title, type Tone } from "../parts";
+import { count, dated, number, ranges, shown, span } from "../words";
+
+export const places = (p: api.PartitionCount) =>
+  shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
+  (p.count > p.first.length ? ` and ${count(p.count - p.first.length, "other")}` : "");
+
+/** What is wrong with the cluster itself. */
+export function troubles(h?: api.Health): { tone: Tone; what: string; detail: string }[] {
+  if (!h) return [];
+  const of = (tone: Tone, p: api.PartitionCount, what: string) =>
+    p.count ? [{ tone, what: `${count(p.count, "partition")} ${what}`, detail: places(p) }] : [];
+  return [
+    ...h.brokersDown.map((b) => ({
+      tone: "bad" as const,
+      what: `broker ${b.broker} is down`,
+      detail: b.since ? `since ${dated(b.since)}` : "",
+    })),
+    ...of("bad", h.leaderless, "without leader"),
+    ...of("bad", h.underMinIsr, "under min.insync.replicas"),
+    ...of("bad", h.offlineDirectory, "in an offline directory"),
+    ...of("warn", h.underReplicated, "under-replicated"),
+    ...of("warn", h.reassignmentWaits, "waiting to be moved"),
+  ];
+}
+
+export const Sidecars = ({ status }: { status: Answer<api.Status> }) => (
+  <>
+    <Title text="Sidecars" />
+    <Answered answer={status}>
+      {(s) => (
+        <>
+          <Card title="Who answers">
+            <Who {...s} />
+          </Card>
+          <div class="cards">
+            <Cluster {...s} />
+            <Asked {...s} />
+          </div>
+        </>
+      )}
+    </Answered>
+  </>
+);
+
+type Row = Partial<api.PeerStatus> & { name: string };
+
+function rowsOf(s: api.Status): Row[] {
+  const own = s.groups.partitions.filter((p) => p.role === "answers");
+  const advice =
+    "see whether the broker and its sidecar run, and whether sidecars can reach each other (peers.address, network policies, tokens)";
+  return [
+    ...s.missing.map((m) => ({
+      name: m.broker < 0 ? "no broker" : `broker ${m.broker}`,
+      host: m.host,
+      reasons: [{ what: m.error, do: advice }],
+    })),
+    {
+      name: s.nodeId === null ? "whole cluster" : `broker ${s.nodeId}`,
+      host: "the one you ask",
+      ready: s.ready,
+      reasons: s.reasons,
+      version: s.version,
+      lagMs: s.metadata.lagMs,
+      counts: s.groups.counts,
+      answers: own.map((p) => p.partition),
+    },
+    ...s.peers.map((p) => ({ ...p, name: `broker ${p.broker}` })),
+  ];
+}
+
+const Who = (s: api.Status) => (
+  <Table
+    label="Sidecars"
+    rows={rowsOf(s)}
+    columns={{
+      Sidecar: (r) => (
+        <>
+          {r.name} <small>{shown(r.host ?? "")}</small>
+        </>
+      ),
+      State: (r) =>
+        r.ready === undefined ? (
+          <Badge tone="bad">missing</Badge>
+        ) : r.ready ? (
+          <Badge tone="good">ready</Badge>
+        ) : (
+          <Badge tone="warn">not ready</Badge>
+        ),
+      Metadata: (r) => (r.lagMs == null ? "not known" : r.lagMs ? `${span(r.lagMs)} behind` : "current"),
+      Groups: (r) => (
+        <>
+          {number(r.counts?.groups)} {Boolean(r.answers?.length) && <small>partitions {ranges(r.answers ?? [])}</small>}
+        </>
+      ),
+      Version: (r) => shown(r.version ?? "–"),
+      "What to do": (r) =>
+        r.reasons?.map((one) => (
+          <p key={one.what}>
+            {shown(one.what)}: <strong>{shown(one.do)}</strong>
+          </p>
+        )) ?? "nothing",
+    }}
+  />
+);
+
+const Cluster = ({ kafka, health, clusterId }: api.Status) => (
+  <Card title="The cluster">
+    <p>
+      {count(kafka.brokers, "broker")}, metadata.version {kafka.metadataVersion ?? "not known"}, id{" "}
+      <code>{shown(clusterId ?? "not known")}</code>
+    </p>
+    {troubles(health).map((t) => (
+      <p key={t.what}>
+        <Badge tone={t.tone}>{t.what}</Badge> {t.detail}
+      </p>
+    ))}
+    {health?.cannotRestart.map((b) => (
+      <p key={b.broker}>
+        <Badge>do not stop broker {b.broker}</Badge>{" "}
+        {b.leaderless.count
+          ? `${count(b.leaderless.count, "partition")} would have no leader`
+          : `${count(b.underMinIsr.count, "partition")} would be under min.insync.replicas`}
+      </p>
+    ))}
+  </Card>
+);
+
+function Asked({ metadata: m, groups, store, lag }: api.Status) {
+  const behind = groups.partitions.reduce((sum, p) => sum + Math.max(0, (p.endOffset ?? 0) - 1 - (p.offset ?? -1)), 0);
+  return (
+    <Card title="The sidecar that you ask">
+      <dl>
+        <dt>metadata log</dt>
+        <dd>
+          at offset {number(m.offset)}
+          {m.writtenAt && `, written ${dated(m.writtenAt)}`}
+          {m.silentSince && `; silent since ${dated(m.silentSince)}`}
+        </dd>
+        <dt>groups' log</dt>
+        <dd>
+          {count(groups.partitions.length, "partition")}, {count(behind, "record")} behind
+        </dd>
+        <dt>store</dt>
+        <dd>{store ? shown(store.reason ?? `${number(Math.ceil(store.bytes / 1024))} KiB`) : "none: a restart loses the history"}</dd>
+        <dt>lag</dt>
+        <dd>
+          {!lag
+            ? "not read"
+            : lag.incomplete
+              ? `not fully known of ${count(lag.incomplete, "group")}: ${shown(lag.problem ?? "")}`
+              : "known"}
+        </dd>
+        <dt>this page</dt>
+        <dd>
+          <a href="licences.txt">licences of its libraries</a>
+        </dd>
+      </dl>
+    </Card>
+  );
+}

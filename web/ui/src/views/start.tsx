@@ -1,0 +1,134 @@
+// The timeline of all groups, and the answers that people look for first.
+import type { ComponentChildren } from "preact";
+import { href } from "../address";
+import type * as api from "../api";
+import { type Answer, useAnswer } from "../live";
+import { Card, GroupLink, Lag, lacks, Title } from "../parts";
+import { ask } from "../server";
+import { choosing } from "../timeline/lanes";
+import { type Change, mostFirst } from "../timeline/marks";
+import { Timeline } from "../timeline/timeline";
+import { effectOf, pointable, summaryOf } from "../timeline/tip";
+import { clock, count, named, shown, spaced, span } from "../words";
+import { troubles } from "./sidecars";
+
+const few = 4;
+
+export function Start({ status }: { status: Answer<api.Status> }) {
+  const wrong = troubles(status.value?.health);
+  const behind = status.value?.lag?.worst.filter((g) => !g.dormant) ?? [];
+  return (
+    <>
+      <Title text="Timeline">
+        {wrong.map((t) => (
+          <a key={t.what} href={href("sidecars")} class={`badge ${t.tone}`}>
+            {t.what}
+          </a>
+        ))}
+        {status.value && <Waiting {...status.value} />}
+      </Title>
+      <Timeline>
+        {(timeline, changes) => (
+          <div class="cards">
+            <SetOffMost changes={changes} />
+            <AboutTo />
+            <Longest {...timeline} />
+            {behind.length > 0 && (
+              <Ranking title="Furthest behind" rows={behind} first={(g) => <GroupLink id={g.group} />} second={(g) => <Lag of={g} />} />
+            )}
+          </div>
+        )}
+      </Timeline>
+    </>
+  );
+}
+
+/** The log of a classic group has a rebalance only when it is over, so no lane shows these yet. */
+function Waiting({ groups, peers }: api.Status) {
+  const badge = (state: string) => {
+    const n = [groups, ...peers].reduce((sum, one) => sum + (one.counts.states[state] ?? 0), 0);
+    return (
+      n > 0 && (
+        <a key={state} href={href("groups", { state })} class="badge warn">
+          {count(n, "classic group")} in {state}
+        </a>
+      )
+    );
+  };
+  return <>{["PreparingRebalance", "CompletingRebalance"].map(badge)}</>;
+}
+
+type Part<T> = (row: T) => ComponentChildren;
+
+function Ranking<T>(p: { title: string; rows: T[]; first: Part<T>; second: Part<T>; empty?: string; children?: ComponentChildren }) {
+  return (
+    <Card title={p.title}>
+      <ol class="ranking">
+        {p.rows.slice(0, few).map((row, i) => (
+          <li key={i}>
+            <div>{p.first(row)}</div>
+            <small>{p.second(row)}</small>
+          </li>
+        ))}
+      </ol>
+      {!p.rows.length && <p class="dim">{p.empty}</p>}
+      {p.children}
+    </Card>
+  );
+}
+
+const SetOffMost = ({ changes }: { changes: Change[] }) => (
+  <Ranking
+    title="Changes that set off most"
+    rows={mostFirst(changes).filter((c) => c.setOff.length)}
+    empty="None of the rebalances shown was set off by a change."
+    first={(c) => (
+      <a href={choosing(c)} {...pointable(() => null, [c])}>
+        {summaryOf(c)}
+      </a>
+    )}
+    second={(c) => `${clock(c.from)} · ${effectOf(c)}`}
+  />
+);
+
+function AboutTo() {
+  const verdict = "stale,pending";
+  const { value, error } = useAnswer([], () => ask<api.Groups>("summaries", { verdict, limit: few }));
+  const why = (g: api.Summary) => {
+    const topics = shown(g.outdatedTopics?.slice(0, few).join(" or ") ?? "one of its topics");
+    return g.verdict === "stale"
+      ? `has an old hash: it will rebalance when a record touches ${topics}, or its coordinator moves`
+      : `may rebalance with the next heartbeat: a record touched ${topics}`;
+  };
+  return (
+    <Ranking
+      title="About to rebalance"
+      rows={value?.groups ?? []}
+      first={(g) => <GroupLink id={g.group} />}
+      second={why}
+      empty={value && !error && !lacks(value) ? "No group has an old hash." : "None is known."}
+    >
+      {value?.next && <a href={href("groups", { verdict })}>All of them</a>}
+    </Ranking>
+  );
+}
+
+function Longest({ lanes, now }: api.Timeline) {
+  const all = lanes.flatMap(({ group, rebalances }) =>
+    rebalances.map((r) => ({ group, r, took: Date.parse(r.until ?? now) - Date.parse(r.from) })),
+  );
+  all.sort((a, b) => Math.max(b.took, b.r.unreadMs) - Math.max(a.took, a.r.unreadMs));
+  return (
+    <Ranking
+      title="Slowest rebalances"
+      rows={all}
+      empty="None in this period."
+      first={({ group, r, took }) => (
+        <a href={href("rebalance", { group, id: r.id })}>
+          {named(group)} {took > 0 && `${r.until ? "took" : "is open for"} ${span(took)}`}
+        </a>
+      )}
+      second={({ r }) => `${clock(r.from)} · ${spaced(r.cause)}${r.unreadMs ? ` · ${span(r.unreadMs)} not read` : ""}`}
+    />
+  );
+}

@@ -1,0 +1,116 @@
+import { param } from "../address";
+import type * as api from "../api";
+import { useAnswer } from "../live";
+import { Answered, Badge, Card, GroupLink, Lag, rackColours, Table, Title } from "../parts";
+import { ask } from "../server";
+import { count, dated, named } from "../words";
+import { Flaws, useReaders } from "./topics";
+
+type Placed = api.OneTopic & api.BrokerList;
+
+export function Topic() {
+  const name = param("name") ?? "";
+  const answer = useAnswer([name], async (): Promise<Placed> => {
+    const [topic, brokers] = await Promise.all([ask<api.OneTopic>(`topics/${encodeURIComponent(name)}`), ask<api.BrokerList>("brokers")]);
+    return { ...topic, ...brokers };
+  });
+  const readersOf = useReaders();
+  const all = answer.value?.partitions;
+  return (
+    <>
+      <Title text={named(name)}>
+        {all && (
+          <>
+            <Badge>{count(all.length, "partition")}</Badge>
+            <Flaws of={all} />
+          </>
+        )}
+      </Title>
+      <Answered answer={answer}>
+        {(topic) => (
+          <>
+            <Replicas {...topic} />
+            <div class="cards">
+              <Card title="Read by">
+                <Table
+                  label="Groups"
+                  rows={readersOf(topic)}
+                  columns={{ Group: (r) => <GroupLink id={r.group} />, Lag: (r) => <Lag of={r.lag} /> }}
+                />
+              </Card>
+              <Identity {...topic} />
+            </div>
+          </>
+        )}
+      </Answered>
+    </>
+  );
+}
+
+function Replicas({ partitions, brokers }: Placed) {
+  const racks = new Map(brokers.map((b) => [b.broker, b.rack]));
+  const colour = rackColours([...racks.values()]);
+  const rackName = (rack?: string | null) => (rack === undefined ? "not registered" : named(rack ?? "no rack"));
+  const replicas = Map.groupBy(
+    partitions.flatMap((p) => p.replicas),
+    (id) => racks.get(id),
+  );
+  const leaders = Map.groupBy(
+    partitions.flatMap((p) => p.leader ?? []),
+    (id) => racks.get(id),
+  );
+  return (
+    <Card title="Replicas by rack">
+      <p class="wrap">
+        {[...new Set([...racks.values(), ...replicas.keys()])].sort().map((rack) => (
+          <span key={rack}>
+            <span class={colour(rack)}>{rackName(rack)}</span> {count(replicas.get(rack)?.length ?? 0, "replica")},{" "}
+            {count(leaders.get(rack)?.length ?? 0, "leader")}
+          </span>
+        ))}
+      </p>
+      <Table
+        label="Partitions"
+        rows={partitions}
+        columns={{
+          Partition: (p) => p.partition,
+          Replicas: (p) => (
+            <div class="chips">
+              {p.replicas.map((id) => (
+                <span key={id} class={`replica ${colour(racks.get(id))}${p.isr.includes(id) ? "" : " hollow"}`}>
+                  <strong>{id}</strong> {rackName(racks.get(id))}
+                </span>
+              ))}
+            </div>
+          ),
+          Leader: (p) => p.leader ?? "none",
+          ISR: (p) => p.isr.join(", ") || "empty",
+          Remarks: (p) => <Flaws of={[p]} />,
+        }}
+      />
+    </Card>
+  );
+}
+
+const Identity = ({ topicId, hash }: api.Topic) => (
+  <Card title="Hash">
+    <dl>
+      <dt>topic id</dt>
+      <dd>
+        <code>{topicId}</code>
+      </dd>
+      <dt>hash</dt>
+      <dd>
+        <code>{hash.kafka ?? "none"}</code>
+      </dd>
+      {hash.since?.record && hash.since.timestamp && (
+        <>
+          <dt>since</dt>
+          <dd>
+            {dated(hash.since.timestamp)}, {hash.since.record} at offset {hash.since.offset}
+          </dd>
+        </>
+      )}
+    </dl>
+  </Card>
+);

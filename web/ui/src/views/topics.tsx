@@ -1,0 +1,102 @@
+import { useMemo } from "preact/hooks";
+import { here, param } from "../address";
+import type * as api from "../api";
+import { useAnswer } from "../live";
+import { Answered, Badge, GroupLink, Lag, Search, Table, Title, TopicLink } from "../parts";
+import { ask, containing } from "../server";
+import { count, number } from "../words";
+import { useSummaries } from "./groups";
+
+export interface Reader {
+  group: string;
+  lag?: api.Lag;
+}
+
+/** Finds the groups that subscribe to a topic or have lag in it, the furthest behind first. */
+export function useReaders(): (topic: api.Topic) => Reader[] {
+  const groups = useSummaries().value?.groups;
+  const lags = useMemo(() => {
+    const all = (groups ?? []).flatMap((g) => Object.entries(g.topicLags ?? {}).map(([topic, lag]) => ({ topic, group: g.group, lag })));
+    return Map.groupBy(all, (reader) => reader.topic);
+  }, [groups]);
+  return (topic) => {
+    const readers = new Map<string, Reader>(topic.groups.map((group) => [group, { group }]));
+    for (const reader of lags.get(topic.name) ?? []) readers.set(reader.group, reader);
+    return [...readers.values()].sort((a, b) => (b.lag?.ageMs ?? 0) - (a.lag?.ageMs ?? 0));
+  };
+}
+
+export const inOneRack = (p: api.Partition) => p.racks.length > 1 && p.racks.length === p.replicas.length && new Set(p.racks).size === 1;
+
+export function Flaws({ of }: { of: api.Partition[] }) {
+  const flaws = [
+    ["bad", "without leader", of.filter((p) => p.leader === null)],
+    ["warn", "under-replicated", of.filter((p) => p.isr.length < p.replicas.length)],
+    ["warn", "in one rack", of.filter(inOneRack)],
+    ["plain", "being moved", of.filter((p) => p.addingReplicas || p.removingReplicas)],
+  ] as const;
+  return (
+    <span class="chips">
+      {flaws.map(
+        ([tone, what, which]) =>
+          which.length > 0 && (
+            <Badge key={what} tone={tone}>
+              {of.length > 1 && number(which.length)} {what}
+            </Badge>
+          ),
+      )}
+    </span>
+  );
+}
+
+export function Topics() {
+  const question = { match: containing(param("q")), after: param("after") };
+  const answer = useAnswer([question], () => ask<api.TopicList>("topics", question));
+  const readersOf = useReaders();
+  return (
+    <>
+      <Title text="Topics" />
+      <div class="controls">
+        <Search label="Find a topic" />
+      </div>
+      <Answered answer={answer}>
+        {({ topics, next }) => (
+          <div class="card">
+            <Table
+              label="Topics"
+              rows={topics}
+              columns={{
+                Topic: (t) => <TopicLink name={t.name} />,
+                Partitions: (t) => (
+                  <>
+                    {number(t.partitions.length)} <Flaws of={t.partitions} />
+                  </>
+                ),
+                "Read by": (t) => <Readers of={readersOf(t)} />,
+              }}
+            />
+            {next && (
+              <a href={here({ after: next })} onClick={() => scrollTo(0, 0)}>
+                Next topics
+              </a>
+            )}
+          </div>
+        )}
+      </Answered>
+    </>
+  );
+}
+
+const few = 5;
+
+const Readers = ({ of }: { of: Reader[] }) => (
+  <div class="wrap">
+    {of.slice(0, few).map((r) => (
+      <span key={r.group}>
+        <GroupLink id={r.group} /> {r.lag && <Lag of={r.lag} />}
+      </span>
+    ))}
+    {of.length > few && `and ${count(of.length - few, "other")}`}
+    {!of.length && <span class="dim">–</span>}
+  </div>
+);

@@ -1,0 +1,71 @@
+// Numbers, times and names for people.
+import { utc } from "./preferences";
+
+export const second = 1000;
+export const minute = 60 * second;
+export const hour = 60 * minute;
+export const day = 24 * hour;
+
+const digits = new Intl.NumberFormat("en");
+export const number = (n: number | null | undefined) => (n == null ? "–" : digits.format(n));
+export const count = (n: number, one: string, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
+
+/** A duration as the commands print it: two units at most. */
+export function span(ms: number): string {
+  const units = (large: number, name: string, small: number, rest: string) =>
+    `${Math.floor(ms / large)} ${name}${ms % large >= small ? ` ${Math.floor((ms % large) / small)} ${rest}` : ""}`;
+  if (ms < second) return `${Math.round(ms)} ms`;
+  if (ms < 10 * second) return `${Math.floor(ms / 100) / 10} s`;
+  if (ms < minute) return `${Math.floor(ms / second)} s`;
+  if (ms < hour) return units(minute, "min", second, "s");
+  return ms < day ? units(hour, "h", minute, "min") : units(day, "d", hour, "h");
+}
+
+/** A time in the chosen zone: 2026-11-29 22:47:24.139. */
+export function stamp(at: number | string): string {
+  const time = new Date(at);
+  const shifted = new Date(time.getTime() - (utc.value ? 0 : time.getTimezoneOffset() * minute));
+  return shifted.toISOString().slice(0, 23).replace("T", " ");
+}
+
+export const clock = (at: number | string) => stamp(at).slice(11, 19);
+export const dated = (at: number | string) => stamp(at).slice(0, 19);
+
+/** A text of strangers, without characters that cannot be seen or turn the direction of writing. */
+export const shown = (text: string) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`);
+
+export const named = (name: string) => (name.trim() ? shown(name) : JSON.stringify(name));
+
+/** memberTimedOut becomes "member timed out". */
+export const spaced = (kind: string) => kind.replace(/(?<=[a-z])[A-Z]/g, (c) => ` ${c.toLowerCase()}`);
+
+/** Numbers as 0-2,5. */
+export function ranges(numbers: number[]): string {
+  const sorted = numbers.toSorted((a, b) => a - b);
+  const part = (n: number, i: number) => (sorted[i - 1] !== n - 1 ? `,${n}` : sorted[i + 1] !== n + 1 ? `-${n}` : "");
+  return sorted.map(part).join("").slice(1);
+}
+
+export type Assignment = Record<string, number[]>;
+
+export const partitions = (all: Assignment | null | undefined) =>
+  Object.entries(all ?? {})
+    .map(([topic, numbers]) => `${shown(topic)} ${ranges(numbers)}`)
+    .join(", ");
+
+interface Client {
+  memberId: string;
+  instanceId: string | null;
+  clientId: string;
+}
+
+/** Calls members as people do, and by their ids too where several have one name. */
+export function callers(members: Client[]): (id: string) => string {
+  const names = new Map<string, string>();
+  for (const [name, alike] of Map.groupBy(members, (m) => m.instanceId ?? (m.clientId || m.memberId))) {
+    for (const m of alike) names.set(m.memberId, alike.length > 1 ? `${name} …${m.memberId.slice(-8)}` : name);
+  }
+  return (id) => named(names.get(id) ?? id);
+}
+
+export const host = (address: string) => shown(address.replace(/^\//, ""));

@@ -1,0 +1,63 @@
+// Package ui holds the page for browsers, as make ui builds it of the sources beside it, and serves its files.
+package ui
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"embed"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+//go:embed dist
+var dist embed.FS
+
+// policy lets the page load its own files and ask its own server, and nothing else. No text becomes markup.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+
+// Routes are the files by their patterns for an http.ServeMux. They tell nothing of a cluster, and take
+// no memory until somebody asks for them.
+func Routes() map[string]http.Handler {
+	return map[string]http.Handler{
+		"GET /{$}":          serve("index.html", "text/html"),
+		"GET /page.js":      serve("page.js", "text/javascript"),
+		"GET /page.css":     serve("page.css", "text/css"),
+		"GET /icon.svg":     serve("icon.svg", "image/svg+xml"),
+		"GET /licences.txt": serve("licences.txt", "text/plain"),
+	}
+}
+
+func serve(name, kind string) http.Handler {
+	load := sync.OnceValues(func() (plain, packed []byte) { return read(name) })
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		body, packed := load()
+		if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+			h.Set("Content-Encoding", "gzip")
+			body = packed
+		}
+		h.Set("Content-Type", kind+"; charset=utf-8")
+		h.Set("Content-Security-Policy", policy)
+		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("Referrer-Policy", "no-referrer")
+		h.Set("Vary", "Accept-Encoding")
+		h.Set("Cache-Control", "no-cache") // behind a forwarded port may be another release tomorrow
+		h.Set("ETag", fmt.Sprintf(`"%x"`, sha256.Sum224(body)))
+		http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(body))
+	})
+}
+
+// read has no errors: the file is in the program, and the rest is memory.
+func read(name string) (plain, packed []byte) {
+	plain, _ = dist.ReadFile("dist/" + name)
+	var b bytes.Buffer
+	z := gzip.NewWriter(&b)
+	_, _ = z.Write(plain)
+	_ = z.Close()
+	return plain, b.Bytes()
+}

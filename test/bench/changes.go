@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"runtime"
 	"slices"
@@ -30,86 +31,117 @@ func (b *bench) hash() error {
 		}
 		times = append(times, time.Since(start))
 	}
-	b.Topics = b.image.Topics().NumTopics()
 	d := median(times)
 	b.HashAllMs = milliseconds(d)
 	b.HashNsPerTopic = float64(d.Nanoseconds()) / float64(b.Topics)
 	return nil
 }
 
-// outage is one broker that leaves every ISR, as one delta.
-func (b *bench) outage() error {
-	changes := b.leaving(0)
-	b.OutageRecords = len(changes)
-	var times []time.Duration
-	for range b.runs {
-		start := time.Now()
-		d := delta.New(b.image)
-		for i := range changes {
-			if err := d.Replay(&changes[i]); err != nil {
-				return err
-			}
-		}
-		d.Apply(image.Provenance{Offset: b.id.EndOffset})
-		times = append(times, time.Since(start))
-	}
-	b.OutageApplyMs = milliseconds(median(times))
-	return nil
+// isrChange is a PartitionChangeRecord without pointers, so that a million of them are no work for the
+// garbage collector. The first in the ISR leads.
+type isrChange struct {
+	topic     kafka.TopicID
+	partition int32
+	isr       [2]int32
+	inSync    int32
 }
 
-// leaving is the changes by which a broker leaves every ISR.
-func (b *bench) leaving(broker int32) (changes []record.PartitionChangeRecord) {
-	for t := range b.image.Topics().All() {
+// fill sets the fields of a record that was reset once.
+func (c *isrChange) fill(r *record.PartitionChangeRecord) {
+	r.TopicID, r.PartitionID, r.Isr, r.Leader = c.topic, c.partition, c.isr[:c.inSync], c.isr[0]
+}
+
+// apply makes one image of changes.
+func (b *bench) apply(base *image.MetadataImage, changes []isrChange) (*image.MetadataImage, error) {
+	d := delta.New(base)
+	for i := range changes {
+		changes[i].fill(&b.change)
+		if err := d.Replay(&b.change); err != nil {
+			return nil, err
+		}
+	}
+	return d.Apply(image.Provenance{Offset: b.id.EndOffset}), nil
+}
+
+// outages are of one broker, and of a third of them.
+func (b *bench) outages() (err error) {
+	if b.OutageRecords, b.OutageApplyMs, err = b.outage(1, b.runs); err == nil {
+		b.StormRecords, b.StormMs, err = b.outage(b.image.Cluster().NumBrokers()/3, 1)
+	}
+	return err
+}
+
+// outage is brokers of one rack that leave every ISR, with an image after each.
+func (b *bench) outage(brokers, runs int) (records int, ms float64, err error) {
+	changes := b.leaving(brokers)
+	var times []time.Duration
+	for range runs {
+		start, now := time.Now(), b.image
+		for _, ofBroker := range changes {
+			if now, err = b.apply(now, ofBroker); err != nil {
+				return 0, 0, err
+			}
+			records += len(ofBroker)
+		}
+		times = append(times, time.Since(start))
+	}
+	return records / runs, milliseconds(median(times)), nil
+}
+
+// topics are by id, which has nothing to do with where they lie in memory.
+func (b *bench) topics() []image.Topic {
+	return slices.SortedFunc(b.image.Topics().All(), func(t, u image.Topic) int {
+		x, y := t.ID(), u.ID()
+		return bytes.Compare(x[:], y[:])
+	})
+}
+
+// leaving is the changes by which the brokers 0, 3, 6 and so on leave every ISR.
+func (b *bench) leaving(brokers int) [][]isrChange {
+	changes := make([][]isrChange, brokers)
+	for _, t := range b.topics() {
 		for number, p := range t.Partitions() {
-			at := slices.Index(p.Isr, kafka.NodeID(broker))
-			if at < 0 {
-				continue
+			for _, broker := range p.Isr {
+				if broker%3 == 0 && int(broker/3) < brokers {
+					changes[broker/3] = append(changes[broker/3], without(t, number, p.Isr, broker))
+				}
 			}
-			c := newChange(t.ID(), number)
-			c.Isr = []int32{}
-			for _, id := range slices.Delete(p.Isr, at, at+1) {
-				c.Isr = append(c.Isr, int32(id))
-			}
-			c.Leader = -1
-			if len(c.Isr) > 0 {
-				c.Leader = c.Isr[0]
-			}
-			changes = append(changes, c)
 		}
 	}
 	return changes
 }
 
-func newChange(id kafka.TopicID, partition int32) record.PartitionChangeRecord {
-	var c record.PartitionChangeRecord
-	c.Reset()
-	c.TopicID, c.PartitionID = id, partition
+func without(t image.Topic, number int32, isr []kafka.NodeID, broker kafka.NodeID) isrChange {
+	c := isrChange{topic: t.ID(), partition: number, isr: [2]int32{int32(kafka.NoNode)}}
+	for _, id := range isr {
+		if id != broker {
+			c.isr[c.inSync] = int32(id)
+			c.inSync++
+		}
+	}
 	return c
 }
 
-// singleChange is one change of one partition, each from the same image: one
-// replica stays in the ISR, and leads.
-func (b *bench) singleChange() error {
-	var first image.Topic
-	for first = range b.image.Topics().All() {
-		break
-	}
+// shrink leaves one replica in the ISR.
+func shrink(t image.Topic, number int) isrChange {
 	var p image.Partition
-	first.Partition(0, &p)
-	c := newChange(first.ID(), 0)
-	c.Leader = int32(p.Isr[0])
-	c.Isr = []int32{c.Leader}
+	t.Partition(int32(number), &p)
+	return without(t, int32(number), p.Isr[:1], kafka.NoNode)
+}
+
+// singleChange is the best of many changes, each from the same image.
+func (b *bench) singleChange() error {
+	first, _ := b.image.Topics().At(0)
+	change := []isrChange{shrink(first, first.NumPartitions()/2)}
 	const times = 3000
 	best := time.Hour
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	for range times {
 		start := time.Now()
-		d := delta.New(b.image)
-		if err := d.Replay(&c); err != nil {
+		if _, err := b.apply(b.image, change); err != nil {
 			return err
 		}
-		d.Apply(image.Provenance{Offset: b.id.EndOffset})
 		best = min(best, time.Since(start))
 	}
 	runtime.ReadMemStats(&after)
@@ -118,42 +150,29 @@ func (b *bench) singleChange() error {
 	return nil
 }
 
+// randomChanges are of any partitions. All topics of a file have as many.
+func (b *bench) randomChanges(n int) []isrChange {
+	topics, r := b.image.Topics(), rand.New(rand.NewPCG(1, 2))
+	changes := make([]isrChange, n)
+	for i := range changes {
+		t, _ := topics.At(image.TopicRef(r.IntN(topics.NumTopics())))
+		changes[i] = shrink(t, r.IntN(topics.NumPartitions()/topics.NumTopics()))
+	}
+	return changes
+}
+
 // manyChanges is random changes that follow each other, each an image of its
 // own, garbage collection included.
-func (b *bench) manyChanges(n int) error {
-	ids := make([]kafka.TopicID, 0, b.Topics)
-	for t := range b.image.Topics().All() {
-		ids = append(ids, t.ID())
-	}
-	r := rand.New(rand.NewPCG(1, 2))
-	current := b.image
-	c := newChange(kafka.TopicID{}, 0)
-	var p image.Partition
+func (b *bench) manyChanges(n int) (err error) {
+	changes := b.randomChanges(n)
 	start := time.Now()
-	for range n {
-		id := ids[r.IntN(len(ids))]
-		topic, _ := current.Topics().ByID(id)
-		number := int32(r.IntN(topic.NumPartitions()))
-		topic.Partition(number, &p)
-		c.TopicID, c.PartitionID = id, number
-		c.Isr = c.Isr[:0]
-		for i := range p.Replicas {
-			if i == 0 || r.IntN(4) > 0 {
-				c.Isr = append(c.Isr, int32(p.Replicas[i]))
-			}
-		}
-		c.Leader = c.Isr[r.IntN(len(c.Isr))]
-		d := delta.New(current)
-		if err := d.Replay(&c); err != nil {
+	for i := range changes {
+		if b.image, err = b.apply(b.image, changes[i:i+1]); err != nil {
 			return err
 		}
-		current = d.Apply(image.Provenance{Offset: b.id.EndOffset})
 	}
-	b.Changes = n
-	b.ChangeNs = float64(time.Since(start).Nanoseconds()) / float64(n)
-	b.image = current
-	ids = nil
+	b.Changes, b.ChangeNs = n, float64(time.Since(start).Nanoseconds())/float64(n)
+	b.change.Isr = nil // it points into changes
 	b.HeapAfterChanges = liveHeap()
-	runtime.KeepAlive(current)
 	return nil
 }

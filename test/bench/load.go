@@ -21,10 +21,11 @@ import (
 // bench is one run of the command.
 type bench struct {
 	result
-	file  string
-	id    metadatalog.SnapshotID
-	runs  int
-	image *image.MetadataImage
+	file   string
+	id     metadatalog.SnapshotID
+	runs   int
+	image  *image.MetadataImage
+	change record.PartitionChangeRecord
 }
 
 // loadImage reads the snapshot as a sidecar that starts does.
@@ -57,6 +58,7 @@ func (b *bench) coldLoad() error {
 	}
 	b.Bytes = info.Size()
 	var before, after runtime.MemStats
+	empty := liveHeap()
 	runtime.ReadMemStats(&before)
 	start := time.Now()
 	b.image, err = b.loadImage()
@@ -64,10 +66,10 @@ func (b *bench) coldLoad() error {
 	if err != nil {
 		return err
 	}
-	b.PeakRssBytes = peakRSS()
+	b.Topics, b.PeakRssBytes = b.image.Topics().NumTopics(), peakRSS()
 	runtime.ReadMemStats(&after)
 	b.AllocsPerRecord = float64(after.Mallocs-before.Mallocs) / float64(b.Records)
-	b.HeapBytes = liveHeap() - before.HeapAlloc
+	b.HeapBytes = liveHeap() - empty
 	return nil
 }
 

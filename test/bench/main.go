@@ -1,6 +1,6 @@
 // Command bench measures the metadata image on a large snapshot file, to be
 // compared with Kafka's own image on the same file in the same run: see
-// README.md beside it.
+// docs/performance.md.
 package main
 
 import (
@@ -27,6 +27,10 @@ type result struct {
 	AllocsPerRecord     float64 `json:"allocsPerRecord"`
 	OutageRecords       int     `json:"outageRecords"`
 	OutageApplyMs       float64 `json:"outageApplyMs"`
+	StormRecords        int     `json:"stormRecords"`
+	StormMs             float64 `json:"stormMs"`
+	PipelineChangeNs    float64 `json:"pipelineChangeNs"`
+	ExplanationNs       float64 `json:"explanationNs"`
 	SingleChangeNs      float64 `json:"singleChangeNs"`
 	SingleChangeBytes   float64 `json:"singleChangeBytes"`
 	Changes             int     `json:"changes"`
@@ -48,14 +52,15 @@ func main() {
 	changes := flag.Int("changes", 1_000_000, "how many random changes follow each other")
 	asJSON := flag.Bool("json", false, "print one JSON object")
 	coldOnly := flag.Bool("cold", false, "only the first load of the process, its memory and its allocations")
+	brief := flag.Bool("brief", false, "only the first load, changes and explanations")
 	flag.Parse()
-	if err := run(*snapshot, *runs, *changes, *asJSON, *coldOnly); err != nil {
+	if err := run(*snapshot, *runs, *changes, *asJSON, *coldOnly, *brief); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func run(file string, runs, changes int, asJSON, coldOnly bool) error {
+func run(file string, runs, changes int, asJSON, coldOnly, brief bool) error {
 	if file == "" {
 		return fmt.Errorf("no snapshot given: make one with test/jvm, then pass -snapshot FILE")
 	}
@@ -64,10 +69,13 @@ func run(file string, runs, changes int, asJSON, coldOnly bool) error {
 		return err
 	}
 	b := &bench{file: file, id: id, runs: max(1, runs)}
-	steps := []func() error{b.coldLoad}
-	if !coldOnly {
-		steps = append(steps, b.load, b.comeBack, b.hash, b.outage, b.singleChange,
-			func() error { return b.manyChanges(changes) }, b.storeRoundTrip)
+	b.change.Reset()
+	many := func() error { return b.manyChanges(changes) }
+	steps := []func() error{b.coldLoad, b.load, b.comeBack, b.hash, b.outages, b.singleChange, many, b.storeRoundTrip, b.inPipeline}
+	if coldOnly {
+		steps = steps[:1]
+	} else if brief {
+		steps = []func() error{b.coldLoad, b.singleChange, many, b.inPipeline}
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {

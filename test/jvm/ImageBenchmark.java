@@ -2,9 +2,12 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -39,6 +42,7 @@ import org.apache.kafka.snapshot.RecordsSnapshotWriter;
  *
  *   java ImageBenchmark gen DIR TOPICS PARTITIONS BROKERS [lived-in]
  *   java ImageBenchmark load DIR RUNS
+ *   java ImageBenchmark brief DIR RUNS        load without outages and hashes
  *
  * gen always makes the same file. A lived-in cluster has shuffled ISRs, some of them shrunk, any replica as leader,
  * large epochs and four log directories a broker; without it every value is as in a cluster just made, which flatters a
@@ -55,6 +59,7 @@ public class ImageBenchmark {
         switch (args[0]) {
             case "gen" -> new Generator(n, Integer.parseInt(args[3]), Integer.parseInt(args[4]), List.of(args).contains("lived-in")).write(dir);
             case "load" -> new Measurement(dir, n).run();
+            case "brief" -> new Measurement(dir, n).brief();
             default -> throw new IllegalArgumentException(args[0]);
         }
     }
@@ -154,12 +159,19 @@ public class ImageBenchmark {
         }
 
         void run() throws Exception {
+            brief();
+            for (int i = 0; i < runs; i++) outage("outage", 1);
+            outage("storm", image.cluster().brokers().size() / 3);
+            for (int i = 0; i < runs; i++) hashAll();
+        }
+
+        void brief() throws Exception {
             long empty = liveHeap();
             for (int i = 0; i < runs; i++) load();
             print("heap", (liveHeap() - empty) / 1e6, "MB");
-            for (int i = 0; i < runs; i++) outage();
+            manyChanges();
             oneChange();
-            for (int i = 0; i < runs; i++) hashAll();
+            notice();
         }
 
         private static void print(String name, double value, String unit) {
@@ -185,37 +197,83 @@ public class ImageBenchmark {
             print("records", records, "1");
         }
 
-        /** Broker 0 leaves every ISR. Finding its partitions and making the records is not measured, as decoding is not. */
-        private void outage() {
-            List<PartitionChangeRecord> changes = new ArrayList<>();
-            for (TopicImage t : image.topics().topicsByName().values())
-                for (var p : t.partitions().entrySet()) {
-                    List<Integer> left = IntStream.of(p.getValue().isr).filter(b -> b != 0).boxed().toList();
-                    if (left.size() < p.getValue().isr.length)
-                        changes.add(new PartitionChangeRecord().setTopicId(t.id()).setPartitionId(p.getKey()).setIsr(left).setLeader(left.isEmpty() ? -1 : left.get(0)));
-                }
-            long begin = System.nanoTime();
-            MetadataDelta delta = new MetadataDelta.Builder().setImage(image).build();
-            changes.forEach(delta::replay);
-            delta.apply(new MetadataProvenance(SNAPSHOT.offset() + 1, SNAPSHOT.epoch(), 0, true));
-            print("outage", (System.nanoTime() - begin) / 1e6, "ms");
-            print("outage-changes", changes.size(), "1");
+        private static MetadataImage apply(MetadataImage base, List<? extends ApiMessage> records) {
+            MetadataDelta delta = new MetadataDelta.Builder().setImage(base).build();
+            for (ApiMessage r : records) delta.replay(r);
+            return delta.apply(new MetadataProvenance(SNAPSHOT.offset() + 1, SNAPSHOT.epoch(), 0, true));
         }
 
-        /** The best of many: one replica stays in the ISR of a partition and leads it, to a delta and a new image. */
+        /** By id, which has nothing to do with where they lie in memory. */
+        private List<TopicImage> topics() {
+            return image.topics().topicsById().values().stream().sorted(Comparator.comparing(TopicImage::id)).toList();
+        }
+
+        /** Brokers of one rack leave every ISR, with an image after each. Making the records is not measured, as decoding is not. */
+        private void outage(String name, int brokers) {
+            List<List<PartitionChangeRecord>> changes = new ArrayList<>();
+            for (int i = 0; i < brokers; i++) changes.add(new ArrayList<>());
+            for (TopicImage t : topics())
+                for (var p : t.partitions().entrySet())
+                    for (int broker : p.getValue().isr) {
+                        if (broker % 3 != 0 || broker / 3 >= brokers) continue;
+                        List<Integer> left = IntStream.of(p.getValue().isr).filter(b -> b != broker).boxed().toList();
+                        changes.get(broker / 3).add(
+                            new PartitionChangeRecord().setTopicId(t.id()).setPartitionId(p.getKey()).setIsr(left).setLeader(left.isEmpty() ? -1 : left.get(0)));
+                    }
+            long begin = System.nanoTime();
+            MetadataImage now = image;
+            for (var ofBroker : changes) now = apply(now, ofBroker);
+            print(name, (System.nanoTime() - begin) / 1e6, "ms");
+            print(name + "-changes", changes.stream().mapToInt(List::size).sum(), "1");
+        }
+
+        /** One replica stays in the ISR of a partition and leads it. */
+        private static List<PartitionChangeRecord> shrink(TopicImage topic, int partition) {
+            int stays = topic.partitions().get(partition).isr[0];
+            return List.of(new PartitionChangeRecord().setTopicId(topic.id()).setPartitionId(partition).setIsr(List.of(stays)).setLeader(stays));
+        }
+
+        /** The best of many, each from the same image. */
         private void oneChange() {
             TopicImage topic = image.topics().topicsByName().values().iterator().next();
-            int stays = topic.partitions().get(0).isr[0];
-            PartitionChangeRecord change = new PartitionChangeRecord().setTopicId(topic.id()).setPartitionId(0).setIsr(List.of(stays)).setLeader(stays);
+            var change = shrink(topic, topic.partitions().size() / 2);
             long best = Long.MAX_VALUE;
             for (int i = 0; i < CHANGES; i++) {
                 long begin = System.nanoTime();
-                MetadataDelta delta = new MetadataDelta.Builder().setImage(image).build();
-                delta.replay(change);
-                delta.apply(new MetadataProvenance(SNAPSHOT.offset() + 1, SNAPSHOT.epoch(), 0, true));
+                apply(image, change);
                 best = Math.min(best, System.nanoTime() - begin);
             }
             print("change", best / 1e3, "us");
+        }
+
+        /** The mean of random ones that follow each other for two seconds at most, after as many for the compiler. */
+        private void manyChanges() {
+            List<TopicImage> topics = topics();
+            Random random = new Random(1);
+            var changes = random.ints(100_000, 0, topics.size()).mapToObj(topics::get).map(t -> shrink(t, random.nextInt(t.partitions().size()))).toList();
+            for (int round = 0; round < 2; round++) {
+                MetadataImage now = image;
+                long begin = System.nanoTime();
+                int n = 0;
+                while (n < changes.size() && (n % 100 != 0 || System.nanoTime() - begin < 2e9)) now = apply(now, changes.get(n++));
+                if (round == 1) print("changes", (System.nanoTime() - begin) / 1e3 / n, "us");
+            }
+        }
+
+        /** Kafka explains nothing. This is what comes nearest: a topic gets a partition, and its group the new hash. */
+        private void notice() {
+            List<TopicImage> topics = topics();
+            long[] times = new long[Math.min(CHANGES, 10 * topics.size())];
+            for (int i = 0; i < times.length; i++) {
+                TopicImage t = topics.get(i % topics.size());
+                var added = List.of(new PartitionRecord().setTopicId(t.id()).setPartitionId(t.partitions().size())
+                    .setReplicas(List.of(0, 1, 2)).setIsr(List.of(0, 1, 2)).setLeader(0));
+                long begin = System.nanoTime();
+                Utils.computeGroupHash(Map.of(t.name(), Utils.computeTopicHash(t.name(), new KRaftCoordinatorMetadataImage(apply(image, added)))));
+                times[i] = System.nanoTime() - begin;
+            }
+            Arrays.sort(times);
+            print("notice", times[times.length / 2] / 1e3, "us");
         }
 
         private void hashAll() {

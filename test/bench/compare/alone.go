@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// benchmarks are work that Kafka's image has no part in.
+var benchmarks = []struct {
+	work, program, name string
+	show                func(figures) string
+}{
+	{"records of consumer groups", "groups.test", "ReplayConsumerGroup$", rate},
+	{"the same while partitions move, and members are kept as they were", "groups.test", "ReplayMoves$", rate},
+	{"offset commits", "groups.test", "ReplayOffsetCommit$", rate},
+	{"the same, half of them in transactions", "groups.test", "ReplayTransactions$", rate},
+	{"`whatif` of 10,000 partitions over 10,000 groups", "whatif.test", "Reassign$/^10000$", func(f figures) string {
+		return fmt.Sprintf("%.2f s, %.0f MB allocated", f.median("ns/op")/1e9, f.median("B/op")/1e6)
+	}},
+}
+
+func rate(f figures) string { return fmt.Sprintf("%.2f million a second", f.median("Mrecords/s")) }
+
+func (p programs) alone(ctx context.Context) error {
+	fmt.Println("\n| on one core | |\n|---|---|")
+	for _, b := range benchmarks {
+		told := figures{}
+		for range max(1, *processes) {
+			out, err := output(p.command(ctx, b.program, "-test.run", "^$", "-test.bench", b.name, "-test.cpu", "1"))
+			if err != nil {
+				return err
+			}
+			for words := strings.Fields(out); len(words) > 1; words = words[1:] {
+				if v, err := strconv.ParseFloat(words[0], 64); err == nil {
+					told.add(words[1], v)
+				}
+			}
+		}
+		fmt.Printf("| %s | %s |\n", b.work, b.show(told))
+	}
+	return p.topicList(ctx)
+}
+
+func (p programs) topicList(ctx context.Context) error {
+	dir, err := (&file{size: "20000,10,300", shape: "plain"}).dir(ctx)
+	if err != nil {
+		return err
+	}
+	told := figures{}
+	for range max(1, *processes) {
+		c := p.command(ctx, "kraftside", "topics", "--metadata-dir", dir, "-o", "json")
+		c.Env = append(c.Environ(), "GOMAXPROCS=1")
+		if err := c.Run(); err != nil {
+			return fmt.Errorf("%s: %w", c, err)
+		}
+		told.add("s", (c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds())
+		told.add("MB", float64(c.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)*1024/1e6) // Linux tells KiB
+	}
+	fmt.Printf("| `topics -o json` of 20,000 topics, from files | %.2f s, %.0f MB resident |\n", told.median("s"), told.median("MB"))
+	return nil
+}

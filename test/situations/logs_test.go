@@ -15,6 +15,13 @@ import (
 func TestLogs(t *testing.T) {
 	s := newStage(t, realkafka.Config{Controllers: 1, Brokers: 2})
 	s.do("TopicCommand", "--create --topic orders --replica-assignment 1:2,2:1")
+	// A sidecar says "no lag" also between two fetches, and this log will be gone before the copy could catch up.
+	s.eventually("the sidecar has read of the topic", func() error {
+		if text := s.ask(s.ways[0], "history", "--since", "2h"); len(lacking("history", text, []string{`topic orders is created`})) > 0 {
+			return errors.New(text)
+		}
+		return nil
+	})
 	s.keepStore()
 	backup := filepath.Join(t.TempDir(), "backup")
 	s.play([]situation{

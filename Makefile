@@ -7,7 +7,7 @@ KAFKA       ?= 4.4.0
 E2E         ?= ./metadatalog ./groups/offsetslog ./internal/command ./internal/command/dump ./test/realkafka ./test/jvm ./test/recorddemo ./test/jaeger ./test/e2e
 OLDER       ?= 4.0.2,4.1.2,4.2.1,4.3.1
 BENCHFLAGS  ?=
-CLUSTERS    ?= 5
+CLUSTERS    ?= 2
 SEED        ?= 1
 IMAGE_DIR   ?= bin/image
 IMAGE_NAME  ?= kraftside/kraftside:$(shell awk '$$1 == "appVersion:" { gsub(/"/, "", $$2); print $$2 }' charts/kraftside/Chart.yaml)
@@ -33,7 +33,7 @@ TEST ?= $(GO) test -vet=off -timeout 60m
 UNIT ?= unit
 
 .DEFAULT_GOAL := help
-.PHONY: help build test unit chart test-kube race lint fuzz e2e e2e-older situations reports judge bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: ui ui-check browser screenshots help build test unit chart test-kube race lint fuzz e2e e2e-older situations reports costs judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -43,7 +43,7 @@ build: ## compile every package, bin/kraftside with all commands, and bin/beside
 	$(GO) build -tags $(TAGS) -o bin/kraftside ./cmd/kraftside
 	$(GO) build -tags $(BESIDE_TAGS) -o bin/beside/kraftside ./cmd/kraftside
 
-test: $(UNIT) e2e chart ## run all tests, those on released Kafka and Jaeger included
+test: $(UNIT) e2e chart browser ## run all tests, those on released Kafka and Jaeger included
 
 unit: ## run the tests that need nothing but Go
 	$(TEST) -tags $(TAGS),detectors ./...
@@ -57,11 +57,33 @@ e2e-older: ## run what differs there on the releases before (OLDER)
 situations: ## hold what is told of 30 situations of operation to Kafka's own tools, for half an hour (REPORT=a file for all that was said)
 	$(TEST) -tags $(TAGS),e2e -count 1 -v ./test/situations $(if $(REPORT),-report $(abspath $(REPORT)))
 
-reports: ## hold the first sentence of explain to what was expected of 40 reports, with real clients on released Kafka (REPORT=a file for the table, LOGS=a zip file for the logs)
-	$(TEST) -tags $(TAGS),e2e -count 1 -parallel 8 ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
+reports: ## hold the first sentence of explain to what was expected of 48 reports, with real clients on released Kafka (REPORT=a file for the table, LOGS=a zip file for the logs)
+	$(TEST) -tags $(TAGS),e2e -count 1 -parallel 8 -run TestReports ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
 
-judge: ## draw CLUSTERS=5 clusters, from SEED=1 on, and hold whatif to what Kafka does there with 20 plans each (KAFKA)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED)
+costs: ## hold what explain says ten rebalances cost to what their members measure, on released Kafka (6 minutes)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 5 -v -run TestCosts ./test/reports
+
+judge: ## draw CLUSTERS=2 clusters, from SEED=1 on, and hold whatif to what Kafka does there with some 50 plans each (KAFKA, PLANS=their kinds, SCORES=a directory from which a run goes on)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 4h -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED) \
+		$(if $(PLANS),-plans $(PLANS)) $(if $(SCORES),-scores $(abspath $(SCORES)))
+
+exporter: ## compare the series of kafka_exporter against brokers and against sidecars (EXPORTER=that program)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestAdminClients ./test/e2e -kafka $(KAFKA) -kafka-exporter $(if $(EXPORTER),$(abspath $(EXPORTER)),kafka_exporter)
+
+web/ui/node_modules: web/ui/package-lock.json
+	cd web/ui && npm ci --ignore-scripts --no-audit --no-fund && touch node_modules
+
+ui: web/ui/node_modules ## format the sources of the page, and build web/ui/dist of them
+	cd web/ui && npm run -s format && npm run -s build
+
+ui-check: web/ui/node_modules ## type-check and lint the page, build it anew, and compare that with web/ui/dist
+	cd web/ui && npm run -s check && rm -rf ../../bin/ui && node build.mjs ../../bin/ui && diff -rq dist ../../bin/ui
+
+browser: ui-check ## test the page in Chromium
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 ./test/browser
+
+screenshots: web/ui/node_modules ## take the pictures of docs/ui.md anew, and print its figures
+	$(TEST) -tags $(TAGS),e2e,detectors -run - -bench . -benchtime 1x ./test/browser
 
 chart: ## test the Helm chart: what it renders and refuses, and its policy, by Kubernetes' own code
 	$(GO) test -C test/kube .
@@ -88,7 +110,7 @@ lint: ## gofmt, go vet and staticcheck, with every build tag
 fuzz: ## run every fuzz test for FUZZTIME (20s) each
 	GO=$(GO) .ci/fuzz $(FUZZTIME)
 
-bench: ## compare the image with Kafka's own, side by side (BENCHFLAGS)
+bench: ## compare the image with Kafka's own, side by side, and draw the plots of docs/performance.md (17 minutes, BENCHFLAGS)
 	$(GO) run ./test/bench/compare $(BENCHFLAGS)
 
 generate: ## write the record codecs anew from their field tables

@@ -179,6 +179,7 @@ var layers = map[string]layer{
 	"test/e2e":                          {why: "scenarios on released Kafka, behind the build tag e2e", imports: []string{"*"}, testing: true},
 	"test/reports":                      {why: "brings about with real clients what people report of their groups, and holds what explain says to it", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "brings about what operators live through, and holds what is told of it to Kafka's tools", imports: []string{"*"}, testing: true},
+	"test/browser":                      {why: "drives the page in Chromium: on the demo, on made-up clusters and on released Kafka", imports: []string{"*"}, testing: true},
 	"test/jaeger":                       {why: "starts a released Jaeger on loopback, and asks it for the traces of rebalances", imports: []string{"*"}, testing: true},
 	"test/jaeger/build/elasticsearch":   {why: "stands in for a client that Jaeger is compiled with and nobody runs; a module of its own"},
 	"test/jaeger/build/elasticsearch/*": {why: "the packages of that client"},

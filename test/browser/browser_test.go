@@ -1,0 +1,119 @@
+//go:build e2e && unix
+
+package browser
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"regexp"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/bench/process"
+	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/realkafka"
+)
+
+// play runs a file of web/ui/tests on the page at a URL. The file may have next called, to make something happen.
+func play(t testing.TB, file, url string, next func()) {
+	chromium, err := exec.LookPath("chromium")
+	require.NoError(t, err, "install Chromium")
+	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { next() }))
+	defer hook.Close()
+	cmd := exec.CommandContext(t.Context(), "node_modules/.bin/playwright", "test", "-c", "tests", "--output", t.TempDir(), file+".spec.ts")
+	cmd.Dir, cmd.Stdout, cmd.Stderr = "../../web/ui", os.Stdout, os.Stderr
+	cmd.Env = append(os.Environ(), "PAGE_URL="+url, "NEXT_URL="+hook.URL, "CHROMIUM="+chromium)
+	require.NoError(t, cmd.Run(), "make browser installs what this needs")
+}
+
+func build(t testing.TB) string {
+	program, err := process.Build(t.Context(), t.TempDir())
+	require.NoError(t, err)
+	return program
+}
+
+var pageURL = regexp.MustCompile(`http://127[0-9.:]+/`)
+
+// serving runs a command until the test ends, and returns the address of the page that it names.
+func serving(t testing.TB, program string, args ...string) (url string) {
+	cmd := exec.Command(program, args...)
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	cmd.Stderr = cmd.Stdout
+	jvm.DieWithParent(cmd)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() {
+		require.NoError(t, cmd.Process.Signal(syscall.SIGINT))
+		rest, _ := io.ReadAll(out) // for the message alone
+		require.NoError(t, cmd.Wait(), "%s", rest)
+	})
+	said := ""
+	for lines := bufio.NewScanner(out); url == "" && lines.Scan(); url = pageURL.FindString(said) {
+		said = lines.Text()
+	}
+	require.NotEmpty(t, url, said)
+	return url
+}
+
+func demo(t testing.TB) string {
+	return serving(t, build(t), "demo", "--http.listen", "127.0.0.1:0", "--admin.listen=")
+}
+
+func TestDemo(t *testing.T) { play(t, "demo", demo(t), nil) }
+
+// BenchmarkPage takes the pictures of docs/ui.md, and prints its figures.
+func BenchmarkPage(b *testing.B) {
+	play(b, "pictures", demo(b), nil)
+	play(b, "frames", large(b), nil)
+}
+
+// TestKafka looks at released Kafka as an engineer does: by a target, through ui.
+func TestKafka(t *testing.T) {
+	ctx, program := await.Context(t), build(t)
+	cluster := realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 1})
+	readBehind(t, cluster)
+	sidecar, err := process.Start(ctx, program, append(process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap()), "--groups.scope", "all", "--store.dir", t.TempDir())...)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, sidecar.Stop()) }()
+	require.NoError(t, sidecar.Await(ctx, time.Hour, time.Second, "/readyz", "/v1/groups/payments"))
+	config := "XDG_CONFIG_HOME=" + t.TempDir()
+	out, err := exec.Command("env", config, program, "target", "add", "prod", "--server", sidecar.HTTP).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	play(t, "kafka", serving(t, "env", config, program, "ui", "--target", "prod", "--port", "0", "--no-browser"), func() {
+		grown, err := cluster.Admin().UpdatePartitions(ctx, 2, "orders")
+		require.NoError(t, err)
+		require.NoError(t, grown.Error())
+	})
+}
+
+// readBehind has a group with a member that has committed 2 of 7 messages.
+func readBehind(t *testing.T, cluster *realkafka.Cluster) {
+	ctx, admin := await.Context(t), cluster.Admin()
+	_, err := admin.CreateTopic(ctx, 1, 1, nil, "orders")
+	require.NoError(t, err)
+	await.Until(t, "an offset is committed", func() error {
+		return admin.CommitAllOffsets(ctx, "payments", kadm.OffsetsList{{Topic: "orders", At: 2, LeaderEpoch: -1}}.Offsets())
+	})
+	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.DefaultProduceTopic("orders"))
+	require.NoError(t, err)
+	defer producer.Close()
+	for i := range 7 {
+		require.NoError(t, producer.ProduceSync(ctx, kgo.StringRecord(fmt.Sprint(i))).FirstErr())
+	}
+	member, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.ClientID("payments-1"), kgo.ConsumerGroup("payments"), kgo.ConsumeTopics("orders"),
+		kgo.DisableAutoCommit(), kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(time.Second))
+	require.NoError(t, err)
+	t.Cleanup(member.Close)
+	require.NoError(t, member.PollFetches(ctx).Err())
+}

@@ -1,0 +1,102 @@
+//go:build e2e && unix
+
+package browser
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web"
+	"github.com/kraftside/kraftside/web/webtest"
+)
+
+const hostile = "<img src=x onerror=alert(1)>/../?a=%2F&b#\"\u202e"
+
+func quoted(name string) []byte {
+	b, _ := json.Marshal(name) // a string always can be
+	return b
+}
+
+func newCluster(t testing.TB, o pipeline.Options) *webtest.Cluster {
+	c := webtest.New(t, o)
+	c.Metadata(
+		fmt.Sprintf(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false,"rack":%s}`, quoted(hostile)),
+		`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":1,"fenced":false}`,
+		`TopicRecord {"name":"__consumer_offsets","topicId":"$9"}`,
+		`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`,
+		`TopicRecord {"name":"orders","topicId":"$1"}`,
+		`PartitionRecord {"topicId":"$1","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`,
+	)
+	return c
+}
+
+// joins are the records of a new group, whose member, client and host have its name. The last one completes the rebalance.
+func joins(group string) (lines []string) {
+	for _, line := range []string{
+		`5 {"groupId":%s,"memberId":%[1]s} {"clientId":%[1]s,"clientHost":%[1]s,"subscribedTopicNames":["orders"]}`,
+		`3 {"groupId":%s} {"epoch":2,"metadataHash":"$hash orders"}`,
+		`7 {"groupId":%s,"memberId":%[1]s} {"topicPartitions":[{"topicId":"$1","partitions":[0]}]}`,
+		`6 {"groupId":%s} {"assignmentEpoch":2}`,
+		`8 {"groupId":%s,"memberId":%[1]s} {"memberEpoch":2,"assignedPartitions":[{"topicId":"$1","partitions":[0]}]}`,
+	} {
+		lines = append(lines, fmt.Sprintf(line, quoted(group)))
+	}
+	return lines
+}
+
+// behindProxy serves a cluster under a path, to clients that do not count as on its host.
+func behindProxy(t testing.TB, c *webtest.Cluster, o web.Options) string {
+	now := c.Now().Add(time.Second)
+	o.View, o.Now = c.View, func() time.Time { return now }
+	handler, err := web.New(o)
+	require.NoError(t, err)
+	server := httptest.NewServer(http.StripPrefix("/tools/kafka", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("Via", "1.1 proxy")
+		handler.ServeHTTP(w, r)
+	})))
+	t.Cleanup(server.Close)
+	return server.URL + "/tools/kafka/"
+}
+
+// TestTroubled has a token, hostile names, and a broker whose sidecar is away.
+func TestTroubled(t *testing.T) {
+	events := web.NewEvents()
+	c := newCluster(t, pipeline.Options{NodeID: 1, Scope: pipeline.Local, OnChange: events.OnChange, OnRebalance: events.OnRebalance})
+	for _, group := range []string{hostile, "..", "__proto__"} {
+		c.Groups(0, joins(group)...)
+	}
+	tokens := filepath.Join(t.TempDir(), "tokens")
+	require.NoError(t, os.WriteFile(tokens, []byte("a-token-of-the-tests\n"), 0o600))
+	away := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer away.Close()
+	url := behindProxy(t, c, web.Options{
+		ClusterName: hostile, Events: events, Access: web.Access{TokenFile: tokens}, Peers: web.Peers{Address: away.Listener.Addr().String()},
+		TraceURL: "https://traces.example/trace/{traceId}",
+	})
+	play(t, "troubled", url, func() { c.Groups(0, joins("late")[:4]...) })
+}
+
+// large has 10,000 groups with a rebalance each.
+func large(t testing.TB) string {
+	c := newCluster(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
+	for batch := range 100 {
+		var lines []string
+		for i := range 100 {
+			lines = append(lines, joins(fmt.Sprintf("group-%02d%02d", i, batch))...)
+		}
+		c.Groups(0, lines...)
+	}
+	return behindProxy(t, c, web.Options{Access: web.Access{AllowAnonymous: true}})
+}
+
+func TestLarge(t *testing.T) { play(t, "large", large(t), nil) }

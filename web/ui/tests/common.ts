@@ -1,0 +1,40 @@
+import AxeBuilder from "@axe-core/playwright";
+import { test as base, expect, type Page } from "@playwright/test";
+
+export { expect };
+
+/** Fails, too, if the page throws, breaks its policy, or asks for anything outside its own path. */
+export const test = base.extend({
+  page: async ({ page, baseURL }, use) => {
+    const wrong: string[] = [];
+    page.on("pageerror", (error) => wrong.push(error.message));
+    page.on("console", (m) => /Content Security|Trusted/.test(m.text()) && wrong.push(m.text()));
+    page.on("request", (r) => r.url().startsWith(String(baseURL)) || wrong.push(r.url()));
+    await use(page);
+    expect(wrong).toEqual([]);
+  },
+});
+
+export const next = () => fetch(process.env.NEXT_URL ?? "");
+export const link = (page: Page, name: string | RegExp) => page.getByRole("link", { name, exact: true }).first();
+export const card = (page: Page, name: string) => page.locator(".card", { has: page.getByRole("heading", { name }) });
+export const says = (page: Page, text: string | RegExp) => expect(page.locator("main")).toContainText(text);
+
+/** An accessibility checker has no finding, and nothing sticks out of the screen. */
+export async function accessible(page: Page) {
+  const { violations } = await new AxeBuilder({ page }).options({ preload: false }).setLegacyMode().analyze();
+  expect(violations.flatMap((v) => v.nodes.map((n) => `${page.url()} ${v.id} ${n.html} ${n.failureSummary}`))).toEqual([]);
+  expect(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), page.url()).toBeLessThanOrEqual(0);
+}
+
+/** The views of the demo: an address, and what is there once all has come. */
+export const views = {
+  timeline: ["#/", "has an old hash"],
+  rebalance: ["#/rebalance?group=payments&epoch=4", "Racks after"],
+  groups: ["#/groups", "6 of 6 groups"],
+  group: ["#/group?id=mailer", "Rebalances in this period"],
+  topics: ["#/topics", "orders-eu"],
+  topic: ["#/topic?name=orders", "not registered"],
+  whatif: ['#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":6}]', "4 will rebalance"],
+  sidecars: ["#/sidecars", "whole cluster"],
+} as const;

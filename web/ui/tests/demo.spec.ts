@@ -1,0 +1,124 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { accessible, card, expect, link, says, test, views } from "./common";
+
+for (const [colorScheme, width] of [
+  ["light", 1280],
+  ["dark", 360],
+] as const) {
+  test(`each view, ${colorScheme} and ${width} wide`, async ({ page }) => {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    for (const [address, text] of Object.values(views)) {
+      await page.goto(address);
+      await says(page, text);
+      await accessible(page);
+    }
+  });
+}
+
+test("each link of views, runbooks and the dashboard leads to an answer", async ({ page }) => {
+  const all = new Set<string>();
+  for (const [address, text] of Object.values(views)) {
+    await page.goto(address);
+    await says(page, text);
+    for (const href of await page.locator('a[href^="#"]').evaluateAll((list) => list.map((a) => a.getAttribute("href") ?? "")))
+      all.add(href);
+  }
+  const runbooks = readdirSync("../../docs/runbooks").map((name) => `docs/runbooks/${name}`);
+  for (const file of [...runbooks, "charts/kraftside/files/dashboards/kraftside.json"]) {
+    const found = readFileSync(`../../${file}`, "utf8").match(/(?<=127.0.0.1:9463\/)#[^)"]+/g) ?? [];
+    expect(found, file).not.toEqual([]);
+    for (const href of found) all.add(href);
+  }
+  expect(all.size).toBeGreaterThan(40);
+  for (const href of all) {
+    await page.goto("#/nothing");
+    await says(page, "no such view");
+    await page.goto(href);
+    await page.waitForFunction(() => document.querySelector(".card") && !document.body.textContent?.includes("Loading…"));
+    expect(await page.getByRole("alert").allTextContents(), href).toEqual([]);
+  }
+});
+
+test("three questions of a newcomer", async ({ page }) => {
+  await page.goto("");
+  await expect(card(page, "set off most").getByRole("listitem").first()).toHaveText(
+    /broker 2 is in rack-9.*set off 5 rebalances in 5 groups/,
+  );
+  await card(page, "About to rebalance").getByRole("link", { name: "mailer" }).click();
+  await says(page, "What changed then: broker 1 is unregistered");
+  await page.goBack();
+  await card(page, "Slowest").getByRole("link").first().click();
+  await says(page, "slowest payments-1 was done after 1.7 s: it waited for payments-2 to give up former returns 0, orders 2");
+});
+
+test("pointing, dragging and zones", async ({ page }) => {
+  await page.goto("");
+  await says(page, "has an old hash");
+  await says(page, "under-replicated");
+  await link(page, /23:47:47 .*broker 2 is in rack-9/).hover();
+  await expect(page.locator(".links")).toHaveAttribute("d", /^(M[^M]+){5,}$/);
+  await link(page, /^mailer at 23:47:47/).hover();
+  await expect(page.getByRole("tooltip")).toContainText(/mailer rebalanced .*23:47 UTC\+01:00.*racks of topic customers/);
+  await page.mouse.down();
+  await page.mouse.move(900, 400, { steps: 5 });
+  await page.mouse.up();
+  await expect(page).toHaveURL(/#\/\?from=\d+&to=\d+$/);
+  await page.getByRole("button", { name: "UTC" }).click();
+  await link(page, "Now").click();
+  await says(page, "to now");
+  await link(page, /^mailer at 22:47:47/).click();
+  await says(page, /22:47 UTC.*RegisterBrokerRecord · metadata offset 138/);
+});
+
+test("the keyboard alone", async ({ page }) => {
+  const tabTo = async (label: RegExp) => {
+    for (let n = 0; !label.test(await page.evaluate(() => document.activeElement?.ariaLabel ?? "")); n++) {
+      expect(n).toBeLessThan(100);
+      await page.keyboard.press("Tab");
+    }
+  };
+  await page.goto("");
+  await says(page, "has an old hash");
+  await tabTo(/over time/);
+  await page.keyboard.press("-");
+  await expect(page).toHaveURL(/from=/);
+  await tabTo(/^payments at 23:48:57/);
+  await expect(page.getByRole("tooltip")).toContainText("no longer registered");
+  await page.keyboard.press("Enter");
+  await says(page, "Set off when the coordinator moved");
+  await expect(page.locator("main")).toBeFocused();
+});
+
+test("filters are in the address", async ({ page }) => {
+  await page.goto("#/groups");
+  await page.getByLabel("Verdict").selectOption("stale");
+  await page.getByLabel("Find a group").fill("MAIL");
+  await says(page, "1 of 6 groups");
+  await page.reload();
+  await says(page, /1 of 6 groups.*mailer/);
+  await page.goto("#/topics?q=-EU");
+  await expect(page.locator("tbody tr")).toHaveText([/^orders-eu.*archive/]);
+});
+
+test("a plan is a link", async ({ page }) => {
+  const upload = (text: string) =>
+    page
+      .getByLabel("drop the JSON")
+      .setInputFiles({ name: "plan.json", mimeType: "application/json", buffer: Buffer.from(`\ufeff${text}`, "utf16le") });
+  await page.goto("#/whatif");
+  await upload('{\r\n"partitions":[,]}');
+  await expect(page.getByRole("alert")).toContainText("line 2, column 15");
+  await page.getByRole("button", { name: "Remove" }).click();
+  await expect(page.getByRole("alert")).toHaveCount(0);
+  await upload(`{"version":1,${" ".repeat(5000)}"partitions":[{"topic":"returns","partition":0,"replicas":[3]}]}`);
+  await says(page, /payments consumer.*will rebalance/);
+  await expect(page.locator("[name=broker]")).toHaveValue("2");
+  await page.getByRole("button", { name: "Add to the plan" }).click();
+  await says(page, "Restart a broker: broker 2");
+  await page.reload();
+  await says(page, /Reassign partitions.*Restart a broker.*will have no leader/);
+  expect(page.url().length).toBeLessThan(500);
+  await page.goto(page.url().slice(0, -30));
+  await expect(page.getByRole("alert")).toContainText("cut off");
+});

@@ -1,0 +1,59 @@
+import { accessible, expect, link, next, says, test } from "./common";
+
+const [token, hostile] = ["a-token-of-the-tests", '<img src=x onerror=alert(1)>/../?a=%2F&b#"\\u{202e}'];
+
+test.beforeEach(async ({ page }) => {
+  await page.goto("");
+  await page.getByLabel("Token").fill("wrong");
+  await page.keyboard.press("Enter");
+  await says(page, "none of the sidecar's");
+  await page.getByLabel("Token").fill(token);
+  await page.keyboard.press("Enter");
+  await says(page, "Slowest");
+});
+
+test("the token is kept nowhere", async ({ page }) => {
+  expect(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie, location]))).not.toContain(token);
+  await page.reload();
+  await says(page, "wants a token");
+  await accessible(page);
+});
+
+test("names stay text", async ({ page }) => {
+  for (const name of [hostile, "..", "__proto__"]) {
+    await link(page, "Groups").click();
+    await says(page, "3 of 3 groups");
+    await link(page, name).click();
+    await expect(page.getByRole("table", { name: "Members" })).toContainText(name);
+    await link(page, "Details").click();
+    await expect(page.getByRole("table", { name: "Moves" })).toContainText(name);
+    await expect(link(page, "Its trace")).toHaveAttribute("href", /^https:\/\/traces.example\/trace\/[0-9a-f]{32}$/);
+    await expect(page.locator("main img")).toHaveCount(0);
+  }
+});
+
+test("each view says whose groups it lacks", async ({ page }) => {
+  for (const view of [
+    "groups",
+    "group?id=..",
+    "topics",
+    "topic?name=orders",
+    'whatif?plan=[{"kind":"deleteTopic","topic":"orders"}]',
+    "",
+    "sidecars",
+  ]) {
+    await page.goto("#/nothing");
+    await says(page, "no such view");
+    await page.goto(`#/${view}`);
+    await says(page, /Incomplete.*broker 2/);
+  }
+  await says(page, /broker 2 .*missing.*see whether/);
+  await accessible(page);
+});
+
+test("a rebalance appears by itself, open and on top", async ({ page }) => {
+  await next();
+  await expect(page.locator("li.lane").first().locator(".open")).toBeVisible();
+  await link(page, /^late at/).click();
+  await says(page, /it is not over.*not done/);
+});

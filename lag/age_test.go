@@ -127,6 +127,27 @@ func TestOlderThanTheSidecar(t *testing.T) {
 	}
 }
 
+// A lookup that finds nothing must not make a group seem to have caught up.
+func TestBusyBroker(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 10)
+		w.Tracker = nil
+		r := w.Reader("g", "orders", 5)
+		w.Run(time.Hour)
+		w.Start()
+		w.Run(20 * time.Second)
+		w.requireAge(orders, r.Committed, time.Second)
+		w.Busy = true
+		for range 10 {
+			w.Run(2 * time.Second)
+			w.requireAge(orders, r.Committed, 5*time.Second)
+		}
+		w.Busy = false
+		w.Run(2 * time.Second)
+		require.Less(t, w.lag().Age.Most-w.lag().Age.Least, int64(1000), "it is looked up again")
+	})
+}
+
 // What the sidecar saw counts, whatever the timestamp of one producer among others says.
 func TestOneWrongClock(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {

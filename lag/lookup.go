@@ -152,10 +152,20 @@ func (e *errand) done(f *Found, now int64) {
 	}
 	for _, r := range e.readings {
 		r.skipTo(f.Offset)
+		old := r.stamp
 		if r.stamp = nil; f.Offset < e.End {
 			r.stamp = &stamp{at, f.Offset, f.Note, now, e.Stuck, f.Unfinished}
+			r.stamp.fallBackOn(old)
 		}
 		r.settle(r.group)
+	}
+}
+
+// fallBackOn takes what the lookup before found, if this one found nothing. Else a group that is hours
+// behind would seem no older than the sidecar each time that its broker is too busy to answer.
+func (s *stamp) fallBackOn(old *stamp) {
+	if !s.known() && s.note == "" && old != nil && old.known() {
+		s.span, s.offset = old.span, old.offset
 	}
 }
 

@@ -62,18 +62,23 @@ func (l *Log) Cut(end int64) { l.records = l.records[:end] }
 type Broker struct {
 	Logs     map[string]*Log
 	Away     bool
-	Requests int // so far
+	Busy     bool // it tells where logs begin and end, and answers no search in time
+	Requests int  // so far
 }
 
 var errAway = errors.New("connection refused")
 
 // Request implements kmsg.Requestor.
-func (b *Broker) Request(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
+func (b *Broker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if b.Requests++; b.Away {
 		return nil, errAway
 	}
 	switch req := req.(type) {
 	case *kmsg.ListOffsetsRequest:
+		if b.Busy && req.Topics[0].Partitions[0].Timestamp >= 0 {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
 		resp := kmsg.NewPtrListOffsetsResponse()
 		for _, t := range req.Topics {
 			p := b.Logs[t.Topic].list(t.Partitions[0].Timestamp, req.IsolationLevel == 1)

@@ -1,0 +1,37 @@
+package store
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// A storm that goes on for days must not fill the store: the oldest hours go before their week is over.
+func TestTalliesKeepToAQuarter(t *testing.T) {
+	const hours, groups = 11, 64 // a MiB an hour, in names that cannot be compressed
+	s := open(t, Options{FS: vfs.NewMem(), Now: start, ClusterID: "cluster-a", MaxBytes: leastMaxBytes})
+	defer func() { require.NoError(t, s.Close()) }()
+	random, name := rand.NewChaCha8([32]byte{}), make([]byte, 1<<20/groups)
+	ago := func(n int) int64 { return start.Add(-time.Duration(n) * time.Hour).UnixMilli() }
+	for hour := hours; hour > 0; hour-- {
+		for range groups {
+			_, _ = random.Read(name) // it never fails
+			s.Tally(&rebalance.Tally{At: ago(hour), Group: string(name), Counts: []rebalance.Count{{Rebalances: 1}}})
+		}
+		require.NoError(t, s.Flush())
+	}
+	require.NoError(t, s.engine.db.Flush()) // only tables are measured
+
+	require.True(t, s.ExpireTallies(ago(7*24)))
+	require.NoError(t, s.Flush())
+	left, err := s.LoadTallies(0, rebalance.Tally{At: math.MaxInt64}, hours*groups)
+	require.NoError(t, err)
+	require.Equal(t, 7*groups, len(left), "eight hours with their keys and indexes are more than 8 MiB")
+	require.Equal(t, []int64{ago(1), ago(7)}, []int64{left[0].At, left[len(left)-1].At})
+}

@@ -3,8 +3,8 @@
 package health
 
 import (
+	"iter"
 	"slices"
-	"sync"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
@@ -85,44 +85,71 @@ func (p *Partitions) add(topic string, number int32, mends []kafka.NodeID) {
 
 // Of looks at all of an image. What brokers told of their configuration may be nil.
 func Of(m *image.MetadataImage, told *brokerconfig.Told) *Health {
-	w := walk{
-		health: new(Health), configs: brokerconfig.Configs{Log: m.Configs(), Told: told}.MinISR(),
-		brokers: make(map[kafka.NodeID]*image.Broker), restarts: make(map[kafka.NodeID]*Restart),
+	return newWalk(m, told).through(m.Topics().All()).health(m)
+}
+
+// findings are what is wrong with the partitions of some topics.
+type findings struct {
+	partitions Health // without what is about brokers
+	restarts   map[kafka.NodeID]*Restart
+}
+
+// restart is that of a broker, to add to.
+func (f *findings) restart(id kafka.NodeID) *Restart {
+	if f.restarts[id] == nil {
+		if f.restarts == nil {
+			f.restarts = make(map[kafka.NodeID]*Restart)
+		}
+		f.restarts[id] = &Restart{Broker: id}
 	}
+	return f.restarts[id]
+}
+
+// health is that of an image, if the findings are of all its topics.
+func (f *findings) health(m *image.MetadataImage) *Health {
+	h := f.partitions
 	for b := range m.Cluster().Brokers() {
-		w.brokers[b.ID] = b
 		if !runs(b) {
-			w.health.Down = append(w.health.Down, b.ID)
+			h.Down = append(h.Down, b.ID)
+		}
+		if r := f.restarts[b.ID]; r != nil {
+			h.Restarts = append(h.Restarts, *r)
 		}
 	}
-	for t := range m.Topics().All() {
-		w.topic = t
-		for number, p := range t.Partitions() {
-			w.partition(number, p)
-		}
-	}
-	for b := range m.Cluster().Brokers() {
-		if r := w.restarts[b.ID]; r != nil {
-			w.health.Restarts = append(w.health.Restarts, *r)
-		}
-	}
-	w.health.Upgrade = upgrade(m)
-	return w.health
+	h.Upgrade = upgrade(m)
+	return &h
 }
 
 func runs(b *image.Broker) bool { return b != nil && !b.Fenced && !b.InControlledShutdown }
 
 type walk struct {
-	health   *Health
-	configs  *brokerconfig.MinISR
-	brokers  map[kafka.NodeID]*image.Broker
-	restarts map[kafka.NodeID]*Restart
-	topic    image.Topic
-	minISR   int // of the partition
+	configs *brokerconfig.MinISR
+	brokers map[kafka.NodeID]*image.Broker
+	found   *findings
+	topic   image.Topic
+	minISR  int // of the partition
+}
+
+func newWalk(m *image.MetadataImage, told *brokerconfig.Told) *walk {
+	w := &walk{configs: brokerconfig.Configs{Log: m.Configs(), Told: told}.MinISR(), brokers: make(map[kafka.NodeID]*image.Broker)}
+	for b := range m.Cluster().Brokers() {
+		w.brokers[b.ID] = b
+	}
+	return w
+}
+
+func (w *walk) through(topics iter.Seq[image.Topic]) *findings {
+	w.found = new(findings)
+	for w.topic = range topics {
+		for number, p := range w.topic.Partitions() {
+			w.partition(number, p)
+		}
+	}
+	return w.found
 }
 
 func (w *walk) partition(number int32, p *image.Partition) {
-	h, name := w.health, w.topic.Name()
+	h, name := &w.found.partitions, w.topic.Name()
 	known := false
 	w.minISR, known = w.configs.Needed(name, p)
 	h.AssumedMinISR = h.AssumedMinISR || !known && len(p.Replicas) > 1
@@ -169,12 +196,7 @@ func (w *walk) restart(number int32, p *image.Partition) {
 		if !runs(w.brokers[id]) {
 			continue
 		}
-		r := w.restarts[id]
-		if r == nil {
-			r = &Restart{Broker: id}
-			w.restarts[id] = r
-		}
-		if left == 0 {
+		if r := w.found.restart(id); left == 0 {
 			r.Leaderless.add(w.topic.Name(), number, nil)
 		} else if len(p.Isr) >= w.minISR { // else it is under it already
 			r.BelowMinISR.add(w.topic.Name(), number, nil)
@@ -217,23 +239,4 @@ func supports(features []image.SupportedFeature) int16 {
 		}
 	}
 	return 0
-}
-
-// Cache keeps the Health of the newest image, for who asks often. Any goroutine may use it.
-type Cache struct {
-	mu     sync.Mutex
-	of     *image.MetadataImage
-	told   *brokerconfig.Told
-	health *Health
-}
-
-// Of is the Health of an image. It is shared: do not change it.
-func (c *Cache) Of(m *image.MetadataImage, told *brokerconfig.Told) *Health {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.of == nil || c.told != told || c.of.Topics() != m.Topics() || c.of.Cluster() != m.Cluster() || c.of.Configs() != m.Configs() || c.of.Features() != m.Features() {
-		c.health = Of(m, told)
-	}
-	c.of, c.told = m, told
-	return c.health
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-func imageOf(t *testing.T, base *image.MetadataImage, records string) *image.MetadataImage {
+func imageOf(t testing.TB, base *image.MetadataImage, records string) *image.MetadataImage {
 	d := delta.New(base)
 	for _, line := range strings.Split(strings.TrimSpace(records), "\n") {
 		m, err := delta.ParseRecord(strings.TrimSpace(line))

@@ -3,6 +3,7 @@ package ask
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -196,6 +197,9 @@ func TestTLS(t *testing.T) {
 	_, err = newClient(t, Config{CAFile: ca, ServerName: "example.com"}, s).Groups(t.Context(), Query{})
 	require.NoError(t, err, "httptest's certificate is for that name, too")
 
+	// Else the host's authorities are read during the handshake, which may then take too long on a busy machine.
+	_, err = x509.SystemCertPool()
+	require.NoError(t, err)
 	_, err = newClient(t, Config{}, s).Groups(t.Context(), Query{})
 	require.ErrorContains(t, err, "give the authority that signed it with --ca-file")
 	_, err = newClient(t, Config{CAFile: ca, ServerName: "other.example"}, s).Groups(t.Context(), Query{})

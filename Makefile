@@ -33,10 +33,10 @@ TEST ?= $(GO) test -vet=off -timeout 60m
 UNIT ?= unit
 
 .DEFAULT_GOAL := help
-.PHONY: ui ui-check browser screenshots help build test unit chart test-kube race lint fuzz e2e e2e-older situations reports costs judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older situations reports costs judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## compile every package, bin/kraftside with all commands, and bin/beside/kraftside as it runs beside a broker
 	$(GO) build -tags $(TAGS) ./...
@@ -94,8 +94,15 @@ test-kube: ## vet and test the chart on a control plane, and the container besid
 
 # The race detector needs cgo, with which Pebble would take zstd in C, and not
 # what the program has.
+RACE = -tags $(TAGS),detectors,pebblegozstd -race
+
 race: ## run all tests under the race detector
-	CGO_ENABLED=1 $(TEST) -tags $(TAGS),detectors,pebblegozstd -race ./...
+	CGO_ENABLED=1 $(TEST) $(RACE) ./...
+
+# Unlike go test, go list links nothing, which would be done again.
+compile-ahead: ## compile what race and fuzz need, and run nothing
+	CGO_ENABLED=1 $(GO) list -export -test $(RACE) ./... >/dev/null
+	GO=$(GO) .ci/fuzz
 
 lint: ## gofmt, go vet and staticcheck, with every build tag
 	@unformatted=$$(gofmt -l .); if [ -n "$$unformatted" ]; then \

@@ -56,15 +56,15 @@ const fewMembers = 3
 
 // join makes episodes, oldest first, of rebalances, newest first.
 func join(list []*Rebalance, goesOn func(*Episode, *Rebalance) bool) (all []Episode) {
-	var last *Rebalance
+	var earlier, last *Rebalance
 	for _, r := range slices.Backward(list) {
 		if n := len(all); n == 0 || !goesOn(&all[n-1], r) {
 			all = append(all, Episode{})
 		}
 		e := &all[len(all)-1]
 		e.Rebalances = append(e.Rebalances, r)
-		e.who.add(last, r)
-		last = r
+		e.who.add(earlier, last, r)
+		earlier, last = last, r
 	}
 	return all
 }

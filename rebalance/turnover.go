@@ -23,19 +23,25 @@ type attendance struct {
 	alive   bool // it came back with its old id: it had not stopped
 	mixed   bool // only sometimes
 	// silent is for how long it may have said nothing before it went, the shortest of several times,
-	// in milliseconds. For each generation a member of a classic group has to ask for records.
+	// in milliseconds. A member of a classic group was alive when the last generation was complete.
 	silent int64
-	held   bool // each time it went because it had not given up its partitions in time
+	// busy is the same of asking for records. It has to do that to join a generation, which may be long
+	// before that is complete, but not before the one before is.
+	busy int64
+	held bool // each time it went because it had not given up its partitions in time
 }
 
-// add takes who came and went in a rebalance. Last is the one before, nil if that is not known.
-func (t *turnover) add(last, r *Rebalance) {
+// add takes who came and went in a rebalance. Earlier and last are the two before, nil if they are not known.
+func (t *turnover) add(earlier, last, r *Rebalance) {
 	for i := range r.Members {
 		if m := &r.Members[i]; m.Left {
 			a := t.leaves(m, r.StartedAt)
 			a.held = (a.held || a.returns == 0) && r.afterHolding(last, m)
 			if r.Type == groups.Classic && last != nil {
 				a.silent = min(a.silent, r.StartedAt-last.StartedAt)
+			}
+			if r.Type == groups.Classic && earlier != nil {
+				a.busy = min(a.busy, r.StartedAt-earlier.StartedAt)
 			}
 		}
 	}
@@ -50,7 +56,7 @@ func (t *turnover) leaves(m *Member, at int64) *attendance {
 	i := slices.IndexFunc(*t, func(a attendance) bool { return a.there && a.member.MemberID == m.MemberID })
 	if i < 0 {
 		i = len(*t)
-		*t = append(*t, attendance{silent: math.MaxInt64})
+		*t = append(*t, attendance{silent: math.MaxInt64, busy: math.MaxInt64})
 	}
 	a := &(*t)[i]
 	a.member, a.there, a.since = *m, false, at
@@ -119,11 +125,13 @@ func (t *turnover) joins(m *Member, at int64) {
 		a := &(*t)[i]
 		alive := m.MemberID == a.member.MemberID
 		a.mixed = a.mixed || a.returns > 0 && alive != a.alive
-		a.alive = alive
+		if a.alive = alive; !alive && m.ClientHost != a.member.ClientHost {
+			a.silent, a.busy = 0, 0 // a process that was only slow would be on the same host
+		}
 		a.member, a.there, a.returns, a.away = *m, true, a.returns+1, max(a.away, at-a.since)
 		return
 	}
-	*t = append(*t, attendance{member: *m, new: true, there: true, silent: math.MaxInt64})
+	*t = append(*t, attendance{member: *m, new: true, there: true, silent: math.MaxInt64, busy: math.MaxInt64})
 }
 
 // pair finds members in whose place a new one had come before they left, as in a deployment that
@@ -186,7 +194,7 @@ func (a *attendance) reasons(kind groups.Type) (list []string) {
 	if !a.alive && kind != groups.Classic {
 		return list
 	}
-	if timeout := int64(m.RebalanceTimeoutMs); timeout > 0 && !isFranz(m.MemberID) && a.silent >= timeout {
+	if timeout := int64(m.RebalanceTimeoutMs); timeout > 0 && !isFranz(m.MemberID) && a.busy >= timeout {
 		client := ""
 		if kind == groups.Classic {
 			client = " in Java and librdkafka"

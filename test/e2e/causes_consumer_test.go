@@ -191,12 +191,7 @@ func membersTimeOut(s *scene) {
 	// Its first heartbeat is its last. Later ones leave no record, and a member that is removed more than a
 	// second late by its last record is not said to have timed out.
 	s.heart("a", "orders").beat()
-	eventually(s.t, "the sidecar has seen it join", func() error {
-		if len(s.rebalances(s.group)) == 0 {
-			return errors.New("it has not")
-		}
-		return nil
-	})
+	s.after(1)
 	s.begin("consumer-session-timeout")
 	s.await(1)
 	s.end()

@@ -66,6 +66,14 @@ func packPartitions(in []record.TopicPartitions) []TopicPartitions {
 	return sortPartitions(out)
 }
 
+// overwritePartitions is packPartitions into an assignment of as many topics, which nobody else holds.
+func overwritePartitions(out []TopicPartitions, in []record.TopicPartitions) {
+	for i := range in {
+		out[i].TopicID, out[i].Partitions = in[i].TopicID, append(out[i].Partitions[:0], in[i].Partitions...)
+	}
+	sortPartitions(out)
+}
+
 // packOwned copies an assignment with its epochs, unless it is the old one: in a rebalance most members only get
 // the next epoch.
 func packOwned(in []record.CurrentTopicPartitions, memberEpoch int32, old []TopicPartitions) []TopicPartitions {

@@ -28,15 +28,18 @@ func (s *Shard) consumerSubscription(id string, v *record.ConsumerGroupPartition
 }
 
 func (s *Shard) consumerMember(id, member string, v *record.ConsumerGroupMemberMetadataValue) {
-	g := s.modern(id, Consumer, v == nil)
-	if g == nil {
-		return
-	}
-	if v == nil {
+	switch g := s.modern(id, Consumer, v == nil); {
+	case g == nil:
+	case v == nil:
 		s.memberTombstone(g, member)
-		return
+	default:
+		s.setMember(g, s.edit(g, member), v)
 	}
-	n := s.edit(g, member)
+}
+
+// setMember, setTarget and setCurrent put a record into a member that edit returned.
+
+func (s *Shard) setMember(g *group, n *Member, v *record.ConsumerGroupMemberMetadataValue) {
 	n.rows |= rowMember
 	n.InstanceID, n.RackID = orEmpty(v.InstanceID), orEmpty(v.RackID)
 	n.ClientID, n.ClientHost = v.ClientID, v.ClientHost
@@ -68,29 +71,33 @@ func (s *Shard) consumerTarget(id, member string, v *record.ConsumerGroupTargetA
 	case v == nil:
 		s.targetTombstone(g, member)
 	default:
-		s.setTarget(g, member, v.TopicPartitions)
+		s.setTarget(g, s.edit(g, member), v.TopicPartitions)
 	}
 }
 
 // setTarget is what a member of a consumer or share group is to get.
-func (s *Shard) setTarget(g *group, member string, partitions []record.TopicPartitions) {
-	n := s.edit(g, member)
+func (s *Shard) setTarget(g *group, n *Member, partitions []record.TopicPartitions) {
 	n.rows |= rowTarget
-	n.Target = packPartitions(partitions)
+	if n == s.edited && len(partitions) == len(n.Target) {
+		overwritePartitions(n.Target, partitions)
+	} else {
+		n.Target = packPartitions(partitions)
+	}
 	s.put()
 	s.store(g, n)
 }
 
 func (s *Shard) consumerCurrent(id, member string, v *record.ConsumerGroupCurrentMemberAssignmentValue) {
-	g := s.modern(id, Consumer, v == nil)
-	if g == nil {
-		return
-	}
-	if v == nil {
+	switch g := s.modern(id, Consumer, v == nil); {
+	case g == nil:
+	case v == nil:
 		s.currentTombstone(g, member)
-		return
+	default:
+		s.setCurrent(g, s.edit(g, member), v)
 	}
-	n := s.edit(g, member)
+}
+
+func (s *Shard) setCurrent(g *group, n *Member, v *record.ConsumerGroupCurrentMemberAssignmentValue) {
 	n.rows |= rowCurrent
 	n.Epoch, n.PreviousEpoch, n.State = v.MemberEpoch, v.PreviousMemberEpoch, memberState(v.State)
 	n.Assigned = packOwned(v.AssignedPartitions, v.MemberEpoch, n.Assigned)

@@ -183,22 +183,26 @@ func (s *Shard) targetMetadataTombstone(g *group) {
 }
 
 // edit returns the member to be changed and stored, or a new one.
-//
-// Whoever was shown a member keeps it, so it is a copy. But nobody has looked at a group yet while it is restored
-// or read again, and then the member itself will do: TestUnseenIsSeen.
 func (s *Shard) edit(g *group, id string) *Member {
 	m := g.modern
-	if old := m.members[id]; old != nil && m.shown {
-		return new(*old)
-	} else if old != nil {
-		s.edited, s.unedited = old, *old
-		return old
+	if old := m.members[id]; old != nil {
+		return s.editKnown(m, old)
 	}
 	n := &Member{ID: id, PreviousEpoch: -1, RebalanceTimeoutMs: -1}
 	if m.types == &typesOf[Streams] {
 		n.Streams = &StreamsMember{}
 	}
 	return n
+}
+
+// editKnown returns a copy, for whoever was shown a member keeps it. But nobody has looked at a group yet while it
+// is restored or read again, and then the member itself will do: TestUnseenIsSeen.
+func (s *Shard) editKnown(m *modernGroup, old *Member) *Member {
+	if m.shown {
+		return new(*old)
+	}
+	s.edited, s.unedited = old, *old
+	return old
 }
 
 // store replaces the member that has the same id, and returns that. A member without any record is removed.

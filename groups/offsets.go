@@ -222,7 +222,7 @@ func (s *Shard) replayOffset() {
 		s.undecodable(UndecodableKey, "", err)
 		return
 	}
-	g := s.groupOf(k)
+	g := s.groupOf(k.group)
 	if s.cur.Value == nil {
 		s.out.Group = string(k.group)
 		if g != nil {
@@ -252,7 +252,7 @@ func (s *Shard) replayOffset() {
 	s.out.Change |= OffsetsChanged
 	// Kafka keeps this offset aside until the transaction ends.
 	if s.cur.ProducerID != noProducer {
-		s.addPending(g, k, v)
+		s.addPending(g, t, k, v)
 		return
 	}
 	if t == nil {
@@ -265,11 +265,11 @@ func (s *Shard) replayOffset() {
 // groupOf and topicOf find what the key is about. Mostly that is what the
 // record before was about: a client commits all its partitions at once.
 
-func (s *Shard) groupOf(k offsetKey) *group {
-	if g := s.lastGroup; g != nil && g.id == string(k.group) {
+func (s *Shard) groupOf(id []byte) *group {
+	if g := s.lastGroup; g != nil && g.id == string(id) {
 		return g
 	}
-	s.lastGroup, s.lastOffsets = s.groups[string(k.group)], nil
+	s.lastGroup, s.lastOffsets = s.groups[string(id)], nil
 	return s.lastGroup
 }
 

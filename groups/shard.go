@@ -50,7 +50,7 @@ type Shard struct {
 	decoder      record.Decoder
 	reader       wire.Reader
 	offsetValue  record.OffsetCommitValue
-	lastGroup    *group        // of the last record of an offset, while it is there
+	lastGroup    *group        // of the last record of an offset or a member, while it is there
 	lastOffsets  *topicOffsets // in lastGroup
 	subscription record.ConsumerProtocolSubscription
 	assignment   record.ConsumerProtocolAssignment
@@ -98,7 +98,7 @@ func (s *Shard) Replay(r *Record) Outcome {
 	s.begin(r)
 	if isOffsetKey(r.Key) {
 		s.replayOffset()
-	} else {
+	} else if !s.replayKnownMember() {
 		s.replayGroup()
 	}
 	return s.out

@@ -60,7 +60,7 @@ func (s *Shard) shareTarget(id, member string, v *record.ShareGroupTargetAssignm
 	case v == nil:
 		s.targetTombstone(g, member)
 	default:
-		s.setTarget(g, member, v.TopicPartitions)
+		s.setTarget(g, s.edit(g, member), v.TopicPartitions)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unique"
 
 	"github.com/kraftside/kraftside/groups/record"
 )
@@ -16,9 +17,10 @@ import (
 // transaction are the offsets that a producer has not yet committed.
 type transaction map[pendingKey]pendingOffset
 
+// pendingKey has no string, so that it is hashed at once.
 type pendingKey struct {
 	group     *group
-	topic     string
+	topic     unique.Handle[string]
 	partition int32
 }
 
@@ -28,8 +30,8 @@ type pendingOffset struct {
 }
 
 // addPending keeps an offset until the transaction ends. A later one of the
-// same producer takes its place.
-func (s *Shard) addPending(g *group, k offsetKey, v *record.OffsetCommitValue) {
+// same producer takes its place. t is nil if the group has no offset of the topic.
+func (s *Shard) addPending(g *group, t *topicOffsets, k offsetKey, v *record.OffsetCommitValue) {
 	tx := s.transactions[s.cur.ProducerID]
 	if tx == nil {
 		tx = s.newTransaction()
@@ -44,10 +46,10 @@ func (s *Shard) addPending(g *group, k offsetKey, v *record.OffsetCommitValue) {
 	}
 	// A topic without a committed offset is not added to the group yet, because an
 	// aborted transaction must leave nothing behind.
-	if t := g.offsets[string(k.topic)]; t != nil {
-		key.topic, c.detail = t.name.Value(), t.detailOf(nil, v)
+	if t != nil {
+		key.topic, c.detail = t.name, t.detailOf(nil, v)
 	} else {
-		key.topic, c.detail = string(k.topic), (&topicOffsets{}).detailOf(nil, v)
+		key.topic, c.detail = unique.Make(string(k.topic)), (&topicOffsets{}).detailOf(nil, v)
 	}
 	before := len(tx)
 	tx[key] = c
@@ -71,7 +73,7 @@ func (s *Shard) EndTransaction(producerID int64, commit bool) Outcome {
 	s.ending = tx.appendSorted(s.ending[:0])
 	for _, k := range s.ending {
 		k.group.pending--
-		rowKey := s.key1(k.group.id, k.topic, k.partition)
+		rowKey := s.key1(k.group.id, k.topic.Value(), k.partition)
 		s.drop(RowPending, producerID, rowKey)
 		if commit {
 			s.install(k, tx[k], rowKey)
@@ -108,7 +110,7 @@ func (s *Shard) newTransaction() (tx transaction) {
 
 // install commits an offset unless the committed one is newer.
 func (s *Shard) install(k pendingKey, c pendingOffset, rowKey []byte) {
-	t := k.group.topic([]byte(k.topic))
+	t := k.group.topic([]byte(k.topic.Value()))
 	if old, ok := t.get(k.partition); ok && old.recordOffset >= c.recordOffset {
 		return
 	}
@@ -138,7 +140,7 @@ func (s *Shard) offsetRow(c *committed) []byte {
 
 // removePending takes an offset out of all transactions.
 func (s *Shard) removePending(g *group, k offsetKey) {
-	key := pendingKey{g, string(k.topic), k.partition}
+	key := pendingKey{g, unique.Make(string(k.topic)), k.partition}
 	for _, producerID := range slices.Sorted(maps.Keys(s.transactions)) {
 		tx := s.transactions[producerID]
 		if _, ok := tx[key]; !ok {
@@ -162,7 +164,7 @@ func (tx transaction) appendSorted(keys []pendingKey) []pendingKey {
 		if a.group == b.group && a.topic == b.topic {
 			return cmp.Compare(a.partition, b.partition)
 		}
-		return cmp.Or(strings.Compare(a.group.id, b.group.id), strings.Compare(a.topic, b.topic))
+		return cmp.Or(strings.Compare(a.group.id, b.group.id), strings.Compare(a.topic.Value(), b.topic.Value()))
 	})
 	return keys
 }
@@ -172,7 +174,7 @@ func (s *Shard) appendPending(out []CommittedOffset, g *group) []CommittedOffset
 	for producerID, tx := range s.transactions {
 		for k, c := range tx {
 			if k.group == g {
-				out = append(out, c.export(k.topic, k.partition, producerID))
+				out = append(out, c.export(k.topic.Value(), k.partition, producerID))
 			}
 		}
 	}

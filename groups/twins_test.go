@@ -68,6 +68,42 @@ func TestNamesDoNotDependOnTheLastOnes(t *testing.T) {
 	}
 }
 
+func TestKnownMemberIsAny(t *testing.T) {
+	taken := 0
+	for seed := range uint64(30) {
+		for _, log := range logsOf(t, seed) {
+			fast, slow := NewShard(0, Options{}), NewShard(0, Options{})
+			for i := range log {
+				if log[i].end || isOffsetKey(log[i].Key) {
+					play(fast, log[i:i+1])
+					play(slow, log[i:i+1])
+					continue
+				}
+				for _, r := range withBrokenTwins(log[i].Record) {
+					slow.begin(&r)
+					if _, _, known := slow.knownMember(); known != nil {
+						taken++
+					}
+					slow.replayGroup()
+					require.Equal(t, slow.out, fast.Replay(&r), "seed %d, record %d", seed, i)
+				}
+			}
+			require.True(t, slow.Equal(fast), "seed %d", seed)
+		}
+	}
+	require.NotZero(t, taken)
+}
+
+// withBrokenTwins is a record, and for some also the same with a byte too many or too few.
+func withBrokenTwins(r Record) []Record {
+	if r.Offset%8 != 0 || len(r.Key) == 0 || len(r.Value) == 0 {
+		return []Record{r}
+	}
+	all := []Record{r, r, r, r}
+	all[1].Key, all[2].Key, all[3].Value = append(slices.Clone(r.Key), 0), r.Key[:len(r.Key)-1], r.Value[:len(r.Value)-1]
+	return all
+}
+
 // A shard that changes members in place is one that copies them, and no way to get a member gives one that changes.
 func TestUnseenIsSeen(t *testing.T) {
 	for seed := range uint64(30) {

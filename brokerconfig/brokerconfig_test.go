@@ -1,6 +1,8 @@
 package brokerconfig_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -96,4 +98,17 @@ func TestMinISR(t *testing.T) {
 	m = configs(t, nil, records...).MinISR()
 	require.Equal(t, answer{1, false}, of(m, "orders", 1))
 	require.Equal(t, answer{3, true}, of(m, "own", 1))
+}
+
+func TestMinISRChanges(t *testing.T) {
+	set := func(kind int8, name, key, value string) string {
+		return fmt.Sprintf(`{"resourceType":%d,"resourceName":%q,"name":%q,"value":%q}`, kind, name, key, value)
+	}
+	const key, topic, broker = "min.insync.replicas", image.TopicConfig, image.BrokerConfig
+	one := configs(t, nil, set(topic, "a-only", key, "1"), set(topic, "differs", key, "1"), set(topic, "same", key, "2"), set(broker, "1", key, "2")).Log
+	two := configs(t, nil, set(topic, "b-only", key, "1"), set(topic, "differs", key, "2"), set(topic, "same", key, "2"), set(topic, "same", "retention.ms", "5")).Log
+	want := []image.ConfigResource{{Type: topic, Name: "a-only"}, {Type: topic, Name: "b-only"}, {Type: topic, Name: "differs"}, {Type: broker, Name: "1"}}
+	require.Equal(t, want, slices.Collect(brokerconfig.MinISRChanges(one, two)))
+	require.Equal(t, want, slices.Collect(brokerconfig.MinISRChanges(two, one)))
+	require.Empty(t, slices.Collect(brokerconfig.MinISRChanges(one, one)))
 }

@@ -1,6 +1,7 @@
 package brokerconfig
 
 import (
+	"iter"
 	"strconv"
 
 	"github.com/kraftside/kraftside/image"
@@ -47,6 +48,50 @@ func (m *MinISR) Of(topic string, leader kafka.NodeID) (n int, known bool) {
 func (m *MinISR) Needed(topic string, p *image.Partition) (n int, known bool) {
 	n, known = m.Of(topic, p.Leader)
 	return min(n, len(p.Replicas)), known
+}
+
+// MinISRChanges yields the topics and brokers whose own min.insync.replicas is not the same in both. It looks at
+// every key.
+func MinISRChanges(before, after *image.ConfigurationsImage) iter.Seq[image.ConfigResource] {
+	return func(yield func(image.ConfigResource) bool) {
+		if before == after {
+			return
+		}
+		next, stop := iter.Pull(minISRs(before))
+		defer stop()
+		old, more := next()
+		for now := range minISRs(after) {
+			for ; more && precedes(old.ConfigResource, now.ConfigResource); old, more = next() {
+				if !yield(old.ConfigResource) {
+					return
+				}
+			}
+			if old != now && !yield(now.ConfigResource) {
+				return
+			}
+			if more && old.ConfigResource == now.ConfigResource {
+				old, more = next()
+			}
+		}
+		for more && yield(old.ConfigResource) {
+			old, more = next()
+		}
+	}
+}
+
+func minISRs(configs *image.ConfigurationsImage) iter.Seq[image.Config] {
+	return func(yield func(image.Config) bool) {
+		for c := range configs.All() {
+			if c.Key == minInsyncReplicas && !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// precedes is the order of ConfigurationsImage.All.
+func precedes(a, b image.ConfigResource) bool {
+	return a.Type < b.Type || a.Type == b.Type && a.Name < b.Name
 }
 
 // positive is the number in a text, 0 if there is none. Kafka allows none below 1.

@@ -25,14 +25,31 @@ type Cache struct {
 func (c *Cache) Of(m *image.MetadataImage, told *brokerconfig.Told) *Health {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of == nil || c.told != told || c.of.Cluster() != m.Cluster() || c.of.Configs() != m.Configs() {
-		c.counts = nil // every partition is judged by these
-	}
-	if c.counts == nil || c.of.Topics() != m.Topics() || c.of.Features() != m.Features() {
+	if c.forget(m, told) || c.of.Topics() != m.Topics() || c.of.Features() != m.Features() {
 		c.health = c.sum(m, told).health(m)
 	}
 	c.of, c.told = m, told
 	return c.health
+}
+
+// forget drops the counts of topics that are to be judged by something else now, and reports whether it did.
+func (c *Cache) forget(m *image.MetadataImage, told *brokerconfig.Told) (forgot bool) {
+	if c.of == nil || c.told != told || c.of.Cluster() != m.Cluster() {
+		c.counts = nil
+		return true
+	}
+	// Topics are created with settings all day. Of these only min.insync.replicas matters here.
+	for changed := range brokerconfig.MinISRChanges(c.of.Configs(), m.Configs()) {
+		if changed.Type != image.TopicConfig {
+			c.counts = nil
+			return true
+		}
+		if block, ok := m.Topics().BlockOf(changed.Name); ok {
+			delete(c.counts, block)
+			forgot = true
+		}
+	}
+	return forgot
 }
 
 // sum adds up the blocks of an image, and keeps their counts in the place of the old ones.

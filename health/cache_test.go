@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -29,6 +30,12 @@ func large(t testing.TB, topics int, partitions int32) *image.MetadataImage {
 	return d.Apply(image.Provenance{Offset: 1, Epoch: 1})
 }
 
+func ofTopic(topic int) string { return fmt.Sprintf(`2,"resourceName":"t%d"`, topic) }
+
+func setting(resource, name, value string) string {
+	return fmt.Sprintf(`ConfigRecord {"resourceType":%s,"name":%q,"value":%s}`, resource, name, value)
+}
+
 // randomChange is the records of one, to a topic or to what partitions are judged by.
 func randomChange(r *rand.Rand, m *image.MetadataImage, topic int) string {
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
@@ -40,8 +47,9 @@ func randomChange(r *rand.Rand, m *image.MetadataImage, topic int) string {
 	case 0:
 		return fmt.Sprintf(`BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":%[1]d,"fenced":%s}`, broker, pick("1", "-1", "-1"))
 	case 1:
-		resource := pick(`4,"resourceName":""`, fmt.Sprintf(`2,"resourceName":"t%d"`, topic))
-		return fmt.Sprintf(`ConfigRecord {"resourceType":%s,"name":"min.insync.replicas","value":"%d"}`, resource, broker)
+		return setting(pick(`4,"resourceName":""`, `4,"resourceName":"1"`), "min.insync.replicas", pick(`"1"`, `"2"`, `"3"`, "null"))
+	case 5, 6, 7, 8:
+		return setting(ofTopic(topic), pick("min.insync.replicas", "min.insync.replicas", "retention.ms"), pick(`"1"`, `"2"`, `"3"`, "null"))
 	case 2:
 		return `FeatureLevelRecord {"name":"metadata.version","featureLevel":` + pick("28", "29") + `}`
 	case 3, 4:
@@ -68,37 +76,53 @@ func shrunk(t testing.TB, m *image.MetadataImage, topic int) *image.MetadataImag
 }
 
 func TestCacheKeepsWhatHasNotChanged(t *testing.T) {
-	var c Cache
 	m := large(t, 2000, 1)
-	c.Of(m, nil)
-	before := c.counts
-	require.Equal(t, 1, c.Of(shrunk(t, m, 1000), nil).UnderReplicated.Count)
-	var anew int
-	for block, f := range c.counts {
-		if f != before[block] {
-			anew++
+	for name, c := range map[string]struct {
+		next *image.MetadataImage
+		anew int // the block that has changed, and the first for the name of orders
+	}{
+		"ISR":                 {shrunk(t, m, 1000), 2},
+		"min.insync.replicas": {imageOf(t, m, setting(ofTopic(1000), "min.insync.replicas", `"3"`)), 2},
+		"another setting":     {imageOf(t, m, setting(ofTopic(1000), "retention.ms", `"3"`)), 0},
+	} {
+		var cache Cache
+		cache.Of(m, nil)
+		before, anew := maps.Clone(cache.counts), 0
+		require.Equal(t, Of(c.next, nil), cache.Of(c.next, nil), name)
+		for block, f := range cache.counts {
+			if f != before[block] {
+				anew++
+			}
 		}
+		require.Len(t, cache.counts, 8, name)
+		require.Equal(t, c.anew, anew, name)
 	}
-	require.Len(t, c.counts, 8)
-	require.Equal(t, 2, anew, "the one that has changed, and the first for the name of orders")
 }
 
-// BenchmarkAfterAChange is what status and the metrics take after an ISR has shrunk.
+// BenchmarkAfterAChange is what status and the metrics take after one.
 func BenchmarkAfterAChange(b *testing.B) {
 	for _, topics := range []int{1000, 1_000_000} {
-		m := large(b, topics, 10)
-		images := [...]*image.MetadataImage{m, shrunk(b, m, topics/2)}
-		var c Cache
-		c.Of(m, nil)
-		b.Run(fmt.Sprint(topics, " topics"), func(b *testing.B) {
-			for i := 1; b.Loop(); i++ {
-				c.Of(images[i%2], nil)
-			}
-		})
-		b.Run(fmt.Sprint(topics, " topics, all partitions"), func(b *testing.B) {
-			for b.Loop() {
-				Of(m, nil)
-			}
-		})
+		m := withSettings(b, large(b, topics, 10), topics)
+		after := func(change string, next *image.MetadataImage) {
+			var c Cache
+			c.Of(m, nil)
+			b.Run(fmt.Sprint(topics, " topics, ", change), func(b *testing.B) {
+				for i := 1; b.Loop(); i++ {
+					c.Of([...]*image.MetadataImage{m, next}[i%2], nil)
+				}
+			})
+		}
+		after("ISR", shrunk(b, m, topics/2))
+		after("setting of a topic", imageOf(b, m, setting(ofTopic(topics/2), "min.insync.replicas", `"3"`)))
+		after("broker", imageOf(b, m, `BrokerRegistrationChangeRecord {"brokerId":1,"brokerEpoch":1,"fenced":1}`))
 	}
+}
+
+// withSettings gives each topic a min.insync.replicas of its own.
+func withSettings(t testing.TB, m *image.MetadataImage, topics int) *image.MetadataImage {
+	d := delta.New(m)
+	for i := range topics {
+		require.NoError(t, d.Replay(&record.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: fmt.Sprint("t", i), Name: "min.insync.replicas", Value: new("2")}))
+	}
+	return d.Apply(m.Provenance())
 }

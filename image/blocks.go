@@ -22,6 +22,15 @@ func (t *TopicsImage) Blocks() iter.Seq[TopicBlock] {
 	}
 }
 
+// BlockOf is the block of the topic with a name; false if there is none.
+func (t *TopicsImage) BlockOf(name string) (TopicBlock, bool) {
+	o, ok := t.findName(name)
+	if !ok {
+		return TopicBlock{}, false
+	}
+	return TopicBlock{t.rows.node(o), t.dirs}, true
+}
+
 // Topics yields those of the block.
 func (b TopicBlock) Topics(yield func(Topic) bool) {
 	for _, leaf := range &b.node.leaves {

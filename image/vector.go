@@ -42,8 +42,11 @@ type vectorLeaf struct {
 
 // at returns the row of an ordinal below len, for reading only.
 func (v *vector) at(o ordinal) *topicRow {
-	upper := v.root[o>>(leafBits+2*nodeBits)]
-	return &upper.nodes[o>>(leafBits+nodeBits)%nodeKids].leaves[o>>leafBits%nodeKids].rows[o%leafRows]
+	return &v.node(o).leaves[o>>leafBits%nodeKids].rows[o%leafRows]
+}
+
+func (v *vector) node(o ordinal) *vectorNode {
+	return v.root[o>>(leafBits+2*nodeBits)].nodes[o>>(leafBits+nodeBits)%nodeKids]
 }
 
 // edit returns the row of an ordinal, for writing. It copies what w does not

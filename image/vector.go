@@ -13,7 +13,7 @@ const (
 
 // vector is a persistent array of topics by ordinal: root, upper nodes, nodes,
 // leaves. Two versions share every node that no change between them touched.
-// A change copies one leaf (200 bytes), one node of each kind (264 bytes) and
+// A change copies one leaf (192 bytes), one node of each kind (about 270) and
 // the root (8 bytes for each 8,192 topics): what a change costs is mostly the
 // memory that it takes, so that the nodes are small.
 type vector struct {
@@ -32,12 +32,13 @@ type vectorUpper struct {
 
 type vectorNode struct {
 	owner  owner
+	owned  uint32 // a bit for each leaf that is the owner's too
 	leaves [nodeKids]*vectorLeaf
 }
 
+// vectorLeaf has no owner of its own, so that it is three cache lines exactly.
 type vectorLeaf struct {
-	owner owner
-	rows  [leafRows]topicRow
+	rows [leafRows]topicRow
 }
 
 // at returns the row of an ordinal below len, for reading only.
@@ -55,7 +56,7 @@ func (v *vector) node(o ordinal) *vectorNode {
 func (v *vector) edit(o ordinal, w owner) *topicRow {
 	upper := v.ownUpper(int(o>>(leafBits+2*nodeBits)), w)
 	node := upper.ownNode(int(o>>(leafBits+nodeBits)%nodeKids), w)
-	return &node.ownLeaf(int(o>>leafBits%nodeKids), w).rows[o%leafRows]
+	return &node.ownLeaf(int(o >> leafBits % nodeKids)).rows[o%leafRows]
 }
 
 func (v *vector) ownUpper(i int, w owner) *vectorUpper {
@@ -79,7 +80,7 @@ func (u *vectorUpper) ownNode(i int, w owner) *vectorNode {
 		node = &vectorNode{owner: w}
 	case node.owner != w:
 		c := *node
-		c.owner = w
+		c.owner, c.owned = w, 0
 		node = &c
 	default:
 		return node
@@ -88,18 +89,13 @@ func (u *vectorUpper) ownNode(i int, w owner) *vectorNode {
 	return node
 }
 
-func (n *vectorNode) ownLeaf(i int, w owner) *vectorLeaf {
-	leaf := n.leaves[i]
-	switch {
+func (n *vectorNode) ownLeaf(i int) *vectorLeaf {
+	switch leaf := n.leaves[i]; {
 	case leaf == nil:
-		leaf = &vectorLeaf{owner: w}
-	case leaf.owner != w:
-		c := *leaf
-		c.owner = w
-		leaf = &c
-	default:
-		return leaf
+		n.leaves[i] = new(vectorLeaf)
+	case n.owned&(1<<i) == 0:
+		n.leaves[i] = new(*leaf)
 	}
-	n.leaves[i] = leaf
-	return leaf
+	n.owned |= 1 << i
+	return n.leaves[i]
 }

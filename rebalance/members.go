@@ -246,11 +246,22 @@ func (s *settlement) departures() {
 		switch {
 		case kind == MemberTimedOut:
 			c.Summary = d.Name + " timed out"
-		case !timeout.known && (d.Alive == 0 || s.b.time-d.Alive >= shortestSession):
-			c.Summary += " or timed out" // a broker's own file may have a shorter timeout than Kafka's default
+		case s.mayHaveTimedOut(d, timeout):
+			c.Summary += " or timed out"
 		}
 		s.causes = append(s.causes, c)
 	}
+}
+
+// mayHaveTimedOut reports whether no record shows the member alive within its session timeout.
+func (s *settlement) mayHaveTimedOut(d *departure, t sessionTimeout) bool {
+	session := t.ms
+	if !t.known {
+		session = shortestSession // a broker's own file may have a shorter timeout than Kafka's default
+	} else if len(s.b.Departures) > 1 {
+		return false // each timeout is a rebalance of its own
+	}
+	return d.Alive == 0 || s.b.time-d.Alive >= session
 }
 
 // counting is a time at which the coordinator was already waiting for the member. The
@@ -260,7 +271,7 @@ func (s *settlement) departures() {
 func (s *settlement) counting() int64 { return s.b.time - 3*Skew/2 }
 
 // judge decides by the last sign of life. Heartbeats leave no record, so that sign may be much older
-// than the last heartbeat. Where it is too old to tell, the member is said to have left.
+// than the last heartbeat. Where it is too old to tell, the kind is MemberLeft, and the summary names both.
 func (s *settlement) judge(d *departure, t sessionTimeout) (Kind, string) {
 	session, timeout := t.ms, t.String()
 	silent := s.b.time - d.Alive

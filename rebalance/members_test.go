@@ -8,9 +8,8 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 )
 
-// A session timeout that stands in the coordinator's file alone tells a member that timed out
-// from one that left.
-func TestSessionTimeoutOfTheFile(t *testing.T) {
+// goneAt is why a member is gone that joined at 3 s, where only the coordinator's file has the session timeout of 10 s.
+func goneAt(t *testing.T, at int64) Cause {
 	const name = "group.consumer.session.timeout.ms"
 	s := newStory()
 	s.e.SetBrokerConfigs(new(brokerconfig.Told).
@@ -24,15 +23,27 @@ PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[1,2],"isr":[1,2],"le
 	s.now = 3_000
 	s.groups(t, `5 g m1 {}
 3 g {"epoch":2}`)
-	s.now = 14_000
+	s.now = at
 	s.groups(t, `5 g m1 null
 3 g {"epoch":3}`)
-	s.now = 20_000
+	s.now = at + 6_000
 	s.metadata(t, false, `NoOpRecord {}`)
 
 	last := s.e.Group("g")[0]
 	require.Len(t, last.Causes, 1)
-	require.Equal(t, MemberTimedOut, last.Causes[0].Kind)
-	require.Contains(t, last.Causes[0].Reason, "the last sign of it is 11 s old, and the session timeout is 10 s")
-	require.NotContains(t, last.Causes[0].Reason, "default")
+	return last.Causes[0]
+}
+
+// Such a session timeout tells a member that timed out from one that left.
+func TestSessionTimeoutOfTheFile(t *testing.T) {
+	c := goneAt(t, 14_000)
+	require.Equal(t, MemberTimedOut, c.Kind)
+	require.Contains(t, c.Reason, "the last sign of it is 11 s old, and the session timeout is 10 s")
+	require.NotContains(t, c.Reason, "default")
+}
+
+// A member that is killed long after its last record cannot be told from one that closes.
+func TestOldSignOfLifeDecidesNothing(t *testing.T) {
+	require.Equal(t, "member m1 left", goneAt(t, 8_000).Summary)
+	require.Equal(t, "member m1 left or timed out", goneAt(t, 60_000).Summary)
 }

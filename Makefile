@@ -117,7 +117,7 @@ lint: ## gofmt, go vet and staticcheck, with every build tag
 fuzz: ## run every fuzz test for FUZZTIME (20s) each
 	GO=$(GO) .ci/fuzz $(FUZZTIME)
 
-bench: ## compare the image with Kafka's own, side by side, and draw the plots of docs/performance.md (17 minutes, BENCHFLAGS)
+bench: ## compare the image with Kafka's own, side by side, and draw the plots of docs/performance.md (35 minutes, BENCHFLAGS)
 	$(GO) run ./test/bench/compare $(BENCHFLAGS)
 
 generate: ## write the record codecs anew from their field tables

@@ -20,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// TestFirstHour follows the first-hour walkthrough in docs/kubernetes.md: the chart creates one standalone pod, which
+// TestFirstHour follows the standalone trial in docs/kubernetes.md: the chart creates one standalone pod, which
 // explains why a group rebalanced. The test logs the elapsed time after each step.
 func TestFirstHour(t *testing.T) {
 	cluster := startKafka(t)

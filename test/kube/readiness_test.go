@@ -17,10 +17,10 @@ import (
 func TestReadiness(t *testing.T) {
 	var rows strings.Builder
 	for _, c := range []struct{ sidecar, tag string }{
-		{"runs", "1"},
+		{"running", "1"},
 		{"image cannot be pulled", "absent"},
-		{"ends again and again, after it had started", "crash"},
-		{"was killed for its memory, and waits to be started again", "oom"},
+		{"crash loop after a successful start", "crash"},
+		{"OOM-killed, waiting to restart", "oom"},
 	} {
 		always := corev1.ContainerRestartPolicyAlways
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
@@ -28,9 +28,9 @@ func TestReadiness(t *testing.T) {
 			Containers:     []corev1.Container{{Name: "kafka", Image: "apache/kafka"}},
 		}}
 		pod.Status = podStatus(pod)
-		broker := "runs"
+		broker := "running"
 		if w := pod.Status.ContainerStatuses[0].State.Waiting; w != nil {
-			broker = "is not started"
+			broker = "not started"
 		}
 		ok, why := ready(pod.Status)
 		state := "Ready"
@@ -41,5 +41,5 @@ func TestReadiness(t *testing.T) {
 	}
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "broker-risk.md"))
 	require.NoError(t, err)
-	require.Contains(t, string(page), "| the sidecar | the broker | the pod |\n|---|---|---|\n"+rows.String())
+	require.Contains(t, string(page), "| Sidecar | Broker | Pod |\n|---|---|---|\n"+rows.String())
 }

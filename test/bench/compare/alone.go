@@ -13,16 +13,16 @@ var benchmarks = []struct {
 	work, program, name string
 	show                func(figures) string
 }{
-	{"records of consumer groups", "groups.test", "ReplayConsumerGroup$", rate},
-	{"the same while partitions move, and members are kept as they were", "groups.test", "ReplayMoves$", rate},
+	{"consumer group records", "groups.test", "ReplayConsumerGroup$", rate},
+	{"consumer group records while partitions move", "groups.test", "ReplayMoves$", rate},
 	{"offset commits", "groups.test", "ReplayOffsetCommit$", rate},
-	{"the same, half of them in transactions", "groups.test", "ReplayTransactions$", rate},
+	{"offset commits, half of them transactional", "groups.test", "ReplayTransactions$", rate},
 	{"`whatif` of 10,000 partitions over 10,000 groups", "whatif.test", "Reassign$/^10000$", func(f figures) string {
 		return fmt.Sprintf("%.2f s, %.0f MB allocated", f.median("ns/op")/1e9, f.median("B/op")/1e6)
 	}},
 }
 
-func rate(f figures) string { return fmt.Sprintf("%.2f million a second", f.median("Mrecords/s")) }
+func rate(f figures) string { return fmt.Sprintf("%.2f million per second", f.median("Mrecords/s")) }
 
 func (p programs) alone(ctx context.Context) error {
 	fmt.Println("\n| on one core | |\n|---|---|")

@@ -25,14 +25,14 @@ var (
 	briefRows = []row{coldLoad, heap, bestChange, meanChange, pipelineChange, explanation}
 	allRows   = []row{
 		coldLoad, {"warm load", "ms", "load", "loadMs", 1}, heap, bestChange, meanChange,
-		{"a broker leaves its ISRs", "ms", "outage", "outageApplyMs", 1},
-		{"a third of the brokers do", "ms", "storm", "stormMs", 1},
+		{"one broker leaves its ISRs", "ms", "outage", "outageApplyMs", 1},
+		{"one rack leaves its ISRs", "ms", "storm", "stormMs", 1},
 		{"topic hash", "µs", "topic-hash", "hashNsPerTopic", 1e3},
-		{"resident during a cold load", "MB", "", "peakRssBytes", 1e6},
+		{"peak RSS during a cold load", "MB", "", "peakRssBytes", 1e6},
 		{"heap after a million changes", "MB", "", "heapAfterChangesBytes", 1e6},
 		{"write the image to the store", "ms", "", "storeWriteMs", 1},
-		{"open it again", "ms", "", "storeOpenMs", 1},
-		{"its size there", "MB", "", "storeBytes", 1e6},
+		{"load the image from the store", "ms", "", "storeOpenMs", 1},
+		{"image size in the store", "MB", "", "storeBytes", 1e6},
 	}
 )
 

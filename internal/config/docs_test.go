@@ -14,42 +14,31 @@ import (
 // inTestDir matches a test's temporary directory in an error message.
 var inTestDir = regexp.MustCompile(`/\S*/(TestLoad|\d\d\d)\S*/`)
 
-const docsHead = `# Configuration of ` + "`kraftside run`" + `
+const docsHead = `# Configuration reference
 
-This file is made from the settings in internal/config by ` + "`go test ./internal/config -rewrite`" + `.
+<!-- Generated from internal/config by ` + "`go test ./internal/config -rewrite`" + `. -->
 
-Every setting can be a flag, a key of a YAML file, or an environment variable. For example, ` + "`kafka.bootstrap`" + ` is
+Every setting of ` + "`kraftside run`" + ` can be given in three ways, listed in order of precedence. Lists are replaced, not
+merged.
 
-* the flag ` + "`--kafka.bootstrap a:9092,b:9092`" + `, or the flag given twice, with one address each;
-* the key ` + "`bootstrap`" + ` under ` + "`kafka`" + `, or ` + "`kafka.bootstrap`" + ` at the top, in the file that ` + "`--config FILE`" + ` or ` + "`KRAFTSIDE_CONFIG`" + ` names:
+| Source | Example |
+|---|---|
+| Flag, repeatable for lists | ` + "`--kafka.bootstrap a:9092,b:9092`" + ` |
+| Environment variable | ` + "`KRAFTSIDE_KAFKA_BOOTSTRAP=a:9092,b:9092`" + ` |
+| YAML file, named by ` + "`--config`" + ` or ` + "`KRAFTSIDE_CONFIG`" + ` | ` + "`kafka: {bootstrap: [a:9092, b:9092]}`" + ` or ` + "`kafka.bootstrap: [a:9092]`" + ` |
 
-      kafka:
-        bootstrap: [a:9092, b:9092]
+**Validation.** An unknown key, an unknown ` + "`KRAFTSIDE_`" + ` variable or an invalid value makes ` + "`run`" + ` exit with code 2.
+Variables that Kubernetes injects for a Service named kraftside are ignored. With ` + "`--follow-config`" + `, ` + "`run`" + ` reloads the
+file when it changes, and reports errors on ` + "`/readyz`" + ` instead of exiting.
+[` + "`kraftside config check FILE`" + `](commands.md#config-check) prints the effective settings and the source of each.
 
-* the variable ` + "`KRAFTSIDE_KAFKA_BOOTSTRAP=a:9092,b:9092`" + `.
+**Secrets** are files, which are reread for every connection or authentication, so you can rotate them without a restart.
+A missing or invalid file is retried, except that the files under ` + "`http`" + ` must be valid at startup. Passwords have no flag
+or YAML key, because other users can often read those. [Secured clusters](secured-clusters.md) has examples.
 
-**Which one wins.** A flag wins over a variable, a variable over the file, and the file over the default. A list replaces the whole
-list, and is not joined with it.
-
-**Mistakes.** An unknown key, an unknown variable or a wrong value is an error. ` + "`run`" + ` then ends with exit code 2. It prints one line for
-each mistake, with its place and the name that you probably meant. It ignores the variables that Kubernetes makes for a service called
-kraftside.
-
-**Secrets.** Passwords, tokens and certificates are files. ` + "`run`" + ` reads passwords and tokens again for every login, and certificates for every
-connection. So to rotate them, replace the file. If a file is missing or wrong, the process goes on and tries the connection again.
-Only the files under ` + "`http`" + ` have to be right at the start. Later, ` + "`run`" + ` takes a new version of them only if it is right.
-
-A password can also come from the variable that is listed below. It then stays the same until a restart. There is no flag and no key for a
-password, because others can read command lines and configuration files.
-
-**The result.** At the start ` + "`run`" + ` logs its whole configuration, without secrets, as a file that would have the same effect.
-[` + "`kraftside config check FILE`" + `](commands.md#config-check) prints it without starting anything, with where each value comes from.
-
-**Sizes** are numbers of bytes, or with a unit: KiB, MiB, GiB, TiB (of 1024), or KB, MB, GB, TB (of 1000). As in Kubernetes, the B may
-be left out: 512M is 512 million bytes. **Durations** are written as 90s, 5 min, 1h30m or 30d. Capital letters do not matter in sizes, in
-durations of whole words, or in words such as ` + "`INFO`" + ` and ` + "`True`" + `.
-
-[permissions.md](permissions.md) lists what Kafka has to allow for each source.
+**Sizes** are in bytes, with an optional binary (` + "`KiB`" + `, ` + "`MiB`" + `, ` + "`GiB`" + `, ` + "`TiB`" + `) or decimal (` + "`KB`" + `, ` + "`MB`" + `, ` + "`GB`" + `, ` + "`TB`" + `) unit. As
+in Kubernetes, the ` + "`B`" + ` is optional. **Durations** look like ` + "`90s`" + `, ` + "`5 min`" + `, ` + "`1h30m`" + ` or ` + "`30d`" + `. Size units and keywords such
+as ` + "`INFO`" + ` are case-insensitive.
 `
 
 // docs/configuration.md must match the setting declarations.
@@ -62,7 +51,7 @@ func TestDocs(t *testing.T) {
 			fmt.Fprintf(&b, "## `%s`\n\n%s\n\n", s.name, s.about)
 			s.name += "."
 		}
-		b.WriteString("| setting | form | default | what it is |\n|---|---|---|---|\n")
+		b.WriteString("| Setting | Format | Default | Description |\n|---|---|---|---|\n")
 		for _, one := range s.settings {
 			writeRow(&b, s.name, &one)
 		}

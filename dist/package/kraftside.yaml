@@ -1,14 +1,14 @@
-# Settings of the sidecar on this host, the same for all hosts of a cluster. docs/configuration.md has all others. The
-# sidecar follows this file: it needs no restart.
+# kraftside configuration. Use the same file on every broker host in a cluster. Changes are applied without a restart.
+# See docs/configuration.md for all settings.
 kafka:
-  bootstrap: [localhost:9092]   # the broker on this host: it is asked how much of its log is committed
+  bootstrap: [localhost:9092]   # the local broker, which reports how much of the metadata log is committed
 metadata:
   source: dir
-  dir: /var/lib/kafka/data      # metadata.log.dir, or else the first of log.dirs
+  dir: /var/lib/kafka/data      # metadata.log.dir, or the first of log.dirs
 offsets:
   source: dir
-  dirs: [/var/lib/kafka/data]   # log.dirs, all of them
+  dirs: [/var/lib/kafka/data]   # all of log.dirs
 
-# With a common token any sidecar answers for the whole cluster. The file has to be readable for the broker's user.
+# With a shared token, any sidecar serves results for the whole cluster. The file must be readable by Kafka's user.
 # http:
 #   token-file: /etc/kraftside/token

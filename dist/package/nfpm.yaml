@@ -1,4 +1,4 @@
-# The Debian package, which `make dist` makes with nfpm. Variables come from there.
+# nfpm configuration for the Debian package. `make dist` sets the variables.
 name: kraftside
 arch: ${ARCH}
 platform: linux
@@ -6,9 +6,9 @@ version: ${VERSION}
 version_schema: none
 maintainer: kraftside <kraftside@users.noreply.github.com>
 description: |
-  Explains the rebalances of a Kafka broker's groups
-  A sidecar for Apache Kafka 4.x in KRaft mode. It runs beside the broker on this host, reads its logs, and says why a
-  group rebalanced: the member, or the topic, partition and rack, with the record that proves it.
+  Explains Kafka consumer group rebalances
+  A sidecar for Apache Kafka 4.x in KRaft mode. It reads the local broker's logs and reports why a group rebalanced,
+  naming the member or metadata change and the record that proves it.
 homepage: https://github.com/kraftside/kraftside
 license: Apache-2.0
 section: admin

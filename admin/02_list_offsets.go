@@ -40,7 +40,7 @@ type lookup struct {
 	epoch  int32
 }
 
-// searches reports whether the broker may have to read its log to serve the lookup.
+// searches reports whether the broker may have to read its log to serve this ListOffsets lookup.
 func (l *lookup) searches() bool {
 	return l.request.Timestamp != latestTimestamp && l.request.Timestamp != earliestTimestamp
 }
@@ -75,9 +75,9 @@ func (c *call) listOffsets(q *kmsg.ListOffsetsRequest) *kmsg.ListOffsetsResponse
 	return r
 }
 
-// lookups adds a slot to response r for each distinct partition in request q, and returns the lookups that must fill
-// those slots. Topics that the client may not describe get no lookups: their partitions get an authorization error
-// here, and are echoed exactly as requested.
+// lookups adds an entry to response r for each distinct partition in request q, and returns the lookups that must fill
+// in those entries. A topic that the client may not describe gets no lookups. Instead, its partitions are echoed
+// exactly as requested, each with an authorization error.
 func (c *call) lookups(q *kmsg.ListOffsetsRequest, r *kmsg.ListOffsetsResponse) (all []*lookup) {
 	named := make(map[lag.Partition]*lookup)
 	for _, t := range q.Topics {
@@ -104,7 +104,8 @@ func (c *call) lookups(q *kmsg.ListOffsetsRequest, r *kmsg.ListOffsetsResponse) 
 	return all
 }
 
-// byBroker fails the lookups that a broker would reject, and groups the rest by the broker to forward them to.
+// byBroker sets an error on each ListOffsets lookup that a broker would reject, and groups the remaining lookups by the
+// broker that they must be forwarded to.
 func (c *call) byBroker(q *kmsg.ListOffsetsRequest, all []*lookup) map[kafka.NodeID][]*lookup {
 	brokers := make(map[kafka.NodeID][]*lookup)
 	for _, l := range all {

@@ -112,8 +112,9 @@ func (m *topicMetadata) all(r *kmsg.MetadataResponse) kmsg.Response {
 // partitionBytes is the approximate encoded size of a partition with three replicas.
 const partitionBytes = 48
 
-// streamedMetadata wraps a response whose topics will be streamed. The topic list is followed by the authorized
-// operations in v8 to v10, an error code from v13, and tagged fields from v9.
+// streamedMetadata wraps a Metadata response so that its topics are encoded one at a time. It accounts for the fields
+// that follow the topic list: the authorized operations in v8 to v10, an error code from v13, and tagged fields from
+// v9.
 func streamedMetadata(r *kmsg.MetadataResponse) *streamed {
 	after := 0
 	if r.Version >= 8 && r.Version <= 10 {

@@ -48,7 +48,7 @@ func (c *call) offsetFetch(q *kmsg.OffsetFetchRequest) *kmsg.OffsetFetchResponse
 	return r
 }
 
-// singleTopic converts a topic of an OffsetFetch response to the single-group format of v7 and earlier.
+// singleTopic converts a topic entry in an OffsetFetch response to the single-group format of v7 and earlier.
 func singleTopic(t *kmsg.OffsetFetchResponseGroupTopic) kmsg.OffsetFetchResponseTopic {
 	r := kmsg.OffsetFetchResponseTopic{Topic: t.Topic}
 	for _, p := range t.Partitions {
@@ -60,7 +60,7 @@ func singleTopic(t *kmsg.OffsetFetchResponseGroupTopic) kmsg.OffsetFetchResponse
 	return r
 }
 
-// failedOffsets returns the given error code for every requested partition.
+// failedOffsets returns OffsetFetch results that carry the given error code for every requested partition.
 func failedOffsets(topics []kmsg.OffsetFetchRequestGroupTopic, code int16) (failed []kmsg.OffsetFetchResponseGroupTopic) {
 	for i := range topics {
 		failed = append(failed, failedTopic(&topics[i], code))
@@ -76,7 +76,7 @@ func failedTopic(q *kmsg.OffsetFetchRequestGroupTopic, code int16) kmsg.OffsetFe
 	return r
 }
 
-// noOffset returns the result for a partition without a committed offset.
+// noOffset returns the OffsetFetch result for a partition that has no committed offset.
 func noOffset(number int32, code int16) kmsg.OffsetFetchResponseGroupTopicPartition {
 	return kmsg.OffsetFetchResponseGroupTopicPartition{
 		Partition: number, Offset: -1, LeaderEpoch: -1, Metadata: new(""), ErrorCode: code,
@@ -123,8 +123,8 @@ func mayFetch(g *pipeline.Group, q *kmsg.OffsetFetchRequestGroup) (code int16) {
 	return codeNone
 }
 
-// committed holds a group's offsets, sorted by topic and partition. Within a partition, the effective offset precedes
-// the offsets of open transactions.
+// committed holds a group's committed offsets for an OffsetFetch request, sorted by topic and partition. Within a
+// partition, the effective offset precedes the pending offsets of open transactions.
 type committed struct {
 	list   []groups.CommittedOffset
 	stable bool // a pending transactional commit is an error
@@ -132,8 +132,8 @@ type committed struct {
 	id kafka.TopicID
 }
 
-// isMismatchedTopicID reports whether an offset belongs to a different topic of the same name
-// (OffsetMetadataManager.isMismatchedTopicId). Not every record carries a topic ID.
+// isMismatchedTopicID reports whether an offset was committed for a different topic with the same name as the requested
+// topic (OffsetMetadataManager.isMismatchedTopicId). Not every offset commit record carries a topic ID.
 func (o *committed) isMismatchedTopicID(have *groups.CommittedOffset) bool {
 	return !have.TopicID.IsZero() && !o.id.IsZero() && have.TopicID != o.id
 }

@@ -24,7 +24,7 @@ func (c *call) describeGroups(q *kmsg.DescribeGroupsRequest) *kmsg.DescribeGroup
 	return r
 }
 
-// dead is the state of a group that does not exist.
+// dead is the state that DescribeGroups reports for a group that does not exist.
 const dead = "Dead"
 
 func (c *call) classicGroup(id string, operations bool) kmsg.DescribeGroupsResponseGroup {

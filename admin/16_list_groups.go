@@ -69,7 +69,7 @@ func (c *call) wantedGroups(q *kmsg.ListGroupsRequest, all bool) []*pipeline.Gro
 	return list
 }
 
-// coordinates reports whether this connection serves the group.
+// coordinates reports whether this connection acts as the coordinator of group g.
 func (c *call) coordinates(g *pipeline.Group) bool {
 	return c.view.Answers(g) && (c.broker == kafka.NoNode || g.Coordinator == c.broker)
 }

@@ -48,8 +48,8 @@ func (s *Server) servedKeys() (keys []kmsg.ApiVersionsResponseApiKey) {
 	return keys
 }
 
-// supportedFeatures returns the features that the connection's broker supports, or otherwise the version ranges that
-// all brokers have in common.
+// supportedFeatures returns the features supported by the broker that the connection represents. If there is no such
+// broker, it returns the feature version ranges that all brokers have in common.
 func (c *call) supportedFeatures() (features []image.SupportedFeature) {
 	if b, ok := c.view.Image.Cluster().Broker(c.broker); ok {
 		return b.Features

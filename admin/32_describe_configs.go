@@ -119,8 +119,8 @@ func (c *call) describableBroker(name string) (code int16, message string) {
 	return codeNone, ""
 }
 
-// configsOf returns a resource's configs. A broker inherits the cluster-wide default for any config that it does not
-// set, and topics and groups inherit from brokers in the same way.
+// configsOf returns the configs of the requested resource. A broker inherits the cluster-wide default for any config
+// that it does not set, and topics and groups likewise inherit from brokers.
 func (c *call) configsOf(q *kmsg.DescribeConfigsRequestResource) (list []kmsg.DescribeConfigsResponseResourceConfig) {
 	of := image.ConfigResource{Type: int8(q.ResourceType), Name: q.ResourceName}
 	set := map[string]bool{}
@@ -160,8 +160,8 @@ func (c *call) inherited(q *kmsg.DescribeConfigsRequestResource) (names []string
 	return slices.Compact(names)
 }
 
-// reportedBy returns the configs that a broker reported and that are not in the metadata log. name is the broker ID in
-// decimal. The result is nil if name is not an ID or the broker has reported nothing.
+// reportedBy returns the static and default configs that a broker reported, which are not in the metadata log. name is
+// the broker ID in decimal. The result is nil if name is not a broker ID or the broker has reported nothing.
 func (c *call) reportedBy(name string) *brokerconfig.Broker {
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
@@ -203,7 +203,8 @@ func (c *call) configEntry(of image.ConfigResource, name string) kmsg.DescribeCo
 	return e
 }
 
-// configValue is the value of a config in one source, where the config may have a different name and unit.
+// configValue is the value that one config source provides for a config. The source may use a different name and unit
+// for the config.
 type configValue struct {
 	name, raw, value string
 	source           kmsg.ConfigSource
@@ -240,7 +241,8 @@ func (c *call) configValues(of image.ConfigResource, key configKey) (all []confi
 	return append(all, c.reportedValues(broker, synonyms)...)
 }
 
-// reportedValues returns a broker's values that are not in the metadata log: static configuration first, then defaults.
+// reportedValues returns the values that a broker reported for the given config synonyms: static configuration first,
+// then defaults. These values are not in the metadata log.
 func (c *call) reportedValues(broker kafka.NodeID, synonyms []synonym) (all []configValue) {
 	for _, source := range []kmsg.ConfigSource{kmsg.ConfigSourceStaticBrokerConfig, kmsg.ConfigSourceDefaultConfig} {
 		for _, s := range synonyms {

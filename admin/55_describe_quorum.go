@@ -67,7 +67,8 @@ func (c *call) quorumPartition(topic string, number int32) kmsg.DescribeQuorumRe
 	return r
 }
 
-// unknownOffset is what the leader itself reports when it does not know a replica's log end offset.
+// unknownOffset is the log end offset that DescribeQuorum reports when a replica's offset is unknown. Kafka's quorum
+// leader uses the same value.
 const unknownOffset = -1
 
 func (c *call) voters() []metadatalog.Voter {

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/admin/internal/acl"
 )
 
-// listableResources are the resource types that can be listed, in Kafka's order.
+// listableResources lists the resource types that ListConfigResources supports, in Kafka's order.
 var listableResources = []kmsg.ConfigResourceType{
 	kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeBrokerLogger,
 	kmsg.ConfigResourceTypeClientMetrics, kmsg.ConfigResourceTypeGroupConfig,

@@ -46,8 +46,8 @@ func (c *call) describeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) *
 	return r
 }
 
-// topicsToDescribe returns the sorted topic names from the cursor onward. If all topics are requested, it omits those
-// that the client may not describe.
+// topicsToDescribe returns the sorted names of the requested topics, starting at the request's cursor. If all topics
+// are requested, it omits the topics that the client may not describe.
 func (c *call) topicsToDescribe(q *kmsg.DescribeTopicPartitionsRequest) (names []string) {
 	from := ""
 	if q.Cursor != nil {
@@ -69,8 +69,8 @@ func (c *call) topicsToDescribe(q *kmsg.DescribeTopicPartitionsRequest) (names [
 	return slices.Compact(names)
 }
 
-// describedTopic describes a topic with at most limit partitions, starting at first. next is the partition to resume
-// from, or 0 if none remain.
+// describedTopic returns the DescribeTopicPartitions entry for the named topic, with at most limit partitions, starting
+// at partition first. next is the partition to resume from, or 0 if none remain.
 func (c *call) describedTopic(name string, first, limit int32) (r kmsg.DescribeTopicPartitionsResponseTopic, next int32) {
 	r = kmsg.NewDescribeTopicPartitionsResponseTopic()
 	r.Topic, r.IsInternal, r.AuthorizedOperations = &name, internalTopic(name), acl.NotRequested

@@ -7,10 +7,12 @@ import (
 	"github.com/kraftside/kraftside/groups"
 )
 
-// streamsAssignor is the assignor that a coordinator uses unless group.streams.assignors overrides it.
+// streamsAssignor is the assignor that a coordinator uses for streams groups unless group.streams.assignors overrides
+// it.
 const streamsAssignor = "sticky"
 
-// notStored is the NOT_STORED status, returned when a client requests the topology description.
+// notStored is the NOT_STORED status code, which StreamsGroupDescribe returns when a client requests the topology
+// description.
 const notStored = 1
 
 // streamsGroupDescribe handles StreamsGroupDescribe v0-1 (GroupMetadataManager.streamsGroupDescribe):

@@ -9,7 +9,7 @@ type api struct {
 	handle func(*call, kmsg.Request) kmsg.Response
 }
 
-// newAPIs returns every served API, by key.
+// newAPIs returns every API that the endpoint serves, indexed by API key.
 func newAPIs() map[int16]api {
 	return byKey(
 		serve(1, 11, (*call).listOffsets),
@@ -37,7 +37,7 @@ func newAPIs() map[int16]api {
 	)
 }
 
-// serve builds an api from its handler method.
+// serve builds an api from its handler method and its supported version range.
 func serve[Q kmsg.Request, R kmsg.Response](from, to int16, handle func(*call, Q) R) api {
 	var request Q
 	return api{request.Key(), from, to, func(c *call, q kmsg.Request) kmsg.Response {

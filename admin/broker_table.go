@@ -5,14 +5,15 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// brokerTable looks up broker registrations faster than the image does. A response needs one lookup for every replica
-// of every partition.
+// brokerTable indexes broker registrations by ID for faster lookups than the metadata image offers. A response needs
+// one lookup for every replica of every partition.
 type brokerTable struct {
 	low     []*image.Broker // indexed by broker ID
 	cluster *image.ClusterImage
 }
 
-// lowIDs is the maximum size of a brokerTable. Higher broker IDs are looked up in the metadata image.
+// lowIDs is the exclusive upper bound on the broker IDs that a brokerTable indexes. Other IDs are looked up in the
+// metadata image.
 const lowIDs = 4096
 
 func newBrokerTable(cluster *image.ClusterImage) *brokerTable {

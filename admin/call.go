@@ -38,8 +38,8 @@ type call struct {
 	offsetsPartitions int32
 }
 
-// newCall starts a request on a connection that represents broker, which may be kafka.NoNode. In sidecar mode, every
-// connection represents the local broker.
+// newCall returns the state for a new request on a connection that represents the given broker, which may be
+// kafka.NoNode. In sidecar mode, every connection represents the local broker.
 func (s *Server) newCall(
 	ctx context.Context, version int16, broker kafka.NodeID, local, remote net.Addr, session *authn.Session,
 ) *call {

@@ -16,7 +16,7 @@ import (
 //go:embed configs.tsv
 var configsTable string
 
-// knownConfig is the type and the synonyms of a config in configsTable.
+// knownConfig holds the type and synonyms of a config listed in configsTable.
 type knownConfig struct {
 	kind     kmsg.ConfigType
 	synonyms []synonym
@@ -40,7 +40,8 @@ var configOwners = map[string]kmsg.ConfigResourceType{
 	"group": kmsg.ConfigResourceTypeGroupConfig, "client-metrics": kmsg.ConfigResourceTypeClientMetrics,
 }
 
-// parseConfigs parses the table. It also returns each resource type's config names in table order.
+// parseConfigs parses a table of known configs, in the format of configsTable. It also returns each resource type's
+// config names in table order.
 func parseConfigs(table string) (map[configKey]knownConfig, map[kmsg.ConfigResourceType][]string) {
 	known, names := map[configKey]knownConfig{}, map[kmsg.ConfigResourceType][]string{}
 	for line := range strings.Lines(table) {

@@ -214,7 +214,7 @@ func (c *conn) send() error {
 	return err
 }
 
-// maxRetainedBytes is the largest request buffer that a connection keeps for reuse.
+// maxRetainedBytes is the size of the largest request buffer that a connection keeps for reuse.
 const maxRetainedBytes = 64 << 10
 
 // readFrame reads one request. The result is valid until the next call.

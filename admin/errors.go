@@ -2,7 +2,7 @@ package admin
 
 import "github.com/twmb/franz-go/pkg/kerr"
 
-// Kafka error codes used in responses. No other package produces error codes.
+// These are the Kafka error codes used in responses. No other package produces Kafka error codes.
 var (
 	codeNone                               = int16(0)
 	codeUnknownServerError                 = kerr.UnknownServerError.Code
@@ -40,7 +40,7 @@ var (
 	codeUnsupportedEndpointType            = kerr.UnsupportedEndpointType.Code
 )
 
-// messages holds Kafka's error messages where they differ from kerr's.
+// messages maps error codes to Kafka's error messages, for the codes whose message differs in franz-go's kerr package.
 var messages = map[int16]string{
 	codeTopicAuthorizationFailed:   "Topic authorization failed.",
 	codeGroupAuthorizationFailed:   "Group authorization failed.",

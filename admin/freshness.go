@@ -34,9 +34,9 @@ func (f *freshness) partition(p *pipeline.Partition) bool {
 	return currentPartition(p) || f.of.partitionFresh(p.Partition, f.now)
 }
 
-// abandoned reports whether a __consumer_offsets partition is being read from a replica on disk that no longer receives
-// new records, even though the reads succeed. Only a sidecar that is responsible for all groups would serve such a
-// partition.
+// abandoned reports whether a __consumer_offsets partition is being read from an on-disk replica that no longer
+// receives new records, even though the reads succeed. Only a sidecar that is responsible for all groups would serve
+// such a partition.
 func (f *freshness) abandoned(p *pipeline.Partition) bool {
 	if !p.OnDisk || p.Problem != nil || f.view.Scope != pipeline.All {
 		return false

@@ -52,8 +52,8 @@ func (c *call) findOfType(id string, t groups.Type) (g *pipeline.Group, code int
 // hiddenTopics is the error message for a group with topics that the client may not describe.
 const hiddenTopics = "The group has described topic(s) that the client is not authorized to describe."
 
-// checkCoordinator returns an error code unless this connection serves the __consumer_offsets partition that a group ID
-// maps to, and that partition is loaded and fresh.
+// checkCoordinator returns a Kafka error code unless this connection serves the __consumer_offsets partition that group
+// id maps to, and that partition is loaded and fresh.
 func (c *call) checkCoordinator(id string) (code int16) {
 	if c.offsetsPartitions == 0 {
 		topic, ok := c.view.Image.Topics().ByName(kafka.OffsetsTopic)
@@ -87,7 +87,8 @@ func optional(s string) *string {
 	return new(s) // &s would make s escape, and allocate even when it is empty
 }
 
-// appendAssignment appends partitions with their topic names, skipping deleted topics.
+// appendAssignment appends assigned partitions to a response list, resolving topic IDs to names and skipping deleted
+// topics.
 func (c *call) appendAssignment(
 	to []kmsg.AssignmentTopicPartition, list []groups.TopicPartitions,
 ) []kmsg.AssignmentTopicPartition {
@@ -101,8 +102,8 @@ func (c *call) appendAssignment(
 	return to
 }
 
-// topicName resolves a topic ID. It caches the last result, because consecutive members of a group usually consume the
-// same topics.
+// topicName returns the name of the topic with the given ID. It caches the last result, because consecutive members of
+// a group usually consume the same topics.
 func (c *call) topicName(id kafka.TopicID) (name string, ok bool) {
 	if id == c.named.id && c.named.name != "" {
 		return c.named.name, true
@@ -115,8 +116,9 @@ func (c *call) topicName(id kafka.TopicID) (name string, ok bool) {
 	return c.named.name, true
 }
 
-// mayDescribeTopics reports whether the client may describe every topic that a group subscribes to. For a Streams group
-// these are the group's topics; for other types, the topics that the members subscribe to by name.
+// mayDescribeTopics reports whether the client may describe every topic that a group subscribes to. For a streams
+// group, it checks the group's topics. For other group types, it checks the topics that the members subscribe to by
+// name.
 func (c *call) mayDescribeTopics(g *pipeline.Group) bool {
 	if !c.auth.Required() {
 		return true

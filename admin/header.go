@@ -27,7 +27,7 @@ func (h header) String() string {
 	return fmt.Sprintf("%s (key %d) version %d from client %q", kmsg.NameForKey(h.key), h.key, h.version, h.client)
 }
 
-// minHeader is the size of a header with an empty client ID.
+// minHeader is the size, in bytes, of a request header with an empty client ID.
 const minHeader = 10
 
 // parseHeader parses a header up to, but not including, its tagged fields.
@@ -46,7 +46,7 @@ func parseHeader(b []byte) (h header, rest []byte, err error) {
 	return h, b, nil
 }
 
-// skipTags skips the header's tagged fields if the request is flexible.
+// skipTags skips the header's tagged fields if the request uses a flexible version, and returns the rest of b.
 func (h *header) skipTags(b []byte, q kmsg.Request) ([]byte, error) {
 	if !q.IsFlexible() {
 		return b, nil
@@ -59,8 +59,8 @@ func (h *header) skipTags(b []byte, q kmsg.Request) ([]byte, error) {
 	return r.Rest(), nil
 }
 
-// unsupportedApiVersions builds the response to an unknown ApiVersions version. It uses version 0, which every client
-// understands, and includes the range that the client must choose from (KIP-511).
+// unsupportedApiVersions builds the response to an ApiVersions request with an unknown version. The response uses
+// version 0, which every client understands, and includes the version range that the client must choose from (KIP-511).
 func unsupportedApiVersions(a api) kmsg.Response {
 	r := kmsg.NewPtrApiVersionsResponse()
 	r.ErrorCode = codeUnsupportedVersion

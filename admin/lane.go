@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// lane limits the in-flight requests for a class of APIs. The slots semaphore limits the number of requests, each of
-// which may use twice the memory of its response. The decoding semaphore limits the total size of the requests, in
-// bytes.
+// lane limits the in-flight requests for one class of APIs. The slots semaphore limits the number of requests, each of
+// which may use twice as much memory as its response occupies. The decoding semaphore limits the total size of the
+// requests, in bytes.
 type lane struct{ slots, decoding *semaphore.Weighted }
 
 func newLane(slots int) lane {

@@ -32,7 +32,7 @@ type cachedList struct {
 	lastUsed time.Time
 }
 
-// size estimates the memory used by a list, including its map entry.
+// size estimates the memory, in bytes, that a cached list uses, including its map entry.
 func (l *cachedList) size(q cacheKey) int { return len(q.request) + len(l.encoded) + 200 }
 
 const (
@@ -110,7 +110,8 @@ func (k *listCache[S]) forget(now time.Time) {
 	}
 }
 
-// These types hold the states from which cached lists are built.
+// These types hold the cluster state from which a cached response list was built. The list is valid while that state is
+// unchanged.
 type (
 	topicsState struct {
 		topics  *image.TopicsImage

@@ -44,7 +44,7 @@ func (l *Login) config() authn.Config {
 	}
 }
 
-// precedesLogin reports whether an API is served to clients that have not authenticated yet.
+// precedesLogin reports whether the API with the given key is available to clients that have not authenticated yet.
 func precedesLogin(key int16) bool {
 	return key == apiVersionsKey || key == saslHandshakeKey || key == saslAuthenticateKey
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
-// ports tracks the dedicated ports, each of which represents one broker.
+// ports tracks the Admin API endpoint's dedicated ports, each of which represents one broker.
 type ports struct {
 	mu   sync.Mutex
 	open map[kafka.NodeID]int32
@@ -45,7 +45,7 @@ func (p *ports) has(id kafka.NodeID) bool {
 	return ok
 }
 
-// brokerScanInterval is how often to check for brokers that have no port yet.
+// brokerScanInterval is how often the server checks for brokers that have no dedicated port yet.
 const brokerScanInterval = time.Second
 
 // listenForBrokers opens a port for each registered broker, on the same host as the main listener. It keeps retrying

@@ -8,12 +8,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// errRefused means that a request got an error response. It does not close the connection.
+// errRefused means that an unsupported request received an error response. This error does not close the connection.
 var errRefused = errors.New("rejected an unsupported request")
 
-// refuse responds to an unadvertised request with UNSUPPORTED_VERSION in the response's error fields. A broker would
-// close the connection and leave the client to guess why. refuse returns nil if the response has no error field, as is
-// the case in some versions.
+// refuse returns a response with UNSUPPORTED_VERSION in its error fields, for a request that the endpoint does not
+// advertise. A broker would close the connection and leave the client to guess why. refuse returns nil if the response
+// has no error field, as is the case in some versions.
 func (*call) refuse(q kmsg.Request) kmsg.Response {
 	if produce, ok := q.(*kmsg.ProduceRequest); ok && produce.Acks == 0 {
 		return nil // acks=0 has no response
@@ -31,7 +31,7 @@ func (h *header) refusable() bool {
 	return q != nil && h.version >= 0 && h.version <= q.MaxVersion()
 }
 
-// withCode returns a response that has the given error code for everything in the request.
+// withCode returns a response to q that carries the given error code for every item in the request.
 func withCode(q kmsg.Request, code int16) kmsg.Response {
 	r := reply[kmsg.Response](q)
 	fillWithCode(reflect.ValueOf(r).Elem(), reflect.ValueOf(q).Elem(), code)

@@ -14,9 +14,9 @@ import (
 	"github.com/kraftside/kraftside/lag"
 )
 
-// These constants limit the load that all clients together may put on one broker. One unit of cost is a lookup of one
-// partition's log end offset, which the broker has in memory. kafka_exporter sends one request per partition, so
-// requests must be cheap.
+// These constants limit the combined ListOffsets load that clients may put on one broker. One unit of cost is a lookup
+// of one partition's log end offset, which the broker has in memory. kafka_exporter sends one request per partition, so
+// the cost of a request must be low.
 const (
 	costPerSecond = 20_000
 	maxCost       = 5_000 // for the partitions of one request
@@ -79,8 +79,8 @@ func (r *relay) answer(ctx context.Context, q *kmsg.ListOffsetsRequest, left []*
 	}
 }
 
-// answerSome fills in the results of as many lookups from the start of all as fit in one request to the broker, and
-// returns their number. It fails if ctx ends while it is waiting for its turn to query the broker.
+// answerSome fills in the results of as many leading lookups in all as fit in one broker request, and returns how many
+// it filled in. It fails if ctx is done while it is waiting for its turn to query the broker.
 func (r *relay) answerSome(ctx context.Context, q *kmsg.ListOffsetsRequest, all []*lookup) (n int, err error) {
 	cost := 0
 	for ; n < len(all) && cost+r.cost(all[n]) <= maxCost; n++ {
@@ -153,7 +153,8 @@ func (l *lookup) addTo(req *kmsg.ListOffsetsRequest) {
 	})
 }
 
-// send returns the topics in the broker's response, or nil if the broker cannot be queried now or the request fails.
+// send sends a ListOffsets request to the broker and returns the topics in the response. It returns nil if the broker
+// cannot be queried now or the request fails.
 func (r *relay) send(ctx context.Context, req *kmsg.ListOffsetsRequest) []kmsg.ListOffsetsResponseTopic {
 	if r.o.Broker == nil || len(req.Topics) == 0 || time.Now().Before(r.backoffUntil) {
 		return nil

@@ -11,8 +11,8 @@ import (
 
 func (r *relay) hasDisk() bool { return r.o.Disk != nil && r.o.View().NodeID == r.id }
 
-// queryDisk resolves lookups from disk when the broker denies the sidecar access or does not respond. The disk provides
-// log start and end offsets, but not the last stable offset or offsets by timestamp.
+// queryDisk resolves ListOffsets lookups from the broker's disk when the broker denies the sidecar access or does not
+// respond. The disk provides log start and end offsets, but not the last stable offset or offsets by timestamp.
 func (r *relay) queryDisk(ctx context.Context, q *kmsg.ListOffsetsRequest, some []*lookup) {
 	var starts []*lookup
 	for _, l := range some {

@@ -14,10 +14,10 @@ type nodeIDs struct {
 	last int // size of the last chunk
 }
 
-// maxChunk is the maximum number of IDs in a chunk, unless a single list is longer.
+// maxChunk is the maximum number of node IDs in one chunk that nodeIDs allocates, unless a single list is longer.
 const maxChunk = 4096
 
-// of returns a copy of list.
+// of returns a copy of list that is allocated from a shared chunk.
 func (n *nodeIDs) of(list []kafka.NodeID) []int32 {
 	if len(n.free) < len(list) {
 		n.last = max(len(list), min(2*n.last, maxChunk))

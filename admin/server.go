@@ -23,7 +23,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// Options configures a Server. Its functions are called concurrently, often once or more per request.
+// Options configures a Server. Its function fields are called concurrently, often at least once per request.
 type Options struct {
 	// View returns the latest state.
 	View func() *pipeline.View
@@ -175,7 +175,8 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	return s.accept(inner, l, kafka.NoNode)
 }
 
-// accept accepts connections that represent broker, which may be kafka.NoNode. The caller must wait on s.running.
+// accept accepts connections on l. Each connection represents the given broker, which may be kafka.NoNode. The caller
+// must wait on s.running.
 func (s *Server) accept(ctx context.Context, l net.Listener, broker kafka.NodeID) error {
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() }) // Accept returns the relevant error
 	defer stop()
@@ -241,7 +242,8 @@ func (s *Server) closeAll() {
 	}
 }
 
-// watch polls the view so that its staleness is known when a request arrives. It also evicts unused cached lists.
+// watch polls the pipeline's view until ctx is done, so that the view's staleness is known when a request arrives. It
+// also evicts unused response lists from the caches.
 func (s *Server) watch(ctx context.Context) {
 	for {
 		s.tracker.observe(s.o.View, s.o.Now())

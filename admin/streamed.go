@@ -26,8 +26,8 @@ type streamed struct {
 	keep    func(encoded []byte)
 }
 
-// stream wraps r so that its list elements can be streamed. empty is a response of the same version with no content,
-// and after is the number of bytes that follow the list.
+// stream wraps response r so that the elements of its list are encoded one at a time. empty is a response of the same
+// version with no content, and after is the number of encoded bytes that follow the list.
 func stream(r, empty kmsg.Response, after int) *streamed {
 	return &streamed{Response: r, beforeOne: len(empty.AppendTo(nil)) - after, after: after}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// synthetic returns kraftside's information about a group as read-only configs, so that any tool that displays configs
-// also displays this information.
+// synthetic returns kraftside's information about a group as read-only config entries, so that any tool that displays
+// group configs also displays this information.
 func (c *call) synthetic(group string) (list []kmsg.DescribeConfigsResponseResourceConfig) {
 	add := func(name, value string) {
 		list = append(list, kmsg.DescribeConfigsResponseResourceConfig{

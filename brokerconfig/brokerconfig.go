@@ -42,8 +42,8 @@ func (t *Told) All() []Broker {
 	return t.brokers
 }
 
-// With returns a copy of t with the given configs for a broker. Among configs with the same name, the effective value
-// must come first.
+// With returns a copy of t in which the given broker has the given configs. Among configs with the same name, the
+// effective value must come first.
 func (t *Told) With(id kafka.NodeID, configs []Config) *Told {
 	configs = slices.SortedStableFunc(slices.Values(configs), func(a, b Config) int {
 		return cmp.Compare(a.Name, b.Name)

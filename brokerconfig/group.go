@@ -16,7 +16,7 @@ const (
 
 // Group returns the effective value of a numeric group setting on a coordinator. The key starts with the group type, as
 // in consumer.session.timeout.ms. A per-group value takes precedence over the broker setting, whose name has the prefix
-// "group.". known is false if neither is known.
+// "group.". known is false if neither value is available.
 func (c Configs) Group(coordinator kafka.NodeID, group, key string) (n int64, known bool) {
 	value, own := c.Log.Get(image.ConfigResource{Type: image.GroupConfig, Name: group}, key)
 	if !own {
@@ -29,8 +29,8 @@ func (c Configs) Group(coordinator kafka.NodeID, group, key string) (n int64, kn
 	return c.clamp(n, coordinator, key), true
 }
 
-// clamp limits the value n of a group setting to the range that the coordinator's broker allows. A value in the
-// metadata log may predate that range (GroupConfig.evaluate, since Kafka 4.3).
+// clamp limits the value n of a group setting to the range that the coordinator allows. A value in the metadata log may
+// have been set before that range was configured (GroupConfig.evaluate, since Kafka 4.3).
 func (c Configs) clamp(n int64, coordinator kafka.NodeID, key string) int64 {
 	kind, rest, _ := strings.Cut(key, ".")
 	limit := func(which string) (int64, bool) {

@@ -50,8 +50,8 @@ func (m *MinISR) Needed(topic string, p *image.Partition) (n int, known bool) {
 	return min(n, len(p.Replicas)), known
 }
 
-// MinISRChanges yields the topics and brokers whose own min.insync.replicas differs between two images. It scans every
-// config key.
+// MinISRChanges yields the topics and brokers whose explicitly configured min.insync.replicas differs between two
+// images. It scans every config key.
 func MinISRChanges(before, after *image.ConfigurationsImage) iter.Seq[image.ConfigResource] {
 	return func(yield func(image.ConfigResource) bool) {
 		if before == after {
@@ -94,7 +94,8 @@ func precedes(a, b image.ConfigResource) bool {
 	return a.Type < b.Type || a.Type == b.Type && a.Name < b.Name
 }
 
-// positive parses a positive integer, returning 0 for anything else. Kafka allows no value below 1.
+// positive parses a positive integer, and returns 0 for anything else, because Kafka does not allow min.insync.replicas
+// below 1.
 func positive(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Retention holds the settings under which a broker deletes a topic's messages.
+// Retention holds the settings that determine when a broker deletes a topic's messages.
 type Retention struct {
 	// Ms and Bytes are retention.ms and retention.bytes, or -1 if unlimited or unknown. Kafka's default is not assumed,
 	// because it is often overridden in server.properties.

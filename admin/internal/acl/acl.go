@@ -19,7 +19,7 @@ const (
 	User            int8 = 7
 )
 
-// ClusterName is the name of the only cluster resource.
+// ClusterName is the fixed resource name that ACLs use for the cluster.
 const ClusterName = "kafka-cluster"
 
 // These are the ACL operation codes (org.apache.kafka.common.acl.AclOperation).
@@ -46,7 +46,7 @@ var supported = map[int8][]int8{
 	Cluster: {OpCreate, OpClusterAction, OpDescribeConfigs, OpAlterConfigs, OpIdempotentWrite, OpAlter, OpDescribe},
 }
 
-// NotRequested is the value of authorized operations when the client did not request them.
+// NotRequested is the value of a response's authorized operations field when the client did not request that field.
 const NotRequested int32 = -1 << 31
 
 // Policy holds the authorizer settings that are not in the cluster metadata.
@@ -57,7 +57,8 @@ type Policy struct {
 	AllowIfNoACL bool
 }
 
-// Authorizer caches the index of the most recently used ACLs. It is safe for concurrent use.
+// Authorizer evaluates the cluster's ACLs, and caches an index of the ACL set that it used most recently. It is safe
+// for concurrent use.
 type Authorizer struct {
 	policy            Policy
 	onUninterpretable func(image.Acl)
@@ -99,8 +100,8 @@ func (a *Access) May(op, kind int8, name string) bool {
 	return a.authorizer.policy.allows(a.entries, a.who, op, kind, name)
 }
 
-// Operations returns the operations that the client may perform on a resource, as a bit set indexed by operation code,
-// or NotRequested.
+// Operations returns the operations that the client may perform on a resource, as a bit set indexed by operation code.
+// It returns NotRequested if requested is false.
 func (a *Access) Operations(requested bool, kind int8, name string) (bits int32) {
 	if !requested {
 		return NotRequested

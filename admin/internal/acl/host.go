@@ -36,7 +36,7 @@ func hostOf(a net.Addr) clientHost {
 	return clientHost{addr: addr.WithZone(""), text: text}
 }
 
-// hostPattern is the host of an ACL. The zero value matches every client.
+// hostPattern is the parsed host field of an ACL. The zero value matches every client.
 type hostPattern struct {
 	// address is compared as text, as Kafka does, so it only matches in Java's spelling.
 	address string
@@ -51,7 +51,8 @@ func (p *hostPattern) matches(client clientHost) bool {
 	return p.address == "" || p.address == client.text
 }
 
-// These are the patterns of Kafka's CidrUtils, which allows leading zeros and reads them as decimal.
+// These regular expressions match an IPv4 address and its prefix length, as in Kafka's CidrUtils, which allows leading
+// zeros and reads the numbers as decimal.
 var (
 	ipv4Address = regexp.MustCompile(`^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$`)
 	ipv4Length  = regexp.MustCompile(`^\d{1,2}$`)

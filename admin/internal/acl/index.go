@@ -49,7 +49,7 @@ func implies(allowed, op int8) bool {
 	return false
 }
 
-// aclIndex finds the entries that apply to a resource.
+// aclIndex indexes ACL entries by literal resource name and by name prefix.
 type aclIndex struct{ literal, prefixed map[aclResource][]aclEntry }
 
 type aclResource struct {
@@ -68,8 +68,9 @@ func indexACLs(acls iter.Seq[image.Acl]) (x *aclIndex, uninterpretable []image.A
 	return x, uninterpretable
 }
 
-// add indexes an ACL and reports whether it understood every field. A newer Kafka may give meaning to a value that
-// is unknown here, so such a field is widened to match everything, and the ACL then only takes effect if it denies.
+// add indexes an ACL and reports whether it understood every field. A newer Kafka version may define a value that is
+// unknown here, so an unknown field is widened to match everything, and the ACL then takes effect only if it is a DENY
+// entry.
 func (x *aclIndex) add(a image.Acl) (understood bool) {
 	// As in Kafka, every permission type other than ALLOW denies.
 	e := aclEntry{principal: a.Principal, operation: a.Operation, deny: a.PermissionType != allowPermission}
@@ -96,7 +97,7 @@ func (x *aclIndex) add(a image.Acl) (understood bool) {
 	return understood
 }
 
-// applying yields the lists of entries that apply to a resource.
+// applying yields the lists of ACL entries that apply to a resource.
 func (x *aclIndex) applying(kind int8, name string) func(yield func([]aclEntry) bool) {
 	return func(yield func([]aclEntry) bool) {
 		if !yield(x.literal[aclResource{kind, name}]) {
@@ -120,7 +121,7 @@ func (x *aclIndex) applying(kind int8, name string) func(yield func([]aclEntry) 
 	}
 }
 
-// entriesOf returns the index of an image's ACLs, rebuilding it if they have changed.
+// entriesOf returns the index for an image's ACLs, and rebuilds the index if the ACLs have changed.
 func (a *Authorizer) entriesOf(acls *image.AclsImage) *aclIndex {
 	if have := a.cached.Load(); have != nil && have.of == acls {
 		return have.index

@@ -146,7 +146,7 @@ type exchange interface {
 	next(message []byte) (answer []byte, name string, err error)
 }
 
-// errCredentials deliberately does not say what was wrong with the credentials.
+// errCredentials is the error for invalid credentials. It deliberately does not say what was wrong with them.
 var errCredentials = errors.New("invalid credentials")
 
 // newExchange starts a SASL exchange. It returns false if the mechanism is not enabled.

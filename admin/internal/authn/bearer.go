@@ -14,7 +14,7 @@ type bearerExchange struct {
 	failed  error
 }
 
-// refusal is the server's response to an invalid token.
+// refusal is the server's response to an invalid OAUTHBEARER token.
 const refusal = `{"status":"invalid_token"}`
 
 func (x *bearerExchange) next(message []byte) ([]byte, string, error) {

@@ -17,7 +17,7 @@ type scramExchange struct {
 	unknown      bool
 }
 
-// numberOf maps mechanism names to their codes in the metadata log.
+// numberOf maps SCRAM mechanism names to their codes in the metadata log.
 var numberOf = map[string]int8{ScramSHA256: 1, ScramSHA512: 2}
 
 // minIterations is the minimum iteration count of a SCRAM credential (ScramMechanism.minIterations).

@@ -19,7 +19,7 @@ var (
 	ErrUnsupportedMechanism = errors.New("the SASL mechanism is not enabled")
 )
 
-// rejection is a failed SASL exchange. Its text is the message that a broker would send to the client.
+// rejection is the error for a failed SASL exchange. Its text is the message that a broker would send to the client.
 type rejection string
 
 func (r rejection) Error() string { return string(r) }
@@ -98,7 +98,7 @@ func (s *Session) Step(message []byte) (response []byte, expires time.Time, err 
 	return response, expires, nil
 }
 
-// invalidCredentials returns the broker's error for a failed exchange.
+// invalidCredentials returns the error that a broker would return for a failed SASL exchange.
 func (s *Session) invalidCredentials() error {
 	if s.mechanism == Plain {
 		return rejection("Authentication failed: Invalid username or password")

@@ -21,7 +21,7 @@ type Advice struct {
 	Period string `json:"-"`
 }
 
-// NewAdvice ranks the remedies of all groups.
+// NewAdvice returns an Advice that ranks the remedies for all of the given groups.
 func NewAdvice(groups []api.GroupAdvice, period string, s Scope) *Advice {
 	a := &Advice{Groups: len(groups), Remedies: []api.Remedy{}, Scope: s, Period: period}
 	for i := range groups {

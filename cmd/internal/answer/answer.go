@@ -38,7 +38,7 @@ func NewScope(c *api.Completeness, files bool) Scope {
 	return s
 }
 
-// Lacking returns an error with the code Incomplete and one line for each gap in the result. It returns nil if the
+// Lacking returns an error with the exit code Incomplete and one line for each gap in the result. It returns nil if the
 // result has no gaps.
 func (s *Scope) Lacking() error {
 	errs := []error{notCurrentError(s.NotCurrent)}
@@ -56,8 +56,8 @@ func (s *Scope) Lacking() error {
 // some data is not current.
 func (s *Scope) Partial() bool { return len(s.Missing)+len(s.Loading)+len(s.NotCurrent) > 0 }
 
-// none returns the phrase for an empty result, such as "no events". If the result is partial, it appends the suffix
-// areKnown, because such items may still exist.
+// none returns the phrase for an empty result, such as "no events". If the result is partial, it appends the areKnown
+// argument to the phrase, because unreported items may still exist.
 func (s *Scope) none(things, areKnown string) string {
 	if s.Partial() {
 		things += areKnown

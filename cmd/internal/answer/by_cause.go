@@ -38,7 +38,7 @@ type ChangeCause struct {
 	topic *string // the topic that Summary names
 }
 
-// OtherCauses holds the rebalances that share a cause type and have no known metadata record.
+// OtherCauses holds the rebalances that share a cause type but cannot be traced to a known metadata record.
 type OtherCauses struct {
 	// Kind is the kind of the causes, or Unsettled.
 	Kind       string          `json:"kind"`
@@ -48,7 +48,7 @@ type OtherCauses struct {
 // Unsettled is the placeholder cause type of a rebalance whose causes are not final yet.
 const Unsettled = "unsettled"
 
-// NewByCause groups a list of rebalances, which must be ordered newest first.
+// NewByCause groups a list of rebalances by cause. The list must be ordered newest first.
 func NewByCause(list []api.Rebalance, period string, s Scope) *ByCause {
 	out := &ByCause{Changes: []Change{}, Others: []OtherCauses{}, Scope: s, Period: period}
 	changeOf := firstRecordsOfChanges(list)
@@ -87,8 +87,8 @@ func decidingRecord(r *api.Rebalance) (record *api.Evidence, kind string) {
 	return changeRecord(&r.Causes[0]), r.Causes[0].Kind
 }
 
-// changeRecord returns the metadata record that changed the hash, which is the last metadata record in the evidence of
-// c. It returns nil if there is none.
+// changeRecord returns the metadata record that changed the group's metadata hash, which is the last metadata record in
+// c's evidence. It returns nil if there is none.
 func changeRecord(c *api.Cause) (last *api.Evidence) {
 	for i := range c.Evidence {
 		if e := &c.Evidence[i]; e.Log == "metadata" && (last == nil || e.Offset > last.Offset) {
@@ -98,8 +98,8 @@ func changeRecord(c *api.Cause) (last *api.Evidence) {
 	return last
 }
 
-// batch is the key that the metadata records of one change have in common. All records of a record batch have the same
-// timestamp; a record without a timestamp is identified by its offset.
+// batch is a key that groups the metadata records of one change. Records of the same record batch share a timestamp; a
+// record without a timestamp is identified by its offset.
 type batch struct {
 	record, detail string
 	at             api.Time
@@ -120,7 +120,7 @@ func batchOf(e *api.Evidence) batch {
 }
 
 // firstRecordsOfChanges maps the offset of each metadata record that caused a rebalance in list to the offset of the
-// first record of the same change.
+// first record that belongs to the same change.
 func firstRecordsOfChanges(list []api.Rebalance) map[kafka.Offset]kafka.Offset {
 	firsts, changeOf := make(map[batch]kafka.Offset), make(map[kafka.Offset]kafka.Offset)
 	for i := range list {

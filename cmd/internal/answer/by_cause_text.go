@@ -45,7 +45,7 @@ func (b *ByCause) Text(t *display.Text) {
 	}
 }
 
-// countsText returns a phrase with the number of rebalances in list and the number of their groups.
+// countsText returns a phrase that counts the rebalances in list and the groups that they belong to.
 func countsText(list []api.Rebalance) string {
 	return human.Count(len(list), "rebalance") + " in " + human.Count(len(groupsOf(list)), "group")
 }
@@ -79,7 +79,7 @@ func (c *Change) otherTopics() []string {
 	return slices.DeleteFunc(slices.Clone(c.Cause.Topics), func(topic string) bool { return named != nil && topic == *named })
 }
 
-// shownNames lists names: a few by default, and all of them with -o wide.
+// shownNames formats a list of names. It shows the first few by default, and all of them with -o wide.
 func shownNames(t *display.Text, list []string) string {
 	if t.Wide {
 		return names(list)

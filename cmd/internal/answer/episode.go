@@ -20,8 +20,8 @@ func (e *Explanation) episodeAt(i int) *api.Episode {
 	return nil
 }
 
-// episode prints several related rebalances as a single entry, followed by a line for each rebalance. word is "epoch"
-// or "generation".
+// episode prints several related rebalances as a single entry, followed by a line for each rebalance. word is the term
+// for the group's rebalance counter: "epoch" or "generation".
 func episode(t *display.Text, e *api.Episode, word string) {
 	first, last := &e.Steps[0], &e.Steps[len(e.Steps)-1]
 	line := fmt.Sprintf("%s   %s", t.Bold(fmt.Sprintf("%ss %d to %d", word, first.Epoch, last.Epoch)),

@@ -134,7 +134,7 @@ func openText(t *display.Text, startedAt api.Time) string {
 	return "in progress"
 }
 
-// rows are table rows in which a label precedes the first line of each block.
+// rows is a list of table rows, arranged in blocks. The first row of each block starts with a label.
 type rows [][]string
 
 func (r *rows) add(label string, lines ...string) {
@@ -182,7 +182,7 @@ func rebalanceFacts(t *display.Text, r *api.Rebalance) [][]string {
 	return out
 }
 
-// leadingSameChange returns the prefix of causes whose elements all describe the same change, each for a different
+// leadingSameChange returns the leading elements of causes that all describe the same change, each for a different
 // partition.
 func leadingSameChange(causes []api.Cause) []api.Cause {
 	n := 1
@@ -213,7 +213,7 @@ func sameChange(a, b *api.Cause) bool {
 	return reassignedA == reassignedB && slices.Equal(registeredA, registeredB)
 }
 
-// causeLines returns the summary of a cause, what changed, and the evidence.
+// causeLines returns the output lines for a cause: its summary, what changed, and the evidence.
 func causeLines(t *display.Text, causes []api.Cause) []string {
 	first := &causes[0]
 	summary := human.Escape(first.Summary)

@@ -85,8 +85,7 @@ func sidecarsText(all []api.NotCurrent, r api.Reason) string {
 	return fmt.Sprintf(" (sidecars of brokers %s)", nodes(brokers))
 }
 
-// consequence returns a message that explains how the output is affected by the data that is not current, as listed in
-// all.
+// consequence returns a message that explains how the outdated data listed in all affects the output.
 func consequence(t *display.Text, all []api.NotCurrent) string {
 	var oldest *api.Time
 	for i := range all {
@@ -105,8 +104,8 @@ func consequence(t *display.Text, all []api.NotCurrent) string {
 	return "The output is not current: it shows the last known state, from " + t.Format(int64(*oldest)) + "."
 }
 
-// notCurrentError returns an error that gives the first reason in all why the data is not current. The error is printed
-// on standard error, which is all that the user sees when JSON output goes to a pipe.
+// notCurrentError returns an error that explains why the data is not current, using the first reason in all. The error
+// is printed on standard error, which is all that the user sees when JSON output goes to a pipe.
 func notCurrentError(all []api.NotCurrent) error {
 	if len(all) == 0 {
 		return nil

@@ -38,7 +38,8 @@ func (a *Groups) Text(t *display.Text) {
 	t.Fit("", rows)
 }
 
-// addLag adds the lag columns. They come last, so that the other columns keep their positions for scripts.
+// addLag adds the consumer lag columns to the rows of the groups table. They come last, so that the other columns keep
+// their positions for scripts.
 func (a *Groups) addLag(t *display.Text, rows [][]string) {
 	head := []string{"LAG"}
 	if t.Wide {

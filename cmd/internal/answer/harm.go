@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// stopped prints the Kafka Streams applications that will shut down, and what to do instead. It reports whether there
-// are any.
+// stopped prints the Kafka Streams applications that the planned change will shut down, and what to do instead. It
+// reports whether there are any.
 func (w *Whatif) stopped(t *display.Text) bool {
 	var rows [][]string
 	n, advised := 0, make(map[string][]string) // applications by advice
@@ -53,7 +53,8 @@ func shutdownRows(t *display.Text, p *api.Prediction) (rows [][]string) {
 	return rows
 }
 
-// outages prints each loss of availability as a sentence, the affected partitions, and what to do first.
+// outages prints each predicted outage: a one-sentence summary, the affected partitions, and what to do before making
+// the change.
 func (w *Whatif) outages(t *display.Text) {
 	shown := w.Outages
 	if !t.Wide {
@@ -78,8 +79,8 @@ func blankLine(t *display.Text) {
 	}
 }
 
-// outageText rebuilds the summary of an outage. Older sidecars do not send a summary, and a server's summary does not
-// count the groups that other servers reported.
+// outageText builds the summary of an outage instead of using the summary from the server. Older sidecars do not send a
+// summary, and one server's summary does not count the groups that other servers reported.
 func (w *Whatif) outageText(o *api.Outage) string {
 	facts := sentence.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until}
 	for _, p := range o.Partitions.First {

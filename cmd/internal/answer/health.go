@@ -68,8 +68,8 @@ func supportText(nodes []string) string {
 	return human.And(human.Limit(nodes, human.MaxListed)) + " support"
 }
 
-// countText returns a sentence about the partitions in n, using the singular or plural predicate. It names a single
-// partition, or counts several and names the first.
+// countText returns a sentence about the partitions in n, using the singular or plural predicate as appropriate. The
+// sentence names the partition if there is only one. Otherwise it gives the count and names the first partition.
 func countText(n *api.PartitionCount, singular, plural string) string {
 	first := "1 partition"
 	if len(n.First) > 0 {
@@ -85,7 +85,8 @@ func partitionName(p *api.NamedPartition) string {
 	return fmt.Sprintf("%s-%d", human.Name(p.Topic), p.Partition)
 }
 
-// recoveryText returns text that states which brokers to start to recover the first partitions.
+// recoveryText returns a message suffix that says which brokers to start to recover the partitions named in n.First. It
+// returns "" if no such broker is known.
 func recoveryText(n *api.PartitionCount) string {
 	var parts []string
 	for i := range n.First {

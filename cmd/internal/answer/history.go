@@ -20,7 +20,7 @@ type History struct {
 	Period string `json:"-"`
 }
 
-// Event is a change or a rebalance.
+// Event is one entry in a History: a metadata change or a rebalance.
 type Event struct {
 	At        api.Time       `json:"at"`
 	Change    *api.Change    `json:"change,omitempty"`
@@ -40,8 +40,8 @@ func NewHistory(changes []api.Change, rebalances []api.Rebalance, period string,
 	return h
 }
 
-// compareEvents orders events by time. Clocks differ, so on a tie a change comes before the rebalances that it may have
-// triggered.
+// compareEvents orders events by time. The two logs use different clocks, so on a tie a metadata change comes before
+// the rebalances that it may have triggered.
 func compareEvents(a, b Event) int {
 	if order := cmp.Compare(a.At, b.At); order != 0 {
 		return order
@@ -141,7 +141,7 @@ func changeLines(t *display.Text, c *api.Change) {
 	}
 }
 
-// triggeredText names the groups whose rebalances a change triggered.
+// triggeredText returns a phrase that names the groups that rebalanced because of a metadata change.
 func triggeredText(t *display.Text, list []api.SetOff) string {
 	var groups []string
 	for i := range list {

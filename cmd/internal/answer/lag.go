@@ -74,7 +74,7 @@ func outlook(t *display.Text, l *api.Lag) string {
 	return colorLag(t, l, strings.Join(append(parts, alarms(l)...), ", "))
 }
 
-// partitionLags prints a table of a group's partitions, with the columns of kafka-consumer-groups.sh.
+// partitionLags prints a table of a group's partitions, with the same columns as kafka-consumer-groups.sh.
 func partitionLags(t *display.Text, g *api.Group) {
 	if g.Lag == nil || len(g.Lag.Partitions) == 0 {
 		return

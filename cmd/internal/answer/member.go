@@ -83,8 +83,9 @@ func assignmentText(m *api.Member) string {
 	return orDash(has)
 }
 
-// clientAssignments returns the phrases that describe a classic member's assignment: has, unless it is empty, followed
-// by the member's Kafka Connect connectors and its Kafka Streams standby or warm-up tasks.
+// clientAssignments returns the phrases that describe a classic member's assignment. The first phrase is the has
+// argument, unless that is empty. The rest list the member's Kafka Connect connectors and its Kafka Streams standby or
+// warm-up tasks.
 func clientAssignments(has string, c *api.ClassicClient) (parts []string) {
 	if has != "" {
 		parts = append(parts, has)

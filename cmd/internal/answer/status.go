@@ -36,7 +36,7 @@ func NewStatus(s *api.Status, files bool) *Status {
 	return a
 }
 
-// Lacking implements Qualified.
+// Lacking implements Qualified. It returns an error if the status is incomplete.
 func (a *Status) Lacking() error {
 	err := a.scope().Lacking()
 	if len(a.Quarantined) > 0 {
@@ -67,8 +67,8 @@ func (a *Status) unread() bool {
 	return a.Metadata.Offset == nil || a.Health == nil && withoutMetadata(a.NotCurrent)
 }
 
-// Text prints one screen: the cluster, its groups, the sidecars, how far the queried sidecar has read both logs, and
-// why any sidecar is not ready.
+// Text prints a one-screen overview: the cluster, its groups, the sidecars, how far the queried sidecar has read the
+// metadata log and __consumer_offsets, and why any sidecar is not ready.
 func (a *Status) Text(t *display.Text) {
 	a.cluster(t)
 	a.problems(t)
@@ -90,7 +90,7 @@ func (a *Status) Text(t *display.Text) {
 	}
 }
 
-// groupRows returns the table rows that count the groups by state and by verdict.
+// groupRows returns the table rows that count the groups by state and by metadata hash verdict.
 func (a *Status) groupRows(t *display.Text) [][]string {
 	counts, current := a.TotalCounts(), len(a.scope().NotCurrent) == 0
 	if counts.Groups == 0 && !current {
@@ -121,8 +121,8 @@ func (a *Status) cluster(t *display.Text) {
 		human.Count(a.Kafka.Brokers, "broker"))}})
 }
 
-// metadataVersion returns text with the cluster's finalized metadata.version and, after an upgrade, the version to
-// which it can be raised.
+// metadataVersion formats the cluster's finalized metadata.version and, after a Kafka upgrade, the version to which it
+// can be raised.
 func (a *Status) metadataVersion() string {
 	text := optional(a.Kafka.MetadataVersion)
 	if h := a.Health; h != nil && a.Kafka.MetadataVersion != nil && h.MetadataVersion.Supported != nil &&
@@ -182,7 +182,7 @@ func (a *Status) busiest(t *display.Text) {
 	t.Fit("  ", rows)
 }
 
-// recent prints the latest metadata changes, and how many groups each one made rebalance.
+// recent prints the latest metadata changes, each with the number of groups that it caused to rebalance.
 func (a *Status) recent(t *display.Text) {
 	if len(a.RecentChanges) == 0 {
 		return
@@ -229,7 +229,7 @@ func (a *Status) answering(t *display.Text) string {
 	return text + version
 }
 
-// oneVersion reports whether all sidecars run the same version, which is true outside an upgrade.
+// oneVersion reports whether all sidecars run the same kraftside version, which is the case except during an upgrade.
 func (a *Status) oneVersion() bool {
 	return !slices.ContainsFunc(a.Peers, func(p api.PeerStatus) bool { return p.Version != a.Version })
 }
@@ -409,8 +409,8 @@ func (a *Status) sidecars(t *display.Text) [][]string {
 	return rows
 }
 
-// commonDomain returns the domain suffix that all host names share, which is long in Kubernetes. It returns "" unless
-// there are several names.
+// commonDomain returns the domain suffix that all of the peers' host names share. In Kubernetes, that suffix is long.
+// It returns "" unless there are several host names.
 func commonDomain(peers []api.PeerStatus) string {
 	if len(peers) < 2 || slices.ContainsFunc(peers, func(p api.PeerStatus) bool { return net.ParseIP(p.Host) != nil }) {
 		return ""
@@ -427,7 +427,7 @@ func commonDomain(peers []api.PeerStatus) string {
 	}
 }
 
-// peerRow returns the row of a sidecar, with the domain removed from its host.
+// peerRow returns the table row for a sidecar, with the domain suffix removed from its host name.
 func peerRow(t *display.Text, name string, p *api.PeerStatus, domain string) []string {
 	ready := "yes"
 	if !p.Ready {
@@ -452,7 +452,7 @@ func peerRow(t *display.Text, name string, p *api.PeerStatus, domain string) []s
 	return []string{name, host, ready, number(p.MetadataOffset), lag, answers, groups, human.Name(p.Version)}
 }
 
-// reasons prints why sidecars are not ready, and what to do.
+// reasons prints why any sidecars are not ready, and how to fix that.
 func (a *Status) reasons(t *display.Text) {
 	a.reasonsOf(t, "", slices.Concat(a.Reasons, a.Warnings))
 	for i := range a.Peers {

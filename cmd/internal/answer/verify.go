@@ -44,10 +44,11 @@ func (v *Verify) Has(verdicts []topichash.Verdict) bool {
 	return slices.ContainsFunc(verdicts, func(one topichash.Verdict) bool { return v.Verdicts[one] > 0 })
 }
 
-// severity is the order in which verdicts are listed.
+// severity lists the hash verdicts in the order in which they are printed, worst first.
 var severity = []topichash.Verdict{topichash.Drift, topichash.Stale, topichash.Pending, topichash.Unknown, topichash.Match, topichash.None}
 
-// Text prints the conclusion, and then each mismatching verdict with its meaning and its groups, worst first.
+// Text prints the conclusion, followed by a section for each verdict that is not a match, worst first. Each section
+// explains the verdict and lists its groups.
 func (v *Verify) Text(t *display.Text) {
 	t.Printf("%s\n", v.conclusion(t))
 	groups := make([]*api.Group, len(v.Groups))
@@ -78,7 +79,7 @@ func reason(g *api.Group) string {
 	return ""
 }
 
-// section prints groups that have the same verdict and reason.
+// section prints one section of the verify output, for groups that share a hash verdict and reason.
 func section(t *display.Text, groups []*api.Group) {
 	h := &groups[0].MetadataHash
 	words := sentence.ExplainVerdict(string(h.Verdict), *cmp.Or(h.Reason, new("")), "one of the group's topics")

@@ -119,7 +119,7 @@ func (w *watcher) timeless(a Answer, problem error) (string, error) {
 	return b.String(), nil
 }
 
-// Terminal escape sequences (ECMA-48).
+// These are the terminal escape sequences (ECMA-48) used to redraw the output.
 const (
 	clearScreen = "\x1b[2J"
 	home        = "\x1b[H"

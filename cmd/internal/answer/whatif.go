@@ -44,7 +44,8 @@ func (w *Whatif) bumps() bool {
 	return slices.ContainsFunc(w.Groups, func(p api.Prediction) bool { return p.Bump != whatif.No })
 }
 
-// of returns the groups whose predicted outcome is bump, excluding Kafka Streams applications that will shut down.
+// of returns the groups whose predicted outcome equals the bump argument, excluding Kafka Streams applications that
+// will shut down.
 func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 	for i := range w.Groups {
 		if w.Groups[i].Bump == bump && !w.Groups[i].Ends {
@@ -124,7 +125,7 @@ func (w *Whatif) possible(t *display.Text) {
 		len(back), times(api.Bumps{Max: most}), firstNames(names))
 }
 
-// possibleClassic prints the classic groups, in which the clients decide whether to rebalance.
+// possibleClassic prints the classic groups that may rebalance. In a classic group, the clients make that decision.
 func (w *Whatif) possibleClassic(t *display.Text) {
 	groups := slices.DeleteFunc(w.of(whatif.IfHeartbeatFallsInside), func(p *api.Prediction) bool { return !isClassic(p) })
 	if len(groups) > 0 {
@@ -139,7 +140,7 @@ func endsAsItBegan(p *api.Prediction) bool {
 	return p.Final.Before != nil && p.Final.After != nil && *p.Final.Before == *p.Final.After
 }
 
-// predictionRows returns one table row per group, plus a row for each additional reason.
+// predictionRows returns one table row per group, plus a row for each of the group's rebalance reasons after the first.
 func predictionRows(t *display.Text, groups []*api.Prediction) (rows [][]string) {
 	for _, p := range groups {
 		why := p.Why
@@ -205,7 +206,7 @@ func times(b api.Bumps) string {
 	return fmt.Sprintf("%d–%d times", b.Min, b.Max)
 }
 
-// movesText returns text that states how a group's partitions will move. For a classic group that is only likely,
+// movesText describes how a group's partitions are predicted to move. For a classic group, the moves are only likely,
 // because a client computes the assignment.
 func movesText(p *api.Prediction) string {
 	m, one, likely := p.Moves, "partition", ""
@@ -227,7 +228,8 @@ func movesText(p *api.Prediction) string {
 	return "no member loses a " + one + likely
 }
 
-// outcomeText returns text that states what will move or, if that is not known, what happens to the group's hash.
+// outcomeText describes the predicted partition moves or, if they are unknown, what will happen to the group's metadata
+// hash.
 func outcomeText(p *api.Prediction) string {
 	if p.Moves != nil {
 		return movesText(p)

@@ -26,7 +26,7 @@ func nodes(ids []kafka.NodeID) string {
 	return strings.Join(shown, ",")
 }
 
-// broker names a broker, or returns "-" for nil.
+// broker formats an optional broker ID, or returns "-" for nil.
 func broker(id *kafka.NodeID) string {
 	if id == nil {
 		return "-"

@@ -9,7 +9,8 @@ import (
 )
 
 // Advice returns advice, sorted by group ID, for the groups that have rebalanced since the given time. A zero time
-// means no limit, and a non-empty group selects only that group. Next is not set.
+// means no limit, and a non-empty group selects only that group. All pages are fetched, so the result's Next field is
+// not set.
 func (c *Client) Advice(ctx context.Context, since time.Time, group string) (*api.Groups[api.GroupAdvice], error) {
 	q := url.Values{}
 	if !since.IsZero() {

@@ -25,7 +25,8 @@ import (
 // DefaultServer is the default address of a sidecar on this host.
 const DefaultServer = "http://127.0.0.1:9464"
 
-// DefaultTimeout is long enough for a sidecar to time out on an unresponsive peer and still respond.
+// DefaultTimeout is the default request timeout. It is long enough for a sidecar to time out on an unresponsive peer
+// and still respond.
 const DefaultTimeout = 15 * time.Second
 
 // Config specifies which sidecars to query and how to connect to them.

@@ -9,7 +9,7 @@ import (
 )
 
 // Changes returns the metadata changes since the given time, newest first. A zero time means no limit, and a non-empty
-// topic selects only that topic's changes. Next is not set.
+// topic selects only that topic's changes. All pages are fetched, so the result's Next field is not set.
 func (c *Client) Changes(ctx context.Context, since time.Time, topic string) (*api.ChangeList, error) {
 	q := url.Values{}
 	if !since.IsZero() {

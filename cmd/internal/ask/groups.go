@@ -11,7 +11,7 @@ import (
 // Query filters groups. Each field uses the syntax of api.ParseFilter, and an empty field matches all groups.
 type Query struct{ Verdict, Type, State, Match string }
 
-// Groups returns the groups that match q, sorted by ID. Next is not set.
+// Groups returns the groups that match q, sorted by ID. All pages are fetched, so the result's Next field is not set.
 func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], error) {
 	selected := url.Values{}
 	for name, value := range map[string]string{"verdict": q.Verdict, "type": q.Type, "state": q.State, "match": q.Match} {

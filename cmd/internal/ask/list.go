@@ -43,13 +43,13 @@ var (
 // object.
 type order[E any] func(a, b *E) int
 
-// by returns an order that compares elements by name.
+// by returns an order that compares elements by the string that the name function returns.
 func by[E any](name func(*E) string) order[E] {
 	return func(a, b *E) int { return cmp.Compare(name(a), name(b)) }
 }
 
-// pages fetches all pages of a list from one server. The list must be strictly ordered, which is how endless pagination
-// is detected. If sent is not nil, it is the body of every request.
+// pages fetches all pages of a list from one server. The list must be strictly ordered, so that endless pagination can
+// be detected. If sent is not nil, it is used as the body of every request.
 func pages[E any](
 	ctx context.Context, c *Client, s *server, path string, q url.Values, sent []byte, o order[E],
 ) (*list[E], error) {
@@ -99,7 +99,7 @@ func isAscending[E any](items, more []E, o order[E]) bool {
 	return true
 }
 
-// join merges the completeness of another page into l. first is true for the first page.
+// join merges the completeness information of another page into l. first is true for the first page.
 func (l *list[E]) join(p *api.Completeness, first bool) {
 	if first {
 		l.Completeness = *p
@@ -133,7 +133,7 @@ func fetch[E any](
 	return mergeResults(ctx, c, results, o, pick)
 }
 
-// mergeResults merges the servers' lists and their completeness.
+// mergeResults merges the servers' lists and their completeness information.
 func mergeResults[E any](
 	ctx context.Context, c *Client, results []result[*list[E]], o order[E], pick func(a, b *E) E,
 ) (*list[E], error) {

@@ -16,8 +16,8 @@ type Rebalances struct {
 	Epoch int32     // negative means any epoch
 }
 
-// Rebalances returns the selected rebalances of a group, newest first. The error is NotFound if no sidecar has the
-// group, and Incomplete if a sidecar that did not respond may have it.
+// Rebalances returns the selected rebalances of a group, newest first. The error's exit code is NotFound if no sidecar
+// has the group, and Incomplete if a sidecar that did not respond may have it.
 func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances) (*api.Rebalances, error) {
 	if err := c.checkSameCluster(ctx); err != nil {
 		return nil, err
@@ -62,8 +62,8 @@ func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances)
 	return out, nil
 }
 
-// AllRebalances returns the rebalances of all groups that started at or after since, newest first. A zero time means no
-// limit. Next is not set.
+// AllRebalances returns every group's rebalances that started at or after since, newest first. A zero time means no
+// limit. All pages are fetched, so the result's Next field is not set.
 func (c *Client) AllRebalances(ctx context.Context, since time.Time) (*api.RebalanceList, error) {
 	q := url.Values{}
 	if !since.IsZero() {

@@ -29,7 +29,7 @@ type responseError struct {
 	token  string // path of the token file used for the request
 }
 
-// Sidecar error codes that need special handling.
+// These are the sidecar error codes that need special handling.
 const (
 	codeNotFound   = "notFound"
 	codeBusy       = "busy"
@@ -39,7 +39,7 @@ const (
 	codeTooLarge   = "tooLarge"
 )
 
-// Error returns the server's message, with advice where there is any.
+// Error returns the server's message, followed by advice if any applies.
 func (r *responseError) Error() string {
 	text := r.body.Message
 	if r.body.Code == "" {
@@ -74,7 +74,7 @@ func (r *responseError) Error() string {
 // maxReasons is the maximum number of unresponsive sidecars whose errors a message lists.
 const maxReasons = 3
 
-// hint returns advice based on the status of a response that did not come from a sidecar's API.
+// hint returns advice based on the HTTP status of a response that did not come from a sidecar's API.
 func (r *responseError) hint() string {
 	switch {
 	case r.status == http.StatusBadRequest && r.server.base.Scheme == "http":
@@ -190,7 +190,7 @@ func (c *Client) refused(s *server, status int, body []byte) error {
 	return &cli.Error{Code: r.code(), Err: r}
 }
 
-// unreachable wraps a transport error with advice.
+// unreachable wraps a transport error from server s and adds troubleshooting advice.
 func (c *Client) unreachable(s *server, err error) error {
 	if wrapped := (*url.Error)(nil); errors.As(err, &wrapped) {
 		err = wrapped.Err // the message below already names the server

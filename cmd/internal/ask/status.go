@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Status returns the status of the first server that responds. The other servers are listed among its peers, where a
-// server with scope all appears as broker -1.
+// Status returns the status of the first server that responds. The other servers are listed among its peers. A server
+// whose scope is "all" is listed with broker ID -1.
 func (c *Client) Status(ctx context.Context) (*api.Status, error) {
 	if err := c.checkSameCluster(ctx); err != nil {
 		return nil, err
@@ -51,7 +51,8 @@ func (n *named) broker() kafka.NodeID {
 	return *n.NodeID
 }
 
-// distinct returns the peers sorted by broker, without duplicates and without the reporting sidecar itself.
+// distinct returns the peers sorted by broker ID, without duplicates and without the reporting sidecar, whose broker ID
+// is own.
 func distinct(peers []api.PeerStatus, own kafka.NodeID) []api.PeerStatus {
 	peers = slices.DeleteFunc(peers, func(p api.PeerStatus) bool { return own != kafka.NoNode && p.Broker == own })
 	slices.SortStableFunc(peers, func(a, b api.PeerStatus) int { return cmp.Compare(a.Broker, b.Broker) })

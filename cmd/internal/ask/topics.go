@@ -22,7 +22,7 @@ func (c *Client) Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Complete
 
 func topicName(t *api.Topic) string { return t.Name }
 
-// joinTopics merges two servers' views of a topic. Each may know of subscribed groups that the other does not.
+// joinTopics merges two servers' views of a topic. Each server may know of subscribed groups that the other does not.
 func joinTopics(a, b *api.Topic) api.Topic {
 	out := *a
 	if changedAt(b) > changedAt(a) {
@@ -43,7 +43,7 @@ func changedAt(t *api.Topic) kafka.Offset {
 
 var errNoTopic = errors.New("invalid response: the topic is missing")
 
-// Topic returns one topic. The error is NotFound if no sidecar has it.
+// Topic returns the named topic. The error's exit code is NotFound if no sidecar has the topic.
 func (c *Client) Topic(ctx context.Context, name string) (*api.OneTopic, error) {
 	if err := c.checkSameCluster(ctx); err != nil {
 		return nil, err

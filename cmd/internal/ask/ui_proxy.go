@@ -14,8 +14,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Page returns a handler that proxies browser requests to one of the servers, adding the client's token and
-// certificate. The caller is responsible for access control. It returns an error if no server can serve the web UI.
+// Page returns a handler that proxies web UI requests to one of the servers, adding the client's token and certificate.
+// The caller is responsible for access control. Page returns an error if no server can serve the web UI.
 func (c *Client) Page(ctx context.Context) (http.Handler, error) {
 	if err := c.checkSameCluster(ctx); err != nil {
 		return nil, err
@@ -33,8 +33,8 @@ func (c *Client) Page(ctx context.Context) (http.Handler, error) {
 	return p, nil
 }
 
-// proxy uses one server until a request to it fails. The web UI retries on its own, and the retry goes to the next
-// server.
+// proxy forwards web UI requests to one server until a request to that server fails. The web UI retries on its own, and
+// the retry goes to the next server.
 type proxy struct {
 	client  *Client
 	current atomic.Int64

@@ -9,8 +9,9 @@ import (
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// Whatif predicts the effect of changes on each group, sorted by group ID. Next is not set. The error is NotFound if a
-// change refers to something that does not exist, and BadUsage if a change is invalid.
+// Whatif predicts the effect of changes on each group, and returns the predictions sorted by group ID. The result's
+// Next field is not set. The error's exit code is NotFound if a change refers to something that does not exist, and
+// BadUsage if a change is invalid.
 func (c *Client) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error) {
 	body, err := json.Marshal(changes)
 	if err != nil {

@@ -57,7 +57,7 @@ func (p place) finding(kind Kind, offset kafka.Offset, summary string) Finding {
 	return f
 }
 
-// partition holds the state of the check of one partition's log.
+// partition holds the state that is kept while one partition's log is being checked.
 type partition struct {
 	*logfile.Partition
 	report   *LogReport
@@ -121,7 +121,7 @@ func (c *partition) begin(snapshots, segments []*logfile.File) (err error) {
 	return err
 }
 
-// segment checks one segment. It returns only I/O errors.
+// segment checks one log segment. It returns an error only if I/O fails.
 func (c *partition) segment(f *logfile.File) error {
 	r, err := f.Open()
 	if err != nil {

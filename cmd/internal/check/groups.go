@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// groupLog replays the log of the group coordinator.
+// groupLog is the replayer for a __consumer_offsets partition.
 type groupLog struct {
 	log       *partition
 	shard     *groups.Shard
@@ -50,8 +50,8 @@ func (g *groupLog) batch(b *recordbatch.Batch, at place) {
 	}
 }
 
-// anomaly records an anomaly. A record that cannot be decoded as its declared type and version counts as corruption
-// instead.
+// anomaly adds a group record that Kafka would refuse to replay to the report. A record that cannot be decoded as its
+// declared type and version is reported as corruption rather than as an anomaly.
 func (g *groupLog) anomaly(a *groups.Anomaly, at place) {
 	if a.Kind == groups.UndecodableKey || a.Kind == groups.UndecodableValue {
 		g.log.report.add(at.finding(Damage, a.Offset, a.Reason))

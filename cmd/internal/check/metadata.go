@@ -30,8 +30,8 @@ type metadata struct {
 	failed  bool // a record could not be applied, so the image no longer matches the log
 }
 
-// newMetadata verifies the snapshots that cannot be compared with the log. If the log does not start at offset 0, it
-// starts the replay from a snapshot.
+// newMetadata returns the replayer for the metadata log. It first verifies the snapshots that cannot be compared with
+// the log. If the log does not start at offset 0, the replay starts from a snapshot.
 func newMetadata(log *partition, snapshots, segments []*logfile.File) (replayer, error) {
 	m := &metadata{log: log}
 	m.loader = loader.New(image.Empty(),
@@ -72,7 +72,7 @@ func newMetadata(log *partition, snapshots, segments []*logfile.File) (replayer,
 	return m, nil
 }
 
-// load reads a snapshot into a loader. Problems become findings.
+// load reads snapshot f into loader l, and reports any problems with the snapshot as findings.
 func (m *metadata) load(l *loader.Loader, f *logfile.File) error {
 	r, err := f.Open()
 	if err != nil {
@@ -150,8 +150,8 @@ func (m *metadata) batch(b *recordbatch.Batch, at place) {
 	m.log.report.add(at.finding(Damage, offset, err.Error()))
 }
 
-// OnMetadataUpdate implements loader.Publisher. It compares the snapshots that end at this image's offset, and reports
-// those that end between two images as unchecked.
+// OnMetadataUpdate implements loader.Publisher. It compares the new image with any snapshots that end at its offset,
+// and reports snapshots that end between two images as unchecked.
 func (m *metadata) OnMetadataUpdate(d *delta.Delta, manifest loader.Manifest) {
 	before := m.at
 	for len(m.pending) > 0 && m.pending[0].EndOffset-1 <= manifest.Provenance.Offset {

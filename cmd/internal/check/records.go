@@ -10,7 +10,7 @@ import (
 	metadatarecord "github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// records decodes the records of a log that is not replayed.
+// records is a replayer that only decodes records, for logs whose state is not rebuilt.
 type records struct {
 	log          *partition
 	walk         recordbatch.Decoder

@@ -18,7 +18,7 @@ import (
 // Kind classifies a finding.
 type Kind string
 
-// The kinds of findings.
+// These are the kinds of findings.
 const (
 	// Damage means that the file differs from what Kafka wrote, or is internally inconsistent.
 	Damage Kind = "damage"
@@ -31,7 +31,8 @@ const (
 // Result is the overall outcome for one log or for all logs.
 type Result string
 
-// The results. Group anomalies are listed, but do not prevent an OK result.
+// These are the possible results of checking a log. Group anomalies are listed in the report, but do not prevent an OK
+// result.
 const (
 	OK               Result = "ok"
 	Damaged          Result = "damaged"
@@ -44,7 +45,7 @@ type Report struct {
 	Logs   []*LogReport `json:"logs"`
 }
 
-// LogReport is the report for one partition.
+// LogReport holds the check results for one partition's log.
 type LogReport struct {
 	Path      string      `json:"path"`
 	Log       logfile.Log `json:"log"`
@@ -87,7 +88,7 @@ type Finding struct {
 	Summary  string        `json:"summary"`
 }
 
-// Anomalies summarizes the group records of one kind that a coordinator would not replay.
+// Anomalies summarizes one kind of group record that a coordinator would refuse to replay.
 type Anomalies struct {
 	Kind  string `json:"kind"`
 	Count int64  `json:"count"`
@@ -95,7 +96,7 @@ type Anomalies struct {
 	First []Anomaly `json:"first"`
 }
 
-// Anomaly is one record that a coordinator would not replay.
+// Anomaly is one group record that a coordinator would refuse to replay.
 type Anomaly struct {
 	Offset kafka.Offset `json:"offset"`
 	Group  string       `json:"group"`

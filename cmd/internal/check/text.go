@@ -32,7 +32,7 @@ func (r *Report) Text(t *display.Text) {
 	}
 }
 
-// answer returns the number of logs with each result.
+// answer returns the report's summary line, which counts the logs by result.
 func (r *Report) answer() string {
 	counts := make(map[Result]int)
 	for _, l := range r.Logs {
@@ -85,7 +85,7 @@ func (l *LogReport) files() string {
 	return strings.Join(parts, ", ")
 }
 
-// contents describes the state after replaying the log.
+// contents summarizes the state that results from replaying the log.
 func (l *LogReport) contents() string {
 	var parts []string
 	for _, kind := range []string{"classic", "consumer", "share", "streams"} {

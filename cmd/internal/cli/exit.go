@@ -14,7 +14,7 @@ import (
 // Code is the exit code of a command.
 type Code int
 
-// The exit codes. Scripts depend on the numbers.
+// These are the process exit codes. Scripts depend on their numeric values.
 const (
 	// OK means that the command succeeded and has no findings to signal.
 	OK Code = 0
@@ -54,8 +54,8 @@ func Errorf(code Code, format string, args ...any) error {
 	return &Error{Code: code, Err: fmt.Errorf(format, args...)}
 }
 
-// ForEach returns err with the given exit code and with what as a message prefix. If err joins several errors, each of
-// them gets the prefix, so that Report prints one complete line per error.
+// ForEach wraps err with the given exit code, and prefixes its message with the what argument. If err joins several
+// errors, each of them gets the prefix, so that Report prints one complete line per error.
 func ForEach(code Code, what string, err error) error {
 	several, ok := err.(interface{ Unwrap() []error })
 	if !ok || err.Error() != joined(several.Unwrap()) {
@@ -68,7 +68,8 @@ func ForEach(code Code, what string, err error) error {
 	return errors.Join(all...)
 }
 
-// FoundIf returns a silent error with the code Found if found is true, and nil otherwise.
+// FoundIf returns an error that has the exit code Found and prints no message if found is true. Otherwise it returns
+// nil.
 func FoundIf(found bool) error {
 	if found {
 		return &Error{Code: Found}
@@ -91,8 +92,7 @@ func ExitCode(err error) Code {
 	return Failed
 }
 
-// codeIn looks for the code in an error and in the errors that it wraps. It returns OK if
-// there is none.
+// codeIn returns the exit code attached to err or to the errors that it wraps. It returns OK if there is none.
 func codeIn(err error) Code {
 	switch e := err.(type) {
 	case *Error:

@@ -13,8 +13,8 @@ import (
 	"github.com/kraftside/kraftside/internal/display"
 )
 
-// kubernetesCommands returns stubs that point to the full binary. The sidecar build omits the Kubernetes client, which
-// would use 25% more memory on every broker host for commands that are never run there.
+// kubernetesCommands returns stub commands that refer the user to the full binary. The sidecar build omits the
+// Kubernetes client, which would use 25% more memory on every broker host for commands that are never run there.
 func kubernetesCommands(*display.Output) []*cobra.Command {
 	var all []*cobra.Command
 	for _, name := range []string{"preflight", "upgrade-in-place"} {

@@ -6,7 +6,7 @@ import (
 	"github.com/kraftside/kraftside/internal/display"
 )
 
-// The command groups shown in help.
+// These are the command groups shown in the help output.
 const (
 	live       = "live"
 	offline    = "offline"

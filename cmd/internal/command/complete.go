@@ -22,7 +22,8 @@ import (
 // Shell completion for a flag is chosen by its value placeholder in the help text: FILE completes file names, and TIME
 // completes nothing. Otherwise, shells would offer file names for every flag.
 
-// lists maps the placeholders of comma-separated flags to their valid items.
+// lists maps the value placeholder of each flag that takes a comma-separated list to the items that the list may
+// contain.
 var lists = map[string][]string{"VERDICTS": api.Verdicts(), "TYPES": api.Types(), "STATES": api.States()}
 
 // completeFlags registers completion for the flags of c and its subcommands.
@@ -55,7 +56,7 @@ func offer(words []string, directive cobra.ShellCompDirective) cobra.CompletionF
 	return cobra.FixedCompletions(words, directive)
 }
 
-// listOf completes the last item of a comma-separated list.
+// listOf returns a shell completion function that completes the last item of a comma-separated list from words.
 func listOf(words []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, typed string) (all []string, _ cobra.ShellCompDirective) {
 		before := typed[:strings.LastIndexByte(typed, ',')+1]
@@ -72,8 +73,8 @@ func listOf(words []string) cobra.CompletionFunc {
 // is the prefix typed so far.
 type names func(ctx context.Context, a querier, begin string) ([]string, error)
 
-// named maps the placeholders of flags that take a name from the cluster to the source of those names. then is a suffix
-// that is appended without a space, such as "=".
+// named maps a flag's value placeholder to the function that lists the matching names in the cluster, for shell
+// completion. The then field is a suffix, such as "=", that is appended to each name without a space.
 var named = map[string]struct {
 	names
 	then string
@@ -105,7 +106,7 @@ func (s *source) argument(kind names) cobra.CompletionFunc {
 	}
 }
 
-// completionTimeout is the longest that a user waits after pressing Tab.
+// completionTimeout limits how long a user waits for shell completion after pressing Tab.
 const completionTimeout = 2 * time.Second
 
 // plainName matches names without shell metacharacters. Anyone who can create a group chooses its name, and completion

@@ -20,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/web"
 )
 
-// readingPause is the delay between two lines of the demo on a terminal.
+// readingPause is the delay after each line of demo output on a terminal, which gives the user time to read it.
 const readingPause = 350 * time.Millisecond
 
 const (
@@ -195,7 +195,7 @@ func serveDemo(ctx context.Context, recording *demo.Recording, player *demo.Play
 	}, nil
 }
 
-// forever disables the staleness limit, because a recording does not age.
+// forever is a maximum staleness that disables the staleness limit, because a recording does not age.
 const forever = math.MaxInt64
 
 // nextSteps suggests commands to try on the recording. They need --since, because the recording is from a past day and
@@ -219,7 +219,8 @@ func nextSteps(l demoListeners, since string) string {
 	return text + fmt.Sprintf("\nPress Ctrl-C to exit, or open the web UI:\n\n  http://%s/\n", address)
 }
 
-// day returns the start date of a recording, given its end. A recording lasts only minutes.
+// day returns the date to pass to --since for a recording that ends at the given time. It is the date one hour before
+// the end, because a recording lasts only minutes.
 func day(out *display.Output, end time.Time) string {
 	zone := out.Clock.Zone
 	if zone == nil {

@@ -56,7 +56,7 @@ with code 5.`,
 	return c
 }
 
-// logFlag adds --log.
+// logFlag adds the --log flag to c.
 func logFlag(c *cobra.Command, log *string) {
 	c.Flags().StringVar(log, "log", "",
 		"`LOG` that the files belong to, if the directory name does not identify it: "+strings.Join(logfile.Logs(),

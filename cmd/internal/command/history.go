@@ -130,7 +130,7 @@ func (f *historyFlags) groupHistory(
 	return h, nil
 }
 
-// lookBack is how long after a rebalance starts that --follow still reports updates to it.
+// lookBack is how long --follow keeps reporting updates to a rebalance after the rebalance starts.
 const lookBack = time.Hour
 
 // followEvents prints h, then polls for and prints new events until ctx is done.

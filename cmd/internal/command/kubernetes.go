@@ -19,7 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/display"
 )
 
-// kubernetesCommands returns the commands that talk to a Kubernetes API server.
+// kubernetesCommands returns the commands that use the Kubernetes API.
 func kubernetesCommands(out *display.Output) []*cobra.Command {
 	return []*cobra.Command{preflightCommand(out), upgradeInPlaceCommand(out)}
 }
@@ -28,7 +28,8 @@ func connectTo(k target.Kubernetes) (*kube.Cluster, error) {
 	return kube.Connect(kube.Access{Kubeconfig: k.Kubeconfig, Context: k.Context, Namespace: k.Namespace})
 }
 
-// pinContext records the current context and namespace in k. Otherwise a target would follow kubectl's current context.
+// pinContext stores kubectl's current context and namespace in k, so that the target is unaffected when the user later
+// switches contexts.
 func pinContext(k *target.Kubernetes) error {
 	cluster, err := connectTo(*k)
 	if err == nil {

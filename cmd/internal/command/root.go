@@ -154,8 +154,8 @@ func strictCompletion(root *cobra.Command) {
 	c.RunE = func(*cobra.Command, []string) error { return c.Help() }
 }
 
-// takes returns a validator that accepts between min and max arguments. A negative max means no limit. what tells the
-// user what to specify instead.
+// takes returns a validator that accepts between min and max arguments. A negative max means no limit. The what
+// argument appears in the usage error and tells the user what to specify.
 func takes(min, max int, what string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		for _, arg := range args {

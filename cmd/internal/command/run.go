@@ -65,9 +65,9 @@ opening its own ports, so that it cannot take a port from a broker that starts l
 // stopLimit is the shutdown deadline. Shutdown takes about a second unless the disk hangs.
 const stopLimit = 15 * time.Second
 
-// forceExitAfterLimit calls exit if the process is still running stopLimit after ctx is done, unless the returned
-// function is called first. A hung sidecar would keep the broker pod terminating, possibly for the broker's whole grace
-// period, and the replacement pod cannot be created until then.
+// forceExitAfterLimit calls exit if the process is still running once stopLimit has elapsed after ctx is done. Calling
+// the returned function cancels the forced exit. A hung sidecar would keep the broker pod terminating, possibly for the
+// broker's whole grace period, and the replacement pod cannot be created until then.
 func forceExitAfterLimit(ctx context.Context, exit func(int)) (cancel func()) {
 	done := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {

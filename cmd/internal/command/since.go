@@ -55,7 +55,7 @@ func (p *period) from(now time.Time) time.Time {
 	return now.Add(-p.ago)
 }
 
-// text describes the period as a phrase that ends a sentence.
+// text describes the period as a phrase for the end of a sentence, such as "in the available history".
 func (p *period) text(out *display.Output) string {
 	switch {
 	case p.since == "":

@@ -126,7 +126,7 @@ func (a *openSource) now(out *display.Output) time.Time {
 	return out.Now()
 }
 
-// scope describes how much of the cluster a result covers.
+// scope returns a Scope that describes how much of the cluster a result covers.
 func (a *openSource) scope(has *api.Completeness) answer.Scope {
 	return answer.NewScope(has, a.files != nil)
 }

@@ -66,7 +66,7 @@ Exit code 3 means that the change takes something out of service, or that at lea
 	return c
 }
 
-// planFlags collects changes in command-line order.
+// planFlags collects the planned changes from the whatif flags, in command-line order.
 type planFlags struct {
 	changes []whatif.Change
 	files   map[int]string // plan file paths, by index into changes
@@ -112,7 +112,7 @@ func withoutPatchVersion(release string) string {
 	return release
 }
 
-// changeFlag implements pflag.Value.
+// changeFlag is a pflag.Value that adds a planned change each time its flag is specified.
 type changeFlag struct {
 	plan  *planFlags
 	kind  string
@@ -124,7 +124,7 @@ func (f *changeFlag) String() string { return "" }
 // Type returns the value placeholder shown in help.
 func (f *changeFlag) Type() string { return f.kind }
 
-// Set adds a change.
+// Set parses text and adds the resulting change to the plan.
 func (f *changeFlag) Set(text string) error {
 	change, err := f.parse(text)
 	if err == nil {
@@ -133,7 +133,7 @@ func (f *changeFlag) Set(text string) error {
 	return err
 }
 
-// reassign records a plan file, which is read after all flags have been parsed.
+// reassign records the path of a reassignment plan file, which is read after all flags have been parsed.
 func (p *planFlags) reassign(path string) (whatif.Change, error) {
 	if p.files == nil {
 		p.files = make(map[int]string)
@@ -176,7 +176,7 @@ func readPlan(stdin io.Reader, path string) ([]byte, error) {
 	return textfile.Read(path, maxPlanFile)
 }
 
-// topicParser returns a parser for TOPIC=COUNT.
+// topicParser returns a function that parses a TOPIC=COUNT flag value into a change of the given kind.
 func topicParser(kind whatif.Kind) func(string) (whatif.Change, error) {
 	return func(text string) (whatif.Change, error) {
 		i := strings.LastIndexByte(text, '=')

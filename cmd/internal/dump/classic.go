@@ -39,9 +39,9 @@ func (d *decoder) appendClassic(b []byte, v *groups.GroupMetadataValue, version 
 	return append(b, rest...)
 }
 
-// splice fills in one field of encoded JSON. It copies rest to b up to the first occurrence of empty, the encoding of
-// the field without a value, and then writes the field with the value that put appends. It returns the extended b and
-// the remainder of rest.
+// splice fills in one empty field in encoded JSON. The empty argument is the field's encoding without a value. splice
+// copies rest to b up to the first occurrence of that encoding, and then writes the field with the value that put
+// appends. It returns the extended b and the remainder of rest.
 func splice(b, rest []byte, empty string, put func([]byte) []byte) (added, left []byte) {
 	before, after, found := bytes.Cut(rest, []byte(empty))
 	b = append(b, before...)

@@ -34,7 +34,7 @@ type entry struct {
 	withheld    bool
 }
 
-// decoder decodes the records of one log. Only log needs to be set, and secrets are hidden by default.
+// decoder decodes the records of one log. Only the log field must be set. Secrets are hidden by default.
 type decoder struct {
 	log     logfile.Log
 	secrets wire.Secrets
@@ -66,7 +66,7 @@ func (d *decoder) decode(b *recordbatch.Header, r *recordbatch.Record, e *entry)
 	}
 }
 
-// controlNames are the names of Kafka's ControlRecordType.
+// controlNames maps control record types to their names in Kafka's ControlRecordType.
 var controlNames = map[recordbatch.ControlType]string{
 	recordbatch.AbortMarker:    "ABORT",
 	recordbatch.CommitMarker:   "COMMIT",
@@ -115,8 +115,8 @@ func (d *decoder) decodeMetadata(r *recordbatch.Record, e *entry) {
 	e.data = d.dataText
 }
 
-// mayHoldSecrets reports whether an undecodable metadata record may contain a secret: its type is undetermined (at is
-// nil), unknown, or one that carries credentials or configs.
+// mayHoldSecrets reports whether an undecodable metadata record may contain a secret. That is the case if its type
+// could not be read (at is nil), is unknown, or carries credentials or configs.
 func mayHoldSecrets(at *metadata.DecodeError) bool {
 	if at == nil || !at.Type.Known() {
 		return true
@@ -128,7 +128,7 @@ func mayHoldSecrets(at *metadata.DecodeError) bool {
 	return false
 }
 
-// recordType is the type of a coordinator's record.
+// recordType is the type constraint for the record type enums of the coordinator logs.
 type recordType interface {
 	~int16
 	String() string
@@ -174,7 +174,8 @@ func (e *entry) fail(err error, r *recordbatch.Record) {
 	e.err, e.rawKey, e.raw = err, r.Key, r.Value
 }
 
-// unknown reports whether decoding failed because the record is too new, rather than corrupt.
+// unknown reports whether decoding failed because the record comes from a newer Kafka version, rather than because it
+// is corrupt.
 func (e *entry) unknown() bool {
 	for _, known := range []error{
 		metadata.ErrUnknownType, metadata.ErrUnknownVersion, groups.ErrUnknownType, groups.ErrUnknownVersion,

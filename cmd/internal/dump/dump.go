@@ -92,7 +92,7 @@ type dumper struct {
 	unknown tally // records that are too new
 }
 
-// tally counts records of one kind.
+// tally counts the records of one kind and remembers the location of the first.
 type tally struct {
 	count int64
 	first string // location of the first record
@@ -125,7 +125,7 @@ func (d *dumper) all(partitions []*logfile.Partition) error {
 }
 
 // partition prints the files of a partition. several is true if other partitions of the log are printed too. Corruption
-// is collected in d rather than returned.
+// errors are collected in d rather than returned.
 func (d *dumper) partition(p *logfile.Partition, several bool) error {
 	dec := &decoder{log: p.Log, secrets: wire.Secrets(d.ShowSecrets)}
 	for i, f := range p.Files {

@@ -10,7 +10,7 @@ type fields struct {
 	nulls    bool // also show fields that are null
 }
 
-// text returns the converted object, without its braces.
+// text returns the JSON object converted to name=value pairs, without the enclosing braces.
 func (f *fields) text() []byte {
 	f.object()
 	return f.out
@@ -88,7 +88,7 @@ func (f *fields) value() {
 	}
 }
 
-// string adds a string, without its quotes if it is one plain word.
+// string converts the next JSON string, and drops its quotes if it is a single plain word.
 func (f *fields) string() {
 	end := f.pos + 1
 	for end < len(f.src) && f.src[end] != '"' {

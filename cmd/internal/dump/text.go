@@ -16,8 +16,8 @@ type textForm struct {
 	*display.Text
 }
 
-// Columns have fixed widths, so that a line can be printed before the next ones are
-// known. Nearly all types fit.
+// These are the column widths of the text output. They are fixed, so that a line can be printed before later lines are
+// known. Nearly all record type names fit.
 const (
 	placeWidth = 8
 	typeWidth  = 36

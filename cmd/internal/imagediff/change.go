@@ -13,10 +13,10 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Part is the kind of object that changed.
+// Part is the kind of metadata object that changed between two images.
 type Part string
 
-// The parts, in the order in which changes are listed.
+// These are the kinds of metadata objects, in the order in which their changes are listed.
 const (
 	Features    Part = "feature"
 	Brokers     Part = "broker"
@@ -32,10 +32,11 @@ const (
 	ProducerIDs Part = "producerIds"
 )
 
-// Action is the kind of change.
+// Action says what happened to a metadata object between two images.
 type Action string
 
-// The actions. Recreated applies only to topics, and means that the name exists in both images with different IDs.
+// These are the possible actions. Recreated applies only to topics, and means that the name exists in both images with
+// different IDs.
 const (
 	Added     Action = "added"
 	Removed   Action = "removed"
@@ -43,7 +44,7 @@ const (
 	Recreated Action = "recreated"
 )
 
-// Change is one difference.
+// Change is one difference between two metadata images.
 type Change struct {
 	Part   Part   `json:"part"`
 	Action Action `json:"action"`
@@ -81,7 +82,7 @@ func Images(a, b *image.MetadataImage) []Change {
 	return d.changes
 }
 
-// object is any object in an image other than a topic.
+// object is a generic representation, used for comparison, of any item in a metadata image other than a topic.
 type object struct {
 	// key is a comparable value that is unique among objects of the same kind. identity is a Change with the
 	// identifying fields set, and name is the display name.

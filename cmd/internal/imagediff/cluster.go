@@ -59,7 +59,7 @@ func optional(name string, value *string) field {
 	return field{name: name, value: *value, shown: *value, text: human.Name(*value)}
 }
 
-// securityProtocols are the names of Kafka's SecurityProtocol.
+// securityProtocols lists the names of Kafka's SecurityProtocol values, indexed by ID.
 var securityProtocols = []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}
 
 type endPoint struct {
@@ -94,8 +94,8 @@ func supported(list []image.SupportedFeature) field {
 		text: "[" + strings.Join(texts, ", ") + "]"}
 }
 
-// ids returns a field for a list of directory IDs. null distinguishes a null list from an empty one, where that
-// matters.
+// ids returns a field for a list of log directory IDs. If null is true, the field represents a null list rather than an
+// empty list.
 func ids(name string, list []kafka.UUID, null bool) field {
 	if null {
 		return field{name: name, text: "none"}

@@ -36,9 +36,9 @@ type State struct {
 	InTransaction bool
 }
 
-// Load returns the state that argument specifies: a snapshot FILE, a metadata log DIR for the end of the log, or
-// DIR@OFFSET for the state after the record at OFFSET. It shows progress on out. Errors carry the exit codes of package
-// cli.
+// Load returns the state that argument specifies. The argument is a snapshot FILE, a metadata log DIR (the state at the
+// end of the log), or DIR@OFFSET (the state after the record at OFFSET). Load shows progress on out. Its errors carry
+// exit codes from package cli.
 func Load(out *display.Output, argument string) (*State, error) {
 	path, offset, err := parse(argument)
 	if err != nil {
@@ -91,7 +91,7 @@ func parse(argument string) (path string, offset kafka.Offset, err error) {
 	return argument[:at], kafka.Offset(n), nil
 }
 
-// replay builds an image and tracks the voter set.
+// replay builds a metadata image from log batches, and tracks the quorum's voter set.
 type replay struct {
 	*loader.Loader
 	voters metadatalog.VoterSet
@@ -182,7 +182,7 @@ func loadDir(path string, p *logfile.Partition, offset kafka.Offset, progress *d
 		InTransaction: l.InTransaction()}, nil
 }
 
-// read replays the log up to and including last, and returns the offset after the last batch read.
+// read replays the log up to and including offset last, and returns the offset after the last batch read.
 func (l *replay) read(
 	f *logdir.Follower, dir string, last kafka.Offset, progress *display.Progress,
 ) (end kafka.Offset, err error) {

@@ -148,8 +148,8 @@ func tokens(m *image.MetadataImage) (all []object) {
 	return all
 }
 
-// timestamp returns a timestamp field. It uses the JSON format, in UTC, because summaries are built without the user's
-// time zone.
+// timestamp returns a field for a time in Unix milliseconds. Its text uses the JSON time format, in UTC, because
+// summaries are built without knowing the user's time zone.
 func timestamp(name string, ms int64) field {
 	text, _ := human.Time(ms).MarshalJSON() // cannot fail
 	return field{name: name, value: ms, shown: human.Time(ms), text: strings.Trim(string(text), `"`)}

@@ -15,7 +15,7 @@ type Report struct {
 	Changes []Change `json:"changes"`
 }
 
-// Side identifies one of the compared states.
+// Side identifies one of the two metadata states that are being compared.
 type Side struct {
 	Path      string       `json:"path"`
 	Offset    kafka.Offset `json:"offset"`
@@ -89,8 +89,8 @@ type line struct {
 	text string
 }
 
-// maxListedPartitions is the maximum number of a topic's partitions that are listed individually when the same field
-// changed in each.
+// maxListedPartitions limits how many of a topic's partitions are listed individually when the same field changed in
+// each of them.
 const maxListedPartitions = 3
 
 // lines returns the change summaries. Unless all is true, similar changes to many partitions of a topic are collapsed

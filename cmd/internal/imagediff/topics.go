@@ -74,7 +74,7 @@ func (d *differ) topic(a, b *image.MetadataImage, was, now image.Topic) {
 	}
 }
 
-// hashed adds a change that package delta reported, which can affect a topic's hash, to the list of differences.
+// hashed adds a change that can affect a topic's hash, as reported by package delta, to the list of differences.
 func (d *differ) hashed(from *delta.Change) {
 	c := Change{Part: Partitions, Action: Changed, Topic: from.Topic, TopicID: from.TopicID}
 	var before, after string

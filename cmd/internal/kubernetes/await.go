@@ -59,7 +59,7 @@ func (c *Cluster) awaitImage(
 	}
 }
 
-// wait is the state of awaitImage.
+// wait holds the state that awaitImage keeps while it waits for a pod.
 type wait struct {
 	old   corev1.ContainerStatus
 	image string
@@ -69,9 +69,9 @@ type wait struct {
 	since time.Time
 }
 
-// fatalWaitReasons lists the container waiting reasons that further waiting will not resolve. ErrImagePull is excluded, because
-// the next attempt may succeed. During a rollback, the reason still refers to the failed image until the kubelet
-// updates the status.
+// fatalWaitReasons lists the reasons for a container's Waiting state that will not resolve on their own. ErrImagePull
+// is excluded, because the next attempt may succeed. During a rollback, the reason still refers to the failed image
+// until the kubelet updates the status.
 var fatalWaitReasons = []string{
 	"ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "CrashLoopBackOff", "CreateContainerConfigError",
 	"CreateContainerError", "RunContainerError",
@@ -96,8 +96,8 @@ func (w *wait) look(p *pod, now time.Time, settle time.Duration) (done bool, err
 	return now.Sub(w.since) >= settle, nil
 }
 
-// missing describes the first condition for a completed image change that pod p, whose sidecar has status s, does not
-// meet. It returns "" if the pod meets every condition.
+// missing describes the first condition that pod p has yet to meet for the image change to be complete. s is the status
+// of the pod's sidecar. It returns "" if the pod meets every condition.
 func (w *wait) missing(p *pod, s corev1.ContainerStatus) string {
 	switch {
 	case s.State.Running == nil && s.State.Terminated != nil:

@@ -80,7 +80,7 @@ func Connect(a Access) (*Cluster, error) {
 // Place returns the resolved context and namespace. The context is empty when running in a pod.
 func (c *Cluster) Place() (context, namespace string) { return c.context, c.namespace }
 
-// The resources that are read.
+// These are the Kubernetes API resources that this package uses.
 var (
 	pods       = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 	configMaps = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
@@ -103,7 +103,7 @@ var (
 		Resource: "volumeattachments"}
 )
 
-// in returns a client for a resource in the namespace.
+// in returns a client for resource r in c's namespace.
 func (c *Cluster) in(r schema.GroupVersionResource) dynamic.ResourceInterface {
 	return c.objects.Resource(r).Namespace(c.namespace)
 }
@@ -152,7 +152,8 @@ func isAbsent(err error) bool {
 	return apierrors.IsNotFound(err) || apierrors.IsMethodNotSupported(err)
 }
 
-// failed wraps an error that ends the command, adding advice.
+// failed wraps an error that aborts the command. It prefixes the message with doing, which names the failed operation,
+// and appends advice.
 func failed(doing string, err error) error {
 	advice := ""
 	switch {
@@ -166,5 +167,5 @@ func failed(doing string, err error) error {
 	return cli.Errorf(cli.Failed, "%s: %w%s", doing, err, advice)
 }
 
-// abbreviate lists names, abbreviating a long list.
+// abbreviate joins names into a phrase, and shortens the list if it is long.
 func abbreviate(names []string) string { return human.And(human.Limit(names, 4)) }

@@ -27,9 +27,9 @@ type trial struct {
 	added, expected bool
 }
 
-// try uses a dry run to find out what would happen if p were re-created. If wait is true, it retries for a few seconds
-// until the sidecar is injected, because a new policy takes time to apply. An error means that the API server did not
-// respond.
+// try uses a dry run to find out what would happen if pod p were re-created. If wait is true, it retries for a few
+// seconds until the sidecar is injected, because a new policy takes time to apply. An error means that the API server
+// did not respond.
 func (c *Cluster) try(ctx context.Context, p *pod, wait bool) (*trial, error) {
 	for tries := 1; ; tries++ {
 		t := &trial{pod: p}
@@ -160,7 +160,7 @@ func (p *pod) isSidecarVolume(volume string) bool {
 	return own
 }
 
-// without removes from the list spec[field] every element for whose name leave returns true.
+// without removes each element of the list spec[field] whose name satisfies the leave predicate.
 func without(spec map[string]any, field string, leave func(name string) bool) {
 	all, _ := spec[field].([]any)
 	spec[field] = slices.DeleteFunc(all, func(one any) bool {

@@ -39,7 +39,7 @@ var flavours = []Flavour{
 	{Name: Custom, Container: "kafka"},
 }
 
-// Flavours returns the names of all flavors, starting with the chart's default.
+// Flavours returns the names of all flavors, starting with the Helm chart's default.
 func Flavours() []string {
 	names := make([]string, len(flavours))
 	for i, f := range flavours {
@@ -68,7 +68,7 @@ func (f *Flavour) Labels(cluster string) map[string]string {
 	return all
 }
 
-// Brokers selects the broker pods.
+// Brokers specifies which pods are the broker pods.
 type Brokers struct {
 	// Cluster is the Kafka cluster's name in its operator or chart. It may be empty if Selector is set.
 	Cluster string
@@ -77,13 +77,13 @@ type Brokers struct {
 	Selector string
 }
 
-// Validate checks what can be checked without a cluster.
+// Validate checks the broker pod selection without contacting the API server.
 func (b *Brokers) Validate() error {
 	_, err := b.selector()
 	return err
 }
 
-// selector returns the label selector in API syntax.
+// selector returns the label selector for the broker pods, in Kubernetes API syntax.
 func (b *Brokers) selector() (string, error) {
 	switch {
 	case b.Selector != "":
@@ -105,7 +105,8 @@ func (b *Brokers) selector() (string, error) {
 	return set.String(), nil
 }
 
-// title returns the name for the brokers in report headings.
+// title returns the label for the brokers in report headings: the Kafka cluster name or, if there is none, the label
+// selector.
 func (b *Brokers) title() string {
 	if b.Cluster == "" {
 		return human.Escape(b.Selector)

@@ -66,7 +66,7 @@ func (c *Cluster) exists(ctx context.Context, kind, name string) finding {
 	return passing("%s %s", kind, name)
 }
 
-// configFile returns the ConfigMap key and name that provide the sidecar's --config file.
+// configFile returns the key and the name of the ConfigMap that provides the sidecar's --config file.
 func (p *pod) configFile() (key, name string) {
 	sidecar := p.sidecar()
 	for _, arg := range slices.Concat(sidecar.Command, sidecar.Args) {
@@ -88,13 +88,14 @@ func (p *pod) configFile() (key, name string) {
 	return "", ""
 }
 
-// pullRisk explains the risk of an image that still has to be pulled.
+// pullRisk is the message that explains the risk of a sidecar image that has not been pulled yet.
 const pullRisk = "the image is pulled before the broker starts, so a failed pull blocks the broker"
 
 // placeholderImage is the chart's default image, which is a placeholder.
 const placeholderImage = "kraftside/kraftside"
 
-// image checks that the node has or can pull the sidecar image, so that it does not delay the broker.
+// image checks that the node already has the sidecar image or can pull it, so that the image does not delay the
+// broker's startup.
 func (e *preflightRun) image(ctx context.Context, t *trial) finding {
 	sidecar := t.result.sidecar()
 	there, where := e.c.onNode(ctx, t.pod.Spec.NodeName, sidecar.Image)

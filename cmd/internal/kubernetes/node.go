@@ -18,9 +18,9 @@ var nativeSidecars = version.MustParseGeneric("1.29")
 // imageRestarts is the first kubelet version that restarts a running sidecar when its image changes.
 var imageRestarts = version.MustParseGeneric("1.32")
 
-// imageChangeBlocker returns the reason that the pod's kubelet would ignore a sidecar image change, or "" if it would
-// not. It also returns "" if the node cannot be read, because permission to patch pods does not imply permission to
-// read nodes.
+// imageChangeBlocker returns the reason that the pod's kubelet would ignore a sidecar image change, or "" if the
+// kubelet would apply the change. It also returns "" if the node cannot be read, because permission to patch pods does
+// not imply permission to read nodes.
 func (c *Cluster) imageChangeBlocker(ctx context.Context, p *pod) string {
 	node, err := get[corev1.Node](ctx, c.objects.Resource(nodes), p.Spec.NodeName)
 	if err != nil {
@@ -101,7 +101,8 @@ func (e *preflightRun) lacks(ctx context.Context, t *trial, node *corev1.Node) (
 	return "", nil
 }
 
-// readable formats a quantity canonically. A sum would otherwise keep the format of its operands.
+// readable formats a resource quantity in canonical form. Without it, a sum of quantities would keep the format of its
+// operands.
 func readable(q resource.Quantity) string {
 	if q.Format == resource.BinarySI {
 		return resource.NewQuantity(q.Value(), resource.BinarySI).String()

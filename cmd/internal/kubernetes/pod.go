@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// The names of the sidecar container and of the chart's labels and annotations.
+// These are the names of the sidecar container and of the Helm chart's labels and annotations.
 const (
 	containerName  = "kraftside"
 	preflightLabel = "kraftside.io/preflight"

@@ -38,7 +38,7 @@ const dryRunUnsupported = "does not support dry run"
 
 const quotaTodo = "raise the quota by the sidecars' resources, or lower the chart's size or resources value"
 
-// remedy returns advice for a rejection by the API server.
+// remedy returns advice for err, the error with which the API server rejected a pod.
 func remedy(err error) string {
 	text := err.Error()
 	for _, r := range []struct{ sign, todo string }{
@@ -58,7 +58,7 @@ func remedy(err error) string {
 	return "see the message for the reason"
 }
 
-// notInjectedAdvice is the advice for a policy that did not inject the sidecar.
+// notInjectedAdvice is the advice that preflight gives when an injection policy did not inject the sidecar.
 const notInjectedAdvice = "the policy was only just installed, or it failed on this pod: " +
 	"check that the broker mounts its data " +
 	"where the chart's flavour expects it, and that the pod has the volume named in state.volume"
@@ -95,7 +95,8 @@ func (t *trial) sidecar() finding {
 	return passing("init container %s with restartPolicy Always, already in the running pod", containerName)
 }
 
-// qosClasses are in the order in which a node evicts pods that use more than they requested.
+// qosClasses lists the QoS classes in the order in which a node evicts pods that use more resources than they
+// requested.
 var qosClasses = []corev1.PodQOSClass{corev1.PodQOSBestEffort, corev1.PodQOSBurstable, corev1.PodQOSGuaranteed}
 
 // qos checks that adding the sidecar either preserves the pod's QoS class or moves the pod to a class that is evicted
@@ -164,8 +165,8 @@ func (p *pod) holder(port int32) string {
 // prometheusPort is the default Prometheus port of the OpenTelemetry Java agent.
 const prometheusPort = 9464
 
-// mentions describes where another container's arguments or environment mention the port, or returns "" if they do not.
-// An agent in the broker's JVM may listen on a port that the pod does not declare.
+// mentions returns a description of where the port number appears in another container's arguments or environment, or
+// "" if it does not appear. An agent in the broker's JVM may listen on a port that the pod does not declare.
 func (p *pod) mentions(port int32) string {
 	number := regexp.MustCompile(`(^|[^0-9.])` + strconv.Itoa(int(port)) + `([^0-9.]|$)`)
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
@@ -189,7 +190,7 @@ func (p *pod) mentions(port int32) string {
 	return ""
 }
 
-// userAdvice is the advice for mismatched UIDs.
+// userAdvice is the advice that preflight gives when the sidecar and the broker run with different UIDs.
 const userAdvice = "Kafka snapshots are readable only by their owner: set the chart's runAsUser to the broker's UID"
 
 // user checks that the sidecar's UID allows it to read the broker's files.

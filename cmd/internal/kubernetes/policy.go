@@ -26,7 +26,7 @@ type policy struct {
 // the sidecar.
 func (p *policy) exists() bool { return len(p.names) > 0 }
 
-// chartSelector matches all of the chart's objects.
+// chartSelector is the label selector that matches all of the Helm chart's objects.
 const chartSelector = "app.kubernetes.io/name=kraftside"
 
 // policy finds the policies that would inject the sidecar into a copy of the pod. An error means that the API server
@@ -132,8 +132,8 @@ func isForCopies(m *admissionv1.MatchResources) bool {
 	return is
 }
 
-// finding returns the result of the preflight check of the injection policies. It takes into account whether the
-// sidecar was injected in any of the dry runs in trials.
+// finding returns the preflight result for the injection policies. It takes into account whether any of the dry runs in
+// trials injected the sidecar.
 func (p *policy) finding(brokers []*pod, trials []*trial) finding {
 	added := slices.ContainsFunc(trials, func(t *trial) bool { return t.added })
 	names := strings.Join(p.names, ", ")
@@ -157,7 +157,8 @@ func (p *policy) finding(brokers []*pod, trials []*trial) finding {
 	return withoutPolicy(brokers)
 }
 
-// withoutPolicy returns the finding when no policy exists, which passes only if every pod already has the sidecar.
+// withoutPolicy returns the preflight result for a cluster that has no injection policy. The check passes only if every
+// broker pod already has the sidecar.
 func withoutPolicy(brokers []*pod) finding {
 	var lacking []string
 	for _, p := range brokers {

@@ -14,7 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// The checks, in the order of the report.
+// These are the names of the preflight checks, in report order.
 const (
 	permissionCheck    = "permissions"
 	brokerCheck        = "brokers"
@@ -74,7 +74,7 @@ func (p *Preflight) skip(why, from string) {
 	}
 }
 
-// verbs are the pod permissions that preflight and upgrade-in-place need.
+// verbs lists the API verbs on pods that the preflight and upgrade-in-place commands need.
 var verbs = []string{"get", "list", "create", "patch"}
 
 // lacking returns the API verbs on pods that the commands need but the user is not allowed to use.
@@ -179,7 +179,7 @@ func (e *preflightRun) found(brokers, others int) finding {
 	return passing("%s", seen)
 }
 
-// evaluate adds the checks that evaluate the dry-run results.
+// evaluate runs the checks that depend on the dry-run results, and adds them to the report.
 func (e *preflightRun) evaluate(ctx context.Context) {
 	r := e.report
 	r.addEach(dryRunCheck, func(i int) finding { return e.trials[i].acceptance() })

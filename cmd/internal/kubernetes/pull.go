@@ -20,8 +20,8 @@ import (
 const PullTimeout = 3 * time.Minute
 
 // pull runs the sidecar image once on each broker node, with the broker pod's pull secrets and security settings. This
-// is the only way to verify that the image exists, can be pulled, matches the node's platform and is kraftside. It also
-// leaves the image cached for the broker. The pods exit on their own and are then deleted.
+// is the only way to verify that the image exists, can be pulled, matches the node's platform and contains kraftside.
+// It also leaves the image cached on the node. The temporary pods exit on their own and are then deleted.
 func (e *preflightRun) pull(ctx context.Context) {
 	e.pulled = map[string]finding{}
 	pulls := map[string]string{} // pod names, by node
@@ -44,8 +44,8 @@ func (e *preflightRun) pull(ctx context.Context) {
 	}
 }
 
-// startPull starts a pull pod on a broker's node. The pod has none of the broker's labels, so that Services do not
-// route clients to it.
+// startPull starts a temporary pod that pulls the sidecar image onto a broker's node. The pod has none of the broker's
+// labels, so that Services do not route clients to it.
 func (c *Cluster) startPull(ctx context.Context, t *trial) (name string, err error) {
 	sidecar, like := t.result.sidecar(), t.result.Spec
 	deadline := int64(PullTimeout.Seconds())
@@ -77,7 +77,7 @@ func (c *Cluster) startPull(ctx context.Context, t *trial) (name string, err err
 	return got.GetName(), nil
 }
 
-// awaitPull waits for a pull pod and returns the result.
+// awaitPull waits for the named image pull pod to finish, and returns the result of the check.
 func (c *Cluster) awaitPull(ctx context.Context, node, name string, end time.Time) finding {
 	for {
 		p, err := c.onePod(ctx, name)
@@ -123,7 +123,7 @@ func pullResult(node string, p *pod) (f finding, done bool) {
 	return finding{}, false
 }
 
-// endPull deletes a pull pod, even if ctx is canceled. If deletion fails, the pod still exits on its own.
+// endPull deletes the named image pull pod, even if ctx is canceled. If deletion fails, the pod still exits on its own.
 func (c *Cluster) endPull(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()

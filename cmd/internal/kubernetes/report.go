@@ -12,7 +12,7 @@ import (
 // Result is the outcome of a check.
 type Result string
 
-// The results, from worst to best.
+// These are the possible results of a preflight check, from worst to best.
 const (
 	Fail    Result = "fail"
 	Unknown Result = "unknown" // could not be determined
@@ -43,7 +43,7 @@ type Preflight struct {
 	title string
 }
 
-// finding is the result of one check, for one broker or for all.
+// finding is the result of one preflight check, for one broker or for all brokers.
 type finding struct {
 	result Result
 	seen   string
@@ -62,7 +62,7 @@ func unknown(todo, format string, args ...any) finding {
 	return finding{Unknown, fmt.Sprintf(format, args...), todo}
 }
 
-// add adds the result of a check that is not per pod.
+// add adds the result of a check that applies to the cluster as a whole rather than to each pod.
 func (p *Preflight) add(check string, f finding) {
 	p.Checks = append(p.Checks, Check{Check: check, Result: f.result, Pods: []string{}, Seen: f.seen, Todo: f.todo})
 }

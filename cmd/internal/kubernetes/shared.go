@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// shared caches the lists that are the same for every broker. Each is fetched once, on first use, because a cluster can
-// have thousands of nodes and volume attachments.
+// shared caches the Kubernetes object lists that the checks for all brokers share. Each list is fetched once, on first
+// use, because a cluster can have thousands of nodes and volume attachments.
 type shared struct {
 	nodes       func() ([]*corev1.Node, error)
 	classes     func() ([]*storagev1.StorageClass, error)

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// The chart's names for the sidecar's HTTP port and configuration volume.
+// These are the names that the Helm chart gives to the sidecar's HTTP port and configuration volume.
 const (
 	httpPort     = "ks-http"
 	configVolume = "kraftside-config"

@@ -27,7 +27,7 @@ type Change struct {
 	Timeout time.Duration
 }
 
-// Validate checks everything that can be checked without a cluster, except Brokers.
+// Validate checks the upgrade parameters without contacting the API server. It does not validate Brokers.
 func (c *Change) Validate() error {
 	switch {
 	case c.Image == "":
@@ -43,7 +43,8 @@ func (c *Change) Validate() error {
 // Outcome is the result of an in-place upgrade for one pod.
 type Outcome string
 
-// The outcomes. In a dry run, Upgraded means that the pod would be upgraded.
+// These are the possible outcomes of an in-place upgrade for one pod. In a dry run, Upgraded means that the pod would
+// be upgraded.
 const (
 	Upgraded   Outcome = "upgraded"
 	HasIt      Outcome = "hasIt"      // already had the image
@@ -127,7 +128,7 @@ func (u *Upgrade) count(o Outcome) (n int) {
 	return n
 }
 
-// upgradeStep is the upgrade of one pod.
+// upgradeStep holds the state for upgrading one pod.
 type upgradeStep struct {
 	c        *Cluster
 	change   Change
@@ -245,8 +246,8 @@ func (s *upgradeStep) patch(ctx context.Context, p *pod, image string) error {
 	return err
 }
 
-// rollBack restores the pod's previous image after the upgrade failed with cause, and returns the error that ends the
-// command.
+// rollBack restores the pod's previous image after a failed upgrade. cause is the upgrade's error. It returns the error
+// that ends the command.
 func (s *upgradeStep) rollBack(ctx context.Context, p *pod, cause error) error {
 	s.progress("rolling back to the previous image")
 	previous := s.pod.Before

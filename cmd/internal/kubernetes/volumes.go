@@ -14,7 +14,8 @@ import (
 // volumes have conflicting node affinity. Every volume that the sidecar adds can therefore prevent the broker from
 // starting.
 
-// volumes checks that the volumes mounted only by the sidecar will be available wherever the broker's data is.
+// volumes checks that the volumes mounted only by the sidecar will be available on every node that can access the
+// broker's data.
 func (e *preflightRun) volumes(ctx context.Context, t *trial) finding {
 	var kinds []string
 	for _, v := range t.result.Spec.Volumes {
@@ -114,8 +115,8 @@ func (e *preflightRun) claim(ctx context.Context, t *trial, name string) finding
 
 const lateBinding = "set the chart's state.storageClass to a StorageClass with volumeBindingMode WaitForFirstConsumer"
 
-// class checks that the named StorageClass will provision the given volume where the broker's data is. A nil name means
-// the default StorageClass.
+// class checks that the named StorageClass will provision the given volume where the broker's data is located. A nil
+// name means the default StorageClass.
 func (e *preflightRun) class(ctx context.Context, t *trial, volume string, name *string) finding {
 	all, err := e.shared.classes()
 	if err != nil {
@@ -146,8 +147,8 @@ func (e *preflightRun) class(ctx context.Context, t *trial, volume string, name 
 	return passing("%s with StorageClass %s, which binds when the pod is scheduled", volume, class.Name)
 }
 
-// attachments returns the reason that the broker's node cannot attach another volume from driver. It returns "" if the
-// node can, or if its limit is unknown.
+// attachments returns the reason that the broker's node cannot attach another volume that uses the given storage
+// driver. It returns "" if the node can attach one, or if its limit is unknown.
 func (e *preflightRun) attachments(ctx context.Context, t *trial, driver string) string {
 	if t.pod.sidecar() != nil { // its volume is already attached
 		return ""
@@ -204,7 +205,7 @@ func (e *preflightRun) reach(ctx context.Context, t *trial, claim string, volume
 		abbreviate(apart))
 }
 
-// nodesFor returns the nodes that can access all of a pod's volumes, ignoring the sidecar's.
+// nodesFor returns the nodes that can access all of a pod's volumes, ignoring the sidecar's volumes.
 func (e *preflightRun) nodesFor(ctx context.Context, p *pod) ([]*corev1.Node, error) {
 	all, err := e.shared.nodes()
 	if err != nil {

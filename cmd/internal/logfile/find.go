@@ -26,7 +26,7 @@ import (
 // Log identifies one of Kafka's internal logs. Its value appears in output.
 type Log string
 
-// The logs.
+// These are the Kafka internal logs that kraftside can read.
 const (
 	Metadata     Log = "metadata"     // __cluster_metadata
 	Offsets      Log = "offsets"      // __consumer_offsets
@@ -44,7 +44,7 @@ var topics = []struct {
 	{"__share_group_state", Shares},
 }
 
-// Logs lists the names of the logs.
+// Logs returns the names of the supported internal logs.
 func Logs() []string {
 	var names []string
 	for _, t := range topics {
@@ -115,8 +115,8 @@ type File struct {
 func (f *File) Bootstrap() bool { return f.Snapshot && f.EndOffset == 0 }
 
 // Find resolves paths to partitions and files. Each path is a file, a partition directory, any other directory of
-// segments or snapshots, or a log directory. If log is not empty, it applies to every path whose name does not identify
-// another log, and restricts a log directory to that log's partitions.
+// segments or snapshots, or a log directory. If log is not empty, every path is assumed to belong to that log unless
+// its name identifies another log, and only that log's partitions are taken from a log directory.
 func Find(paths []string, log Log) ([]*Partition, error) {
 	var s search
 	for _, path := range paths {
@@ -285,8 +285,8 @@ func absolute(dir string) string {
 	return dir
 }
 
-// newFile classifies a file by its name. A name that contains ".checkpoint" is a snapshot and any other is a segment,
-// so that renamed copies and files that Kafka has marked for deletion can be read.
+// newFile returns a File that is classified by its name. A file whose name contains ".checkpoint" is a snapshot, and
+// any other file is a segment, so that renamed copies and files that Kafka has marked for deletion can be read.
 func newFile(path string, size int64) *File {
 	f := &File{Path: path, Base: kafka.UnknownOffset, EndOffset: kafka.UnknownOffset, Epoch: kafka.UnknownEpoch,
 		Size: size, Newest: true}

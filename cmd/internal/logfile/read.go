@@ -108,8 +108,8 @@ func logTime(header []byte) int64 {
 // first call to Next, or if unknown.
 func (r *Reader) LogTime() int64 { return r.logTime }
 
-// Unfinished describes the partial batch at the end of the newest segment, or returns nil if there is none. It is valid
-// after Next returns io.EOF.
+// Unfinished returns an error that describes the partial batch at the end of the newest segment, or nil if there is
+// none. The result is valid after Next returns io.EOF.
 func (r *Reader) Unfinished() error { return r.unfinished }
 
 // Position returns the file position just past the last batch that Next returned.

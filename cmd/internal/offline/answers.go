@@ -89,7 +89,8 @@ func (f *Files) Status(ctx context.Context) (*api.Status, error) {
 	return answer, err
 }
 
-// Group returns one group. The error is NotFound only if the group's __consumer_offsets partition was read.
+// Group returns the group with the given ID. A missing group yields a NotFound error only if the group's
+// __consumer_offsets partition was read.
 func (f *Files) Group(ctx context.Context, id string) (*api.Group, error) {
 	g, err := f.client.Group(ctx, id)
 	if err == nil || cli.ExitCode(err) != cli.NotFound {
@@ -121,7 +122,7 @@ func (f *Files) Rebalances(ctx context.Context, group string, which ask.Rebalanc
 	return answer, nil
 }
 
-// AllRebalances returns the rebalances of all groups since a time.
+// AllRebalances returns every group's rebalances since the given time.
 func (f *Files) AllRebalances(ctx context.Context, since time.Time) (*api.RebalanceList, error) {
 	answer, err := f.client.AllRebalances(ctx, since)
 	if err == nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// found is the set of files to read.
+// found holds the log files that were located for reading.
 type found struct {
 	metadata  *logfile.Partition
 	offsets   []*logfile.Partition // one replica of each partition, sorted by partition

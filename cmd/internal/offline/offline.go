@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Dirs are directories from brokers or controllers, or copies of them.
+// Dirs names the broker or controller log directories to read, which may be copies.
 type Dirs struct {
 	// Metadata is __cluster_metadata-0, any other directory of metadata segments and snapshots, or a log directory that
 	// contains the metadata log.
@@ -27,7 +27,7 @@ type Dirs struct {
 	Offsets []string
 }
 
-// Files offers the queries of ask.Client, backed by log files. It is safe for concurrent use.
+// Files serves the same queries as ask.Client, but from log files. It is safe for concurrent use.
 type Files struct {
 	// Notes are informational messages about the files. Damage holds the read errors, with exit codes. Results cover
 	// only the readable records.

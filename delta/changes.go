@@ -12,8 +12,8 @@ import (
 // ChangeKind identifies the type of a Change.
 type ChangeKind string
 
-// These change kinds can affect a topic hash or a broker rack. The comment on each kind lists the Change fields that it
-// sets.
+// These change kinds can affect a topic hash or a broker rack. The comment on each kind lists the Change fields that
+// are set for it.
 const (
 	TopicCreated       ChangeKind = "topicCreated"       // Topic, TopicID, PartitionsAfter
 	TopicDeleted       ChangeKind = "topicDeleted"       // Topic, TopicID
@@ -106,7 +106,7 @@ func (d *Delta) mayChangePlacement() bool {
 }
 
 // deletions returns a Change for each deleted topic. If a topic was re-created under the same name, deletions also adds
-// the name to the recreated set.
+// the name to the set recreated.
 func (d *Delta) deletions(recreated map[string]struct{}) (changes []Change) {
 	for _, old := range d.deleted {
 		if now, ok := d.next.Topics().ByName(old.Name); ok {

@@ -114,7 +114,7 @@ func (d *Delta) Apply(p image.Provenance) *image.MetadataImage {
 // Base returns the image that the delta started from.
 func (d *Delta) Base() *image.MetadataImage { return d.base }
 
-// Image returns the image built by Apply.
+// Image returns the image that Apply built.
 func (d *Delta) Image() *image.MetadataImage { return d.next }
 
 // IsSnapshot reports whether the delta replays a snapshot, which replaces the whole image.

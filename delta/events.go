@@ -10,9 +10,9 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// These change kinds affect neither a topic hash nor a rack, but matter to cluster operators. In a broker event, the
-// counts (Partitions, Leaderless and BelowMinISR) are the numbers of partitions that lost a replica, lost their leader,
-// and fell below min.insync.replicas.
+// These change kinds affect neither a topic hash nor a rack, but matter to cluster operators. In a broker event,
+// Partitions counts the partitions that lost a replica, Leaderless counts the partitions that lost their leader, and
+// BelowMinISR counts the partitions that fell below min.insync.replicas.
 const (
 	BrokerRestarted    ChangeKind = "brokerRestarted"    // Broker
 	BrokerFenced       ChangeKind = "brokerFenced"       // Broker, the counts
@@ -226,8 +226,8 @@ func (w *partitionWalk) partition(number int32) {
 	w.note(number, MinISRBack, !enough && enoughNow)
 }
 
-// leaderEmptied reports whether the new leader has lost the log directory that held its replica. If the broker was the
-// last in-sync replica, Kafka treats the election as clean even though the log restarts empty.
+// leaderEmptied reports whether the partition's new leader has lost the log directory that held its replica. If that
+// broker was the last in-sync replica, Kafka treats the election as clean even though the log restarts empty.
 func (w *partitionWalk) leaderEmptied() bool {
 	at := slices.Index(w.old.Replicas, w.now.Leader)
 	b, ok := w.d.next.Cluster().Broker(w.now.Leader)

@@ -122,7 +122,7 @@ func (d *Delta) merge(ref image.TopicRef, r *record.PartitionChangeRecord) error
 	return d.setPartition(ref, r.PartitionID, p)
 }
 
-// effectsOf reports whether r assigns replicas, elects a leader, or both.
+// effectsOf returns a bit set that indicates whether r assigns replicas, elects a leader, or both.
 func effectsOf(r *record.PartitionChangeRecord) (e effects) {
 	if r.Replicas != nil {
 		e |= assigns

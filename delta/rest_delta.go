@@ -44,7 +44,7 @@ func (d *Delta) replayRest(m record.Message) error {
 	return nil
 }
 
-// kraftVersion is a feature that the Raft quorum manages itself, so the image omits it.
+// kraftVersion is the name of a feature that the Raft quorum manages itself, and that the image therefore omits.
 const kraftVersion = "kraft.version"
 
 func (d *Delta) replayFeature(r *record.FeatureLevelRecord) error {

@@ -21,7 +21,7 @@ type Restore struct {
 // NewRestore returns a Restore that starts from the empty image.
 func NewRestore() *Restore { return &Restore{delta: NewSnapshot(image.Empty())} }
 
-// Directories loads the brokers' log directories, as returned by image.TopicsImage.Directories.
+// Directories loads the brokers' log directories, in the form that image.TopicsImage.Directories returns.
 func (r *Restore) Directories(all []image.BrokerDirectories) error {
 	return r.delta.builder.Topics().LoadDirectories(all)
 }

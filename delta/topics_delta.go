@@ -46,7 +46,8 @@ func (d *Delta) replayTopic(r *record.TopicRecord) error {
 	return nil
 }
 
-// replayTopicAgain handles a repeated TopicRecord for an existing topic, which resets the topic to zero partitions.
+// replayTopicAgain handles a repeated TopicRecord for an existing topic. Such a record resets the topic to zero
+// partitions.
 func (d *Delta) replayTopicAgain(ref image.TopicRef, r *record.TopicRecord) error {
 	topics := d.builder.Topics()
 	if name := topics.Topic(ref).Name(); name != r.Name {

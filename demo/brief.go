@@ -10,7 +10,8 @@ import (
 
 // This file has the default output, which omits hashes, offsets and member ids.
 
-// briefly prints a rebalance with its primary cause. Only the first trigger under each heading is printed.
+// briefly prints a rebalance with its primary cause. It prints the rebalance's trigger only if no trigger has been
+// printed yet for the current demo step.
 func (n *narrator) briefly(r *rebalance.Rebalance) {
 	episode := &rebalance.Episodes([]*rebalance.Rebalance{r})[0]
 	text := n.text.Bold(human.Name(r.Group)) + ": " + human.Escape(cmp.Or(episode.Why, "cause not known"))

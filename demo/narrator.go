@@ -48,7 +48,7 @@ type position struct {
 	offset    kafka.Offset
 }
 
-// printed is the state of a group as it was last printed.
+// printed holds a group's state as the narrator last printed it.
 type printed struct {
 	stored  bool
 	hash    int64
@@ -72,7 +72,7 @@ func newNarrator(r *Recording, out *display.Output) *narrator {
 	return n
 }
 
-// flush writes the buffered text, and returns its number of lines.
+// flush writes the buffered text and returns the number of lines written.
 func (n *narrator) flush() (lines int, err error) {
 	if n.out != nil && len(n.text.Bytes()) > 0 {
 		_, err = n.out.Out.Write(n.text.Bytes())
@@ -97,7 +97,7 @@ func (n *narrator) step(text string) {
 	n.triggerShown = false
 }
 
-// row prints a line of wide output. where names the log record that the line is about.
+// row prints a line of wide output. The where argument names the log record that the line describes.
 func (n *narrator) row(at int64, where, what string) {
 	if !n.text.Wide {
 		return
@@ -122,7 +122,7 @@ func (n *narrator) metadata(changes []delta.Change, at image.Provenance) {
 
 func metadataRecord(offset kafka.Offset) string { return fmt.Sprintf("metadata %d", offset) }
 
-// check receives the verdict on a hash that a coordinator stored.
+// check saves the verdict on a metadata hash that a coordinator stored, so that it can be printed later.
 func (n *narrator) check(c pipeline.Check) { n.held[position{c.Partition, c.Offset}] = c }
 
 // explain queues a rebalance for printing once its causes are final. It reports whether this call queued the rebalance.
@@ -138,7 +138,8 @@ func (n *narrator) explain(r *rebalance.Rebalance) bool {
 
 func positionOf(r *rebalance.Rebalance) position { return position{r.ID.Partition, r.ID.Offset} }
 
-// bumps prints the stored hashes that are ready to be shown, each with the causes of its epoch bump.
+// bumps prints the metadata hashes that coordinators stored and that are ready to be shown, each with the causes of its
+// epoch bump.
 func (n *narrator) bumps() {
 	for _, partition := range slices.Sorted(maps.Keys(n.due)) {
 		for due := n.due[partition]; len(due) > 0; due = due[1:] {
@@ -167,7 +168,8 @@ func (n *narrator) late() {
 	n.settled = nil
 }
 
-// causes prints why an epoch was bumped, and the trigger. group is the group's name if the bump was printed earlier.
+// causes prints why a group's epoch was bumped, and what triggered the bump. The group argument names the group, and is
+// set only if the bump was printed earlier.
 func (n *narrator) causes(r *rebalance.Rebalance, group string) {
 	if !n.text.Wide {
 		n.briefly(r)
@@ -243,7 +245,7 @@ func (n *narrator) verdict(a *topichash.Answer) string {
 	return n.text.Yellow(string(a.Verdict))
 }
 
-// view prints everything that has changed about the groups.
+// view prints the group changes in v that have not been printed yet.
 func (n *narrator) view(v *pipeline.View, now time.Time) {
 	n.bumps()
 	moved := make(map[[2]kafka.NodeID][]string)
@@ -272,8 +274,8 @@ func (n *narrator) view(v *pipeline.View, now time.Time) {
 	}
 }
 
-// transition prints a change in group g's verdict or classic generation, and returns the updated printed state t. It
-// skips the verdicts pending and unknown, which last only a few heartbeats.
+// transition prints a change in group g's hash verdict or classic generation, and returns the updated printed state t.
+// It skips the verdicts "pending" and "unknown", which last only a few heartbeats.
 func (n *narrator) transition(t printed, g *pipeline.Group, now time.Time) printed {
 	at := now.UnixMilli()
 	if g.Type == groups.Classic && t.epoch != g.Epoch {
@@ -297,7 +299,7 @@ func (n *narrator) transition(t printed, g *pipeline.Group, now time.Time) print
 	return t
 }
 
-// end prints the groups that are still stale, and the summary as the last line.
+// end prints the groups whose metadata hash is still stale, followed by the summary line.
 func (n *narrator) end(s Summary) error {
 	var stale []string
 	for _, id := range slices.Sorted(maps.Keys(n.groups)) {

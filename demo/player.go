@@ -49,7 +49,7 @@ type Options struct {
 	onView  func(*pipeline.View)
 }
 
-// Summary holds the totals for the playback of a recording.
+// Summary holds the totals from playing a recording.
 type Summary struct {
 	// MetadataChanges counts the changes that can affect a hash: to topics, their partitions, replicas and racks, and
 	// to brokers and their racks.
@@ -83,7 +83,7 @@ type Player struct {
 	started bool         // __consumer_offsets exists
 }
 
-// New opens the store and the pipeline.
+// New returns a Player for recording r, and opens its store and pipeline.
 func New(r *Recording, o Options) (*Player, error) {
 	p := &Player{o: o, recording: r, now: time.UnixMilli(r.events[0].at)}
 	dir := o.StoreDir
@@ -109,13 +109,13 @@ func New(r *Recording, o Options) (*Player, error) {
 	return p, nil
 }
 
-// View returns the latest state.
+// View returns the pipeline's latest view.
 func (p *Player) View() *pipeline.View { return p.pipeline.View() }
 
 // Offsets returns a group's committed offsets.
 func (p *Player) Offsets(group string) []groups.CommittedOffset { return p.pipeline.Offsets(group) }
 
-// Now returns the current playback position, in the time of the recording.
+// Now returns the current playback position as a time on the recording's clock.
 func (p *Player) Now() time.Time { return time.UnixMilli(p.shown.Load()) }
 
 // StoreStatus returns the status of the store.
@@ -133,7 +133,8 @@ func (p *Player) removeTemporary() error {
 	return os.RemoveAll(p.temporary)
 }
 
-// Play plays the recording to its end, or until ctx is canceled. It returns an error if a stored hash was not compared.
+// Play plays the recording to its end, or until ctx is canceled. It returns an error if any metadata hash that a
+// coordinator stored was never compared with a computed hash.
 func (p *Player) Play(ctx context.Context) (Summary, error) {
 	p.narrator.begin(p.recording, p.now)
 	for i := range p.recording.events {
@@ -161,8 +162,8 @@ func (p *Player) Play(ctx context.Context) (Summary, error) {
 	return p.summary, p.narrator.end(p.summary)
 }
 
-// tick is the interval of the pipeline's clock. The pipeline requests intervals that depend on disk speed, but the
-// output must be deterministic.
+// tick is the fixed interval at which the player advances the pipeline's clock. The intervals that the pipeline
+// requests depend on disk speed, whereas the demo output must be deterministic.
 const tick = 100 * time.Millisecond
 
 // advance moves the playback clock forward.

@@ -19,7 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// ManifestFile is the name of the Manifest in a recording.
+// ManifestFile is the name of the file that holds a recording's Manifest.
 const ManifestFile = "manifest.json"
 
 // Manifest describes a recording.
@@ -33,7 +33,7 @@ type Manifest struct {
 	Hashes []StoredHash `json:"hashes"`
 }
 
-// Step is an action that was performed on the cluster.
+// Step is an action that was performed on the cluster during the recording.
 type Step struct {
 	At   int64  `json:"at"` // when it began, in Unix milliseconds
 	Text string `json:"text"`
@@ -57,7 +57,7 @@ type Recording struct {
 	events []event
 }
 
-// event is a step of the scenario, or a batch of a log.
+// event is one item on a recording's timeline: a scenario step or a record batch.
 type event struct {
 	at        int64 // Unix milliseconds
 	step      string
@@ -85,7 +85,8 @@ func Open() (*Recording, error) {
 // maxFile is the size limit for one file in a recording, in bytes.
 const maxFile = 16 << 20
 
-// read parses a recording: a zip archive with a Manifest and with segments in Kafka's partition directories.
+// read parses a recording, which is a zip archive that contains a Manifest and log segments in Kafka's partition
+// directory layout.
 func read(archive []byte) (*Recording, error) {
 	z, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	if err != nil {
@@ -131,11 +132,11 @@ func readFile(files fs.FS, name string) ([]byte, error) {
 	return b, err
 }
 
-// errWrongLog means that a directory in a recording belongs to neither log.
+// errWrongLog means that a directory in a recording belongs to neither the metadata log nor __consumer_offsets.
 var errWrongLog = errors.New("neither the metadata log nor a partition of " + kafka.OffsetsTopic)
 
-// addSegment adds the batches of a log. A batch gets the timestamp of its newest record, but never one before an
-// earlier batch, because log order is more reliable than clocks.
+// addSegment adds a log segment's batches to the recording. Each batch gets the timestamp of its newest record, raised
+// if necessary to the timestamp of the preceding batch, because log order is more reliable than clocks.
 func (r *Recording) addSegment(files fs.FS, name string) error {
 	partition, err := partitionOf(path.Dir(name))
 	if err != nil {

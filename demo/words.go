@@ -31,7 +31,7 @@ func brokerText(id kafka.NodeID) string {
 	return fmt.Sprintf("broker %d", id)
 }
 
-// staleText returns text that states what will trigger the rebalance of a group whose coordinator has an outdated hash.
+// staleText describes what will trigger the rebalance of a group whose coordinator has an outdated hash.
 func staleText(g *pipeline.Group) string {
 	move := "it gets a coordinator"
 	if g.Coordinator != kafka.NoNode {

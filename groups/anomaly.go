@@ -71,7 +71,7 @@ func (k AnomalyKind) String() string {
 	return "anomaly " + strconv.Itoa(int(k))
 }
 
-// NoType is the Type of an Anomaly whose key is too short to contain a record type.
+// NoType is the value of Anomaly.Type when the record's key is too short to contain a record type.
 const NoType record.Type = -1
 
 // Anomaly describes a record that Kafka would refuse to replay.
@@ -158,7 +158,7 @@ func (s *Shard) undecodable(kind AnomalyKind, group string, err error) {
 	s.anomaly(kind, group, err.Error())
 }
 
-// leftoverReason describes the state that should have been removed before a tombstone.
+// leftoverReason describes the group state that should have been removed before a tombstone but still exists.
 func leftoverReason(m *modernGroup, assignmentEpoch int32) string {
 	return fmt.Sprintf("the group still has %s, %s and assignment epoch %d",
 		human.Count(m.size, "member"), human.Count(m.targets, "target assignment"), assignmentEpoch)

@@ -43,8 +43,9 @@ func (p *packer) fill(v int32, n int) []int32 {
 	return list
 }
 
-// epochs copies the assignment epochs of n partitions. If list does not have exactly n entries, every partition gets
-// the member epoch instead, clamped to 0 because a departed member's epoch is negative.
+// epochs returns a copy of list, which holds the assignment epochs of n partitions. If list does not have exactly n
+// entries, every partition gets the member epoch instead, raised to at least 0 because a departed member's epoch is
+// negative.
 func (p *packer) epochs(list []int32, n int, memberEpoch int32) []int32 {
 	if len(list) != n {
 		return p.fill(max(memberEpoch, 0), n)

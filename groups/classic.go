@@ -15,8 +15,8 @@ type classicGroup struct {
 	members    []*Member
 }
 
-// These are the protocol types of consumers, including Kafka Streams, and of Kafka Connect. Member data of any other
-// protocol type is opaque.
+// These are the classic group protocol types that consumers (including Kafka Streams) and Kafka Connect use. The member
+// data of any other protocol type is opaque.
 const (
 	consumerProtocol = "consumer"
 	connectProtocol  = "connect"
@@ -130,7 +130,7 @@ func (c *classicGroup) topics(s *Shard) []string {
 	return s.names(lists...)
 }
 
-// IsClassicStreams reports whether g is a Kafka Streams application that uses the classic protocol.
+// IsClassicStreams reports whether g belongs to a Kafka Streams application that uses the classic protocol.
 func (g *Group) IsClassicStreams() bool {
 	return g != nil &&
 		slices.ContainsFunc(g.Members, func(m *Member) bool { return m.Classic != nil && m.Classic.Streams != nil })
@@ -146,8 +146,8 @@ func (g *Group) WatchesRacks() bool {
 }
 
 // EachWatches reports whether every member of a classic group, not only the group leader, rejoins when its topics
-// change. librdkafka clients behave this way. They are recognized by their empty user data, where other clients send
-// null.
+// change. librdkafka clients behave this way. They can be recognized because they send empty user data, whereas other
+// clients send null.
 func (g *Group) EachWatches() bool {
 	return g != nil && slices.ContainsFunc(g.Members, func(m *Member) bool {
 		var sent record.ConsumerProtocolSubscription

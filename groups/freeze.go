@@ -142,7 +142,7 @@ func merge(members []*Member, numSorted int) []*Member {
 	return members
 }
 
-// noteAdded records a new member that m.order may not contain.
+// noteAdded records the ID of a new member that the cached sort order, m.order, may not contain yet.
 func (m *modernGroup) noteAdded(id string) {
 	switch {
 	case m.order == nil:

@@ -113,7 +113,7 @@ func (g *Group) MayLackTopics() bool {
 		slices.ContainsFunc(g.Members, unresolved)
 }
 
-// StoredHash holds the contents of a group's latest metadata record (type 3, 11 or 17).
+// StoredHash holds the group epoch and metadata hash from a group's latest metadata record (type 3, 11 or 17).
 type StoredHash struct {
 	// Value is the record's MetadataHash. It is 0 for a group without topics, and in records written by Kafka 4.0.
 	Value int64
@@ -205,7 +205,7 @@ type ClassicGroup struct {
 	StateTimestamp int64
 }
 
-// ShareGroup lists the partitions that have share state (record type 15).
+// ShareGroup holds the fields specific to share groups: the partitions that have share state (record type 15).
 type ShareGroup struct {
 	Initializing, Initialized []TopicPartitions // sorted by topic
 	// Deleting lists the topics whose share state is being deleted.
@@ -254,8 +254,8 @@ func TopicNames(list []InternalTopic) []string {
 	return names
 }
 
-// Subtopology lists the topics that a subtopology's tasks read, which are required, and the RepartitionSinks that they
-// write to. All lists are sorted by name.
+// Subtopology lists the topics that a subtopology's tasks read, which must exist, and the RepartitionSinks that the
+// tasks write to. All lists are sorted by name.
 type Subtopology struct {
 	ID                        string
 	Sources, RepartitionSinks []string

@@ -8,8 +8,8 @@ import "github.com/kraftside/kraftside/groups/record"
 // A record is either declined without side effects, or replayed exactly as replayGroup would. TestKnownMemberIsAny
 // checks this.
 
-// replayKnownMember applies a record of type 5, 7 or 8 to an existing consumer group member. It returns false if it
-// declines the record.
+// replayKnownMember is a fast path that applies a member metadata, target assignment or current assignment record (type
+// 5, 7 or 8) to an existing consumer group member. It returns false if the record does not qualify.
 func (s *Shard) replayKnownMember() bool {
 	t, g, old := s.knownMember()
 	if old == nil {
@@ -31,8 +31,8 @@ func (s *Shard) replayKnownMember() bool {
 	return true
 }
 
-// knownMember returns the record type, group and member for the current record's key. The member is nil if the record
-// does not qualify for the fast path.
+// knownMember returns the record type, group and member that the current record's key identifies. The member is nil if
+// the record does not qualify for the fast path in replayKnownMember.
 func (s *Shard) knownMember() (record.Type, *group, *Member) {
 	r, of := &s.reader, &typesOf[Consumer]
 	r.Reset(s.cur.Key)

@@ -44,7 +44,7 @@ var typesOf = [...]recordTypes{
 	},
 }
 
-// memberRows is a bit set of the records that exist for a member.
+// memberRows is a bit set that indicates which record types exist for a member.
 type memberRows uint8
 
 const (
@@ -150,8 +150,8 @@ func (s *Shard) conflict(g *group, kind Type, tombstone bool) *group {
 	return g
 }
 
-// setHash applies a group epoch record, which holds the epoch and the metadata hash. none indicates that the record has
-// no hash.
+// setHash applies a group epoch record, which holds the epoch and the metadata hash. The none argument is true if the
+// record has no hash.
 func (s *Shard) setHash(g *group, epoch int32, hash int64, none bool) {
 	g.modern.hash = &StoredHash{
 		Value: hash, None: none, Epoch: epoch, Offset: s.cur.Offset, Timestamp: s.cur.Timestamp,
@@ -160,7 +160,7 @@ func (s *Shard) setHash(g *group, epoch int32, hash int64, none bool) {
 	s.changed(g)
 }
 
-// groupTombstone removes the group.
+// groupTombstone applies a group tombstone, which removes the group.
 func (s *Shard) groupTombstone(g *group) {
 	m := g.modern
 	// The coordinator removes members and target assignments first, and refuses to load a log that does not.
@@ -184,7 +184,8 @@ func (s *Shard) targetMetadataTombstone(g *group) {
 	s.setTargetMetadata(g, removedEpoch, 0)
 }
 
-// edit returns a writable member with the given ID, creating one if necessary. The caller must pass it to store.
+// edit returns a writable member with the given ID, creating one if necessary. The caller must pass the member to
+// Shard.store after modifying it.
 func (s *Shard) edit(g *group, id string) *Member {
 	m := g.modern
 	if old := m.members[id]; old != nil {
@@ -197,9 +198,9 @@ func (s *Shard) edit(g *group, id string) *Member {
 	return n
 }
 
-// editKnown returns a writable version of old, an existing member. If the group's members have been returned to
-// callers, a caller may still hold old, so editKnown returns a copy. Otherwise, as during a restore or a replay of old
-// records, old is edited in place. See TestUnseenIsSeen.
+// editKnown returns a writable version of the existing member old. If the group's members have been returned to
+// callers, a caller may still hold old, so editKnown returns a copy. Otherwise, as during a restore or a replay of
+// historical records, the member is edited in place. See TestUnseenIsSeen.
 func (s *Shard) editKnown(m *modernGroup, old *Member) *Member {
 	if m.exposed {
 		return new(*old)
@@ -336,7 +337,7 @@ func (s *Shard) dropMember(g *group, m *Member) {
 	}
 }
 
-// dropModern emits deletions for the storage rows of all of a non-classic group's records.
+// dropModern emits deletions for the storage rows that hold a non-classic group's records.
 func (s *Shard) dropModern(g *group) {
 	m := g.modern
 	// Sort so that the effects are deterministic and independent of map order.

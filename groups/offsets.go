@@ -37,7 +37,8 @@ type committed struct {
 	leaderEpoch     int32
 }
 
-// offsetDetail holds the fields that are usually the same for many partitions. It is shared and must not be modified.
+// offsetDetail holds the fields of a committed offset that are usually the same for many partitions. It is shared and
+// must not be modified.
 type offsetDetail struct {
 	metadata string
 	topicID  kafka.TopicID
@@ -348,7 +349,7 @@ func (s *Shard) AppendOffsets(out []CommittedOffset, id string) []CommittedOffse
 }
 
 // OffsetsOf yields a group's offsets for the given partitions, in unspecified order. Topics are matched by ID, so
-// offsets without a topic ID are omitted. It is cheaper than Offsets.
+// offsets without a topic ID are omitted. It is cheaper than calling Offsets.
 func (s *Shard) OffsetsOf(id string, of []TopicPartitions) iter.Seq[CommittedOffset] {
 	return func(yield func(CommittedOffset) bool) {
 		g := s.groups[id]

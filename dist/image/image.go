@@ -34,7 +34,7 @@ var fixedLabels = map[string]string{
 	"org.opencontainers.image.source":      "https://github.com/kraftside/kraftside",
 }
 
-// variant is the image for one platform and its SBOM.
+// variant holds the container image for one platform, and the image's SBOM.
 type variant struct {
 	platform v1.Platform
 	image    v1.Image
@@ -124,7 +124,7 @@ func roots() []byte {
 	return all.Bytes()
 }
 
-// layer packs files in the given order, all with the same modification time.
+// layer returns an image layer that contains files in the given order, all with the same modification time.
 func layer(files []file, at time.Time) (v1.Layer, error) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)

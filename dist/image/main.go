@@ -37,8 +37,8 @@ func main() {
 	fmt.Println(digest)
 }
 
-// run writes the layout, the SBOMs, and the archives, in which the image is tagged imageName. It returns the digest of
-// the index.
+// run builds the image and writes the OCI layout, the SBOMs and the archives to out. In the archives, the image is
+// tagged imageName. It returns the digest of the image index.
 func run(ctx context.Context, s sources, out, imageName string) (v1.Hash, error) {
 	tag, err := name.NewTag(imageName)
 	if err != nil {
@@ -77,8 +77,8 @@ func run(ctx context.Context, s sources, out, imageName string) (v1.Hash, error)
 	return index.Digest()
 }
 
-// write builds the layout in a temporary directory and then renames it, so that a failed build does not destroy the
-// previous one.
+// write builds the OCI image layout in a temporary directory and then renames that directory to dir, so that a failed
+// build does not destroy the previous layout.
 func write(index v1.ImageIndex, dir string) error {
 	if err := mayReplace(dir); err != nil {
 		return err

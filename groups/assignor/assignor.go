@@ -7,7 +7,8 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Topics returns the ID and partition count of a topic. The count is 0 if the topic does not exist.
+// Topics is a function that returns the ID and partition count of the named topic. The count is 0 if the topic does not
+// exist.
 type Topics func(name string) (kafka.TopicID, int32)
 
 // Assignor computes assignments for any number of groups against one fixed view of the topics. It is not safe for
@@ -87,8 +88,8 @@ func (a *Assignor) withBothTieOrders(assign func() ([][]groups.TopicPartitions, 
 	return next, err == nil && sameLists(next, other), nil
 }
 
-// assignorOf returns the implementation of the group's assignor, or nil if it is unknown. A consumer group without a
-// preference uses the first assignor in the broker configuration, which is uniform by default.
+// assignorOf returns the implementation of the group's assignor, or nil if the assignor is unknown. A consumer group
+// without a preference uses the first assignor in the broker configuration, which is "uniform" by default.
 func (a *Assignor) assignorOf(g *groups.Group) func() error {
 	switch g.Type {
 	case groups.Consumer:

@@ -60,7 +60,8 @@ func (l *levels) most() int32 {
 	return l.members[l.nextTop+1]
 }
 
-// lower moves down to the next load level, adding the members that are already at that level.
+// lower moves the set of most loaded members down to the next load level, and adds the members that are already at that
+// level.
 func (l *levels) lower() {
 	if l.highEnd <= l.highStart && l.highStart > 0 { // all members at this level were excluded
 		l.high = l.held[l.members[l.highStart-1]]

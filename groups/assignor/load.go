@@ -70,7 +70,7 @@ func (a *Assignor) topic(name string) topic {
 	return found
 }
 
-// layOut sorts and deduplicates the topics, and assigns each one its range of partition indexes.
+// layOut sorts and deduplicates the topics, and assigns each topic a contiguous range of partition indexes.
 func (t *table) layOut() {
 	slices.SortFunc(t.topics, func(a, b topic) int { return a.compare(b.key) })
 	t.topics = slices.CompactFunc(t.topics, func(a, b topic) bool { return a.key == b.key })

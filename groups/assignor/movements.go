@@ -9,11 +9,11 @@ type movements struct {
 	on map[route]*routePartitions
 }
 
-// route is a move from a partition's original owner to its latest owner.
+// route identifies a partition move within one topic, from the original owner to the latest owner.
 type route struct{ topic, from, to int32 }
 
-// routePartitions holds the partitions that moved along one route, in insertion order. Its most field is the peak size
-// of Kafka's corresponding HashSet.
+// routePartitions holds the partitions that moved along one route, in insertion order. The field named most is the peak
+// size of Kafka's corresponding HashSet.
 type routePartitions struct {
 	partitions []int32
 	most       int
@@ -23,8 +23,8 @@ func newMovements() movements {
 	return movements{of: map[int32]route{}, on: map[route]*routePartitions{}}
 }
 
-// swap returns the partition to move along route r: either the given partition, or one that earlier moved in the
-// opposite direction. hash returns the Java hash code of a partition.
+// swap returns the partition to move along route r: either the given partition, or a partition that previously moved in
+// the opposite direction. hash returns the Java hash code of a partition.
 func (m *movements) swap(partition int32, r route, hash func(int32) uint32) int32 {
 	if before, ok := m.of[partition]; ok {
 		r.from = before.from

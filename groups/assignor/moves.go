@@ -22,8 +22,8 @@ type Move struct {
 	From, To *groups.Member
 }
 
-// Moves returns the differences between g's existing assignment and a, sorted by topic and partition. Standby tasks
-// come last. g must be the group that a was computed for.
+// Moves returns the differences between group g's existing assignment and the new assignment a, sorted by topic and
+// partition. Standby tasks come last. g must be the group that the assignment was computed for.
 func (a Assignment) Moves(g *groups.Group) []Move {
 	if g.Type != groups.Streams {
 		return movesOf(g.Members, func(i int) (before, after []groups.TopicPartitions) { return had(g, g.Members[i]), a.Members[i] })
@@ -91,7 +91,8 @@ func missing(list, other []groups.TopicPartitions) (moves []Move) {
 	return moves
 }
 
-// join pairs each loss of a partition with a gain of the same partition to form one move.
+// join merges half-moves into complete moves, by pairing a member that loses a partition with a member that gains the
+// same partition.
 func join(halves []Move) (moves []Move) {
 	first := 0 // index of the first move for the current partition
 	for _, h := range halves {

@@ -41,7 +41,7 @@ func (a *Assignor) racksOf(topic string, partitions int32) [][]string {
 	return racks
 }
 
-// rackMatches reports whether rack awareness allows member m to be assigned the partition with the given index.
+// rackMatches reports whether rack awareness allows the partition with the given index to be assigned to member m.
 func (t *table) rackMatches(m, index int32) bool {
 	return t.racks == nil || t.members[m].RackID == "" || slices.Contains(t.racks[index], t.members[m].RackID)
 }

@@ -25,7 +25,7 @@ func (a *Assignor) byRange() error {
 	return nil
 }
 
-// ranges is the state of a range assignment for one topic.
+// ranges holds the range assignor's state for one topic.
 type ranges struct {
 	*table
 	first       int32 // index of the topic's first partition in table.owner

@@ -29,8 +29,8 @@ func (t *table) rangesByRack(topics []ranges) {
 	}
 }
 
-// fillTogether assigns each partition number, across all topics, to the first subscriber whose rack matches in every
-// topic.
+// fillTogether assigns partition N of all the given topics, for each N, to the first subscriber whose rack matches in
+// every topic.
 func fillTogether(topics []*ranges) {
 	for p := range topics[0].row {
 		if i := firstMatch(topics, int32(p)); i >= 0 {

@@ -6,7 +6,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 )
 
-// holders returns the members that are assigned the partition with the given index.
+// holders is a function that returns the members that are assigned the partition with the given index.
 type holders func(index int32) []int32
 
 // list returns each member's assignment. All assignments share two backing arrays.

@@ -6,7 +6,8 @@ import (
 )
 
 // simple distributes partitions evenly among the members of a share group (SimpleAssignor). It assumes that new
-// partitions already have share state, because the coordinator initializes that state and then reassigns.
+// partitions already have share state, because the coordinator initializes that state and then recomputes the
+// assignment.
 func (a *Assignor) simple() error {
 	t := &a.table
 	a.hashMembers(func(hash uint32) uint64 { return timelineBucket(hash, len(t.members)) })
@@ -21,7 +22,8 @@ func (a *Assignor) simple() error {
 	return nil
 }
 
-// simpleHomogeneous assigns the partitions of all topics together (SimpleHomogeneousAssignmentBuilder).
+// simpleHomogeneous computes a share group's assignment for members with identical subscriptions, treating the
+// partitions of all topics as one pool (SimpleHomogeneousAssignmentBuilder).
 func (a *Assignor) simpleHomogeneous() {
 	t := &a.table
 	p := newPool(t, func(at int32) uint32 { // TopicIdPartition.hashCode
@@ -75,7 +77,7 @@ func (a *Assignor) simpleHeterogeneous() {
 	}
 }
 
-// pool is a set of partitions that is shared among members.
+// pool is a set of partitions that the share group assignor distributes among members.
 type pool struct {
 	*table
 	hash  func(at int32) uint32 // Java hash code of a partition in Kafka's sets
@@ -87,7 +89,7 @@ func newPool(t *table, hash func(at int32) uint32) *pool {
 	return &pool{table: t, hash: hash, held: make([][]int32, len(t.members))}
 }
 
-// hold adds a member's previously assigned partitions of one topic.
+// hold records that member m was previously assigned the given partitions of one topic.
 func (p *pool) hold(m, topic int32, partitions []entry) {
 	row := p.row(topic)
 	for _, e := range partitions {
@@ -132,8 +134,8 @@ func (p *pool) share(members, partitions []int32) {
 	p.fill(parts, sharing)
 }
 
-// cut revokes partitions from members that are over quota, and removes members from partitions that have too many.
-// quotas holds each member's quota, and perPartition is the number of members allowed per partition.
+// cut revokes partitions from members that are over quota, and removes members from partitions that have too many
+// members. quotas holds each member's quota, and perPartition is the number of members allowed per partition.
 func (p *pool) cut(quotas []int, perPartition int) {
 	for m, held := range p.held {
 		if len(held) > quotas[m] {

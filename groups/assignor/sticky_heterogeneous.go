@@ -6,15 +6,16 @@ import (
 	"slices"
 )
 
-// errNoConvergence is returned where Kafka's balancing loop would never terminate.
+// errNoConvergence is returned for inputs on which Kafka's balancing loop would never terminate.
 var errNoConvergence = errors.New("balancing does not converge")
 
-// maxStickyRounds bounds the balancing loops. It is more than a converging run needs.
+// maxStickyRounds limits the iterations of the sticky assignor's balancing loops. It exceeds what any converging run
+// needs.
 const maxStickyRounds = 1000
 
-// stickyHeterogeneous handles members with different subscriptions (GeneralAssignmentBuilder). It assigns each free
-// partition to the least loaded subscriber, and then moves individual partitions for as long as that evens out the
-// load. It keeps the moves only if they improve the balance score.
+// stickyHeterogeneous computes the sticky assignment for members with different subscriptions
+// (GeneralAssignmentBuilder). It assigns each free partition to the least loaded subscriber, and then moves individual
+// partitions for as long as that evens out the load. It keeps the moves only if they improve the balance score.
 func (a *Assignor) stickyHeterogeneous() error {
 	revokes := a.table.revokeRackMismatches()
 	s := newStickyBalancer(&a.table)
@@ -119,8 +120,8 @@ func (s *stickyBalancer) give(at, to int32) {
 	s.changes++
 }
 
-// revokes reports whether any member was previously assigned partitions of a topic that it no longer subscribes to, but
-// that other members still do.
+// revokes reports whether any member was previously assigned partitions of a topic that it has unsubscribed from but
+// that other members still subscribe to.
 func (s *stickyBalancer) revokes() bool {
 	return slices.ContainsFunc(s.members, func(m member) bool {
 		for i := range m.had {

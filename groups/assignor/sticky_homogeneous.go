@@ -52,7 +52,7 @@ func (d *dealer) cut() {
 	}
 }
 
-// part returns how many partitions member m keeps out of the number that it currently holds. If m may take more
+// part returns how many partitions member m keeps, given that it currently holds held partitions. If m may take more
 // partitions, part adds m to d.below (under the minimum quota) or d.exactly (at the minimum quota).
 func (d *dealer) part(m int32, held int) int {
 	switch {

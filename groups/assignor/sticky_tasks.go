@@ -43,7 +43,7 @@ type process struct {
 	tasks   map[int32]bool
 }
 
-// quota is the number of tasks allowed for each member that still has capacity.
+// quota tracks how many tasks may be assigned to each member that still has capacity.
 type quota struct{ tasks, members, each int }
 
 func newQuota(tasks, members int) quota {
@@ -84,7 +84,7 @@ func newWorkload(t *table, replicas int) *workload {
 	return w
 }
 
-// groupByProcess groups the members by process, in the iteration order of Kafka's maps.
+// groupByProcess groups the members by their Kafka Streams process, in the iteration order of Kafka's hash maps.
 func (w *workload) groupByProcess() {
 	var ids []string
 	members := map[string][]int32{}
@@ -213,8 +213,9 @@ func (w *workload) byLoad() *queue {
 	return newQueue(upTo(len(w.processes)), func(x, y int32) bool { return w.load(x) < w.load(y) })
 }
 
-// leastOf returns the least loaded of the given members, or noMember. A later member is preferred only if both the
-// member and its process have a lower load. If task is not nil, processes that already have that task are skipped.
+// leastOf returns the least loaded of the given members, or noMember if none qualifies. A member later in the list is
+// preferred only if both the member and its process have a lower load. If task is not nil, processes that already have
+// that task are skipped.
 func (w *workload) leastOf(members []int32, task *int32) int32 {
 	least := int32(noMember)
 	for _, m := range members {

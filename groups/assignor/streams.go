@@ -7,8 +7,8 @@ import (
 )
 
 // assignTasks assigns the tasks of a streams group. Members also report their local task state to the coordinator, but
-// that is not in any record. If a stateful task moves, Kafka may prefer a member that has its state, so the result is
-// not exact.
+// no record contains that state. If a stateful task moves, Kafka may prefer a member that has the task's state, so the
+// result is then not exact.
 func (a *Assignor) assignTasks(g *groups.Group) (Assignment, error) {
 	topology, replicas := a.loadTasks(g), standbyReplicas(g)
 	t, n := &a.table, len(g.Members)
@@ -72,8 +72,8 @@ func assignedTasks(m *groups.Member) groups.Tasks {
 	return m.Streams.Assigned
 }
 
-// standbyReplicas returns the num.standby.replicas of the last assignment, or 0 for Kafka 4.1, which does not record
-// it.
+// standbyReplicas returns the num.standby.replicas value used for the group's last assignment. It returns 0 for Kafka
+// 4.1, which does not record the value.
 func standbyReplicas(g *groups.Group) int {
 	if g.Streams == nil {
 		return 0

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// noMember is the owner of an unassigned partition.
+// noMember is the sentinel member index that marks a partition as unassigned.
 const noMember = -1
 
 // table is the assignors' representation of a group. The partitions of all topics are numbered consecutively, and owner
@@ -85,7 +85,7 @@ func (s *subscription) has(topic int32) bool {
 	return ok
 }
 
-// row returns the part of t.owner that holds a topic's partitions.
+// row returns the part of t.owner that holds the owners of a topic's partitions.
 func (t *table) row(topic int32) []int32 {
 	x := &t.topics[topic]
 	return t.owner[x.first : x.first+x.partitions]

@@ -2,8 +2,8 @@ package assignor
 
 import "github.com/kraftside/kraftside/groups"
 
-// maxTasks is more tasks than any real application has. The limit is needed because a client can request any partition
-// count for a topic that does not exist yet.
+// maxTasks limits the number of tasks in a streams topology, and exceeds what any real application has. The limit is
+// needed because a client can request any partition count for a topic that does not exist yet.
 const maxTasks = 1 << 20
 
 // topology is a streams topology as the coordinator configures it against the existing topics (InternalTopicManager).
@@ -97,8 +97,8 @@ func (a *Assignor) repartitionTopics(parts []groups.Subtopology) (wanted map[str
 	}
 }
 
-// sinks resolves the partition counts of the repartition sinks whose inputs are known. It returns the number of sinks
-// that remain unresolved and the number that it resolved.
+// sinks computes the partition counts of the repartition sink topics whose input partition counts are known. It returns
+// how many sinks remain unresolved and how many it resolved.
 func (a *Assignor) sinks(parts []groups.Subtopology, wanted map[string]int32) (left, found int) {
 	for i := range parts {
 		for _, sink := range parts[i].RepartitionSinks {

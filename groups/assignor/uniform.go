@@ -37,7 +37,7 @@ func (a *Assignor) hashMembers(insertionOrder func(hash uint32) uint64) {
 	}
 }
 
-// hold restores each member's previous partitions, for the topics for which allowed returns true.
+// hold gives each member its previously assigned partitions, but only of the topics for which allowed returns true.
 func (t *table) hold(allowed func(m member, topic int32) bool) {
 	t.clear()
 	for i := range t.members {
@@ -57,11 +57,13 @@ func (t *table) hold(allowed func(m member, topic int32) bool) {
 	}
 }
 
-// inside reports whether partition is in range for the topic. Partition numbers from the log may be invalid.
+// inside reports whether partition is a valid index into row, which has one element per partition of a topic. Partition
+// numbers from the log may be invalid.
 func inside(row []int32, partition int32) bool { return uint32(partition) < uint32(len(row)) }
 
-// uniformHomogeneous handles members with identical subscriptions (UniformHomogeneousAssignmentBuilder). Members over
-// quota keep their first partitions, and the freed partitions go to the other members.
+// uniformHomogeneous computes the uniform assignment for members with identical subscriptions
+// (UniformHomogeneousAssignmentBuilder). Members that are over quota keep their first partitions, and the freed
+// partitions go to the other members.
 func (a *Assignor) uniformHomogeneous() error {
 	t := &a.table
 	free := a.unowned()

@@ -8,9 +8,10 @@ import (
 // maxRounds limits the passes that the heterogeneous uniform assignor makes over the topics when balancing.
 const maxRounds = 16
 
-// uniformHeterogeneous handles members with different subscriptions (UniformHeterogeneousAssignmentBuilder). It assigns
-// free partitions to the least loaded members. It then takes partitions from the most loaded members until each topic's
-// subscribers are within one partition of each other, or nothing can be moved.
+// uniformHeterogeneous computes the uniform assignment for members with different subscriptions
+// (UniformHeterogeneousAssignmentBuilder). It assigns free partitions to the least loaded members. It then takes
+// partitions from the most loaded members until each topic's subscribers are within one partition of each other, or
+// nothing can be moved.
 func (a *Assignor) uniformHeterogeneous() {
 	t := &a.table
 	b := balancer{table: t, subscribers: t.subscribers(), last: make([]int32, len(t.members))}
@@ -108,8 +109,8 @@ func (b *balancer) move(topic int32) (moved bool) {
 	return moved
 }
 
-// takeFromMost takes the next partition to move from the most loaded members. It returns noMember if no member has a
-// partition to spare.
+// takeFromMost removes the next partition to move from one of the most loaded members, and returns that partition. It
+// returns noMember if no member has a partition to spare.
 func (b *balancer) takeFromMost() int32 {
 	for !b.even() {
 		from := b.most()

@@ -9,7 +9,8 @@ import (
 // End indicates whether an Entry is a transaction marker and, if so, whether it commits or aborts.
 type End int8
 
-// NoEnd is an ordinary record. Commit and Abort are transaction markers.
+// These are the possible values of End. NoEnd denotes an ordinary record, and Commit and Abort denote transaction
+// markers.
 const (
 	NoEnd End = iota
 	Commit
@@ -23,7 +24,7 @@ type Entry struct {
 	End End
 }
 
-// Batch is one record batch of a partition. Its entries can be read only once, with Read.
+// Batch is one record batch of a __consumer_offsets partition. Its entries can be read only once, with Read.
 type Batch struct {
 	Partition int32
 	// Epoch is the leader epoch of the batch.

@@ -27,8 +27,8 @@ type replay struct {
 	newest   int64 // latest record timestamp, in Unix milliseconds
 }
 
-// run replays the groups before the metadata, because the pipeline keeps a topic's earlier states only if a group is
-// known to subscribe to it. unread holds the errors that did not stop the replay.
+// run replays both logs. It replays the groups before the metadata, because the pipeline keeps a topic's earlier states
+// only if a group is known to subscribe to the topic. unread holds the errors that did not stop the replay.
 func (r *replay) run(ctx context.Context, f *found) (unread []error, err error) {
 	if len(f.offsets) > 0 {
 		var paths []string
@@ -100,8 +100,9 @@ func flatten(err error) (all []error) {
 	return all
 }
 
-// classifyErrors sorts the errors from reading the logs. A log that ends in a partial batch, because it was copied or
-// read while Kafka was writing, only produces a note. All other errors get an exit code and are joined into damage.
+// classifyErrors separates the errors from reading the logs into notes and real failures. A log that ends in a partial
+// batch, because it was copied or read while Kafka was writing, produces only a note. All other errors get an exit code
+// and are joined into the damage result.
 func classifyErrors(unread []error) (notes []string, damage error) {
 	for _, err := range unread {
 		var where *logdir.CorruptError

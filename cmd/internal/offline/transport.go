@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// inProcess is a transport that hands requests to a handler.
+// inProcess is an http.RoundTripper that passes requests directly to a handler in the same process.
 type inProcess struct{ handler http.Handler }
 
 // RoundTrip implements http.RoundTripper.

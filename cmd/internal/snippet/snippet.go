@@ -8,10 +8,10 @@ import (
 	"github.com/kraftside/kraftside/charts"
 )
 
-// Release is an installation of the chart.
+// Release identifies a Helm release of the kraftside chart.
 type Release struct{ Name, Namespace string }
 
-// Snippet is configuration for the operator or chart that manages the broker pods.
+// Snippet is a configuration fragment that adds the sidecar, for the operator or chart that manages the broker pods.
 type Snippet struct {
 	// Text is YAML values, an overlay or a patch. Its leading comment says which.
 	Text string `json:"snippet"`

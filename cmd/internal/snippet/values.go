@@ -8,8 +8,8 @@ import (
 	"github.com/kraftside/kraftside/internal/nearest"
 )
 
-// mergeValues merges values into over, which holds the chart's defaults. Every key must exist in the defaults, except
-// inside maps that are empty by default.
+// mergeValues merges values into the map named over, which holds the chart's defaults. Every key must exist in the
+// defaults, except inside maps that are empty by default.
 func mergeValues(over, values map[string]any, path string) error {
 	for key, value := range values {
 		was, known := over[key]

@@ -50,7 +50,8 @@ var (
 	wrongKind    = regexp.MustCompile(`cannot unmarshal .* into (\S+)$`)
 )
 
-// withoutGoTypes rewords a YAML decoding error in terms of the file. The decoder reports these errors only as text.
+// withoutGoTypes rewords a YAML decoding error so that it refers to the file's contents rather than to Go types. It
+// works on the message because the decoder reports these errors only as text.
 func withoutGoTypes(message string) string {
 	m := wrongKind.FindStringSubmatch(message)
 	if m == nil {

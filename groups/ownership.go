@@ -27,11 +27,11 @@ type ownedPartition struct {
 	partition int32
 }
 
-// reown updates the ownership index when a member changes from old to n.
+// reown updates the partition ownership index when a member's state changes from old to n.
 //
 // A rebalance rewrites every member's assignment but moves few partitions. As long as no partition has two owners, a
-// retained partition cannot cause an anomaly, so only the difference is processed. The result is the same as disown
-// followed by own; see TestDifferenceIsWhole.
+// retained partition cannot cause an anomaly, so only the difference is processed. The result is the same as calling
+// disown and then own; see TestDifferenceIsWhole.
 func (s *Shard) reown(g *group, old, n *Member) {
 	if len(g.modern.owned.more) > 0 {
 		s.disown(g.modern, old)
@@ -79,7 +79,7 @@ func difference(a, b []TopicPartitions, visit func(ownedPartition)) {
 	}
 }
 
-// owns reports whether p is assigned to the member or pending revocation.
+// owns reports whether partition p is in the member's assignment or among its partitions pending revocation.
 func (m *Member) owns(p ownedPartition) bool {
 	for _, list := range [...][]TopicPartitions{m.Assigned, m.PendingRevocation} {
 		i := sort.Search(len(list), func(i int) bool { return bytes.Compare(list[i].TopicID[:], p.topic[:]) >= 0 })

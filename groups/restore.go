@@ -104,8 +104,8 @@ func (s *Shard) ensure(id string, kind Type) (*group, error) {
 	return g, nil
 }
 
-// restoreRecord applies the row of a group record. It assumes that the group and member exist, even if their own rows
-// have not been restored yet.
+// restoreRecord applies a stored row that holds a group record. It treats the group and member as existing, even if
+// their own rows have not been restored yet.
 func (s *Shard) restoreRecord() error {
 	key, err := s.decoder.Key(s.cur.Key)
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 	RowShard
 )
 
-// Row is one row of a shard, identified by Kind, ProducerID and Key.
+// Row is one storage row of a shard's state, identified by Kind, ProducerID and Key.
 type Row struct {
 	Kind       RowKind
 	ProducerID int64 // -1 unless Kind is RowPending
@@ -93,10 +93,10 @@ func (s *Shard) putOwn(kind RowKind, key, value []byte) {
 	}})
 }
 
-// drop emits the deletion of a row.
+// drop emits an Effect that deletes a storage row.
 func (s *Shard) drop(kind RowKind, producerID int64, key []byte) {
 	s.out.Effects = append(s.out.Effects, Effect{Delete: true, Row: Row{Kind: kind, ProducerID: producerID, Key: key}})
 }
 
-// dropRecord emits the deletion of a RowRecord.
+// dropRecord emits an Effect that deletes the RowRecord row with the given key.
 func (s *Shard) dropRecord(key []byte) { s.drop(RowRecord, noProducer, key) }

@@ -49,7 +49,7 @@ func (s *Shard) release(g *group) {
 	}
 }
 
-// create turns an entry without a group into a new group of the given type.
+// create initializes g, an entry that holds no group yet, as a new group of the given type.
 func (s *Shard) create(g *group, kind Type) {
 	g.kind = kind
 	if kind != Classic {

@@ -71,7 +71,8 @@ func (s *Shard) streamsMember(id, member string, v *record.StreamsGroupMemberMet
 	s.store(g, n)
 }
 
-// setStreams applies change to a copy of m.Streams. It does nothing if m is not a streams member.
+// setStreams replaces m.Streams with a copy that the change function has modified. It does nothing if m is not a
+// streams group member.
 func (m *Member) setStreams(change func(*StreamsMember)) {
 	if m.Streams == nil {
 		return

@@ -20,14 +20,16 @@ type Takeovers struct {
 	First, Last int64
 }
 
-// TakeoverPause is the time without a takeover, in milliseconds, after which the count restarts.
+// TakeoverPause is the time, in milliseconds, after which an instance ID's takeover count is reset if no further
+// takeover occurs.
 const TakeoverPause = 5 * 60_000
 
-// ManyTakeovers is the number of takeovers of one instance ID that is too high to be explained by a restart, even if
-// the process fails to start at first.
+// ManyTakeovers is the threshold at which the takeovers of one instance ID can no longer be explained by a restart,
+// even if the process fails to start at first.
 const ManyTakeovers = 3
 
-// maxTakeovers limits the instance IDs tracked per group, because a rolling restart takes over every instance once.
+// maxTakeovers limits the number of instance IDs whose takeovers are tracked per group, because a rolling restart
+// causes one takeover of every instance ID.
 const maxTakeovers = 8
 
 // countTakeovers detects takeovers by comparing a classic group's static members with those in the group's previous

@@ -13,7 +13,7 @@ type topicGroups struct {
 	hashed int // number of non-classic groups, which use a metadata hash
 }
 
-// subscribe adds one reference to the group's subscription to a topic.
+// subscribe increments the reference count of the group's subscription to a topic.
 func (s *Shard) subscribe(g *group, topic string) {
 	if g.subscribed == nil {
 		g.subscribed = make(map[string]int32)
@@ -40,7 +40,7 @@ func (s *Shard) subscribe(g *group, topic string) {
 	}
 }
 
-// unsubscribe releases one reference added by subscribe.
+// unsubscribe decrements the reference count of the group's subscription to a topic.
 func (s *Shard) unsubscribe(g *group, topic string) {
 	g.subscribed[topic]--
 	if g.subscribed[topic] > 0 {

@@ -16,7 +16,7 @@ import (
 // transaction holds a producer's pending offsets.
 type transaction map[pendingKey]pendingOffset
 
-// pendingKey contains no strings, so that it is cheap to hash.
+// pendingKey identifies a pending offset within a transaction. It contains no strings, so that it is cheap to hash.
 type pendingKey struct {
 	group     *group
 	topic     unique.Handle[string]
@@ -82,8 +82,8 @@ func (s *Shard) EndTransaction(producerID int64, commit bool) Outcome {
 	return s.out
 }
 
-// An exactly-once producer ends ten transactions per second, so a few transaction maps are recycled. Large maps are
-// not, because clearing them would cost later transactions more than allocating new ones.
+// These constants limit the recycling of transaction maps. An exactly-once producer ends ten transactions per second,
+// so a few maps are reused. Large maps are not reused, because clearing them would cost more than allocating new ones.
 const (
 	spareTransactions = 16
 	smallTransaction  = 64 // in offsets

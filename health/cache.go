@@ -35,7 +35,7 @@ func (c *Cache) Of(m *image.MetadataImage, reported *brokerconfig.Told) *Health 
 	return c.health
 }
 
-// invalidate drops the cached counts that broker or configuration changes have made stale, and reports whether it
+// invalidate drops the cached counts that broker or configuration changes have made obsolete, and reports whether it
 // dropped any.
 func (c *Cache) invalidate(m *image.MetadataImage, reported *brokerconfig.Told) (forgot bool) {
 	if c.of == nil || c.reported != reported || c.of.Cluster() != m.Cluster() {
@@ -56,8 +56,8 @@ func (c *Cache) invalidate(m *image.MetadataImage, reported *brokerconfig.Told) 
 	return forgot
 }
 
-// sum adds up the partition problem counts of every block of topics in m, and replaces the cache's contents with the
-// counts of those blocks.
+// sum returns the partition problem counts for image m, added up over all topic blocks. It replaces the cache's
+// contents with the counts for those blocks.
 func (c *Cache) sum(m *image.MetadataImage, reported *brokerconfig.Told) *findings {
 	w, sum, counts := newWalk(m, reported), new(findings), make(map[image.TopicBlock]*findings, len(c.counts))
 	for block := range m.Topics().Blocks() {

@@ -66,7 +66,7 @@ type Upgrade struct {
 	HeldBackBy []Node
 }
 
-// Node is a broker or a controller.
+// Node identifies a broker or a controller.
 type Node struct {
 	ID         kafka.NodeID
 	Controller bool
@@ -87,7 +87,7 @@ func Of(m *image.MetadataImage, reported *brokerconfig.Told) *Health {
 	return newWalk(m, reported).through(m.Topics().All()).health(m)
 }
 
-// findings holds the partition problems of a set of topics.
+// findings holds the partition problems found in a set of topics.
 type findings struct {
 	partitions Health // only the partition fields are set
 	restarts   map[kafka.NodeID]*Restart
@@ -189,7 +189,7 @@ func (w *walk) recoveryCandidates(p *image.Partition) (ids []kafka.NodeID) {
 	return ids
 }
 
-// restart records the impact on the partition of losing one more broker.
+// restart records how partition p would be affected if one more of its brokers stopped.
 func (w *walk) restart(number int32, p *image.Partition) {
 	left := len(p.Isr) - 1
 	if left >= w.minISR || left < 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/rowvalue"
 )
 
-// Entry lists the changes in one image, which came from a record batch, a transaction or a snapshot.
+// Entry lists the changes that produced one metadata image. They come from a record batch, a transaction or a snapshot.
 type Entry struct {
 	// Log counts how many times the metadata log has been replaced, for example by reformatting the controllers. Each
 	// new log starts again at offset 0.
@@ -36,8 +36,8 @@ type Entry struct {
 // Has reports whether the entry covers the given metadata log offset.
 func (e *Entry) Has(offset kafka.Offset) bool { return offset >= e.From && offset <= e.Offset }
 
-// Place returns a position that orders entries even across replacements of the metadata log. For entries of the first
-// log, the position equals the offset.
+// Place returns the entry's sort position, which orders entries even if the metadata log was replaced between them. For
+// entries from the first metadata log, the position equals the offset.
 func (e *Entry) Place() kafka.Offset { return PlaceOf(e.Log, e.Offset) }
 
 // offsetBits is the number of low bits of a Place that hold the offset. The remaining bits hold the log number. 48 bits

@@ -19,7 +19,7 @@ type Limits struct {
 	All     int // total changes in all entries
 }
 
-// DefaultLimits keeps the memory use of a Log below 40 MB.
+// DefaultLimits holds the default retention limits, which keep a Log's memory use below 40 MB.
 var DefaultLimits = Limits{Entries: 10_000, Changes: 100, All: 100_000}
 
 // Log holds the most recent entries of the metadata change history.

@@ -11,11 +11,11 @@ import (
 )
 
 // Past is the recent history of the metadata log: the images in which a topic hash may have changed, and the records
-// that coordinators react to. Hashes and explanations are computed from it. It covers all topics, not only subscribed
-// ones, because a group's records may be read long after the metadata. Several components may share a Past, so that
-// each fact is stored once.
+// that coordinators react to. Topic hashes and rebalance explanations are computed from it. It covers all topics, not
+// only subscribed ones, because a group's records may be read long after the metadata. Several components may share a
+// Past, so that each fact is stored once.
 //
-// Returned values must not be modified and are valid until the next call to Follow.
+// Values returned by its methods must not be modified, and are valid until the next call to Follow.
 type Past struct {
 	options PastOptions
 	image   *image.MetadataImage // the newest image
@@ -45,7 +45,7 @@ type PastOptions struct {
 	Stored bool
 }
 
-// DefaultPast keeps the memory use of a Past below 50 MB in a large cluster.
+// DefaultPast holds the default options, which keep a Past's memory use below 50 MB in a large cluster.
 var DefaultPast = PastOptions{Images: 1024, Touches: 1 << 16}
 
 // topicRecords is the history of one topic name.
@@ -81,8 +81,8 @@ func (p *Past) restart(base *image.MetadataImage) {
 	p.rows.restart()
 }
 
-// Follow consumes the next image. Every component that shares the Past may call it; repeated calls for the same image
-// are ignored.
+// Follow adds the image that delta d produced to the history. Every component that shares the Past may call it;
+// repeated calls for the same image are ignored.
 func (p *Past) Follow(d *delta.Delta) {
 	if d.Image() == p.image {
 		return
@@ -182,8 +182,8 @@ func (p *Past) AsOf(time int64) *image.MetadataImage {
 // Clock returns the latest append time of any record, in Unix milliseconds.
 func (p *Past) Clock() int64 { return p.clock }
 
-// Complete returns the metadata offset from which the history of records that referred to topics (see Touch) is
-// complete. Earlier records may have been dropped.
+// Complete returns the metadata offset from which every Touch is retained. Earlier records that referred to topics may
+// have been dropped.
 func (p *Past) Complete() kafka.Offset { return p.complete }
 
 // Changes returns a counter of the topic and broker registration records consumed so far. While the counter stays the

@@ -31,7 +31,7 @@ func (p *Past) Restore(rows iter.Seq2[[]byte, []byte]) error {
 	return nil
 }
 
-// restoring is the state of a Restore in progress.
+// restoring holds the state of a Past.Restore call in progress.
 type restoring struct {
 	past   *Past
 	begun  bool

@@ -12,7 +12,8 @@ import (
 	"github.com/kraftside/kraftside/internal/rowvalue"
 )
 
-// These prefixes start the keys of a Past's storage rows. A change is keyed by the offset of its image.
+// These are the key prefixes of a Past's storage rows. The row for a change is keyed by the offset of the resulting
+// image.
 const (
 	baseRow   = 'b'
 	changeRow = 'c'
@@ -30,9 +31,9 @@ type pastBase struct {
 	Complete kafka.Offset `cbor:"Complete"`
 }
 
-// pastChange is the storage row for what one metadata delta added to the history. Images themselves are not stored. If
-// Point is set, the delta's image is retained, and applying the Undo records to that image reconstructs the previous
-// retained image.
+// pastChange is the storage row that holds what one metadata delta added to the history. Images themselves are not
+// stored. If Point is set, the delta's image is retained, and applying the Undo records to that image reconstructs the
+// previous retained image.
 type pastChange struct {
 	Epoch     kafka.Epoch   `cbor:"Epoch"`
 	Time      int64         `cbor:"Time"`
@@ -119,7 +120,8 @@ func (e *electionRow) UnmarshalCBOR(row []byte) error {
 	return rowvalue.DecodeList(row, (*plain)(e))
 }
 
-// pastRows tracks the rows of a Past that have yet to be yielded, and the yielded rows that must eventually be deleted.
+// pastRows tracks the storage rows of a Past that TakeRows has yet to yield, and the yielded rows that must eventually
+// be deleted.
 type pastRows struct {
 	wanted bool
 	fresh  bool     // all previously yielded rows are obsolete
@@ -193,7 +195,7 @@ func (w *pastRows) add(offset kafka.Offset, c *pastChange) {
 }
 
 // TakeRows yields the storage rows that changed since the last call. A nil value means that the row must be deleted. If
-// the all argument is also true, every row whose key starts with key must be deleted.
+// the all argument is also true, the key is a prefix, and every row with that prefix must be deleted.
 func (p *Past) TakeRows(yield func(key, value []byte, all bool)) {
 	w := &p.rows
 	if !w.wanted {
@@ -232,7 +234,7 @@ func dropRows(rows []kafka.Offset, before kafka.Offset, yield func(key, value []
 	return rows
 }
 
-// AllRows is like TakeRows, but first deletes the stored changes and then yields every row.
+// AllRows is like TakeRows, but first yields a deletion of all stored changes, and then yields every row.
 func (p *Past) AllRows(yield func(key, value []byte, all bool)) {
 	p.rows.restart()
 	if !p.rows.wanted {
@@ -250,7 +252,7 @@ func (p *Past) AllRows(yield func(key, value []byte, all bool)) {
 	p.TakeRows(yield)
 }
 
-// changesByImage maps image offsets to their rows.
+// changesByImage maps the offset of each metadata image to the storage row for its changes.
 type changesByImage map[kafka.Offset]*pastChange
 
 func (c changesByImage) of(at *image.Provenance) *pastChange {

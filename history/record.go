@@ -27,7 +27,7 @@ type Touch struct {
 	Effect    string // description of the effect; empty if there is nothing to report
 }
 
-// Source is a record that may have changed a topic's hash.
+// Source is a metadata record that may have changed a topic's hash.
 type Source struct {
 	Record
 	ID        kafka.TopicID
@@ -46,7 +46,7 @@ const (
 	removeTopic = "RemoveTopicRecord"
 )
 
-// RackMove is a registration that changed a broker's rack. A nil Before or After means no rack.
+// RackMove is a broker registration record that changed the broker's rack. A nil Before or After means no rack.
 type RackMove struct {
 	Record
 	Broker        kafka.NodeID

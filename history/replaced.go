@@ -37,7 +37,7 @@ func (l *Log) resume(m *image.MetadataImage) {
 	}
 }
 
-// isOld reports whether the delta contains nothing new because the log is being re-read.
+// isOld reports whether delta d only repeats known changes, which happens while the metadata log is being re-read.
 func (l *Log) isOld(d *delta.Delta) bool {
 	at := d.Image().Provenance().Offset
 	if at < 0 { // the log was reset

@@ -87,7 +87,7 @@ func (u *undoing) topic(was image.Topic) {
 	}
 }
 
-// sameNumbers reports whether two states of a topic have the same partition numbers.
+// sameNumbers reports whether two versions of a topic have the same partition numbers.
 func sameNumbers(a, b image.Topic) bool {
 	if a.NumPartitions() != b.NumPartitions() {
 		return false

@@ -2,7 +2,7 @@ package image
 
 import "iter"
 
-// TopicBlock is a group of up to 256 topics. Images share unchanged blocks, and shared blocks compare equal with ==, so
+// TopicBlock is a set of up to 256 topics. Images share unchanged blocks, and shared blocks compare equal with ==, so
 // callers can cache results per block.
 type TopicBlock struct {
 	node *vectorNode

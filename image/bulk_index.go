@@ -2,15 +2,15 @@ package image
 
 import "github.com/kraftside/kraftside/internal/kafka"
 
-// bulkIndex indexes topics while an image is built from scratch, as during a snapshot load. Inserting into a trie one
-// topic at a time causes scattered memory accesses, whereas a flat table needs only one. The tries are built from the
-// tables in bulk when the image is complete.
+// bulkIndex indexes topics while an image is built from scratch, as during a snapshot load. Each insertion into a trie
+// causes several scattered memory accesses, whereas an insertion into a flat table needs only one. The tries are built
+// from the tables in bulk when the image is complete.
 type bulkIndex struct {
 	byID, byName flatTable
 }
 
 // flatTable is a hash table with linear probing and a load factor of at most 0.5. Almost every lookup is a miss for a
-// new topic. A miss reads only tags, which is small enough to stay in the CPU cache.
+// new topic. A miss reads only the tags field, which is small enough to stay in the CPU cache.
 type flatTable struct {
 	entries []trieEntry // in insertion order
 	tags    []uint8     // per slot: 0 if free, otherwise some bits of the hash

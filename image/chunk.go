@@ -2,8 +2,8 @@ package image
 
 import "github.com/kraftside/kraftside/internal/kafka"
 
-// chunkRows is the range of partition numbers that one chunk covers: 0–255, 256–511 and so on. Changing a partition
-// copies its chunk.
+// chunkRows is the number of consecutive partition numbers that one chunk covers: 0–255, 256–511 and so on. Changing a
+// partition copies its chunk.
 const chunkRows = 256
 
 // chunk is the packed encoding of up to chunkRows consecutive partitions:
@@ -25,7 +25,7 @@ func (c chunk) row(i int, size int) string {
 	return string(c[at : at+size])
 }
 
-// wide returns the wide encoding that a rowWide row points to.
+// wide returns the variable-length (wide) partition encoding that a rowWide row points to.
 func (c chunk) wide(row string, size int) string {
 	return string(c[chunkHeader+c.rows()*size+wideOffset(row):])
 }

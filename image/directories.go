@@ -63,8 +63,8 @@ func (t *directoryTable) slot(broker kafka.NodeID, dir *kafka.UUID) dirSlot {
 	return noSlot
 }
 
-// hintedSlot is a fast path for slot that takes one comparison and no call, because a snapshot load performs three
-// million lookups. It may return noSlot for a directory that has a slot.
+// hintedSlot is a fast path for the slot method. It takes one comparison and no function call, which matters because a
+// snapshot load performs three million lookups. It may return noSlot for a directory that has a slot.
 func (t *directoryTable) hintedSlot(broker kafka.NodeID, dir *kafka.UUID) dirSlot {
 	if uint(broker) < uint(len(t.dense)) {
 		b := &t.dense[broker]

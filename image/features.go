@@ -13,7 +13,8 @@ const MetadataVersionFeature = "metadata.version"
 // The levels of the two features do not correspond.
 const ConfluentVersionFeature = "confluent.metadata.version"
 
-// These levels of metadata.version (Kafka's MetadataVersion) introduce a new record version or new behavior.
+// These are the levels of metadata.version (Kafka's MetadataVersion) that introduce a new record version or new
+// behavior.
 const (
 	mvControlledShutdown  = 7  // 3.3-IV3
 	mvZkMigration         = 8  // 3.4-IV0
@@ -22,7 +23,7 @@ const (
 	mvCordonedLogDirs     = 30 // 4.3-IV0
 )
 
-// elrFeature enables eligible leader replicas (KIP-966).
+// elrFeature is the name of the feature that enables eligible leader replicas (KIP-966).
 const elrFeature = "eligible.leader.replicas.version"
 
 // FeaturesImage holds the finalized feature levels. It is immutable once published.

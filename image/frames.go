@@ -13,12 +13,13 @@ import (
 // A frame is either declined or packed into exactly the bytes that record.Decoder and SetPartition would produce.
 // TestFramesAreDecodedPartitions checks this.
 
-// frameHead is the combined size in bytes of the frame version, record type, record version, partition and topic ID.
+// frameHead is the combined size, in bytes, of the leading fields of an encoded PartitionRecord: the frame version,
+// record type, record version, partition and topic ID.
 const frameHead = 3 + 4 + 16
 
-// Packer packs PartitionRecords for one builder. It may run on another goroutine, concurrently with that builder:
-// directory slots are never reassigned, so a stale directory table only makes it decline more records. A Packer itself
-// is not safe for concurrent use. The zero value declines every record.
+// Packer converts encoded PartitionRecords directly to packed rows for one builder. It may run on another goroutine,
+// concurrently with that builder: directory slots are never reassigned, so a stale directory table only makes the
+// Packer decline more records. A Packer itself is not safe for concurrent use. The zero value declines every record.
 type Packer struct {
 	dirs *directoryTable
 	rows []packed // rows of all runs
@@ -41,8 +42,8 @@ func (b *TopicsBuilder) ResetPacker(packer *Packer) {
 	packer.dirs, packer.rows = b.img.dirs, packer.rows[:0]
 }
 
-// Pack adds an encoded PartitionRecord to run, which must be empty or the run that k extended last. It returns false if
-// the record does not continue the run or is not a common case. It does not retain frame.
+// Pack adds an encoded PartitionRecord to run, which must be empty or be the run that k extended last. It returns false
+// if the record does not continue the run or is too unusual for this fast path. It does not retain frame.
 func (k *Packer) Pack(run *Run, frame []byte) bool {
 	if k.dirs == nil || len(frame) <= frameHead || frame[0] != 1 || frame[1] != byte(record.TypePartitionRecord) ||
 		frame[2] != 1 && frame[2] != 2 {
@@ -117,8 +118,8 @@ func (r *packed) packFields(b []byte, dirs *directoryTable) bool {
 	return validSubset(r.isr, r.count) && r.setLeader(nodeAt(rest, 2)) && r.slotBits() != noSlot
 }
 
-// packHealthy is a fast path of packFields for a partition with three replicas that are all in sync, in which every
-// field is at a fixed offset.
+// packHealthy is a fast path for packFields. It handles a partition with three replicas that are all in sync, whose
+// record has every field at a fixed offset.
 func (r *packed) packHealthy(b []byte, dirs *directoryTable) bool {
 	const replicas, isr, removing, adding, leader, directories, tags = 0, 13, 26, 27, 28, 40, 89
 	if len(b) != tags+1 || b[replicas] != 4 || b[isr] != 4 || b[removing] != 1 || b[adding] != 1 ||

@@ -54,7 +54,7 @@ func (l *layout) size() int {
 	return n
 }
 
-// holds reports whether a row fits the layout.
+// holds reports whether row r can be encoded in this layout.
 func (l *layout) holds(r *packed) bool {
 	beyond := uint64(uint32(r.leaderEpoch))>>(8*l.leaderEpochBytes%64) | uint64(uint32(r.partitionEpoch))>>(8*l.partitionEpochBytes%64) |
 		uint64(uint32(r.replicaBits()))>>(8*l.idBytes%64) | uint64(r.slotBits())>>(2*l.dirBytes%64)

@@ -42,9 +42,9 @@ const (
 	turnBytes = 1 << 20
 )
 
-// Dir is a source that reads a broker's local replicas from disk, up to the high watermarks in the broker's checkpoint
-// file. It lags by about 5 s, but needs no connection or credentials. The high watermarks do not advance while the
-// broker is down.
+// Dir is a source that reads a broker's local __consumer_offsets replicas from disk, up to the high watermarks in the
+// broker's checkpoint file. It lags by about 5 s, but needs no connection or credentials. The high watermarks do not
+// advance while the broker is down.
 type Dir struct {
 	reader
 	config     DirConfig
@@ -54,7 +54,7 @@ type Dir struct {
 	notified   bool
 }
 
-// dirPartition is a followed partition and its directory.
+// dirPartition is a __consumer_offsets partition that a Dir reads, together with its directory.
 type dirPartition struct {
 	partition
 	dir      string
@@ -81,7 +81,8 @@ func NewDir(c DirConfig) *Dir {
 	return d
 }
 
-// Run reads until ctx is done or the sink fails. It must be called at most once.
+// Run reads the partitions and delivers their batches to sink, until ctx is done or the sink fails. It must be called
+// at most once.
 func (d *Dir) Run(ctx context.Context, sink Sink) error {
 	d.sink = sink
 	defer func() {
@@ -168,7 +169,7 @@ func (d *Dir) ensureStarted(p *dirPartition) error {
 	return d.begin(&p.partition, p.end)
 }
 
-// open creates the partition's follower, looking up the log start offset if necessary.
+// open creates the reader that tails the partition's log files, and looks up the log start offset if necessary.
 func (d *Dir) open(p *dirPartition) error {
 	if p.follower != nil {
 		return nil
@@ -260,7 +261,7 @@ type logDir struct {
 	dirs   map[int32]string // partition directories of the offsets topic
 }
 
-// scan refreshes the set of partitions and their high watermarks.
+// scan rescans the log directories to refresh the set of partitions and their high watermarks.
 func (d *Dir) scan() error {
 	var failed error
 	seen := make(map[int32]bool)
@@ -377,7 +378,7 @@ func (d *Dir) assign(scanErr error) error {
 // errWrongDir means that a log directory belongs to another cluster.
 var errWrongDir = errors.New("wrong log directory")
 
-// problemOfDir converts a directory error to a Problem with operator advice.
+// problemOfDir converts a log directory error to a Problem that includes advice for the operator.
 func problemOfDir(err error) *Problem {
 	p := &Problem{Kind: Unreadable, Node: kafka.NoNode, Err: err, Advice: "check the path, the disk and the mount"}
 	switch {

@@ -18,7 +18,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// NoPartition is the partition number of a segment file that is not in a partition directory.
+// NoPartition is the partition number reported for a segment file that is not in a partition directory.
 const NoPartition int32 = -1
 
 // ReadFiles delivers the contents of paths to sink. Each path is a segment file, a partition directory
@@ -58,7 +58,7 @@ func ReadFiles(ctx context.Context, paths []string, sink Sink) error {
 	return unread
 }
 
-// offlineLog is a partition directory or a single segment file.
+// offlineLog is a log that ReadFiles reads: a partition directory or a single segment file.
 type offlineLog struct {
 	partition int32
 	path      string
@@ -112,7 +112,7 @@ func partitionOf(dir string) int32 {
 	return int32(n)
 }
 
-// files reads offline logs one at a time.
+// files is the reader that ReadFiles uses to read logs from disk, one log at a time.
 type files struct{ reader }
 
 // read reads one log to its end. readErr is an error from reading the log, and err is an error from the sink or the

@@ -69,7 +69,7 @@ type Kafka struct {
 	refresh   chan struct{}
 }
 
-// kafkaPartition is a followed partition and its leader.
+// kafkaPartition is a __consumer_offsets partition that a Kafka source reads, together with its leader.
 type kafkaPartition struct {
 	partition
 	leader      kafka.NodeID
@@ -116,7 +116,8 @@ func (k *Kafka) Refresh() {
 	}
 }
 
-// Run reads until ctx is done or the sink fails. It must be called at most once.
+// Run fetches the partitions and delivers their batches to sink, until ctx is done or the sink fails. It must be called
+// at most once.
 func (k *Kafka) Run(ctx context.Context, sink Sink) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer k.drain()
@@ -186,7 +187,7 @@ func (k *Kafka) sortedBrokers() []*broker {
 	return slices.SortedFunc(maps.Values(k.brokers), func(a, b *broker) int { return cmp.Compare(a.id, b.id) })
 }
 
-// sendTo sends a broker its next request if one is due, and returns the time at which to check again.
+// sendTo sends the next request to broker b if one is due, and returns the time at which to check again.
 func (k *Kafka) sendTo(ctx context.Context, b *broker, now time.Time) (due time.Time) {
 	due = now.Add(time.Hour)
 	var ready []*kafkaPartition
@@ -247,8 +248,8 @@ func (k *Kafka) finishRequest(b *broker, resp kmsg.ThrottleResponse, err error, 
 	return nil
 }
 
-// leads reports whether partition p is still followed and broker b is still its leader. If not, b's response for p is
-// obsolete.
+// leads reports whether the source still reads partition p and broker b is still its leader. If not, b's response for p
+// is obsolete.
 func (k *Kafka) leads(b *broker, p *kafkaPartition) bool {
 	return k.partitions[p.id] == p && p.leader == b.id
 }

@@ -80,11 +80,12 @@ func (k *Kafka) startAt(p *kafkaPartition, b *broker, rp *kmsg.ListOffsetsRespon
 	return nil
 }
 
-// fetch sends a Fetch request for the given partitions, or returns the time at which the rate limit allows one. due is
-// when the broker's next other request is due, and caps the long-poll wait.
+// fetch sends a Fetch request for the given partitions, or returns the time at which the rate limit will allow the
+// request. The due argument is the time of the broker's next non-Fetch request, and caps the long-poll wait.
 //
 // Partition order matters. Kafka fills a response in request order up to the size limit, and only the first partition
-// may exceed it (KIP-74). With a fixed order, the last partitions would starve while the first ones are loading.
+// may exceed that limit (KIP-74). With a fixed order, the last partitions would starve while the first ones are
+// loading.
 func (k *Kafka) fetch(ctx context.Context, b *broker, ready []*kafkaPartition, due, now time.Time) time.Time {
 	if k.budget.free.After(now) {
 		// The rate limit is exhausted. Caught-up partitions are still fetched, because they have little to read and
@@ -235,8 +236,8 @@ func (k *Kafka) handlePartition(p *kafkaPartition, b *broker, rp *kmsg.FetchResp
 	return k.settle(&p.partition, end)
 }
 
-// deliverBatches delivers the batches in rest that are below the high watermark. The response may end with a partial
-// batch.
+// deliverBatches passes the record batches in rest that are below the high watermark, end, to the sink. rest comes from
+// a Fetch response and may end with a partial batch.
 func (k *Kafka) deliverBatches(p *kafkaPartition, rest []byte, end kafka.Offset) error {
 	for len(rest) > 0 {
 		batch, after, err := recordbatch.Split(rest)

@@ -100,7 +100,8 @@ func (k *Kafka) handleMetadata(resp *kmsg.MetadataResponse, err error) error {
 	return k.assign(nil)
 }
 
-// clearLeaders stops fetching all partitions, because their leaders' addresses now belong to another cluster.
+// clearLeaders stops fetching from every partition leader. It is called when the leaders' addresses turn out to belong
+// to another cluster.
 func (k *Kafka) clearLeaders(problem Problem) error {
 	for _, p := range k.partitions {
 		own := problem
@@ -196,7 +197,8 @@ func (k *Kafka) assignPartitions(topic *kmsg.MetadataResponseTopic) error {
 	return nil
 }
 
-// retryLeaderless schedules an earlier refresh, with backoff, while any followed partition has no leader.
+// retryLeaderless schedules an earlier metadata refresh, with backoff, if leaderless is true, meaning that a partition
+// being read has no leader.
 func (m *metadata) retryLeaderless(leaderless bool, jitter func() float64) {
 	if !leaderless {
 		m.leaderless = 0
@@ -255,7 +257,7 @@ func (k *Kafka) reportLeaderless(p *kafkaPartition) error {
 
 var errLeaderless = errors.New("the partition has no leader")
 
-// pruneBrokers removes idle brokers that lead no followed partition.
+// pruneBrokers removes idle brokers that do not lead any partition that the source reads.
 func (k *Kafka) pruneBrokers() {
 	leaders := make(map[kafka.NodeID]bool)
 	for _, p := range k.partitions {

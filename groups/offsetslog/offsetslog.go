@@ -23,7 +23,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Position is the point up to which a partition has been applied.
+// Position is the point in a partition's log up to which the sink has applied records.
 type Position struct {
 	// Offset is the next offset to read, or kafka.UnknownOffset if there is no position to resume from.
 	Offset kafka.Offset
@@ -35,11 +35,12 @@ type Position struct {
 	Age time.Duration
 }
 
-// Reason explains why reading of a partition starts at a given position. Its values are stable.
+// Reason explains why a source starts reading a partition at a given position. Its string values must not change.
 type Reason string
 
-// Resumed continues from the sink's position. All other reasons start over, in which case the sink must discard its
-// state for the partition.
+// These are the reasons for starting to read a partition. With Resumed, the source continues from the sink's position.
+// With any other reason, the source rereads the partition from the start, and the sink must discard its state for that
+// partition.
 const (
 	Resumed Reason = "resumed"
 	// Fresh means that there was no position to resume from.
@@ -55,7 +56,7 @@ const (
 	Recreated Reason = "recreated"
 )
 
-// Start describes where reading of a partition begins.
+// Start describes where and why a source begins reading a partition.
 type Start struct {
 	Partition int32
 	TopicID   kafka.TopicID // zero if unknown
@@ -66,7 +67,7 @@ type Start struct {
 // StartsOver reports whether the sink must discard its state for the partition.
 func (s *Start) StartsOver() bool { return s.Reason != Resumed }
 
-// Assignment is the set of partitions that a source follows.
+// Assignment is the set of __consumer_offsets partitions that a source reads.
 type Assignment struct {
 	// Known is true once the set has been determined. The set may be empty, because a cluster that has never had a
 	// group has no __consumer_offsets topic.

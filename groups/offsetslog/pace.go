@@ -15,8 +15,8 @@ const (
 	maxBackoff = 10 * time.Second
 )
 
-// budget is a byte rate limiter. Reads from caught-up partitions count against it but are never delayed; only
-// partitions that are catching up wait.
+// budget is a byte rate limiter. Reads from caught-up partitions count against the budget but are never delayed. Only
+// partitions that are catching up have to wait.
 type budget struct {
 	perSecond float64   // <= 0 means no limit
 	free      time.Time // when the bytes read so far are within the limit again
@@ -40,8 +40,8 @@ func (b *budget) spend(bytes int, now time.Time) {
 	b.free = b.free.Add(time.Duration(float64(bytes) / b.perSecond * float64(time.Second)))
 }
 
-// most returns the given fetch size, capped at one second's worth of the byte budget. Otherwise the first responses of
-// a slow load could contain the entire log.
+// most returns the given fetch size, capped at one second's worth of the byte budget. Without the cap, the first
+// responses of a rate-limited load could contain the entire log.
 func (b *budget) most(bytes int32) int32 {
 	if b.perSecond <= 0 {
 		return bytes
@@ -54,8 +54,8 @@ func backoff(failures int, jitter func() float64) time.Duration {
 	return pause.Backoff(failures, minBackoff, maxBackoff, jitter)
 }
 
-// restartPause returns the delay before the nth restart within restartWindow, so that a log that keeps forcing restarts
-// is not reread at full speed.
+// restartPause returns the delay before a partition is reread for the nth time within restartWindow, so that a log that
+// keeps forcing restarts is not reread at full speed.
 func restartPause(n int) time.Duration {
 	if n <= 1 {
 		return 0
@@ -63,5 +63,6 @@ func restartPause(n int) time.Duration {
 	return min(10*time.Minute, time.Second<<min(n, 20))
 }
 
-// restartWindow is the time without a restart after which a partition's restart count is reset.
+// restartWindow is how long a partition must be read without restarting from the beginning before its restart count is
+// reset.
 const restartWindow = time.Hour

@@ -42,8 +42,9 @@ type reader struct {
 	batch           Batch
 }
 
-// follow gets a partition's resume position from the sink. The position is used only if the log can still contain
-// everything after it: the topic ID must match, and the position must be recent enough that no tombstones have expired.
+// follow returns the state for a partition that the source is about to read, with the resume position from the sink.
+// That position is used only if the log can still contain everything after it: the topic ID must match, and the
+// position must be recent enough that no tombstones have expired.
 func (r *reader) follow(id int32, topic kafka.TopicID) *partition {
 	at := r.sink.Resume(id)
 	p := &partition{
@@ -90,7 +91,8 @@ func (p *partition) startOver(reason Reason) {
 	p.notBefore = now.Add(restartPause(p.restarts))
 }
 
-// startsAt completes a pending restart, given the log start offset.
+// startsAt sets the log start offset from which a partition is reread, which completes the restart that startOver
+// scheduled.
 func (p *partition) startsAt(offset kafka.Offset) {
 	if p.reason == Diverged && p.next < offset {
 		p.reason = LogStartPassed // that is why the position was out of range
@@ -146,7 +148,7 @@ func (r *reader) report(p *partition) error {
 	return r.sink.Progress(p.at)
 }
 
-// fail records a problem and backs off before the next attempt.
+// fail records a problem with the partition and schedules the next attempt with backoff.
 func (p *partition) fail(problem *Problem, jitter func() float64) {
 	p.failures++
 	p.at.Problem = problem.after(p.at.Problem)

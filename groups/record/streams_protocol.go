@@ -27,7 +27,7 @@ type StreamsAssignment struct {
 // StreamsTask identifies a Kafka Streams task.
 type StreamsTask struct{ Subtopology, Partition int32 }
 
-// NoRebalance is the NextRebalance of a thread with no scheduled rebalance.
+// NoRebalance is the value of NextRebalance for a Kafka Streams thread that has no scheduled rebalance.
 const NoRebalance = 1<<63 - 1
 
 // These are versions of the Kafka Streams assignment protocol. Kafka Streams has used version 7 since Kafka 2.6, and
@@ -38,7 +38,7 @@ const (
 	highestStreamsVersion = 11
 )
 
-// ParseStreamsSubscription decodes the user data of a subscription.
+// ParseStreamsSubscription decodes the user data in a Kafka Streams thread's subscription.
 func ParseStreamsSubscription(b []byte) (*StreamsSubscription, error) {
 	r := wire.NewReader(b)
 	s := &StreamsSubscription{Version: streamsVersion(&r), LatestVersion: r.Int32()}
@@ -49,8 +49,8 @@ func ParseStreamsSubscription(b []byte) (*StreamsSubscription, error) {
 	return s, nil
 }
 
-// ParseStreamsAssignment decodes the user data of an assignment. It skips the partition ownership data that is used for
-// interactive queries.
+// ParseStreamsAssignment decodes the user data in a Kafka Streams thread's assignment. It skips the partition ownership
+// data that is used for interactive queries.
 func ParseStreamsAssignment(b []byte) (*StreamsAssignment, error) {
 	r, a := wire.NewReader(b), new(StreamsAssignment)
 	version := streamsVersion(&r)

@@ -11,8 +11,8 @@ import (
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
-// detector checks invariant 2 in tests. It retains some published images and periodically verifies that they have not
-// changed.
+// detector checks in tests that published images are immutable (invariant 2). It retains some published images and
+// periodically verifies that they have not changed.
 type detector struct {
 	published int
 	held      []heldImage

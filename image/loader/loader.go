@@ -229,10 +229,10 @@ func (d *decoded) replayError(err error) *ReplayError {
 	return e
 }
 
-// skipOrFail returns e, or reports the record as skipped and returns nil if the policy allows that. A misplaced
-// transaction record is never skipped, because it would be unclear whether the following records belong to a
-// transaction. Confluent Server's proprietary record types are always skipped: no kraftside version will support them,
-// so the loader would otherwise stop permanently.
+// skipOrFail returns e unless the loader's policy allows the record to be skipped, in which case it reports the skipped
+// record and returns nil. A misplaced transaction record is never skipped, because it would be unclear whether the
+// following records belong to a transaction. Confluent Server's proprietary record types are always skipped: no
+// kraftside version will support them, so the loader would otherwise stop permanently.
 func (l *Loader) skipOrFail(e *ReplayError) error {
 	unknownType := errors.Is(e, record.ErrUnknownType)
 	e.Foreign = l.confluent && unknownType

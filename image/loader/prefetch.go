@@ -8,9 +8,9 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// Decoding a snapshot takes about as long as replaying it, so a separate goroutine decodes ahead of the replay. The two
-// goroutines exchange slabs of records. Slabs are large enough to amortize the handoff, and numerous enough that a
-// brief stall on one side does not block the other.
+// These constants size the slabs of records that the decoding goroutine passes to the replaying goroutine. Decoding a
+// snapshot takes about as long as replaying it, so a separate goroutine decodes ahead of the replay. Slabs are large
+// enough to amortize the handoff, and numerous enough that a brief stall on one side does not block the other.
 const (
 	slabSteps   = 512
 	slabRecords = 4096
@@ -27,7 +27,8 @@ type slab struct {
 	err     error // error that followed the records; io.EOF at the end of the snapshot
 }
 
-// step is either one decoded record or a run of partitions. For a run, decoded holds the position of the first record.
+// step is one item in a slab: either a decoded record or a run of packed partitions. For a run, the decoded field holds
+// the position of the first record.
 type step struct {
 	decoded
 	run image.Run
@@ -123,7 +124,8 @@ func (a *prefetcher) acquire() bool {
 	return true
 }
 
-// send passes the current slab to the replaying goroutine. err is the error that follows its records, if any.
+// send passes the current slab to the replaying goroutine. err is the error, if any, that occurred after the slab's
+// last record.
 func (a *prefetcher) send(err error) {
 	s := a.filling
 	s.err, a.filling = err, nil

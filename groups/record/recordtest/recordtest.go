@@ -23,7 +23,7 @@ import (
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
-// New maps each record type to a constructor for its empty key and value.
+// New maps each record type to a function that returns an empty key and value of that type.
 var New = map[record.Type]func() (record.Key, record.Value){
 	0: func() (record.Key, record.Value) {
 		return &record.LegacyOffsetCommitKey{}, &record.LegacyOffsetCommitValue{}

@@ -68,7 +68,7 @@ func (o *openChunk) read(i int, dirs *directoryTable, p *Partition) bool {
 }
 
 // set stores p as row i. If isPacked is true, r is the packed form of p. A partition that does not fit the layout uses
-// the wide encoding, so that a rare case does not enlarge the other 255 rows.
+// the wide encoding, so that one unusual partition does not enlarge the other 255 rows.
 func (o *openChunk) set(i int, p *Partition, r *packed, isPacked bool) {
 	for o.n <= i { // a snapshot may list a topic's partitions in any order
 		o.rows = o.layout.appendMarker(o.rows, rowAbsent, 0)
@@ -118,7 +118,7 @@ func (o *openChunk) onlyMarkers() bool {
 	return true
 }
 
-// repack re-encodes every row from the given previous layout after the chunk's layout has been widened.
+// repack re-encodes every row after the chunk's layout has been widened. The from argument is the previous layout.
 func (o *openChunk) repack(from *layout) {
 	size := from.size()
 	o.spare = append(o.spare[:0], o.rows...)
@@ -153,7 +153,7 @@ func (o *openChunk) compact(dirs *directoryTable) {
 	}
 }
 
-// rebuild re-encodes the chunk with a new layout that has the replica count of first.
+// rebuild re-encodes the chunk with a new layout whose replica count is taken from the row first.
 func (o *openChunk) rebuild(first *packed, dirs *directoryTable) {
 	var fresh openChunk
 	fresh.reset()

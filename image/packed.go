@@ -4,8 +4,8 @@ import "github.com/kraftside/kraftside/internal/kafka"
 
 // packed holds the fields of a partition's row, independent of their encoded widths.
 //
-// A row covers the state of almost every partition almost all the time: few replicas, no reassignment, and an ISR and
-// leader drawn from the replicas. The ISR and leader are therefore stored as indexes into the replica list.
+// A row can represent the usual state of a partition: few replicas, no reassignment, and an ISR and leader drawn from
+// the replicas. The ISR and leader are therefore stored as indexes into the replica list.
 type packed struct {
 	replicas                    [maxPackedReplicas]kafka.NodeID // zero from index count onward
 	slots                       [maxPackedReplicas]dirSlot      // zero from index count onward
@@ -23,8 +23,8 @@ func (r *packed) replicaBits() kafka.NodeID {
 
 func (r *packed) slotBits() dirSlot { return r.slots[0] | r.slots[1] | r.slots[2] | r.slots[3] }
 
-// pack sets r from p. It returns false if p needs the wide encoding. If the only cause is a directory without a slot,
-// slotBits returns noSlot afterwards.
+// pack fills r from partition p. It returns false if p needs the wide encoding. If the only reason is a log directory
+// that has no slot, slotBits returns noSlot afterwards.
 func (r *packed) pack(p *Partition, dirs *directoryTable) bool {
 	*r = packed{leaderEpoch: int32(p.LeaderEpoch), partitionEpoch: p.PartitionEpoch, leader: uint8(p.LeaderRecoveryState) << 4}
 	if len(p.Replicas) > maxPackedReplicas || len(p.Directories) != len(p.Replicas) ||
@@ -58,8 +58,8 @@ func (r *packed) unpack(dirs *directoryTable, p *Partition) {
 	}
 }
 
-// position returns the first index of id in the replicas, or a value of at least count if id is not a replica. ISR
-// order is unpredictable, so the code is written to compile without branches.
+// position returns the first index of id in the replica list, or a value of at least r.count if id is not a replica.
+// ISR order is unpredictable, so the code is written to compile without branches.
 func (r *packed) position(id kafka.NodeID) uint {
 	at := uint(maxPackedReplicas)
 	if r.replicas[3] == id {

@@ -12,7 +12,7 @@ import (
 // a config entry. Keys sort by kind. A store keeps one record per key, so a change rewrites only one row.
 type PartKey string
 
-// These constants identify the type of a part, and are stored in the first byte of a PartKey.
+// These constants identify the kind of non-topic metadata item (part), and are stored in the first byte of a PartKey.
 const (
 	featurePart    = 'f'
 	brokerPart     = 'b'
@@ -25,8 +25,9 @@ const (
 	tokenPart      = 't'
 )
 
-// PartOf returns the key of the part that m creates, changes or removes. Parts correspond to the records that Write
-// emits. It returns false for topic records and for records that do not affect the image.
+// PartOf returns the key of the non-topic metadata item (part) that record m creates, changes or removes. Parts
+// correspond to the records that Write emits. It returns false for topic records and for records that do not affect the
+// image.
 func PartOf(m record.Message) (PartKey, bool) {
 	switch r := m.(type) {
 	case *record.FeatureLevelRecord:

@@ -55,7 +55,8 @@ func (r *packed) change(isr []kafka.NodeID, leader kafka.NodeID, elected bool) b
 }
 
 // patch returns a writable copy of chunk c and installs it in the topic. Consecutive changes to one chunk reuse the
-// copy. The topic already references the bytes as a string, which is safe because no reader sees it before flush.
+// copy. The topic already references the mutable bytes as a string, which is safe because no reader sees the string
+// before flush is called.
 func (b *TopicsBuilder) patch(o ordinal, key uint32, c chunk) []byte {
 	if b.patched != nil && b.openOrd == o && b.openKey == key {
 		return b.patched

@@ -58,7 +58,7 @@ type BrokerDirectories struct {
 	Directories []kafka.UUID // at most 13
 }
 
-// Directories returns each broker's directory slots, which packed rows refer to.
+// Directories returns each broker's log directories in slot order. Packed rows refer to directories by slot.
 func (t *TopicsImage) Directories() (all []BrokerDirectories) {
 	for id, b := range t.dirs.dense {
 		if len(b.known) > 0 {
@@ -79,7 +79,7 @@ func (t *TopicsImage) Directories() (all []BrokerDirectories) {
 // SameDirectories reports whether t and u share the same directory table. It runs in constant time.
 func (t *TopicsImage) SameDirectories(u *TopicsImage) bool { return t.dirs == u.dirs }
 
-// LoadDirectories sets the directory slots. It must be called before LoadRows.
+// LoadDirectories restores the mapping from slots to log directories. It must be called before LoadRows.
 func (b *TopicsBuilder) LoadDirectories(all []BrokerDirectories) error {
 	for _, d := range all {
 		if d.Broker < 0 || len(d.Directories) > dirSlots {

@@ -2,8 +2,9 @@ package image
 
 import "github.com/kraftside/kraftside/internal/kafka"
 
-// An ISR, ELR or last known ELR is almost always an ordered subset of the partition's replicas. Four replicas have 65
-// ordered subsets, so a one-byte code represents both the members of the list and their order.
+// These constants give the limits of the one-byte codes for ordered subsets of a partition's replicas. An ISR, ELR or
+// last known ELR is almost always such a subset. Four replicas have 65 ordered subsets, so one byte represents both the
+// members of the list and their order.
 const (
 	maxPackedReplicas = 4
 	subsetCodes       = 65

@@ -30,8 +30,9 @@ type tree[T any] interface {
 
 type cowTree[T any] struct{ *btree.BTreeG[T] }
 
-// forkMu serializes copies, because Copy writes to the original tree to mark its nodes as shared. Predictions and the
-// loader can build on the same published image concurrently. Readers do not access that state and need no lock.
+// forkMu serializes table copies, because btree's Copy writes to the original tree to mark its nodes as shared.
+// Predictions and the loader can build on the same published image concurrently. Readers do not access that state and
+// need no lock.
 var forkMu sync.Mutex
 
 func (s cowTree[T]) fork() tree[T] {

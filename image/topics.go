@@ -42,7 +42,8 @@ type extraChunk struct {
 	rows chunk
 }
 
-// hashSeed is random per process, so that topic names cannot be crafted to collide.
+// hashSeed seeds the hashes that index topics. It is random per process, so that topic names cannot be crafted to
+// collide.
 var hashSeed = maphash.MakeSeed()
 
 func hashID(id kafka.TopicID) uint32 { return uint32(maphash.Bytes(hashSeed, id[:])) }
@@ -75,7 +76,8 @@ func (t *TopicsImage) ByName(name string) (Topic, bool) {
 	return t.topic(o), true
 }
 
-// At returns the topic for a ref from the builder that built this image. It returns false if the topic was removed.
+// At returns the topic that ref refers to. ref must come from the builder that built this image. At returns false if
+// the topic was removed.
 func (t *TopicsImage) At(ref TopicRef) (Topic, bool) {
 	topic := t.topic(ordinal(ref))
 	return topic, topic.row.data != ""

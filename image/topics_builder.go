@@ -57,7 +57,7 @@ func (b *TopicsBuilder) start(base *TopicsImage) {
 	}
 }
 
-// borrow returns b.open, taking it from the pool on first use.
+// borrow returns the builder's open chunk, b.open, and takes it from a pool on first use.
 func (b *TopicsBuilder) borrow() *openChunk {
 	if b.open == nil {
 		b.open = openChunks.Get().(*openChunk)
@@ -167,7 +167,7 @@ func (b *TopicsBuilder) Partition(ref TopicRef, number int32, p *Partition) bool
 	return c != "" && c.read(int(number)%chunkRows, b.img.dirs, p)
 }
 
-// SetPartition stores a copy of p.
+// SetPartition stores a copy of p as the topic's partition with the given number.
 func (b *TopicsBuilder) SetPartition(ref TopicRef, number int32, p *Partition) error {
 	if number < 0 || number >= MaxPartitions {
 		return fmt.Errorf("partition %d is out of range; expected 0 to %d", number, MaxPartitions-1)

@@ -17,8 +17,9 @@ type trieEntry struct {
 // child returns the index of the child that e belongs to, in a node at the given depth.
 func (e trieEntry) child(depth uint) uint32 { return e.hash >> (depth * trieBits) % trieFan }
 
-// trieNode is a leaf (children is nil) or an inner node (entries is nil). owner applies to whichever of the two is set.
-// Children are stored inline in the array, so a lookup takes one memory access per level.
+// trieNode is a leaf (children is nil) or an inner node (entries is nil). The owner field identifies the builder that
+// may modify whichever of the two is set. Children are stored inline in the array, so a lookup takes one memory access
+// per level.
 type trieNode struct {
 	owner    owner
 	entries  []trieEntry

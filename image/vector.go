@@ -35,7 +35,8 @@ type vectorNode struct {
 	leaves [nodeFanout]*vectorLeaf
 }
 
-// vectorLeaf has no owner field, so that it fills exactly three cache lines.
+// vectorLeaf is a leaf of a vector, and holds topic rows. It has no owner field, so that it fills exactly three cache
+// lines.
 type vectorLeaf struct {
 	rows [leafRows]topicRow
 }

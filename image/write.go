@@ -7,7 +7,8 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// Emit receives one record of an image. The message may be reused after the call returns.
+// Emit is a callback that receives the records of an image one at a time. The message may be reused after the call
+// returns.
 type Emit func(m record.Message, version int16) error
 
 // Write emits records that, replayed on the empty image, reproduce m. It uses Kafka's snapshot order and the record
@@ -47,7 +48,7 @@ func (m *MetadataImage) WriteTopic(t Topic, emit Emit) error {
 	return w.err
 }
 
-// writer emits records. Its error is sticky, so its methods do not need to return one.
+// writer emits an image's records. It keeps the first error, so that its methods do not need to return errors.
 type writer struct {
 	emit      Emit
 	mv        int16
@@ -168,8 +169,9 @@ func (w *writer) topic(t Topic) {
 	}
 }
 
-// partitionRecord writes the fields that the metadata.version supports (Kafka's PartitionRegistration.toRecord). It
-// always writes non-empty ELRs, whereas Kafka drops them if the feature is disabled.
+// partitionRecord emits a PartitionRecord with the fields that the image's metadata.version supports (Kafka's
+// PartitionRegistration.toRecord). It always writes non-empty ELRs, whereas Kafka drops them if the feature is
+// disabled.
 func (w *writer) partitionRecord(id kafka.TopicID, number int32, p *Partition) {
 	r := &w.partition
 	r.Reset()

@@ -4,5 +4,5 @@ package cli
 
 import "github.com/kraftside/kraftside/internal/display"
 
-// Output is display.Output under the name that earlier kraftside releases used.
+// Output is display.Output, kept under the name that earlier kraftside releases used.
 type Output display.Output

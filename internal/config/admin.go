@@ -16,7 +16,7 @@ import (
 // Advertise selects the broker addresses that the Admin API endpoint returns to clients.
 type Advertise string
 
-// The values of admin.advertise.
+// These are the valid values of admin.advertise.
 const (
 	// AdvertiseAuto means AdvertisePeers if the scope is local, and AdvertiseSelf otherwise.
 	AdvertiseAuto  Advertise = ""

@@ -60,7 +60,7 @@ func Default() *Config {
 	}
 }
 
-// section is the settings under one top-level YAML key.
+// section holds the settings under one top-level YAML key.
 type section struct {
 	name     string // empty for top-level settings
 	about    string

@@ -12,7 +12,7 @@ import (
 // there are no secrets, loading the output yields the same configuration.
 func (c *Config) Effective() (string, error) { return c.text(func(string) string { return "" }) }
 
-// text renders the configuration as YAML, with a trailing comment on each value.
+// text renders the configuration as YAML. The comment function supplies a trailing comment for each value.
 func (c *Config) text(comment func(key string) string) (string, error) {
 	root := &yaml.Node{Kind: yaml.MappingNode}
 	for _, s := range c.settings() {
@@ -40,7 +40,7 @@ func (c *Config) text(comment func(key string) string) (string, error) {
 	return b.String(), nil
 }
 
-// child returns the mapping under key, appending a new one unless key is parent's last entry.
+// child returns the YAML mapping under key. If key is not the last entry in parent, child appends a new mapping for it.
 func child(parent *yaml.Node, key string) *yaml.Node {
 	if n := len(parent.Content); n > 0 && parent.Content[n-2].Value == key {
 		return parent.Content[n-1]

@@ -16,18 +16,20 @@ type environment struct {
 	texts map[string]string // by key
 }
 
-// Kubernetes service links, like Docker links before them, inject variables named after each Service. A Service may
-// well be named kraftside, and its variables must not be reported as misspelled settings.
+// These patterns match the environment variables that Kubernetes service links, like Docker links before them, inject
+// for each Service. A Service may well be named kraftside, and its variables must not be reported as misspelled
+// settings.
 var (
 	serviceName  = regexp.MustCompile(`_SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)$|_PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$`)
 	serviceValue = regexp.MustCompile(`^(tcp|udp|sctp)://`) // value of …_PORT
 )
 
-// testVariables are used by this project's tests, which may start `run`.
+// testVariables lists the environment variables that this project's tests use. They are not settings, but may be
+// present when a test starts `run`.
 var testVariables = []string{variablePrefix + "CACHE", variablePrefix + "KAFKA_VERSIONS"}
 
 // ClientVariables maps the flags of client commands to their environment variables. A sidecar's environment may contain
-// them, for commands that run in the same container.
+// these variables for the benefit of commands that run in the same container.
 var ClientVariables = map[string]string{
 	"target":      variablePrefix + "TARGET",
 	"server":      variablePrefix + "SERVER",

@@ -16,7 +16,7 @@ import (
 // maxFile is the maximum size of a configuration file, in bytes.
 const maxFile = 1 << 20
 
-// file is the state of parsing one YAML file.
+// file holds the parser state for one YAML configuration file.
 type file struct {
 	*keys
 	path string

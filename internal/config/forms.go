@@ -74,8 +74,8 @@ func hostPort(s string) bool {
 	return err == nil && host != "" && !strings.ContainsAny(host, " \t/@") && portNumber(port, 1)
 }
 
-// listenerName matches the listener prefix used in server.properties, as in PLAINTEXT://b:9092. Kafka's clients ignore
-// it too.
+// listenerName matches a listener prefix such as the PLAINTEXT:// in PLAINTEXT://b:9092. kraftside ignores this
+// server.properties syntax in addresses, as Kafka's clients do.
 var listenerName = regexp.MustCompile(`^[0-9A-Za-z_.-]*://`)
 
 // serverAddress parses HOST:PORT, ignoring any listener prefix.
@@ -110,7 +110,8 @@ func portNumber(s string, least uint64) bool {
 	return err == nil && n >= least
 }
 
-// peerTemplate reports whether s is empty, or expands to a valid address that differs between brokers.
+// peerTemplate reports whether s is empty or is an address template that expands to a different valid address for each
+// broker.
 func peerTemplate(s string) bool {
 	if s == "" {
 		return true

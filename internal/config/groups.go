@@ -6,10 +6,10 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Scope selects which groups are followed.
+// Scope selects which groups a sidecar tracks.
 type Scope string
 
-// The scopes.
+// These are the valid values of Scope.
 const (
 	// ScopeAuto means ScopeLocal if there is a local broker, and ScopeAll otherwise. Deciding that may require reading
 	// a log directory.
@@ -18,7 +18,7 @@ const (
 	ScopeAll   Scope = "all"
 )
 
-// Groups configures which groups are followed, and the read rate limit.
+// Groups configures which groups a sidecar tracks, and the rate limit for reading their records.
 type Groups struct {
 	Scope             Scope
 	MaxBytesPerSecond Bytes // 0 means no limit
@@ -38,7 +38,7 @@ func (g *Groups) settings() []setting {
 // OffsetsSource selects where __consumer_offsets is read from.
 type OffsetsSource string
 
-// The sources of __consumer_offsets.
+// These are the sources from which __consumer_offsets can be read.
 const (
 	OffsetsKafka OffsetsSource = "kafka" // the partition leaders
 	OffsetsDir   OffsetsSource = "dir"   // the local broker's disk

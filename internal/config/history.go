@@ -10,8 +10,8 @@ type History struct {
 	MaxAge time.Duration // 0 means that only the count limits apply
 }
 
-// minMaxAge is the minimum retention. It exceeds the time that a member may stay silent, because explaining a
-// rebalance needs the history of that period.
+// minMaxAge is the shortest history retention that can be configured. It exceeds the time that a member may go without
+// a heartbeat, because explaining a rebalance needs the history of that period.
 const minMaxAge = time.Hour
 
 func (h *History) settings() []setting {

@@ -10,7 +10,7 @@ import (
 // Toggle is a boolean setting that can also be derived from other settings.
 type Toggle string
 
-// The values of a Toggle. Load resolves Auto to On or Off.
+// These are the values of a Toggle. Load resolves Auto to On or Off.
 const (
 	Auto Toggle = "auto"
 	On   Toggle = "true"
@@ -20,7 +20,7 @@ const (
 // Mechanism is a SASL mechanism.
 type Mechanism string
 
-// The SASL mechanisms. Load resolves Inherit.
+// These are the valid values of Mechanism. Load replaces Inherit with the inherited mechanism.
 const (
 	Inherit     Mechanism = "" // controllers only: use the broker mechanism
 	NoSASL      Mechanism = "none"
@@ -89,7 +89,7 @@ func (s *Security) settings() []setting {
 	}
 }
 
-// decide resolves the value Auto of the TLS toggle: TLS is enabled if any other TLS setting is present.
+// decide resolves the TLS toggle if it is Auto. TLS is then enabled if any other TLS setting is present.
 func (t *TLS) decide() {
 	if t.Enabled == Auto {
 		t.Enabled = Off
@@ -99,7 +99,7 @@ func (t *TLS) decide() {
 	}
 }
 
-// inherit fills unset values from another Security, where they are compatible.
+// inherit fills in the unset values of s from another Security, where the values are compatible.
 func (s *Security) inherit(from *Security) {
 	if t := &s.TLS; *t == (TLS{Enabled: Auto}) {
 		*t = from.TLS

@@ -9,7 +9,7 @@ import (
 // LagSource selects where log end offsets are read from.
 type LagSource string
 
-// The sources of log end offsets.
+// These are the sources from which log end offsets can be read.
 const (
 	LagAuto  LagSource = "auto" // same as offsets.source
 	LagKafka LagSource = "kafka"
@@ -53,7 +53,7 @@ func (l *Lag) settings() []setting {
 	}
 }
 
-// EndsSource returns lag.source, with auto resolved.
+// EndsSource returns the source of log end offsets, which is lag.source with the value "auto" resolved.
 func (c *Config) EndsSource() LagSource {
 	if c.Lag.Source == LagAuto {
 		return LagSource(c.Offsets.Source)

@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// configFlag names the configuration file. It is a flag and an environment variable, but not a YAML key.
+// configFlag is the name of the flag that specifies the configuration file. It also exists as an environment variable,
+// but not as a YAML key.
 const configFlag = "config"
 
 // Loader collects a Config from a command line, the environment and a file.
@@ -27,7 +28,7 @@ type argument struct {
 	texts        []string
 }
 
-// NewLoader adds --config and a flag for every setting to a flag set, in help order.
+// NewLoader returns a Loader, and adds --config and one flag per setting to the given flag set, in help order.
 func NewLoader(to *pflag.FlagSet) *Loader {
 	l := new(Loader)
 	to.StringVar(&l.file, configFlag, "",

@@ -5,7 +5,7 @@ import "errors"
 // MetadataSource selects where the metadata log is read from.
 type MetadataSource string
 
-// The sources of the metadata log.
+// These are the sources from which the metadata log can be read.
 const (
 	// SourceAuto means SourceDir if a readable directory is configured, and SourceQuorum otherwise.
 	SourceAuto   MetadataSource = "auto"

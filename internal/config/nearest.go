@@ -46,8 +46,8 @@ func (k *keys) nearestVariable(name string) string {
 		"kafka.bootstrap")
 }
 
-// closest returns the choice that s was probably meant to be, or "" if none is similar. It recognizes truncated,
-// overlong and misspelled names, and names that lack their section.
+// closest returns the choice that the user most likely meant by s, or "" if none is similar. It recognizes truncated,
+// overlong and misspelled names, and names that lack their section prefix.
 func closest(s string, choices []string, separator string) string {
 	for _, c := range choices {
 		if s != "" && strings.HasPrefix(c, s) {

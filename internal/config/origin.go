@@ -6,10 +6,10 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// From is the kind of source that set a value.
+// From is the kind of source, such as a file or a flag, that set a configuration value.
 type From string
 
-// The sources of a value, in increasing order of precedence.
+// These are the sources of a configuration value, in increasing order of precedence.
 const (
 	FromDefault     From = "default"
 	FromFile        From = "file"

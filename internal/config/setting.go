@@ -33,7 +33,7 @@ type value interface {
 	form() string
 }
 
-// isSecret reports whether the value may be set only through the environment.
+// isSecret reports whether the setting is a secret, which may be set only through the environment.
 func (s *setting) isSecret() bool {
 	_, is := s.value.(*scalar[Secret])
 	return is
@@ -91,7 +91,7 @@ func checked(target *string, short, want string, check func(string) bool) value 
 	return parsed(target, short, want, func(s string) (string, bool) { return s, check(s) })
 }
 
-// parsed returns a string setting that parse validates and normalizes.
+// parsed returns a string setting whose value is validated and normalized by the parse function.
 func parsed(target *string, short, want string, parse func(string) (string, bool)) value {
 	return &scalar[string]{target: target, short: short, want: want, parse: parse,
 		format: func(s string) string { return s }}
@@ -134,7 +134,7 @@ func port(target *int) value {
 	}
 }
 
-// count returns an integer setting that ranges from 0 to most.
+// count returns an integer setting whose value must be between 0 and the most argument.
 func count(target *int, most int) value {
 	return &scalar[int]{
 		target: target, short: "NUMBER", want: fmt.Sprintf("a number from 0 to %d", most), raw: true,
@@ -169,8 +169,8 @@ func boolean(target *bool) value {
 	}
 }
 
-// synonyms maps alternative spellings to enumerated values: the booleans of YAML 1.1 and common environment variables,
-// and OpenTelemetry's protocol name.
+// synonyms maps alternative spellings to the values of enumerated settings. It covers the boolean spellings of YAML 1.1
+// and of common environment variables, and OpenTelemetry's protocol name.
 var synonyms = map[string]string{
 	"yes": "true", "on": "true", "1": "true", "no": "false", "off": "false", "0": "false", "warning": "warn",
 	"http/protobuf": "http",
@@ -296,8 +296,8 @@ func principals(target *[]string) value {
 		cut: cutPrincipals}
 }
 
-// cutPrincipals splits at semicolons, as Kafka does for super.users. It also splits at commas, except within a
-// distinguished name such as User:CN=a,O=b.
+// cutPrincipals splits a list of principals at semicolons, as Kafka does for super.users. It also splits at commas,
+// except within a distinguished name such as User:CN=a,O=b.
 func cutPrincipals(s string) (all []string) {
 	for _, one := range trimmed(strings.Split(s, ";")) {
 		items := trimmed(strings.Split(one, ","))
@@ -348,7 +348,7 @@ func (l *texts) node() *yaml.Node {
 
 func (l *texts) form() string { return l.item + ",…" }
 
-// split converts a string to the argument of v.set, splitting it if v is a list.
+// split converts s to the list of strings that v.set takes. It splits s into items only if v is a list setting.
 func split(v value, s string) []string {
 	if l, isList := v.(*texts); isList {
 		return l.cut(s)

@@ -9,7 +9,7 @@ const (
 	Fail     OnMismatch = "fail"
 )
 
-// Store configures on-disk state. Package store validates the limits, because it knows its own minimums.
+// Store configures the on-disk state. Its limits are validated by package store, which defines their minimums.
 type Store struct {
 	Dir        string
 	MaxBytes   Bytes

@@ -19,7 +19,7 @@ type OTLP struct {
 // Protocol is an OTLP transport protocol.
 type Protocol string
 
-// The OTLP protocols. An empty value defers to the OpenTelemetry environment variables.
+// These are the valid values of Protocol. An empty value defers to the OpenTelemetry environment variables.
 const (
 	GRPC         Protocol = "grpc"
 	HTTPProtobuf Protocol = "http"

@@ -2,14 +2,16 @@ package display
 
 import "strings"
 
-// Columns is the assumed minimum terminal width. Text output fits in it, except for longer names and with -o wide.
+// Columns is the assumed minimum terminal width, in characters. Text output fits within it, unless it contains long
+// names or -o wide is set.
 const Columns = 80
 
-// minTextWidth is the minimum width of a wrapped text that follows other cells.
+// minTextWidth is the minimum width, in terminal columns, that must remain on a line for wrapped text to start there,
+// after the preceding table cells.
 const minTextWidth = 36
 
-// Fit adds rows like Table, but limits lines to Columns. A cell that is much wider than the rest of its column
-// overflows instead of widening every row. The last cell of a row wraps.
+// Fit adds rows like Table does, but limits the line width to Columns. A cell that is much wider than the rest of its
+// column overflows instead of widening every row. The last cell of a row wraps.
 func (t *Text) Fit(indent string, rows [][]string) {
 	if t.Wide {
 		t.Table(indent, rows)
@@ -28,7 +30,8 @@ func (t *Text) Fit(indent string, rows [][]string) {
 	}
 }
 
-// Sentence adds a text after indent, wrapped at Columns. Continuation lines are indented by blanks spaces.
+// Sentence adds text, prefixed with indent and wrapped at Columns. blanks is the number of spaces by which continuation
+// lines are indented.
 func (t *Text) Sentence(indent, text string, blanks int) {
 	if t.Wide {
 		t.Printf("%s%s\n", indent, text)
@@ -73,8 +76,8 @@ func fitting(indent int, rows [][]string) (widths []int, between int) {
 	return widths, between
 }
 
-// tooWide returns the number of columns by which a line exceeds Columns. The line has cells of the given widths, each
-// followed by a gap of gapWidth, and otherWidth more columns.
+// tooWide returns the number of terminal columns by which a line exceeds Columns. The line consists of cells of the
+// given widths, each followed by a gap of gapWidth columns, plus otherWidth columns of other content.
 func tooWide(otherWidth int, widths []int, gapWidth int) int {
 	total := otherWidth - Columns
 	for _, w := range widths {
@@ -83,8 +86,8 @@ func tooWide(otherWidth int, widths []int, gapWidth int) int {
 	return total
 }
 
-// withoutLong returns the width w that a table column needs if its cells wider than allowed are ignored. most reports
-// whether the ignored cells are in fewer than half of the rows.
+// withoutLong returns the width w that a table column needs if cells wider than the allowed width are ignored. most
+// reports whether most rows fit, meaning that fewer than half of them have an ignored cell.
 func withoutLong(rows [][]string, column, allowed int) (w int, most bool) {
 	long := 0
 	for _, row := range rows {
@@ -99,8 +102,8 @@ func withoutLong(rows [][]string, column, allowed int) (w int, most bool) {
 	return w, 2*long < len(rows)
 }
 
-// hang appends a text to a line, wrapping it with a hanging indent. If too little room is left, the whole text goes
-// below the line, indented by otherwise spaces.
+// hang appends text to line, and wraps it with a hanging indent. If too little room is left on the line, all of the
+// text goes below the line, indented by the number of spaces in the otherwise argument.
 func hang(line, text string, otherwise int) string {
 	at := width(line)
 	if at+width(text) > Columns && Columns-at < minTextWidth && strings.Contains(text, " ") {
@@ -110,7 +113,8 @@ func hang(line, text string, otherwise int) string {
 	return wrap(line, text, at)
 }
 
-// wrap appends a text to a line, wrapping it between words. Continuation lines are indented by blanks spaces.
+// wrap appends text to line, and wraps it at word boundaries. blanks is the number of spaces by which continuation
+// lines are indented.
 func wrap(line, text string, blanks int) string {
 	used := width(line[strings.LastIndexByte(line, '\n')+1:])
 	for i, word := range strings.Split(text, " ") {
@@ -130,7 +134,7 @@ func wrap(line, text string, blanks int) string {
 	return line
 }
 
-// Wrap wraps the paragraphs of a text at Columns. An indented line is treated as a list item, whose description starts
+// Wrap wraps each paragraph of text at Columns. An indented line is treated as a list item, whose description starts
 // after the last run of three or more spaces.
 func Wrap(text string) string {
 	var out, paragraph []string

@@ -16,7 +16,7 @@ import (
 // Format is an output format, as selected with -o.
 type Format string
 
-// The formats.
+// These are the supported output formats.
 const (
 	TextFormat Format = "text"
 	WideFormat Format = "wide" // text with more columns
@@ -24,7 +24,7 @@ const (
 	YAMLFormat Format = "yaml" // the structure of JSON
 )
 
-// Formats lists the formats, the default first.
+// Formats returns the names of the output formats, starting with the default.
 func Formats() []string {
 	return []string{string(TextFormat), string(WideFormat), string(JSONFormat), string(YAMLFormat)}
 }
@@ -42,9 +42,9 @@ func AppendJSON(b []byte, v any) ([]byte, error) {
 	return appendEscaped(b, text.Bytes()), nil
 }
 
-// appendEscaped appends JSON or YAML, escaping terminal control characters and characters that YAML does not allow.
-// They only occur inside double quotes: the only such ASCII character that an encoder leaves unescaped is the newline
-// between values.
+// appendEscaped appends JSON or YAML text to b, escaping terminal control characters and characters that YAML does not
+// allow. This is safe because such characters occur only inside double quotes. The exception is the newline between
+// values, which is the only such ASCII character that an encoder leaves unescaped.
 func appendEscaped(b, text []byte) []byte {
 	for len(text) > 0 {
 		if c := text[0]; c >= ' ' && c <= '~' {

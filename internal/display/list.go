@@ -8,8 +8,9 @@ import (
 	"iter"
 )
 
-// PrintList prints an object with a list under key, followed by the fields of rest, which must have at least one. For
-// JSON and YAML it streams one item at a time, because the text of a topic list is 20 times the size of its image.
+// PrintList prints an object that has the list of items under key, followed by the fields of rest, which must have at
+// least one field. For JSON and YAML, it streams one item at a time, because an encoded topic list is 20 times the size
+// of the metadata image.
 func PrintList[T any](ctx context.Context, o *Output, key string, items iter.Seq[T], rest any, text func(*Text)) error {
 	f, ok := listForms[o.Format]
 	if !ok {
@@ -43,7 +44,8 @@ func PrintList[T any](ctx context.Context, o *Output, key string, items iter.Seq
 	return w.Flush()
 }
 
-// listForms are the delimiters at which separately encoded objects are spliced together.
+// listForms holds, for each output format, the delimiters that PrintList uses to splice separately encoded objects
+// together.
 var listForms = map[Format]struct{ beginObject, beginList, comma, endList, endObject string }{
 	JSONFormat: {"{\n", "[\n", ",\n", "\n  ]", "\n}\n"},
 	YAMLFormat: {beginList: "\n"},

@@ -24,8 +24,8 @@ type Output struct {
 	Now func() time.Time
 }
 
-// Standard returns the process's standard output. Colors are only enabled on a terminal, and never with NO_COLOR
-// (https://no-color.org) or TERM=dumb.
+// Standard returns an Output that writes to the process's standard output. Colors are enabled only on a terminal, and
+// never with NO_COLOR (https://no-color.org) or TERM=dumb.
 func Standard() *Output {
 	terminal := func(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 	return &Output{
@@ -61,7 +61,7 @@ func (o *Output) Print(v any, text func(*Text)) error {
 	return err
 }
 
-// appendEncoded adds v as JSON or YAML.
+// appendEncoded appends v to b as JSON or YAML, depending on the output format.
 func (o *Output) appendEncoded(b []byte, v any) ([]byte, error) {
 	if o.Format == JSONFormat {
 		return AppendJSON(b, v)

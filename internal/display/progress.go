@@ -10,8 +10,8 @@ import (
 // progressPause is the minimum time between two updates of a progress line.
 const progressPause = 200 * time.Millisecond
 
-// Progress shows the progress of a long operation on one line, which is removed at the end. A nil Progress shows
-// nothing.
+// Progress shows the progress of a long operation on one terminal line, which is erased when the operation ends. A nil
+// Progress shows nothing.
 type Progress struct {
 	out   *Output
 	total int64
@@ -29,7 +29,7 @@ func (o *Output) NewProgress(total int64) *Progress {
 	return &Progress{out: o, total: total, next: o.Now().Add(progressPause)}
 }
 
-// Add counts n more bytes. what is the name of the file or log to show.
+// Add records that n more bytes have been processed. The what argument is the file or log name to display.
 func (p *Progress) Add(n int64, what string) {
 	if p == nil {
 		return
@@ -41,7 +41,7 @@ func (p *Progress) Add(n int64, what string) {
 	}
 }
 
-// Clear removes the line. Call it before writing anything else, and at the end.
+// Clear erases the progress line. Call it before writing any other output, and when the operation ends.
 func (p *Progress) Clear() {
 	if p != nil && p.drawn {
 		p.drawn = false

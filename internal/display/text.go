@@ -20,18 +20,18 @@ type Text struct {
 	buf   []byte
 }
 
-// NewText returns an empty text for an output.
+// NewText returns an empty Text that uses the settings of output o.
 func NewText(o *Output) *Text {
 	return &Text{Clock: o.Clock, Wide: o.Wide(), color: o.Color}
 }
 
-// Bytes returns the text so far.
+// Bytes returns the text that has been added so far.
 func (t *Text) Bytes() []byte { return t.buf }
 
 // Reset empties the text and keeps its memory.
 func (t *Text) Reset() { t.buf = t.buf[:0] }
 
-// Printf adds to the text.
+// Printf appends formatted text.
 func (t *Text) Printf(format string, args ...any) { t.buf = fmt.Appendf(t.buf, format, args...) }
 
 // Write implements io.Writer.
@@ -116,11 +116,12 @@ func (t *Text) Table(indent string, rows [][]string) {
 	}
 }
 
-// maxCell is the width in columns at which a table cell is cut, so that one very long name does not widen every row.
+// maxCell is the width, in terminal columns, at which a table cell is truncated, so that one very long name does not
+// widen every row.
 const maxCell = 100
 
-// shortened cuts the cells that are too wide, unless the output is wide. The last cell of a row is never padded, so it
-// is kept whole.
+// shortened returns rows with overly wide cells truncated, unless -o wide is set. The last cell of a row is never
+// padded, so it is kept whole.
 func (t *Text) shortened(rows [][]string) [][]string {
 	if t.Wide {
 		return rows
@@ -137,7 +138,7 @@ func (t *Text) shortened(rows [][]string) [][]string {
 	return rows
 }
 
-// truncate returns the longest prefix of s that fits in a number of columns.
+// truncate returns the longest prefix of s that fits in the given number of terminal columns.
 func truncate(s string, columns int) string {
 	for g := uniseg.NewGraphemes(s); g.Next(); {
 		if columns -= g.Width(); columns < 0 {
@@ -148,7 +149,7 @@ func truncate(s string, columns int) string {
 	return s
 }
 
-// width returns the number of terminal columns that a cell takes.
+// width returns the number of terminal columns that a cell occupies.
 func width(cell string) int { return uniseg.StringWidth(unstyled(cell)) }
 
 // unstyled returns cell without the escape sequences that style added. A cell contains no other escape sequences.

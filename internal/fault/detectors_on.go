@@ -9,7 +9,8 @@ import (
 
 const detectors = true
 
-// Tests inject panics into a child process with INJECT_PANICS=POINT[=SUBJECT],... Release builds ignore the variable.
+// init reads INJECT_PANICS=POINT[=SUBJECT],..., with which tests inject panics into a child process. Release builds
+// ignore the variable.
 func init() {
 	for entry := range strings.FieldsFuncSeq(os.Getenv("INJECT_PANICS"), func(r rune) bool { return r == ',' }) {
 		point, subject, _ := strings.Cut(entry, "=")

@@ -20,7 +20,7 @@ const (
 	logInterval = time.Minute
 )
 
-// Advice is what an operator should do about a quarantine.
+// Advice tells an operator what to do when part of the sidecar has been quarantined after repeated panics.
 const Advice = "this is a bug in kraftside: report it with the stack trace from the log; restart or upgrade kraftside to lift the quarantine"
 
 // Guard records the panics of one sidecar, and quarantines a subject when it panics twice within an hour. A
@@ -36,7 +36,7 @@ type Guard struct {
 	rollback  chan struct{} // closed and replaced by RolledBack
 }
 
-// Incident is the most recent panic of a subject.
+// Incident describes the most recent panic attributed to a Subject.
 type Incident struct {
 	*Panic
 	At          time.Time
@@ -103,8 +103,8 @@ func (g *Guard) Record(p *Panic) (quarantined bool) {
 
 func (i *Incident) expired(now time.Time) bool { return !i.Quarantined && now.Sub(i.At) >= window }
 
-// isWidespread reports whether s has no recorded panic yet while at least maxSubjects other subjects of the same
-// component do.
+// isWidespread reports whether s has no recorded panic yet, but at least maxSubjects other subjects in the same
+// component have panicked.
 func (g *Guard) isWidespread(s Subject) bool {
 	others := 0
 	for known := range g.incidents {
@@ -158,8 +158,8 @@ func (g *Guard) Total(c Component) int64 {
 	return g.totals[c]
 }
 
-// NextRollback returns a channel that is closed when the pipeline next rolls back. Sources that were started before
-// then are ahead of the pipeline, and must be restarted.
+// NextRollback returns a channel that is closed when the pipeline next rolls back to its last durable state. Log
+// sources that were started before the rollback are then ahead of the pipeline, and must be restarted.
 func (g *Guard) NextRollback() <-chan struct{} {
 	if g == nil {
 		return nil

@@ -8,20 +8,20 @@ import (
 // injected is the value of a panic injected by a test.
 type injected string
 
-// injection makes Point panic.
+// injection is a test's request that matching calls to Point panic.
 type injection struct {
 	point, subject string
 	remaining      atomic.Int64 // panics left to raise; negative for no limit
 }
 
-// injections is replaced as a whole, and is nil in production.
+// injections holds the active panic injections. The list is replaced rather than modified, and is nil in production.
 var injections atomic.Pointer[[]*injection]
 
-// Always is the count for an injected panic that recurs every time.
+// Always is the count to pass to Inject for a panic that recurs on every call.
 const Always = -1
 
-// Inject makes the next count calls of Point with these arguments panic, until the returned function is called.
-// It affects the whole process, and is only for tests.
+// Inject makes calls to Point with the given point and subject panic, up to count times or until the returned function
+// is called. It affects the whole process, and is only for tests.
 func Inject(point, subject string, count int) (remove func()) {
 	i := &injection{point: point, subject: subject}
 	i.remaining.Store(int64(count))

@@ -21,7 +21,7 @@ import (
 // Component is a part of the sidecar that can fail independently. The names are metric label values, and are stable.
 type Component string
 
-// These are the components. The comment on each states what is disabled while it is quarantined.
+// These are the components that can be quarantined. The comment on each states what is disabled during its quarantine.
 const (
 	Metadata Component = "metadata" // the metadata tail, from the offending batch on
 	Groups   Component = "groups"   // one partition of __consumer_offsets
@@ -81,8 +81,8 @@ type Panic struct {
 // ErrInternal is wrapped by every error that Redacted returns.
 var ErrInternal = errors.New("internal error")
 
-// Redacted describes an attributed panic without its value and without group names. Only this form may appear in
-// responses, because /readyz needs no authentication.
+// Redacted returns an error that names the panic's subject but omits the panic value and group names. Only this form
+// may appear in responses, because /readyz needs no authentication.
 func (p *Panic) Redacted() error { return fmt.Errorf("%w in %s", ErrInternal, p.Subject) }
 
 // Error returns the full, unredacted description of the panic, for the log.
@@ -138,8 +138,8 @@ func failTest(p *Panic) {
 	}
 }
 
-// Blame attributes a panic in the calling function and lets it continue to unwind. It must be deferred directly.
-// origin is only called after a panic, so that the normal path formats nothing.
+// Blame attributes a panic in the calling function to the subject that origin returns, and lets the panic continue to
+// unwind. It must be deferred directly. origin is called only after a panic, so that the normal path formats nothing.
 func Blame(origin func() (s Subject, input string)) {
 	if value := recover(); value != nil {
 		panic(capture(value).Attribute(origin()))
@@ -159,7 +159,8 @@ func InGroup(partition int32, group string, offset kafka.Offset) (s Subject, inp
 // Relay carries a panic from worker goroutines to the goroutine that waits for them, where it can be caught.
 type Relay struct{ first atomic.Pointer[Panic] }
 
-// Recover stops a panic in a worker and keeps the first one. It must be deferred directly.
+// Recover recovers from a panic in a worker goroutine, and keeps the panic if it is the first. It must be deferred
+// directly.
 func (r *Relay) Recover() {
 	if value := recover(); value != nil {
 		r.first.CompareAndSwap(nil, capture(value))

@@ -13,11 +13,11 @@ type Clock struct {
 	Zone *time.Location
 }
 
-// Format formats a time in Unix milliseconds with its zone, and with the date unless it is today. Kafka's -1 for no
-// time becomes "-".
+// Format formats a time, given in Unix milliseconds, with its time zone. It includes the date unless the date is today.
+// The value -1, which Kafka uses for a missing timestamp, becomes "-".
 func (c Clock) Format(ms int64) string { return c.format(ms, "15:04:05.000 MST") }
 
-// Minute is Format without seconds, for use in a sentence.
+// Minute is like Format, but omits the seconds, for use in a sentence.
 func (c Clock) Minute(ms int64) string { return c.format(ms, "15:04 MST") }
 
 func (c Clock) format(ms int64, layout string) string {
@@ -42,8 +42,8 @@ func (t Time) MarshalJSON() ([]byte, error) {
 	return strconv.AppendQuote(nil, time.UnixMilli(int64(t)).UTC().Format("2006-01-02T15:04:05.000Z")), nil
 }
 
-// Elapsed returns the duration since a time in Unix milliseconds. It returns "" for a time in the future, which means
-// that the clock that wrote it is ahead.
+// Elapsed formats the time that has passed since ms, a time in Unix milliseconds. It returns "" for a time in the
+// future, which means that the clock that produced the timestamp is ahead.
 func (c Clock) Elapsed(ms int64) string {
 	d := c.Now.Sub(time.UnixMilli(ms))
 	if d < 0 {

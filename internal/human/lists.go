@@ -51,8 +51,8 @@ func Partitions(byTopic map[string][]int32) string {
 	return strings.Join(parts, ", ")
 }
 
-// Tasks lists Kafka Streams tasks by their ids, given their partitions by subtopology. It collapses runs of three or
-// more: "0_0-0_3 1_0".
+// Tasks formats a list of Kafka Streams task IDs, given the partition numbers for each subtopology. It collapses runs
+// of three or more tasks, as in "0_0-0_3 1_0".
 func Tasks(bySubtopology map[string][]int32) string {
 	var parts []string
 	for _, id := range slices.Sorted(maps.Keys(bySubtopology)) {

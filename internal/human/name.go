@@ -10,7 +10,7 @@ import (
 )
 
 // Name formats an untrusted name for text output. A plain word is returned unchanged. Anything else becomes a JSON
-// string, so that it can neither control a terminal nor pass for other output.
+// string, so that it can neither control a terminal nor be mistaken for other output.
 func Name(s string) string {
 	if s != "" && strings.IndexFunc(s, odd) < 0 && utf8.ValidString(s) {
 		return s
@@ -22,7 +22,8 @@ func odd(r rune) bool {
 	return r == '"' || r == '\\' || unicode.IsSpace(r) || wire.ActsOnTerminal(r)
 }
 
-// Escape replaces every terminal control character with a JSON escape, in a text that may contain untrusted names.
+// Escape replaces every terminal control character in s with a JSON escape sequence. Use it for text that may contain
+// untrusted names.
 func Escape(s string) string {
 	if strings.IndexFunc(s, wire.ActsOnTerminal) < 0 && utf8.ValidString(s) {
 		return s

@@ -10,10 +10,10 @@ import (
 
 type integer interface{ ~int | ~int32 | ~int64 }
 
-// Count returns a number with a noun that has a regular plural: "1 topic", "3 topics".
+// Count formats n followed by a noun that has a regular plural: "1 topic", "3 topics".
 func Count[T integer](n T, noun string) string { return Plural(n, noun, noun+"s") }
 
-// Plural returns a number with the singular or the plural: "1 member has", "3 members have".
+// Plural formats n followed by the singular or plural phrase: "1 member has", "3 members have".
 func Plural[T integer](n T, singular, plural string) string {
 	if n == 1 {
 		return "1 " + singular
@@ -21,7 +21,7 @@ func Plural[T integer](n T, singular, plural string) string {
 	return strconv.FormatInt(int64(n), 10) + " " + plural
 }
 
-// Duration returns a duration in at most two units, rounded down: "479 ms", "2.5 s", "17 s", "3 min 20 s".
+// Duration formats d in at most two units, rounded down: "479 ms", "2.5 s", "17 s", "3 min 20 s".
 func Duration(d time.Duration) string {
 	switch {
 	case d < time.Second:
@@ -38,10 +38,10 @@ func Duration(d time.Duration) string {
 	return twoUnits(int(d.Hours()), 24, "d", "h")
 }
 
-// Millis is Duration for a number of milliseconds.
+// Millis is like Duration, but takes a number of milliseconds.
 func Millis[T integer](ms T) string { return Duration(time.Duration(ms) * time.Millisecond) }
 
-// Seconds is Millis rounded to whole seconds, for estimates such as consumer lag.
+// Seconds is like Millis, but rounds to whole seconds, for estimates such as consumer lag.
 func Seconds(ms int64) string {
 	if d := (time.Duration(ms) * time.Millisecond).Round(time.Second); d > 0 {
 		return Duration(d)
@@ -58,7 +58,7 @@ func twoUnits(n, perLarge int, large, small string) string {
 	return text
 }
 
-// Size returns a number of bytes with a binary unit: "512 B", "1.5 MiB".
+// Size formats a number of bytes with a binary unit: "512 B", "1.5 MiB".
 func Size(bytes int64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
 	value, unit := float64(bytes), 0
@@ -71,7 +71,7 @@ func Size(bytes int64) string {
 	return fmt.Sprintf("%.1f %s", value, units[unit])
 }
 
-// Ranges returns numbers in ascending order, with runs collapsed: "0-2,5".
+// Ranges formats numbers in ascending order, with consecutive runs collapsed: "0-2,5".
 func Ranges(numbers []int32) string {
 	numbers = slices.Sorted(slices.Values(numbers))
 	var b strings.Builder

@@ -11,7 +11,7 @@ import (
 
 // This file parses durations and times as people type them, and as kraftside, Kafka and journalctl print them.
 
-// spans are the units of durations. The single letters are Go's units, plus d for days and w for weeks.
+// spans maps duration unit names to their lengths. The short names are Go's units, plus "d" for days and "w" for weeks.
 var spans = map[string]time.Duration{
 	"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "μs": time.Microsecond,
 	"ms": time.Millisecond, "msec": time.Millisecond, "millisecond": time.Millisecond,
@@ -28,7 +28,8 @@ var (
 	errMonth = errors.New("the unit M could mean minutes or months; use min or days")
 )
 
-// ParseDuration parses a non-negative duration, such as 90s, 1h30m, 5 min or 30d. The error does not repeat the text.
+// ParseDuration parses a non-negative duration, such as 90s, 1h30m, 5 min or 30d. Error messages do not quote the
+// input.
 func ParseDuration(text string) (time.Duration, error) {
 	if d, err := time.ParseDuration(strings.TrimSpace(text)); err == nil && d >= 0 {
 		return d, nil
@@ -76,9 +77,9 @@ func times(number string, unit time.Duration) (time.Duration, bool) {
 	return time.Duration(f), err == nil && f < 1<<63
 }
 
-// Parse parses a time in the reader's zone. It accepts the output of Format, Minute and JSON, RFC 3339, the formats in
-// Kafka's logs and records, and dates. A time without a date means its most recent occurrence. For a relative time such
-// as "15m" or "2 days ago", it returns ago instead.
+// Parse parses a time in the user's time zone. It accepts the output of Format and Minute, kraftside's JSON times, RFC
+// 3339, the formats in Kafka's logs and records, and dates. A time without a date means its most recent occurrence. For
+// a relative time such as "15m" or "2 days ago", it returns the duration in ago instead of setting at.
 func (c Clock) Parse(text string) (at time.Time, ago time.Duration, err error) {
 	text = strings.Join(strings.Fields(strings.Trim(strings.TrimSpace(text), "[]")), " ")
 	if ago, err = ParseDuration(strings.TrimPrefix(strings.TrimSuffix(text, " ago"), "-")); err == nil ||
@@ -137,8 +138,8 @@ func (c Clock) parseDated(text string) (time.Time, error) {
 	return time.Time{}, errTime
 }
 
-// checkZone rejects zone abbreviations other than the reader's. Several zones share an abbreviation, and package time
-// treats an unknown one as UTC.
+// checkZone rejects time zone abbreviations other than the user's own. Several zones share an abbreviation, and package
+// time treats an unknown abbreviation as UTC.
 func (c Clock) checkZone(at time.Time) error {
 	name, offset := at.Zone()
 	if name == "" || name == "GMT" || offset != 0 || at.Location() == c.zone() || at.Location() == time.UTC {

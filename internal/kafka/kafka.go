@@ -44,7 +44,7 @@ const OffsetsTopic = "__consumer_offsets"
 // MetadataTopicID is the fixed topic ID of the KRaft metadata log (Uuid.METADATA_TOPIC_ID).
 var MetadataTopicID = UUID{15: 1}
 
-// Reserved directory IDs (org.apache.kafka.common.DirectoryId).
+// These are the reserved log directory IDs (org.apache.kafka.common.DirectoryId).
 var (
 	// DirUnassigned means that the broker has not yet reported which directory holds the replica.
 	DirUnassigned = UUID{15: 1}

@@ -16,14 +16,15 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Checkpoint file names.
+// These are the names of Kafka's checkpoint files.
 const (
 	leaderEpochFile   = "leader-epoch-checkpoint"       // in a partition's directory
 	highWatermarkFile = "replication-offset-checkpoint" // in the log directory
 	logStartFile      = "log-start-offset-checkpoint"   // in the log directory
 )
 
-// maxCheckpoint is the maximum size of a checkpoint file. It is enough for a million partitions on one broker.
+// maxCheckpoint is the maximum size of a checkpoint file, in bytes. It is enough for a million partitions on one
+// broker.
 const maxCheckpoint = 64 << 20
 
 // EpochStart is the offset at which the leader of an epoch appended its first record.
@@ -62,7 +63,7 @@ func EpochAt(starts []EpochStart, offset kafka.Offset) kafka.Epoch {
 
 // HighWatermarks reads the high watermarks of a topic's partitions from the replication-offset-checkpoint in a broker's
 // log directory. The broker writes that file every replica.high.watermark.checkpoint.interval.ms (5 s). A checkpointed
-// high watermark never exceeded the end of the local log.
+// high watermark was at or below the local log end offset when it was written.
 func HighWatermarks(logDir, topic string) (map[int32]kafka.Offset, error) {
 	marks := make(map[int32]kafka.Offset)
 	err := EachHighWatermark(logDir, func(of string, partition int32, offset kafka.Offset) {
@@ -88,8 +89,8 @@ func HighWatermarksAt(logDir string) (time.Time, error) {
 	return info.ModTime(), nil
 }
 
-// EachLogStart reads the log start offset checkpoint. It covers logs that start inside their first segment, as after
-// DeleteRecords, and logs that use tiered storage. The broker writes it every
+// EachLogStart calls take for every entry in the log start offset checkpoint. That file covers logs that start inside
+// their first segment, as after DeleteRecords, and logs that use tiered storage. The broker writes it every
 // log.flush.start.offset.checkpoint.interval.ms (1 min).
 func EachLogStart(logDir string, take func(topic string, partition int32, offset kafka.Offset)) error {
 	return readOffsets(filepath.Join(logDir, logStartFile), take)
@@ -155,7 +156,7 @@ func readCheckpoint(path string, fields int, entry func([]string) error) error {
 	return nil
 }
 
-// readSmall reads a whole file, and fails if it is larger than limit.
+// readSmall reads a whole file, and fails if the file is larger than limit bytes.
 func readSmall(path string, limit int64) ([]byte, error) {
 	file, err := Open(path)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// ErrWait means that there is nothing more to read for now. It may be wrapped together with the reason why the log
-// appears to end before the committed end: a partial batch, or apparent corruption that could still be a write in
+// ErrWait means that there is nothing more to read for now. It may be wrapped together with the reason that the log
+// appears to end before the committed offset: a partial batch, or apparent corruption that could still be a write in
 // progress.
 var ErrWait = errors.New("no more data is available yet")
 

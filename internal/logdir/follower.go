@@ -12,8 +12,8 @@ import (
 // briefly look corrupt while it is being written, truncated or replaced.
 const confirmations = 3
 
-// maxReopens is how many times one call to Next may reopen the same or an earlier segment before it returns to let the
-// directory settle.
+// maxReopens is how many times one call to Next may reopen the same or an earlier segment. After that, Next returns, to
+// give Kafka time to finish changing the directory.
 const maxReopens = 4
 
 // Options describes the log to follow.
@@ -117,11 +117,12 @@ func (f *Follower) Close() {
 	f.closeSegment()
 }
 
-// step reads one batch, or advances to where the next one may be.
+// step reads one batch, or advances to where the next batch may be.
 //
 // A batch is valid only if it was committed before its bytes were read. Kafka truncates uncommitted records in place,
 // and a new leader writes different records there (UnifiedLog.truncateTo). The read buffer may therefore hold a former
-// leader's records for offsets that are now committed. Such data can begin at limit, and is reread from the file.
+// leader's records for offsets that are now committed. Buffered data from the offset in the limit field onward may be
+// affected, and is reread from the file.
 func (f *Follower) step(end kafka.Offset) (b recordbatch.Batch, again bool, err error) {
 	if f.reader == nil {
 		if again, err := f.open(end); again || err != nil {
@@ -180,9 +181,9 @@ func (f *Follower) corrupt(cause error) error {
 	return &CorruptError{Path: f.segment.path, Position: f.segment.position, Offset: f.next, Err: cause}
 }
 
-// suspect handles apparent corruption, which may only be a write in progress. It returns damage once corruption has
-// been seen several times in a row at the same position. Until then it returns ErrWait, so that the bytes are read
-// again.
+// suspect handles apparent corruption, which may only be a write in progress. It returns the error damage once
+// corruption has been seen several times in a row at the same position. Until then it returns ErrWait, so that the
+// bytes are read again.
 func (f *Follower) suspect(damage error) error {
 	seen := suspicion{base: f.segment.base, position: f.segment.position, seen: 1}
 	if f.suspicion.base == seen.base && f.suspicion.position == seen.position {

@@ -13,15 +13,16 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// maxHeaders limits the number of headers that Headers reads. The offset index points to within 4 KiB of a batch
-// (index.interval.bytes), which is at most 67 headers.
+// maxHeaders limits the number of batch headers that Headers reads. The offset index points to within 4 KiB of a batch
+// (index.interval.bytes), and 4 KiB holds at most 67 headers.
 const maxHeaders = 512
 
 // ErrFar is returned by Headers when it reaches its limit on the number of headers.
 var ErrFar = errors.New("too many batches to scan")
 
-// Headers calls take with each batch header, starting at the batch that contains from or the next one after it, until
-// take returns false or the log ends. It reads no records, so it is safe to use on user topics.
+// Headers calls take with each batch header until take returns false or the log ends. It starts at the batch that
+// contains offset from or, if there is none, at the next batch. It reads no records, so it is safe to use on user
+// topics.
 func (l *Listing) Headers(from kafka.Offset, take func(*recordbatch.Header) bool) error {
 	first := l.find(from)
 	if first < 0 {

@@ -10,11 +10,12 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// open positions the reader at the next offset, or at the closest known position before it. end must have been known
-// before the call: once a segment is seen to be part of the log, its bytes below that end are final.
+// open positions the reader at the next offset, or at the closest known position before it. The committed offset, end,
+// must have been known before the call, because once a segment is seen to be part of the log, its bytes below that
+// offset are final.
 //
-// Kafka gives no notification when it cleans, truncates or deletes a segment. There are two ways to detect it: the path
-// no longer refers to the open file, or the last batch read is no longer at its position.
+// Kafka gives no notification when it cleans, truncates or deletes a segment. There are two ways to detect such a
+// change: the path no longer refers to the open file, or the last batch read is no longer at its position.
 func (f *Follower) open(end kafka.Offset) (again bool, err error) {
 	if f.segment != nil && !f.segment.attached() {
 		// The segment was truncated away, cleaned or deleted. Only data that was committed while the segment was part
@@ -65,7 +66,8 @@ func (f *Follower) locate() (again bool, err error) {
 	return false, err
 }
 
-// errNoSegments describes a directory that was just created, or was emptied to restart the log at a later offset.
+// errNoSegments means that a partition directory has no segments, because it was just created or was emptied to restart
+// the log at a later offset.
 var errNoSegments = errors.New("the directory has no segments")
 
 func (f *Follower) startPassed(l *Listing) error {
@@ -90,8 +92,8 @@ func (f *Follower) reopen(why error) (again bool, err error) {
 // requireEpochCheck forces an epoch check before reading resumes, because the file or directory may have been replaced.
 func (f *Follower) requireEpochCheck() { f.epochChecked = f.next <= 0 || f.epoch < 0 }
 
-// checkEpoch compares the epoch of the record before next with the directory's leader epoch checkpoint. The check
-// passes if the checkpoint does not cover that offset.
+// checkEpoch compares the epoch of the record before offset f.next with the directory's leader epoch checkpoint. The
+// check passes if the checkpoint does not cover that offset.
 func (f *Follower) checkEpoch() error {
 	if f.epochChecked {
 		return nil
@@ -148,9 +150,9 @@ func isData(err error) bool {
 	return errors.Is(err, io.EOF) || recordbatch.IsDamage(err)
 }
 
-// sealedEnded handles reaching the end of a segment, other than the newest, before the offset following at which the
-// next segment starts. In a compacted log, a clean end is expected, and reading continues in the next segment. Anything
-// else is suspected corruption.
+// sealedEnded handles a segment, other than the newest, that ends before the next segment begins. The following
+// argument is the next segment's base offset. In a compacted log, a clean end is expected, and reading continues in the
+// next segment. Anything else is suspected corruption.
 func (f *Follower) sealedEnded(cause error, following kafka.Offset) (again bool, err error) {
 	switch {
 	case !errors.Is(cause, io.EOF):
@@ -165,8 +167,8 @@ func (f *Follower) sealedEnded(cause error, following kafka.Offset) (again bool,
 	return true, nil
 }
 
-// tailEnded handles the end of the newest segment. Kafka appends to it without any lock that is visible here, so a
-// partial batch is a write in progress rather than corruption.
+// tailEnded handles reaching the end of the newest segment. Kafka appends to that segment without a lock that another
+// process can see, so a partial batch is treated as a write in progress rather than as corruption.
 func (f *Follower) tailEnded(cause error) error {
 	switch {
 	case errors.Is(cause, io.EOF) && f.segment.end < f.next: // the log used to be longer

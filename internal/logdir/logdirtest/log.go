@@ -16,7 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// Log writes one partition's directory. It is not safe for concurrent use.
+// Log writes one partition's log directory the way Kafka does, for tests. It is not safe for concurrent use.
 type Log struct {
 	Dir string
 
@@ -112,7 +112,7 @@ func (l *Log) AppendTorn(epoch kafka.Epoch, bytes int, values ...string) recordb
 	return b
 }
 
-// Finish completes the batch that AppendTorn started. Other methods that write call it first.
+// Finish completes the batch that AppendTorn started. The other methods that write to the log call Finish first.
 func (l *Log) Finish() {
 	l.write(nil)
 }

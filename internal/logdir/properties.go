@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// maxProperties is the maximum size of meta.properties and partition.metadata.
+// maxProperties is the maximum size, in bytes, of a meta.properties or partition.metadata file.
 const maxProperties = 64 << 10
 
 // Meta holds a log directory's meta.properties, which identifies its cluster and node.
@@ -53,7 +53,7 @@ func parseMeta(properties map[string]string) (m Meta, err error) {
 	return m, err
 }
 
-// ReadTopicID reads a partition's partition.metadata.
+// ReadTopicID reads the topic ID from the partition.metadata file in a partition directory.
 func ReadTopicID(dir string) (kafka.TopicID, error) {
 	path := filepath.Join(dir, "partition.metadata")
 	content, err := readSmall(path, maxProperties)

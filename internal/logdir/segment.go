@@ -12,7 +12,8 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// markSize is the size of the header prefix that identifies a batch: base offset, length, leader epoch, magic and CRC.
+// markSize is the size, in bytes, of the header prefix that identifies a batch: base offset, length, leader epoch,
+// magic and CRC.
 const markSize = 21
 
 // segment is the segment file that a Follower is reading.

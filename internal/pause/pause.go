@@ -23,9 +23,9 @@ func For(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Backoff returns the delay after the given number of consecutive failures. It starts at least and grows by a factor of
-// 1.5 per failure, up to most. jitter must return values in [0, 1). It varies the delay by up to 20% either way, so
-// that a cluster's sidecars do not retry in lockstep.
+// Backoff returns the delay after the given number of consecutive failures. The least and most arguments are the
+// initial and maximum delays, and the delay grows by a factor of 1.5 per failure. jitter must return values in [0, 1).
+// It varies the delay by up to 20% either way, so that a cluster's sidecars do not retry in lockstep.
 func Backoff(failures int, least, most time.Duration, jitter func() float64) time.Duration {
 	nominal := min(float64(most), float64(least)*math.Pow(1.5, float64(failures-1)))
 	return time.Duration(nominal * (0.8 + 0.4*jitter()))

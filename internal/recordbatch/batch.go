@@ -17,17 +17,18 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// HeaderSize is the number of bytes before the first record.
+// HeaderSize is the size of a record batch header, in bytes.
 const HeaderSize = 61
 
 // MaxSize is the maximum batch size that is accepted, in bytes. A batch is never larger than a segment, and
 // __consumer_offsets segments are 100 MiB. Metadata log batches are at most 8 MiB.
 const MaxSize = 100 << 20
 
-// logOverhead is the size of the base offset and length fields, which the length does not include.
+// logOverhead is the combined size, in bytes, of a batch's base offset and length fields. The batch length does not
+// include them.
 const logOverhead = 12
 
-// crcStart is the position of the attributes field, the first byte that the CRC covers.
+// crcStart is the byte position of a batch's attributes field, which is where the CRC coverage begins.
 const crcStart = 21
 
 const magic = 2
@@ -68,7 +69,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // Compression is the codec of a batch's records (Kafka's CompressionType).
 type Compression int8
 
-// Codecs defined for magic 2.
+// These are the compression codecs defined for record batches with magic 2.
 const (
 	None   Compression = 0
 	Gzip   Compression = 1
@@ -97,7 +98,7 @@ func (c Compression) String() string {
 // Attributes are the flags of a batch.
 type Attributes int16
 
-// Attribute flags. The low three bits hold the codec.
+// These are the flags in a batch's attributes field. The low three bits hold the compression codec.
 const (
 	LogAppendTime    Attributes = 1 << 3
 	Transactional    Attributes = 1 << 4

@@ -10,7 +10,7 @@ import (
 // here.
 type ControlType int16
 
-// Control record types in Kafka 4.0 to 4.4.
+// These are the control record types in Kafka 4.0 to 4.4.
 const (
 	AbortMarker    ControlType = 0
 	CommitMarker   ControlType = 1

@@ -16,12 +16,13 @@ import (
 // KRaft quorum apply far lower limits before they compress a batch.
 const MaxDecompressedSize = 64 << 20
 
-// maxZstdWindow is the window size that RFC 8878 recommends every decoder support. It limits how much a frame header
-// can make the decoder allocate. Kafka's default level uses a quarter of it.
+// maxZstdWindow is the largest accepted zstd window size, in bytes, which RFC 8878 recommends that every decoder
+// support. It limits how much memory a frame header can make the decoder allocate. Kafka's default compression level
+// uses a quarter of it.
 const maxZstdWindow = 8 << 20
 
-// maxSnappyRatio exceeds snappy's best possible compression ratio, a three-byte element that copies 64 bytes. A block
-// that claims a higher ratio is rejected before anything is allocated.
+// maxSnappyRatio is an upper bound on snappy's compression ratio, whose best case is a three-byte element that copies
+// 64 bytes. A block that claims a higher ratio is rejected before anything is allocated.
 const maxSnappyRatio = 24
 
 // inflater decompresses payloads into a reused buffer. Each codec's reader is created on first use.

@@ -13,11 +13,12 @@ import "github.com/kraftside/kraftside/internal/kafka"
 // and a null key.
 type recordHead [16]byte
 
-// null is -1 in zigzag form.
+// null is the zigzag encoding of -1, the length that denotes a null key or value.
 const null = 1
 
-// small reads a varint of up to three bytes at index at, without undoing the zigzag encoding. It returns the value and
-// the index after the varint. For a longer varint, it returns the constant null and at.
+// small reads a varint of up to three bytes that starts at the given index, without undoing the zigzag encoding. It
+// returns the value and the index after the varint. For a longer varint, it returns the constant null and the unchanged
+// index.
 func (h *recordHead) small(at uint) (v, end uint) {
 	if v = uint(h[at]); v < 0x80 {
 		return v, at + 1

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/fault"
 )
 
-// blockSize is the size of one file read. A block holds whole batches, and grows if a single batch is larger.
+// blockSize is the size of one file read, in bytes. A block holds whole batches, and grows if a single batch is larger.
 const blockSize = 1 << 20
 
 // blocksAhead is the number of blocks used for read-ahead: one held by the caller, and one being filled.
@@ -29,14 +29,15 @@ type Reader struct {
 	err      error
 }
 
-// blocks yields a file block by block. A block is valid until the next call. An error takes effect after the batches of
-// the block that is returned with it.
+// blocks yields a file block by block. A block is valid until the next call. If a block is returned together with an
+// error, the block's batches must be consumed before the error is reported.
 type blocks interface {
 	next() (*block, error)
 	close()
 }
 
-// block is a chunk of a file: complete, validated batches, followed by any bytes that do not form one yet.
+// block is a chunk of a file. It holds complete, validated batches, followed by any bytes that do not yet form a
+// complete batch.
 type block struct {
 	buf     []byte // file data; the batches alias it
 	batches []Batch
@@ -106,7 +107,7 @@ func (i *inline) next() (*block, error) {
 
 func (i *inline) close() {}
 
-// prefetch fills blocks on a goroutine. The caller returns used blocks through free.
+// prefetch reads blocks ahead on a separate goroutine. The caller returns used blocks through the free channel.
 type prefetch struct {
 	filler
 	current *block
@@ -135,8 +136,8 @@ func startPrefetch(f filler) *prefetch {
 	return p
 }
 
-// run fills blocks until the first error, or until free is closed. Only this goroutine fills blocks, so a block's tail
-// is always copied out before that block is reused.
+// run fills blocks until the first error, or until the free channel is closed. Only this goroutine fills blocks, so a
+// block's trailing bytes are always copied out before that block is reused.
 func (p *prefetch) run() {
 	defer close(p.done)
 	defer close(p.filled)
@@ -224,8 +225,8 @@ func (f *filler) fill(b *block, tail []byte) error {
 	}
 }
 
-// grow enlarges the block to fit its next batch, but to at most ten times the bytes received so far. That reaches the
-// size of snapshot batches in one step. Their sizes vary slightly, so grow rounds up.
+// grow enlarges the block to fit its next batch, but to at most ten times the bytes received so far. That factor is
+// enough to reach the size of a snapshot batch in one step. Snapshot batches vary slightly in size, so grow rounds up.
 func (b *block) grow() {
 	size := 10 * len(b.buf)
 	if claimed, err := frameSize(b.tail()); err == nil && claimed > len(b.tail()) {

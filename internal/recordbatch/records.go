@@ -7,8 +7,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// minRecordSize is the size of a record with a null key and a null value:
-// seven fields of one byte.
+// minRecordSize is the size, in bytes, of a record with a null key and a null value, which has seven one-byte fields.
 const minRecordSize = 7
 
 // Record is a decoded record. Key and Value alias the batch, or the Decoder's buffer if the batch is compressed, and

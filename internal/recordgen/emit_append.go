@@ -21,7 +21,8 @@ func byTag(fields []*field) []*field {
 	return sorted
 }
 
-// appendFields emits code that writes m to w.
+// appendFields emits code that writes the fields of layout l. In the generated code, the struct is named m and the
+// writer is named w.
 func (e *emitter) appendFields(l *layout, all span) {
 	for _, f := range l.Fields {
 		if f.Tag == nil {

@@ -3,11 +3,10 @@ package main
 // coordinatorTemplate generates the decoder for a coordinator's log. All three logs share it, but each numbers its
 // record types independently.
 var coordinatorTemplate = parse("coordinator", `
-// ErrUnknownType means that Kafka 4.0 to 4.4 do not have the record type.
+// ErrUnknownType means that the record type does not exist in Kafka 4.0 to 4.4.
 var ErrUnknownType = errors.New("record type is not known")
 
-// ErrUnknownVersion means that Kafka 4.0 to 4.4 do not have the version of
-// the record type.
+// ErrUnknownVersion means that the record version does not exist in Kafka 4.0 to 4.4.
 var ErrUnknownVersion = errors.New("record version is not known")
 
 // unknownVersion returns the error that Append reports for an unknown version.

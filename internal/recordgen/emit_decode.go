@@ -2,7 +2,8 @@ package main
 
 import "fmt"
 
-// decodeFields emits code that reads a layout from r into m.
+// decodeFields emits code that reads the fields of layout l. In the generated code, the reader is named r and the
+// struct is named m.
 func (e *emitter) decodeFields(l *layout, all span) {
 	for _, f := range l.Fields {
 		if f.Tag == nil {
@@ -44,7 +45,8 @@ func (e *emitter) decodeField(l *layout, f *field, all span) {
 	e.byVersion(all, f.versions(), read, func(span) { e.setDefault(f) })
 }
 
-// compactly emits the compact variant for flexible versions and the classic variant for the others.
+// compactly calls emit to generate the compact encoding for flexible versions, and the non-compact encoding for all
+// other versions.
 func (e *emitter) compactly(l *layout, f *field, all span, emit func(compact string)) {
 	// Numbers are encoded identically in both variants. Only lengths differ (KIP-482).
 	if _, fixed := scalars[f.Type]; fixed && f.Type != "string" && f.Type != "bytes" || e.isStruct(f) && !f.isArray() {

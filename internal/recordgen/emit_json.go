@@ -2,8 +2,8 @@ package main
 
 import "strings"
 
-// jsonFields emits code that prints m to j the way Kafka's JSON converters do. The version's fields appear in table
-// order, tagged fields only if they differ from their defaults, and unknown tags never.
+// jsonFields emits code that prints the fields of layout l the way Kafka's JSON converters do. The version's fields
+// appear in schema order. Tagged fields appear only if they differ from their defaults, and unknown tags are omitted.
 func (e *emitter) jsonFields(l *layout, all span) {
 	e.p("j.Object()")
 	for _, f := range l.Fields {

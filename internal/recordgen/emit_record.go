@@ -38,7 +38,7 @@ func (e *emitter) record(kind string, l *layout) {
 	e.message(kind, name, l)
 }
 
-// key emits the key of a coordinator's record.
+// key emits the type and methods for a coordinator record's key.
 func (e *emitter) key(l *layout) {
 	// A key starts with its type rather than a version, so it has only one format.
 	key := &layout{Name: l.Name + "Key", Flexible: &span{1, 0}, Fields: l.Key}
@@ -70,7 +70,7 @@ func (e *emitter) key(l *layout) {
 	e.p("")
 }
 
-// interfaces names the interface that the records of a kind implement.
+// interfaces maps each kind of record to the name of the Go interface that those records implement.
 var interfaces = map[string]string{"metadata": "Message", "control": "Control"}
 
 // message emits the methods of a record's value.
@@ -130,8 +130,9 @@ func (e *emitter) message(kind, name string, l *layout) {
 	e.p("")
 }
 
-// tryForms is for a record that Kafka 4.0 encoded differently from later versions. It emits the rest of the record's
-// Decode method, which tries both formats, and the start of its decodeForm method, which reads a single format.
+// tryForms emits the decoding code for a record that Kafka 4.0 encoded differently from later versions. It emits the
+// rest of the record's Decode method, which tries both formats, and the start of its decodeForm method, which reads a
+// single format.
 func (e *emitter) tryForms(name string) {
 	e.p("start := *r")
 	e.p("if m.decodeForm(r, version, false); r.OK() && r.Len() == 0 {")
@@ -151,7 +152,7 @@ func (e *emitter) tryForms(name string) {
 	e.p("m.Form40 = form40")
 }
 
-// outside returns the Go expression for "version is not in all". all must start at 0.
+// outside returns a Go expression that is true if the version is outside the range all. The range must start at 0.
 func outside(all span) string {
 	if all.hi == 0 {
 		return "version != 0"

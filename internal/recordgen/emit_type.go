@@ -29,7 +29,7 @@ func (e *emitter) declare(name, doc string, l *layout) {
 	e.p("")
 }
 
-// declareSpare emits the struct that holds the memory of fields while they are null.
+// declareSpare emits the struct that keeps the memory of nullable fields for reuse while those fields are null.
 func (e *emitter) declareSpare(l *layout) {
 	open := false
 	for _, f := range l.Fields {
@@ -152,7 +152,7 @@ func zero(f *field) string {
 	return "0"
 }
 
-// differs returns the Go expression for "the field differs from its default".
+// differs returns a Go expression that is true if field f differs from its default.
 func (e *emitter) differs(f *field) string {
 	// Kafka omits a tagged field that has its default value (KIP-482).
 	name := "m." + goName(f.Name)

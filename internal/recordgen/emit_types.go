@@ -26,7 +26,8 @@ func (e *emitter) coordinatorTypes(kind string, records []*layout) {
 	}{logs[kind].name, logs[kind].owner, records})
 }
 
-// logs describes each coordinator's log.
+// logs describes each coordinator's log, by record kind: the name of its topic, and a phrase for the ID that its
+// records belong to.
 var logs = map[string]struct{ name, owner string }{
 	"group":       {"__consumer_offsets", "the group id"},
 	"transaction": {"__transaction_state", "the transactional id"},
@@ -51,14 +52,14 @@ var typesTemplate = parse("types", `
 // Type is the numeric ID of a record type.
 type Type int16
 
-// The record types.
+// These are the record types.
 const (
 {{- range .}}
 	Type{{.Name}} Type = {{.Type}}
 {{- end}}
 )
 
-// types has a row per record type.
+// types describes each record type, indexed by its numeric ID.
 var types = [...]struct {
 	name, enum string
 	highest    int16
@@ -68,7 +69,7 @@ var types = [...]struct {
 {{- end}}
 }
 
-// Known reports whether the type is one of the constants.
+// Known reports whether t is one of the defined record types.
 func (t Type) Known() bool { return t >= 0 && int(t) < len(types) && types[t].name != "" }
 
 // String returns Kafka's name for the type, as its dump tool prints it.

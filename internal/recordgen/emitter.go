@@ -62,8 +62,8 @@ func (e *emitter) goType(f *field) string {
 func (e *emitter) isStruct(f *field) bool { return e.structs[f.elem()] != nil }
 
 // parked reports whether the generated code saves a nullable field's memory for reuse while the field is null. It does
-// so if null is the default. Other fields are rarely null, except for structs: every member of a consumer group has a
-// null struct.
+// so for fields whose default is null, and for structs, because every consumer group member has a null struct. Other
+// fields are rarely null.
 func (e *emitter) parked(f *field) bool {
 	if !f.Nullable || f.Type == "string" {
 		return false
@@ -87,8 +87,8 @@ func (e *emitter) dependsOnVersion(l *layout) bool {
 	return false
 }
 
-// version returns text as a trailing parameter or argument for a struct's methods, or "" if the struct is the same in
-// all versions.
+// version returns text, a trailing version parameter or argument for a struct's methods. It returns "" if the struct's
+// encoding is the same in all versions.
 func (e *emitter) version(l *layout, text string) string {
 	if e.dependsOnVersion(l) {
 		return ", " + text
@@ -140,8 +140,8 @@ func (e *emitter) minElemSize(l *layout, f *field) int {
 	return scalars[f.elem()].size
 }
 
-// byVersion splits the versions in all. It calls then to emit the code for those in part, and els, which may be nil,
-// for the rest.
+// byVersion emits code that branches on the version, which lies in the range all. It calls the then function to emit
+// the code for the versions in part, and the els function, which may be nil, for the remaining versions.
 func (e *emitter) byVersion(all, part span, then, els func(span)) {
 	switch {
 	case part.covers(all):
@@ -170,7 +170,8 @@ func (e *emitter) byVersion(all, part span, then, els func(span)) {
 	e.p("}")
 }
 
-// condition returns the Go expression for "version is in part", given that version is in all.
+// condition returns a Go expression that is true if the version is in the range part, assuming that it is in the range
+// all.
 func condition(all, part span) string {
 	switch {
 	case part.hi >= all.hi:
@@ -183,7 +184,7 @@ func condition(all, part span) string {
 	return fmt.Sprintf("version >= %d && version <= %d", part.lo, part.hi)
 }
 
-// within is like condition, but returns "" if part covers all.
+// within is like condition, but returns "" if the range part covers the whole range all.
 func within(all, part span) string {
 	if part.covers(all) {
 		return ""

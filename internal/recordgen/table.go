@@ -12,7 +12,7 @@ import (
 //go:embed schemas/*.json
 var schemas embed.FS
 
-// table is one file in the schemas directory.
+// table holds the record layouts from one file in the schemas directory.
 type table struct {
 	Records []*layout `json:"records"`
 	Structs []*layout `json:"structs"` // nested structs that record fields refer to
@@ -102,10 +102,10 @@ func (s span) words() string {
 // covers reports whether every version of o is in s.
 func (s span) covers(o span) bool { return s.lo <= o.lo && o.hi <= s.hi }
 
-// meets reports whether some version of o is in s.
+// meets reports whether the version ranges s and o overlap.
 func (s span) meets(o span) bool { return max(s.lo, o.lo) <= min(s.hi, o.hi) }
 
-// versions returns the versions that have the field.
+// versions returns the range of versions that include the field.
 func (f *field) versions() span {
 	if f.Versions == nil {
 		return always
@@ -121,7 +121,7 @@ func (l *layout) flexible() span {
 	return *l.Flexible
 }
 
-// twoForms reports whether Kafka 4.0 used a different encoding for the same version.
+// twoForms reports whether Kafka 4.0 and later Kafka releases encode the same version of this record differently.
 func (l *layout) twoForms() bool {
 	for _, f := range l.Fields {
 		if f.Kafka == since || f.TypeIn40 != "" {
@@ -136,7 +136,7 @@ func (f *field) elem() string { return strings.TrimPrefix(f.Type, "[]") }
 
 func (f *field) isArray() bool { return strings.HasPrefix(f.Type, "[]") }
 
-// nullByDefault reports whether an absent field is null, not empty.
+// nullByDefault reports whether the field's default value is null rather than empty.
 func (f *field) nullByDefault() bool { return string(f.Default) == "null" }
 
 // readTable reads schemas/name.json.

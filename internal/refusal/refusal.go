@@ -9,15 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Advice for a server that does not respond, and for failed authentication.
+// These constants hold the advice for a server that does not respond and for failed authentication.
 const (
 	CheckConnection = "check that the server is running and reachable, " +
 		"and that the TLS and SASL settings match its listener"
 	CheckLogin = "check the SASL mechanism, username and password"
 )
 
-// Also joins err to others, which may be nil, on a single line. errors.Join would insert a newline, which status output
-// shows as a literal character.
+// Also joins err to the error others, which may be nil, so that both messages appear on a single line. errors.Join
+// would insert a newline, which the status output would show as a literal character.
 func Also(others, err error) error {
 	if others == nil {
 		return err
@@ -31,8 +31,8 @@ func IsLogin(err error) bool {
 		errors.Is(err, kerr.IllegalSaslState)
 }
 
-// codeError is a Kafka error code whose text is only its name. Kafka's descriptions are written for producers and
-// consumers, and would be misleading next to kraftside's advice.
+// codeError is a Kafka error code whose message is only the code's name. Kafka's descriptions are written for producers
+// and consumers, and would be misleading next to kraftside's advice.
 type codeError struct{ code *kerr.Error }
 
 func (e codeError) Error() string { return e.code.Message }

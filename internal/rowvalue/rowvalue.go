@@ -8,8 +8,8 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// Strings are encoded as byte strings, because Kafka's strings need not be valid UTF-8. Fields added by a newer version
-// are ignored.
+// These are the CBOR encoding and decoding modes for rows. Strings are encoded as byte strings, because Kafka's strings
+// need not be valid UTF-8. Fields added by a newer kraftside version are ignored.
 var (
 	encoding, _ = cbor.EncOptions{String: cbor.StringToByteString}.EncMode()
 	decoding, _ = cbor.DecOptions{
@@ -21,7 +21,7 @@ var (
 	}.DecMode()
 )
 
-// Encode returns the row for v, whose type must contain only plain data.
+// Encode returns the CBOR encoding of v as a row value. v's type must contain only plain data.
 func Encode(v any) []byte {
 	b, _ := encoding.Marshal(v) // cannot fail for plain data
 	return b

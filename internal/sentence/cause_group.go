@@ -8,7 +8,7 @@ import (
 
 // This file describes rebalance causes that concern a group as a whole.
 
-// Causes that have no parameters.
+// These are the messages for rebalance causes that take no parameters.
 const (
 	UpgradedToHash        = "the coordinator was upgraded from Kafka 4.0, which stored no metadata hash"
 	DowngradedFromHash    = "the coordinator was downgraded to Kafka 4.0, which records topic metadata instead of a hash"
@@ -21,7 +21,7 @@ const (
 	CauseUnknown          = "the cause is unknown"
 )
 
-// Reasons why a cause is not certain, or is unknown.
+// These messages explain why the cause of a rebalance is uncertain or unknown.
 const (
 	ClassicNotRecorded    = "Kafka records only that a classic group completed a rebalance, not why it started"
 	ClassicTopicChanged   = ClassicNotRecorded + "; this change happened after the previous generation"
@@ -34,18 +34,18 @@ const (
 	PreviousHashWasZero   = "the previous hash was 0, which Kafka 4.1 writes when a member leaves a streams group"
 )
 
-// GroupConverted returns the message that a group changed its protocol. groupType is the new type.
+// GroupConverted returns a message stating that a group changed its protocol. groupType is the new type.
 func GroupConverted(groupType string) string {
 	return "the group was converted to a " + groupType + " group"
 }
 
-// ClassicAssignorChanged returns the message that the members of a classic group selected a different assignor.
+// ClassicAssignorChanged returns a message stating that the members of a classic group selected a different assignor.
 func ClassicAssignorChanged(before, after string) string {
 	return "the group's assignor changed from " + human.Name(before) + " to " + human.Name(after)
 }
 
-// PreferredAssignorChanged returns the message that most members prefer a different server-side assignor. Either name
-// may be empty.
+// PreferredAssignorChanged returns a message stating that most members prefer a different server-side assignor. Either
+// name may be empty.
 func PreferredAssignorChanged(before, after string) string {
 	name := func(assignor string) string {
 		if assignor == "" {
@@ -56,8 +56,8 @@ func PreferredAssignorChanged(before, after string) string {
 	return "the assignor that most members prefer changed from " + name(before) + " to " + name(after)
 }
 
-// TopologyChecked returns the message with the result of validating a streams group's topology. A negative epoch means
-// that the topology is invalid.
+// TopologyChecked returns a message that reports the result of validating a streams group's topology. A negative epoch
+// means that the topology is invalid.
 func TopologyChecked(epoch int32) string {
 	if epoch < 0 {
 		return "the group's topics no longer match its topology"
@@ -65,7 +65,7 @@ func TopologyChecked(epoch int32) string {
 	return fmt.Sprintf("the required topics exist and topology epoch %d passed validation", epoch)
 }
 
-// ProbingRebalance returns the message that the given generation scheduled a Kafka Streams probing rebalance.
+// ProbingRebalance returns a message stating that the given generation scheduled a Kafka Streams probing rebalance.
 func ProbingRebalance(generation int32) string {
 	return fmt.Sprintf("generation %d scheduled a Kafka Streams probing rebalance to check warm-up tasks "+
 		"(probing.rebalance.interval.ms)", generation)
@@ -100,15 +100,15 @@ func FollowUpHandover(h Handover) string {
 		h.Generation, human.Count(h.Count, noun), name(h.From), name(h.To))
 }
 
-// FollowUpDelayed returns the message that Kafka Connect reassigned tasks after waiting for a worker that left in the
-// given generation.
+// FollowUpDelayed returns a message stating that Kafka Connect reassigned tasks after waiting for a worker that left in
+// the given generation.
 func FollowUpDelayed(generation int32, tasks []ConnectTask) string {
 	return fmt.Sprintf("follow-up to generation %d: %s resumed after waiting for a departed worker "+
 		"(scheduled.rebalance.max.delay.ms)", generation, connectTasks(tasks))
 }
 
-// FollowUpLateTopics returns the message that a follow-up generation assigned topics that the group leader had not yet
-// discovered. This happens if only a new member subscribes to them.
+// FollowUpLateTopics returns a message stating that a follow-up generation assigned topics that the group leader had
+// not yet discovered. This happens when a new member is the only subscriber to those topics.
 func FollowUpLateTopics(topics []string) string {
 	return "follow-up to the previous generation: members were assigned " + namedList("topic", topics) +
 		", which the group leader had not yet discovered"
@@ -140,7 +140,7 @@ func ConnectorsChanged(created, deleted []string, added []ConnectTask) string {
 	return human.And(events)
 }
 
-// connectTasks lists tasks by the names that Kafka Connect gives them.
+// connectTasks formats a list of tasks, using the names that Kafka Connect gives them.
 func connectTasks(tasks []ConnectTask) string {
 	names := make([]string, len(tasks))
 	for i, t := range tasks {

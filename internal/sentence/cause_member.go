@@ -9,10 +9,10 @@ import (
 // This file describes rebalance causes that concern a member. The parameter who is a formatted member name, such as
 // the result of MemberInFull or MemberInBrief. Durations are in milliseconds.
 
-// MemberJoined returns the message that a member joined.
+// MemberJoined returns a message stating that a member joined.
 func MemberJoined(who string) string { return who + " joined" }
 
-// Rejoin describes a member that is back in its group.
+// Rejoin describes a member that has rejoined its group.
 type Rejoin struct {
 	AwayMs int64
 	Held   bool // it was removed because it did not revoke its partitions in time
@@ -20,8 +20,8 @@ type Rejoin struct {
 	Limit  PollLimit
 }
 
-// PollLimit is a member's rebalance timeout, which is 0 if it has none. IsPollInterval is set if the client takes the
-// timeout from max.poll.interval.ms, as the Java and librdkafka clients do.
+// PollLimit holds a member's rebalance timeout, which is 0 if the member has none. IsPollInterval is true if the client
+// takes the timeout from max.poll.interval.ms, as the Java and librdkafka clients do.
 type PollLimit struct {
 	Ms             int32
 	IsPollInterval bool
@@ -34,7 +34,7 @@ func (l PollLimit) String() string {
 	return "the rebalance timeout (" + human.Millis(l.Ms) + ")"
 }
 
-// MemberRejoined returns text that states how long a member was out of its group and, as far as that is known, why.
+// MemberRejoined returns a message stating how long a member was absent from its group and, if known, why.
 func MemberRejoined(who string, r Rejoin) string {
 	text := who + " rejoined " + human.Millis(r.AwayMs) + " after it left or was removed"
 	const keptRunning = "; it kept its member ID, so it did not restart and may have "
@@ -49,13 +49,14 @@ func MemberRejoined(who string, r Rejoin) string {
 	return text + keptRunning + "missed heartbeats"
 }
 
-// MemberLeft returns the message that a member left its group.
+// MemberLeft returns a message stating that a member left its group.
 func MemberLeft(who string) string { return who + " left" }
 
-// MemberTimedOut returns the message that the coordinator removed a member.
+// MemberTimedOut returns a message stating that the coordinator removed a member.
 func MemberTimedOut(who string) string { return who + " timed out" }
 
-// MemberLeftOrTimedOut returns the message that a member is gone, when the records do not show why.
+// MemberLeftOrTimedOut returns a message stating that a member left or timed out, for when the records do not show
+// which happened.
 func MemberLeftOrTimedOut(who string) string { return who + " left or timed out" }
 
 // ClassicDeparture holds the consequences of a departure from a classic group.
@@ -65,7 +66,7 @@ type ClassicDeparture struct {
 	DelayMs          int32
 }
 
-// ClassicMemberLeft returns the message that a member is gone from a classic group.
+// ClassicMemberLeft returns a message stating that a member is no longer in its classic group.
 func ClassicMemberLeft(who string, d ClassicDeparture) string {
 	text := MemberLeftOrTimedOut(who)
 	if d.StreamsSessionMs > 0 {
@@ -79,23 +80,23 @@ func ClassicMemberLeft(who string, d ClassicDeparture) string {
 	return text
 }
 
-// MemberResubscribed returns the message that a member subscribes to different topics.
+// MemberResubscribed returns a message stating that a member changed its topic subscription.
 func MemberResubscribed(who string) string { return who + " changed its topic subscription" }
 
-// MemberChangedRegex returns the message that a member subscribes with a different regular expression.
+// MemberChangedRegex returns a message stating that a member changed its subscription regex.
 func MemberChangedRegex(who string) string { return who + " changed its subscription regex" }
 
-// PatternMatched returns the message that a client-side pattern subscription picked up new topics.
+// PatternMatched returns a message stating that a client-side pattern subscription picked up new topics.
 func PatternMatched(who string, topics []string) string {
 	return namedWas("topic", topics) + " created and matched the subscription pattern of " + who
 }
 
-// PatternAssumed is the reason why PatternMatched is not certain.
+// PatternAssumed is the message that explains why the cause reported by PatternMatched is uncertain.
 const PatternAssumed = "the client sends topic names rather than its pattern, " +
 	"so this is indistinguishable from subscribing to the new topic by name"
 
-// StreamsMemberUpdated returns text that states which properties of a streams group member changed. The list is empty
-// if that is unknown.
+// StreamsMemberUpdated returns a message stating which properties of a streams group member changed. properties is
+// empty if the changed properties are unknown.
 func StreamsMemberUpdated(who string, properties []string) string {
 	if len(properties) == 0 {
 		return who + " changed its member metadata"
@@ -103,13 +104,14 @@ func StreamsMemberUpdated(who string, properties []string) string {
 	return who + " changed its " + human.And(properties)
 }
 
-// StreamsUpgraded returns the message that a member of a classic Kafka Streams group uses a different protocol version.
+// StreamsUpgraded returns a message stating that a member of a classic Kafka Streams group uses a different protocol
+// version.
 func StreamsUpgraded(who string, before, after int) string {
 	return fmt.Sprintf("%s switched from Kafka Streams protocol version %d to %d during an application upgrade",
 		who, before, after)
 }
 
-// SessionTimeout is a session timeout. If Known is false, Ms is Kafka's default.
+// SessionTimeout is a member's session timeout, in milliseconds. If Known is false, Ms is Kafka's default.
 type SessionTimeout struct {
 	Ms    int64
 	Known bool
@@ -137,7 +139,7 @@ const (
 	ClueCoordinatorMoved               // the time since the coordinator moved
 )
 
-// Departure holds what is known about a member's removal from a group that is not classic.
+// Departure holds what is known about a member's removal from a consumer, share or streams group.
 type Departure struct {
 	MemberID           string
 	Clue               DepartureClue
@@ -147,8 +149,8 @@ type Departure struct {
 	Session            SessionTimeout
 }
 
-// DepartureReason returns the message that explains why a member is thought to have left or timed out, and why that is
-// not certain.
+// DepartureReason returns a message that explains why a member is thought to have left or timed out, and why that
+// conclusion is uncertain.
 func DepartureReason(d Departure) string {
 	elapsed, session := human.Millis(d.ElapsedMs), d.Session.String()
 	clue := "no record shows when it was last alive"

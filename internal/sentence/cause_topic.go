@@ -10,16 +10,16 @@ import (
 // This file describes rebalance causes and triggers that come from the cluster metadata. A trigger reads well after
 // "triggered when".
 
-// TopicWasCreated returns the message that a topic was created.
+// TopicWasCreated returns a message stating that a topic was created.
 func TopicWasCreated(topic string) string { return "topic " + human.Name(topic) + " was created" }
 
-// TopicWasDeleted returns the message that a topic was deleted.
+// TopicWasDeleted returns a message stating that a topic was deleted.
 func TopicWasDeleted(topic string) string { return "topic " + human.Name(topic) + " was deleted" }
 
-// TopicWasRecreated returns the message that a topic was deleted and re-created with the same name.
+// TopicWasRecreated returns a message stating that a topic was deleted and re-created with the same name.
 func TopicWasRecreated(topic string) string { return TopicWasDeleted(topic) + " and re-created" }
 
-// TopicGrew returns the message that a topic's partition count changed.
+// TopicGrew returns a message stating that a topic's partition count changed.
 func TopicGrew(topic string, before, after int) string {
 	verb := "grew"
 	if after < before {
@@ -28,7 +28,7 @@ func TopicGrew(topic string, before, after int) string {
 	return fmt.Sprintf("topic %s %s from %d to %s", human.Name(topic), verb, before, human.Count(after, "partition"))
 }
 
-// StreamsSourceGrew returns the message that a Kafka Streams application shut down because a source topic gained
+// StreamsSourceGrew returns a message stating that a Kafka Streams application shut down because a source topic gained
 // partitions.
 func StreamsSourceGrew(topic string, before, after int) string {
 	return TopicGrew(topic, before, after) + ", and Kafka Streams shuts down when its internal topics no longer match"
@@ -54,8 +54,8 @@ func BrokerRackMoved(m RackMove) string {
 	return fmt.Sprintf("broker %d moved from %s to %s", m.Broker, human.Name(*m.Before), human.Name(*m.After))
 }
 
-// ReplicaRacksChanged returns the message that a topic's replica racks changed, with the known causes: the broker rack
-// changes in moves and, if reassigned is true, a reassignment.
+// ReplicaRacksChanged returns a message stating that a topic's replica racks changed, with the known causes: the broker
+// rack changes in moves and, if reassigned is true, a reassignment.
 func ReplicaRacksChanged(topic string, reassigned bool, moves []RackMove) string {
 	var events []string
 	if reassigned {
@@ -75,13 +75,13 @@ func ReplicaRacksChanged(topic string, reassigned bool, moves []RackMove) string
 // no longer retained.
 const OriginNotRetained = "the records that changed the topic are older than the retained metadata history"
 
-// RegexFirstResolved returns the message that the coordinator resolved a new regular expression.
+// RegexFirstResolved returns a message stating that the coordinator resolved a new regular expression.
 func RegexFirstResolved(regex string) string {
 	return "regex " + human.Name(regex) + " was resolved for the first time"
 }
 
-// RegexMatches returns the message that a regular expression started to match a topic. created is set if the topic is
-// new.
+// RegexMatches returns a message stating that a regular expression started to match a topic. created is set if the
+// topic is new.
 func RegexMatches(regex, topic string, created bool) string {
 	if created {
 		return TopicWasCreated(topic) + " and matches regex " + human.Name(regex)
@@ -89,8 +89,8 @@ func RegexMatches(regex, topic string, created bool) string {
 	return "regex " + human.Name(regex) + " now matches topic " + human.Name(topic)
 }
 
-// RegexStoppedMatching returns the message that a regular expression no longer matches a topic. deleted is true if the
-// topic was deleted.
+// RegexStoppedMatching returns a message stating that a regular expression no longer matches a topic. deleted is true
+// if the topic was deleted.
 func RegexStoppedMatching(regex, topic string, deleted bool) string {
 	if deleted {
 		return "topic " + human.Name(topic) + ", which matched regex " + human.Name(regex) + ", was deleted"
@@ -98,16 +98,18 @@ func RegexStoppedMatching(regex, topic string, deleted bool) string {
 	return "regex " + human.Name(regex) + " no longer matches topic " + human.Name(topic)
 }
 
-// RegexRefreshed is the trigger message for the coordinator's periodic refresh of regex subscriptions.
+// RegexRefreshed is the message for a rebalance that was triggered by the coordinator's periodic refresh of regex
+// subscriptions.
 const RegexRefreshed = "the coordinator refreshed its regex subscriptions, as it does every 10 minutes"
 
-// RegexRefreshedByTopic returns the trigger message for a regex refresh that was caused by the creation of topic.
+// RegexRefreshedByTopic returns the message for a rebalance that was triggered when the creation of topic made the
+// coordinator refresh its regex subscriptions.
 func RegexRefreshedByTopic(topic string) string {
 	return TopicWasCreated(topic) + ", which made the coordinator refresh its regex subscriptions"
 }
 
-// TopicMetadataChanged returns the trigger message for a metadata change that evicts a cached topic hash. effect is the
-// result of LeftISR, RejoinedISR or BecameLeader, or empty.
+// TopicMetadataChanged returns the message for a rebalance that was triggered when a metadata change evicted a cached
+// topic hash. effect is the result of LeftISR, RejoinedISR or BecameLeader, or is empty.
 func TopicMetadataChanged(topic, effect string) string {
 	if effect == "" {
 		return "the metadata of topic " + human.Name(topic) + " changed"
@@ -115,23 +117,23 @@ func TopicMetadataChanged(topic, effect string) string {
 	return effect + " of topic " + human.Name(topic)
 }
 
-// LeftISR returns the message that a replica is no longer in sync.
+// LeftISR returns a message stating that a replica is no longer in sync.
 func LeftISR(broker kafka.NodeID, partition int32) string {
 	return fmt.Sprintf("broker %d left the ISR of partition %d", broker, partition)
 }
 
-// RejoinedISR returns the message that a replica is in sync again.
+// RejoinedISR returns a message stating that a replica is in sync again.
 func RejoinedISR(broker kafka.NodeID, partition int32) string {
 	return fmt.Sprintf("broker %d rejoined the ISR of partition %d", broker, partition)
 }
 
-// BecameLeader returns the message that a partition has a new leader.
+// BecameLeader returns a message stating that a partition has a new leader.
 func BecameLeader(broker kafka.NodeID, partition int32) string {
 	return fmt.Sprintf("broker %d became the leader of partition %d", broker, partition)
 }
 
-// CoordinatorElected returns the trigger message for a change of coordinator. from is kafka.NoNode if there was no
-// previous coordinator.
+// CoordinatorElected returns the message for a rebalance that was triggered by a change of coordinator. from is
+// kafka.NoNode if there was no previous coordinator.
 func CoordinatorElected(from, to kafka.NodeID) string {
 	if from == kafka.NoNode {
 		return fmt.Sprintf("broker %d became the coordinator", to)
@@ -139,7 +141,7 @@ func CoordinatorElected(from, to kafka.NodeID) string {
 	return fmt.Sprintf("the coordinator moved from broker %d to broker %d", from, to)
 }
 
-// namedList returns a noun with the names that it refers to: "topic a", "topics a and b".
+// namedList formats a noun followed by the given names, as in "topic a" or "topics a and b".
 func namedList(noun string, names []string) string {
 	if len(names) != 1 {
 		noun += "s"

@@ -9,7 +9,7 @@ import (
 // This file explains episodes. Every result reads well after "payments rebalanced because", and is kept short. The
 // parameter who is a formatted member name.
 
-// Short forms of causes whose full description does not fit into a headline.
+// These are short forms of rebalance causes whose full description does not fit in a headline.
 const (
 	BriefRebalanceRequested = "a member requested a rebalance"
 	BriefHandover           = "the previous generation left a cooperative rebalance unfinished"
@@ -22,8 +22,8 @@ func BriefStreamsUpgraded(who string) string {
 	return who + " switched Kafka Streams protocol versions during an application upgrade"
 }
 
-// BriefWorkerLeft returns the message that a Kafka Connect worker is gone and that its tasks were not reassigned
-// immediately.
+// BriefWorkerLeft returns a message stating that a Kafka Connect worker left the group and that its tasks were not
+// reassigned immediately.
 func BriefWorkerLeft(who string) string {
 	return MemberLeftOrTimedOut(who) + ", and its tasks were held for its return (scheduled.rebalance.max.delay.ms)"
 }
@@ -42,7 +42,7 @@ func JoinedAndLeft(joined, left []GroupMember) string {
 	return arrivals + ", and " + departures
 }
 
-// AbsenceReasons are the possible reasons why a member was out of its group. Any number of them may be set.
+// AbsenceReasons holds the possible reasons for a member's absence from its group. Any number of them may be set.
 type AbsenceReasons struct {
 	Held      bool // it did not revoke its partitions within Limit; excludes the other reasons
 	Restarted bool
@@ -54,7 +54,8 @@ type AbsenceReasons struct {
 	AnyClient bool
 }
 
-// predicate lists the reasons as alternatives, to follow a subject. possessive is "its" or "their".
+// predicate formats the reasons as alternatives, in a phrase that follows the subject of a sentence. possessive is
+// "its" or "their".
 func (r AbsenceReasons) predicate(possessive string) string {
 	if r.Held {
 		return "did not revoke " + possessive + " partitions within " + r.Limit.String()
@@ -84,8 +85,8 @@ type Absence struct {
 	Reasons   AbsenceReasons // the zero value if the absences had different reasons
 }
 
-// MemberWasAbsent returns the message that member who left its group and rejoined, for a series of rebalances that
-// involves no other member.
+// MemberWasAbsent returns a message stating that a member left its group and rejoined, for a series of rebalances that
+// involves no other member. The who argument is the member's formatted name.
 func MemberWasAbsent(who string, a Absence) string {
 	if a.Gone {
 		return fmt.Sprintf("%s left %d times and has not returned", who, a.Returns+1)
@@ -107,18 +108,18 @@ func MemberWasAbsent(who string, a Absence) string {
 	return who + " kept running but " + absence + " after it " + a.Reasons.predicate("its")
 }
 
-// MembersWereAbsent returns a clause with the possible reasons why several members left and rejoined. The headline
-// gives their number.
+// MembersWereAbsent returns a clause that lists the possible reasons why several members left and rejoined. It does not
+// count the members, because the headline does that.
 func MembersWereAbsent(r AbsenceReasons) string { return "they " + r.predicate("their") }
 
-// SlowToRevoke returns cause, extended with a note that other members waited ms milliseconds for member who to revoke
-// its partitions.
+// SlowToRevoke returns cause followed by a note that other members waited ms milliseconds for a member to revoke its
+// partitions. The who argument is that member's formatted name.
 func SlowToRevoke(cause, who string, ms int64) string {
 	return cause + ", and " + who + " took " + human.Millis(ms) + " to revoke its partitions"
 }
 
-// TopologyBroken returns the message that a Kafka Streams application shut down. cause is the change to its topics, or
-// empty if that is unknown.
+// TopologyBroken returns a message stating that a Kafka Streams application shut down. cause is the change to its
+// topics, or empty if that is unknown.
 func TopologyBroken(cause string) string {
 	if cause == "" {
 		return TopologyChecked(-1) + ", and the application shut down"

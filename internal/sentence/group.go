@@ -8,7 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// LagState names a consumer lag state, given its name in the HTTP API.
+// LagState returns the display name of a consumer lag state, given the state's name in the HTTP API.
 func LagState(state string) string {
 	return cmp.Or(map[string]string{
 		"unknown": "not known", "keepsUp": "keeping up", "catchingUp": "catching up", "fallingBehind": "falling behind",
@@ -23,7 +23,7 @@ func FromNow(ms int64) string {
 	return "in " + human.Seconds(ms)
 }
 
-// Subscription lists a member's topics and its regular expression, which may be nil.
+// Subscription formats a member's subscribed topics and its regular expression, which may be nil.
 func Subscription(topics []string, regex *string) string {
 	parts := human.Names(topics)
 	if regex != nil {

@@ -30,8 +30,8 @@ func MemberInFull(m GroupMember) string {
 // MemberInBrief returns a short member name that a user will recognize: the instance ID or client ID, and the host.
 func MemberInBrief(m GroupMember) string { return m.brief(0) }
 
-// MembersInBrief names members that appear in one sentence. Members that would otherwise have the same name also get
-// the start of their member IDs.
+// MembersInBrief returns short names for members that appear in the same sentence. Members that would otherwise have
+// the same name also get a prefix of their member IDs.
 func MembersInBrief(members ...GroupMember) []string {
 	names := make([]string, len(members))
 	for i, m := range members {
@@ -49,7 +49,8 @@ func MembersInBrief(members ...GroupMember) []string {
 // shortIDLength is the minimum number of characters shown of an abbreviated member ID.
 const shortIDLength = 6
 
-// Key returns the fields that MemberInBrief shows. It stays the same when a process rejoins with a new member ID.
+// Key returns a copy of m with only the fields that MemberInBrief shows. The key stays the same when a process rejoins
+// with a new member ID.
 func (m GroupMember) Key() GroupMember {
 	switch {
 	case m.InstanceID != "":

@@ -10,40 +10,40 @@ import (
 
 // This file describes changes to the cluster metadata. cause_topic.go has the changes that are also rebalance causes.
 
-// ChangeTopicCreated returns the message that a topic was created.
+// ChangeTopicCreated returns a message stating that a topic was created.
 func ChangeTopicCreated(topic string, partitions int) string {
 	return TopicWasCreated(topic) + " with " + human.Count(partitions, "partition")
 }
 
-// ChangeReplicas returns the message that shows a partition's replicas before and after a reassignment.
+// ChangeReplicas returns a message that shows a partition's replicas before and after a reassignment.
 func ChangeReplicas(topic string, partition int32, before, after []kafka.NodeID) string {
 	return fmt.Sprintf("replicas of %s: %v -> %v", dashedPartition(topic, partition), before, after)
 }
 
-// ChangeReplicaRacks returns the message that shows a partition's replica racks before and after a change.
+// ChangeReplicaRacks returns a message that shows a partition's replica racks before and after a change.
 func ChangeReplicaRacks(topic string, partition int32, before, after []string) string {
 	return fmt.Sprintf("racks of %s: %s -> %s", dashedPartition(topic, partition), racksOrNone(before), racksOrNone(after))
 }
 
-// ChangeBrokerRegistered returns the message that a broker joined the cluster. rack holds the broker's rack, or is
-// empty if it has none.
+// ChangeBrokerRegistered returns a message stating that a broker joined the cluster. rack holds the broker's rack, or
+// is empty if it has none.
 func ChangeBrokerRegistered(broker kafka.NodeID, rack []string) string {
 	return fmt.Sprintf("broker %d registered %s", broker, inRack(rack))
 }
 
-// ChangeBrokerUnregistered returns the message that a broker was removed from the cluster. rack holds the broker's
-// rack, or is empty if it had none.
+// ChangeBrokerUnregistered returns a message stating that a broker was removed from the cluster. rack holds the
+// broker's rack, or is empty if it had none.
 func ChangeBrokerUnregistered(broker kafka.NodeID, rack []string) string {
 	return fmt.Sprintf("broker %d %s was unregistered", broker, inRack(rack))
 }
 
-// ChangeBrokerRack returns the message that a broker registered with a different rack. before and after each hold one
-// rack, or are empty for no rack.
+// ChangeBrokerRack returns a message stating that a broker registered with a different rack. before and after each hold
+// one rack, or are empty for no rack.
 func ChangeBrokerRack(broker kafka.NodeID, before, after []string) string {
 	return fmt.Sprintf("broker %d moved from %s to %s", broker, racksOrNone(before), racksOrNone(after))
 }
 
-// ChangeBrokerRestarted returns the message that a broker registered again.
+// ChangeBrokerRestarted returns a message stating that a broker registered again.
 func ChangeBrokerRestarted(broker kafka.NodeID) string {
 	return fmt.Sprintf("broker %d restarted", broker)
 }
@@ -52,7 +52,8 @@ func ChangeBrokerRestarted(broker kafka.NodeID) string {
 // min.insync.replicas as a result.
 type ReplicaLoss struct{ Partitions, Leaderless, BelowMinISR int }
 
-// suffix returns the text that follows the broker event, or "" if no partition was affected.
+// suffix describes the replica loss as text to append to a broker event's message. It returns "" if no partition was
+// affected.
 func (l ReplicaLoss) suffix() string {
 	if l.Partitions == 0 {
 		return ""
@@ -67,24 +68,24 @@ func (l ReplicaLoss) suffix() string {
 	return text
 }
 
-// ChangeBrokerFenced returns the message that the controller fenced a broker.
+// ChangeBrokerFenced returns a message stating that the controller fenced a broker.
 func ChangeBrokerFenced(broker kafka.NodeID, loss ReplicaLoss) string {
 	return fmt.Sprintf("broker %d was fenced%s", broker, loss.suffix())
 }
 
-// ChangeBrokerShuttingDown returns the message that a broker entered controlled shutdown.
+// ChangeBrokerShuttingDown returns a message stating that a broker entered controlled shutdown.
 func ChangeBrokerShuttingDown(broker kafka.NodeID, loss ReplicaLoss) string {
 	return fmt.Sprintf("broker %d began a controlled shutdown%s", broker, loss.suffix())
 }
 
-// ChangeDirectoriesLost returns the message that log directories of a broker failed.
+// ChangeDirectoriesLost returns a message stating that some of a broker's log directories failed.
 func ChangeDirectoriesLost(broker kafka.NodeID, directories int, loss ReplicaLoss) string {
 	return fmt.Sprintf("broker %d lost %s%s", broker, human.Plural(directories, "log directory", "log directories"),
 		loss.suffix())
 }
 
-// ChangeBrokerUnfenced returns the message that a broker is in service, and how many offline partitions got a leader as
-// a result.
+// ChangeBrokerUnfenced returns a message stating that a broker is in service, and how many offline partitions regained
+// a leader as a result.
 func ChangeBrokerUnfenced(broker kafka.NodeID, recovered int) string {
 	if recovered == 0 {
 		return fmt.Sprintf("broker %d was unfenced", broker)
@@ -93,14 +94,16 @@ func ChangeBrokerUnfenced(broker kafka.NodeID, recovered int) string {
 		human.Plural(recovered, "partition has", "partitions have"))
 }
 
-// ChangedPartitions are partitions of one topic. Partition is used only if Count is 1.
+// ChangedPartitions identifies the partitions of one topic that a change affected. Partition is used only if Count is
+// 1.
 type ChangedPartitions struct {
 	Topic     string
 	Partition int32
 	Count     int
 }
 
-// with names the partitions, followed by the singular or the plural predicate.
+// with returns a clause that has the partitions as its subject, followed by the singular or plural predicate as
+// appropriate.
 func (p ChangedPartitions) with(singular, plural string) string {
 	if p.Count == 1 {
 		return dashedPartition(p.Topic, p.Partition) + " " + singular
@@ -108,37 +111,37 @@ func (p ChangedPartitions) with(singular, plural string) string {
 	return fmt.Sprintf("%d partitions of topic %s %s", p.Count, human.Name(p.Topic), plural)
 }
 
-// ChangeLeaderLost returns the message that partitions went offline.
+// ChangeLeaderLost returns a message stating that partitions went offline.
 func ChangeLeaderLost(p ChangedPartitions) string { return p.with("has no leader", "have no leader") }
 
-// ChangeLeaderBack returns the message that partitions are online again.
+// ChangeLeaderBack returns a message stating that partitions are online again.
 func ChangeLeaderBack(p ChangedPartitions) string {
 	return p.with("has a leader again", "have a leader again")
 }
 
-// ChangeLeaderUnclean returns the message that leaders were elected from outside the ISR.
+// ChangeLeaderUnclean returns a message stating that leaders were elected from outside the ISR.
 func ChangeLeaderUnclean(p ChangedPartitions) string {
 	return p.with("had an unclean leader election", "had unclean leader elections") + ", so records may have been lost"
 }
 
-// ChangeLeaderEmptied returns the message that the elected leaders had lost their data.
+// ChangeLeaderEmptied returns a message stating that the elected leaders had lost their data.
 func ChangeLeaderEmptied(p ChangedPartitions) string {
 	return p.with("elected a leader whose disk was replaced", "elected leaders whose disks were replaced") +
 		", so records may have been lost"
 }
 
-// ChangeMinISRLost returns the message that partitions have too few in-sync replicas.
+// ChangeMinISRLost returns a message stating that partitions have too few in-sync replicas.
 func ChangeMinISRLost(p ChangedPartitions) string {
 	return p.with("is below min.insync.replicas", "are below min.insync.replicas")
 }
 
-// ChangeMinISRBack returns the message that partitions have enough in-sync replicas again.
+// ChangeMinISRBack returns a message stating that partitions have enough in-sync replicas again.
 func ChangeMinISRBack(p ChangedPartitions) string {
 	return p.with("meets min.insync.replicas again", "meet min.insync.replicas again")
 }
 
-// ChangeVoters returns the message that the quorum's voters changed. Both lists are already formatted, and before is
-// empty for the initial voter set.
+// ChangeVoters returns a message stating that the quorum's voters changed. Both lists are already formatted, and before
+// is empty for the initial voter set.
 func ChangeVoters(before, after string) string {
 	if before == "" {
 		return "the quorum voters are " + after
@@ -146,13 +149,13 @@ func ChangeVoters(before, after string) string {
 	return "the quorum voters changed from " + before + " to " + after
 }
 
-// ChangeControllerElected returns the message that the quorum has a new leader.
+// ChangeControllerElected returns a message stating that the quorum has a new leader.
 func ChangeControllerElected(controller kafka.NodeID, epoch string) string {
 	return fmt.Sprintf("controller %d became the quorum leader in epoch %s", controller, epoch)
 }
 
-// ChangeLogReplaced returns the message that the metadata log lost its records from an offset on, or all records if
-// offset is empty.
+// ChangeLogReplaced returns a message stating that the metadata log lost its records from the given offset onward, or
+// all of its records if offset is empty.
 func ChangeLogReplaced(offset string) string {
 	if offset == "" {
 		return "a new metadata log began because the controllers were reformatted"
@@ -160,13 +163,13 @@ func ChangeLogReplaced(offset string) string {
 	return "the metadata log was truncated to offset " + offset + " because the controllers are running with an older copy of their data"
 }
 
-// ChangeACLCreated returns the message that an ACL, which is already formatted, was created.
+// ChangeACLCreated returns a message stating that an ACL was created. acl must already be formatted.
 func ChangeACLCreated(acl string) string { return "new ACL: " + acl }
 
-// ChangeACLDeleted returns the message that an ACL, which is already formatted, was deleted.
+// ChangeACLDeleted returns a message stating that an ACL was deleted. acl must already be formatted.
 func ChangeACLDeleted(acl string) string { return "deleted ACL: " + acl }
 
-// ChangeCredential returns text that states what happened to a SCRAM credential, given whether it existed before and
+// ChangeCredential returns a message stating what happened to a SCRAM credential, given whether it existed before and
 // after the change.
 func ChangeCredential(mechanism, user string, existed, exists bool) string {
 	event := "updated"

@@ -17,7 +17,7 @@ type PredictedOutage struct {
 	Groups map[int32]int
 }
 
-// OutageSummary returns text that states what will be unavailable, for how long, and which requests will fail.
+// OutageSummary returns a message stating what will be unavailable, for how long, and which requests will fail.
 func OutageSummary(o PredictedOutage) string {
 	partitions, until := human.Count(o.Partitions, "partition"), "permanently"
 	if o.Until != nil {
@@ -41,7 +41,8 @@ func OutageSummary(o PredictedOutage) string {
 	return fmt.Sprintf("%s: %s %s", human.Escape(o.Kind), partitions, until) // a kind that a later release added
 }
 
-// affectedGroups names the groups in the affected partitions of __consumer_offsets, with a count if all are known.
+// affectedGroups returns a phrase for the groups that are stored in the affected __consumer_offsets partitions. The
+// phrase includes their number if all of them are known.
 func (o *PredictedOutage) affectedGroups() string {
 	if o.Groups == nil || len(o.Listed) < o.Partitions {
 		return "groups"

@@ -20,7 +20,7 @@ type Paused struct {
 // of an exact value.
 const PauseToleranceMs = 1000
 
-// PausedFor returns text that states how many partitions were paused, and for how long.
+// PausedFor returns a message stating how many partitions were paused, and for how long.
 func PausedFor(p Paused) string {
 	noun, verb := "partition", " were paused for "
 	if p.Tasks {
@@ -47,7 +47,7 @@ func PausedFor(p Paused) string {
 	return subject + verb + human.Millis(p.LongestMs)
 }
 
-// Movable formats the count n with the noun for the things that a rebalance moves: "tasks" if protocolType identifies a
+// Movable formats the count n followed by the noun for what a rebalance moves: "tasks" if protocolType identifies a
 // Kafka Connect group, and "partitions" otherwise.
 func Movable(n int, protocolType string) string {
 	noun := "partition"
@@ -60,12 +60,12 @@ func Movable(n int, protocolType string) string {
 	return human.Count(n, noun)
 }
 
-// GroupLines describe the current state of a group. Each field is a list of lines, and may be empty.
+// GroupLines holds the text that describes a group's current state. Each field is a list of lines, and may be empty.
 type GroupLines struct {
 	Lag, Verdict, MissingTopics, Takeovers, Unassigned, Uneven []string
 }
 
-// RebalanceLines describe one rebalance. Each field is a list of lines, and may be empty.
+// RebalanceLines holds the text that describes one rebalance. Each field is a list of lines, and may be empty.
 type RebalanceLines struct {
 	Cost, Members []string
 	Waiting       []string // what an unfinished rebalance waits for; each line starts with "for"

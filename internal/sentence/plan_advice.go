@@ -62,8 +62,8 @@ func PlanResetApplication(streamsProtocol bool) string {
 		reset + ", which deletes its internal topics and therefore its state"
 }
 
-// PlanDowngradeImpossible returns the message that the brokers cannot be downgraded to Kafka 4.0, because it cannot
-// read the given metadata.version.
+// PlanDowngradeImpossible returns a message stating that the brokers cannot be downgraded to Kafka 4.0, because that
+// version cannot read the given metadata.version.
 func PlanDowngradeImpossible(metadataVersion string) string {
 	return fmt.Sprintf("the brokers cannot be downgraded to 4.0: metadata.version is %s, "+
 		"which Kafka 4.0 cannot read and which cannot be lowered", metadataVersion)

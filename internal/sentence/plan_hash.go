@@ -17,14 +17,14 @@ const (
 	PlanHashNeedsTiming         = "the hash depends on when members heartbeat"
 )
 
-// PlanHashNeedsRacks returns the message that a hash cannot be predicted because the controller chooses the racks of
-// the topic's new partitions.
+// PlanHashNeedsRacks returns a message stating that a hash cannot be predicted because the controller chooses the racks
+// of the topic's new partitions.
 func PlanHashNeedsRacks(topic string) string {
 	return fmt.Sprintf("the controller chooses the racks of the new partitions of %s", human.Name(topic))
 }
 
-// PlanHashNeedsTopicID returns the message that a hash cannot be predicted because the controller chooses the ID of the
-// new topic.
+// PlanHashNeedsTopicID returns a message stating that a hash cannot be predicted because the controller chooses the ID
+// of the new topic.
 func PlanHashNeedsTopicID(topic string) string {
 	return fmt.Sprintf("the controller chooses the id of topic %s", human.Name(topic))
 }

@@ -65,8 +65,8 @@ const (
 	PlanFirstHash = "Kafka 4.0 stored no hash, so the first hash counts as a change"
 )
 
-// PlanRackChanges returns the message that a broker moves between racks. Either from or to may be nil, which means no
-// rack.
+// PlanRackChanges returns a message stating that a broker moves between racks. Either from or to may be nil, which
+// means no rack.
 func PlanRackChanges(broker kafka.NodeID, from, to *string) string {
 	switch {
 	case from == nil:
@@ -105,20 +105,20 @@ func PlanMoveStalls(topic string, partition int32, fenced kafka.NodeID) string {
 		"because the reassignment cannot complete while broker %d is fenced", planPartition(topic, partition), fenced)
 }
 
-// PlanMoveWithinRacks returns the message that a reassigned partition ends up in the same racks, but that its replica
-// racks change while the reassignment is in progress.
+// PlanMoveWithinRacks returns a message stating that a reassigned partition ends up in the same racks, but that its
+// replica racks change while the reassignment is in progress.
 func PlanMoveWithinRacks(topic string, partition int32) string {
 	return fmt.Sprintf("%s ends up in the same racks, but its replica racks change during the reassignment, while it has both "+
 		"old and new replicas", planPartition(topic, partition))
 }
 
-// PlanMorePartitions returns the message that more partitions of the topic change than are listed individually.
+// PlanMorePartitions returns a message stating that more partitions of the topic change than are listed individually.
 func PlanMorePartitions(topic string) string {
 	return fmt.Sprintf("%s: more partitions change in similar ways", human.Name(topic))
 }
 
-// PlanReplicasChangeRacks returns the message that the topic's replicas move to other racks, which is how the leader of
-// a classic group sees the change.
+// PlanReplicasChangeRacks returns a message stating that the topic's replicas move to other racks, which is how the
+// leader of a classic group sees the change.
 func PlanReplicasChangeRacks(topic string) string {
 	return fmt.Sprintf("%s: replicas move to other racks", human.Name(topic))
 }
@@ -130,15 +130,15 @@ func PlanTopicRecreated(topic string) string {
 		"new partitions, which are then not consumed; restart those clients", human.Name(topic))
 }
 
-// PlanOverlookedPartitions returns the message that some partitions of the topic are not being consumed, and that the
-// group leader may discover them when their leader epoch changes.
+// PlanOverlookedPartitions returns a message stating that some partitions of the topic are not being consumed, and that
+// the group leader may discover them when their leader epoch changes.
 func PlanOverlookedPartitions(topic string) string {
 	return fmt.Sprintf("some partitions of %s are not being consumed, "+
 		"and the group leader may discover them when their leader epoch changes", human.Name(topic))
 }
 
-// PlanAutoCommitBlocks describes the delay that auto-commit causes after a topic is deleted. The interval is 0 if
-// unknown.
+// PlanAutoCommitBlocks describes the delay that auto-commit causes after a topic is deleted. pollIntervalMs is 0 if the
+// poll interval is unknown.
 func PlanAutoCommitBlocks(topic string, pollIntervalMs int64) string {
 	interval := "5 min by default"
 	if pollIntervalMs > 0 {
@@ -148,46 +148,46 @@ func PlanAutoCommitBlocks(topic string, pollIntervalMs int64) string {
 		"for up to max.poll.interval.ms (%s), and the group waits for them", human.Name(topic), interval)
 }
 
-// PlanDeferredWithoutHeartbeat returns the message that, if no member heartbeats during the change, the group
-// rebalances only at the next metadata change to the topics or when its coordinator moves.
+// PlanDeferredWithoutHeartbeat returns a message stating that the rebalance is deferred if no member sends a heartbeat
+// during the change. The group then rebalances only when the topics' metadata next changes or its coordinator moves.
 func PlanDeferredWithoutHeartbeat(topics []string) string {
 	return fmt.Sprintf("if no member heartbeats during the change, "+
 		"the group rebalances at the next metadata change to %s, or when the coordinator moves", planTopics(topics))
 }
 
-// PlanUnnoticed returns the message that the coordinator does not notice a change, because nothing evicts its cached
-// hashes of the topics.
+// PlanUnnoticed returns a message stating that the coordinator does not notice a change, because nothing evicts its
+// cached hashes of the topics.
 func PlanUnnoticed(topics []string) string {
 	return fmt.Sprintf("the coordinator does not notice, because no later metadata change evicts its cached hash of %s",
 		planTopics(topics))
 }
 
-// PlanRegexMatches returns the message that a subscription regex matches a new topic.
+// PlanRegexMatches returns a message stating that a subscription regex matches a new topic.
 func PlanRegexMatches(regex, topic string) string {
 	return fmt.Sprintf("the regular expression %s matches %s, "+
 		"provided that the members are authorized to see the topic", human.Name(fmt.Sprintf("%.300s", regex)), human.Name(topic))
 }
 
-// PlanRegexUnsupported returns the message that kraftside cannot evaluate a subscription regex.
+// PlanRegexUnsupported returns a message stating that kraftside cannot evaluate a subscription regex.
 func PlanRegexUnsupported(regex string) string {
 	return fmt.Sprintf("kraftside cannot evaluate the regular expression %s, "+
 		"so it is unknown whether it matches a new topic", human.Name(fmt.Sprintf("%.300s", regex)))
 }
 
-// PlanAlreadyStale returns the message that the coordinator's cached hashes of the topics are already stale before the
-// planned change.
+// PlanAlreadyStale returns a message stating that the coordinator's cached hashes of the topics are already stale
+// before the planned change.
 func PlanAlreadyStale(topics []string) string {
 	return fmt.Sprintf("the coordinator's cached hash of %s is already stale, but the coordinator has not detected this yet",
 		planTopics(topics))
 }
 
-// PlanAlreadyPending returns the message that the coordinator will notice an earlier change to the topics at the next
-// heartbeat.
+// PlanAlreadyPending returns a message stating that the coordinator will notice an earlier change to the topics at the
+// next heartbeat.
 func PlanAlreadyPending(topics []string) string {
 	return fmt.Sprintf("the coordinator will notice an earlier change to %s at the next heartbeat", planTopics(topics))
 }
 
-// PlanCacheUnknown returns the message that the coordinator's cached hashes are unknown, citing the group's hash
+// PlanCacheUnknown returns a message stating that the coordinator's cached hashes are unknown, citing the group's hash
 // verdict and the verdict's reason, which may be empty.
 func PlanCacheUnknown(verdict, reason string) string {
 	if reason != "" {
@@ -196,8 +196,8 @@ func PlanCacheUnknown(verdict, reason string) string {
 	return "the coordinator's cached hashes are unknown (verdict: " + verdict + ")"
 }
 
-// PlanApplicationFails returns the message that a Kafka Streams application shuts down or, if it is not running, will
-// fail to start, because of the given problem with its topics.
+// PlanApplicationFails returns a message stating that a Kafka Streams application shuts down or, if it is not running,
+// will fail to start, because of the given problem with its topics.
 func PlanApplicationFails(problem string, running bool) string {
 	if running {
 		return "the application shuts down: " + problem
@@ -205,19 +205,19 @@ func PlanApplicationFails(problem string, running bool) string {
 	return "the application will fail to start: " + problem
 }
 
-// PlanSourceMissing returns the message that a source topic of a Kafka Streams application no longer exists.
+// PlanSourceMissing returns a message stating that a source topic of a Kafka Streams application no longer exists.
 func PlanSourceMissing(topic string) string {
 	return fmt.Sprintf("its source topic %s no longer exists", human.Name(topic))
 }
 
-// PlanInternalTopicMismatch returns the message that an internal topic's partition count differs from the count that
-// the topology needs.
+// PlanInternalTopicMismatch returns a message stating that an internal topic's partition count differs from the count
+// that the topology needs.
 func PlanInternalTopicMismatch(topic string, has, needs int) string {
 	return fmt.Sprintf("internal topic %s has %s but needs %d", human.Name(topic), human.Count(has, "partition"), needs)
 }
 
-// PlanSourceOutgrows returns the message that an internal topic's partition count no longer matches the count of its
-// presumed source topic.
+// PlanSourceOutgrows returns a message stating that an internal topic's partition count no longer matches the count of
+// its presumed source topic.
 func PlanSourceOutgrows(internal string, had int, source string, has int) string {
 	return fmt.Sprintf("internal topic %s has %s, which matched source topic %s, but the source now has %d",
 		human.Name(internal), human.Count(had, "partition"), human.Name(source), has)

@@ -7,7 +7,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// These clauses name the steps of a planned change. They read well after "after" and "until".
+// These clauses describe the steps of a planned change. They are worded to follow "after" or "until" in a sentence.
 const (
 	PlanReassignmentBegins      = "the reassignment begins"
 	PlanReplicasInSync          = "the new replicas are in the ISR"
@@ -67,14 +67,14 @@ func PlanTopicGrown(topic string, partitions int32) string {
 	return fmt.Sprintf("topic %s grows to %s", human.Name(topic), human.Count(partitions, "partition"))
 }
 
-// PlanTopicCreated returns the clause that a topic is created. It serves both as a plan step and as the reason for a
-// predicted rebalance.
+// PlanTopicCreated returns a clause stating that a topic is created. It serves both as a plan step and as the reason
+// for a predicted rebalance.
 func PlanTopicCreated(topic string) string {
 	return fmt.Sprintf("topic %s is created", human.Name(topic))
 }
 
-// PlanTopicDeleted returns the clause that a topic is deleted. It serves both as a plan step and as the reason for a
-// predicted rebalance.
+// PlanTopicDeleted returns a clause stating that a topic is deleted. It serves both as a plan step and as the reason
+// for a predicted rebalance.
 func PlanTopicDeleted(topic string) string {
 	return fmt.Sprintf("topic %s is deleted", human.Name(topic))
 }

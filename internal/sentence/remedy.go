@@ -10,7 +10,8 @@ import (
 // This file holds advice on rebalances. Advice and trade-offs are complete sentences. docs/causes.md lists the advice,
 // so the functions that it quotes take a formatted duration: the result of DurationRoundedUp, or a placeholder.
 
-// DurationRoundedUp formats a duration that a setting must exceed, for which a rounded-down value would not be enough.
+// DurationRoundedUp formats a duration in milliseconds, rounding up. It is used for a duration that a setting must
+// exceed, where a rounded-down value would be too low.
 func DurationRoundedUp(ms int64) string {
 	d, unit := time.Duration(ms)*time.Millisecond, time.Second
 	switch {
@@ -68,8 +69,8 @@ func SessionSetting(groupType string) string {
 	return groupType + ".session.timeout.ms"
 }
 
-// whereToSetSession returns the end of a sentence about where to set SessionSetting, followed by a sentence about the
-// setting's limits.
+// whereToSetSession returns advice text that completes a sentence by saying where to set the session timeout (see
+// SessionSetting), followed by a sentence about the setting's limits.
 func whereToSetSession(groupType string) string {
 	where, prefix := "with kafka-configs.sh --entity-type groups", "group."+groupType
 	if groupType == "classic" {
@@ -79,16 +80,17 @@ func whereToSetSession(groupType string) string {
 		where, prefix)
 }
 
-// Remedy describes a setting that would have helped. Finding is a clause for RemedyEvidence, Do is the change to make,
-// and TradeOff is the trade-off.
+// Remedy describes a setting that would have helped with a group's rebalances. Finding is the observed problem, worded
+// as a clause for RemedyEvidence. Do is the change to make, and TradeOff is the downside of that change.
 type Remedy struct{ Finding, Do, TradeOff string }
 
-// RemedyEvidence returns text that states how many of a group's rebalances a finding applies to.
+// RemedyEvidence returns a message stating how many of a group's rebalances a finding applies to.
 func RemedyEvidence(group string, affected, total int, finding string) string {
 	return fmt.Sprintf("%d of %s of %s: %s", affected, human.Count(total, "rebalance"), human.Name(group), finding)
 }
 
-// Restarts describes the largest deployment of a group without static membership.
+// Restarts describes the member restarts in the largest application deployment of a group that does not use static
+// membership.
 type Restarts struct {
 	Members           int
 	WithinMs          int64

@@ -9,7 +9,8 @@ type Verdict struct {
 	Remedy  string // a harmless action; docs/runbooks/KraftsideStale.md has the steps, and TestRunbooks checks them
 }
 
-// ExplainVerdict explains a verdict and its reason, both as the HTTP API names them. topics names the group's topics.
+// ExplainVerdict explains a metadata hash verdict and its reason, both given by their names in the HTTP API. topics is
+// a phrase that names the group's topics.
 func ExplainVerdict(verdict, reason, topics string) Verdict {
 	switch verdict {
 	case "match":

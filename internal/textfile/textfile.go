@@ -77,8 +77,8 @@ func YAMLError(b []byte, err error) error {
 	return err
 }
 
-// unmarked guesses the encoding of text that has no byte order mark. It relies on every supported file starting with an
-// ASCII character and containing no NUL.
+// unmarked guesses the encoding of text that has no byte order mark, and returns a decoder for it. It assumes that
+// every supported file starts with an ASCII character and contains no NUL.
 func unmarked(b []byte) transform.Transformer {
 	switch {
 	case len(b) >= 2 && b[0] != 0 && b[1] == 0:

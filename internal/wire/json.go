@@ -117,7 +117,7 @@ func (j *JSON) String(s string) {
 	j.buf = AppendJSONString(j.buf, s)
 }
 
-// NullableString appends a string, null for nil.
+// NullableString appends a string, or null if s is nil.
 func (j *JSON) NullableString(s *string) {
 	if s == nil {
 		j.Null()
@@ -170,7 +170,7 @@ func (j *JSON) Int32s(s []int32) {
 	j.EndArray()
 }
 
-// NullableInt32s appends an array of numbers, null for nil.
+// NullableInt32s appends an array of numbers, or null if s is nil.
 func (j *JSON) NullableInt32s(s []int32) {
 	if s == nil {
 		j.Null()
@@ -241,7 +241,7 @@ func ActsOnTerminal(r rune) bool {
 	return false
 }
 
-// appendEscape adds the shortest JSON escape of r, or U+FFFD itself.
+// appendEscape appends the shortest JSON escape sequence for r. U+FFFD is appended as is.
 func appendEscape(b []byte, r rune) []byte {
 	const hex = "0123456789ABCDEF"
 	if i := strings.IndexRune("\"\\\b\f\n\r\t", r); i >= 0 {
@@ -276,8 +276,8 @@ func AppendJavaDouble(b []byte, v float64) []byte {
 	return appendScientific(b, v)
 }
 
-// appendScientific appends d.dddE[-]n. Java prints at least two digits, and picks the two-digit value closest to v:
-// 4.9E-324, not 5.0E-324.
+// appendScientific appends v in the form d.dddE[-]n. Java prints at least two digits, and picks the two-digit value
+// closest to v: 4.9E-324, not 5.0E-324.
 func appendScientific(b []byte, v float64) []byte {
 	text := strconv.FormatFloat(v, 'e', -1, 64)
 	if !strings.Contains(text, ".") {

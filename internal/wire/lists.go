@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-// Strings reads n classic strings into dst; the result is nil if n < 0.
+// Strings reads n non-compact strings into dst. The result is nil if n < 0.
 func (r *Reader) Strings(dst []string, n int) []string {
 	if n < 0 {
 		return nil
@@ -20,7 +20,7 @@ func (r *Reader) Strings(dst []string, n int) []string {
 	return dst
 }
 
-// CompactStrings is Strings for the compact form.
+// CompactStrings is like Strings, but reads compact strings.
 func (r *Reader) CompactStrings(dst []string, n int) []string {
 	if n < longList || r.borrow {
 		return r.eachCompactString(dst, n)
@@ -42,8 +42,9 @@ func (r *Reader) CompactStrings(dst []string, n int) []string {
 	return dst
 }
 
-// stringList caches the last long list that was read. The members of a group usually repeat the same topic list, which
-// a single comparison detects. Equal bytes decode to equal strings; see TestRepeatedListMatchesFreshReader.
+// stringList caches the most recently read long list of strings. The members of a group usually repeat the same topic
+// list, which a single byte comparison detects. Equal bytes decode to equal strings; see
+// TestRepeatedListMatchesFreshReader.
 type stringList struct {
 	encoded []byte
 	strings []string

@@ -100,7 +100,7 @@ func (r *Reader) next(n int) []byte {
 	return r.buf[p : p+n : p+n]
 }
 
-// Raw reads n bytes, n >= 0. The slice aliases the input.
+// Raw reads n bytes. n must not be negative. The returned slice aliases the input.
 func (r *Reader) Raw(n int) []byte { return r.next(n) }
 
 // Int8 reads a signed byte.
@@ -234,12 +234,12 @@ func (r *Reader) badLen(what string, n int) {
 	r.Fail(fmt.Errorf("%w: %s of length %d, %d bytes left", cause, what, n, r.Len()))
 }
 
-// ShortLen reads the int16 length of a classic string; -1 is null.
+// ShortLen reads the int16 length of a non-compact string. A length of -1 means null.
 func (r *Reader) ShortLen() int { return r.checked(int(r.Int16())) }
 
-// IntLen reads the int32 length of classic bytes; -1 is null.
+// IntLen reads the int32 length of a non-compact byte string. A length of -1 means null.
 func (r *Reader) IntLen() int { return r.checked(int(r.Int32())) }
 
-// CompactLen reads the length of a compact string or compact bytes, written
-// as a varint of the length plus one; -1 is null.
+// CompactLen reads the length of a compact string or byte string, which is encoded as a varint of the length plus one.
+// A length of -1 means null.
 func (r *Reader) CompactLen() int { return r.checked(int(r.Uvarint()) - 1) }

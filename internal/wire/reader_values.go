@@ -27,17 +27,17 @@ func (r *Reader) array(n, size int) int {
 	return n
 }
 
-// ArrayLen reads the int32 length of a classic array whose elements take at
-// least size bytes each, size >= 1; -1 is null.
+// ArrayLen reads the int32 length of a non-compact array. size is the minimum size of an element in bytes, and must be
+// at least 1. A length of -1 means null.
 func (r *Reader) ArrayLen(size int) int { return r.array(int(r.Int32()), size) }
 
-// CompactArrayLen is ArrayLen for the compact form.
+// CompactArrayLen is like ArrayLen, but reads the length of a compact array.
 func (r *Reader) CompactArrayLen(size int) int { return r.array(int(r.Uvarint())-1, size) }
 
-// Count is ArrayLen for an array that must not be null.
+// Count is like ArrayLen, but fails if the array is null.
 func (r *Reader) Count(size int) int { return r.notNull(r.ArrayLen(size)) }
 
-// CompactCount is CompactArrayLen for an array that must not be null.
+// CompactCount is like CompactArrayLen, but fails if the array is null.
 func (r *Reader) CompactCount(size int) int { return r.notNull(r.CompactArrayLen(size)) }
 
 // notNull turns a null length into a failure.
@@ -76,22 +76,24 @@ func (r *Reader) text(n int, prev string) string {
 	return string(b)
 }
 
-// String reads a classic string that must not be null.
+// String reads a non-compact string that must not be null. If the value equals prev, it reuses prev instead of
+// allocating.
 func (r *Reader) String(prev string) string {
 	return r.text(r.notNull(r.ShortLen()), prev)
 }
 
-// CompactString reads a compact string that must not be null.
+// CompactString reads a compact string that must not be null. If the value equals prev, it reuses prev instead of
+// allocating.
 func (r *Reader) CompactString(prev string) string {
 	return r.text(r.notNull(r.stringLen(r.CompactLen())), prev)
 }
 
-// NullableString reads a classic string, nil for null.
+// NullableString reads a non-compact string, and returns nil if it is null.
 func (r *Reader) NullableString(prev *string) *string {
 	return r.nullableText(r.ShortLen(), prev)
 }
 
-// CompactNullableString reads a compact string, nil for null.
+// CompactNullableString reads a compact string, and returns nil if it is null.
 func (r *Reader) CompactNullableString(prev *string) *string {
 	return r.nullableText(r.stringLen(r.CompactLen()), prev)
 }
@@ -112,13 +114,13 @@ func (r *Reader) nullableText(n int, prev *string) *string {
 	return &s
 }
 
-// Bytes reads non-null classic bytes into dst.
+// Bytes reads a non-compact byte string, which must not be null, into dst.
 func (r *Reader) Bytes(dst []byte) []byte { return r.blob(r.notNull(r.IntLen()), dst) }
 
-// CompactBytes reads non-null compact bytes into dst.
+// CompactBytes reads a compact byte string, which must not be null, into dst.
 func (r *Reader) CompactBytes(dst []byte) []byte { return r.blob(r.notNull(r.CompactLen()), dst) }
 
-// NullableBytes reads classic bytes into dst; the result is nil for null only.
+// NullableBytes reads a non-compact byte string into dst. The result is nil only if the value is null.
 func (r *Reader) NullableBytes(dst []byte) []byte { return r.blob(r.IntLen(), dst) }
 
 func (r *Reader) blob(n int, dst []byte) []byte {
@@ -128,7 +130,7 @@ func (r *Reader) blob(n int, dst []byte) []byte {
 	return append(Sized(dst, 0), r.next(n)...)
 }
 
-// Int16s reads n big-endian int16 into dst; the result is nil if n < 0.
+// Int16s reads n big-endian int16 values into dst. The result is nil if n < 0.
 func (r *Reader) Int16s(dst []int16, n int) []int16 {
 	b := r.elements(n, 2)
 	if b == nil {
@@ -141,7 +143,7 @@ func (r *Reader) Int16s(dst []int16, n int) []int16 {
 	return dst
 }
 
-// Int32s reads n big-endian int32 into dst; the result is nil if n < 0.
+// Int32s reads n big-endian int32 values into dst. The result is nil if n < 0.
 func (r *Reader) Int32s(dst []int32, n int) []int32 {
 	b := r.elements(n, 4)
 	if b == nil {
@@ -251,7 +253,7 @@ func Len[T any](s []T) int {
 	return len(s)
 }
 
-// ParkPointer is Park for a nullable struct.
+// ParkPointer is like Park, but for a pointer to a nullable struct.
 func ParkPointer[T any](p, spare **T) {
 	if *p != nil {
 		*spare, *p = *p, nil

@@ -28,7 +28,8 @@ func (r *Reader) EndTag(end int) {
 	}
 }
 
-// UnknownTag appends a copy of the field, up to end, to tags, reusing their spare capacity.
+// UnknownTag reads an unknown tagged field that ends at position end, and appends a copy of it to tags. It reuses the
+// spare capacity of tags.
 func (r *Reader) UnknownTag(tags []RawTag, tag uint32, end int) []RawTag {
 	data := r.next(end - r.pos)
 	if !r.OK() {
@@ -73,7 +74,7 @@ func (w *Writer) UnknownTags(unknown []RawTag) {
 	tags.Close()
 }
 
-// Begin starts the field with the given number.
+// Begin starts the tagged field with the given tag.
 func (t *TagWriter) Begin(tag uint32) {
 	t.unknownBelow(uint64(tag))
 	t.count++
@@ -87,13 +88,13 @@ func (t *TagWriter) End() {
 	t.w.backfill(t.field, uint32(len(t.w.buf)-t.field))
 }
 
-// Close ends the section.
+// Close ends the tagged fields section.
 func (t *TagWriter) Close() {
 	t.unknownBelow(1 << 32)
 	t.w.backfill(t.start, t.count)
 }
 
-// unknownBelow writes the unknown fields whose numbers are below tag.
+// unknownBelow writes the unknown tagged fields whose tags are lower than tag.
 func (t *TagWriter) unknownBelow(tag uint64) {
 	for len(t.unknown) > 0 && uint64(t.unknown[0].Tag) < tag {
 		u := t.unknown[0]

@@ -19,7 +19,7 @@ import (
 //go:embed testdata/records.jsonl
 var records []byte
 
-// Bytes is a byte string that is hex-encoded in the file. It is nil for null.
+// Bytes is a byte string that is hex-encoded in the test vector file. A null value decodes to nil.
 type Bytes []byte
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -29,7 +29,7 @@ func (b *Bytes) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Vector is one record.
+// Vector is a test vector: one record as Kafka's own classes encoded and printed it.
 type Vector struct {
 	Kafka    string          `json:"kafka"`
 	Kind     string          `json:"kind"`

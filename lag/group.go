@@ -10,8 +10,8 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// dormantAfter is how long an empty group must go without a commit to count as dormant. It is longer than an operator
-// needs to respond to an application outage.
+// dormantAfter is how long, in milliseconds, an empty group must go without a commit to count as dormant. It is longer
+// than an operator needs to respond to an application outage.
 const dormantAfter = 6 * hour
 
 // group is a Tracker's state for one group.
@@ -42,14 +42,15 @@ func (g *group) subscribes(topic string) bool {
 	return found || g.members == 0 || len(g.topics) == 0
 }
 
-// follow copies the group's current membership and subscriptions.
+// follow updates g with the current membership and subscriptions from the given group snapshot.
 func (g *group) follow(of *groups.Group) {
 	g.topics, g.members = of.SubscribedTopics, len(of.Members)
 	simple := of.Type == groups.Classic && (of.Classic == nil || of.Classic.ProtocolType == "")
 	g.empty = g.members == 0 && !simple
 }
 
-// commits appends a group's commits to list, sorted by topic and partition, or returns why they are unknown.
+// commits appends a group's committed offsets to list, sorted by topic and partition. If the offsets are unknown, it
+// returns the reason in problem.
 func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, now int64) (_ []commit, problem string) {
 	if g.Type == groups.Share {
 		return t.shareCommits(list, g.ID, now)

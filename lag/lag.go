@@ -52,7 +52,7 @@ func (s State) String() string {
 	return [...]string{"unknown", "keepsUp", "catchingUp", "behind", "fallingBehind", "stalled"}[s]
 }
 
-// None is the value of a duration that is unknown or unbounded.
+// None is the sentinel value for a duration that is unknown or unbounded.
 const None = -1
 
 // Age is the estimated age of a message, in milliseconds.
@@ -64,8 +64,8 @@ type Age struct {
 	ByTimestamp bool
 }
 
-// Lag is a group's lag in one or more partitions. For several partitions, message counts and rates are sums, and the
-// other fields describe the worst partition.
+// Lag is a group's consumer lag in one or more partitions. For several partitions, message counts and rates are sums,
+// and the other fields describe the worst partition.
 type Lag struct {
 	State State
 	// Messages is the end offset minus the committed offset, and is never negative. For a share group, it is the number

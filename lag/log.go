@@ -17,7 +17,7 @@ const (
 	sameSampleWindow = 250
 )
 
-// log is a partition that at least one group consumes. All of those groups share it.
+// log holds the tracked state of a partition that at least one group consumes. All of those groups share it.
 type log struct {
 	Partition
 	id        kafka.TopicID
@@ -40,7 +40,7 @@ type log struct {
 	savedEnd int64
 }
 
-// place updates the partition's leader from the image. p is scratch space.
+// place updates the partition's leader from the metadata image. p is scratch space.
 func (l *log) place(img *image.MetadataImage, p *image.Partition) {
 	topic, ok := img.Topics().ByName(l.Topic)
 	l.gone = !ok || topic.ID() != l.id || !topic.Partition(l.Number, p)

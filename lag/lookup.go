@@ -28,9 +28,8 @@ type stamp struct {
 	unfinished bool
 }
 
-// corrected returns the looked-up timestamp converted to the local clock, given the measured clock skew. That skew
-// probably, but not certainly, also applied when the message was written, so the correction only ever widens the
-// bounds.
+// corrected returns the looked-up timestamp converted to the local clock, given the measured clock skew. The skew may
+// have been different when the message was written, so the correction only ever widens the bounds.
 func (s *stamp) corrected(skew span) span {
 	return span{max(1, s.earliest+min(skew.earliest, 0)), s.likely + skew.likely, s.latest + max(skew.latest, 0)}
 }
@@ -90,7 +89,7 @@ type pendingLookups map[*log]*pendingLookup
 // first, because the skew is needed to interpret the other timestamps.
 type lookupPlan struct{ checks, lookups pendingLookups }
 
-// add schedules the lookups that r needs.
+// add schedules the timestamp lookups that read state r needs.
 func (w lookupPlan) add(r groupReadState) {
 	l, now := r.log, r.group.at
 	wants := r.wantsLookup(now)
@@ -140,7 +139,7 @@ func (all pendingLookups) questions() questions {
 	return asked
 }
 
-// lookUp runs the lookups. A failed lookup is scheduled again in the next round.
+// lookUp runs the given timestamp lookups. A failed lookup is scheduled again in the next polling round.
 func (t *Tracker) lookUp(ctx context.Context, all pendingLookups) {
 	t.ask(ctx, all.questions(), func(_ *Question, a *Answer, err error) {
 		if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// tolerance is the maximum message age at which a group still counts as caught up. It is twice the commit interval of
-// most clients.
+// tolerance is the maximum age, in milliseconds, of the oldest uncommitted message at which a group still counts as
+// caught up. It is twice the commit interval of most clients.
 const tolerance = 10 * second
 
 // readState is one group's progress in one partition. There may be hundreds of thousands of read states, so rarely
@@ -58,8 +58,8 @@ func (r *readState) moveTo(first int64) {
 	}
 }
 
-// skipTo advances r.first, the offset of the oldest uncommitted message, to the given offset, because there are no
-// messages in between.
+// skipTo advances r.first, the offset of the oldest uncommitted message, to the given offset. The skipped offsets must
+// contain no messages.
 func (r *readState) skipTo(offset int64) {
 	if r.next == r.first {
 		r.next = max(r.next, offset)
@@ -142,7 +142,7 @@ func (r *readState) after(s span) (at span, byTimestamp bool) {
 	return span{s.earliest, between(from, to, float64(r.first-from.end)), to.at}, true
 }
 
-// describe returns the partition's lag as of the group's last round.
+// describe returns the group's lag in this partition as of the last polling round.
 func (r *readState) describe(g *group) PartitionLag {
 	l := r.log
 	p := PartitionLag{

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// watchFor is the maximum time for which the recovery from a rebalance is tracked.
+// watchFor is the maximum time, in milliseconds, for which a group's lag recovery after a rebalance is tracked.
 const watchFor = 24 * hour
 
 // bump identifies a rebalance by the offset of its epoch bump.
@@ -19,7 +19,7 @@ type bump struct {
 	offset kafka.Offset
 }
 
-// recovery tracks a rebalance until the group has caught up in the partitions that were paused.
+// recovery tracks a group's lag after a rebalance, until the group has caught up in the partitions that were paused.
 type recovery struct {
 	since    int64
 	before   []groups.CommittedOffset // offsets when the rebalance began, sorted; nil once counted
@@ -94,9 +94,9 @@ func (t *Tracker) watch(
 	return rebalance.CaughtUp, at
 }
 
-// count starts tracking the partitions whose pauses have ended. Once the pauses are final and end offsets have been
-// sampled after them, it counts the messages written during the pauses. It returns false if that count cannot be
-// determined.
+// count starts tracking the partitions whose consumption has resumed after a rebalance pause. Once the pauses are final
+// and end offsets have been sampled after them, it counts the messages written during the pauses. It returns false if
+// that count cannot be determined.
 func (t *Tracker) count(w *recovery, v *pipeline.View, r *rebalance.Rebalance) bool {
 	final, written := r.Settled && !r.Open(), make(map[Partition]int64)
 	home, _ := v.Partition(r.ID.Partition)
@@ -123,7 +123,8 @@ func (t *Tracker) count(w *recovery, v *pipeline.View, r *rebalance.Rebalance) b
 	return true
 }
 
-// conclude records the number of messages written during the pauses. A partition that received none has no backlog.
+// conclude records how many messages were written to each partition while it was paused. A partition that received no
+// messages has no backlog.
 func (w *recovery) conclude(written map[Partition]int64) {
 	w.counted, w.before = true, nil
 	for p, n := range written {
@@ -162,8 +163,8 @@ func partitionsOf(v *pipeline.View, r *rebalance.Rebalance, pause *rebalance.Pau
 	return list
 }
 
-// backlog tracks a group catching up in one partition. Lag is compared at commit times, because between commits it
-// grows regardless of what the group does.
+// backlog tracks a group's progress in catching up on one partition after a rebalance. Lag is compared at commit times,
+// because between commits it grows regardless of what the group does.
 type backlog struct {
 	resumed   int64  // when the pause ended
 	usual     int64  // lag at the last commit before the pause

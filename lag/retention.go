@@ -33,8 +33,8 @@ func (l *loss) add(from, start, now int64) {
 }
 
 // overtaken reports whether the log start offset has passed the next offset that the group will consume. A gap of a
-// single offset does not count. With transactional producers that offset is a transaction marker, and a deleted record
-// cannot be checked.
+// single offset does not count, because with transactional producers that offset may be a transaction marker, and a
+// deleted record can no longer be inspected.
 func (r *readState) overtaken() bool { return r.next+1 < r.log.start }
 
 // watchStart counts the messages lost as the log start offset advances.
@@ -59,8 +59,8 @@ func (r *readState) watchStart(now int64) {
 }
 
 // jumps reports whether commit c is far beyond what the group could have consumed, at a time when retention was about
-// to delete the group's unconsumed messages. If so, it records the jump in r.loss. A group that retention overtakes
-// resets its position within seconds, before the new log start offset is sampled.
+// to delete the group's unconsumed messages. If so, it records the jump in r.loss. This check is needed because a group
+// whose messages are deleted resets its position within seconds, before the new log start offset is sampled.
 func (r *readState) jumps(c mark) bool {
 	reach := 3 * r.readRate(c.at) * float64(max(c.at-r.movedAt, tolerance)) / second
 	if r.state <= KeepsUp || reach == 0 || float64(c.offset-r.committed) <= reach {
@@ -78,7 +78,8 @@ func (r *readState) jumps(c mark) bool {
 }
 
 // lossIn returns the time, in milliseconds, until retention may delete messages that a group with the given lag has not
-// consumed, or None. Kafka deletes whole segments, so the actual loss is often later.
+// consumed. It returns None if no loss is predicted. Kafka deletes whole segments, so the actual loss often happens
+// later.
 func (l *log) lossIn(of *Lag) int64 {
 	growth := of.WriteRate - of.ReadRate
 	aging := 1.0 // seconds by which the age of the oldest unread message grows per second
@@ -99,8 +100,8 @@ func (l *log) lossIn(of *Lag) int64 {
 	return in
 }
 
-// forecast clamps a predicted duration at zero, and returns None if it exceeds a year. Operators often set retention to
-// the maximum value to mean unlimited.
+// forecast converts a predicted duration in milliseconds to an integer of at least zero, and returns None if the
+// duration exceeds a year. Operators often set retention to the maximum value to mean unlimited.
 func forecast(duration float64) int64 {
 	if duration > 365*24*hour {
 		return None

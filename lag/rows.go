@@ -8,11 +8,11 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// saveEvery is the interval at which changed log end offset timelines are written to the store. After a crash,
-// timestamp lookups compensate on demand for any lost samples.
+// saveEvery is the interval, in milliseconds, at which changed log end offset timelines are written to the store. After
+// a crash, timestamp lookups compensate on demand for any lost samples.
 const saveEvery = 5 * minute
 
-// Save writes all timelines to the store, for example before shutdown.
+// Save writes all log end offset timelines to the store, for example before shutdown.
 func (t *Tracker) Save() { t.save(true) }
 
 func (t *Tracker) save(all bool) {
@@ -41,10 +41,11 @@ func (t *Tracker) restore(rows map[string][]byte) map[Partition]*log {
 	return logs
 }
 
-// key returns the row key. Topic names cannot contain a slash.
+// key returns the key of the partition's storage row. The separator is a slash, which topic names cannot contain.
 func (l *log) key() string { return l.Topic + "/" + strconv.Itoa(int(l.Number)) }
 
-// row encodes the timeline in the format described in docs/format/store.md.
+// row encodes the partition's log end offset timeline as a storage row, in the format described in
+// docs/format/store.md.
 func (l *log) row() []byte {
 	b := append(append([]byte(nil), l.id[:]...), byte(len(l.ends)))
 	var before point

@@ -33,7 +33,7 @@ type Question struct {
 	Lookups []Lookup `json:"lookups,omitempty"`
 }
 
-// Without returns a copy of q without the partitions for which omit returns true.
+// Without returns a copy of q that excludes the partitions for which omit returns true.
 func (q *Question) Without(omit func(Partition) bool) *Question {
 	return &Question{
 		Ends:    slices.DeleteFunc(slices.Clone(q.Ends), omit),
@@ -58,7 +58,7 @@ type End struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// Lookup requests the first message in the offset range [Offset, End).
+// Lookup requests the timestamp of the first message in the offset range [Offset, End).
 type Lookup struct {
 	Partition
 	Offset int64 `json:"offset"`

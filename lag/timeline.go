@@ -6,12 +6,12 @@ import (
 	"sort"
 )
 
-// timeline is a piecewise linear approximation of a partition's end offset over time. Times are strictly increasing,
-// and offsets never decrease.
+// timeline is a piecewise linear approximation of a partition's log end offset over time. Times are strictly
+// increasing, and offsets never decrease.
 //
 // An end offset that stays constant has two points, for the first and the last time it was seen. With only the last
-// point, the preceding burst would appear younger with every sample. With only the first, the next burst would appear
-// to have begun long ago.
+// point, the preceding burst of messages would appear newer with every sample. With only the first, the next burst
+// would appear to have begun long ago.
 type timeline []point
 
 type point struct {
@@ -25,7 +25,8 @@ type point struct {
 // precision, but still covers its whole history.
 const maxPoints = 32
 
-// span is an estimated time with lower and upper bounds. earliest is 0 if there is no lower bound.
+// span is an estimated time with lower and upper bounds, all in Unix milliseconds. earliest is 0 if there is no lower
+// bound.
 type span struct{ earliest, likely, latest int64 }
 
 func (s span) known() bool { return s.latest > 0 }
@@ -81,7 +82,8 @@ func between(a, b point, rise float64) int64 {
 	return a.at + int64(float64(b.at-a.at)*rise/float64(b.end-a.end))
 }
 
-// when estimates the time at which offset was written. offset must be below the last end offset.
+// when estimates the time at which the message at offset was written. offset must be below the timeline's last end
+// offset.
 func (t timeline) when(offset int64) span {
 	i := sort.Search(len(t), func(i int) bool { return t[i].end > offset })
 	if i == 0 {
@@ -92,7 +94,8 @@ func (t timeline) when(offset int64) span {
 	return span{max(a.at, likely-b.slack), likely, min(b.at, likely+b.slack)}
 }
 
-// endAt returns the interpolated end offset at a time. Outside the timeline, it returns the nearest point's offset.
+// endAt returns the interpolated log end offset at the given time, in Unix milliseconds. For a time outside the
+// timeline, it returns the nearest point's offset.
 func (t timeline) endAt(at int64) int64 {
 	switch i := sort.Search(len(t), func(i int) bool { return t[i].at > at }); i {
 	case 0:

@@ -34,8 +34,8 @@ type Options struct {
 	Guard *fault.Guard
 }
 
-// Tracker tracks the lag of every group in a pipeline. That includes groups that the pipeline only replicates, so that
-// their history is available if their coordinator moves to the local broker.
+// Tracker tracks the consumer lag of every group in a pipeline. That includes groups for which the local broker is only
+// a follower, so that their history is available if their coordinator moves to the local broker.
 //
 // Round and Save must be called from a single goroutine. The other methods are safe for concurrent use, and report no
 // data on a nil Tracker.
@@ -90,8 +90,8 @@ func (t *Tracker) reset(rows map[string][]byte, failure error) {
 
 func (t *Tracker) now() int64 { return t.Now().UnixMilli() }
 
-// Round updates every group once, and returns the number of leaders it queried. The lag in a partition becomes
-// available one round after its first commit is seen.
+// Round runs one polling round, which updates the lag of every group, and returns the number of partition leaders that
+// it queried. The lag in a partition becomes available one round after the first commit for that partition is seen.
 func (t *Tracker) Round(ctx context.Context) (leaders int) {
 	if t.Guard.Quarantined(lagOf("")) != nil {
 		t.Pipeline.TakeBegun() // otherwise the pipeline would accumulate new rebalances without limit
@@ -120,7 +120,7 @@ func (t *Tracker) runRound(ctx context.Context) (leaders int) {
 	return len(asked)
 }
 
-// questions holds the requests of one round, by leader.
+// questions holds the requests of one polling round, by partition leader.
 type questions map[kafka.NodeID]*Question
 
 func (all questions) of(leader kafka.NodeID) *Question {
@@ -212,7 +212,7 @@ func (t *Tracker) log(v *pipeline.View, c *commit) *log {
 	return l
 }
 
-// takeCommits brings all groups up to date, and returns the lookups that they need.
+// takeCommits updates all groups with their latest committed offsets, and returns the timestamp lookups that they need.
 func (t *Tracker) takeCommits(v *pipeline.View) lookupPlan {
 	since, wanted := t.roundAt, lookupPlan{make(pendingLookups), make(pendingLookups)}
 	t.round, t.roundAt = t.round+1, t.now()
@@ -227,7 +227,7 @@ func (t *Tracker) takeCommits(v *pipeline.View) lookupPlan {
 	return wanted
 }
 
-// takeGroup brings one group up to date. It returns the commits buffer for reuse.
+// takeGroup updates one group with its latest committed offsets. It returns the commits buffer for reuse.
 func (t *Tracker) takeGroup(
 	commits []commit, v *pipeline.View, of *pipeline.Group, since int64, wanted lookupPlan,
 ) []commit {
@@ -289,8 +289,8 @@ func (t *Tracker) Group(id string) *Group {
 	return nil
 }
 
-// Groups yields the lag of the groups that v is responsible for, in ID order. Each value is valid only until the next
-// iteration.
+// Groups yields the lag of each group that the sidecar is responsible for in view v, in ID order. Each value is valid
+// only until the next iteration.
 func (t *Tracker) Groups(v *pipeline.View) iter.Seq[*Group] {
 	return func(yield func(*Group) bool) {
 		var out Group

@@ -7,8 +7,8 @@ const (
 	sameRate = 0.05
 )
 
-// pace tracks how a group commits in one partition. Rates are measured from commit to commit, because every group looks
-// stalled between commits.
+// pace tracks the rate and timing of a group's commits in one partition. Rates are measured from commit to commit,
+// because every group looks stalled between commits.
 type pace struct {
 	movedAt int64 // when the committed offset last changed
 	// delays holds how long a message waited for each of the last two commits.
@@ -77,8 +77,8 @@ func (r *readState) trend(now int64) State {
 	return Behind
 }
 
-// catchUpIn estimates the time until the group catches up. It starts from the lag at the last commit, because the group
-// has continued to consume since then.
+// catchUpIn estimates the time, in milliseconds, until the group catches up. It starts from the lag at the last commit,
+// because the group has continued to consume since then.
 func (r *readState) catchUpIn(now int64) int64 {
 	gain := r.readRate(now) - r.log.rate
 	if r.state != CatchingUp || gain <= 0 {

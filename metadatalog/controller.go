@@ -22,14 +22,14 @@ const requestTimeout = 5 * time.Second
 // read up to 8 MiB regardless of the requested size.
 const maxResponseBytes = 32 << 20
 
-// errHandshake is returned when kgo dials a second time for the same request, which it does if the first connection was
-// closed during the handshake.
+// errHandshake means that the connection was closed during the handshake. It is returned when kgo reacts by dialing a
+// second time for the same request.
 var errHandshake = errors.New("the connection was closed during the handshake")
 
 // controller is a client for one controller address. kgo handles framing, version negotiation, TLS and SASL, but not
-// scheduling or retries: its retries are disabled, it may send only the APIs in apis, and it may dial only on behalf of
-// one of our requests. Otherwise kgo would send a Metadata request every hour, which makes a controller log an error
-// and close the connection.
+// scheduling or retries. Its retries are disabled, it may send only the APIs that the apis function lists, and it may
+// dial only on behalf of a kraftside request. Otherwise kgo would send a Metadata request every hour, which makes a
+// controller log an error and close the connection.
 type controller struct {
 	client *kgo.Client
 	broker *kgo.Broker

@@ -48,7 +48,7 @@ const (
 	stallTimeout = 10 * time.Second
 )
 
-// Unreadable indicates that the log directory is missing or inaccessible, or that its log ends prematurely.
+// Unreadable is the ProblemKind for a log directory that is missing or inaccessible, or whose log ends prematurely.
 const Unreadable ProblemKind = "unreadable"
 
 // Dir is a read-only source that follows the on-disk metadata log of a local broker or controller, up to the offset
@@ -88,8 +88,8 @@ func NewDir(c DirConfig) *Dir {
 	return &Dir{config: c, end: kafka.UnknownOffset}
 }
 
-// Run reads the log from start until ctx is done or the sink fails. start must be the zero Position or a previously
-// delivered one. Run must be called at most once.
+// Run reads the log from position start until ctx is done or the sink fails. start must be the zero Position or a
+// position that was previously delivered. Run must be called at most once.
 func (d *Dir) Run(ctx context.Context, start Position, sink Sink) error {
 	defer d.closeFollower()
 	d.sink, d.delivered, d.lastTime, d.snapshotDue = sink, start, d.config.StartTime, start == Position{}
@@ -114,7 +114,7 @@ func (d *Dir) Run(ctx context.Context, start Position, sink Sink) error {
 	}
 }
 
-// pause returns the delay before the next round, which grows with the number of consecutive failures.
+// pause returns the delay before the next polling round. The delay grows with the number of consecutive failures.
 func (d *Dir) pause() time.Duration {
 	nominal := boundInterval
 	for range d.failures {
@@ -146,8 +146,8 @@ func (d *Dir) round(ctx context.Context) error {
 	return d.read(ctx)
 }
 
-// locate finds the directory, or records a problem and returns false. Until the directory is found, there is no way to
-// know whether the log is advancing.
+// locate finds the metadata log directory, or records a problem and returns false. Until the directory is found, there
+// is no way to know whether the log is advancing.
 func (d *Dir) locate() bool {
 	err := d.find()
 	if err == nil {
@@ -161,7 +161,7 @@ func (d *Dir) locate() bool {
 	return false
 }
 
-// find looks for the directory and checks its cluster ID.
+// find looks for the metadata log directory and checks its cluster ID.
 func (d *Dir) find() error {
 	at, err := FindDirIn(d.config.Dir, d.config.Others...)
 	if err != nil {
@@ -196,8 +196,8 @@ func (d *Dir) read(ctx context.Context) error {
 	return nil
 }
 
-// next returns the next batch. If the broker was down or the bound has regressed, it also verifies that the log has not
-// been replaced.
+// next returns the next batch. If the broker was down or the committed offset has regressed, it also verifies that the
+// log has not been replaced.
 func (d *Dir) next() (b recordbatch.Batch, err error) {
 	if d.needsVerify {
 		// A wrapped ErrWait means suspected divergence, which takes several checks to confirm.
@@ -236,7 +236,7 @@ func (d *Dir) begin() (ok bool, err error) {
 	return true, nil
 }
 
-// follow creates a follower that starts at the delivered position.
+// follow creates a log follower that starts after the last data delivered to the sink.
 func (d *Dir) follow() {
 	epoch := d.delivered.Epoch
 	if d.delivered.Offset == 0 {
@@ -273,8 +273,8 @@ func (d *Dir) handleReadError(err error) (again bool, _ error) {
 	return false, nil
 }
 
-// checkStall reports a problem if the log has ended below the bound for too long. A brief stall is normal, because
-// committed records may not have reached this replica yet.
+// checkStall reports a problem if the on-disk log has ended below the committed offset for too long. A brief stall is
+// normal, because committed records may not have reached this replica yet.
 func (d *Dir) checkStall(cause error) {
 	switch {
 	case d.delivered.Offset >= d.end:
@@ -330,9 +330,9 @@ type Location struct {
 	DirectoryID kafka.UUID
 }
 
-// FindDirIn is like FindDir for a broker with several log directories. Kafka keeps the metadata log in one of them, not
-// necessarily the first, and refuses to start if it finds a second. If the log is not found, FindDirIn returns the
-// error for dir, unless dir merely has no log and another directory is unreadable.
+// FindDirIn is like FindDir, but for a broker with several log directories. Kafka keeps the metadata log in one of
+// them, not necessarily the first, and refuses to start if it finds a second copy. If the log is not found, FindDirIn
+// returns the error for dir, unless dir merely has no log and another directory is unreadable.
 func FindDirIn(dir string, others ...string) (Location, error) {
 	at, err := FindDir(dir)
 	for _, other := range others {

@@ -40,7 +40,7 @@ var (
 	errNoHighWatermark = errors.New("the leader does not know its high watermark yet")
 )
 
-// FirstBound queries each Bound in order and returns the first successful result.
+// FirstBound is a Bound that queries each of its elements in order and returns the first successful result.
 type FirstBound []Bound
 
 // CommittedEnd implements Bound.
@@ -56,8 +56,9 @@ func (f FirstBound) CommittedEnd(ctx context.Context) (kafka.Offset, error) {
 	return kafka.UnknownOffset, failed
 }
 
-// AppliedBound queries the broker that owns the log directory for the offset that it has applied. It requires no ACL.
-// It does not work with a controller, whose finalized features epoch does not advance with the log.
+// AppliedBound is a Bound that queries the broker that owns the log directory for the metadata offset that the broker
+// has applied. It requires no ACL. It does not work with a controller, whose finalized features epoch does not advance
+// with the log.
 type AppliedBound struct {
 	// Client is a client for the cluster's brokers. It must use kgo.RequestRetries(0), because the caller controls
 	// retries.
@@ -148,8 +149,8 @@ func checkCluster(ctx context.Context, b *kgo.Broker, want string) error {
 	return nil
 }
 
-// QuorumBound sends DescribeQuorum to the active controller through any broker. It requires DESCRIBE on the cluster.
-// Unlike AppliedBound, it works for controller-only nodes and while the node itself is down.
+// QuorumBound is a Bound that sends DescribeQuorum to the active controller through any broker. It requires DESCRIBE on
+// the cluster. Unlike AppliedBound, it works for controller-only nodes and while the node that owns the log is down.
 type QuorumBound struct {
 	// Client has the same requirements as AppliedBound.Client.
 	Client *kgo.Client

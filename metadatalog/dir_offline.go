@@ -10,14 +10,14 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// ReadDir delivers the metadata log in a directory that has no writer, such as a copy, up to offset end. To preserve as
-// much history as possible, it starts at offset 0 if the log does, and otherwise at the oldest snapshot that the log
-// continues from. If end is kafka.UnknownOffset, it reads every batch, because nothing in the directory indicates which
-// batches are committed. It calls Progress as Dir does.
+// ReadDir delivers the metadata log in dir to sink, up to offset end. The directory must have no writer, as is the case
+// for a copy. To preserve as much history as possible, ReadDir starts at offset 0 if the log does, and otherwise at the
+// oldest snapshot that the log continues from. If end is kafka.UnknownOffset, it reads every batch, because nothing in
+// the directory indicates which batches are committed. It calls Progress as Dir does.
 //
 // An error includes the position of the failure. Everything before that position has been delivered, followed by the
 // next snapshot beyond it, if any, and the batches after that snapshot. A log that was copied during a write may end in
-// the middle of a batch, which returns recordbatch.ErrPartial.
+// the middle of a batch, in which case the error is recordbatch.ErrPartial.
 func ReadDir(dir string, end kafka.Offset, sink Sink) error {
 	at, err := FindDir(dir)
 	if err != nil {

@@ -16,9 +16,9 @@ const (
 	silenceInterval = 5 * time.Second
 )
 
-// silence distinguishes an idle log from a local copy that has fallen behind. A broker that is partitioned from the
-// quorum, or whose quorum has no leader, responds normally, and its disk looks the same as when idle. Without this
-// check, stale metadata would go unnoticed.
+// silence holds the state for distinguishing an idle metadata log from a local copy that has fallen behind. A broker
+// that is partitioned from the quorum, or whose quorum has no leader, responds normally, and its disk looks the same as
+// when the log is idle. Without this check, stale metadata would go unnoticed.
 type silence struct {
 	advancedAt time.Time // when the bound last advanced
 	queriedAt  time.Time

@@ -15,7 +15,7 @@ var errGap = errors.New("no snapshot covers the records before the start of the 
 // loadSnapshot delivers the newest readable snapshot that the log continues from. If there is none and the log starts
 // at offset 0, reading starts there. It returns false if there is no starting point.
 //
-// The bound does not apply, because a snapshot contains only committed records: a replica never snapshots beyond its
+// The Bound is not consulted, because a snapshot contains only committed records: a replica never snapshots beyond its
 // high watermark, and fetched snapshots come from the leader.
 func (d *Dir) loadSnapshot() (ok bool, err error) {
 	l, err := logdir.List(d.dir)

@@ -75,7 +75,8 @@ func (d *download) parseName(name string) (size int64, ours bool) {
 	return size, ours && err == nil
 }
 
-// write appends piece, which must start at position. size is the total size of the snapshot.
+// write appends piece to the download. position is the piece's byte position, and must equal the number of bytes
+// downloaded so far. size is the total size of the snapshot.
 func (d *download) write(position, size int64, piece []byte) error {
 	switch {
 	case size <= 0 || position != d.position || d.size != 0 && size != d.size,

@@ -122,7 +122,7 @@ func (q *Quorum) learn(id, epoch int32, endpoints []kmsg.FetchResponseBroker) bo
 	return q.view.learn(nodeID(id), kafka.Epoch(epoch), address)
 }
 
-// handleRecords adds the records of a response to the tail and delivers the committed ones.
+// handleRecords adds the records in a Fetch response to the tail, and delivers the committed records to the sink.
 func (q *Quorum) handleRecords(target endpoint, p *kmsg.FetchResponseTopicPartition) (outcome, error) {
 	more, err := q.add(p.RecordBatches)
 	// Batches before a corrupt one are valid, so deliver them before checking err.
@@ -178,7 +178,7 @@ func (q *Quorum) deliver() error {
 	return nil
 }
 
-// diverging handles a response that reports where our log diverges from the leader's.
+// diverging handles a Fetch response that reports where the fetched log diverges from the leader's log.
 func (q *Quorum) diverging(target endpoint, at Position) (outcome, error) {
 	if err := q.tail.truncate(at); err != nil {
 		return q.reset(target, err)

@@ -102,8 +102,8 @@ func (q *Quorum) handleErrorCode(target endpoint, code int16, foundLeader bool, 
 	return tryNext, nil
 }
 
-// leadsBehindUs reports whether the quorum leader rejected our last fetched epoch because its own epoch is lower. In
-// that case the leader's log has a different history, which Fetch has no other way to signal.
+// leadsBehindUs reports whether the quorum leader rejected a Fetch request's last fetched epoch because the leader's
+// own epoch is lower. In that case the leader's log has a different history, which Fetch has no other way to signal.
 func (q *Quorum) leadsBehindUs(target endpoint, leader kafka.NodeID, epoch kafka.Epoch) bool {
 	return q.view.epoch != 0 && leader != kafka.NoNode && leader == q.view.leader && epoch == q.view.epoch &&
 		target.address == q.view.leaderAt && q.tail.end().Epoch > epoch

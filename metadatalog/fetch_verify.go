@@ -8,8 +8,9 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// lastRecord is used to detect that the log has been replaced. Reformatted controllers restart at offset 0 and epoch 1.
-// Once the new log is longer than the old one, offsets and epochs line up, and Fetch detects no divergence.
+// lastRecord remembers the last record read, so that a replaced metadata log can be detected. Reformatted controllers
+// restart at offset 0 and epoch 1. Once the new log is longer than the old one, offsets and epochs line up, and Fetch
+// detects no divergence.
 type lastRecord struct {
 	time int64 // append time of the last fetched record; 0 if unknown
 	// needsVerify is true if the quorum was unavailable and may have been replaced in the meantime.

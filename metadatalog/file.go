@@ -103,7 +103,7 @@ func readSegment(f *os.File, sink Sink) error {
 	return errors.Join(failure, sink.Progress(offlineProgress(t.delivered)))
 }
 
-// follow checks that b continues the tail, and advances past it.
+// follow checks that batch b immediately follows the batches read so far, and advances the tail past it.
 func (t *tail) follow(b recordbatch.Batch) error {
 	if _, err := t.add(b); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (t *tail) follow(b recordbatch.Batch) error {
 	return nil
 }
 
-// offlineProgress returns the Progress for the end of a file.
+// offlineProgress returns the Progress to report after a file has been read to its end.
 func offlineProgress(at Position) Progress {
 	return Progress{Leader: kafka.NoNode, HighWatermark: kafka.UnknownOffset, Delivered: at, EndOffset: at.Offset}
 }

@@ -9,9 +9,10 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
-// The controllers together receive at most 10 requests and 5 connections in any 5 s period (invariant 8). Requests that
-// make progress do not count. The limit is shared because two addresses may refer to the same controller. The window is
-// longer than 5 s because requests sent 5 s apart may arrive closer together.
+// These constants limit the load on the controllers, which together receive at most 10 requests and 5 connections in
+// any 5 s period (invariant 8). Requests that make progress do not count. The limit is shared because two addresses may
+// refer to the same controller. The window is longer than 5 s because requests sent 5 s apart may arrive closer
+// together.
 const (
 	maxRequests    = 10
 	maxConnections = 5
@@ -30,7 +31,7 @@ const (
 	maxBackoff = 5 * time.Second
 )
 
-// outcome classifies a response, and determines the target and timing of the next request.
+// outcome classifies a controller's response, and determines the target and timing of the next request.
 type outcome int
 
 const (
@@ -84,7 +85,7 @@ func newPace(jitter func() float64) *pace {
 	return &pace{requests: window{n: maxRequests}, jitter: jitter}
 }
 
-// wait blocks until a request is allowed, and counts it.
+// wait blocks until the rate limit allows a request, and then counts that request against the limit.
 func (p *pace) wait(ctx context.Context) error {
 	for {
 		now := time.Now()
@@ -160,7 +161,7 @@ func (l *dialLimit) exhausted() bool {
 	return l.window.next(now).After(now)
 }
 
-// wait blocks until a connection is allowed, and counts it.
+// wait blocks until the rate limit allows a new connection, and then counts that connection against the limit.
 func (l *dialLimit) wait(ctx context.Context) error {
 	for {
 		l.mu.Lock()

@@ -54,7 +54,7 @@ type SnapshotProgress struct {
 	Size     int64
 }
 
-// ProblemKind classifies a Problem. Its values are stable.
+// ProblemKind classifies a Problem. Its string values must not change.
 type ProblemKind string
 
 // These are the reasons why a source may be unable to read the metadata log.
@@ -110,7 +110,8 @@ func (p *Problem) Error() string {
 // Unwrap returns the underlying error.
 func (p *Problem) Unwrap() error { return p.Err }
 
-// after sets p.Since and p.Attempts, continuing from old if that is the same problem. It returns p.
+// after sets p.Since and p.Attempts, and returns p. If the previous problem, old, is the same problem, both values
+// continue from old.
 func (p *Problem) after(old *Problem) *Problem {
 	p.Since, p.Attempts = time.Now(), 1
 	if old != nil && old.Kind == p.Kind && old.Address == p.Address {

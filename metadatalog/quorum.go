@@ -101,8 +101,8 @@ func NewQuorum(c QuorumConfig) (*Quorum, error) {
 	}, nil
 }
 
-// Run reads the log from start until ctx is done or the sink fails. start must be the zero Position or a previously
-// delivered one. Run must be called at most once.
+// Run reads the log from position start until ctx is done or the sink fails. start must be the zero Position or a
+// position that was previously delivered. Run must be called at most once.
 func (q *Quorum) Run(ctx context.Context, start Position, sink Sink) error {
 	defer q.close()
 	q.sink = sink
@@ -192,8 +192,8 @@ func (q *Quorum) controller(address string) (*controller, error) {
 	return c, err
 }
 
-// keepOnly closes all controller connections except the one to the given address. The others are not needed while the
-// quorum leader is responding.
+// keepOnly closes all controller connections except the connection to the given address. The others are not needed
+// while the quorum leader is responding.
 func (q *Quorum) keepOnly(address string) {
 	for a, c := range q.controllers {
 		if a != address {
@@ -223,7 +223,8 @@ func (q *Quorum) report(target endpoint) Progress {
 	return *p
 }
 
-// problem records a failure at target and returns tryNext. Callers may substitute a more specific outcome.
+// problem records a failure at the target controller and returns the outcome tryNext. Callers may substitute a more
+// specific outcome.
 //
 // Several controllers can fail at the same time, but only one problem is reported. The most actionable problem is kept,
 // so that the report does not change with every controller that is tried.

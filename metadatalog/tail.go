@@ -87,7 +87,7 @@ func (t *tail) committed() *recordbatch.Batch {
 	return &t.pending[0]
 }
 
-// deliver advances past the batch that committed returned.
+// deliver advances the delivered position past the batch that the committed method returned.
 func (t *tail) deliver() {
 	b := &t.pending[0]
 	t.delivered = after(b)
@@ -100,8 +100,8 @@ func (t *tail) deliver() {
 }
 
 // truncate drops the pending batches that the leader's log does not have (Kafka's ReplicatedLog.truncateToEndOffset).
-// The position holds the largest epoch common to both logs, and that epoch's end offset in the leader's log. truncate
-// returns errDiverged if the divergence is in batches that were already delivered.
+// The at argument holds the largest epoch common to both logs, and that epoch's end offset in the leader's log.
+// truncate returns errDiverged if the divergence is in batches that were already delivered.
 func (t *tail) truncate(at Position) error {
 	n := len(t.pending)
 	// Both conditions are needed, because a batch from a lost epoch may end below at.Offset.

@@ -36,8 +36,8 @@ func parseEndpoint(s string) (endpoint, error) {
 	return e, nil
 }
 
-// view is the observer's knowledge of the quorum: the leader, its epoch, and the controller addresses. It chooses which
-// controller to query next, and uses no clock or I/O.
+// view holds what the observer knows about the quorum: the leader, its epoch, and the controller addresses. It chooses
+// which controller to query next, and uses no clock or I/O.
 //
 // Candidates are tried in rounds that cover the leader and the bootstrap controllers. An unreachable leader is
 // therefore rediscovered and retried for as long as the other controllers report it as the leader.
@@ -83,9 +83,9 @@ func (v *view) target() endpoint {
 	return v.round[0]
 }
 
-// startRound queues all candidates, without duplicates. The leader goes first, unless it has already failed. In that
-// case it goes last, because the others are more likely to know its successor. The bootstrap controllers rotate from
-// round to round.
+// startRound queues all candidate controllers, without duplicates. The leader goes first, unless a request to it has
+// already failed. In that case it goes last, because the other controllers are more likely to know its successor. The
+// order of the bootstrap controllers rotates from round to round.
 func (v *view) startRound() {
 	var leader []endpoint
 	if v.leaderAt != "" {
@@ -109,7 +109,8 @@ func (v *view) startRound() {
 // last reports whether the current target is the last candidate controller of the round.
 func (v *view) last() bool { return len(v.round) <= 1 }
 
-// skip advances to the next candidate and reports whether the round is over.
+// skip advances to the next candidate controller, and reports whether every candidate in the current round has been
+// tried.
 func (v *view) skip() bool {
 	if len(v.round) > 1 {
 		v.round = v.round[1:]
@@ -123,7 +124,7 @@ func (v *view) skip() bool {
 }
 
 // forget restarts leader discovery. It is called when every responding controller reports a leader epoch below the
-// highest epoch seen so far, which a quorum with the same history cannot do for long.
+// highest epoch seen so far. That situation cannot last long unless the quorum's history was replaced.
 func (v *view) forget() {
 	v.leader, v.epoch, v.leaderAt = kafka.NoNode, 0, ""
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// Check is the result of checking one stored group hash against the images that may explain it.
+// Check is the result of checking a metadata hash that a coordinator stored against the metadata images that may yield
+// that hash.
 type Check struct {
 	Group     string
 	Type      groups.Type

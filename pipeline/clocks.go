@@ -28,8 +28,8 @@ func (s *state) watchControllers(at image.Provenance) {
 	}
 }
 
-// watchCoordinator measures the skew between a coordinator's clock and the controllers' clock, using the timestamp of
-// one of the coordinator's records, in Unix milliseconds. The correction stays fixed while the skew is roughly
+// watchCoordinator measures the skew between a coordinator's clock and the controllers' clock. written is the timestamp
+// of one of the coordinator's records, in Unix milliseconds. The correction stays fixed while the skew is roughly
 // unchanged, so that durations between records are exact.
 func (s *state) watchCoordinator(l *groupLog, written int64) {
 	if !l.isCaughtUp() || !s.metadata.clock.known {

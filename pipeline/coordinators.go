@@ -60,7 +60,8 @@ func offsetsPartitions(m *image.MetadataImage) iter.Seq2[int32, *image.Partition
 	return topic.Partitions()
 }
 
-// elect records the leader of a partition, and reports whether the leader or its epoch changed.
+// elect records the leader of a __consumer_offsets partition, and reports whether the leader or the leader epoch
+// changed.
 func (v *verdicts) elect(number int32, p *image.Partition, at image.Provenance) (c coordinator, elected bool) {
 	old, known := v.coordinators[number]
 	if known && old.is(p) {
@@ -82,7 +83,7 @@ func (s *state) answers(partition int32) bool {
 	return s.Scope == All || s.verdicts.coordinators[partition].leader == s.NodeID
 }
 
-// append encodes the coordinator as a model row. See readCoordinator.
+// append appends the coordinator's storage row encoding to b. readCoordinator decodes it.
 func (c *coordinator) append(b []byte) []byte {
 	b = binary.AppendVarint(b, int64(c.leader))
 	b = binary.AppendVarint(b, int64(c.leaderEpoch))
@@ -91,7 +92,8 @@ func (c *coordinator) append(b []byte) []byte {
 	return binary.AppendVarint(b, c.loaded.AppendTime)
 }
 
-// readCoordinator decodes the output of append. It ignores trailing bytes, which a newer version may have added.
+// readCoordinator decodes a storage row that coordinator.append encoded. It ignores trailing bytes, which a newer
+// version may have added.
 func readCoordinator(row []byte) (c coordinator, err error) {
 	var fields [5]int64
 	for i := range fields {

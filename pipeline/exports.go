@@ -69,8 +69,9 @@ func (s *state) onBegin(r *rebalance.Rebalance) {
 	s.outbox.add(r)
 }
 
-// isSlow reports whether the log proves that a rebalance was still open after SlowAfter. If the log is being read with
-// a delay, the end of the rebalance may simply not have been read yet.
+// isSlow reports whether __consumer_offsets proves that a rebalance was still in progress after Exports.SlowAfter had
+// elapsed. Elapsed time alone is not enough, because if reading is delayed, the end of the rebalance may not have been
+// read yet.
 func (s *state) isSlow(r *rebalance.Rebalance) bool {
 	until := time.UnixMilli(r.StartedAt).Add(s.Exports.SlowAfter)
 	l := s.followed.logs[r.ID.Partition]

@@ -2,7 +2,8 @@ package pipeline
 
 import "github.com/kraftside/kraftside/groups/offsetslog"
 
-// followed holds the __consumer_offsets partitions that are being read, and the assignment of partitions to read.
+// followed holds the state of the __consumer_offsets partitions that are being read, and the set of partitions that the
+// source has been assigned to read.
 type followed struct {
 	logs       map[int32]*groupLog
 	assignment offsetslog.Assignment
@@ -26,10 +27,11 @@ func (f *followed) loading() bool {
 	return !f.assignment.Known
 }
 
-// hold keeps the topics subscribed in the hash cache until no partition is loading.
+// hold keeps the given topics subscribed in the hash cache until no __consumer_offsets partition is loading.
 func (f *followed) hold(topics ...string) { f.held = append(f.held, topics...) }
 
-// release returns the topics passed to hold once no partition is loading, and forgets them. Until then it returns nil.
+// release returns the topics that were passed to hold, and forgets them. While any __consumer_offsets partition is
+// still loading, it returns nil instead.
 func (f *followed) release() []string {
 	if len(f.held) == 0 || f.loading() {
 		return nil

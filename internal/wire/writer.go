@@ -56,15 +56,13 @@ func (w *Writer) UUID(v kafka.UUID) { w.buf = AppendUUID(w.buf, v) }
 // Uvarint appends an unsigned varint.
 func (w *Writer) Uvarint(v uint32) { w.buf = AppendUvarint(w.buf, v) }
 
-// ArrayLen appends the length of a classic array or of classic bytes; -1 is
-// null.
+// ArrayLen appends the int32 length of a non-compact array or byte string. A length of -1 means null.
 func (w *Writer) ArrayLen(n int) { w.Int32(int32(n)) }
 
-// CompactLen appends the length of a compact array, string or bytes; -1 is
-// null.
+// CompactLen appends the length of a compact array, string or byte string. A length of -1 means null.
 func (w *Writer) CompactLen(n int) { w.buf = AppendCompactLen(w.buf, n) }
 
-// String appends a classic string.
+// String appends a non-compact string, which has an int16 length prefix.
 func (w *Writer) String(s string) {
 	w.checkString(s)
 	w.Int16(int16(len(s)))
@@ -84,7 +82,7 @@ func (w *Writer) checkString(s string) {
 	}
 }
 
-// NullableString appends a classic string, null for nil.
+// NullableString appends a non-compact string, or null if s is nil.
 func (w *Writer) NullableString(s *string) {
 	if s == nil {
 		w.Int16(-1)
@@ -93,7 +91,7 @@ func (w *Writer) NullableString(s *string) {
 	w.String(*s)
 }
 
-// CompactNullableString appends a compact string, null for nil.
+// CompactNullableString appends a compact string, or null if s is nil.
 func (w *Writer) CompactNullableString(s *string) {
 	if s == nil {
 		w.CompactLen(-1)
@@ -102,61 +100,61 @@ func (w *Writer) CompactNullableString(s *string) {
 	w.CompactString(*s)
 }
 
-// Bytes appends classic bytes, empty for nil.
+// Bytes appends a non-compact byte string. A nil slice is encoded as empty.
 func (w *Writer) Bytes(b []byte) {
 	w.ArrayLen(len(b))
 	w.Raw(b)
 }
 
-// CompactBytes appends compact bytes, empty for nil.
+// CompactBytes appends a compact byte string. A nil slice is encoded as empty.
 func (w *Writer) CompactBytes(b []byte) {
 	w.CompactLen(len(b))
 	w.Raw(b)
 }
 
-// NullableBytes appends classic bytes, null for nil.
+// NullableBytes appends a non-compact byte string, or null if b is nil.
 func (w *Writer) NullableBytes(b []byte) {
 	w.ArrayLen(Len(b))
 	w.Raw(b)
 }
 
-// Int16s appends the elements of an array.
+// Int16s appends the elements of s, without a length prefix.
 func (w *Writer) Int16s(s []int16) {
 	for _, v := range s {
 		w.Int16(v)
 	}
 }
 
-// Int32s appends the elements of an array.
+// Int32s appends the elements of s, without a length prefix.
 func (w *Writer) Int32s(s []int32) {
 	for _, v := range s {
 		w.Int32(v)
 	}
 }
 
-// UUIDs appends the elements of an array.
+// UUIDs appends the elements of s, without a length prefix.
 func (w *Writer) UUIDs(s []kafka.UUID) {
 	for i := range s {
 		w.Raw(s[i][:])
 	}
 }
 
-// Strings appends the elements of an array of classic strings.
+// Strings appends the elements of s as non-compact strings, without an array length prefix.
 func (w *Writer) Strings(s []string) {
 	for _, v := range s {
 		w.String(v)
 	}
 }
 
-// CompactStrings appends the elements of an array of compact strings.
+// CompactStrings appends the elements of s as compact strings, without an array length prefix.
 func (w *Writer) CompactStrings(s []string) {
 	for _, v := range s {
 		w.CompactString(v)
 	}
 }
 
-// backfill writes v as a varint into the single byte reserved just before at. In the rare case that v is 128 or more,
-// it shifts the following bytes to make room.
+// backfill writes v as a varint into the single byte that was reserved just before the given position. In the rare case
+// that v is 128 or more, it shifts the following bytes to make room.
 func (w *Writer) backfill(at int, v uint32) {
 	if v < 0x80 {
 		w.buf[at-1] = byte(v)

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Log is the only partition of a simulated topic.
+// Log is the in-memory log of a simulated single-partition topic.
 type Log struct {
 	// Rate is the producer's rate in messages per second. Clock is how far the producer's clock is ahead.
 	Rate  float64
@@ -31,7 +31,7 @@ type entry struct {
 	marker    bool
 }
 
-// MessageBytes is the size of each message.
+// MessageBytes is the size of each simulated message, in bytes.
 const MessageBytes = 100
 
 // End returns the high watermark.

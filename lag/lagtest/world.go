@@ -18,7 +18,7 @@ import (
 	"github.com/kraftside/kraftside/web/webtest"
 )
 
-// World is a broker, its clients, and a sidecar that covers the whole cluster.
+// World is a simulation of a broker, its clients, and a sidecar that covers the whole cluster.
 type World struct {
 	*webtest.Cluster
 	Broker
@@ -153,7 +153,7 @@ func (w *World) Run(d time.Duration) {
 	}
 }
 
-// Trouble creates one group for each reportable condition, named after that condition.
+// Trouble creates one group for each lag condition that can be reported. Each group is named after its condition.
 func (w *World) Trouble() {
 	w.Topic("orders", 100, "retention.ms", "7200000")
 	w.Reader("fine", "orders", 1000)

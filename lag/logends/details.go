@@ -21,7 +21,7 @@ func index(lookups []lag.Lookup, topic string, partition int32) int {
 	return slices.IndexFunc(lookups, func(l lag.Lookup) bool { return l.Topic == topic && l.Number == partition })
 }
 
-// byTopic returns the partitions of the chosen lookups, grouped by topic.
+// byTopic returns the partitions of the lookups for which chosen returns true, grouped by topic.
 func byTopic(lookups []lag.Lookup, chosen func(i int) bool) map[string][]int32 {
 	topics := make(map[string][]int32)
 	for i := range lookups {
@@ -32,8 +32,8 @@ func byTopic(lookups []lag.Lookup, chosen func(i int) bool) map[string][]int32 {
 	return topics
 }
 
-// findOpen sets the note lag.OpenTransaction on the results of stalled consumers that are at the last stable offset, or
-// at the transaction marker just before it. It returns the number of requests sent.
+// findOpen sets the note lag.OpenTransaction on the lookup results for stalled consumers that are at the last stable
+// offset, or at the transaction marker just before it. It returns the number of requests sent.
 func (b *Broker) findOpen(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
 	req := newListOffsets(readCommitted)
 	for i := range lookups {

@@ -15,8 +15,8 @@ import (
 	"github.com/kraftside/kraftside/lag"
 )
 
-// Dir is a Reader backed by a broker's log directories. It needs no credentials. Its end offsets are up to 5 s old
-// (replica.high.watermark.checkpoint.interval.ms).
+// Dir is a Reader backed by a broker's log directories. It needs no credentials. The end offsets that it returns are up
+// to 5 s old (replica.high.watermark.checkpoint.interval.ms).
 type Dir struct {
 	mu    sync.Mutex
 	disks []disk
@@ -67,7 +67,7 @@ type disks struct {
 	err error // error to report for a partition that is on no disk
 }
 
-// read returns a fresh snapshot, skipping failed disks.
+// read returns a fresh snapshot of the broker's log directories, skipping failed disks.
 func (d *Dir) read() (now disks) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -138,7 +138,7 @@ func (d *Dir) Starts(_ context.Context, partitions []lag.Partition) (map[lag.Par
 	return starts, nil
 }
 
-// look implements Reader. For rate limiting, four lookups on disk count as one request.
+// look implements Reader by running timestamp lookups on disk. For rate limiting, four lookups count as one request.
 func (d *Dir) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
 	now := d.read()
 	for i := range lookups {
@@ -173,8 +173,8 @@ func lookIn(dir string, l *lag.Lookup) lag.Found {
 	return f
 }
 
-// walk is the state of a log scan that finds the first batch containing messages, and then continues to the end of that
-// batch's transaction.
+// walk holds the state of a log scan that finds the first batch containing messages, and then continues to the end of
+// that batch's transaction.
 type walk struct {
 	*lag.Lookup
 	first *recordbatch.Header

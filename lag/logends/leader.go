@@ -14,7 +14,7 @@ import (
 	"github.com/kraftside/kraftside/lag"
 )
 
-// Offset is an offset in a partition, or the reason that it is unknown.
+// Offset holds either an offset in a partition or the reason that the offset is unknown.
 type Offset struct {
 	Offset int64
 	At     time.Time // when the offset was sampled
@@ -61,15 +61,15 @@ type Leader struct {
 }
 
 // NewLeader returns a Leader that reads log end offsets on demand, at most about once per interval. sidecars is the
-// number of sidecars that may have a Leader for this broker; the lookup rate limit is divided among them.
+// number of sidecars that may have a Leader for this broker. The rate limit on timestamp lookups is divided among them.
 func NewLeader(r Reader, interval time.Duration, sidecars int) *Leader {
 	budget := rate.NewLimiter(lookupRate/rate.Limit(max(sidecars, 1)), lookupBurst)
 	// A caller that polls once per interval arrives slightly early half of the time.
 	return &Leader{reader: r, fresh: interval * 9 / 10, wanted: make(map[lag.Partition]time.Time), budget: budget}
 }
 
-// Answer responds to q, which must name only existing partitions. The response omits the end offsets of partitions that
-// had not been requested before the last read, and lookups that exceed the rate limit.
+// Answer responds to q, which must name only existing partitions. The response omits timestamp lookups that exceed the
+// rate limit. It also omits the end offsets of partitions that were first requested after the broker was last read.
 func (l *Leader) Answer(ctx context.Context, q *lag.Question) (a *lag.Answer, err error) {
 	a = new(lag.Answer)
 	if len(q.Ends) > 0 {

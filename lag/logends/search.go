@@ -18,7 +18,7 @@ const (
 	unbounded = math.MaxInt64
 )
 
-// search is the state of the search for one message's timestamp. The from and until fields bound the timestamp.
+// search holds the state of a search for one message's timestamp. The from and until fields bound the timestamp.
 type search struct {
 	lag.Lookup
 	from, until int64 // initially -1 and unbounded
@@ -50,7 +50,8 @@ func (s *search) next() int64 {
 	return s.from + (s.until-s.from)/2
 }
 
-// take narrows the search using the first record at or after s.next(). The offset is -1 if there is no such record.
+// take narrows the search, given the offset and timestamp of the first record at or after the queried time, s.next().
+// The offset is -1 if there is no such record.
 func (s *search) take(o Offset, timestamp int64) {
 	switch asked := s.next(); {
 	case o.Err != nil:
@@ -65,7 +66,7 @@ func (s *search) take(o Offset, timestamp int64) {
 	s.step = min(s.step, unbounded/4) * 4
 }
 
-// look implements Reader. Each request advances every search by one step.
+// look implements Reader by running timestamp lookups with ListOffsets. Each request advances every search by one step.
 func (b *Broker) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
 	searches := make(map[lag.Partition]*search, len(lookups))
 	for _, l := range lookups {

@@ -34,7 +34,7 @@ const maxShareGroups = 100
 
 var errNotAsked = errors.New("the group's offsets have not been fetched from its coordinator yet")
 
-// Offsets returns the cached offsets of a group. It is meant for lag.Options.ShareOffsets.
+// Offsets returns the cached offsets of a share group. It is intended for use as lag.Options.ShareOffsets.
 func (s *Shares) Offsets(group string) ([]lag.ShareOffset, error) {
 	if offsets := s.offsets.Load(); offsets != nil {
 		if o, ok := (*offsets)[group]; ok {
@@ -44,7 +44,7 @@ func (s *Shares) Offsets(group string) ([]lag.ShareOffset, error) {
 	return nil, errNotAsked
 }
 
-// Ask queries each coordinator for the offsets of its groups, and drops all other groups from the cache.
+// Ask queries each coordinator for the offsets of the given share groups, and drops all other groups from the cache.
 func (s *Shares) Ask(ctx context.Context, client *kgo.Client, groups map[kafka.NodeID][]string) {
 	offsets := make(map[string]shareOffsets)
 	for coordinator, ids := range groups {

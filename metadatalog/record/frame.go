@@ -127,7 +127,7 @@ func (d *Decoder) message(t Type) Message {
 	return p.all[i]
 }
 
-// Hold keeps subsequently decoded records valid until Release.
+// Hold keeps subsequently decoded records valid until Release is called.
 func (d *Decoder) Hold() { d.hold = true }
 
 // Release invalidates all records decoded so far, allowing their structs to be reused.
@@ -141,7 +141,8 @@ func (d *Decoder) Release() {
 // string that it retains.
 func (d *Decoder) BorrowStrings() { d.r.BorrowStrings() }
 
-// UnknownTags returns the total number of decoded tagged fields that do not exist in Kafka 4.0 to 4.4.
+// UnknownTags returns how many unknown tagged fields have been decoded. A field is unknown if it does not exist in
+// Kafka 4.0 to 4.4.
 func (d *Decoder) UnknownTags() int { return d.r.UnknownTagsSeen() }
 
 // header reads the frame header, leaving the reader at the start of the body.
@@ -161,7 +162,7 @@ func (d *Decoder) header(frame []byte) (Type, int16, error) {
 	return Type(t), int16(version), nil
 }
 
-// maxInt16 bounds types and versions, which are int16 in Kafka.
+// maxInt16 is the upper bound on record types and versions, which are int16 values in Kafka.
 const maxInt16 = 1<<15 - 1
 
 // New returns a record of the named type, such as "TopicRecord", with every field set to its default. It returns nil if

@@ -122,8 +122,8 @@ func (v *View) Known() *View {
 	return &known
 }
 
-// FollowedPartitions returns the __consumer_offsets partitions that the sidecar has to follow, in ascending order.
-// Unlike Partitions, it includes the partitions that no source has started to read, and reports them as loading.
+// FollowedPartitions returns the __consumer_offsets partitions that the sidecar must read, in ascending order. Unlike
+// Partitions, it includes the partitions that no source has started to read, and reports them as loading.
 func (v *View) FollowedPartitions() []Partition {
 	all := slices.Clone(v.Partitions)
 	for _, number := range v.Assignment.Partitions {

@@ -70,15 +70,16 @@ func (p phase) replaced() phase {
 	return reloading
 }
 
-// unknownPosition is the position of a partition about which nothing is known.
+// unknownPosition is the read position of a __consumer_offsets partition about which nothing is known.
 var unknownPosition = offsetslog.Position{Offset: kafka.UnknownOffset, Epoch: kafka.UnknownEpoch}
 
 func newGroupLog(g *groups.Shard) *groupLog {
 	return &groupLog{Shard: g, at: unknownPosition, progress: offsetslog.Progress{End: kafka.UnknownOffset}}
 }
 
-// replace initializes l as the successor of old, the previous groupLog of the same partition. l inherits the offsets up
-// to which records have been checked and explained, and the time as of which the groups are known.
+// replace initializes l as the successor of old, the previous groupLog for the same partition. l inherits the offsets
+// up to which hashes have been checked and epoch bumps explained, and the time at which the groups were last known to
+// be current.
 func (l *groupLog) replace(old *groupLog, now time.Time) {
 	l.phase = old.phase.replaced()
 	l.checked = max(old.checked, old.at.Offset)
@@ -86,7 +87,7 @@ func (l *groupLog) replace(old *groupLog, now time.Time) {
 	l.known = old.asOf(now)
 }
 
-// start records that a source starts reading at an offset.
+// start records that a log source has started to read the partition at the given offset.
 func (l *groupLog) start(topic kafka.TopicID, offset kafka.Offset, now time.Time) {
 	l.at.TopicID, l.at.Offset = topic, offset
 	l.known = l.asOf(now)
@@ -99,8 +100,8 @@ func (l *groupLog) follow(progress offsetslog.Progress, now time.Time) {
 	l.phase, l.progress = l.phase.follow(progress.Loading), progress
 }
 
-// isCaughtUp reports whether the partition has been read to its high watermark or, for files, which have none, to their
-// end.
+// isCaughtUp reports whether the partition has been read up to its high watermark. Offline log files have no high
+// watermark, and count as caught up once they have been read to the end.
 func (l *groupLog) isCaughtUp() bool {
 	return l.phase == loaded && l.progress.Lag() <= 0 && l.progress.Problem == nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// followHistory adds the changes in a new image to the history.
+// followHistory adds the changes in delta d to the metadata change history.
 func (n *notifier) followHistory(d *delta.Delta) {
 	if e := n.history.Follow(d); e != nil {
 		n.slice.entries = append(n.slice.entries, e)
@@ -23,7 +23,8 @@ func (n *notifier) note(at image.Provenance, changes []delta.Change) {
 	}
 }
 
-// storeHistory writes history updates to the store. Dropped entries are removed from the next view immediately.
+// storeHistory writes updates to the metadata change history to the store. Dropped entries are removed from the next
+// view immediately.
 func (n *notifier) storeHistory() {
 	n.history.TakeRows(func(place kafka.Offset, row []byte) {
 		if row == nil {

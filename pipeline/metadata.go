@@ -127,8 +127,8 @@ func (s *state) OnMetadataUpdate(d *delta.Delta, m loader.Manifest) {
 	}
 }
 
-// followReleases reapplies the rules that depend on each coordinator's Kafka version when a broker registration
-// changes, as it does after an upgrade.
+// followReleases reapplies the rules that depend on each coordinator's Kafka version if delta d changes a broker
+// registration, as happens after an upgrade.
 func (s *state) followReleases(d *delta.Delta) {
 	if d.Base().Cluster() == d.Image().Cluster() {
 		return

@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/internal/rowvalue"
 )
 
-// These are the key prefixes of the hash model, which records what coordinators may have cached. The store has one row
-// per subscribed topic and one per coordinator.
+// These are the key prefixes of the store rows that record which topic hashes the coordinators may have cached. The
+// store has one row per subscribed topic and one per coordinator.
 const (
 	topicModel       = "topic/"
 	coordinatorModel = "coordinator/"
@@ -22,7 +22,7 @@ func coordinatorKey(partition int32) string {
 
 var errBadModel = errors.New("invalid hash model row")
 
-// topicRow returns the row of a topic's hash history, or nil if the topic is not subscribed.
+// topicRow returns the storage row for a topic's hash history, or nil if no group subscribes to the topic.
 func (v *verdicts) topicRow(name string) []byte {
 	if t, ok := v.cache.Peek(name); ok {
 		return t.Append(nil)
@@ -47,7 +47,7 @@ func (s *state) modelRows(yield func(string, []byte) bool) {
 	s.verdicts.modelRows(yield)
 }
 
-// modelRows yields the rows of topics and coordinators.
+// modelRows yields the storage rows for topic hash histories and coordinators.
 func (v *verdicts) modelRows(yield func(string, []byte) bool) {
 	for name := range v.cache.Names() {
 		if !yield(topicModel+name, v.topicRow(name)) {
@@ -61,8 +61,8 @@ func (v *verdicts) modelRows(yield func(string, []byte) bool) {
 	}
 }
 
-// restoreCoordinators loads the coordinator rows. They must agree with the image, which comes from the same commit.
-// Unlike the image, they record when each coordinator was elected.
+// restoreCoordinators loads the stored coordinator rows. They must agree with the metadata image, which comes from the
+// same store commit. Unlike the image, the rows record when each coordinator was elected.
 func (v *verdicts) restoreCoordinators(model map[string][]byte) error {
 	for key, row := range model {
 		text, ok := strings.CutPrefix(key, coordinatorModel)
@@ -87,9 +87,9 @@ func (v *verdicts) restoreCoordinators(model map[string][]byte) error {
 	return nil
 }
 
-// restoreTopics loads the stored topic hash histories. The groups of a partition that is behind may not subscribe to
-// all of these topics yet, so restoreTopics itself subscribes to each topic that has no subscriber, and returns the
-// names of those topics.
+// restoreTopics loads the stored topic hash histories. If a __consumer_offsets partition is behind, its groups may not
+// subscribe to all of these topics yet. restoreTopics therefore holds its own subscription to each topic that has no
+// subscriber, and returns the names of those topics.
 func (v *verdicts) restoreTopics(model map[string][]byte) (held []string, err error) {
 	for key, row := range model {
 		name, ok := strings.CutPrefix(key, topicModel)

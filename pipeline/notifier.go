@@ -17,7 +17,7 @@ type notifier struct {
 	unpublished []report     // updates of earlier slices, oldest first
 }
 
-// report holds the rebalance and metadata change updates of one slice, which is the unit that the store commits
+// report holds the rebalance and metadata change updates from one slice, a unit of work that the store commits
 // atomically.
 type report struct {
 	commit  uint64 // the store commit that makes the report durable

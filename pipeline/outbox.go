@@ -10,8 +10,8 @@ import (
 	"github.com/kraftside/kraftside/store"
 )
 
-// outbox queues the rebalances to be exported, in arrival order. Each has a row in the store, so that none is lost in a
-// crash.
+// outbox queues the rebalances to be exported, in arrival order. Each entry has a row in the store, so that no export
+// is lost in a crash.
 type outbox struct {
 	notifier *notifier // provides the rebalances and the store
 	due      []*due
@@ -53,7 +53,7 @@ func (o *outbox) add(r *rebalance.Rebalance) {
 	o.persist(d)
 }
 
-// addRecovery queues the recovery of a rebalance for export.
+// addRecovery queues a rebalance's lag recovery for export.
 func (o *outbox) addRecovery(r *rebalance.Rebalance) {
 	o.due = append(o.due, &due{ExportKey: exportKey(r), group: r.Group, startedAt: r.StartedAt, recovery: true})
 }
@@ -71,8 +71,8 @@ func (o *outbox) forget(k store.ExportKey) {
 	}
 }
 
-// restore replaces a partition's outbox entries with the given stored rows. A row is deleted unless kept yields its
-// rebalance. restore returns an error if a row cannot be decoded.
+// restore replaces a partition's outbox entries with the given stored rows. A row is deleted unless its rebalance is
+// among those that the kept iterator yields. restore returns an error if a row cannot be decoded.
 func (o *outbox) restore(
 	partition int32, rows map[store.ExportKey]store.ExportRow, kept iter.Seq[*rebalance.Rebalance],
 ) (err error) {
@@ -165,7 +165,7 @@ func (o *outbox) rebalance(d *due) *rebalance.Rebalance {
 	return nil
 }
 
-// export returns the export that is ready for an entry, or the zero value if there is none.
+// export returns the Export for outbox entry d, or the zero value if the entry is not ready to be exported.
 func (o *outbox) export(d *due, isSlow func(*rebalance.Rebalance) bool) (e Export) {
 	r := o.rebalance(d)
 	if r == nil || !r.Settled || r.ID.ClusterID == "" { // the cluster ID is part of the export
@@ -187,8 +187,8 @@ func (o *outbox) export(d *due, isSlow func(*rebalance.Rebalance) bool) (e Expor
 	return Export{Rebalance: r, Completion: d.state == store.ExportIncomplete}
 }
 
-// pin saves the current state of open rebalance r in outbox entry d, so that the export does not change until it is
-// sent.
+// pin saves the current state of in-progress rebalance r in outbox entry d, so that the export does not change until it
+// is sent.
 func (o *outbox) pin(d *due, r *rebalance.Rebalance) {
 	d.state, d.pinned = store.ExportOpen, r
 	if o.notifier.Store != nil {
@@ -197,8 +197,8 @@ func (o *outbox) pin(d *due, r *rebalance.Rebalance) {
 	o.persist(d)
 }
 
-// sent records that export e has been sent. A rebalance that was exported while still open is exported again when it
-// ends.
+// sent records that export e has been sent. A rebalance that was exported while still in progress is exported again
+// when it ends.
 func (o *outbox) sent(e *Export) {
 	i := slices.IndexFunc(o.due, func(d *due) bool {
 		return d.ExportKey == exportKey(e.Rebalance) && d.recovery == e.Recovery

@@ -129,7 +129,8 @@ func (e sinkBase) consume(in input, f func(*state) error) error {
 	}
 }
 
-// guarded runs f on the state. After a panic it rolls back and returns errRolledBack. The caller holds p.mu.
+// guarded runs f on the pipeline's state. If f panics, guarded rolls back to the last durable state and returns
+// errRolledBack. The caller must hold p.mu.
 func (p *Pipeline) guarded(in input, f func(*state) error) (err error) {
 	if p.guard == nil {
 		return f(p.state)
@@ -147,7 +148,7 @@ func (p *Pipeline) guarded(in input, f func(*state) error) (err error) {
 	return errRolledBack
 }
 
-// abandon records a panic, and discards the uncommitted writes that the interrupted state had passed to the store.
+// abandon records a panic, and discards the uncommitted store writes that were made before the panic.
 func (p *Pipeline) abandon(bug *fault.Panic, in input) {
 	if p.guard.Record(bug.Attribute(in.origin())) {
 		p.quarantine.add(bug, in)

@@ -6,16 +6,16 @@ import (
 	"github.com/kraftside/kraftside/store"
 )
 
-// load counts the records, read from partitions that are still loading, whose rebalances have not been published or
-// stored yet. Publishing a rebalance with many members requires an expensive copy. Publishing after every batch is
-// wasteful while more batches are waiting, because each published state would be superseded almost immediately.
+// load counts the records that have been read from still-loading partitions since rebalances were last published and
+// stored. Publishing a rebalance with many members requires an expensive copy. Publishing after every batch is wasteful
+// while more batches are waiting, because each published state would be superseded almost immediately.
 type load struct {
 	records   int  // number of group records
 	continues bool // the latest batch belongs to the load, and more will follow
 }
 
-// While partitions are loading, their rebalances are published and stored after at most this many records or rebalance
-// updates.
+// These constants limit how many records and rebalance updates may accumulate, while partitions are loading, before
+// their rebalances are published and stored.
 const (
 	maxLoadRecords = 16 << 10
 	maxLoadStates  = 100

@@ -111,8 +111,8 @@ type Pipeline struct {
 	quarantine *quarantine
 }
 
-// New returns a pipeline that resumes from the stored state. If the store cannot be read, the pipeline starts empty and
-// lost says why. If the store was corrupt, it has been set aside and lost is a *store.Warning.
+// New returns a pipeline that resumes from the stored state. If the store cannot be read, the pipeline starts empty,
+// and the lost result gives the reason. If the store was corrupt, it has been moved aside and lost is a *store.Warning.
 func New(o Options) (p *Pipeline, lost error) {
 	p = &Pipeline{guard: o.Guard, options: &o, quarantine: new(quarantine), wake: make(chan struct{}, 1)}
 	return p, p.load(nil)
@@ -140,8 +140,8 @@ func (p *Pipeline) update(f func(s *state) error) error {
 	return p.slice(noInput, f)
 }
 
-// slice runs f on the state as one unit of work, and publishes the result. Unlike with update, the caller must hold
-// p.mu.
+// slice runs f on the state as one unit of work, and publishes the result. Unlike update, it requires the caller to
+// hold p.mu.
 func (p *Pipeline) slice(in input, f func(s *state) error) error {
 	return p.guarded(in, func(s *state) error {
 		waited := len(s.notifier.unpublished) > 0
@@ -161,11 +161,11 @@ func (p *Pipeline) slice(in input, f func(s *state) error) error {
 	})
 }
 
-// Wake returns a channel that receives a value when Tick should be called before the delay that it last returned has
-// elapsed, because an update is waiting to become durable.
+// Wake returns a channel that signals when Tick should be called early, before the delay that Tick last returned has
+// elapsed. That happens when an update is waiting to become durable.
 func (p *Pipeline) Wake() <-chan struct{} { return p.wake }
 
-// commitPoll is the interval that Tick requests while updates are waiting for a commit.
+// commitPoll is the delay that Tick returns while updates are waiting for a store commit.
 const commitPoll = 5 * time.Millisecond
 
 func (p *Pipeline) publish() {
@@ -212,8 +212,8 @@ func (p *Pipeline) SetClusterID(id string) error {
 	return p.state.Store.SetClusterID(id)
 }
 
-// Finish signals the end of input, for example at the end of files. Rebalances waiting for the metadata log are
-// explained with whatever is known.
+// Finish signals the end of input, for example after offline log files have been read. Rebalances that are waiting for
+// the metadata log are explained with whatever is known.
 func (p *Pipeline) Finish() {
 	// The callback never returns an error.
 	_ = p.update(func(s *state) error {

@@ -29,7 +29,8 @@ func (v *verdicts) question(l *groupLog, g *groups.Group, now time.Time) topicha
 	return q
 }
 
-// These metadata.version levels identify a broker's Kafka version by the highest level that the broker supports.
+// These metadata.version levels are used to infer a broker's Kafka version from the highest level that the broker
+// supports.
 const (
 	supports41 = 26 // 4.1-IV0
 	supports43 = 30 // 4.3-IV0
@@ -49,7 +50,8 @@ func (v *verdicts) supports(partition int32) int16 {
 	return 0
 }
 
-// newGroupEpoch returns the initial epoch of a group that has no epoch record, which changed in Kafka 4.3.
+// newGroupEpoch returns the initial epoch of a group that has no epoch record, for the given __consumer_offsets
+// partition. The value depends on the coordinator's version, because it changed in Kafka 4.3.
 func (v *verdicts) newGroupEpoch(partition int32) int32 {
 	if v.supports(partition) >= supports43 {
 		return 1
@@ -68,8 +70,8 @@ func (v *verdicts) applyRelease(l *groupLog) {
 	}
 }
 
-// hasNoHash reports whether a group has no hash to compare. Kafka 4.0 stores none, and 4.1 writes a zero when a member
-// leaves a streams group.
+// hasNoHash reports whether a group has no metadata hash to compare. Kafka 4.0 stores no hash, and Kafka 4.1 writes a
+// hash of zero when a member leaves a streams group.
 func (v *verdicts) hasNoHash(partition int32, g *groups.Group) bool {
 	if g.Type == groups.Classic || g.Hash != nil && g.Hash.None {
 		return true

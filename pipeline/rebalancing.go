@@ -37,8 +37,9 @@ func (g *Group) CurrentState() groups.State {
 	return g.State
 }
 
-// CoordinatorTold records which of the groups coordinated by broker id are currently rebalancing, keyed by group ID.
-// Each Rebalancing.Since should be the time of the query. A group that was already rebalancing keeps its earlier Since.
+// CoordinatorTold records which of the groups that broker id coordinates are currently rebalancing. The map is keyed by
+// group ID. Each Rebalancing.Since should be the time of the query. A group that was already rebalancing keeps its
+// earlier Since.
 func (p *Pipeline) CoordinatorTold(id kafka.NodeID, rebalancing map[string]*Rebalancing) {
 	// The callback never returns an error.
 	_ = p.update(func(s *state) error {

@@ -6,9 +6,9 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// Begun lists a group's newly started rebalances, and the group's committed offsets at the start of the first of those
-// rebalances. The offsets must be captured at that point, because the new partition owners soon commit and overwrite
-// the evidence of how far behind the old owners were.
+// Begun lists a group's newly started rebalances, and the group's committed offsets when the first of them started. The
+// offsets must be captured at that point, because the new partition owners soon commit and overwrite the evidence of
+// how far behind the old owners were.
 type Begun struct {
 	Bumps   []kafka.Offset // the Offset of each rebalance's ID
 	Offsets []groups.CommittedOffset

@@ -59,7 +59,7 @@ func (s *state) note(l *groupLog, o groups.Outcome) {
 	}
 }
 
-// follow records a partition's progress.
+// follow records the read progress that a source reports for a __consumer_offsets partition.
 func (s *state) follow(l *groupLog, progress offsetslog.Progress) {
 	// When loading ends, the set of visible groups changes. Mark both the old and the new set, because some groups may
 	// be gone.

@@ -89,9 +89,9 @@ func (s *state) restorePartition(number int32) error {
 	return nil
 }
 
-// restoreRebalances replaces a partition's rebalances with the stored rebalances, which may be ahead of the partition's
-// groups if the store was rebuilt. If it returns an error, the store has stopped persisting, and the call should be
-// retried once the store recovers.
+// restoreRebalances replaces a partition's rebalances with the stored rebalances, which may be newer than the
+// partition's group state if the store was rebuilt. If it returns an error, the store has stopped persisting, and the
+// call should be retried once the store recovers.
 func (s *state) restoreRebalances(l *groupLog) error {
 	s.notifier.endSlice() // the store commits pending writes before reading
 	err := s.Store.LoadRebalances(l.Partition(), l.bumps.Restore)

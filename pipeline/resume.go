@@ -48,7 +48,8 @@ func (s *state) reload(partition int32, old *groupLog) *groupLog {
 	return stored
 }
 
-// start handles a source starting to read a partition, either from its current position or from scratch.
+// start handles a source's notification that it has started to read a partition, either from the current position or
+// from the beginning.
 func (s *state) start(start *offsetslog.Start) {
 	l := s.followed.logs[start.Partition]
 	if l == nil || start.StartsOver() {
@@ -90,8 +91,8 @@ func (s *state) startOver(old *groupLog, start *offsetslog.Start) *groupLog {
 	return l
 }
 
-// discard drops the groups of a partition that is re-read from the start. It returns the offset up to which the
-// rebalances remain known, which is 0 if the log itself was replaced.
+// discard drops the groups of a partition that is about to be reread from the start. It returns the offset up to which
+// the partition's rebalances remain known, which is 0 if the log itself was replaced.
 func (s *state) discard(l *groupLog, why offsetslog.Reason) (known kafka.Offset) {
 	number := l.Partition()
 	s.remove(l)

@@ -6,8 +6,8 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// sorted hides btree.Map behind an interface. If importers could see the generic type, its code would be compiled again
-// in every package that imports this one.
+// sorted is an ordered map. It hides btree.Map behind an interface, because if importers could see the generic type,
+// its code would be compiled again in every package that imports this one.
 type sorted[K cmp.Ordered, V any] interface {
 	Len() int
 	Get(key K) (V, bool)

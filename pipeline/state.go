@@ -14,7 +14,8 @@ import (
 	"github.com/kraftside/kraftside/store"
 )
 
-// state is everything that the writer modifies. Each component has its own file, and this file ties them together.
+// state holds everything that the pipeline's single writer modifies. Each of its components is defined in a separate
+// file.
 type state struct {
 	Options
 	now             time.Time // time of the last tick
@@ -93,7 +94,7 @@ func (s *state) tick(now time.Time) {
 	s.viewBuilder.showMoved()
 }
 
-// expire drops rebalances and changes older than MaxAge.
+// expire drops the rebalances and metadata changes that are older than MaxAge.
 func (s *state) expire() {
 	if s.MaxAge <= 0 {
 		return

@@ -30,7 +30,7 @@ func (p *Pipeline) Stats() Stats {
 	return stats
 }
 
-// skipped implements loader.Options.OnSkip.
+// skipped handles a metadata record that the loader skipped. It is the loader.Options.OnSkip callback.
 func (s *state) skipped(e *loader.ReplayError) {
 	s.stats.SkippedRecords++
 	s.noteSkippedType(e)

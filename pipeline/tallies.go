@@ -38,9 +38,9 @@ func (s *state) expireTallies() {
 	}
 }
 
-// Tallies yields the per-minute summaries of rebalances that have been dropped from views, newest first, for the
-// minutes that start in [since, until), in Unix milliseconds. Tallies are read from the store, so a pipeline without a
-// store yields nothing. An error ends the sequence.
+// Tallies yields the per-minute summaries of rebalances that have been dropped from views, newest first. It covers the
+// minutes that start in [since, until), where both bounds are in Unix milliseconds. Tallies are read from the store, so
+// a pipeline without a store yields nothing. An error ends the sequence.
 func (p *Pipeline) Tallies(since, until int64) iter.Seq2[*rebalance.Tally, error] {
 	return func(yield func(*rebalance.Tally, error) bool) {
 		list, err := p.loadTallies(since, rebalance.Tally{At: until})

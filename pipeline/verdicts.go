@@ -11,7 +11,8 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// verdicts holds the state needed to assess each group's stored hash, and tracks the groups that need reassessing.
+// verdicts holds the state needed to determine the verdict on each group's stored metadata hash, and tracks the groups
+// whose verdict must be recomputed.
 type verdicts struct {
 	cache         *topichash.Cache
 	coordinators  map[int32]coordinator // by __consumer_offsets partition
@@ -52,7 +53,7 @@ func (v *verdicts) mark(partition int32, group string) {
 	v.dirty[groupKey{partition, group}] = struct{}{}
 }
 
-// markLog marks all of a partition's visible groups for reassessment.
+// markLog marks all visible groups in a __consumer_offsets partition so that their hash verdicts are recomputed.
 func (v *verdicts) markLog(l *groupLog) {
 	if l.phase != reloading {
 		for _, id := range l.GroupIDs() {
@@ -80,7 +81,7 @@ func (v *verdicts) markSubscribers(l *groupLog, topic string) {
 	}
 }
 
-// markWaiting marks for reassessment the groups whose verdict depends on the current time.
+// markWaiting marks the groups whose hash verdict depends on the current time, so that their verdicts are recomputed.
 func (v *verdicts) markWaiting() {
 	for key := range v.waiting {
 		v.dirty[key] = struct{}{}
@@ -95,8 +96,8 @@ func (v *verdicts) assess(logs map[int32]*groupLog, now time.Time) {
 	clear(v.dirty)
 }
 
-// assessGroup computes a group's verdict, and updates the next view if anything changed. l is nil if the partition is
-// not followed.
+// assessGroup computes a group's hash verdict, and updates the next view if anything changed. l is nil if the sidecar
+// does not read the group's __consumer_offsets partition.
 func (v *verdicts) assessGroup(key groupKey, l *groupLog, now time.Time) {
 	defer fault.Blame(func() (fault.Subject, string) {
 		return fault.InGroup(key.partition, key.group, kafka.UnknownOffset)

@@ -48,7 +48,7 @@ type View struct {
 	tables
 }
 
-// Group is a group and the verdict on its hash. It is shared and must not be modified.
+// Group is a group together with the verdict on its metadata hash. It is shared and must not be modified.
 type Group struct {
 	*groups.Group
 	// Partition is the group's __consumer_offsets partition. Coordinator is that partition's leader, or kafka.NoNode if
@@ -113,10 +113,10 @@ func (s *state) newView() *View {
 	return v
 }
 
-// Group looks up a group in the followed partitions.
+// Group looks up a group in the __consumer_offsets partitions that the sidecar reads.
 func (v *View) Group(id string) (*Group, bool) { return v.index.Get(id) }
 
-// Partition looks up a followed __consumer_offsets partition.
+// Partition returns the status of a __consumer_offsets partition, or false if the sidecar does not read that partition.
 func (v *View) Partition(number int32) (Partition, bool) {
 	i, ok := sort.Find(len(v.Partitions), func(i int) int { return cmp.Compare(number, v.Partitions[i].Partition) })
 	if !ok {

@@ -25,7 +25,7 @@ type bump struct {
 }
 
 // facts holds what the coordinator's records prove about an epoch bump, and what must still be looked up in the
-// metadata log to explain the bump. Facts are persisted until the bump's causes are final.
+// metadata log to explain the bump. The facts are persisted until the bump's causes are final.
 type facts struct {
 	// Fresh is set if the group is new, so there is no earlier evaluation.
 	Fresh bool `cbor:"Fresh"`
@@ -101,8 +101,8 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 	return b
 }
 
-// explainBump publishes the rebalance that b starts, including any progress recorded in the same coordinator operation,
-// and tries to determine the rebalance's final causes.
+// explainBump publishes the rebalance that epoch bump b starts, including any progress recorded in the same coordinator
+// operation, and tries to determine the rebalance's final causes.
 func (e *Explainer) explainBump(b *bump) {
 	if t := b.track; t.advanced && t.current() != nil {
 		e.notify(t, t.current())
@@ -129,8 +129,9 @@ func (p *Partition) previousEpoch(before, after *groups.Group) (epoch int32, rai
 	return after.Epoch - 1, p.isFirst(after)
 }
 
-// isFirst reports whether the epoch bump that produced the given group state appears to be the group's first bump. The
-// first bump stores epoch 1. Since Kafka 4.3, the first bump stores epoch 2 and also records an assignment timestamp.
+// isFirst reports whether the epoch bump that produced the given group state appears to be the group's first bump.
+// Before Kafka 4.3, the first bump stores epoch 1. Since Kafka 4.3, it stores epoch 2 and also records an assignment
+// timestamp.
 func (p *Partition) isFirst(after *groups.Group) bool {
 	if p.mayBeRewritten(after) {
 		return false
@@ -241,12 +242,13 @@ func (x *extractor) extract() {
 	}
 }
 
-// recorded adds cause c with confidence Certain, using the given records of the operation as evidence.
+// recorded adds cause c with confidence Certain. proof holds the coordinator operation's records that serve as
+// evidence.
 func (x *extractor) recorded(c Cause, proof ...Evidence) {
 	x.b.Recorded = append(x.b.Recorded, x.certain(c, proof...))
 }
 
-// residual adds a fallback cause, which is reported only if the bump has no other cause.
+// residual adds a fallback cause, which is reported only if the epoch bump has no other cause.
 func (x *extractor) residual(c Cause, proof ...Evidence) {
 	x.b.Residual = append(x.b.Residual, x.certain(c, proof...))
 }
@@ -260,8 +262,8 @@ func (x *extractor) certain(c Cause, proof ...Evidence) Cause {
 	return c
 }
 
-// proofOf returns the evidence for a cause: the operation's record with the given type and name, if there is such a
-// record, followed by the record that stores the group epoch.
+// proofOf returns the evidence for a cause. The evidence consists of the coordinator operation's record with the given
+// type and name, if there is one, followed by the record that stores the group epoch.
 func (x *extractor) proofOf(kind record.Type, tombstone bool, name string) []Evidence {
 	if r := x.op.find(kind, tombstone, name); r != nil {
 		return []Evidence{evidence(x.partition, r, x.op.timestamp), x.proof}
@@ -350,9 +352,9 @@ func (e *Explainer) try(b *bump, force bool) bool {
 	return true
 }
 
-// settlement is one attempt to determine the causes of a bump. The causes may be in the metadata log, which can be
-// hours behind the offsets topic. An attempt that needs unread metadata is abandoned without a result and retried when
-// the log advances, so the outcome does not depend on which log is read first.
+// settlement is one attempt to determine the causes of an epoch bump. The causes may be in the metadata log, which can
+// be hours behind __consumer_offsets. An attempt that needs unread metadata is abandoned without a result and retried
+// when the metadata log advances, so the outcome does not depend on which log is read first.
 type settlement struct {
 	e          *Explainer
 	b          *bump
@@ -383,7 +385,8 @@ func (s *settlement) run() {
 	}
 }
 
-// conclude stores the causes that s found in b's rebalance, and marks those causes as final.
+// conclude stores the causes that settlement s found in the rebalance for epoch bump b, and marks those causes as
+// final.
 func (e *Explainer) conclude(b *bump, s *settlement) {
 	t := b.track
 	if i := slices.Index(t.bumps, b); i >= 0 {

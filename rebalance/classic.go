@@ -154,15 +154,16 @@ func (s *settlement) classic() {
 	}
 }
 
-// endsEarly reports whether the part of the metadata log read so far ends well before the bump.
+// endsEarly reports whether the part of the metadata log that has been read ends before the epoch bump, by more than
+// the clock tolerance Skew.
 func (s *settlement) endsEarly() bool { return s.e.past.Clock()+Skew < s.b.time }
 
 // metadataMaxAge is the default metadata.max.age.ms, which is the maximum time in milliseconds that a group leader
 // takes to notice a topic change.
 const metadataMaxAge = 300_000
 
-// startsLate reports whether the metadata history may start too late to contain the topic change that caused a classic
-// generation.
+// startsLate reports whether the retained metadata history may start too late to contain the topic change that caused a
+// classic group's new generation.
 func (s *settlement) startsLate(step *classicStep) bool {
 	oldest := s.e.past.Oldest().Provenance()
 	return oldest.Offset >= 0 && oldest.AppendTime > max(step.Since, step.Time-metadataMaxAge)
@@ -196,8 +197,9 @@ func (step *classicStep) ignores(c Cause) bool {
 	return slices.Equal(before, after) && !slices.ContainsFunc(c.Evidence, registered)
 }
 
-// ended rewrites the causes for a Kafka Streams application that shut down because a source topic grew. Of the causes
-// in s.causes[first:], it moves the partition count increases to the front of the list and drops the rest.
+// ended rewrites the rebalance causes for a Kafka Streams application that shut down because a source topic gained
+// partitions. It moves the partition count increases in s.causes[first:] to the front of the list, and drops the other
+// causes in that range.
 func (s *settlement) ended(first int) {
 	grown := slices.DeleteFunc(slices.Clone(s.causes[first:]), func(c Cause) bool { return c.Field != FieldPartitions })
 	for i := range grown {

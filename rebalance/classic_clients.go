@@ -15,8 +15,8 @@ import (
 
 func isConnect(g *groups.Group) bool { return g.Classic != nil && g.Classic.ProtocolType == "connect" }
 
-// delayOf returns how long Kafka Connect leaves a departed worker's tasks unassigned in case the worker returns, in
-// milliseconds.
+// delayOf returns how long, in milliseconds, Kafka Connect leaves a departed worker's tasks unassigned in case the
+// worker returns.
 func delayOf(g *groups.Group) (ms int32) {
 	for _, m := range g.Members {
 		if m.Classic != nil && m.Classic.Connect != nil {

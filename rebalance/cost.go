@@ -52,7 +52,7 @@ func PausesOf(list ...*Rebalance) (ended []Pause) {
 	return ended
 }
 
-// Unended returns the pauses that are ongoing, or were still ongoing when the rebalance ended.
+// Unended returns the consumption pauses that are ongoing, or that were still ongoing when the rebalance ended.
 func (r *Rebalance) Unended() []Pause {
 	return only(r.Pauses, func(p *Pause) bool { return p.Until == 0 })
 }

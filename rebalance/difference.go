@@ -126,15 +126,15 @@ func (s *state) racks(partition int32) (list []string) {
 
 func number(n int) []string { return []string{strconv.Itoa(n)} }
 
-// numberIn parses the partition count in a cause's Before or After list. It is the inverse of number.
+// numberIn parses the partition count in a cause's Before or After list. It is the inverse of the number function.
 func numberIn(list []string) int {
 	n, _ := strconv.Atoi(list[0])
 	return n
 }
 
-// add appends cause c. The evidence for c is the metadata records that produced the change and for which relevant
+// add appends cause c. Its evidence consists of the metadata records that produced the change and for which relevant
 // returns true. If none of those records evicted the coordinator's cached topic hash, add also looks up the record that
-// did, as the cause's trigger.
+// did, and makes it the cause's trigger.
 func (d *difference) add(c Cause, relevant func(*history.Source) bool) {
 	c.Confidence = Certain
 	sources := d.e.past.Sources(c.Topic)
@@ -157,14 +157,14 @@ func (d *difference) add(c Cause, relevant func(*history.Source) bool) {
 	d.causes = append(d.causes, c)
 }
 
-// madeBy reports whether metadata record r contributed to the difference: whether r was applied in an image update
-// that changed the topic's hash between the two states.
+// madeBy reports whether metadata record r contributed to the difference. It did if it was applied in an image update
+// that changed the topic's hash between the two versions being compared.
 func (d *difference) madeBy(r *history.Record) bool {
 	return slices.ContainsFunc(d.made, func(v topichash.Version) bool { return v.From.Offset == r.Image.Offset })
 }
 
-// rackMoves returns the broker registrations that changed the replica racks of c's partition, and adds them to c as
-// evidence.
+// rackMoves returns the broker rack changes that affected the replica racks of c's partition, and adds the
+// corresponding registration records to c as evidence.
 func (d *difference) rackMoves(c *Cause) (found []sentence.RackMove) {
 	replicas, _ := d.before.topic.AppendReplicas(nil, c.Partition)
 	replicas, _ = d.after.topic.AppendReplicas(replicas, c.Partition)

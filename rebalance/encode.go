@@ -2,7 +2,8 @@ package rebalance
 
 import "github.com/kraftside/kraftside/internal/rowvalue"
 
-// whole is the encoded form of a rebalance. It includes the rebalance's members but not the rebalance's ID.
+// whole is the form in which a rebalance is encoded as a single value. It includes the rebalance's members but not its
+// ID.
 type whole struct {
 	Rebalance
 	Members []Member `cbor:"Members"`

@@ -36,7 +36,8 @@ type Limits struct {
 	Causes int
 }
 
-// DefaultLimits keeps the memory use of an Explainer below 100 MB in a large cluster.
+// DefaultLimits holds the default retention limits, which keep an Explainer's memory use below 100 MB in a large
+// cluster.
 var DefaultLimits = Limits{
 	Images: history.DefaultPast.Images, Touches: history.DefaultPast.Touches,
 	Rebalances: 10_000, PerGroup: 50, Members: 200_000, Undecided: 10_000, Causes: 32,
@@ -61,7 +62,7 @@ type Options struct {
 	Hashes *topichash.Cache
 }
 
-// Explainer determines the causes of the epoch bumps of all groups.
+// Explainer determines why each group's epoch was bumped, and tracks the resulting rebalances.
 type Explainer struct {
 	Options
 	past          *history.Past // Hashes.Past()
@@ -232,7 +233,7 @@ func (e *Explainer) track(partition int32, group string) *track {
 	return t
 }
 
-// add retains a new rebalance, which supersedes the group's open rebalance, if any.
+// add retains a new rebalance, which supersedes the group's rebalance in progress, if there is one.
 func (e *Explainer) add(t *track, r *Rebalance) {
 	if last := t.current(); last != nil && last.Open() {
 		n := t.edit(last)
@@ -324,7 +325,7 @@ func (t *track) edit(r *Rebalance) *Rebalance {
 	return &n
 }
 
-// editMembers returns r, or a copy if r is shared, for the caller to modify. Unlike with edit, the caller may also
+// editMembers returns r, or a copy if r is shared, for the caller to modify. Unlike edit, it also allows the caller to
 // modify Members.
 func (t *track) editMembers(r *Rebalance) *Rebalance {
 	n := t.edit(r)
@@ -377,8 +378,8 @@ func (t *track) current() *Rebalance {
 	return t.rebalances[len(t.rebalances)-1]
 }
 
-// Forget drops the state of all groups in a __consumer_offsets partition that is no longer followed or is about to be
-// re-read.
+// Forget drops the state of all groups in a __consumer_offsets partition that the sidecar no longer reads or is about
+// to reread.
 func (e *Explainer) Forget(partition int32) {
 	delete(e.partitions, partition)
 	for id := range e.archive.of(partition) {
@@ -422,7 +423,7 @@ func (k *references) Pop() any {
 	return r
 }
 
-// waiting is a min-heap of the bumps waiting for the metadata log, ordered by time.
+// waiting is a min-heap of the epoch bumps that are waiting for the metadata log, ordered by time.
 type waiting []*bump
 
 func (w waiting) Len() int           { return len(w) }
@@ -467,7 +468,7 @@ func (e *Explainer) Finish() {
 	}
 }
 
-// await queues a bump that cannot be explained until more of the metadata log has been read.
+// await queues an epoch bump that cannot be explained until more of the metadata log has been read.
 func (e *Explainer) await(b *bump) {
 	heap.Push(&e.waiting, b)
 	if len(e.waiting) > e.Limits.Undecided {

@@ -11,8 +11,8 @@ import (
 // member revokes it in the first, and another is assigned it in the second. In isolation, neither generation shows a
 // move.
 
-// released returns, per member, the partitions that the member owned when it joined g's generation and that the
-// generation assigns to no member. Those members rejoin immediately, so that the next generation can assign the
+// released returns, for each member, the partitions that the member owned when it joined g's generation but that the
+// generation leaves unassigned. Those members rejoin immediately, so that the next generation can assign the
 // partitions.
 func released(g *groups.Group) (list []Wait) {
 	assigned := assignedIn(g)

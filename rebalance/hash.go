@@ -7,7 +7,7 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// hashStep is the state of the search for the metadata image that yields the group hash stored by an epoch bump.
+// hashStep holds the state of a search for the metadata image that yields the group hash that an epoch bump stored.
 type hashStep struct {
 	Q         hashQuery `cbor:"Q"` // the new hash; Q.after is not set
 	Before    int64     `cbor:"Before"`
@@ -28,8 +28,8 @@ type hashStep struct {
 	keep  bool        // found becomes the track's baseline
 }
 
-// hash prepares the comparison of the group's metadata hash before and after the bump. Records written by Kafka 4.0
-// have no hash.
+// hash prepares to compare the group's metadata hash before and after the epoch bump. Records written by Kafka 4.0 have
+// no hash.
 func (x *extractor) hash() {
 	before, after := x.op.before, x.op.after
 	if after.Type == groups.Classic || after.Hash.None {
@@ -66,14 +66,15 @@ func (step *hashStep) changed() bool {
 	return step != nil && step.HadBefore && !step.Unknown && !step.Placeholder && step.Before != step.Q.Hash
 }
 
-// isPlaceholder reports whether the group's hash may be a placeholder zero rather than a computed value. Streams groups
-// written by Kafka 4.1 are recognizable by having no assignment configs.
+// isPlaceholder reports whether the group's metadata hash may be the placeholder zero that Kafka 4.1 writes for a
+// streams group, rather than a computed value. Streams groups written by Kafka 4.1 are recognizable because they have
+// no assignment configs.
 func isPlaceholder(g *groups.Group) bool {
 	return g.Type == groups.Streams && g.Hash.Value == 0 && len(g.Streams.AssignmentConfigs) == 0
 }
 
-// hash finds the metadata image that yields the bump's stored hash, and adds as causes the topic changes since the
-// group's previous hash was computed.
+// hash finds the metadata image that yields the hash that the epoch bump stored. It adds a cause for each topic change
+// made since the group's previous hash was computed.
 func (s *settlement) hash() {
 	step := s.b.Hash
 	if step == nil {
@@ -126,7 +127,7 @@ func (s *settlement) search(step *hashStep) bool {
 	return true
 }
 
-// judgeHash sets the verdict on the group's stored hash (match, stale, drift or unknown) from the result of the search
+// judgeHash sets the verdict on the group's stored hash ("match", "stale", "drift" or "unknown"), based on the search
 // for a matching metadata image.
 func (s *settlement) judgeHash(step *hashStep) {
 	v := s.verdict

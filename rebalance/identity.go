@@ -25,8 +25,8 @@ func (id ID) String() string {
 // TraceID returns the ID of the rebalance's trace.
 func (id ID) TraceID() [16]byte { return id.trace("rebalance") }
 
-// CompletionTraceID returns the ID of the second trace of a rebalance that was exported before it completed. A second
-// trace is needed because an exported span cannot be changed.
+// CompletionTraceID returns the ID of the second trace that is sent for a rebalance that was exported before it
+// completed. A second trace is needed because an exported span cannot be changed.
 func (id ID) CompletionTraceID() [16]byte { return id.trace("completion") }
 
 func (id ID) trace(role string) (t [16]byte) {

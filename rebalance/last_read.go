@@ -14,15 +14,15 @@ import (
 // commitInterval is the clients' default auto-commit interval, in milliseconds. Heartbeats are at least as frequent.
 const commitInterval = 5000
 
-// lastRead is the evidence of when a member last consumed. Times are in Unix milliseconds.
+// lastRead holds the evidence for when a member last consumed messages. Times are in Unix milliseconds.
 type lastRead struct {
 	since  int64 // when the member was assigned its partitions or last known to be alive
 	commit int64 // its last commit after since, or 0 if none
 	final  bool  // the member most likely stopped consuming at that commit
 }
 
-// lastRead determines from offset commits when a member last consumed. since is when the member was assigned its
-// partitions, in Unix milliseconds. Earlier commits are ignored.
+// lastRead determines from offset commits when a member last consumed messages. since is when the member was assigned
+// its partitions, in Unix milliseconds. Earlier commits are ignored.
 func (x *extractor) lastRead(m *groups.Member, since int64) lastRead {
 	at, last, times := x.op.timestamp, lastRead{since: since}, x.commitTimes(m)
 	if len(times) == 0 {
@@ -45,8 +45,8 @@ func (x *extractor) groupCommit() int64 {
 	return x.committed
 }
 
-// commitTimes returns the last commit time, in Unix milliseconds, of each partition that a member consumes. It does not
-// resolve topic names through the metadata log, which may not have been read that far.
+// commitTimes returns the last commit time, in Unix milliseconds, for each partition that a member consumes. It does
+// not resolve topic names through the metadata log, which may not have been read that far.
 func (x *extractor) commitTimes(m *groups.Member) (times []int64) {
 	for o := range x.shard.OffsetsOf(x.op.group, m.Assigned) {
 		times = append(times, o.CommitTimestamp)
@@ -69,8 +69,8 @@ func (x *extractor) commitTimes(m *groups.Member) (times []int64) {
 	return times
 }
 
-// resumedAt returns the latest time, in Unix milliseconds, at which a pause of any of the partitions ended, or 0 if
-// none is known.
+// resumedAt returns the latest time, in Unix milliseconds, at which consumption of any of the given partitions resumed
+// after a pause. It returns 0 if no such time is known.
 func (t *track) resumedAt(list []groups.TopicPartitions) (at int64) {
 	set := setOf(list)
 	for _, r := range slices.Backward(t.rebalances) {
@@ -101,9 +101,10 @@ func (x *extractor) stopped(m *groups.Member, last lastRead, reason PauseReason)
 const longestSession = 60_000
 
 // expired determines whether the session timeout or the poll interval better matches the time between a member's last
-// commit and the member's removal. It returns the corresponding pause reason and timeout, or PauseLeft and 0 if neither
-// matches. All values are in milliseconds. The match is approximate, because the commit may precede or follow the last
-// heartbeat, and a classic group needs one more heartbeat to notice the removal.
+// commit and its removal. The at argument is the time of the removal. expired returns the corresponding pause reason
+// and timeout, or PauseLeft and 0 if neither matches. All values are in milliseconds. The match is approximate, because
+// the commit may precede or follow the last heartbeat, and a classic group needs one more heartbeat to notice the
+// removal.
 func expired(at, commit, session, poll int64) (PauseReason, int64) {
 	silent := at - commit
 	fits := func(timeout int64) bool {
@@ -144,7 +145,7 @@ func (s *settlement) noteTimeout(d *departure, kind Kind, session int64) {
 	}
 }
 
-// backdate moves a timed-out member's pauses in t.rebalances[i] to an earlier start time. It also corrects later
+// backdate moves the pauses of a timed-out member in t.rebalances[i] to an earlier start time. It also corrects later
 // rebalances whose causes are not yet final, because they may have inherited those pauses.
 func (t *track) backdate(i int, out timeout) {
 	epoch, removed := t.rebalances[i].Epoch, t.rebalances[i].StartedAt

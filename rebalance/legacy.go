@@ -101,7 +101,8 @@ func (x *extractor) compareLegacy(name string, a, b *groups.SubscribedTopic, pro
 	x.b.Legacy = append(x.b.Legacy, step)
 }
 
-// legacy adds the causes recorded by Kafka 4.0, with the originating metadata records as evidence.
+// legacy adds the topic change causes that a Kafka 4.0 coordinator recorded, with the originating metadata records as
+// evidence.
 func (s *settlement) legacy() {
 	for i := range s.b.Legacy {
 		step := &s.b.Legacy[i]

@@ -26,7 +26,8 @@ func (e *Explainer) hashOf(v *evaluation) int64 {
 	return e.hasher.Group(topichash.Kafka, named)
 }
 
-// topicVersion is a copy of a topic version, which stays valid after the metadata history has dropped the original.
+// topicVersion is a copy of one historical version of a topic. It stays valid after the metadata history has dropped
+// the original.
 type topicVersion struct {
 	From   kafka.Offset `cbor:"From"`
 	Exists bool         `cbor:"Exists"`
@@ -162,7 +163,7 @@ func (e *Explainer) evaluation(m *topichash.Mix, topics []string) *evaluation {
 	return last
 }
 
-// newestHash computes the group hash from the newest image at the time of the query.
+// newestHash computes the group's metadata hash from the newest image as of the time in query q.
 func (e *Explainer) newestHash(q hashQuery) int64 {
 	at := e.past.AsOf(q.Time + Skew).Provenance().Offset
 	var named []topichash.NamedHash

@@ -79,7 +79,7 @@ func pollLimit(id string, rebalanceTimeoutMs int32) sentence.PollLimit {
 // librdkafka omit the padding.
 func isFranz(id string) bool { return strings.HasSuffix(id, "==") }
 
-// gone is a member that left or was removed.
+// gone describes a member that left its group or was removed from it.
 type gone struct {
 	Member   string `cbor:"Member"` // member ID
 	Instance string `cbor:"Instance"`
@@ -91,7 +91,7 @@ type gone struct {
 // quickly.
 const maxGone = 16
 
-// noteGone remembers the members that the operation removed.
+// noteGone remembers the members that the coordinator operation removed, so that they can be recognized if they rejoin.
 func (x *extractor) noteGone() {
 	for _, m := range x.diff.left {
 		x.track.Gone = append(x.track.Gone, gone{m.ID, m.InstanceID, x.op.timestamp, x.heldTooLong(m)})
@@ -125,14 +125,15 @@ func nonEmpty(s string) []string {
 	return []string{s}
 }
 
-// memberName returns the name of a member as used in summaries.
+// memberName returns a member's name as it appears in cause summaries.
 func memberName(m *groups.Member) string { return sentence.MemberInFull(identityOf(m)) }
 
 func identityOf(m *groups.Member) sentence.GroupMember {
 	return sentence.GroupMember{ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
 }
 
-// departure is the removal of a member from its group. The log does not record the reason.
+// departure describes the removal of a member from its group. __consumer_offsets does not record the reason for a
+// removal.
 type departure struct {
 	Member string `cbor:"Member"` // member ID
 	Name   string `cbor:"Name"`   // short name, because Episode.Why may quote the summary
@@ -236,7 +237,8 @@ func (s *settlement) departures() {
 	}
 }
 
-// mayHaveTimedOut reports whether no record shows the member alive within its session timeout.
+// mayHaveTimedOut reports whether a departed member may have timed out, because no record shows that it was alive
+// during the session timeout before its removal.
 func (s *settlement) mayHaveTimedOut(d *departure, t sentence.SessionTimeout) bool {
 	session := t.Ms
 	if !t.Known {
@@ -248,9 +250,9 @@ func (s *settlement) mayHaveTimedOut(d *departure, t sentence.SessionTimeout) bo
 }
 
 // waitingAt returns a time shortly before the epoch bump, in Unix milliseconds, at which the coordinator was already
-// waiting for the removed member's heartbeat. The session timeout that applies is the value configured at that time.
-// Unless the metadata log is far behind, that log has already been read past that time when the bump arrives. Using the
-// earlier time therefore avoids waiting for the next metadata record, which can take over a second in an idle cluster.
+// waiting for the removed member's heartbeat. The session timeout configured at that time is the one that applies. The
+// metadata log has usually been read past that time when the bump arrives, so using it instead of the bump's own time
+// avoids waiting for the next metadata record, which can take over a second in an idle cluster.
 func (s *settlement) waitingAt() int64 { return s.b.time - 3*Skew/2 }
 
 // judge determines from a member's last recorded activity whether the member left or timed out. It also returns the

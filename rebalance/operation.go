@@ -61,7 +61,7 @@ func text(b []byte) (s, rest []byte, ok bool) {
 	return b[2 : 2+n], b[2+n:], true
 }
 
-// place identifies where records of a given type appear within a coordinator operation.
+// place identifies the position at which records of a given type appear among the records of a coordinator operation.
 type place uint8
 
 const (
@@ -111,9 +111,9 @@ func (o *operation) follows(kind record.Type, tombstone bool) bool {
 	return p == target || p == current
 }
 
-// add appends a record to the operation. rest is the part of the record key after the group ID. The name in that part
-// of the key, such as a member ID, is kept only for current assignment records and for records that may precede the
-// group epoch record.
+// add appends a record to the operation. rest is the part of the record key after the group ID, and holds a name such
+// as a member ID. That name is kept only for current assignment records and for records that may precede the group
+// epoch record.
 func (o *operation) add(r *groups.Record, kind record.Type, rest []byte, shard *groups.Shard) {
 	row := operationRecord{offset: r.Offset, kind: kind, tombstone: r.Value == nil}
 	p := placeOf(kind, row.tombstone)
@@ -177,8 +177,8 @@ type gap struct {
 	stored bool  // TakeRows has yielded it
 }
 
-// Partition starts following a __consumer_offsets partition at offset next. The partition's records are replayed into
-// shard. topicID is the ID of __consumer_offsets.
+// Partition returns a Partition that consumes the records of a __consumer_offsets partition, starting at offset next.
+// The caller replays the same records into shard. topicID is the ID of __consumer_offsets.
 func (e *Explainer) Partition(topicID kafka.TopicID, shard *groups.Shard, next kafka.Offset) *Partition {
 	p := &Partition{e: e, topicID: topicID, shard: shard, next: max(next, 0)}
 	if old := e.partitions[shard.Partition()]; old != nil {
@@ -228,7 +228,8 @@ func (p *Partition) Before(r *groups.Record) {
 	p.op.add(r, kind, rest, p.shard)
 }
 
-// begin starts an operation. The group's previous state is saved only if the operation may bump the epoch.
+// begin starts a coordinator operation with record r. The group's previous state is saved only if the operation may
+// bump the epoch.
 func (p *Partition) begin(group string, r *groups.Record, kind record.Type) {
 	p.inOp = true
 	p.op = operation{group: group, timestamp: r.Timestamp, records: p.op.records[:0]}
@@ -237,7 +238,7 @@ func (p *Partition) begin(group string, r *groups.Record, kind record.Type) {
 	}
 }
 
-// End finishes the current operation. Call it at the end of each batch.
+// End finishes the current coordinator operation. Call it at the end of each record batch.
 func (p *Partition) End() {
 	if !p.inOp {
 		return

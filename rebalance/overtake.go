@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// maxMetadataWait is how long a bump waits for the metadata log, by the local clock. Correctly set clocks never differ
-// by this much.
+// maxMetadataWait is how long an epoch bump waits for the metadata log to reach the bump's timestamp, measured by the
+// local clock. Correctly set clocks never differ by this much.
 const maxMetadataWait = time.Minute
 
 // Overtake finalizes the causes of epoch bumps that have waited over a minute for the metadata log. Such a wait occurs

@@ -42,7 +42,7 @@ func (s *settlement) patterns() {
 	}
 }
 
-// memberName returns the full name of a member of the bump's rebalance.
+// memberName returns the full display name of the member with the given ID in the rebalance being explained.
 func (s *settlement) memberName(id string) string {
 	m := &Member{MemberID: id}
 	if t := s.b.track; t.index(s.b.id) >= 0 {

@@ -29,7 +29,7 @@ type Pause struct {
 // PauseReason is the reason why a member stopped consuming its partitions.
 type PauseReason string
 
-// These are the possible pause reasons. The last three can be distinguished only by timing.
+// These are the possible values of PauseReason. The last three can be distinguished from each other only by timing.
 const (
 	PauseRevoked  PauseReason = "revoked"  // the coordinator had the member revoke them
 	PauseRejoined PauseReason = "rejoined" // the member revoked them to rejoin, as with an eager assignor
@@ -61,8 +61,8 @@ func (x *extractor) pauses() {
 	}
 }
 
-// classicPauses derives pauses from two consecutive generations. Partitions that a member reports as owned when it
-// joins were consumed throughout (KIP-429).
+// classicPauses derives consumption pauses from two consecutive generations of a classic group. Partitions that a
+// member reports as owned when it joins were consumed throughout the rebalance (KIP-429).
 func (x *extractor) classicPauses(before, after *groups.Group) {
 	n, at, kept, since := x.n, x.op.timestamp, keptIn(after), x.generationAt()
 	waited := at // since when the group has been waiting for a stopped member
@@ -97,7 +97,7 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 // they report as owned.
 var eagerAssignors = []string{"range", "roundrobin", "sticky"}
 
-// keptIn returns the partitions that members did not revoke when they joined a generation.
+// keptIn returns the partitions that members did not revoke when they joined classic group g's current generation.
 func keptIn(g *groups.Group) map[slot]bool {
 	kept := make(map[slot]bool)
 	if !slices.Contains(eagerAssignors, g.Assignor) {
@@ -138,13 +138,14 @@ func consumedBy(m *groups.Member) []groups.TopicPartitions {
 	return m.Assigned
 }
 
-// revoke starts a pause, at the given time, for the previously owned partitions that are no longer assigned.
+// revoke starts a consumption pause for the partitions in owned that are not in assigned. The pause starts at the given
+// time, in Unix milliseconds.
 func (r *Rebalance) revoke(owned []groups.TopicPartitions, assigned map[slot]bool, at int64) {
 	_, lost := split(owned, assigned)
 	r.pause(Pause{Partitions: lost, Reason: PauseRevoked, Epoch: r.Epoch, From: at, Earliest: at})
 }
 
-// resume ends, at the given time, the pauses of the assigned partitions.
+// resume ends the consumption pauses of the assigned partitions at the given time, in Unix milliseconds.
 func (r *Rebalance) resume(assigned map[slot]bool, at int64) {
 	var others, ended []Pause
 	for _, p := range r.Pauses {
@@ -164,9 +165,9 @@ func (r *Rebalance) resume(assigned map[slot]bool, at int64) {
 	}
 }
 
-// Once a rebalance has manyPauses pauses, pauses that lie within alikeWithin milliseconds of each other are merged.
-// Merging limits write volume: all pauses are stored again whenever a member reports progress, and a group may have a
-// thousand members.
+// These constants control the merging of pauses. Once a rebalance has manyPauses pauses, those that lie within
+// alikeWithin milliseconds of each other are merged. Merging limits write volume: all pauses are stored again whenever
+// a member reports progress, and a group may have a thousand members.
 const (
 	manyPauses  = 32
 	alikeWithin = 1000

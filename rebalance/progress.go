@@ -8,8 +8,8 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// membersOf lists the members before and after a bump, sorted by ID. A static member that rejoins with a new ID
-// inherits its previous assignment.
+// membersOf returns every member that was in the group before or after an epoch bump, sorted by ID. A static member
+// that rejoins with a new ID inherits its previous assignment.
 func membersOf(before, after *groups.Group) []Member {
 	var old []*groups.Member // previous members not yet added to list
 	if before != nil {
@@ -36,7 +36,7 @@ func membersOf(before, after *groups.Group) []Member {
 	return mergeStaticMembers(list, joined)
 }
 
-// leaving returns the entry for a member that the bump removed.
+// leaving returns the rebalance's Member entry for a member that the epoch bump removed.
 func leaving(m *groups.Member) Member {
 	n := newMember(m)
 	n.Before, n.Left = ownedBy(m), true
@@ -160,7 +160,8 @@ func (e *Explainer) advance(t *track) {
 	e.changed[r.Group] = struct{}{}
 }
 
-// reports reports whether the operation consists only of current assignment records.
+// reports returns true if the coordinator operation consists only of current assignment records, which record the
+// members' progress in a rebalance.
 func (o *operation) reports() bool {
 	for i := range o.records {
 		if placeOf(o.records[i].kind, o.records[i].tombstone) != current {
@@ -264,7 +265,7 @@ func othersOf(shard *groups.Shard, r *Rebalance, m *groups.Member) []*groups.Mem
 }
 
 // wait records which other members still own partitions that m is waiting for. current is m's state in the group. If no
-// other member owns those partitions any longer, the previous list is kept.
+// other member owns those partitions any longer, m keeps its previous list of waits.
 func (m *Member) wait(current *groups.Member, others []*groups.Member) {
 	if waits := waitsOf(current, others); len(waits) > 0 {
 		m.WaitedFor = waits
@@ -308,7 +309,7 @@ type slot struct {
 	partition int32
 }
 
-// slotSet is a set of slots, indexed by partition number.
+// slotSet is a set of partitions or tasks (slots), indexed by partition number.
 type slotSet map[int32][]slot
 
 func slotsOf(list []groups.TopicPartitions) slotSet {
@@ -333,7 +334,7 @@ func slots(list []groups.TopicPartitions) func(yield func(slot) bool) {
 	}
 }
 
-// owners holds the indexes of the members that own a partition before and after a bump.
+// owners holds the indexes of the members that own a partition before and after an epoch bump.
 type owners struct{ before, after []int }
 
 // moved counts the partitions that had an owner before the rebalance and have a different owner now. In share groups, a
@@ -371,8 +372,8 @@ func moved(members []Member) (n int) {
 	return n + kept(members, keeps, lone)
 }
 
-// kept counts the given partitions that are owned by a member whose assignment is unchanged, and removes them from the
-// set. keeps[i] indicates whether the assignment of members[i] is unchanged.
+// kept counts the partitions in the given set that are owned by a member whose assignment is unchanged, and removes
+// those partitions from the set. keeps[i] indicates whether the assignment of members[i] is unchanged.
 func kept(members []Member, keeps []bool, partitions map[slot]struct{}) (n int) {
 	for i := 0; i < len(members) && len(partitions) > 0; i++ {
 		if !keeps[i] {

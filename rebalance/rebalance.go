@@ -69,7 +69,7 @@ func (r *Rebalance) Explained() bool {
 	return r.Settled && len(r.Causes) > 0 && r.Causes[0].Kind != Unknown
 }
 
-// Hash is the group's MetadataHash before and after a bump.
+// Hash holds a group's metadata hash before and after an epoch bump.
 type Hash struct {
 	// Before is the previously stored hash. It is valid only if HadBefore is set.
 	Before    int64 `cbor:"Before"`
@@ -121,7 +121,7 @@ const (
 	FieldRacks      Field = "racks"
 )
 
-// Confidence indicates whether records prove a cause.
+// Confidence indicates whether a rebalance cause is proven by log records or only inferred.
 type Confidence string
 
 // These are the confidence levels. A Certain cause is proven by records. A Likely cause is inferred, and Cause.Reason
@@ -131,7 +131,7 @@ const (
 	Likely  Confidence = "likely"
 )
 
-// Cause is one reason for a bump.
+// Cause is one reason for a group epoch bump.
 type Cause struct {
 	Kind Kind `cbor:"Kind"`
 	// Summary is a one-sentence description. It contains names from the logs, which earlier releases stored verbatim,

@@ -1,7 +1,7 @@
 package rebalance
 
-// Recovery describes how the pauses of a rebalance affected consumer lag. It is one sidecar's observation and cannot be
-// derived from the logs.
+// Recovery describes how the consumption pauses during a rebalance affected consumer lag. It is one sidecar's
+// observation, and cannot be derived from the logs.
 type Recovery struct {
 	State RecoveryState `cbor:"State"`
 	// Messages is the number of messages produced to the partitions while they were paused, which is the added lag.
@@ -13,7 +13,8 @@ type Recovery struct {
 	Due bool `cbor:"Due"`
 }
 
-// RecoveryState indicates whether the lag has returned to its level before the pauses.
+// RecoveryState indicates whether a group's consumer lag has returned to the level that it had before a rebalance
+// paused consumption.
 type RecoveryState string
 
 // These are the possible recovery states. CaughtUp and Unwatched are final.
@@ -42,7 +43,8 @@ func (e *Explainer) RecoveryExported(of *Rebalance) {
 	}
 }
 
-// editKept returns a modifiable version of the latest state of a rebalance, or nil if it is no longer retained.
+// editKept returns a modifiable version of the given rebalance's latest state, or nil if the rebalance is no longer
+// retained.
 func (e *Explainer) editKept(of *Rebalance) *Rebalance {
 	t := e.groups[of.Group]
 	if t == nil || of.Replaced || t.index(of.ID) < 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// regexStep is a change in the topics that a regular expression resolves to. The record holds the offset of the image
-// used for the resolution, so the reason can be found in the metadata log.
+// regexStep is a change in the set of topics that a subscription regex resolves to. The group's record holds the offset
+// of the metadata image used for the resolution, so the reason for the change can be found in the metadata log.
 type regexStep struct {
 	Expression string       `cbor:"Expression"`
 	Topic      string       `cbor:"Topic"` // the topic that started or stopped matching
@@ -22,8 +22,8 @@ type regexStep struct {
 	Proof      []Evidence   `cbor:"Proof"`
 }
 
-// regexes finds the regular expressions whose resolution changed. Resolution runs in a background task, so its result
-// is written in an operation without member records.
+// regexes finds the subscription regexes whose set of matching topics changed. The coordinator resolves regexes in a
+// background task, so it writes the result in an operation that has no member records.
 func (x *extractor) regexes() {
 	if !x.op.has(record.TypeConsumerGroupRegularExpression, false) {
 		return

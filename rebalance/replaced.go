@@ -18,8 +18,8 @@ type archive struct {
 	rows   []Row                   // rows that TakeRows has yet to yield
 }
 
-// Replaced signals that a partition's log has been replaced by a different one. Rebalances in progress are dropped,
-// because their outcome will never be known.
+// Replaced signals that a __consumer_offsets partition's log has been replaced by a different log. Rebalances in
+// progress are dropped, because their outcome will never be known.
 func (e *Explainer) Replaced(partition int32) {
 	o := &e.archive
 	kept := maps.Collect(o.of(partition))
@@ -49,7 +49,7 @@ func (e *Explainer) Replaced(partition int32) {
 	e.addToArchive(over)
 }
 
-// addToArchive retains rebalances of replaced logs.
+// addToArchive archives the given rebalances, which were read from partition logs that have since been replaced.
 func (e *Explainer) addToArchive(all map[string][]*Rebalance) {
 	for group, list := range all {
 		e.archive.groups[group] = append(e.archive.groups[group], list...)
@@ -154,7 +154,7 @@ func (o *archive) allRows(yield func(Row) bool) bool {
 	return true
 }
 
-// addToArchive restores a row of an archived rebalance.
+// addToArchive restores one storage row of an archived rebalance.
 func (r *restoring) addToArchive(key, value []byte) error {
 	if len(key) < archiveKeyBytes {
 		return ErrRow

@@ -26,9 +26,9 @@ type Row struct {
 	Members bool
 }
 
-// These prefixes start the keys of an Explainer's rows. A rebalance is keyed by the offset of its bump, as 8 big-endian
-// bytes. Its members append memberRow and the member ID to that key. A group's memory is keyed by the group ID. The key
-// of a partition's last gap is the prefix alone.
+// These are the key prefixes of an Explainer's storage rows. A rebalance is keyed by the offset of its epoch bump, as 8
+// big-endian bytes. A member's key is the rebalance's key followed by memberRow and the member ID. A group's baseline
+// state (see memory) is keyed by the group ID. The key of a partition's last compaction gap is the prefix alone.
 const (
 	rebalanceRow = 'r'
 	memberRow    = 'm'
@@ -54,7 +54,7 @@ type head struct {
 	Facts *facts `cbor:"Facts"` // nil once the causes are settled
 }
 
-// removal is a pending deletion of the storage rows of a rebalance or of a group's state.
+// removal is a pending deletion of the storage rows for a rebalance or for a group's state.
 type removal struct {
 	partition int32
 	offset    kafka.Offset
@@ -185,8 +185,9 @@ func identical[E any](a, b []E) bool {
 // ErrRow is wrapped by the errors that Restore returns for rows that TakeRows cannot have produced.
 var ErrRow = errors.New("invalid rebalance row")
 
-// Restore replaces the partition's state with the given rows, which must be in key order. The shard must not be ahead
-// of the state in which the rows were last current. After an error, the partition is marked as lost; see Lost.
+// Restore replaces the partition's state with the given rows, which must be in key order. The shard must not have
+// replayed records beyond the point at which the rows were last current. After an error, the partition is marked as
+// lost; see Lost.
 func (p *Partition) Restore(rows iter.Seq2[[]byte, []byte]) error {
 	p.Lost()
 	r := restoring{p: p, tracks: make(map[string]*track), archive: make(map[string][]*Rebalance)}
@@ -209,7 +210,7 @@ func (p *Partition) Lost() {
 	p.lost = true
 }
 
-// follow registers p as the followed partition and clears its lost flag.
+// follow registers p with its Explainer as the consumer of its __consumer_offsets partition, and clears p's lost flag.
 func (p *Partition) follow() {
 	p.e.partitions[p.shard.Partition()] = p
 	p.lost = false
@@ -219,7 +220,7 @@ func (p *Partition) follow() {
 // succeeds.
 func (p *Partition) Whole() bool { return !p.lost }
 
-// restoring is the state of a Restore in progress.
+// restoring holds the state of a Partition.Restore call in progress.
 type restoring struct {
 	p      *Partition
 	last   *Rebalance // the rebalance whose member rows may follow

@@ -14,7 +14,7 @@ type Tally struct {
 	Counts []Count `cbor:"Counts"`
 }
 
-// Count summarizes the rebalances whose primary causes have the same Kind.
+// Count summarizes the rebalances in a Tally whose primary causes have the same Kind.
 type Count struct {
 	Kind       Kind `cbor:"Kind"`
 	Rebalances int  `cbor:"Rebalances"`
@@ -30,7 +30,8 @@ func (r *Rebalance) Kind() Kind {
 	return r.Causes[0].Kind
 }
 
-// Unread returns the longest total pause of any one partition, in milliseconds.
+// Unread returns the longest total time, in milliseconds, for which any one partition was not consumed during the
+// rebalance.
 func (r *Rebalance) Unread() int64 { return CostOf(PausesOf(r)).Longest }
 
 // count adds a dropped rebalance to the tally for the minute in which the rebalance started. A group's oldest rebalance

@@ -19,7 +19,7 @@ type eviction struct {
 
 func (e *eviction) time() int64 { return e.Image.AppendTime }
 
-// trigger returns the Trigger that describes the eviction of a topic's hash, or nil if e is nil.
+// trigger returns a Trigger that describes how the topic's cached hash was evicted, or nil if e is nil.
 func (e *eviction) trigger(topic string) *Trigger {
 	switch {
 	case e == nil:
@@ -49,11 +49,11 @@ func (s *settlement) evictions(topic string, from, until int64) (list []eviction
 	return list
 }
 
-// trigger returns the eviction that made the coordinator notice a rack change, or nil if it is unknown.
+// trigger returns the cached hash eviction that made the coordinator notice a rack change, or nil if it is unknown.
 //
-// That is normally the first eviction between the change and the bump. A broker applies a batch as a
-// whole, so a record in the batch of the change counts even if it has a lower offset: the controller
-// writes ISR, ELR and leader changes ahead of the registration that causes them.
+// That is normally the first eviction between the change and the epoch bump. A broker applies a batch as a whole, so a
+// record in the same batch as the change counts even if it has a lower offset: the controller writes ISR, ELR and
+// leader changes ahead of the registration that causes them.
 func (s *settlement) trigger(topic string, change *Evidence) *Trigger {
 	if s.b.Hash == nil || change.Offset < s.e.past.Complete() {
 		return nil // a classic group has no cached hash, or the eviction may have been forgotten
@@ -96,7 +96,7 @@ func (s *settlement) outlyingEviction(topic string, change *Evidence) *eviction 
 // (group.consumer.heartbeat.interval.ms).
 const heartbeatInterval = 5000
 
-// releases sets the trigger of the causes that result from a change in the coordinator's Kafka version. Either the
+// releases sets the trigger for each cause that results from a change in the coordinator's Kafka version. Either the
 // coordinator moved to a broker that runs a different version, or the coordinator's own broker restarted.
 func (s *settlement) releases() {
 	if s.b.OtherRelease == 0 {

@@ -69,13 +69,14 @@ func (s *Sidecar) advertisesPeers() bool {
 	return s.config.Admin.Advertise == config.AdvertisePeers
 }
 
-// adminPeer returns the Admin API address of a broker's sidecar: that sidecar's host, with this sidecar's port.
+// adminPeer returns the Admin API address of broker b's sidecar. It combines that sidecar's host with this sidecar's
+// port.
 func (s *Sidecar) adminPeer(b *image.Broker) (host string, port int32) {
 	peers := web.Peers{Listener: s.config.Peers.Listener, Address: s.config.Peers.Address}
 	return peers.Host(b), int32(portOf(s.config.Admin.Listen))
 }
 
-// run serves until ctx ends.
+// run serves the Admin API endpoint until ctx is done.
 func (e *adminEndpoint) run(ctx context.Context) {
 	if at := e.sidecar.config.Admin.Listen; at != "" {
 		e.listening.run(ctx, at, e.sidecar.log, "Admin API endpoint listening",

@@ -58,8 +58,8 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 	}
 }
 
-// awaitConfigs waits briefly for the first broker configs, unless the store already has some. They are needed to
-// explain the records that are read afterward.
+// awaitConfigs waits briefly for the first broker configs to be fetched, unless the store already has some. The configs
+// are needed to explain the records that are read afterward.
 func (s *Sidecar) awaitConfigs(ctx context.Context) {
 	if s.View().BrokerConfigs != nil {
 		return

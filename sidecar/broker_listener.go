@@ -13,9 +13,9 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
-// awaitBrokerListener waits until another process is listening, if the sidecar shares its network namespace with a
-// broker. In a pod, the sidecar starts before the broker and keeps running while the broker restarts. It must not take
-// a port that an agent in the broker's JVM needs, or the broker would fail to start.
+// awaitBrokerListener waits until another process is listening on a port, if the sidecar shares its network namespace
+// with a broker. In a pod, the sidecar starts before the broker and keeps running while the broker restarts. The
+// sidecar must not take a port that an agent in the broker's JVM needs, or the broker would fail to start.
 func (s *Sidecar) awaitBrokerListener(ctx context.Context) {
 	if !s.follows || !slices.ContainsFunc(s.config.Kafka.Bootstrap, isLoopback) {
 		return
@@ -37,8 +37,8 @@ func isLoopback(address string) bool {
 	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
 }
 
-// anotherListens reports whether the kernel's socket tables show a listener on a port other than those in own. It
-// returns true if no table is available, so that the caller does not wait for something it cannot observe.
+// anotherListens reports whether the kernel's socket tables show a listener on a port that is not listed in own. It
+// returns true if no table is available, so that the caller does not wait for something that it cannot observe.
 func anotherListens(own []int, tables ...string) bool {
 	const listens = "0A"
 	seen := false

@@ -13,8 +13,8 @@ import (
 	"github.com/kraftside/kraftside/telemetry"
 )
 
-// clients holds this process's access to Kafka: one client for brokers, and the settings with which a source opens its
-// own connections to controllers.
+// clients holds this process's means of connecting to Kafka: one client for brokers, and the settings with which a log
+// source opens its own connections to controllers.
 type clients struct {
 	brokers           *kgo.Client // nil if no bootstrap brokers are configured
 	brokerAccess      *kafkaclient.Access

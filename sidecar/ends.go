@@ -53,7 +53,7 @@ func (s *Sidecar) queryLeader(ctx context.Context, id kafka.NodeID, q *lag.Quest
 func (s *Sidecar) isOurs(id kafka.NodeID) bool { return s.scope == pipeline.All || id == s.node }
 
 // queryReplicas is the fallback for a log end offset query when the partition leader's sidecar is unreachable. It reads
-// the local broker's disk for the partitions of which the local broker has an in-sync replica.
+// the local broker's disk for the partitions that have an in-sync replica on the local broker.
 func (s *Sidecar) queryReplicas(ctx context.Context, q *lag.Question, peerErr error) (*lag.Answer, error) {
 	var state image.Partition
 	topics := s.View().Image.Topics()

@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Following describes a configuration that may change at run time and may be invalid.
+// Following holds the arguments to Follow. It supplies a configuration that may change at run time and may be invalid.
 type Following struct {
 	// Load reads the configuration. Two configurations are equal if their Effective output is equal.
 	Load func() (*config.Config, error)
@@ -52,7 +52,8 @@ func Follow(ctx context.Context, f Following) {
 	}
 }
 
-// follower is the state of Follow. Except for reasons, its methods must be called from a single goroutine.
+// follower holds the state of a Follow call. Except for the reasons method, its methods must be called from a single
+// goroutine.
 type follower struct {
 	Following
 	log     *slog.Logger
@@ -169,7 +170,7 @@ func (w *follower) run(ctx context.Context, s *Sidecar, effective string) (next 
 // use.
 const retryInterval = 10 * time.Second
 
-// await serves /healthz and /readyz until the failed configuration changes or a retry is due.
+// await serves /healthz and /readyz until the configuration that failed to start has changed, or until a retry is due.
 func (w *follower) await(ctx context.Context, failed string) {
 	inner, stop := context.WithCancel(ctx)
 	served := make(chan struct{})

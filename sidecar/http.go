@@ -56,7 +56,8 @@ func (s *Sidecar) newServer() (*server, error) {
 	return &server{listening: listening{await: s.awaitBrokerListener}, sidecar: s, handler: handler}, nil
 }
 
-// newMeter creates the metrics. Their callbacks run only at scrape time, when the sidecar is fully initialized.
+// newMeter creates the sidecar's metrics. Their callbacks run only at scrape time, when the sidecar is fully
+// initialized.
 func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 	o := telemetry.Options{
 		Version:       s.version,
@@ -94,7 +95,7 @@ func portOf(listen string) int {
 	return n
 }
 
-// run serves until ctx ends.
+// run serves HTTP requests until ctx is done.
 func (h *server) run(ctx context.Context) {
 	h.listening.run(ctx, h.sidecar.config.HTTP.Listen, h.sidecar.log, "listening", "HTTP server failed",
 		h.handler.Serve)

@@ -45,7 +45,7 @@ func (s *Sidecar) openLag() {
 	s.lag = lag.New(o)
 }
 
-// Lag returns the consumer lag tracker, or nil if lag.source is none.
+// Lag returns the consumer lag tracker, or nil if lag.source is "none".
 func (s *Sidecar) Lag() *lag.Tracker { return s.lag }
 
 // lagSeries selects the groups and topics that get their own lag metrics.
@@ -60,7 +60,7 @@ func (s *Sidecar) lagSeries() telemetry.LagSeries {
 	return telemetry.LagSeries{Worst: m.Worst, Groups: compile(m.Groups), Topics: compile(m.Topics)}
 }
 
-// trackLag runs the lag tracker's rounds until ctx ends.
+// trackLag runs the lag tracker's polling rounds until ctx is done.
 func (s *Sidecar) trackLag(ctx context.Context) {
 	if s.lag == nil {
 		return

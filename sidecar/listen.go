@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
-// listenInterval is how often to retry a port that is in use.
+// listenInterval is how often the sidecar retries listening on a port that is in use.
 const listenInterval = 5 * time.Second
 
 // listening manages one listen address. A port that is in use does not stop the sidecar, which starts serving once the
@@ -22,8 +22,8 @@ type listening struct {
 	await func(context.Context)
 }
 
-// run listens and serves until ctx ends. name is the log message for success, and problem is the log message for
-// failure.
+// run listens and serves until ctx is done. name is the message to log once the port is open, and problem is the
+// message to log on failure.
 func (l *listening) run(
 	ctx context.Context, at string, log *slog.Logger, name, problem string,
 	serve func(context.Context, net.Listener) error,

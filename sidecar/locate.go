@@ -11,12 +11,12 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// errLocated ends a run that started before the log directory existed. That directory identifies the local broker, so
-// the sidecar restarts to pick up the broker's identity.
+// errLocated stops a sidecar that started before the log directory existed. That directory identifies the local broker,
+// so the sidecar restarts to pick up the broker's identity.
 var errLocated = errors.New("the log directory is now available")
 
-// locateInterval is how often to check for a missing log directory. A broker formats its disk on first start, and in a
-// pod it starts after the sidecar.
+// locateInterval is how often the sidecar checks whether a missing log directory has appeared. A broker formats its
+// disk on first start, and in a pod the broker starts after the sidecar.
 const locateInterval = 2 * time.Second
 
 // locate finds the local broker's metadata log directory, and reads the node ID and cluster ID from it.

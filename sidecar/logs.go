@@ -7,7 +7,7 @@ import (
 	"github.com/kraftside/kraftside/store"
 )
 
-// transitions logs each failure and each recovery once.
+// transitions remembers which problems have been logged, so that each failure and each recovery is logged only once.
 type transitions struct {
 	metadata string
 	groups   map[int32]string

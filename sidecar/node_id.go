@@ -50,8 +50,8 @@ type hostChecker struct {
 	here   func() []netip.Addr
 }
 
-// problem returns the reason that node ID id is wrong if broker id does not run on this host but another broker does.
-// Otherwise it returns nil.
+// problem returns a reason why the configured node ID is wrong, if the broker with that ID does not run on this host
+// but another broker does. Otherwise it returns nil.
 func (p hostChecker) problem(ctx context.Context, cluster *image.ClusterImage, id kafka.NodeID) *api.Reason {
 	here := map[netip.Addr]bool{}
 	for _, a := range p.here() {

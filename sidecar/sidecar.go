@@ -70,12 +70,12 @@ type Sidecar struct {
 	locateErr    error // why the log directory was not found at startup, or nil
 }
 
-// errOtherCluster ends a run whose store belongs to a different cluster than the brokers. The next run opens the store
-// with the brokers' cluster ID.
+// errOtherCluster stops a sidecar whose store belongs to a different cluster than the brokers do. The sidecar then
+// restarts, and opens the store with the brokers' cluster ID.
 var errOtherCluster = errors.New("the brokers and the store belong to different clusters")
 
-// Run runs a sidecar until ctx ends, which is not an error. It fails only on problems that require operator action: an
-// unusable configuration, or a store that is in use or must not be set aside.
+// Run runs a sidecar until ctx is done, which is not treated as an error. It fails only on problems that require
+// operator action: an unusable configuration, a store that is in use, or a store that must not be moved aside.
 func Run(ctx context.Context, c *config.Config, version string, log *slog.Logger) error {
 	s, err := prepare(c, "", version, log)
 	if err != nil {
@@ -117,7 +117,8 @@ func (s *Sidecar) run(ctx context.Context) error {
 	}
 }
 
-// Start opens the store and the pipeline. Wait starts everything else. An empty clusterID accepts any cluster.
+// Start creates a sidecar and opens its store and pipeline. Call Wait to run the remaining components. An empty
+// clusterID accepts any cluster.
 func Start(c *config.Config, clusterID, version string, log *slog.Logger) (*Sidecar, error) {
 	s, err := prepare(c, clusterID, version, log)
 	if err != nil {
@@ -129,8 +130,8 @@ func Start(c *config.Config, clusterID, version string, log *slog.Logger) (*Side
 	return s, nil
 }
 
-// prepare creates everything that depends only on the configuration and the files it names, which also validates them.
-// It is safe to call while another sidecar is still running.
+// prepare creates the parts of a sidecar that depend only on the configuration and the files that it names, and thereby
+// validates both. It is safe to call while another sidecar is still running.
 func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Sidecar, error) {
 	s := &Sidecar{
 		config: c, version: version, log: log, rebuilt: make(chan struct{}, 1), readable: make(chan struct{}, 1),
@@ -275,7 +276,7 @@ func (s *Sidecar) reasons() []api.Reason {
 	return all
 }
 
-// View returns the latest state.
+// View returns the pipeline's latest view.
 func (s *Sidecar) View() *pipeline.View { return s.pipeline.View() }
 
 // Address returns the HTTP server's listen address, or "" while it is not listening.
@@ -287,7 +288,7 @@ func (s *Sidecar) AdminAddress() string { return s.admin.address() }
 // ClusterID returns the cluster ID, or "" while it is unknown.
 func (s *Sidecar) ClusterID() string { return *s.clusterID.Load() }
 
-// Wait runs the sources until ctx ends, and then shuts everything down in the reverse order of startup.
+// Wait runs the log sources until ctx is done, and then shuts all components down in the reverse order of startup.
 func (s *Sidecar) Wait(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

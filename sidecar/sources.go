@@ -127,7 +127,8 @@ func bytesPerSecond(b config.Bytes) int {
 	return int(b)
 }
 
-// follow returns a filter that selects the partitions replicated by the local broker, or nil to select all partitions.
+// follow returns a filter that selects the __consumer_offsets partitions that the local broker replicates, or nil to
+// select all partitions.
 func (s *Sidecar) follow() func(int32, []kafka.NodeID) bool {
 	if s.scope == pipeline.All {
 		return nil

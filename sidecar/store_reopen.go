@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
-// errReadable ends a run whose store was unreadable at startup because the disk was full or read-only. The next run
-// loads the store's history.
+// errReadable stops a sidecar whose store was unreadable at startup, because the disk was full or read-only, once the
+// store becomes readable. The sidecar then restarts and loads the store's history.
 var errReadable = errors.New("the store is readable again")
 
 // readableInterval is how often to check whether an unreadable store can be reopened, which requires a writable disk

@@ -17,8 +17,8 @@ const (
 	panicInterval = 5 * time.Second
 )
 
-// tasks returns the background loops of a sidecar, by the name under which their panics are reported. Each returns when
-// its context ends, if not earlier. A task calls restart to have the whole sidecar rebuilt.
+// tasks returns the sidecar's background loops, keyed by the name under which their panics are reported. Each loop
+// returns no later than when its context is done. A task calls restart to have the whole sidecar rebuilt.
 func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context.Context) {
 	restartOnError := func(f func(context.Context) error) func(context.Context) {
 		return func(ctx context.Context) {

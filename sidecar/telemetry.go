@@ -17,7 +17,7 @@ func (s *Sidecar) newRebalances() *telemetry.Rebalances {
 	})
 }
 
-// otlp returns the destination for exported rebalances.
+// otlp returns the OTLP destination for exported rebalances.
 func (s *Sidecar) otlp() telemetry.OTLP {
 	o := &s.config.Telemetry.OTLP
 	return telemetry.OTLP{Endpoint: o.Endpoint, Protocol: string(o.Protocol)}

@@ -9,12 +9,13 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// aheadBytes is the default size of the batches in which an image is written ahead of its commit.
+// aheadBytes is the default size, in bytes, of the batches in which a metadata image is written before the commit that
+// references it.
 const aheadBytes = 1 << 20
 
-// replaceImage makes the pending commit replace the stored metadata image with m. The rows of m are written ahead of
-// that commit, under a new generation number. Those writes need no sync, because they precede the synced commit in
-// Pebble's WAL.
+// replaceImage makes the pending commit replace the stored metadata image with m. The rows of m are written before that
+// commit, under a new generation number. Those writes need no sync, because they precede the synced commit in Pebble's
+// WAL.
 func (s *Store) replaceImage(m *image.MetadataImage) {
 	s.dropImage()
 	s.metadata = metadataRow{s.nextGeneration(), m.Provenance()}
@@ -30,8 +31,8 @@ func (s *Store) dropImage() {
 	}
 }
 
-// writeAhead starts writing the queued metadata image ahead of its commit, if an image is queued and no other engine
-// call is in flight.
+// writeAhead starts writing the queued metadata image before the commit that will reference it. It does nothing if no
+// image is queued or another engine call is in flight.
 func (s *Store) writeAhead() {
 	if s.ahead == nil || s.flight != nil || s.halt != nil {
 		return

@@ -24,7 +24,7 @@ func (b batch) put(key, value []byte) {
 // removeRange deletes the keys in [from, to).
 func (b batch) removeRange(from, to []byte) { _ = b.DeleteRange(from, to, nil) }
 
-// putChunk writes one chunk of a topic. An empty chunk other than the first is deleted instead.
+// putChunk writes one chunk of a topic's packed partition rows. An empty chunk other than the first is deleted instead.
 func (b batch) putChunk(generation uint32, t image.Topic, chunk uint32, packed string) {
 	key := chunkKey(make([]byte, 0, 32), generation, t.ID(), chunk)
 	if chunk > 0 && packed == "" {

@@ -6,8 +6,8 @@ import "encoding/binary"
 // therefore open at an old state and replay its latest WAL on top, silently skipping the writes in between. To detect
 // this, every batch writes its sequence number as a row. A gap in the most recent numbers means that a batch was lost.
 
-// chainRows is how many batch numbers are retained. It exceeds the number of batches that can exist only in Pebble's
-// WALs: two memtables, each holding about 47,000 minimal batches.
+// chainRows is how many batch sequence numbers the store retains in order to detect a lost batch. It exceeds the number
+// of batches that can exist only in Pebble's WALs: two memtables, each holding about 47,000 minimal batches.
 const chainRows = 1 << 17
 
 func chainKey(b []byte, number uint64) []byte {

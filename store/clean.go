@@ -42,7 +42,7 @@ func cleanImages(db *pebble.DB, b batch, generation uint32) error {
 	return cleanRange(db, b, next, to)
 }
 
-// cleanRange deletes a range unless it is already empty.
+// cleanRange deletes the keys in [from, to), unless the range is already empty.
 func cleanRange(db *pebble.DB, b batch, from, to []byte) error {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {

@@ -34,7 +34,7 @@ func (s *Store) newPending() pending {
 }
 
 // due returns the time until the next commit must start, or false if there is nothing to commit. Commits that change
-// only log offsets are made at a longer interval, which is measured from the time given by progress.
+// only log offsets are made at a longer interval, which is measured from the time in the progress argument.
 func (p *pending) due(now, progress time.Time) (time.Duration, bool) {
 	switch n := p.batch.Count(); {
 	case n > 0 && p.since.IsZero():
@@ -81,7 +81,7 @@ func (s *Store) MaybeCommit(now time.Time) time.Duration {
 	return 0
 }
 
-// Flush commits all pending and held-back effects, and waits until they are durable.
+// Flush commits all pending writes, including buffered offset commit rows, and waits until they are durable.
 func (s *Store) Flush() error {
 	if s.settleAll() && s.pending.any() {
 		for number := range s.pending.partitions {
@@ -98,7 +98,7 @@ func (s *Store) Flush() error {
 
 func (p *pending) any() bool { return p.batch.Count() > 0 || p.metadata || len(p.partitions) > 0 }
 
-// startCommit starts committing the pending effects.
+// startCommit starts committing the pending writes.
 func (s *Store) startCommit() {
 	// Capture these now, because the writer will have moved on by the time the commit is durable.
 	p, after, row := s.pending, s.offsets(), s.metadata
@@ -114,9 +114,9 @@ func (s *Store) startCommit() {
 	})
 }
 
-// putOffsets adds the changed log offsets to the pending batch, so that they match the batch's rows. after holds the
-// offsets that will be durable after the commit. A partition that is holding rows back keeps its stored offset, both on
-// disk and in after.
+// putOffsets adds the changed log offsets to the pending batch, so that they match the batch's rows. The after argument
+// holds the offsets that will be durable once the commit completes. A partition that still has buffered offset commit
+// rows keeps its stored offset, both on disk and in that argument.
 func (s *Store) putOffsets(p *pending, after *Offsets) {
 	if p.metadata {
 		p.batch.put(metadataKey, s.metadata.append(nil))
@@ -134,7 +134,7 @@ func (s *Store) putOffsets(p *pending, after *Offsets) {
 	}
 }
 
-// write starts writing a batch, subject to the space limits. No other call may be in flight.
+// write starts writing a batch, subject to the disk space limits. No other engine call may be in flight.
 func (s *Store) write(b batch, sync *pebble.WriteOptions, done func()) {
 	number := s.batches + 1
 	s.begin(func(db *pebble.DB) error { return s.commit(db, b, number, sync) }, func() {

@@ -35,8 +35,8 @@ type directory struct {
 func (d *directory) db() string       { return d.fs.PathJoin(d.path, "db") }
 func (d *directory) setAside() string { return d.db() + ".set-aside" }
 
-// claim creates the directory if necessary, and locks it. It may be called repeatedly, because the lock file may have
-// been deleted, or a disk that was unwritable may have recovered.
+// claim creates the store's directory if necessary, and locks it. It may be called repeatedly, because the lock file
+// may have been deleted, or a disk that was unwritable may have recovered.
 func (d *directory) claim() error {
 	name := d.fs.PathJoin(d.path, "LOCK")
 	if _, err := d.fs.Stat(name); d.lock != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -97,8 +97,8 @@ func makeDirectory(fsys vfs.FS, path string) error {
 	return nil
 }
 
-// refusedBy annotates a permission error with the process's UID and the mode of the nearest existing parent directory,
-// which is the last element of above.
+// refusedBy annotates a permission error with the process's UID and the mode of the nearest existing parent directory.
+// That directory is the last element of the above argument.
 func refusedBy(fsys vfs.FS, above []string, err error) error {
 	if !errors.Is(err, fs.ErrPermission) || len(above) == 0 {
 		return err
@@ -120,8 +120,8 @@ func (d *directory) protect(path string) {
 	}
 }
 
-// prepare ensures that the database directory exists and is marked with the newest known format. Its rows may still
-// need to be migrated. Any error other than a mismatch or corruption is a disk error.
+// prepare ensures that the database directory exists and is marked with the newest known format. The database's rows
+// may still need to be migrated. Any error other than a mismatch or corruption is a disk error.
 func (d *directory) prepare(newest int) error {
 	if err := d.claim(); err != nil {
 		return diskError("access the store", err)

@@ -19,11 +19,12 @@ const (
 	manifestBytes   = 1 << 20 // rotation threshold; Pebble's default is 128 MiB
 )
 
-// pebbleFormat is part of Format. Pinning it keeps the files readable by other Pebble versions.
+// pebbleFormat is the Pebble file format version, which is part of the store's Format. Pinning it keeps the files
+// readable by other Pebble versions.
 const pebbleFormat = pebble.FormatTableFormatV6
 
-// engine is a Pebble database that may stop at any time, and the goroutine that calls into it. It runs one call at a
-// time.
+// engine wraps a Pebble database, which may fail at any time, and the goroutine that calls into it. It runs one call at
+// a time.
 type engine struct {
 	db      *pebble.DB
 	guard   *guard
@@ -161,8 +162,9 @@ func (e *engine) wait(timeout time.Duration) error {
 
 var errDiskTimeout = fmt.Errorf("%w: operation timed out", ErrDisk)
 
-// do runs a call and waits for it without a timeout. The call may only write the variables it shares with the caller,
-// and the caller may read them only after success, because a failed call may still be running.
+// do runs a call on the engine's goroutine and waits for it without a timeout. The call must treat variables that it
+// shares with the caller as write-only. The caller may read them only after success, because a failed call may still be
+// running.
 func (e *engine) do(call func(*pebble.DB) error) error {
 	e.start(call)
 	return e.wait(noTimeout)

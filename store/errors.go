@@ -45,8 +45,8 @@ func (e *MismatchError) Error() string {
 // Unwrap returns ErrMismatch.
 func (e *MismatchError) Unwrap() error { return ErrMismatch }
 
-// limitError is the error that stops persistence at a space limit, before Pebble runs out of space. Its until field
-// describes the condition for resuming.
+// limitError is the error that stops persistence at a disk space limit, before Pebble runs out of space. The field
+// named until describes the condition for resuming.
 type limitError struct{ reason, until string }
 
 func (e *limitError) Error() string { return e.reason }

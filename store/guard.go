@@ -60,7 +60,8 @@ func (g *guard) err() error {
 	}
 }
 
-// idle reports whether a failed guard has no operations in progress. Once true, it stays true.
+// idle reports whether the guard has failed and has no disk operations in progress. Once it returns true, it always
+// does.
 func (g *guard) idle() bool {
 	if !g.running.TryLock() {
 		return false

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// schedule paces the attempts to resume after persistence has stopped.
+// schedule paces the attempts to resume persistence after it has stopped.
 type schedule struct {
 	ready     bool // an attempt is worthwhile now
 	next      time.Time
@@ -27,8 +27,8 @@ const (
 	backoffResetAfter = 10 * time.Minute
 )
 
-// stop stops persistence and drops the pending effects. The caller still has them in its own state, which it passes to
-// Rebuild when persistence resumes.
+// stop stops persistence and drops the pending writes. The caller still has that data in its own state, which it passes
+// to Rebuild when persistence resumes.
 func (s *Store) stop(cause error) {
 	// Pebble may report a missing file before the deletion of the directory is noticed. Check the directory only for
 	// errors that show that the disk is responsive.
@@ -56,7 +56,8 @@ func (s *Store) stop(cause error) {
 	s.status.Store(&Status{Reason: s.reason(cause)})
 }
 
-// reason returns a user-facing message that gives the problem, its consequence and the remedy.
+// reason returns a user-facing message that explains why persistence stopped, what the consequence is, and how to fix
+// the problem.
 func (s *Store) reason(cause error) string {
 	const memory = "kraftside is serving from memory and persisting nothing"
 	var limit *limitError
@@ -103,8 +104,8 @@ func (s *Store) probe() time.Duration {
 // not stop again immediately.
 func (s *Store) freeMargin() int64 { return s.o.MinFree / 4 }
 
-// probeEngine checks the space limits. The first probe flushes the memtable, so that Pebble sees the deletions and can
-// reclaim their space. It does not force a compaction, which could temporarily double the space used.
+// probeEngine checks the disk space limits. The first probe flushes the memtable, so that Pebble sees the deletions and
+// can reclaim their space. It does not force a compaction, which could temporarily double the space used.
 func (s *Store) probeEngine() {
 	flush := !s.resume.flushed
 	s.resume.flushed = true
@@ -155,8 +156,8 @@ func (s *Store) measure(db *pebble.DB) int64 {
 	return used
 }
 
-// slack returns the number of bytes of the size limit that are reserved for Pebble, which writes new files before it
-// deletes the old files. Usage must also fall by this amount before persistence resumes.
+// slack returns how many bytes within the size limit are reserved for Pebble, which writes new files before it deletes
+// the old files. Usage must also fall by this amount before persistence resumes.
 func (s *Store) slack() int64 { return s.o.MaxBytes / 8 }
 
 func (s *Store) checkUsed(used int64) error {
@@ -170,8 +171,8 @@ func (s *Store) checkUsed(used int64) error {
 	}
 }
 
-// checkFree returns an error if writing the given number of bytes would leave less than MinFree. A file system that
-// does not report its free space is assumed to have enough.
+// checkFree returns an error if writing the given number of bytes would leave less than MinFree bytes free on the disk.
+// A file system that does not report its free space is assumed to have enough.
 func (s *Store) checkFree(bytes int64) error {
 	free, err := s.o.FreeBytes(s.directory.path)
 	if err != nil || free-bytes >= s.o.MinFree {

@@ -19,8 +19,8 @@ const (
 	holdBytes = 256 << 10
 )
 
-// held buffers the offset commit rows of a partition that are not yet due to be written. Its memory is reused and
-// contains no pointers, so thousands of rows per second create no work for the garbage collector.
+// held buffers a partition's offset commit rows until they are due to be written. Its memory is reused and contains no
+// pointers, so thousands of rows per second create no work for the garbage collector.
 type held struct {
 	data   []byte
 	rows   []heldRow          // for duplicate keys, the later row wins
@@ -52,14 +52,14 @@ func (h *held) put(key, value []byte, now time.Time) {
 	h.rows, h.newest[hash] = append(h.rows, r), r
 }
 
-// mayWait reports whether there are held rows that are not yet due for release. Partitions are staggered one second
-// apart to keep commits small.
+// mayWait reports whether there are buffered rows that are not yet due to be written. The partitions' due times are
+// staggered one second apart to keep commits small.
 func (h *held) mayWait(partition int32, now time.Time) bool {
 	round := func(t time.Time) int64 { return (t.Unix() + int64(partition)) / holdSeconds }
 	return len(h.rows) > 0 && round(h.since) == round(now)
 }
 
-// moveTo releases the held rows into b.
+// moveTo moves the buffered rows into batch b.
 func (h *held) moveTo(b batch) {
 	for _, r := range h.rows {
 		var value []byte

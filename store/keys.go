@@ -9,7 +9,8 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// The first byte of a key identifies its row family. See docs/format/store.md for the specification.
+// These are the row families, which are identified by the first byte of a key. See docs/format/store.md for the
+// specification.
 const (
 	metaFamily       = 'M'
 	offsetsFamily    = 'O'
@@ -77,7 +78,7 @@ func chunkKey(b []byte, generation uint32, id kafka.TopicID, chunk uint32) []byt
 	return binary.BigEndian.AppendUint32(b, chunk)
 }
 
-// groupsRange returns the key range of the group rows of a __consumer_offsets partition.
+// groupsRange returns the key range that holds a __consumer_offsets partition's group rows.
 func groupsRange(partition int32) (from, to []byte) {
 	from = binary.BigEndian.AppendUint32([]byte{groupsFamily}, uint32(partition))
 	if uint32(partition) == math.MaxUint32 {

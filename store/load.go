@@ -32,8 +32,9 @@ func (s *Store) LoadImage() (*image.MetadataImage, error) {
 	return r.Apply(s.metadata.at), nil
 }
 
-// restoreRow restores one image row. key is the part after the generation. An unknown row kind was written by a newer
-// version before a downgrade. It is skipped, because this version's images would not contain that data either.
+// restoreRow restores one metadata image row. key is the part of the row key after the generation number. A row of an
+// unknown kind must have been written by a newer version before a downgrade. It is skipped, because this version's
+// images would not contain that data either.
 func restoreRow(r *delta.Restore, key, value []byte) error {
 	if len(key) == 0 {
 		return damaged("image row without a key")
@@ -68,9 +69,10 @@ func restoreRow(r *delta.Restore, key, value []byte) error {
 // string must copy it.
 func text(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// LoadGroups passes a partition's rows to restore, and returns the offset from which to resume reading. Each row is
-// valid only until the next iteration. From then on, effects on the partition are persisted. If the store has nothing
-// for the partition, LoadGroups returns false without calling restore, and the caller must use GroupsStart.
+// LoadGroups passes a __consumer_offsets partition's rows to restore, and returns the offset from which to resume
+// reading. Each row is valid only until the next iteration. After the call, changes to the partition are persisted. If
+// the store has nothing for the partition, LoadGroups returns false without calling restore, and the caller must use
+// GroupsStart.
 func (s *Store) LoadGroups(partition int32, restore func(iter.Seq[groups.Row]) error) (PartitionOffset, bool, error) {
 	if s.Live(partition) { // pending effects are reflected in the offset, but not yet in the rows
 		if err := s.Flush(); err != nil {
@@ -127,7 +129,8 @@ func (s *Store) LoadModel() (map[string][]byte, error) {
 	})
 }
 
-// load runs read against the engine, without a timeout. what describes the data being loaded, for error messages.
+// load runs the read function against the engine, without a timeout. The what argument describes the data being loaded,
+// for error messages.
 func (s *Store) load(what string, read func(*engine) error) error {
 	s.await()
 	if s.engine == nil {
@@ -139,9 +142,9 @@ func (s *Store) load(what string, read func(*engine) error) error {
 	return nil
 }
 
-// Condemn reports that the caller cannot decode data returned by a Load method. The store treats this like corruption
-// that it detected itself: persistence stops, and Rebuild sets the database aside. The caller should propagate the
-// returned error.
+// Condemn notifies the store that the caller cannot decode data returned by a Load method. The store treats this like
+// corruption that it detected itself: persistence stops, and Rebuild moves the database aside. The caller should
+// propagate the returned error.
 func (s *Store) Condemn(cause error) error {
 	cause = asDamage(cause)
 	s.stop(cause)

@@ -148,9 +148,9 @@ type contents struct {
 	batches    uint64
 }
 
-// read migrates the rows to the newest format, reads the contents, and deletes the rows that no commit references. The
-// order matters. The contents can only be read in the newest format, and only the offsets identify the rows left behind
-// by a process that exited while writing a new image.
+// read migrates the rows to the newest format, reads the database's contents, and deletes the rows that no commit
+// references. The order matters. The contents can be read only in the newest format, and the stored offsets are needed
+// to identify the rows left behind by a process that exited while writing a new image.
 func (c *contents) read(e *engine, o *Options) error {
 	c.partitions = map[int32]*partition{}
 	fresh, err := e.isFresh()

@@ -8,13 +8,13 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// rebalancesKey returns the key of a partition's rebalance row. With an empty key, it returns the prefix of all of
-// those rows.
+// rebalancesKey returns the database key for a rebalance row in the given partition. If key is empty, it returns the
+// prefix that all of the partition's rebalance rows share.
 func rebalancesKey(b []byte, partition int32, key []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(append(b, rebalancesFamily), uint32(partition)), key...)
 }
 
-// prefixRange returns the range of all keys that have a prefix. The prefix must not consist only of 0xff bytes.
+// prefixRange returns the range of all keys that start with prefix. The prefix must not consist only of 0xff bytes.
 func prefixRange(prefix []byte) (from, to []byte) {
 	to = append(to, prefix...)
 	for to[len(to)-1] == 0xff {
@@ -54,7 +54,7 @@ func (s *Store) LoadRebalances(partition int32, restore func(iter.Seq2[[]byte, [
 	})
 }
 
-// flushPending commits any pending effects, so that reads see them.
+// flushPending commits any pending writes, so that reads see them.
 func (s *Store) flushPending() error {
 	if s.halt != nil || !s.pending.any() {
 		return nil
@@ -77,8 +77,8 @@ func (e *engine) scanRebalances(partition int32, yield func(key, value []byte) b
 	return err
 }
 
-// Commit returns the number of the commit that will include the effects being added now. They are durable once
-// Committed reaches that number. Commit numbers only increase. While persistence is stopped, effects belong to no
+// Commit returns the number of the commit that will include the writes being made now. Those writes are durable once
+// Committed reaches that number. Commit numbers only increase. While persistence is stopped, writes belong to no
 // commit.
 func (s *Store) Commit() uint64 { return s.commits + 1 }
 

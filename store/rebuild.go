@@ -54,7 +54,7 @@ func (s *Store) Rebuild(state State) (*Warning, error) {
 	return warning, nil
 }
 
-// restart ensures that there is a working engine and enough space to rewrite everything.
+// restart ensures that the store has a working engine and enough disk space to rewrite all of its data.
 func (s *Store) restart() (warning *Warning, err error) {
 	cause := s.halt
 	if s.engine == nil {
@@ -108,7 +108,7 @@ func (s *Store) makeRoom() {
 	s.await()
 }
 
-// replaceRows rewrites the rows that are not part of the image.
+// replaceRows rewrites, from state, the rows that are not part of the metadata image.
 func (s *Store) replaceRows(state State) {
 	for _, b := range []byte{modelFamily, hashFamily, changesFamily} {
 		from, to := family(b)

@@ -20,7 +20,7 @@ type PartitionOffset struct {
 	SeenAt int64
 }
 
-// Offsets records how much of each log the store contains.
+// Offsets records the positions up to which the store contains the metadata log and __consumer_offsets.
 type Offsets struct {
 	// Metadata is the position of the stored image. Its offset is kafka.UnknownOffset if no image is stored.
 	Metadata image.Provenance
@@ -110,12 +110,13 @@ func readDirectories(value []byte) (list []kafka.UUID, err error) {
 	return list, r.end("broker directories")
 }
 
-// appendTopicHead appends the part of a topic's row that precedes the first chunk.
+// appendTopicHead appends the part of a topic's storage row that precedes its first chunk of partitions.
 func appendTopicHead(b []byte, name string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(name))), name...)
 }
 
-// readTopicHead returns the topic name and the first chunk. Both alias value.
+// readTopicHead splits a topic's storage row into the topic name and its first chunk of partitions. Both results alias
+// value.
 func readTopicHead(value []byte) (name, rows []byte, err error) {
 	r := rowReader{rest: value}
 	name = r.bytes(int(r.uint32()))
@@ -125,7 +126,7 @@ func readTopicHead(value []byte) (name, rows []byte, err error) {
 	return name, r.rest, nil
 }
 
-// rowReader decodes a key or a value. The first failure sets bad.
+// rowReader decodes a row's key or value. The first failure sets the field named bad.
 type rowReader struct {
 	rest []byte
 	bad  bool

@@ -52,7 +52,7 @@ func (b *block) each(row func(key, value []byte) error) error {
 	return nil
 }
 
-// scanner is the engine's side of a scan.
+// scanner is the part of a scan that runs on the engine's goroutine.
 type scanner struct {
 	full, empty chan *block
 	done        chan struct{} // closed when no more rows are needed
@@ -92,7 +92,8 @@ func (s *scanner) iterate(it *pebble.Iterator) error {
 	return nil
 }
 
-// pass sends a full block and returns an empty one, or nil if the caller has stopped the scan.
+// pass sends a full block of rows to the caller's goroutine and returns an empty block. It returns nil if the caller
+// has stopped the scan.
 func (s *scanner) pass(b *block) *block {
 	select {
 	case s.full <- b:

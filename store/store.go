@@ -76,7 +76,7 @@ func (s *Store) Status() Status {
 	return status
 }
 
-// Durable returns the prefix of each log that would survive a crash now. It is safe for concurrent use.
+// Durable returns the offsets up to which each log would survive a crash at this moment. It is safe for concurrent use.
 func (s *Store) Durable() Offsets { return *s.durable.Load() }
 
 // ClusterID returns the ID of the cluster that the store belongs to, or "" if it was never set.
@@ -98,9 +98,9 @@ func (s *Store) SetClusterID(id string) error {
 	return nil
 }
 
-// Close commits the pending effects and closes the store. If it returns nil, all effects are durable, up to the point
-// where persistence stopped, if it did. If Pebble is hung in an operation, the directory stays locked so that no other
-// process can open it.
+// Close commits the pending writes and closes the store. If it returns nil, all writes are durable, except for any made
+// after persistence stopped. If Pebble is hung in an operation, the directory stays locked so that no other process can
+// open it.
 func (s *Store) Close() error {
 	var err error
 	if s.halt == nil {
@@ -117,7 +117,7 @@ func (s *Store) Close() error {
 	return errors.Join(err, s.directory.unlock())
 }
 
-// offsets returns the offsets that the store will have once all pending and held-back effects are committed.
+// offsets returns the log offsets that the store will have once all pending and buffered writes are committed.
 func (s *Store) offsets() *Offsets {
 	o := &Offsets{Metadata: s.metadata.provenance(), Partitions: make(map[int32]PartitionOffset, len(s.partitions))}
 	for number, p := range s.partitions {

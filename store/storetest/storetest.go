@@ -67,8 +67,8 @@ func (f *Faults) What() string {
 	return f.failed
 }
 
-// Cloneable is a MemFS that may be cloned at any time. MemFS.ReuseForWrite acquires the lock that CrashClone uses
-// twice, and deadlocks if a clone starts in between.
+// Cloneable is a MemFS that may be cloned at any time. A plain MemFS is unsafe to clone, because MemFS.ReuseForWrite
+// acquires CrashClone's lock twice, and deadlocks if a clone starts between the two acquisitions.
 type Cloneable struct{ *vfs.MemFS }
 
 // ReuseForWrite implements vfs.FS.

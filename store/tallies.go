@@ -12,7 +12,7 @@ import (
 
 // Tallies are the only rows that are not also kept in memory, because a week of rebalance storms produces millions.
 
-// tallyPrefix is the length of a tally key without the group ID.
+// tallyPrefix is the length, in bytes, of the part of a tally key that precedes the group ID.
 const tallyPrefix = 1 + 8
 
 func tallyKey(at int64, group string) []byte {
@@ -45,9 +45,9 @@ func readTally(key, value []byte) (t rebalance.Tally, err error) {
 	return t, r.end("tally")
 }
 
-// LoadTallies returns up to limit durable tallies, newest first, whose minute starts at or after since, in Unix
-// milliseconds. For pagination, the results start after the minute and group of cursor. LoadTallies blocks on the disk.
-// An error means that persistence has stopped.
+// LoadTallies returns up to limit durable tallies, newest first. It includes only minutes that start at or after since,
+// in Unix milliseconds. For pagination, the results start after the minute and group of cursor. LoadTallies blocks on
+// the disk. An error means that persistence has stopped.
 func (s *Store) LoadTallies(since int64, cursor rebalance.Tally, limit int) ([]rebalance.Tally, error) {
 	if s.await(); s.engine == nil {
 		return nil, s.halt
@@ -80,9 +80,9 @@ func readTallies(db *pebble.DB, from, to []byte, most int) (list []rebalance.Tal
 	return list, errors.Join(err, it.Close())
 }
 
-// ExpireTallies schedules the deletion of the tallies older than the given time, in Unix milliseconds, and of as many
-// more as needed to keep the rest within a quarter of MaxBytes. It does not block, and returns false if the disk is
-// busy or persistence has stopped.
+// ExpireTallies schedules the deletion of tallies that are older than the given time, in Unix milliseconds. Newer
+// tallies are deleted too if that is needed to keep the remaining tallies within a quarter of MaxBytes. ExpireTallies
+// does not block, and returns false if the disk is busy or persistence has stopped.
 func (s *Store) ExpireTallies(before int64) bool {
 	if s.poll(); s.halt != nil || s.flight != nil {
 		return false
@@ -105,7 +105,7 @@ func (s *Store) ExpireTallies(before int64) bool {
 }
 
 // firstKept returns the key of the oldest tally to keep so that the remaining tallies use at most the given number of
-// bytes. It searches in steps of an hour from oldest to now, both in Unix milliseconds.
+// bytes. It searches in one-hour steps between the times oldest and now, which are in Unix milliseconds.
 func firstKept(db *pebble.DB, oldest, now, bytes int64) ([]byte, error) {
 	_, end := family(talliesFamily)
 	for ; ; oldest += time.Hour.Milliseconds() {

@@ -75,8 +75,8 @@ func (s *Store) putTopics(d *delta.Delta) {
 	}
 }
 
-// Group stores the effects of one record on a partition's rows. The effects are dropped unless the partition has been
-// loaded or started.
+// Group stores the row changes (effects) that one __consumer_offsets record made. They are dropped unless LoadGroups or
+// GroupsStart has been called for the partition.
 func (s *Store) Group(partition int32, effects []groups.Effect) {
 	if s.halt != nil || !s.Live(partition) {
 		return
@@ -126,7 +126,8 @@ func (s *Store) GroupsStart(number int32) {
 	s.partitions[number] = &partition{live: true, urgent: true}
 }
 
-// GroupsOffset stores a partition's read position. All effects before that position must already have been stored.
+// GroupsOffset stores a __consumer_offsets partition's read position. The effects of all records before that position
+// must already have been stored.
 func (s *Store) GroupsOffset(number int32, at PartitionOffset) {
 	if s.halt != nil || !s.Live(number) {
 		return
@@ -136,8 +137,8 @@ func (s *Store) GroupsOffset(number int32, at PartitionOffset) {
 	s.pending.partitions[number] = struct{}{}
 }
 
-// Model stores a named row of the hash model, which records what group coordinators may have cached. A nil row deletes
-// the stored row.
+// Model stores a named row in the store's model section, which records the topic hashes that group coordinators may
+// have cached. A nil row deletes the stored row.
 func (s *Store) Model(name string, row []byte) {
 	if s.halt == nil {
 		s.set(modelKey(nil, name), row)

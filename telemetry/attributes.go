@@ -17,7 +17,8 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// These are the attributes that have no OpenTelemetry semantic convention. docs/traces.md documents them.
+// These are the span and log attribute keys that have no OpenTelemetry semantic convention. docs/traces.md documents
+// them.
 const (
 	clusterIDKey   attribute.Key = "kraftside.cluster.id"
 	clusterNameKey attribute.Key = "kraftside.cluster.name"
@@ -79,8 +80,8 @@ const (
 	clampedEndKey   attribute.Key = "kraftside.clock.end"
 )
 
-// These constants limit the size of one attribute. Receivers accept requests of up to 4 MiB, and names in a cluster can
-// be long.
+// These constants limit the size of one attribute, because OTLP receivers accept requests of at most 4 MiB and names in
+// a cluster can be long.
 const (
 	maxText  = 512 // bytes
 	maxTexts = 16
@@ -103,7 +104,7 @@ func truncate(s string) string {
 
 func str(key attribute.Key, s string) attribute.KeyValue { return key.String(sanitize(s)) }
 
-// strs returns a list attribute with at most maxTexts values, followed by a count of the omitted ones.
+// strs returns a string list attribute with at most maxTexts values, followed by a count of the omitted values.
 func strs(key attribute.Key, list []string) attribute.KeyValue {
 	out := make([]string, 0, maxTexts+1)
 	for _, s := range list[:min(len(list), maxTexts)] {

@@ -114,10 +114,11 @@ func secrets() (out []string) {
 	return out
 }
 
-// maxErrorText limits the length of a logged error, in bytes. Receivers may respond with entire web pages.
+// maxErrorText limits the length of a logged error, in bytes. An OTLP receiver may respond with an entire web page.
 const maxErrorText = 300
 
-// clean makes text from an exporter or receiver safe to log by redacting secrets, truncating and escaping it.
+// clean makes text from an exporter or receiver safe to log. It redacts secrets, and then truncates and escapes the
+// text.
 func clean(text string) string {
 	for _, s := range secrets() {
 		if s != "" {

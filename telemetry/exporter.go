@@ -53,7 +53,8 @@ type Exporter struct {
 	head    atomic.Pointer[oldestItem]
 }
 
-// oldestItem is the oldest pending item and the time of its first attempt.
+// oldestItem identifies the oldest item that is waiting to be exported, and holds the time of the first attempt to
+// export it.
 type oldestItem struct {
 	item  itemKey
 	since time.Time
@@ -70,11 +71,11 @@ func keyOf(i Item) itemKey { return itemKey{i.Rebalance.ID, i.Incomplete, i.Comp
 // pageItems is the number of items read from the outbox at a time.
 const pageItems = 64
 
-// maxAttempts limits the attempts at a request that fails in the receiver. OTLP says not to retry such a request at
-// all, but a receiver may be unhealthy for a few minutes.
+// maxAttempts limits how many times a request is sent if the OTLP receiver fails to process it. The OTLP specification
+// says not to retry such a request at all, but a receiver may be unhealthy for a few minutes.
 const maxAttempts = 10
 
-// maxRequest is the request timeout if OTEL_EXPORTER_OTLP_TIMEOUT does not set a shorter one.
+// maxRequest is the timeout for an OTLP request, unless OTEL_EXPORTER_OTLP_TIMEOUT sets a shorter timeout.
 const maxRequest = time.Minute
 
 // NewExporter returns an exporter that has not connected yet. It fails if an OpenTelemetry environment variable is
@@ -181,9 +182,9 @@ func (e *Exporter) exportGuarded(ctx context.Context, item Item) (done bool) {
 	return done
 }
 
-// export sends the item's requests that have not been accepted yet, and reports whether the item is finished. A
-// receiver may accept the trace but reject the log record for a while, so accepted requests are counted and the next
-// attempt skips them.
+// export sends the item's OTLP requests that the receiver has not accepted yet, and reports whether the item is
+// finished. A receiver may accept the trace but reject the log record for a while, so accepted requests are counted and
+// the next attempt skips them.
 func (e *Exporter) export(ctx context.Context, item Item) bool {
 	fault.Point("export", item.Rebalance.Group)
 	key := keyOf(item)
@@ -254,16 +255,16 @@ func (e *Exporter) recovered() {
 	}
 }
 
-// backoff returns the delay before the next attempt. Half of it is jitter, so that sidecars do not all retry at the
-// same time.
+// backoff returns the delay before the next export attempt. Half of the delay is random jitter, so that sidecars do not
+// all retry at the same time.
 func (e *Exporter) backoff() time.Duration {
 	d := min(e.minBackoff<<min(e.failures, 16), e.maxBackoff)
 	e.failures++
 	return d/2 + rand.N(d/2+1)
 }
 
-// backlogNow returns the number of pending rebalances, up to one page, and the time since the first attempt to export
-// the oldest. It is safe for concurrent use.
+// backlogNow returns the number of rebalances that are waiting to be exported, counting at most pageItems. It also
+// returns the time since the first attempt to export the oldest of them. It is safe for concurrent use.
 func (e *Exporter) backlogNow() (pending int, oldest time.Duration) {
 	if h := e.head.Load(); h != nil {
 		oldest = time.Since(h.since)

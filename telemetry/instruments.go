@@ -11,15 +11,16 @@ import (
 )
 
 // instrument describes a metric. name is its OpenTelemetry name. The Prometheus name replaces dots with underscores and
-// appends the unit (seconds for s, bytes for By, nothing for a unit in braces), followed by total for a counter.
+// appends the unit ("seconds" for "s", "bytes" for "By", and nothing for a unit in braces), followed by "total" for a
+// counter.
 type instrument struct {
 	name, unit  string
 	counter     bool
 	description string
 }
 
-// observed lists the metrics that are read at scrape time. The metrics in counted and timed are updated as events
-// happen. A test checks docs/metrics.md against these lists.
+// observed lists the metrics that are read at scrape time. The metrics in the lists named counted and timed are instead
+// updated as events happen. A test checks docs/metrics.md against all three lists.
 var observed = []instrument{
 	{"kraftside.build.info", "", false, "Always 1. The labels give the kraftside and Go versions."},
 	{"kraftside.cluster.info", "", false, "Always 1. The labels describe the cluster and this sidecar's role in it."},
@@ -98,8 +99,8 @@ var timed = []instrument{
 	{"kraftside.rebalance.duration", "s", false, "Time from a group's epoch bump until its last member reached the new epoch."},
 }
 
-// durationBounds are the histogram buckets, in seconds. They span what a rebalance may wait for: a heartbeat, a session
-// timeout, or a rebalance timeout.
+// durationBounds holds the bucket boundaries of the duration histograms, in seconds. They span the intervals that a
+// rebalance may wait for: a heartbeat, a session timeout, or a rebalance timeout.
 var durationBounds = []float64{0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800}
 
 // observer records a value of one observable instrument.

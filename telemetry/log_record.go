@@ -10,7 +10,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// eventName distinguishes rebalance log records from other records in a backend.
+// eventName is the event name of rebalance log records, which distinguishes them from other records in a logging
+// backend.
 const eventName = "kraftside.rebalance"
 
 // recorder builds log records. Only an SDK logger can attach a resource to a record, so recorder acts as a logger's
@@ -45,7 +46,8 @@ func (*recorder) Shutdown(context.Context) error { return nil }
 // ForceFlush implements sdklog.Processor.
 func (*recorder) ForceFlush(context.Context) error { return nil }
 
-// record returns the log record for item. It has the attributes of the root span and the span's end time.
+// record returns the log record for item. The record has the root span's attributes, and the span's end time as its
+// timestamp.
 func (rec *recorder) record(item Item, root *span) sdklog.Record {
 	var r log.Record
 	name, body := eventName, sentence(item.Rebalance)

@@ -31,7 +31,8 @@ import (
 	"github.com/kraftside/kraftside/store"
 )
 
-// Options provides the sources of the metrics. Its functions are called on the goroutine that serves the scrape.
+// Options supplies the data sources for a Meter's metrics. Its function fields are called on the goroutine that serves
+// the scrape.
 type Options struct {
 	// Version is the kraftside version.
 	Version string
@@ -66,7 +67,7 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Meter produces the metrics. It is safe for concurrent use.
+// Meter produces the sidecar's metrics. It is safe for concurrent use.
 type Meter struct {
 	o        Options
 	registry *prometheus.Registry

@@ -18,7 +18,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// reading is one collection of the observable metrics.
+// reading collects the values of the observable metrics during one scrape.
 type reading struct {
 	meter *Meter
 	to    metric.Observer
@@ -27,13 +27,13 @@ type reading struct {
 }
 
 // basedOn returns a reading for metrics that are derived from data whose freshness is c. Unless the data is current,
-// the reading omits zeros, which would claim that nothing is wrong. Other values are kept, so that an outage does not
-// resolve alerts.
+// the reading omits zero values, which would falsely suggest that nothing is wrong. Other values are kept, so that an
+// outage does not resolve alerts.
 func (r *reading) basedOn(c pipeline.Currency) *reading {
 	return &reading{meter: r.meter, to: r.to, hideZeros: c != pipeline.Current}
 }
 
-// set records a metric's value. labels alternates names and values.
+// set records a metric's value. labels holds alternating label names and values.
 func (r *reading) set(name string, value float64, labels ...string) {
 	if value == 0 && r.hideZeros {
 		return
@@ -162,8 +162,8 @@ func (r *reading) metadata(v *pipeline.View, c pipeline.Currency) {
 	r.setBool("kraftside.metadata.problem", v.Refused != nil, "kind", "refused")
 }
 
-// These are the possible states and verdicts of a group. Every combination has a series, so that an alert on a
-// combination that has never occurred still finds data.
+// These are the possible group states and metadata hash verdicts. Every combination has a time series, so that an alert
+// on a combination that has never occurred still finds data.
 var (
 	states = map[groups.Type][]groups.State{
 		groups.Classic:  {groups.Empty, groups.PreparingRebalance, groups.CompletingRebalance, groups.Stable},

@@ -84,7 +84,7 @@ func (all *lagTally) add(g *lag.Group) {
 	}
 }
 
-// worseFirst orders groups by descending lag age. Dormant groups sort last, because they would otherwise crowd out the
+// worseFirst orders groups by descending time lag. Dormant groups sort last, because they would otherwise crowd out the
 // active groups.
 func worseFirst(a, b lag.Group) int {
 	switch {
@@ -96,8 +96,8 @@ func worseFirst(a, b lag.Group) int {
 	return -1
 }
 
-// selectSeries records the series that the configuration selects for g. A lagging group that is not selected becomes a
-// candidate for the worst groups.
+// selectSeries records the lag time series that the configuration selects for group g. A lagging group that is not
+// selected may still be reported later, if it is among the groups with the worst lag.
 func (r *reading) selectSeries(g *lag.Group, all *lagTally) {
 	series := &r.meter.o.LagSeries
 	switch {

@@ -61,7 +61,7 @@ func (r *reading) rebalances(v *pipeline.View) {
 	r.setGroups("kraftside.group.bumps", often)
 }
 
-// takeovers records the groups in which a static member is being replaced repeatedly.
+// takeovers records the metrics for groups in which a static member is being replaced repeatedly.
 func (r *reading) takeovers(v *pipeline.View) {
 	var often []groupValue
 	since := r.meter.o.Now().UnixMilli() - groups.TakeoverPause
@@ -82,7 +82,7 @@ func (r *reading) setGroups(name string, all []groupValue) {
 	r.setFirst(name, all)
 }
 
-// setFirst is like setGroups for values that are already sorted.
+// setFirst is like setGroups, but for values that are already sorted.
 func (r *reading) setFirst(name string, all []groupValue) {
 	for _, one := range all[:min(len(all), maxGroups)] {
 		r.set(name, one.value, "group", human.Escape(one.group))

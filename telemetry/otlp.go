@@ -38,8 +38,8 @@ type OTLP struct {
 // Enabled reports whether any signal is exported.
 func (o OTLP) Enabled() bool { return o.on(signalTraces) || o.on(signalLogs) }
 
-// on reports whether a signal is exported, which requires an explicit endpoint. (OpenTelemetry defaults to localhost,
-// where usually nothing is listening.)
+// on reports whether an OTLP signal is exported, which requires an explicitly configured endpoint. OpenTelemetry's
+// default endpoint is not used, because it is on localhost, where usually nothing is listening.
 func (o OTLP) on(signal string) bool {
 	if strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") ||
 		os.Getenv("OTEL_"+strings.ToUpper(signal)+"_EXPORTER") == "none" {
@@ -48,7 +48,8 @@ func (o OTLP) on(signal string) bool {
 	return o.Endpoint != "" || variableOf(signal, "ENDPOINT") != ""
 }
 
-// variableOf returns the value of an exporter environment variable, preferring the signal-specific one.
+// variableOf returns the value of an OTLP exporter environment variable, preferring the signal-specific variable to the
+// general one.
 func variableOf(signal, name string) string {
 	return cmp.Or(os.Getenv(ownVariable(signal, name)), os.Getenv("OTEL_EXPORTER_OTLP_"+name))
 }
@@ -80,7 +81,8 @@ func (o OTLP) url(signal string, http bool) string {
 	return o.Endpoint
 }
 
-// clients holds the OpenTelemetry exporters. Each is nil if its signal is disabled. They do not retry.
+// clients holds the OpenTelemetry exporters, which are configured not to retry. An exporter is nil if its signal is
+// disabled.
 type clients struct {
 	traces sdktrace.SpanExporter
 	logs   sdklog.Exporter
@@ -152,8 +154,9 @@ func (c *clients) close(ctx context.Context) (err error) {
 	return err
 }
 
-// newResource describes the sender: a service name, plus any attributes from the OpenTelemetry environment variables.
-// It omits process and host attributes, so that all sidecars in a cluster send identical data.
+// newResource returns the OpenTelemetry resource that describes the sender: a service name, plus any attributes from
+// the OpenTelemetry environment variables. It omits process and host attributes, so that all sidecars in a cluster send
+// identical data.
 func newResource(ctx context.Context) (*resource.Resource, error) {
 	r, err := resource.New(ctx, resource.WithSchemaURL(semconv.SchemaURL),
 		resource.WithAttributes(semconv.ServiceName("kraftside")), resource.WithFromEnv())

@@ -39,15 +39,15 @@ type Rebalances struct {
 	order []position // keys of known, oldest first
 }
 
-// position identifies the record of an epoch bump. It omits the cluster ID, which may become known later and is the
-// same for all rebalances.
+// position identifies an epoch bump's record in __consumer_offsets. It omits the cluster ID, which may become known
+// later and is the same for all rebalances.
 type position struct {
 	topic     kafka.TopicID
 	partition int32
 	offset    kafka.Offset
 }
 
-// progress tracks how much of a rebalance has been reported.
+// progress tracks which stages of a rebalance have already been counted and logged.
 type progress struct {
 	ignored                     bool // another sidecar reports it
 	settled, counted, endLogged bool
@@ -64,7 +64,7 @@ func NewRebalances(o RebalanceOptions) *Rebalances {
 	return &Rebalances{o: o, known: make(map[position]*progress)}
 }
 
-// OnRebalance handles a new state of a rebalance.
+// OnRebalance counts and logs a rebalance as needed whenever its state changes.
 func (t *Rebalances) OnRebalance(r *rebalance.Rebalance) {
 	p := t.progressOf(r)
 	if p == nil || p.ignored {
@@ -129,7 +129,7 @@ func (t *Rebalances) settled(r *rebalance.Rebalance) {
 	t.o.Log.Info("rebalance", append(args, t.outcome(r)...)...)
 }
 
-// logEnd logs the end of a rebalance that was reported as open, unless it completed quickly.
+// logEnd logs the end of a rebalance that was previously logged as in progress, unless the rebalance completed quickly.
 func (t *Rebalances) logEnd(r *rebalance.Rebalance) {
 	if r.CompletedAt > 0 && time.Duration(r.CompletedAt-r.StartedAt)*time.Millisecond < t.o.SlowAfter {
 		return

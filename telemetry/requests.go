@@ -18,7 +18,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// These are the kinds of server that requests are sent to.
+// These are the kinds of Kafka server that kraftside sends requests to, as they appear in metric labels.
 const (
 	Brokers     = "broker"
 	Controllers = "controller"

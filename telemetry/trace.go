@@ -21,8 +21,9 @@ const (
 	stateSuperseded = "superseded" // interrupted by the next epoch bump
 )
 
-// A role names a span uniquely within a trace, and roleRebalance is the role of the root span. A rebalance that was
-// exported while still in progress gets a second trace, in which every role starts with completionPrefix.
+// These constants define span roles. A role names a span uniquely within a trace, and roleRebalance is the role of the
+// root span. A rebalance that was exported while still in progress gets a second trace, in which every role starts with
+// completionPrefix.
 const (
 	roleRebalance    = "rebalance"
 	completionPrefix = "completion/"
@@ -32,8 +33,8 @@ const (
 // instead of a span, so that no trace is a week long.
 const maxLeadMs = 60_000
 
-// converter turns rebalances into traces. Its output depends only on the item and on these settings, which are the same
-// for all sidecars in a cluster.
+// converter turns rebalances into traces. Its output depends only on the rebalance being exported and on the
+// converter's settings, which are the same for all sidecars in a cluster.
 type converter struct {
 	clusterName string
 	// slowAfter is the minimum time that an incomplete rebalance has been open.
@@ -41,7 +42,7 @@ type converter struct {
 	resource  *resource.Resource
 }
 
-// builder builds one trace.
+// builder builds the trace for one rebalance.
 type builder struct {
 	*converter
 	r     *rebalance.Rebalance
@@ -141,7 +142,7 @@ func (b *builder) end() int64 {
 	return clampMillis(last)
 }
 
-// facts returns the attributes of the rebalance as a whole, for the root span and the log record.
+// facts returns the attributes that describe the rebalance as a whole, for the root span and the log record.
 func (b *builder) facts() []attribute.KeyValue {
 	r := b.r
 	out := []attribute.KeyValue{
@@ -173,7 +174,8 @@ func sentence(r *rebalance.Rebalance) string {
 	return r.Causes[0].Summary
 }
 
-// sentences returns the distinct summaries of all causes. The causes for the partitions of one topic share a summary.
+// sentences returns the distinct summaries of a rebalance's causes. Causes that concern different partitions of the
+// same topic share a summary.
 func sentences(r *rebalance.Rebalance) (out []string) {
 	for i := range r.Causes {
 		if s := r.Causes[i].Summary; !slices.Contains(out, s) {

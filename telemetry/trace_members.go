@@ -20,11 +20,11 @@ const (
 	memberGone       = "gone"    // left or was fenced before reaching the epoch
 )
 
-// maxMembers limits the number of members in a trace. The limit is higher than anyone would inspect, and the slowest
-// members are kept.
+// maxMembers limits the number of group members that get a span in a trace. The limit is more than a user would
+// inspect, and the slowest members are the ones kept.
 const maxMembers = 1000
 
-// target adds a span for the time until the target assignment was written.
+// target adds a span that covers the time until the coordinator wrote the target assignment.
 func (b *builder) target() {
 	if b.r.TargetAt > 0 {
 		b.child("target", "target assignment", b.r.StartedAt, b.r.TargetAt, movedKey.Int(b.r.Moved))
@@ -62,7 +62,7 @@ func (b *builder) shownMembers() []*rebalance.Member {
 	return all
 }
 
-// since returns when members could start reconciling the new assignment.
+// since returns the time, in Unix milliseconds, at which members could start reconciling the new assignment.
 func (b *builder) since() int64 { return max(b.r.StartedAt, b.r.TargetAt) }
 
 // until returns the time at which member m reached its new assignment, in Unix milliseconds. If m never did, it returns
@@ -136,7 +136,7 @@ func (b *builder) memberFacts(m *rebalance.Member, state string) []attribute.Key
 	return out
 }
 
-// maxWaits limits the blocking members that a member's span has events for.
+// maxWaits limits how many of the members that blocked a member are recorded as events on that member's span.
 const maxWaits = 16
 
 // waits adds events to span s for the members that blocked member m, and for the times at which they revoked the
@@ -168,7 +168,8 @@ func (b *builder) waitFacts(w *rebalance.Wait) []attribute.KeyValue {
 	return []attribute.KeyValue{str(memberIDKey, w.MemberID), strs(waitedForKey, b.names.texts(w.Partitions))}
 }
 
-// releasedAt returns when the partitions that m waited for were revoked, as far as the records show.
+// releasedAt returns the time, in Unix milliseconds, at which the partitions that member m waited for were revoked, as
+// far as the records show.
 func (b *builder) releasedAt(m *rebalance.Member, w *rebalance.Wait) (at int64, known bool) {
 	i, found := slices.BinarySearchFunc(b.r.Members, w.MemberID, func(o rebalance.Member, id string) int {
 		return strings.Compare(o.MemberID, id)

@@ -13,18 +13,18 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// maxRecords limits the records preceding an epoch bump that a trace includes.
+// maxRecords limits how many of the records that led to an epoch bump are included in a trace.
 const maxRecords = 32
 
-// leading is a record that led to the epoch bump.
+// leading is a log record that led to a rebalance's epoch bump.
 type leading struct {
 	*rebalance.Evidence
 	trigger *rebalance.Trigger // nil if the record is evidence for a cause
 	causes  []*rebalance.Cause // the causes that cite the record
 }
 
-// leading returns the metadata records that the causes cite and the records of their triggers, in the order of the
-// causes. Several causes may cite the same record.
+// leading returns the metadata records that the rebalance's causes and their triggers cite, in the order of the causes.
+// Several causes may cite the same record.
 func (b *builder) leading() (out []leading) {
 	add := func(e *rebalance.Evidence, t *rebalance.Trigger, c *rebalance.Cause) {
 		same := func(l leading) bool {
@@ -126,7 +126,8 @@ func orNone(list []string) string {
 	return strings.Join(list, " ")
 }
 
-// bump adds spans for the record that bumped the epoch and for any change of the hash in it.
+// bump adds a span for the record that bumped the group epoch, and another span if that record changed the group's
+// metadata hash.
 func (b *builder) bump() {
 	r := b.r
 	record := []attribute.KeyValue{

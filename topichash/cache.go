@@ -39,7 +39,7 @@ type Cache struct {
 // Stats holds the cache's cumulative counters.
 type Stats struct{ Hits, Misses, Evictions int64 }
 
-// NewCache returns a cache that uses the given scheme and has its own history, starting at base.
+// NewCache returns a cache that uses the given hash scheme and keeps its own metadata history, starting at image base.
 func NewCache(scheme Scheme, base *image.MetadataImage) *Cache {
 	return NewCacheOf(scheme, history.NewPast(base, history.DefaultPast))
 }
@@ -233,8 +233,8 @@ func (c *Cache) Names() iter.Seq[string] { return maps.Keys(c.topics) }
 // Changed yields the topic names that the next call to TakeChanged will return.
 func (c *Cache) Changed() iter.Seq[string] { return maps.Keys(c.changed) }
 
-// GroupHash returns the hash of a group that subscribes to the topics, in the newest image. Topics that do not exist
-// are omitted.
+// GroupHash returns the metadata hash, as of the newest image, for a group that subscribes to the given topics. Topics
+// that do not exist are omitted.
 func (c *Cache) GroupHash(topics iter.Seq[string]) int64 {
 	var named []NamedHash
 	for name := range topics {

@@ -33,7 +33,7 @@ const (
 	KIP
 )
 
-// String returns the scheme's name as used in JSON.
+// String returns the scheme's name as it appears in JSON.
 func (s Scheme) String() string {
 	if s == KIP {
 		return "kip-murmur3"
@@ -78,7 +78,7 @@ type Hasher struct {
 	uniform uniform
 }
 
-// NewHasher returns a Hasher, about 20 KiB in size.
+// NewHasher returns a new Hasher, which occupies about 20 KiB.
 func NewHasher() *Hasher { return newHasher(bufferSize) }
 
 func newHasher(size int) *Hasher {

@@ -39,7 +39,8 @@ func (h *Hasher) sumAny(scheme Scheme, racks *Racks, t image.Topic, scratch *[]k
 //
 // It either declines a topic or returns the same hash as sumAny; see TestSumUniformMatchesSumAny.
 
-// uniform caches the hash input for partitions 0, 1, 2 and so on of a topic whose partitions all have the same racks.
+// uniform caches the encoded hash input for partitions 0, 1, 2 and so on, for reuse by topics whose partitions all have
+// the same racks.
 type uniform struct {
 	racks *Racks
 	set   uint64 // the sum of the replicas' weights

@@ -84,7 +84,7 @@ func (c *Cache) Restore(name string, row []byte) error {
 	return nil
 }
 
-// rowReader decodes the output of Append. The first failure sets bad.
+// rowReader decodes the output of Topic.Append. The first failure sets the field named bad.
 type rowReader struct {
 	row []byte
 	bad bool

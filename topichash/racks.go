@@ -49,7 +49,8 @@ type codedRack struct {
 	long  []byte
 }
 
-// copyShort copies a short rack, plus padding, to the start of b and returns the rack's size.
+// copyShort copies the encoded bytes of a short rack name, plus padding, to the start of b. It returns the size of the
+// encoding without the padding.
 func (c *codedRack) copyShort(b []byte) int {
 	*(*[shortRack]byte)(b) = c.short
 	return c.size

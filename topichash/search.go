@@ -57,9 +57,9 @@ func (c *Cache) Find(q *Search) (m *Mix, all bool) {
 // image are tried in addition to this limit.
 const maxMixes = 1 << 12
 
-// search is the state of a Search in progress. Each int slice holds one hash version index per topic. held is the lower
-// bound derived from Search.Held. low and high bound the versions that a coordinator may have had cached at the current
-// image. trial is the combination being tried.
+// search holds the state of a Search in progress. Each int slice holds one hash version index per topic. The held field
+// is the lower bound derived from Search.Held. The low and high fields bound the versions that a coordinator may have
+// had cached at the current image. The trial field is the combination being tried.
 type search struct {
 	*Search
 	cache            *Cache
@@ -117,7 +117,7 @@ func (s *search) unmixed(at kafka.Offset) bool {
 }
 
 // lastEviction returns the offset of the last image, at or before the given offset, in which the coordinator evicted a
-// topic's hash because a record referred to the topic or the coordinator was elected.
+// topic's cached hash. A hash is evicted when a record refers to the topic or a new coordinator is elected.
 func (s *search) lastEviction(t *Topic, at kafka.Offset) (last kafka.Offset) {
 	last = kafka.UnknownOffset
 	if touched := s.cache.past.Touched(t.Name, at); touched != nil {

@@ -28,7 +28,7 @@ type Topic struct {
 	fresh bool         // the last version reflects the newest image
 }
 
-// Version is a topic hash and the image that introduced it.
+// Version is one value of a topic's hash, together with the metadata image that introduced that value.
 type Version struct {
 	From image.Provenance
 	// Exists is false while no topic has the name. Hash is then 0 and is not part of any group hash.
@@ -39,7 +39,7 @@ type Version struct {
 // maxVersions bounds the number of hash versions kept for a subscribed topic. The oldest version is dropped first.
 const maxVersions = 32
 
-// unseen is an offset that precedes every image.
+// unseen is a sentinel offset that precedes every metadata image.
 const unseen kafka.Offset = math.MinInt64
 
 // never is the value of Topic.Touched when no metadata record has referred to the topic.

@@ -34,8 +34,8 @@ func utf16Order(lead byte) byte {
 	}
 }
 
-// putRune writes the one or two code units of r into b, which has room for
-// four bytes, and returns the number of bytes.
+// putRune writes the one or two UTF-16 code units of r into b, which must have room for four bytes. It returns the
+// number of bytes written.
 func putRune(b []byte, r rune) int {
 	if r <= 0xFFFF {
 		binary.LittleEndian.PutUint16(b, uint16(r))
@@ -47,8 +47,8 @@ func putRune(b []byte, r rune) int {
 	return 4
 }
 
-// putASCII writes the code units of s into b, which must have room for 2*len(s) bytes. It reports whether s is ASCII.
-// If not, the output is invalid.
+// putASCII writes the UTF-16 code units of s into b, which must have room for 2*len(s) bytes. It reports whether s is
+// ASCII. If s is not ASCII, the output is invalid.
 func putASCII(b []byte, s string) bool {
 	var all uint64
 	i := 0
@@ -65,7 +65,8 @@ func putASCII(b []byte, s string) bool {
 	return all&0x0080008000800080 == 0
 }
 
-// appendKafkaRack appends a rack as Kafka encodes it: its length in code units, the code units, and the length again.
+// appendKafkaRack appends a rack as Kafka encodes it for hashing: its length in UTF-16 code units, the code units, and
+// the length again.
 func appendKafkaRack(b []byte, rack string) []byte {
 	units := uint32(0)
 	for _, r := range rack {

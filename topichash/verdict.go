@@ -166,8 +166,8 @@ func (c *Cache) explain(q Question, a *Answer) {
 // metadata record.
 const applyLag = 2_000
 
-// behind reports whether the group hash was stored after the newest image's last record, in which case the hash may
-// depend on a record that has not been read yet.
+// behind reports whether the metadata log has not been read up to the time at which the group hash was stored. In that
+// case, the hash may depend on a record that has not been read yet.
 func (c *Cache) behind(q Question) bool { return c.Image().Provenance().AppendTime < q.Time }
 
 // history returns two times, in Unix milliseconds, for the topics whose cached hash is stale. dropped is the latest
@@ -237,7 +237,8 @@ func (q *Question) evicted(t *Topic) kafka.Offset {
 	return max(t.Touched.Offset, loaded)
 }
 
-// lastDrop returns the last time, in Unix milliseconds, at which the coordinator evicted the hash of any of the topics.
+// lastDrop returns the last time, in Unix milliseconds, at which the coordinator evicted the cached hash of any of the
+// given topics.
 func (q *Question) lastDrop(topics []*Topic) (last int64) {
 	for _, t := range topics {
 		last = max(last, q.evictedAt(t))

@@ -42,7 +42,7 @@ type Access struct {
 // TLSFiles names PEM files. Cert and Key must be set together, and ClientCA requires both.
 type TLSFiles struct{ Cert, Key, ClientCA string }
 
-// guard enforces Access.
+// guard enforces the access control that Access configures.
 type guard struct {
 	anonymous     bool
 	trustLoopback bool
@@ -145,7 +145,7 @@ func isLoopbackOrigin(origin string) bool {
 	return err == nil && meansLoopback(u.Host)
 }
 
-// meansLoopback reports whether a Host header, with or without a port, can only refer to the local host.
+// meansLoopback reports whether a Host header value, with or without a port, can refer only to the local host.
 func meansLoopback(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name

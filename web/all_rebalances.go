@@ -29,7 +29,7 @@ func (p cursor) compare(o cursor) int {
 
 func cursorOf(r *api.Rebalance) cursor { return cursor{int64(r.StartedAt), r.Epoch, r.ID} }
 
-// String returns the form used in page tokens.
+// String returns the cursor in the form used in page tokens.
 func (p cursor) String() string { return fmt.Sprintf("%d/%d/%s", p.startedAt, p.epoch, p.id) }
 
 func parseCursor(text string) (p cursor, err error) {

@@ -47,8 +47,8 @@ func wholeNumber(text string) int64 {
 	return n
 }
 
-// nameOfChange returns a unique name for change c. The name is the change's offset, followed by a number that
-// identifies the metadata log if that log has since been replaced.
+// nameOfChange returns a unique name for metadata change c. The name is the change's offset. If the metadata log that
+// contained the change has since been replaced, the name also includes that log's number.
 func nameOfChange(c *api.Change) string {
 	name := strconv.FormatInt(int64(c.Offset), 10)
 	if c.ReplacedLog > 0 {
@@ -88,8 +88,8 @@ func (w *changesQuery) own(v *pipeline.View) (out part[api.Change], err error) {
 	return out, nil
 }
 
-// about returns a predicate that reports whether an entry concerns the requested topic, by naming either the topic or a
-// broker that hosts one of its replicas.
+// about returns a predicate that reports whether a history entry concerns the requested topic. An entry does if it
+// names the topic or a broker that hosts one of the topic's replicas.
 func (w *changesQuery) about(v *pipeline.View) func(*history.Entry) bool {
 	if w.topic == "" {
 		return func(*history.Entry) bool { return true }

@@ -46,7 +46,7 @@ func (s *Server) ends(w http.ResponseWriter, r *http.Request) error {
 
 var errNoBroker = errors.New("the broker is not registered")
 
-// AskPeer is a lag.Source that queries the leader's sidecar.
+// AskPeer is a lag.Source that queries the sidecar of the given partition leader.
 func (s *Server) AskPeer(ctx context.Context, leader kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.peers.Timeout)
 	defer cancel()

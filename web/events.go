@@ -45,10 +45,10 @@ type queuedEvent struct {
 	rebalance *rebalance.Rebalance
 }
 
-// OnChange broadcasts a change. It is meant for pipeline.Options.OnChange.
+// OnChange broadcasts a metadata change. It is intended for use as pipeline.Options.OnChange.
 func (e *Events) OnChange(c *history.Entry) { e.broadcast(queuedEvent{change: c}) }
 
-// OnRebalance broadcasts a rebalance. It is meant for pipeline.Options.OnRebalance.
+// OnRebalance broadcasts a rebalance. It is intended for use as pipeline.Options.OnRebalance.
 func (e *Events) OnRebalance(r *rebalance.Rebalance) { e.broadcast(queuedEvent{rebalance: r}) }
 
 func (e *Events) broadcast(n queuedEvent) {

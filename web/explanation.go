@@ -15,7 +15,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// explanation serves /v1/explanation. The group is a query parameter because browsers cannot put every name in a path.
+// explanation serves /v1/explanation. The group ID is a query parameter, because some IDs cannot be sent in a URL path
+// by a browser.
 func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 	q, err := query(r)
 	if err != nil {
@@ -91,8 +92,8 @@ func unindented(lines []string) []string {
 	return out
 }
 
-// groupIfKnown returns the group, or nil if its coordinator's sidecar does not provide it. Other sidecars may still
-// have the group's rebalances.
+// groupIfKnown returns the group with the given ID, or nil if the sidecar of the group's coordinator does not return
+// it. Other sidecars may still have the group's rebalances.
 func (s *Server) groupIfKnown(r *http.Request, id string) (g *api.Group) {
 	if encoded, err := s.findGroup(r, id); err != nil || json.Unmarshal(encoded, &g) != nil {
 		return nil

@@ -56,8 +56,8 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 	return nil, l.failure(id, missing)
 }
 
-// groupPartition returns the state of the __consumer_offsets partition that stores group. If this sidecar does not
-// follow the partition, only the coordinator is filled in.
+// groupPartition returns the status of the __consumer_offsets partition that stores group. If this sidecar does not
+// read that partition, only the coordinator is filled in.
 func groupPartition(v *pipeline.View, group string) pipeline.Partition {
 	number, ok := groups.PartitionIn(v.Image, group)
 	if !ok {
@@ -71,7 +71,8 @@ func groupPartition(v *pipeline.View, group string) pipeline.Partition {
 	return pipeline.Partition{Coordinator: groups.Coordinator(v.Image, number)}
 }
 
-// groupUndecided returns the error for a group that was not found, but may exist because the data is not current.
+// groupUndecided returns the error for a group that was not found but may still exist, because the sidecar's data is
+// not current.
 func groupUndecided(reasons []api.NotCurrent, id string, missing []api.Missing) error {
 	f := notCurrentError(reasons, "cannot determine whether group %.300q exists", id)
 	if len(missing) > 0 {
@@ -80,8 +81,8 @@ func groupUndecided(reasons []api.NotCurrent, id string, missing []api.Missing) 
 	return f
 }
 
-// lookup searches the peers for a group. The search ends when the sidecar of the presumed coordinator responds.
-// Otherwise the most recent response wins.
+// lookup holds the state of a search for a group among the peer sidecars. The search ends when the sidecar of the
+// presumed coordinator responds. The most up-to-date version of the group among the responses so far is kept.
 type lookup struct {
 	coordinator kafka.NodeID
 	best        *encodedGroup

@@ -44,8 +44,8 @@ func parseFilter(r *http.Request) (url.Values, *api.Filter, error) {
 	return q, filter, nil
 }
 
-// parseMatch returns a predicate for the match parameter, a regular expression. If the parameter is absent, every name
-// matches.
+// parseMatch returns a predicate for the "match" query parameter, which is a regular expression. If the parameter is
+// absent, every name matches.
 func parseMatch(q url.Values) (func(name string) bool, error) {
 	filter, err := api.ParseFilter("", "", "", q.Get("match"))
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values
 	})
 }
 
-// pageOfGroups writes one page of groups, merged from all sidecars. See ownGroups for describe.
+// pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
 func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
 	p, err := parsePage(q)
 	if err != nil {

@@ -35,7 +35,7 @@ func fail(status int, code, format string, args ...any) *failure {
 	return &failure{status: status, code: code, message: fmt.Sprintf(format, args...)}
 }
 
-// These error codes are part of the API contract.
+// These are the error codes in HTTP API responses. They are part of the API contract.
 const (
 	codeBadRequest   = "badRequest"
 	codeUnauthorized = "unauthorized"
@@ -75,7 +75,8 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, methods ...string
 	writeJSON(w, f.status, api.Error{Error: api.ErrorBody{Code: f.code, Message: f.message, Missing: f.missing}})
 }
 
-// writeJSON writes v, which should be a type from package api. Encoding those never fails.
+// writeJSON writes v as a JSON response with the given status. v should be a type from package api, for which encoding
+// never fails.
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -120,16 +121,17 @@ func (p limiter) limit(h handler) handler {
 	}
 }
 
-// peerHeader marks a request that a sidecar makes on behalf of another request. Its value is the ID of the sender's
-// local broker.
+// peerHeader is the HTTP header that marks a request that one sidecar sends to another while serving a client's
+// request. Its value is the ID of the sender's local broker.
 const peerHeader = "Kraftside-Peer"
 
-// clusterHeader holds the ID of the responding sidecar's cluster, if known. A sidecar from another cluster may be
-// running at a peer's address.
+// clusterHeader is the HTTP header that holds the responding sidecar's cluster ID, if known. It is needed because a
+// sidecar from another cluster may be running at a peer's address.
 const clusterHeader = "Kraftside-Cluster"
 
-// brokerHeader holds the node ID of the responding sidecar's local broker, if it has one. Several brokers may share an
-// address, in which case one sidecar receives the requests for all of them, possibly including its own.
+// brokerHeader is the HTTP header that holds the node ID of the responding sidecar's local broker, if it has one.
+// Several brokers may share an address, in which case one sidecar receives the requests for all of them, possibly
+// including requests that it sent itself.
 const brokerHeader = "Kraftside-Broker"
 
 func (s *Server) withIdentity(h handler) handler {

@@ -90,8 +90,8 @@ func parseGroup(raw []byte) (encodedGroup, error) {
 	return encodedGroup{id: head.Group, at: head.ReadAt, json: raw}, err
 }
 
-// mergeGroups merges the sidecars' parts into one page. The page ends as soon as a truncated part runs out, because
-// that sidecar's later groups are unknown.
+// mergeGroups merges the sidecars' lists of groups into one page. The page ends as soon as a truncated list runs out,
+// because that sidecar's later groups are unknown.
 func mergeGroups(parts []*groupList, p page) *groupList {
 	out, bytes := &groupList{}, 0
 	rest := make([][]encodedGroup, len(parts))

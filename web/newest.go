@@ -19,7 +19,7 @@ type newestFirst[E any] struct {
 	token   func(*E) string
 }
 
-// part is one sidecar's part of a page.
+// part holds the elements that one sidecar contributes to a page of a list.
 type part[E any] struct {
 	list  []E
 	bytes int
@@ -40,8 +40,8 @@ func (p *part[E]) add(e E) error {
 	return err
 }
 
-// page requests the peers' parts of a page, builds the local part with own in the meantime, and merges them. next is
-// empty on the last page.
+// page returns one page of the list. It requests the peers' parts, builds the local part by calling own in the
+// meantime, and merges the parts. next is empty on the last page.
 func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, own func(*pipeline.View) (part[E], error)) (
 	list []E, next string, has api.Completeness, err error) {
 	v := s.o.View()

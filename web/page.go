@@ -26,8 +26,8 @@ type page struct {
 	bytes    int
 }
 
-// parsePage parses the limit, after and bytes parameters. Values above the maximum are clamped, so that a client can
-// request as much as possible.
+// parsePage parses the "limit", "after" and "bytes" query parameters. Values above the maximum are clamped, so that a
+// client can request as much as possible.
 func parsePage(q url.Values) (p page, err error) {
 	if p.limit, err = positive(q, "limit", defaultLimit, maxLimit); err != nil {
 		return p, err

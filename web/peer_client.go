@@ -66,14 +66,14 @@ func (c *client) dialTLS(ctx context.Context, network, address string) (net.Conn
 	return nil, errors.Join(err, conn.Close())
 }
 
-// answer is one peer's response body, or the error that prevented it.
+// answer holds one peer's response body, or the error with which the request to that peer failed.
 type answer struct {
 	peer peer
 	body []byte
 	err  error
 }
 
-// fanOut is a request in flight to all peers.
+// fanOut is an in-flight request that was sent to all peer sidecars.
 type fanOut struct {
 	peers   []peer
 	answers chan answer
@@ -117,7 +117,8 @@ func (c *client) post(r *http.Request, v *pipeline.View, path string, q url.Valu
 	return a
 }
 
-// peerQuery returns q with the parameters that make it local-only and limit the size of each peer's response.
+// peerQuery returns q with added parameters that keep each peer from querying other sidecars, and that limit the size
+// of each peer's response.
 func peerQuery(q url.Values, bytes int) url.Values {
 	out := url.Values{"local": {"true"}, "bytes": {strconv.Itoa(max(bytes, minPageBytes))}}
 	for name, values := range q {
@@ -128,8 +129,8 @@ func peerQuery(q url.Values, bytes int) url.Values {
 	return out
 }
 
-// each passes responses to take as they arrive, until take returns false. If take returns an error, the peer is
-// considered missing for that reason. each returns the missing peers, sorted by broker.
+// each passes the peers' responses to take as they arrive, until take returns false. If take returns an error, that
+// peer is reported as missing, with the error as the reason. The result lists the missing peers, sorted by broker ID.
 func (a *fanOut) each(take func(answer) (more bool, err error)) []api.Missing {
 	defer a.cancel()
 	missing := append([]api.Missing{}, a.missing...)
@@ -244,8 +245,8 @@ func (c *client) scheme() string {
 	return "http"
 }
 
-// explain returns a shorter form of the error from a request to peer p, without the details that the list of missing
-// sidecars already has.
+// explain shortens the error from a request to peer p. It removes the details that the peer's entry in the list of
+// missing sidecars already contains.
 func (c *client) explain(p peer, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("no response from %s within %v", p.address, c.Timeout)

@@ -15,8 +15,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Peers configures how to reach the sidecars of other brokers. They are assumed to be configured like this one:
-// requests use TLS if this sidecar serves TLS, and present its certificate and token.
+// Peers configures how to reach the sidecars of other brokers. Those sidecars are assumed to be configured like this
+// one. Requests to them use TLS if this sidecar serves TLS, and carry this sidecar's certificate and token.
 type Peers struct {
 	// Listener names the broker listener whose host the sidecars run on. It may be empty if all of a broker's listeners
 	// are on the same host.
@@ -69,8 +69,9 @@ func (o *Peers) validate() error {
 	return nil
 }
 
-// find returns the sidecars of all registered brokers except the local one, ordered by broker. Those whose address
-// cannot be derived from the registration are returned in missing. With scope all, there is no need for peers.
+// find returns the sidecars of all registered brokers except the local broker, ordered by broker ID. Sidecars whose
+// address cannot be derived from the broker's registration are returned in missing. If the scope is pipeline.All, this
+// sidecar covers every group by itself, so both results are nil.
 func (o *Peers) find(v *pipeline.View) (found []peer, missing []api.Missing) {
 	if v.Scope == pipeline.All {
 		return nil, nil
@@ -89,7 +90,7 @@ func (o *Peers) find(v *pipeline.View) (found []peer, missing []api.Missing) {
 	return found, missing
 }
 
-// sidecarOf locates b's sidecar.
+// sidecarOf returns the peer that represents broker b's sidecar, or an error if its address cannot be determined.
 func (o *Peers) sidecarOf(b *image.Broker) (p peer, err error) {
 	p.broker = b.ID
 	if p.host, err = o.hostOf(b); err == nil {
@@ -98,8 +99,8 @@ func (o *Peers) sidecarOf(b *image.Broker) (p peer, err error) {
 	return p, err
 }
 
-// Host returns the host of b's sidecar. If that cannot be determined, it falls back to the host of one of the broker's
-// listeners, so callers must not send secrets to it.
+// Host returns the host of broker b's sidecar. If that host cannot be determined, Host falls back to the host of one of
+// the broker's listeners, so callers must not send secrets to the result.
 func (o *Peers) Host(b *image.Broker) string {
 	host, err := o.hostOf(b)
 	if err == nil && o.Address != "" {

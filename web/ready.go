@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// healthz succeeds as long as the process is responsive. An unreachable Kafka cluster is no reason to restart the
-// sidecar.
+// healthz serves /healthz, which succeeds as long as the process is responsive. An unreachable Kafka cluster is no
+// reason to restart the sidecar.
 func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) error {
 	writeHealthy(w)
 	return nil
@@ -22,7 +22,8 @@ func writeHealthy(w http.ResponseWriter) {
 	}{true})
 }
 
-// readyz responds with 503 and the reasons while results would be incomplete or outdated.
+// readyz serves /readyz. While query results would be incomplete or outdated, it responds with status 503 and the
+// reasons.
 func (s *Server) readyz(w http.ResponseWriter, _ *http.Request) error {
 	v := s.o.View()
 	writeReady(w, s.reasons(v), s.warnings(v))

@@ -19,7 +19,7 @@ const (
 	maxLast     = 1000
 )
 
-// rebalancesQuery selects among the rebalances of one group.
+// rebalancesQuery is a parsed request that selects some of one group's rebalances.
 type rebalancesQuery struct {
 	last  int
 	since int64  // Unix milliseconds
@@ -52,7 +52,7 @@ func parseRebalancesQuery(q url.Values) (w rebalancesQuery, err error) {
 	return w, nil
 }
 
-// parseSince parses the since parameter, which defaults to 0.
+// parseSince parses the "since" query parameter and returns it in Unix milliseconds. The default is 0.
 func parseSince(q url.Values) (ms int64, err error) { return parseTime(q, "since", 0) }
 
 // parseTime parses the named RFC 3339 parameter and returns it in Unix milliseconds.

@@ -25,9 +25,9 @@ const (
 	relayMemory = 4096
 )
 
-// relay merges the events of all peers into one listener's stream. Every sidecar reports each change, and every replica
-// of a partition reports each rebalance, at different times, so events that add nothing new are dropped. A relay is
-// owned by the request's goroutine.
+// relay merges the events from all peers into one listener's stream. Every sidecar reports each metadata change, and
+// every sidecar that reads a __consumer_offsets partition reports that partition's rebalances, at different times.
+// Events that add nothing new are therefore dropped. A relay is owned by the request's goroutine.
 type relay struct {
 	client   *client
 	incoming chan peerEvent
@@ -158,7 +158,8 @@ func (c *client) events(ctx context.Context, p peer, sender string, take func(ev
 	return cmp.Or(lines.Err(), errStreamEnded)
 }
 
-// announcedBy returns an empty event of the type that line declares, or nil.
+// announcedBy returns an empty event of the type that a server-sent event line declares, or nil if the line declares no
+// known type.
 func announcedBy(line []byte) any {
 	switch string(line) {
 	case "event: change":

@@ -159,8 +159,8 @@ func (s *Server) newRoutes() *http.ServeMux {
 	return mux
 }
 
-// These constants limit client connections. A group ID can be 32 KiB long, three times that when percent-encoded, and
-// its page token is a third longer than the ID.
+// These constants limit HTTP client connections. The header limit is large because a group ID can be 32 KiB long, or
+// three times that when percent-encoded, and a page token is a third longer than the ID that it contains.
 const (
 	maxHeaderBytes    = 160 << 10
 	readHeaderTimeout = 5 * time.Second

@@ -13,8 +13,8 @@ import (
 	"github.com/kraftside/kraftside/web/internal/timeline"
 )
 
-// maxTimelineBytes is the size limit of a /v1/timeline response. It is enough for the rebalances and counts of 10,000
-// groups.
+// maxTimelineBytes is the size limit for a /v1/timeline response. It is enough for the rebalances and rebalance counts
+// of 10,000 groups.
 const maxTimelineBytes = 2 * maxPageBytes
 
 // timeline builds the response of /v1/timeline.

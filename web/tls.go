@@ -45,9 +45,9 @@ func (g *guard) serverTLS() *tls.Config {
 	}
 }
 
-// clientTLS returns the TLS configuration for requests to peers, and requires that a certificate is configured. Peers
-// share this sidecar's configuration, so their certificates are verified against the client CA if there is one, and
-// otherwise against the system roots. The sidecar presents its own certificate as the client certificate.
+// clientTLS returns the TLS configuration for requests to peers. A certificate must be configured. Peers share this
+// sidecar's configuration, so their certificates are verified against the client CA if there is one, and otherwise
+// against the system roots. The sidecar presents its own certificate as the client certificate.
 func (g *guard) clientTLS() *tls.Config {
 	c := &tls.Config{
 		MinVersion: tls.VersionTLS12,

@@ -68,9 +68,9 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// pageOfTopics returns one page of topics, sorted by name, and whether more follow. The image is not ordered by name,
-// so it keeps only the smallest names after the cursor. On a large cluster, a page then costs one pass instead of a
-// copy of all topics.
+// pageOfTopics returns one page of topics, sorted by name, and reports whether more follow. The image is not ordered by
+// name, so pageOfTopics scans it and keeps only the first names after the cursor. On a large cluster, a page then costs
+// one pass instead of a copy of all topics.
 func pageOfTopics(all *image.TopicsImage, p page, matches func(string) bool) (topics []image.Topic, more bool) {
 	for t := range all.All() {
 		if p.hasAfter && t.Name() <= p.after {
@@ -94,7 +94,8 @@ func pageOfTopics(all *image.TopicsImage, p page, matches func(string) bool) (to
 
 func byName(a, b image.Topic) int { return cmp.Compare(a.Name(), b.Name()) }
 
-// subscribers collects from all sidecars the groups that subscribe to topics, which must be sorted by name.
+// subscribers collects, from all sidecars, the groups that subscribe to the given topics. The topics must be sorted by
+// name.
 func (s *Server) subscribers(r *http.Request, v *pipeline.View, topics []image.Topic) (api.Subscriptions, api.Completeness) {
 	lacking := api.NewCompleteness(v, s.o.Now())
 	if len(topics) == 0 {

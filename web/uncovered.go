@@ -10,8 +10,9 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// complete records the gaps of a merged response in has: the sidecars that did not respond and, unless the request is
-// local-only, the __consumer_offsets partitions that no sidecar covered.
+// complete adds the gaps in a merged response to that response's completeness information, has. The gaps are the
+// sidecars that did not respond and, unless the request is local-only, the __consumer_offsets partitions that no
+// sidecar covered.
 func (c *client) complete(r *http.Request, v *pipeline.View, has *api.Completeness, missing []api.Missing) {
 	has.Add(api.Completeness{Missing: missing})
 	if !isLocal(r) {

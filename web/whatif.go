@@ -16,7 +16,7 @@ import (
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// maxPlanBytes is the maximum size of a request body, enough to reassign about 50,000 partitions.
+// maxPlanBytes is the maximum size of a /v1/whatif request body, which is enough to reassign about 50,000 partitions.
 const maxPlanBytes = 4 << 20
 
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also

@@ -72,9 +72,10 @@ func (w *walk) moves() *Moves {
 	return out
 }
 
-// racksOpen reports whether the assignment depends on racks in an unpredictable way. That is the case if the clients
-// use librdkafka, which has its own rack rules; if the group leader may assign while a broker is down and not reassign
-// when the broker returns; or if the controller has yet to choose the racks.
+// racksOpen reports whether the group's assignment depends on racks in an unpredictable way. That is the case if the
+// clients use librdkafka, which has its own rack rules. It is also the case if the group leader may compute an
+// assignment while a broker is down and not recompute it when the broker returns, or if the controller has yet to
+// choose the racks.
 func (w *walk) racksOpen() bool {
 	if w.g.Type != groups.Classic ||
 		!slices.ContainsFunc(w.g.Members, func(m *groups.Member) bool { return m.RackID != "" }) {
@@ -84,7 +85,7 @@ func (w *walk) racksOpen() bool {
 		slices.ContainsFunc(w.topics(), func(name string) bool { _, open := w.p.open[name]; return open })
 }
 
-// topicsOpen reports whether it is uncertain if the group will subscribe to a topic that the plan creates.
+// topicsOpen reports whether the plan creates a topic that the group may or may not subscribe to.
 func (w *walk) topicsOpen() bool {
 	return slices.ContainsFunc(w.p.created(), func(name string) bool { return w.mayWant(name) != "" })
 }
@@ -96,7 +97,8 @@ func (w *walk) assignsAsIn41() bool {
 		w.endsUpTo(newest41) && w.p.End().Features().MetadataVersion() < supports42
 }
 
-// tasksAsBefore44 reports whether a streams group's assignor is older than the Kafka 4.4 assignor modeled here.
+// tasksAsBefore44 reports whether a streams group will use an assignor from before Kafka 4.4. kraftside models only the
+// 4.4 streams assignor.
 func (w *walk) tasksAsBefore44() bool { return w.g.Type == groups.Streams && w.endsUpTo(newest43) }
 
 // endsUpTo reports whether, after the plan, the group's coordinator is known to support no metadata.version level above
@@ -135,7 +137,7 @@ func (w *walk) atEnd() *groups.Group {
 }
 
 // resizings returns the number of plan steps that change the partition count of the group's topics. The group may or
-// may not be reassigned between two such steps.
+// may not rebalance between two such steps.
 func (w *walk) resizings() (n int) {
 	names := w.topics()
 	for number := range w.p.steps {

@@ -166,7 +166,7 @@ func mayLead(p *image.Partition, isr []kafka.NodeID, id kafka.NodeID) bool {
 	return slices.Contains(isr, id) || len(isr) == 0 && slices.Contains(p.Elr, id)
 }
 
-// partitions calls visit for every partition in the image.
+// partitions calls visit for every partition in the plan's latest metadata image.
 func (b *builder) partitions(visit func(image.Topic, int32, *image.Partition)) {
 	for t := range b.image().Topics().All() {
 		for number, p := range t.Partitions() {
@@ -194,7 +194,7 @@ func (b *builder) unregister(c *Change) error {
 	})
 }
 
-// moveCoordinator elects a different leader for a __consumer_offsets partition.
+// moveCoordinator adds the plan step that elects a different leader for a __consumer_offsets partition.
 func (b *builder) moveCoordinator(c *Change) error {
 	if c.Partition == nil {
 		return invalid("the change must specify a partition of %s", kafka.OffsetsTopic)

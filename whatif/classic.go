@@ -98,8 +98,8 @@ func (w *walk) pollInterval() int64 {
 	return int64(most)
 }
 
-// seenBy returns how many times the given plan step changes the metadata that the group leader sees, and adds the
-// reasons to out.
+// seenBy returns how many times the given plan step changes the metadata that a classic group's leader sees, and adds
+// the reasons to prediction out.
 func (w *walk) seenBy(out *Prediction, stepIndex int, leader *watcher) (moments int) {
 	step := &w.p.steps[stepIndex]
 	for _, name := range w.topics() {

@@ -13,7 +13,8 @@ type leaderView struct {
 	end   visibility
 }
 
-// visibility indicates whether clients notice a change to a topic. Higher values take precedence.
+// visibility indicates whether clients notice a change to a topic. When several changes are combined, the highest value
+// applies.
 type visibility int
 
 const (
@@ -68,7 +69,7 @@ func (w *watcher) compare(topic string, before, after *image.MetadataImage) (n i
 	return n, most
 }
 
-// replica is the state of the broker that hosts a replica.
+// replica describes the broker that hosts a partition replica: its ID, its rack, and whether it is registered and up.
 type replica struct {
 	id             nodeID
 	rack           string
@@ -94,9 +95,10 @@ func (r replica) visibleRack() string {
 	return r.rack
 }
 
-// compareRacks determines whether clients notice a rack difference between two replica lists of a partition. Most
-// clients compare the sets of visible racks. Since Kafka 4.4, the Java client looks for a rack that is on only one side
-// and whose broker is not down on the other side (ConsumerCoordinator.PartitionRackInfo).
+// compareRacks determines whether clients notice a rack difference between a partition's old and new replica lists.
+// Most clients compare the sets of visible racks. Since Kafka 4.4, the Java client instead looks for a rack that
+// appears in only one of the lists and whose broker is not down in the other list
+// (ConsumerCoordinator.PartitionRackInfo).
 func (w *watcher) compareRacks(before, after []replica) visibility {
 	if slices.Equal(before, after) {
 		return unchanged

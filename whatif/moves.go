@@ -185,7 +185,7 @@ func (b *builder) explainMove(m *move, begin, end *step) {
 	}
 }
 
-// maxPerTopic bounds the number of reasons kept per topic.
+// maxPerTopic limits how many reasons a plan step keeps for its changes to one topic.
 const maxPerTopic = 4
 
 // addReason adds a reason why this plan step changes a topic.
@@ -245,7 +245,7 @@ func (b *builder) preferLeaders(include func(image.Topic, int32, *image.Partitio
 // noChange is the Leader value of a PartitionChangeRecord that leaves the leader unchanged.
 const noChange = -2
 
-// lead returns the record that sets the leader of a partition, possibly to kafka.NoNode. A leader elected from the ELR
+// lead returns the record that sets a partition's leader, which may be kafka.NoNode. A leader elected from the ELR
 // (KIP-966) becomes the only member of the ISR.
 func lead(t image.Topic, partition int32, p *image.Partition, leader kafka.NodeID) *record.PartitionChangeRecord {
 	r := &record.PartitionChangeRecord{

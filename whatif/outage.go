@@ -81,7 +81,7 @@ type outageTracker struct {
 	found   map[outageKey]*outage
 }
 
-// loss is one kind of outage on one partition.
+// loss identifies one kind of outage, such as having no leader, on one partition.
 type loss struct {
 	kind OutageKind
 	TopicPartition
@@ -93,15 +93,15 @@ type onset struct {
 	remedy
 }
 
-// outageKey is the key by which per-partition losses are grouped into outages. until equals the number of plan steps if
-// the plan does not end the outage.
+// outageKey is the key by which per-partition losses of availability are grouped into outages. The field named until
+// equals the number of plan steps if the plan does not end the outage.
 type outageKey struct {
 	kind        OutageKind
 	from, until int
 	means       means
 }
 
-// outage is an Outage under construction.
+// outage accumulates the partitions and the remedy for an Outage.
 type outage struct {
 	partitions []TopicPartition
 	remedy
@@ -171,8 +171,8 @@ func (w *outageTracker) lacks(l loss, image int, p *image.Partition) bool {
 	return len(p.Isr) < needed
 }
 
-// awaited returns the brokers that are down, in the plan image with the given index, and that block the completion of
-// p's reassignment.
+// awaited returns the brokers that block the completion of partition p's reassignment because they are down. image is
+// the index of the plan image to examine.
 func (w *outageTracker) awaited(image int, p *image.Partition) (down []nodeID) {
 	if len(p.AddingReplicas)+len(p.RemovingReplicas) == 0 {
 		return nil

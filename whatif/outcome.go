@@ -63,8 +63,8 @@ func (w *walk) leavesStaleHash(states map[state]span) bool {
 	return false
 }
 
-// fresh computes the group hash from scratch, ignoring the coordinator's cache. The arguments are the indexes of a plan
-// image and of a subscription set.
+// fresh computes the group hash from scratch, ignoring the coordinator's cache. image is the index of a plan image, and
+// set is the index of a set of subscribed topics.
 func (w *walk) fresh(image, set int) groupHash {
 	versions := make([]int, len(w.names))
 	for i := range versions {
@@ -101,8 +101,8 @@ func (w *walk) eager(out *Prediction) state {
 	return s
 }
 
-// knownHash returns the value of group hash g, or nil if the value depends on a controller choice or the coordinator
-// stores no hash.
+// knownHash returns the value of group hash g. It returns nil if the value depends on a controller decision, such as
+// replica placement, or if the coordinator stores no hash.
 func (w *walk) knownHash(g groupHash) *int64 {
 	if g.open || w.plain {
 		return nil
@@ -154,7 +154,7 @@ func (w *walk) opens(image int) string {
 	return ""
 }
 
-// resized reports whether the plan creates, deletes or adds partitions to any of the group's topics.
+// resized reports whether the plan creates or deletes any of the group's topics, or adds partitions to one of them.
 func (w *walk) resized() bool {
 	for _, name := range w.names {
 		if len(w.p.timeline(timelineKey{name, true}).versions) > 1 {
@@ -204,7 +204,8 @@ func (w *walk) explainMatch(out *Prediction, stepIndex int, name string) {
 	}
 }
 
-// explainRegexes adds a reason to out if the group's regular expressions are, or will be, resolved to deleted topics.
+// explainRegexes adds a reason to prediction out if the coordinator's resolution of the group's regular expressions
+// includes, or will include, deleted topics.
 func (w *walk) explainRegexes(out *Prediction) {
 	if len(w.g.Regexes) == 0 {
 		return

@@ -11,10 +11,12 @@ import (
 // new topic matches. However, most patterns match a name prefix or suffix, and such a pattern leaves a trace: the group
 // subscribes to every topic with that prefix or suffix.
 
-// stem is a topic name prefix and suffix. The zero value matches all names.
+// stem is a prefix and suffix that several topic names share, from which a subscription pattern is inferred. The zero
+// value matches all names.
 type stem struct{ prefix, suffix string }
 
-// minStem is the shortest common prefix or suffix that is not considered a coincidence.
+// minStem is the minimum length of a prefix or suffix that topic names must share for the match not to be considered a
+// coincidence.
 const minStem = 3
 
 // stemOf returns the common prefix and suffix of two names.

@@ -15,8 +15,8 @@ type placement struct {
 	known    bool // the racks are the same whichever brokers the controller picks
 }
 
-// place chooses n brokers for a partition like the controller (StripedReplicaPlacer). Fenced brokers are eligible as
-// long as one broker is up. Brokers that are shutting down or cordoned are not.
+// place chooses n brokers for a new partition, as the controller does (StripedReplicaPlacer). Fenced brokers are
+// eligible as long as one broker is up. Brokers that are shutting down or cordoned are not.
 func (b *builder) place(n int) (*placement, error) {
 	var up, down []kafka.NodeID
 	racks := make(map[string]struct{})

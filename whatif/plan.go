@@ -250,7 +250,7 @@ func coordinatorsMoved(base, next *image.MetadataImage) map[int32]struct{} {
 	return moved
 }
 
-// maxExpression is the maximum length of a group's regular expression that kraftside compiles.
+// maxExpression is the length of the longest subscription regex that kraftside compiles, in bytes.
 const maxExpression = 4096
 
 // expression compiles a group's regular expression, which the coordinator matches against whole topic names using

@@ -126,7 +126,7 @@ func (w *walk) noBump(why string, describe func(topic string) []string) (*Predic
 	return out, true
 }
 
-// resizes describes how the plan changes a topic's partitions.
+// resizes returns descriptions of the plan steps that create or delete a topic, or change its partition count.
 func (p *Plan) resizes(topic string) (why []string) {
 	l := p.timeline(timelineKey{topic, true})
 	for i := range p.steps {

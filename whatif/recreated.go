@@ -29,8 +29,8 @@ func (c Cluster) deletedTopics() map[string]bool {
 	return names
 }
 
-// remembers reports whether a classic group's leader may have cached partition leader epochs from an earlier topic with
-// the same name.
+// remembers reports whether a classic group's leader may have cached partition leader epochs from a deleted topic that
+// had the same name as the given topic.
 func (w *walk) remembers(topic string) bool {
 	return w.g.Type == groups.Classic && w.p.deleted()[topic] && !w.g.EachWatches() && w.p.partitions(topic, 0) > 0
 }
@@ -68,8 +68,8 @@ func (w *walk) revealedBy(out *Prediction, stepIndex int) (n int) {
 	return n
 }
 
-// overlooked returns a subscribed topic that was re-created and some of whose partitions the group leader may miss
-// after the plan, or "" if there is none. See mayOverlook.
+// overlooked returns a re-created topic that the group subscribes to and whose partitions the group leader may not all
+// discover after the plan. It returns "" if there is no such topic. See mayOverlook.
 func (w *walk) overlooked() string {
 	topics := w.topics()
 	if at := slices.IndexFunc(topics, w.mayOverlook); at >= 0 {

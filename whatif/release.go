@@ -31,8 +31,8 @@ func (p *Plan) coordinatorLevels(partition int32) []int16 {
 }
 
 // acrossReleases extends a prediction with the epoch bumps that occur because the group's coordinator switches to a
-// different Kafka version. concerned indicates whether the plan affects the group in any other way. The bool result
-// reports whether the plan affects the group at all.
+// different Kafka version. The concerned argument indicates whether the plan affects the group in any other way. The
+// bool result reports whether the plan affects the group at all.
 func (w *walk) acrossReleases(out *Prediction, concerned bool) (*Prediction, bool) {
 	if w.g.Type != groups.Consumer && w.g.Type != groups.Streams || !w.hasMembers() {
 		return out, concerned
@@ -93,8 +93,9 @@ func (w *walk) crossings(out *Prediction) (after []int) {
 	return after
 }
 
-// missed returns the reason why a coordinator that supports metadata.version newLevel bumps the epoch after loading
-// records written by a coordinator that supports oldLevel. It returns "" if the version change causes no bump.
+// missed returns the reason why a new coordinator bumps the group's epoch after loading records that a different Kafka
+// version wrote, or "" if the version change causes no bump. oldLevel and newLevel are the highest metadata.version
+// levels that the old and new coordinators support.
 func (w *walk) missed(oldLevel, newLevel int16) string {
 	switch {
 	case oldLevel == 0:
@@ -138,7 +139,7 @@ func (w *walk) concludeRelease(out *Prediction) {
 	}
 }
 
-// computed is the group hash of a group's topics in one image of the plan.
+// computed holds the group hash computed from a group's topics in one metadata image of the plan.
 type computed struct {
 	hash   int64
 	exists bool   // at least one of the topics exists
@@ -161,8 +162,8 @@ func (w *walk) computed(image int) (c computed) {
 	return c
 }
 
-// storedBy returns the group hash that a coordinator supporting the given metadata.version level stores, or nil if that
-// coordinator stores none or the hash is unknown.
+// storedBy returns the group hash that a coordinator stores if level is the highest metadata.version that it supports.
+// It returns nil if that coordinator stores no hash or the hash is unknown.
 func (c *computed) storedBy(level int16) *int64 {
 	if level < supports41 || c.open != "" {
 		return nil

@@ -11,7 +11,8 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// These metadata.version levels identify a broker's Kafka version by the highest level that the broker supports.
+// These metadata.version levels are used to infer a broker's Kafka version from the highest level that the broker
+// supports.
 const (
 	newest40   = 25 // 4.0-IV3
 	supports41 = 26 // 4.1-IV0
@@ -61,7 +62,7 @@ func (b *builder) downgrade(c *Change) error {
 
 // roll adds a rolling restart of the brokers whose highest supported metadata.version level is in [first, last]. The
 // restarted brokers support the level given by next. version names their current Kafka version in error messages, and
-// the parameter after describes the plan step. The restart order is unknown, but affects only a few groups; see
+// the after argument describes the plan step. The restart order is unknown, but affects only a few groups; see
 // mayReturn.
 func (b *builder) roll(version string, first, last, next int16, after string) error {
 	restarts := make(map[kafka.NodeID]*image.Broker)
@@ -112,14 +113,14 @@ var supportedBy40 = map[string]int16{
 	"transaction.version":              2,
 }
 
-// lastLowered is the highest metadata.version level that can be downgraded, 4.2-IV1. Controllers refuse to downgrade
-// from any higher level, because metadata would be lost (MetadataVersion.checkIfMetadataChanged).
+// lastLowered is the highest metadata.version level from which a cluster can be downgraded, 4.2-IV1. Controllers refuse
+// to downgrade from any higher level, because metadata would be lost (MetadataVersion.checkIfMetadataChanged).
 const lastLowered = 29
 
 // shareStateTopic is the internal topic that Kafka creates along with the first share group.
 const shareStateTopic = "__share_group_state"
 
-// allows40 returns an error unless Kafka 4.0 brokers and their coordinators would be able to start.
+// allows40 returns an error unless the cluster's brokers and group coordinators would be able to start on Kafka 4.0.
 func (b *builder) allows40() error {
 	if level := b.image().Features().MetadataVersion(); level > lastLowered {
 		return invalid("%s", sentence.PlanDowngradeImpossible(image.MetadataVersionText(level)))

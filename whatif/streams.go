@@ -104,9 +104,9 @@ func (p *Plan) partitions(topic string, image int) int {
 	return t.NumPartitions()
 }
 
-// classicMismatches is like mismatches for an application that uses the classic protocol, whose topology is not
-// recorded. Its internal topics are prefixed with the application ID, and an internal topic with the same partition
-// count as a source topic is assumed to belong to that source's tasks.
+// classicMismatches is like mismatches, but for a Kafka Streams application that uses the classic protocol, whose
+// topology is not recorded. The application's internal topics are prefixed with the application ID, and an internal
+// topic with the same partition count as a source topic is assumed to belong to that source's tasks.
 func (w *walk) classicMismatches(image int) (list []mismatch) {
 	internal := w.p.internalTopics(w.g.ID)
 	for _, source := range w.g.SubscribedTopics {
@@ -127,7 +127,7 @@ func (w *walk) classicMismatches(image int) (list []mismatch) {
 	return list
 }
 
-// internalTopics returns an application's changelog and repartition topics.
+// internalTopics returns a Kafka Streams application's changelog and repartition topics.
 func (p *Plan) internalTopics(application string) (names []string) {
 	if p.internal == nil {
 		p.internal = []string{}

@@ -152,8 +152,8 @@ func (w *walk) hasMembers() bool {
 
 const staticAway = -2
 
-// lazy reports whether all members use the classic protocol, in which case the coordinator compares hashes only when a
-// member joins.
+// lazy reports whether all of the group's members use the classic protocol, in which case the coordinator compares
+// metadata hashes only when a member joins.
 func (w *walk) lazy() bool {
 	return !slices.ContainsFunc(w.g.Members, func(m *groups.Member) bool {
 		return m.Epoch != staticAway && !m.ClassicProtocol

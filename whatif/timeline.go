@@ -19,7 +19,8 @@ type timeline struct {
 	at       []int // for each image, an index into versions
 }
 
-// version is a topic hash, either actual or cached by a coordinator.
+// version is one value of a topic's hash during a plan: either the topic's actual hash or a hash that a coordinator has
+// cached.
 type version struct {
 	exists bool
 	hash   int64 // arbitrary if open is set

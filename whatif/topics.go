@@ -31,7 +31,7 @@ func (b *builder) topic(name string) (image.Topic, error) {
 	return image.Topic{}, notFound("topic %.300q does not exist%s", name, meant(like))
 }
 
-// meant returns an error message suffix that suggests a similar name ("did you mean"), or "" if similar is empty.
+// meant returns an error message suffix ("did you mean") that suggests the name in similar, or "" if similar is empty.
 func meant(similar string) string {
 	if similar == "" {
 		return ""
@@ -135,7 +135,7 @@ func (b *builder) deleteTopic(c *Change) error {
 	return b.step(s, func(r *recorder) { r.add(&record.RemoveTopicRecord{TopicID: t.ID()}) })
 }
 
-// leaveOpen marks a topic's hash as unpredictable from the next image on.
+// leaveOpen marks a topic's hash as unpredictable from the plan's next metadata image onward, for the given reason.
 func (b *builder) leaveOpen(topic, reason string) {
 	if _, already := b.plan.open[topic]; !already {
 		b.plan.open[topic] = opening{from: len(b.plan.images), reason: reason}
@@ -152,7 +152,8 @@ func (b *builder) unusedID() kafka.TopicID {
 	}
 }
 
-// inventedIDPrefix is the upper half of invented topic IDs. It cannot occur in random IDs, which have some fixed bits.
+// inventedIDPrefix is the upper half of the placeholder topic IDs that a plan generates. It cannot occur in real topic
+// IDs, which are random UUIDs with some fixed bits.
 const inventedIDPrefix = 0x7768_6174_6966_0000
 
 // isTopicName reports whether Kafka accepts a topic name (Topic.validate).

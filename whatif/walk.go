@@ -36,13 +36,14 @@ type walk struct {
 	bumpedAfter []int
 }
 
-// groupHash is the group hash derived from the cached hashes of its topics.
+// groupHash is a group's metadata hash, derived from the coordinator's cached topic hashes. The open field is true if
+// the hash is unpredictable.
 type groupHash struct {
 	hash int64
 	open bool
 }
 
-// state is the coordinator's state for the group.
+// state is one possible state of the group's coordinator during the simulation of a plan.
 type state struct {
 	cached  string // a uint16 per name: 1 + the index of the cached version, or 0 if none
 	expired bool   // the next heartbeat compares hashes
@@ -51,7 +52,8 @@ type state struct {
 	stored  int64
 }
 
-// span is the minimum and maximum number of epoch bumps on the paths that lead to a coordinator state.
+// span holds the minimum and maximum number of epoch bumps over all interleavings of plan steps and heartbeats that
+// lead to a coordinator state.
 type span struct{ min, max int }
 
 // cachedAt returns the index of the hash version that the coordinator has cached for the group's i-th topic, or false
@@ -69,7 +71,7 @@ func encode(versions []int) string {
 	return string(b)
 }
 
-// absent is the version index of a topic for which the coordinator has no cached hash.
+// absent is the sentinel version index for a topic whose hash the coordinator has not cached.
 const absent = -1
 
 func (w *walk) decode(s *state) []int {
@@ -122,7 +124,8 @@ func (w *walk) begin() []state {
 	return []state{fresh, other}
 }
 
-// hash computes the group hash from a state's cache, which must contain every subscribed topic.
+// hash computes the group hash from the cached topic hashes in coordinator state s, which must include every subscribed
+// topic.
 func (w *walk) hash(s *state) groupHash {
 	key := s.cached + string(rune(s.set)) // many states differ only in the stored hash
 	if g, ok := w.memo[key]; ok {
@@ -156,8 +159,8 @@ func (w *walk) fill(s state, image int) state {
 	return s
 }
 
-// compare simulates a heartbeat on which the coordinator compares hashes. It returns the new state and the number of
-// bumps.
+// compare simulates a heartbeat on which the coordinator compares metadata hashes. It returns the new coordinator state
+// and the number of epoch bumps.
 func (w *walk) compare(s state, image int) (state, int) {
 	s = w.fill(s, image)
 	s.expired = false
@@ -250,18 +253,19 @@ func (w *walk) extra(s *state, stepIndex int) (more int) {
 	return more + max(moments-1, 0) // the first change is counted by the step itself
 }
 
-// resizes reports whether the given plan step creates, deletes or adds partitions to the named topic.
+// resizes reports whether the given plan step creates or deletes the named topic, or adds partitions to it.
 func (w *walk) resizes(name string, stepIndex int) bool {
 	l := w.p.timeline(timelineKey{name, true})
 	return l.at[stepIndex] != l.at[stepIndex+1]
 }
 
-// resizesAny reports whether the given plan step creates, deletes or adds partitions to any of the named topics.
+// resizesAny reports whether the given plan step creates or deletes any of the named topics, or adds partitions to one
+// of them.
 func (w *walk) resizesAny(names []string, stepIndex int) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return w.resizes(name, stepIndex) })
 }
 
-// internal returns the number of a streams group's internal topics that are missing or that the plan deletes. The
+// internal returns how many of a streams group's internal topics are missing or are deleted by the plan. The
 // coordinator creates them one at a time.
 func (w *walk) internal() (n int) {
 	if w.topology() == nil {

@@ -17,7 +17,8 @@ type watcher struct {
 	key   string   // cache key, equal for equivalent watchers
 }
 
-// metadataMaxAge is the default metadata.max.age.ms, which bounds the age of the metadata used for an assignment.
+// metadataMaxAge is the default metadata.max.age.ms, in milliseconds. It bounds the age of the metadata that a classic
+// group's leader uses for an assignment.
 const metadataMaxAge = 300_000
 
 func (w *walk) watcher() *watcher {
@@ -46,8 +47,8 @@ type uptime struct {
 	from, until int64
 }
 
-// uptimes returns the intervals during which brokers were unfenced. It walks the metadata history backward until it
-// reaches a gap.
+// uptimes returns the intervals during which brokers were unfenced. It scans the metadata history backward, and stops
+// at the first gap in that history.
 func (c Cluster) uptimes() (list []uptime) {
 	if c.History == nil {
 		return nil

@@ -21,8 +21,8 @@ var dist embed.FS
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// Routes returns a handler for each file, by http.ServeMux pattern. The files contain no cluster data, and use no
-// memory until they are first requested.
+// Routes returns a handler for each web UI file, keyed by http.ServeMux pattern. The files contain no cluster data, and
+// use no memory until they are first requested.
 func Routes() map[string]http.Handler {
 	return map[string]http.Handler{
 		"GET /{$}":          serve("index.html", "text/html"),

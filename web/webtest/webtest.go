@@ -91,7 +91,7 @@ func (c *Cluster) MetadataProgress(p metadatalog.Progress) {
 	require.NoError(c.tb, c.MetadataSink().Progress(p))
 }
 
-// assign follows the partitions of __consumer_offsets that the scope selects.
+// assign makes the pipeline read the __consumer_offsets partitions that its scope selects.
 func (c *Cluster) assign() {
 	a := offsetslog.Assignment{Known: true}
 	if topic, ok := c.View().Image.Topics().ByName(kafka.OffsetsTopic); ok {
@@ -122,8 +122,9 @@ func (c *Cluster) Groups(partition int32, lines ...string) {
 	c.GroupsProgress(offsetslog.Progress{Partition: partition, End: c.offsets[partition]})
 }
 
-// Load reads lines from the start of a partition and leaves it loading. took is how long the load has been running, and
-// end is the offset, not yet reached, at which it will finish.
+// Load appends the records that lines describe at the start of a __consumer_offsets partition, and leaves the partition
+// in the loading state. took is how long the load has been running, and end is the offset, not yet reached, at which it
+// will finish.
 func (c *Cluster) Load(partition int32, took time.Duration, end kafka.Offset, lines ...string) {
 	c.start(partition)
 	c.append(partition, lines)
@@ -184,7 +185,8 @@ func (c *Cluster) batch(base kafka.Offset, epoch kafka.Epoch, keys, values [][]b
 	return b
 }
 
-// groupRecord encodes a line. Its group must belong to partition.
+// groupRecord encodes the __consumer_offsets record that line describes. The record's group must belong to the given
+// partition.
 func (c *Cluster) groupRecord(partition int32, line string) (key, value []byte) {
 	kind, fields, _ := strings.Cut(line, " ")
 	number, err := strconv.Atoi(kind)

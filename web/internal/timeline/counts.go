@@ -17,7 +17,7 @@ const (
 	maxCells = 30_000
 )
 
-// grid aggregates tallies by group, cause and time step.
+// grid aggregates rebalance tallies by group, cause and time step.
 type grid struct {
 	origin, step int64
 	cells        map[cell]sum
@@ -29,8 +29,8 @@ type cell struct {
 	column int64
 }
 
-// sum holds the rebalance totals for one cell of a grid. Its time range runs from the start of the first minute that
-// has a tally to the end of the last such minute, so the range may be shorter than the grid's time step.
+// sum holds the rebalance totals for one cell of a grid. Its time range covers only the minutes from the cell's first
+// tally through its last, so the range may be shorter than the grid's time step.
 type sum struct {
 	from, until int64
 	rebalances  int

@@ -55,7 +55,7 @@ func moreComplete(a, b *api.Lane) bool {
 	return cmp.Or(a.Total-b.Total, open(b)-open(a), links(a)-links(b), len(a.Rebalances)-len(b.Rebalances)) > 0
 }
 
-// open returns 1 if the lane's newest rebalance is in progress, and otherwise 0.
+// open returns 1 if the newest rebalance in a group's timeline lane is in progress, and 0 otherwise.
 func open(l *api.Lane) int {
 	if n := len(l.Rebalances); n > 0 && l.Rebalances[n-1].Until == nil {
 		return 1
@@ -87,8 +87,8 @@ func laneSize(l *api.Lane) int {
 	return size
 }
 
-// chooseChanges selects the changes that fit in bytes, preferring those that triggered rebalances and then the newer
-// ones. It returns them oldest first.
+// chooseChanges selects the metadata changes that fit in the given number of bytes. It prefers changes that triggered
+// rebalances, and then newer changes. It returns them oldest first.
 func chooseChanges(all map[api.ChangeID]api.TimelineChange, lanes []api.Lane, bytes int) []api.TimelineChange {
 	setOff := make(map[api.ChangeID]int)
 	for _, l := range lanes {
@@ -109,7 +109,8 @@ func chooseChanges(all map[api.ChangeID]api.TimelineChange, lanes []api.Lane, by
 	return list
 }
 
-// truncateToSize returns the prefix of list up to and including the element that exceeds bytes. It never returns nil.
+// truncateToSize returns the prefix of list that ends with the first element at which the total size exceeds the given
+// number of bytes. It never returns nil.
 func truncateToSize[T any](list []T, bytes int, size func(*T) int) []T {
 	n := 0
 	for ; n < len(list) && bytes >= 0; n++ {

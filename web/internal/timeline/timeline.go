@@ -104,8 +104,8 @@ func (b *builder) addChanges(v *pipeline.View) {
 	}
 }
 
-// change summarizes the first two differences in metadata change e. A single difference is not enough: a broker that
-// returns in another rack produces two differences, and the rack change is the second.
+// change summarizes the first two differences in metadata change e. One difference is not enough, because a broker that
+// restarts in another rack produces two differences, and the rack change is the second.
 func change(id api.ChangeID, e *history.Entry) api.TimelineChange {
 	c := api.TimelineChange{
 		ChangeID: id, Kind: string(e.Changes[0].Kind), Summary: e.Changes[0].Summary(),

@@ -19,13 +19,3 @@ func adviseReturn(kind groups.Type, m *groups.Member, awayMs int64) string {
 	}
 	return ""
 }
-
-// needsStaticMembership reports whether static membership would have reduced the cost of the member restarts in the
-// episode. Share groups and Kafka Connect do not support static membership, nor do streams groups before Kafka 4.4. A
-// single member that rejoins a classic group has not necessarily restarted.
-func (e *Episode) needsStaticMembership() bool {
-	if r := e.Rebalances[0]; r.Type != groups.Consumer && (r.ProtocolType != "consumer" || len(e.who) == 1) {
-		return false
-	}
-	return e.who.LongestRestart() > 0 && !e.who.AnyKeptRunning()
-}

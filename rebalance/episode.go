@@ -3,8 +3,7 @@ package rebalance
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
@@ -25,60 +24,69 @@ type Episode struct {
 	// Idle is how long the group was empty during the episode, in milliseconds.
 	Idle int64
 
-	who turnover.Members
-	// avoidable is set if static membership would have made the restarts cheaper.
-	avoidable bool
+	_ struct{} // requires keyed literals, so that fields can be added
 }
-
-// deploymentWindow is the longest gap, in milliseconds, between membership changes of the same deployment. Containers
-// take time to start, and coordinators take time to notice that a member is gone.
-const deploymentWindow = 2 * 60_000
 
 // Episodes partitions a group's rebalances into episodes. Both the input and the result are ordered newest first.
 func Episodes(list []*Rebalance) (all []Episode) {
-	for _, e := range join(list, (*Episode).deploys) {
-		if e.summarize(list); !e.who.AnyReturned() && e.Joined+e.Left < fewMembers {
-			slices.Reverse(e.Rebalances)
-			steps := join(e.Rebalances, (*Episode).continues)
-			for i := range steps {
-				steps[i].summarize(list)
-			}
-			all = append(all, steps...)
-			continue
+	past := slices.Clone(list)
+	slices.Reverse(past)
+	for _, found := range slices.Backward(splitEpisodes(past)) {
+		e := Episode{
+			Rebalances: slices.Clip(past[found.First:found.End]), Why: found.Why, Advice: found.Advice, Idle: found.Idle,
+			Restarted: found.Restarted, Joined: found.Joined, Left: found.Left, MayHaveRun: found.MayHaveRun,
+		}
+		switch first := e.Rebalances[0]; {
+		case e.Why != "":
+			e.Confidence = Likely
+		case first.Explained():
+			e.Why, e.Confidence = e.firstCause(list), first.Causes[0].Confidence
 		}
 		all = append(all, e)
 	}
-	slices.Reverse(all)
 	return all
 }
 
-// fewMembers is the minimum number of joining or leaving members for which a change is described as the group growing
-// or shrinking, rather than member by member.
-const fewMembers = 3
-
-// join groups rebalances, given newest first, into episodes, returned oldest first. belongs reports whether a rebalance
-// extends the latest episode.
-func join(list []*Rebalance, belongs func(*Episode, *Rebalance) bool) (all []Episode) {
-	var earlier, last *Rebalance
-	for _, r := range slices.Backward(list) {
-		if n := len(all); n == 0 || !belongs(&all[n-1], r) {
-			all = append(all, Episode{})
-		}
-		e := &all[len(all)-1]
-		e.Rebalances = append(e.Rebalances, r)
-		e.addTurnover(earlier, last, r)
-		earlier, last = last, r
+// splitEpisodes returns the episodes of the given rebalances. Both the input and the result are ordered oldest first.
+func splitEpisodes(past []*Rebalance) []episode.Episode {
+	steps := make([]episode.Step, len(past))
+	var previous *Rebalance
+	for i, r := range past {
+		steps[i], previous = r.step(previous), r
 	}
-	return all
+	return episode.Split(steps)
 }
 
-func (e *Episode) newest() *Rebalance { return e.Rebalances[len(e.Rebalances)-1] }
+// step returns the facts that determine the rebalance's episode. previous is the preceding rebalance, or nil.
+func (r *Rebalance) step(previous *Rebalance) episode.Step {
+	s := episode.Step{
+		Type: r.Type, ProtocolType: r.ProtocolType, StartedAt: r.StartedAt, CompletedAt: r.CompletedAt,
+		FollowsUp: previous != nil && r.followsUp(previous), MembershipOnly: r.isMembershipOnly(),
+		EmptiesGroup: r.emptiesGroup(),
+	}
+	for i := range r.Members {
+		m := &r.Members[i]
+		if m.Left {
+			failed := previous != nil && r.removedForNotRevoking(m, previous)
+			s.Left = append(s.Left, episode.Leaver{Member: m.withTimeouts(), FailedToRevoke: failed})
+		}
+		if m.Joined {
+			s.Joined = append(s.Joined, m.withTimeouts())
+		}
+	}
+	return s
+}
 
-// continues reports whether rebalance r is a follow-up to, or a consequence of, the last rebalance in the episode.
-func (e *Episode) continues(r *Rebalance) bool {
-	last := e.newest()
-	next := r.Continues == last.Epoch || r.Epoch == last.Epoch+1 && len(r.Causes) > 0 && r.Causes[0].Kind == FollowUp
-	return next && r.Type == last.Type || last.breaksTopology() && r.leavesNone()
+func (m *Member) withTimeouts() turnover.Member {
+	return turnover.Member{
+		GroupMember: m.identity(), Poll: pollLimit(m.MemberID, m.RebalanceTimeoutMs), SessionMs: m.SessionTimeoutMs,
+	}
+}
+
+// followsUp reports whether the rebalance is the next phase, or a direct consequence, of the previous rebalance.
+func (r *Rebalance) followsUp(previous *Rebalance) bool {
+	next := r.Continues == previous.Epoch || r.Epoch == previous.Epoch+1 && r.Kind() == FollowUp
+	return next && r.Type == previous.Type || previous.breaksTopology() && r.emptiesGroup()
 }
 
 // breaksTopology reports whether a streams group's topics no longer match the group's topology, in which case the
@@ -89,44 +97,24 @@ func (r *Rebalance) breaksTopology() bool {
 	})
 }
 
-// deploys reports whether rebalance r may be part of the same application deployment as the episode. If r removes a
-// member that first joined during the episode, r is a separate event: the group scaled up and is now losing members.
-func (e *Episode) deploys(r *Rebalance) bool {
-	last := e.newest()
-	return e.continues(r) || sameKind(r.Type, last.Type) && r.ofMembers() && e.Rebalances[0].ofMembers() &&
-		r.StartedAt-max(last.StartedAt, last.CompletedAt) <= deploymentWindow && !e.losesNewcomer(r)
-}
-
-// sameKind reports whether two group types are equal, or are classic and consumer, between which a deployment can
-// migrate a group.
-func sameKind(a, b groups.Type) bool {
-	consumers := []groups.Type{groups.Classic, groups.Consumer}
-	return a == b || slices.Contains(consumers, a) && slices.Contains(consumers, b)
-}
-
-// ofMembers reports whether the rebalance was caused only by members joining or leaving.
-func (r *Rebalance) ofMembers() bool {
+// isMembershipOnly reports whether the rebalance was caused only by members joining or leaving.
+func (r *Rebalance) isMembershipOnly() bool {
 	return r.Settled && !slices.ContainsFunc(r.Causes, func(c Cause) bool {
 		return !slices.Contains([]Kind{MemberJoined, MemberLeft, MemberTimedOut, FollowUp, GroupConverted}, c.Kind)
 	})
 }
 
-// summarize counts the members that joined, left and restarted during the episode, and fills in the episode's
-// description. The parameter all holds the group's rebalances, newest first.
-func (e *Episode) summarize(all []*Rebalance) {
-	for i, r := range e.Rebalances {
-		if i > 0 && e.Rebalances[i-1].leavesNone() {
-			e.Idle += max(r.CompletedAt, r.StartedAt) - e.Rebalances[i-1].StartedAt
-		}
-	}
-	if e.avoidable = e.needsStaticMembership(); e.avoidable {
-		e.Advice = sentence.AdviseStaticMembership(sentence.DurationRoundedUp(e.who.LongestRestart()))
-	}
-	e.who.PairReplacements()
-	e.Restarted, e.Joined, e.Left = e.who.Count()
-	e.describe(all)
+// emptiesGroup reports whether the rebalance removed the group's last members.
+func (r *Rebalance) emptiesGroup() bool {
+	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Left })
 }
 
-func (r *Rebalance) leavesNone() bool {
-	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Left })
+// removedForNotRevoking reports whether the rebalance removed member m because m blocked the previous rebalance: other
+// members waited for m to revoke partitions for its entire rebalance timeout.
+func (r *Rebalance) removedForNotRevoking(m *Member, previous *Rebalance) bool {
+	return previous.SupersededBy == r.Epoch && m.RebalanceTimeoutMs > 0 &&
+		r.StartedAt-previous.StartedAt >= int64(m.RebalanceTimeoutMs) &&
+		slices.ContainsFunc(previous.Members, func(other Member) bool {
+			return slices.ContainsFunc(other.WaitedFor, func(w Wait) bool { return w.MemberID == m.MemberID })
+		})
 }

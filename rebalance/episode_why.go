@@ -7,29 +7,8 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// describe sets the episode's Why, Confidence and MayHaveRun fields. The parameter all holds the group's rebalances,
-// newest first.
-func (e *Episode) describe(all []*Rebalance) {
-	r := e.Rebalances[0]
-	classic := r.Type == groups.Classic
-	outages, mayHaveRun := e.who.Outages(classic)
-	e.MayHaveRun = mayHaveRun
-	switch {
-	case len(e.who) == 1 && e.who[0].Returns > 0:
-		h := &e.who[0]
-		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), h.Absence(classic))
-		e.Confidence = Likely
-	case mayHaveRun:
-		e.Why, e.Confidence = sentence.MembersWereAbsent(outages), Likely
-	case len(e.Rebalances) == 1 && r.ofMembers() && e.Joined+e.Left > 1:
-		e.Why, e.Confidence = sentence.JoinedAndLeft(e.who.JoinedAndLeft()), Likely
-	case r.Explained():
-		e.Why, e.Confidence = e.firstCause(all), r.Causes[0].Confidence
-	}
-}
-
 // firstCause returns a description of the primary cause of the episode's first rebalance, and of its most important
-// consequence.
+// consequence. The parameter all holds the group's rebalances, newest first.
 func (e *Episode) firstCause(all []*Rebalance) string {
 	r := e.Rebalances[0]
 	c := &r.Causes[0]
@@ -37,7 +16,7 @@ func (e *Episode) firstCause(all []*Rebalance) string {
 	holder, waited := r.slowestRevoker()
 	names := sentence.MembersInBrief(subject.identity(), holder.identity())
 	cause := r.briefCause(c, names[0], all)
-	switch shutDown := r.breaksTopology() && e.newest().leavesNone(); {
+	switch shutDown := r.breaksTopology() && e.Rebalances[len(e.Rebalances)-1].emptiesGroup(); {
 	case shutDown && c.Kind == TopologyValidated:
 		return sentence.TopologyBroken("")
 	case shutDown:

@@ -2,11 +2,13 @@ package rebalance
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance/internal/advice"
 )
 
 // Remedy is a setting that would have avoided some of a group's rebalances or made them cheaper. Its text contains
@@ -24,99 +26,122 @@ type Remedy struct {
 	Rebalances []*Rebalance
 	Cost       Cost
 
-	pauses  []Pause
-	finding string // the part of Evidence that is specific to the remedy
+	_ struct{} // requires keyed literals, so that fields can be added
 }
 
 // Remedies returns the remedies for a group's rebalances, costliest first. list must be ordered newest first. Settings
 // that the group has changed since those rebalances are not advised. session is the session timeout, in milliseconds,
 // for members that do not set their own, or 0 if it is unknown.
 func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy) {
-	a := newAdviser(g, list, session)
-	for _, find := range []func(*Remedy){a.restarts, a.slowMembers, a.lateStaticMembers, a.deadMembers, a.eagerAssignor, a.racks, a.connectDelay} {
-		r := Remedy{Confidence: Likely}
-		if find(&r); len(r.Rebalances) > 0 {
-			r.Evidence = sentence.RemedyEvidence(g.ID, len(r.Rebalances), len(list), r.finding)
-			r.Cost = CostOf(r.pauses)
-			found = append(found, r)
+	past := slices.DeleteFunc(slices.Clone(list), func(r *Rebalance) bool { return r.Type != g.Type || !r.Settled })
+	slices.Reverse(past)
+	h := currentSettings(g, past, session)
+	h.Episodes = splitEpisodes(past)
+	pauses := pauseIndex{past: past}
+	for _, r := range past {
+		h.Rebalances = append(h.Rebalances, r.adviceFacts(g, &pauses))
+	}
+	for _, a := range h.Remedies() {
+		r := Remedy{
+			Kind: a.Kind, Setting: a.Setting, Do: a.Text.Do, Price: a.Text.TradeOff, Confidence: Likely,
+			Evidence:   sentence.RemedyEvidence(g.ID, len(a.Rebalances), len(list), a.Text.Finding),
+			Rebalances: pick(past, a.Rebalances), Cost: CostOf(pick(pauses.byID, a.Pauses)),
 		}
+		if a.Certain {
+			r.Confidence = Certain
+		}
+		found = append(found, r)
 	}
 	slices.SortStableFunc(found, func(a, b Remedy) int { return cmp.Compare(b.Cost.Total, a.Cost.Total) })
 	return found
 }
 
-// adviser holds a group's current state and its settled rebalances of the current group type.
-type adviser struct {
-	*groups.Group
-	past     []*Rebalance // oldest first
-	episodes []Episode    // oldest first
-	// session and poll are the longest timeouts of any member. static is set if all members are static.
-	session sentence.SessionTimeout
-	poll    int32
-	static  bool
-}
-
-func newAdviser(g *groups.Group, list []*Rebalance, session int64) *adviser {
-	a := &adviser{Group: g, static: true}
-	a.past = slices.DeleteFunc(slices.Clone(list), func(r *Rebalance) bool { return r.Type != g.Type || !r.Settled })
-	a.episodes = Episodes(a.past)
+// currentSettings returns an advice.History that holds only the group's current settings. If the group is empty, they
+// are taken from the members of its last rebalance in past, which is ordered oldest first.
+func currentSettings(g *groups.Group, past []*Rebalance, defaultSessionMs int64) advice.History {
+	h := advice.History{Group: g, Static: true}
 	members := membersOf(nil, g)
-	if len(members) == 0 && len(a.past) > 0 {
-		members = a.past[0].Members // the group is empty, so use its last members
+	if len(members) == 0 && len(past) > 0 {
+		members = past[len(past)-1].Members
 	}
-	slices.Reverse(a.past)
-	slices.Reverse(a.episodes)
+	var sessionMs int64
 	for i := range members {
 		m := &members[i]
-		a.session.Ms = max(a.session.Ms, cmp.Or(int64(m.SessionTimeoutMs), session))
-		a.poll, a.static = max(a.poll, m.RebalanceTimeoutMs), a.static && m.InstanceID != ""
+		sessionMs = max(sessionMs, cmp.Or(int64(m.SessionTimeoutMs), defaultSessionMs))
+		h.PollMs, h.Static = max(h.PollMs, m.RebalanceTimeoutMs), h.Static && m.InstanceID != ""
 	}
-	a.session = sentence.SessionTimeout{Ms: cmp.Or(a.session.Ms, brokerconfig.DefaultSessionTimeout), Known: a.session.Ms > 0}
-	return a
+	h.Session = sentence.SessionTimeout{Ms: cmp.Or(sessionMs, brokerconfig.DefaultSessionTimeout), Known: sessionMs > 0}
+	return h
 }
 
-// describe sets the remedy's kind, setting and text.
-func (r *Remedy) describe(kind, setting string, text sentence.Remedy) {
-	r.Kind, r.Setting, r.finding, r.Do, r.Price = kind, setting, text.Finding, text.Do, text.TradeOff
-}
-
-// addAvoided adds rebalances that the remedy would have avoided entirely.
-func (r *Remedy) addAvoided(list ...*Rebalance) {
-	r.Rebalances, r.pauses = append(r.Rebalances, list...), append(r.pauses, PausesOf(list...)...)
-}
-
-// addCheaper adds a rebalance in which the remedy would have avoided the given pauses, if there are any.
-func (r *Remedy) addCheaper(of *Rebalance, pauses []Pause) {
-	if len(pauses) > 0 {
-		r.Rebalances, r.pauses = append(r.Rebalances, of), append(r.pauses, pauses...)
+// adviceFacts returns the facts about the rebalance that remedies depend on, and adds its pauses to index. g is the
+// group's current state.
+func (r *Rebalance) adviceFacts(g *groups.Group, index *pauseIndex) advice.Rebalance {
+	facts := advice.Rebalance{
+		StartedAt: r.StartedAt, Pauses: index.add(PausesOf(r)),
+		RacksOnly: r.Explained() && !slices.ContainsFunc(r.Causes, func(c Cause) bool { return c.Field != FieldRacks }),
 	}
+	if i := slices.IndexFunc(r.Causes, func(c Cause) bool { return c.endsConnectDelay() }); i >= 0 {
+		facts.ConnectDelay = r.Causes[i].Advice
+	}
+	if g.Type == groups.Classic && slices.Contains(eagerAssignors, g.Assignor) {
+		facts.EagerPauses = index.add(r.eagerPauses())
+	}
+	return facts
 }
 
-// pausesFor returns the pauses with the given reason that ended in the given rebalances.
-func pausesFor(reason PauseReason, list ...*Rebalance) []Pause {
-	return only(PausesOf(list...), func(p *Pause) bool { return p.Reason == reason })
+// eagerPauses returns the pauses of the partitions that members revoked in order to rejoin, and were assigned again.
+func (r *Rebalance) eagerPauses() (pauses []Pause) {
+	sameOwner := make(map[slot]bool)
+	for i := range r.Members {
+		both, _ := split(r.Members[i].Before, setOf(r.Members[i].After))
+		maps.Copy(sameOwner, setOf(both))
+	}
+	for _, p := range PausesOf(r) {
+		p.Partitions, _ = split(p.Partitions, sameOwner)
+		if p.Reason == PauseRejoined && len(p.Partitions) > 0 && p.Until > p.From {
+			pauses = append(pauses, p)
+		}
+	}
+	return pauses
+}
+
+// pauseIndex numbers the pauses of a group's rebalances, so that package advice can refer to them by ID.
+type pauseIndex struct {
+	past []*Rebalance
+	byID []Pause
+}
+
+// add assigns IDs to the pauses, and returns them in the form that package advice uses.
+func (x *pauseIndex) add(pauses []Pause) (added []advice.Pause) {
+	for _, p := range pauses {
+		added = append(added, advice.Pause{
+			ID: len(x.byID), Owner: x.owner(&p), TimeoutMs: p.Timeout,
+			PollTimedOut: p.Reason == PauseSlow, SessionTimedOut: p.Reason == PauseSilent,
+		})
+		x.byID = append(x.byID, p)
+	}
+	return added
 }
 
 // owner returns the member whose departure started a pause, or the zero value if that rebalance is not retained.
-func (a *adviser) owner(p *Pause) Member {
-	for _, r := range a.past {
-		if i, there := slices.BinarySearchFunc(r.Members, p.Member, byMemberID); there && r.Epoch == p.Epoch {
-			return r.Members[i]
+func (x *pauseIndex) owner(p *Pause) sentence.GroupMember {
+	for _, r := range x.past {
+		if r.Epoch != p.Epoch {
+			continue
+		}
+		if i, found := slices.BinarySearchFunc(r.Members, p.Member, byMemberID); found {
+			return r.Members[i].identity()
 		}
 	}
-	return Member{}
+	return sentence.GroupMember{}
 }
 
-// affectedMembers collects the members that a remedy concerns, and the longest time any of them took. A process that
-// had several member IDs is listed once.
-type affectedMembers struct {
-	members []sentence.GroupMember
-	longest int64
-}
-
-func (c *affectedMembers) add(m sentence.GroupMember, ms int64) {
-	if key := m.Key(); !slices.Contains(c.members, key) {
-		c.members = append(c.members, key)
+// pick returns the elements of list at the given indexes.
+func pick[T any](list []T, indexes []int) []T {
+	picked := make([]T, len(indexes))
+	for n, i := range indexes {
+		picked[n] = list[i]
 	}
-	c.longest = max(c.longest, ms)
+	return picked
 }

@@ -88,9 +88,16 @@ var layers = map[string]layer{
 		why:     "reads partitions of __consumer_offsets, at a limited rate",
 		imports: []string{"internal/pause", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
 	"rebalance/internal/turnover": {why: "tracks the members that join and leave during an episode", pure: true},
+	"rebalance/internal/episode": {
+		why:     "groups rebalances into episodes, such as the rebalances of one deployment",
+		imports: []string{"groups", "rebalance/internal/turnover"}, pure: true},
+	"rebalance/internal/advice": {
+		why:     "finds the settings that would have avoided rebalances or shortened their pauses",
+		imports: []string{"groups", "rebalance/internal/episode"}, pure: true},
 	"rebalance": {
-		why:     "explains group epoch bumps from the records in both logs",
-		imports: []string{"brokerconfig", "groups", "groups/record", "topichash", "history", "image", "delta", "internal/rowvalue", "rebalance/internal/turnover"}, pure: true},
+		why: "explains group epoch bumps from the records in both logs",
+		imports: []string{"brokerconfig", "groups", "groups/record", "topichash", "history", "image", "delta", "internal/rowvalue",
+			"rebalance/internal/turnover", "rebalance/internal/episode", "rebalance/internal/advice"}, pure: true},
 	"whatif": {
 		why:     "predicts the bumps and outages of a planned change, by replaying the records that the controller would write",
 		imports: []string{"internal/nearest", "brokerconfig", "groups", "groups/assignor", "topichash", "history", "image", "delta", "metadatalog/record"}, pure: true},
@@ -112,7 +119,7 @@ var layers = map[string]layer{
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image"}},
-	"admin/internal/acl":   {why: "evaluates ACLs as Kafka's standard authorizer does", imports: []string{"image"}},
+	"admin/internal/acl":   {why: "evaluates ACLs as Kafka's standard authorizer does", imports: []string{"image", "groups"}},
 	"admin/internal/authn": {why: "authenticates Admin API clients with SASL or certificates", imports: []string{"image", "internal/reload"}},
 	"admin": {
 		why:     "serves read-only Kafka protocol requests from the view",

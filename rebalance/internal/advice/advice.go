@@ -1,0 +1,107 @@
+// Package advice finds the settings that would have avoided a group's rebalances or shortened their pauses. It sees only
+// the facts in History, so it does not depend on package rebalance. docs/rebalance-cost.md lists the remedies.
+//
+// Times are Unix milliseconds, and durations are milliseconds.
+package advice
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance/internal/episode"
+)
+
+// History is a group's current configuration and its past rebalances.
+type History struct {
+	Group *groups.Group
+	// Session and PollMs are the longest session timeout and rebalance timeout of any member. Static is set if all
+	// members are static.
+	Session sentence.SessionTimeout
+	PollMs  int32
+	Static  bool
+	// Rebalances and Episodes are ordered oldest first. The episodes refer to the rebalances by index.
+	Rebalances []Rebalance
+	Episodes   []episode.Episode
+}
+
+// Rebalance holds the facts about one rebalance that the remedies depend on.
+type Rebalance struct {
+	StartedAt int64
+	// Pauses lists the consumption pauses that ended in the rebalance.
+	Pauses []Pause
+	// EagerPauses lists the parts of Pauses that only an eager assignor causes: a member revoked the partitions in order
+	// to rejoin, and was then assigned them again. It is empty unless the group currently uses an eager assignor.
+	EagerPauses []Pause
+	// RacksOnly is set if replica rack changes are the only cause.
+	RacksOnly bool
+	// ConnectDelay is the advice stored with a rebalance that ended Kafka Connect's scheduled delay, and empty otherwise.
+	ConnectDelay string
+}
+
+// Pause is a period during which some partitions were not consumed.
+type Pause struct {
+	// ID is chosen by the caller, and identifies the pause in Remedy.Pauses.
+	ID int
+	// Owner is the member whose departure started the pause, or the zero value if that member is unknown.
+	Owner sentence.GroupMember
+	// PollTimedOut and SessionTimedOut say which timeout removed the owner, if any. TimeoutMs is its value.
+	PollTimedOut, SessionTimedOut bool
+	TimeoutMs                     int64
+}
+
+// Remedy is a setting that would have avoided some rebalances or made them cheaper.
+type Remedy struct {
+	Kind, Setting string
+	Text          sentence.Remedy
+	// Certain is set if records prove that the remedy would have helped.
+	Certain bool
+	// Rebalances holds the indexes of the rebalances that the remedy addresses, in ascending order. Pauses holds the IDs
+	// of the pauses that it would have avoided.
+	Rebalances, Pauses []int
+}
+
+// Remedies returns the remedies that address at least one rebalance.
+func (h *History) Remedies() []Remedy {
+	all := []Remedy{
+		h.restarts(), h.slowMembers(), h.lateStaticMembers(), h.deadMembers(), h.eagerAssignor(), h.racks(),
+		h.connectDelay(),
+	}
+	return slices.DeleteFunc(all, func(r Remedy) bool { return len(r.Rebalances) == 0 })
+}
+
+// add records that the remedy would have avoided the given pauses of a rebalance.
+func (r *Remedy) add(rebalance int, pauses []Pause) {
+	r.Rebalances = append(r.Rebalances, rebalance)
+	for _, p := range pauses {
+		r.Pauses = append(r.Pauses, p.ID)
+	}
+}
+
+// addEpisode records that remedy r would have avoided episode e entirely.
+func (h *History) addEpisode(r *Remedy, e *episode.Episode) {
+	for i := e.First; i < e.End; i++ {
+		r.add(i, h.Rebalances[i].Pauses)
+	}
+}
+
+// hasPause reports whether any pause that ended during the episode matches.
+func (h *History) hasPause(e *episode.Episode, matches func(Pause) bool) bool {
+	return slices.ContainsFunc(h.Rebalances[e.First:e.End], func(r Rebalance) bool {
+		return slices.ContainsFunc(r.Pauses, matches)
+	})
+}
+
+// affectedMembers collects the members that a remedy concerns, and the longest time any of them took. A process that
+// had several member IDs is listed once.
+type affectedMembers struct {
+	members []sentence.GroupMember
+	longest int64
+}
+
+func (c *affectedMembers) add(m sentence.GroupMember, ms int64) {
+	if key := m.Key(); !slices.Contains(c.members, key) {
+		c.members = append(c.members, key)
+	}
+	c.longest = max(c.longest, ms)
+}

@@ -1,0 +1,171 @@
+// Package episode groups a consumer group's rebalances into episodes: the steps of one cooperative rebalance, or the
+// rebalances of a deployment. It sees each rebalance only as a Step, so it does not depend on package rebalance.
+//
+// Times are Unix milliseconds, and durations are milliseconds.
+package episode
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance/internal/turnover"
+)
+
+// Step holds the facts about one rebalance that determine which episode it belongs to.
+type Step struct {
+	Type groups.Type
+	// ProtocolType is the protocol type of a classic group, such as "consumer" or "connect".
+	ProtocolType string
+	// StartedAt and CompletedAt are record timestamps. CompletedAt is 0 if the rebalance has not completed.
+	StartedAt, CompletedAt int64
+	// FollowsUp is set if the rebalance is the next phase of the preceding rebalance, or its direct consequence.
+	FollowsUp bool
+	// MembershipOnly is set if the rebalance was caused only by members joining or leaving.
+	MembershipOnly bool
+	// EmptiesGroup is set if the rebalance removed the group's last members.
+	EmptiesGroup bool
+	Joined       []turnover.Member
+	Left         []Leaver
+}
+
+// Leaver is a member that a rebalance removed from the group.
+type Leaver struct {
+	turnover.Member
+	// FailedToRevoke is set if the member blocked the preceding rebalance for its entire rebalance timeout.
+	FailedToRevoke bool
+}
+
+// Episode is a run of consecutive steps that a user would regard as a single event.
+type Episode struct {
+	// First and End delimit the episode's steps in the input of Split. End is exclusive and greater than First.
+	First, End int
+	// Members holds the history of every member that joined or left during the episode.
+	Members turnover.Members
+	// Restarted, Joined and Left count distinct members. MayHaveRun is set if the members counted in Restarted may have
+	// kept running and dropped out of the group for another reason.
+	Restarted, Joined, Left int
+	MayHaveRun              bool
+	// Why describes the membership changes if they explain the episode better than its first cause does, and is empty
+	// otherwise. The description is an inference, because no record says why a member left.
+	Why string
+	// StaticMembershipHelps is set if static membership would have made the restarts cheaper. Advice then recommends it.
+	StaticMembershipHelps bool
+	Advice                string
+	// Idle is how long the group was empty during the episode.
+	Idle int64
+
+	steps []Step // the input of Split from First to End
+}
+
+const (
+	// deploymentWindow is the longest gap between membership changes of the same deployment. Containers take time to
+	// start, and coordinators take time to notice that a member is gone.
+	deploymentWindow = 2 * 60_000
+	// fewMembers is the minimum number of joining or leaving members for which a change is described as the group
+	// growing or shrinking, rather than member by member.
+	fewMembers = 3
+)
+
+// Split partitions steps into episodes. Both the input and the result are ordered oldest first.
+func Split(steps []Step) (all []Episode) {
+	for _, e := range merge(steps, 0, len(steps), (*Episode).isDeployedWith) {
+		if e.Members.AnyReturned() || e.Joined+e.Left >= fewMembers {
+			all = append(all, e)
+			continue
+		}
+		// A few joins and departures are not a deployment, so only follow-up rebalances stay together.
+		all = append(all, merge(steps, e.First, e.End, func(_ *Episode, s *Step) bool { return s.FollowsUp })...)
+	}
+	return all
+}
+
+// merge groups steps[first:end] into episodes. extends reports whether a step belongs to the episode that precedes it.
+func merge(steps []Step, first, end int, extends func(*Episode, *Step) bool) (all []Episode) {
+	for i := first; i < end; i++ {
+		if i == first || !extends(&all[len(all)-1], &steps[i]) {
+			all = append(all, Episode{First: i})
+		}
+		e := &all[len(all)-1]
+		e.End, e.steps = i+1, steps[e.First:i+1]
+		e.trackMembers(steps[first:i], &steps[i])
+	}
+	for i := range all {
+		all[i].summarize()
+	}
+	return all
+}
+
+// isDeployedWith reports whether step s may be part of the same application deployment as the episode. If s removes a
+// member that first joined during the episode, s is a separate event: the group scaled up and is now losing members.
+func (e *Episode) isDeployedWith(s *Step) bool {
+	last := &e.steps[len(e.steps)-1]
+	return s.FollowsUp || canMigrate(last.Type, s.Type) && s.MembershipOnly && e.steps[0].MembershipOnly &&
+		s.StartedAt-max(last.StartedAt, last.CompletedAt) <= deploymentWindow &&
+		!slices.ContainsFunc(s.Left, func(m Leaver) bool { return e.Members.IsNewcomer(m.ID) })
+}
+
+// canMigrate reports whether a group can have both types during one deployment: the types are equal, or are classic
+// and consumer.
+func canMigrate(from, to groups.Type) bool {
+	consumers := []groups.Type{groups.Classic, groups.Consumer}
+	return from == to || slices.Contains(consumers, from) && slices.Contains(consumers, to)
+}
+
+// trackMembers records the members that joined or left in step s. preceding holds the known earlier steps.
+func (e *Episode) trackMembers(preceding []Step, s *Step) {
+	n := len(preceding)
+	d := turnover.Departure{At: s.StartedAt, MaxSilence: turnover.Unbounded, MaxPollGap: turnover.Unbounded}
+	if s.Type == groups.Classic && n >= 1 {
+		d.MaxSilence = s.StartedAt - preceding[n-1].StartedAt // every member was alive when that generation completed
+	}
+	if s.Type == groups.Classic && n >= 2 {
+		// A member must poll to join a generation. That can happen long before the generation completes, but not before
+		// the previous one does.
+		d.MaxPollGap = s.StartedAt - preceding[n-2].StartedAt
+	}
+	for _, m := range s.Left {
+		d.Held = n >= 1 && m.FailedToRevoke
+		e.Members.Leave(m.Member, d)
+	}
+	for _, m := range s.Joined {
+		e.Members.Join(m, s.StartedAt)
+	}
+}
+
+// summarize derives the counts, the description and the advice from the episode's steps and members.
+func (e *Episode) summarize() {
+	for i := 1; i < len(e.steps); i++ {
+		if previous, s := &e.steps[i-1], &e.steps[i]; previous.EmptiesGroup {
+			e.Idle += max(s.CompletedAt, s.StartedAt) - previous.StartedAt
+		}
+	}
+	if e.StaticMembershipHelps = e.needsStaticMembership(); e.StaticMembershipHelps {
+		e.Advice = sentence.AdviseStaticMembership(sentence.DurationRoundedUp(e.Members.LongestRestart()))
+	}
+	e.Members.PairReplacements()
+	e.Restarted, e.Joined, e.Left = e.Members.Count()
+
+	classic := e.steps[0].Type == groups.Classic
+	outages, mayHaveRun := e.Members.Outages(classic)
+	e.MayHaveRun = mayHaveRun
+	switch {
+	case len(e.Members) == 1 && e.Members[0].Returns > 0:
+		h := &e.Members[0]
+		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), h.Absence(classic))
+	case mayHaveRun:
+		e.Why = sentence.MembersWereAbsent(outages)
+	case len(e.steps) == 1 && e.steps[0].MembershipOnly && e.Joined+e.Left > 1:
+		e.Why = sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
+	}
+}
+
+// needsStaticMembership reports whether static membership would have reduced the cost of the member restarts in the
+// episode. Share groups and Kafka Connect do not support static membership, nor do streams groups before Kafka 4.4. A
+// single member that rejoins a classic group has not necessarily restarted.
+func (e *Episode) needsStaticMembership() bool {
+	if s := &e.steps[0]; s.Type != groups.Consumer && (s.ProtocolType != "consumer" || len(e.Members) == 1) {
+		return false
+	}
+	return e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning()
+}

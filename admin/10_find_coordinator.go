@@ -73,7 +73,7 @@ func (c *call) coordinatorOf(kind int8, key string) (partitions int32, leader ka
 	switch {
 	case kind < groupCoordinator || int(kind) >= len(coordinatorTopics) || kind == shareCoordinator && c.version < 6:
 		return 0, kafka.NoNode, codeInvalidRequest
-	case !c.mayFind(kind, key):
+	case !mayFindCoordinator(&c.access, kind, key):
 		return 0, kafka.NoNode, notAuthorizedToFind(kind)
 	case kind == shareCoordinator && !sharePartitionKey(key):
 		return 0, kafka.NoNode, codeInvalidRequest
@@ -94,14 +94,14 @@ func (c *call) coordinatorOf(kind int8, key string) (partitions int32, leader ka
 	return partitions, p.Leader, codeNone
 }
 
-func (c *call) mayFind(kind int8, key string) bool {
+func mayFindCoordinator(access *acl.Access, kind int8, key string) bool {
 	switch kind {
 	case groupCoordinator:
-		return c.access.May(acl.OpDescribe, acl.Group, key)
+		return access.May(acl.OpDescribe, acl.Group, key)
 	case transactional:
-		return c.access.May(acl.OpDescribe, acl.TransactionalID, key)
+		return access.May(acl.OpDescribe, acl.TransactionalID, key)
 	}
-	return c.access.May(acl.OpClusterAction, acl.Cluster, acl.ClusterName)
+	return access.May(acl.OpClusterAction, acl.Cluster, acl.ClusterName)
 }
 
 func notAuthorizedToFind(kind int8) int16 {

@@ -58,7 +58,7 @@ func (c *call) describable(q *kmsg.DescribeConfigsRequestResource) (code int16, 
 	if !slices.Contains(listableResources, q.ResourceType) || q.ResourceType == kmsg.ConfigResourceTypeBrokerLogger {
 		return codeInvalidRequest, *errorMessage(codeInvalidRequest)
 	}
-	if code := c.mayDescribeConfigs(q); code != codeNone {
+	if code := authorizeDescribeConfigs(&c.access, q); code != codeNone {
 		return code, *errorMessage(code)
 	}
 	if !c.fresh.metadata {
@@ -86,18 +86,19 @@ func (c *call) describable(q *kmsg.DescribeConfigsRequestResource) (code int16, 
 	return codeNone, ""
 }
 
-func (c *call) mayDescribeConfigs(q *kmsg.DescribeConfigsRequestResource) (code int16) {
+// authorizeDescribeConfigs returns the error code for a resource that the client may not describe, or codeNone.
+func authorizeDescribeConfigs(access *acl.Access, q *kmsg.DescribeConfigsRequestResource) (code int16) {
 	switch q.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
-		if !c.access.May(acl.OpDescribeConfigs, acl.Topic, q.ResourceName) {
+		if !access.May(acl.OpDescribeConfigs, acl.Topic, q.ResourceName) {
 			return codeTopicAuthorizationFailed
 		}
 	case kmsg.ConfigResourceTypeGroupConfig:
-		if !c.access.May(acl.OpDescribeConfigs, acl.Group, q.ResourceName) {
+		if !access.May(acl.OpDescribeConfigs, acl.Group, q.ResourceName) {
 			return codeGroupAuthorizationFailed
 		}
 	default:
-		if !c.access.May(acl.OpDescribeConfigs, acl.Cluster, acl.ClusterName) {
+		if !access.May(acl.OpDescribeConfigs, acl.Cluster, acl.ClusterName) {
 			return codeClusterAuthorizationFailed
 		}
 	}

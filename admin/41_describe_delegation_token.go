@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/admin/internal/acl"
 	"github.com/kraftside/kraftside/admin/internal/authn"
 	"github.com/kraftside/kraftside/image"
 )
@@ -31,17 +30,11 @@ func (c *call) describeDelegationToken(q *kmsg.DescribeDelegationTokenRequest) *
 		owners = append(owners, o.PrincipalType+":"+o.PrincipalName)
 	}
 	for t := range c.view.Image.DelegationTokens().All() {
-		if (q.Owners == nil || slices.Contains(owners, t.Owner)) && c.mayDescribeToken(&t) {
+		if (q.Owners == nil || slices.Contains(owners, t.Owner)) && c.access.MayDescribeToken(&t) {
 			r.TokenDetails = append(r.TokenDetails, describedToken(&t))
 		}
 	}
 	return r
-}
-
-func (c *call) mayDescribeToken(t *image.DelegationToken) bool {
-	me := c.session.Principal()
-	return t.Owner == me || slices.Contains(t.Renewers, me) ||
-		c.access.May(acl.OpDescribe, acl.DelegationToken, t.ID) || c.access.May(acl.OpDescribeTokens, acl.User, t.Owner)
 }
 
 func describedToken(t *image.DelegationToken) kmsg.DescribeDelegationTokenResponseTokenDetail {

@@ -43,7 +43,7 @@ func (c *call) findOfType(id string, t groups.Type) (g *pipeline.Group, code int
 		return nil, code, nil
 	case g == nil || g.Type != t:
 		return nil, codeGroupIDNotFound, notFound(id, g, t)
-	case !c.mayDescribeTopics(g):
+	case !c.access.MayDescribeTopicsOf(g.Group):
 		return nil, codeTopicAuthorizationFailed, new(hiddenTopics)
 	}
 	return g, codeNone, nil
@@ -114,31 +114,4 @@ func (c *call) topicName(id kafka.TopicID) (name string, ok bool) {
 	}
 	c.named.id, c.named.name = id, t.Name()
 	return c.named.name, true
-}
-
-// mayDescribeTopics reports whether the client may describe every topic that a group subscribes to. For a streams
-// group, it checks the group's topics. For other group types, it checks the topics that the members subscribe to by
-// name.
-func (c *call) mayDescribeTopics(g *pipeline.Group) bool {
-	if !c.auth.Required() {
-		return true
-	}
-	if g.Type == groups.Streams {
-		return c.mayDescribeAll(g.SubscribedTopics)
-	}
-	for _, m := range g.Members {
-		if !c.mayDescribeAll(m.SubscribedTopics) {
-			return false
-		}
-	}
-	return true
-}
-
-func (c *call) mayDescribeAll(topics []string) bool {
-	for _, topic := range topics {
-		if !c.access.May(acl.OpDescribe, acl.Topic, topic) {
-			return false
-		}
-	}
-	return true
 }

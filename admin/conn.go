@@ -140,7 +140,7 @@ var (
 	errNotServed = errors.New("unsupported request")
 	errMalformed = errors.New("malformed request")
 	// errUnanswerable means that the response has no error field, or that the request contains unknown values.
-	errUnanswerable  = errors.New("no response is possible for this request")
+	errUnanswerable  = errors.New("cannot build a response to this request")
 	errTooLarge      = errors.New("request too large")
 	errIdle          = errors.New("idle timeout")
 	errNotLoggedIn   = errors.New("request from an unauthenticated client")

@@ -62,7 +62,7 @@ func (r *Restore) Topic(id kafka.TopicID, name, rows string) error {
 // Chunk loads a further chunk of partition rows for the most recently added topic.
 func (r *Restore) Chunk(key uint32, rows string) error {
 	if !r.started || key == 0 {
-		return fmt.Errorf("%w: chunk %d has no preceding topic", image.ErrBadRows, key)
+		return fmt.Errorf("%w: chunk %d is not preceded by a topic row", image.ErrBadRows, key)
 	}
 	return r.delta.builder.Topics().LoadRows(r.topic, key, rows)
 }

@@ -54,7 +54,7 @@ func (s *Shard) restore(row *Row) error {
 	case isOffsetKey(row.Key) && (row.Kind == RowRecord || row.Kind == RowPending):
 		return s.restoreOffset(row.Kind == RowPending)
 	}
-	return fmt.Errorf("row kind %d with key type %x", row.Kind, row.Key[:min(2, len(row.Key))])
+	return fmt.Errorf("unexpected row kind %d for key type %x", row.Kind, row.Key[:min(2, len(row.Key))])
 }
 
 func (s *Shard) restoreAnomalies(value []byte) error {

@@ -179,7 +179,7 @@ func (l *layout) checkDirectories(row string, dirs *directoryTable) error {
 func checkWide(c chunk, row string, size int) (err error) {
 	at := chunkHeader + c.rows()*size + wideOffset(row)
 	if at > len(c) {
-		return errors.New("the unpacked partition is outside the chunk")
+		return errors.New("the index of an unpacked partition is outside its chunk")
 	}
 	defer func() {
 		if recover() != nil {

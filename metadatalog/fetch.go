@@ -137,7 +137,7 @@ func (q *Quorum) handleRecords(target endpoint, p *kmsg.FetchResponseTopicPartit
 		return stuck, nil
 	case err != nil:
 		q.problem(target, Corrupt, err,
-			"no later records are applied; check this controller's metadata log (kafka-dump-log) and the network")
+			"kraftside cannot apply later records; check this controller's metadata log (kafka-dump-log) and the network")
 		return stuck, nil
 	case more || len(p.RecordBatches) > 0 && q.tail.behind():
 		return fetchMore, nil

@@ -93,7 +93,7 @@ func (s *SnapshotReader) control(b *recordbatch.Batch) error {
 			return err
 		}
 		if (kind == recordbatch.SnapshotHeader) == s.header {
-			return fmt.Errorf("%w: control record of type %d in place of the header, or a duplicate header",
+			return fmt.Errorf("%w: expected a single header, found a control record of type %d",
 				ErrIncompleteSnapshot, kind)
 		}
 		switch kind {

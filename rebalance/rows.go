@@ -267,7 +267,7 @@ func (r *restoring) head(offset kafka.Offset, value []byte) error {
 		return err
 	}
 	if h.Settled != (h.Facts == nil) || offset < 0 {
-		return fmt.Errorf("%w: a stored rebalance must have its causes if they are final, or else the data to determine them", ErrRow)
+		return fmt.Errorf("%w: a stored rebalance must have either final causes or the data to determine them", ErrRow)
 	}
 	n := &h.Rebalance
 	n.ID = ID{r.p.e.ClusterID, h.TopicID, r.p.shard.Partition(), offset}

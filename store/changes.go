@@ -40,7 +40,7 @@ func (e *engine) scanChanges(yield func(kafka.Offset, []byte) bool) error {
 	from, to := family(changesFamily)
 	err := e.scan(from, to, func(key, value []byte) error {
 		if len(key) != 9 {
-			return damaged("metadata change row with a %d-byte key", len(key))
+			return damaged("metadata change row has an invalid %d-byte key", len(key))
 		}
 		if !yield(kafka.Offset(binary.BigEndian.Uint64(key[1:])), value) {
 			return errStopScan

@@ -61,7 +61,7 @@ func (s *Store) LoadExports(partition int32) (map[ExportKey]ExportRow, error) {
 		return e.scan(from, to, func(key, value []byte) error {
 			row, ok := readExportRow(value)
 			if !ok || len(key) != 13 {
-				return damaged("export row with a %d-byte key and a %d-byte value", len(key), len(value))
+				return damaged("export row has an invalid size: %d-byte key, %d-byte value", len(key), len(value))
 			}
 			exports[ExportKey{int32(binary.BigEndian.Uint32(key[1:])), kafka.Offset(binary.BigEndian.Uint64(key[5:]))}] = row
 			return nil

@@ -62,7 +62,7 @@ func restoreRow(r *delta.Restore, key, value []byte) error {
 	case kind != directoriesRow && kind != topicRow:
 		return nil // written by a newer version
 	}
-	return damaged("image row %q with a %d-byte key", kind, len(key))
+	return damaged("image row %q has an invalid %d-byte key", kind, len(key))
 }
 
 // text returns b as a string without copying. The string is valid only as long as b is, so functions that receive the

@@ -88,7 +88,7 @@ func readGroupRow(key, value []byte) (row groups.Row, err error) {
 	row.Offset, row.Timestamp = kafka.Offset(v.int64()), v.int64()
 	row.Value = v.rest
 	if k.bad || v.bad {
-		return row, damaged("group row with a %d-byte key and a %d-byte value", len(key), len(value))
+		return row, damaged("group row has an invalid size: %d-byte key, %d-byte value", len(key), len(value))
 	}
 	return row, nil
 }
@@ -121,7 +121,7 @@ func readTopicHead(value []byte) (name, rows []byte, err error) {
 	r := rowReader{rest: value}
 	name = r.bytes(int(r.uint32()))
 	if r.bad {
-		return nil, nil, damaged("topic row with a %d-byte value", len(value))
+		return nil, nil, damaged("topic row has an invalid %d-byte value", len(value))
 	}
 	return name, r.rest, nil
 }

@@ -34,7 +34,7 @@ func (s *Store) Tally(t *rebalance.Tally) {
 
 func readTally(key, value []byte) (t rebalance.Tally, err error) {
 	if len(key) < tallyPrefix {
-		return t, damaged("tally row with a %d-byte key", len(key))
+		return t, damaged("tally row has an invalid %d-byte key", len(key))
 	}
 	t.At, t.Group = int64(binary.BigEndian.Uint64(key[1:])), string(key[tallyPrefix:])
 	r := rowReader{rest: value}

@@ -43,12 +43,12 @@ var observed = []instrument{
 
 	{"kraftside.groups", "", false, "Groups that this sidecar serves."},
 	{"kraftside.group.verdicts", "", false, "Groups that this sidecar serves, by the verdict on their stored hash."},
-	{"kraftside.group.anomalies", "", false, "Records in the followed partitions of __consumer_offsets that Kafka would not replay."},
+	{"kraftside.group.anomalies", "", false, "Records in __consumer_offsets that Kafka's coordinator would skip or reject, among those that this sidecar has read."},
 
-	{"kraftside.offsets.partitions", "", false, "Partitions of __consumer_offsets that this sidecar serves or only follows."},
+	{"kraftside.offsets.partitions", "", false, "Partitions of __consumer_offsets that this sidecar reads, by whether it also serves their groups."},
 	{"kraftside.offsets.partitions.loading", "", false, "Partitions of __consumer_offsets that are still loading."},
 	{"kraftside.offsets.partitions.problem", "", false, "Partitions of __consumer_offsets that cannot be read, by problem kind."},
-	{"kraftside.offsets.lag.offsets", "", false, "Known offsets that this sidecar has not read yet, summed over the followed partitions of __consumer_offsets."},
+	{"kraftside.offsets.lag.offsets", "", false, "Offsets by which this sidecar is behind the high watermark, summed over the __consumer_offsets partitions that it reads."},
 	{"kraftside.offsets.unreadable.batches", "", false, "Batches of __consumer_offsets that were skipped, in whole or in part, since this sidecar started reading their partition."},
 
 	{"kraftside.records", "", true, "Records replayed, by log."},
@@ -64,8 +64,8 @@ var observed = []instrument{
 	{"kraftside.rebalances.open", "", false, "Rebalances in progress in this sidecar's groups."},
 	{"kraftside.rebalances.oldest", "s", false, "Age of the oldest rebalance in progress; 0 if there is none."},
 	{"kraftside.rebalance.open", "s", false, "Age of a rebalance that has been in progress for longer than telemetry.slow-after, by group. Limited to the 50 oldest."},
-	{"kraftside.group.bumps", "", false, "Rebalances in the last 15 minutes, by group. Limited to the top 50 groups with at least 5."},
-	{"kraftside.group.takeovers", "", false, "Number of times that a static member was replaced by another process, with at most 5 minutes between replacements, by group. Limited to the top 50 groups with at least 3."},
+	{"kraftside.group.bumps", "", false, "Rebalances in the last 15 minutes, by group. Limited to the top 50 groups with at least 5 rebalances."},
+	{"kraftside.group.takeovers", "", false, "Number of times that a static member was replaced by another process, with at most 5 minutes between replacements, by group. Limited to the top 50 groups with at least 3 replacements."},
 	{"kraftside.otlp.pending", "", false, "Rebalances waiting to be exported, capped at 64. Absent if export is disabled."},
 	{"kraftside.otlp.oldest", "s", false, "Time since the first attempt to export the oldest waiting rebalance; 0 if there is none. Absent if export is disabled."},
 

@@ -35,7 +35,7 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 	}
 	if len(got.Rebalances) == 0 && q.Get("id")+q.Get("epoch") != "" {
 		if len(got.NotCurrent) > 0 {
-			return notCurrentError(got.NotCurrent, "this rebalance of group %.300q is not known", got.Group)
+			return notCurrentError(got.NotCurrent, "group %.300q has no recorded rebalance that matches the request", got.Group)
 		}
 		return fail(http.StatusNotFound, codeNotFound,
 			"this rebalance of group %.300q was not found on any sidecar that responded", got.Group)

@@ -42,7 +42,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 		return nil, fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
 	case isLocal(r):
 		return nil, fail(http.StatusNotFound, codeNotFound,
-			"no group %.300q among the groups that this sidecar serves", id)
+			"group %.300q was not found among the groups that this sidecar serves", id)
 	}
 	// Query all peers rather than only the coordinator, since our metadata may be behind and name a former coordinator.
 	l := lookup{coordinator: home.Coordinator}

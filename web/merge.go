@@ -52,7 +52,7 @@ func ownGroups(v *pipeline.View, p page, describe func(*pipeline.Group) (any, ap
 
 var (
 	errOrder = errors.New("invalid response: the groups are not sorted")
-	errEmpty = errors.New("invalid response: an empty page before the last page")
+	errEmpty = errors.New("invalid response: received an empty page before the last page")
 )
 
 // parseGroups parses and validates a peer's part of the page.

@@ -94,7 +94,7 @@ func notCurrentError(reasons []api.NotCurrent, format string, args ...any) *fail
 // metadata.
 func (s *Server) requireMetadata(v *pipeline.View) error {
 	if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 && !v.MetadataKnown() {
-		return notCurrentError(reasons, "this request needs the cluster metadata")
+		return notCurrentError(reasons, "this request requires the cluster metadata")
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // errLeftover mirrors the failure of Kafka's assignor when the members' target assignments conflict.
-var errLeftover = errors.New("partitions exceed the members' quotas because two members own the same partition")
+var errLeftover = errors.New("cannot compute a uniform assignment because two members own the same partition")
 
 // uniform balances the members to within one partition while preserving as much of the previous assignment as possible
 // (UniformAssignor).

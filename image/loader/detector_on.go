@@ -35,7 +35,7 @@ func (d *detector) publish(m *image.MetadataImage) {
 	}
 	for _, h := range d.held {
 		if sum(h.image) != h.sum {
-			panic(fmt.Sprintf("the image of %s changed after it was published", h.image.Provenance()))
+			panic(fmt.Sprintf("the metadata image at %s was modified after it was published", h.image.Provenance()))
 		}
 	}
 	d.held = append(d.held, heldImage{m, sum(m)})

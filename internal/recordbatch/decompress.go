@@ -130,7 +130,7 @@ func appendSnappy(dst, p []byte) ([]byte, error) {
 		}
 		n := binary.BigEndian.Uint32(p)
 		if p = p[4:]; int64(n) > int64(len(p)) {
-			return dst, fmt.Errorf("%w: snappy block of %d bytes, %d left", ErrCorrupt, n, len(p))
+			return dst, fmt.Errorf("%w: a snappy block declares %d bytes, but only %d remain", ErrCorrupt, n, len(p))
 		}
 		var err error
 		if dst, err = appendSnappyBlock(dst, p[:n]); err != nil {

@@ -40,7 +40,7 @@ func (d *Decoder) Start(b *Batch) error {
 	if d.err != nil {
 		d.err = fmt.Errorf("batch at offset %d: %s: %w", b.BaseOffset, b.Compression(), d.err)
 	} else if int64(b.Count)*minRecordSize > int64(len(d.data)) {
-		d.err = fmt.Errorf("batch at offset %d: %w: %d records in %d bytes", b.BaseOffset, ErrCorrupt, b.Count, len(d.data))
+		d.err = fmt.Errorf("batch at offset %d: %w: %d records cannot fit in %d bytes", b.BaseOffset, ErrCorrupt, b.Count, len(d.data))
 	}
 	if d.err != nil {
 		d.data = nil
@@ -59,7 +59,7 @@ func (d *Decoder) Next(r *Record) bool { return d.nextKeyless(r) || d.nextAny(r)
 func (d *Decoder) nextAny(r *Record) bool {
 	if d.err != nil || d.index >= d.header.Count {
 		if d.err == nil && d.pos != len(d.data) {
-			d.fail("%d bytes follow the last of %d records", len(d.data)-d.pos, d.header.Count)
+			d.fail("%d unexpected bytes follow the last of %d records", len(d.data)-d.pos, d.header.Count)
 		}
 		return false
 	}
@@ -72,7 +72,7 @@ func (d *Decoder) nextAny(r *Record) bool {
 	timestamp, pos := varint(b, pos)
 	delta, pos := varint(b, pos)
 	if pos < 0 || delta <= int64(d.last) || delta > int64(d.header.LastOffsetDelta) {
-		return d.fail("bad offset delta or timestamp delta")
+		return d.fail("invalid offset delta or timestamp delta")
 	}
 	if r.Key, pos = field(b, pos); pos < 0 {
 		return d.fail("bad key length")

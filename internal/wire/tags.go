@@ -15,7 +15,7 @@ func (r *Reader) Tag() (tag uint32, end int) {
 	tag = r.Uvarint()
 	size := r.Uvarint()
 	if uint64(size) > uint64(r.Len()) {
-		r.Fail(fmt.Errorf("%w: tagged field of %d bytes, %d left", ErrTruncated, size, r.Len()))
+		r.Fail(fmt.Errorf("%w: a tagged field declares %d bytes, but only %d remain", ErrTruncated, size, r.Len()))
 		return tag, r.pos
 	}
 	return tag, r.pos + int(size)

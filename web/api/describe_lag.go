@@ -38,7 +38,7 @@ func lagLines(t *display.Text, l *GroupLag) (lines []string) {
 	}
 	if l.Ahead > 0 {
 		lines = append(lines, t.Yellow(fmt.Sprintf(
-			"committed offsets are %d past the log end offset: they come from another cluster, or the log was truncated", l.Ahead)))
+			"committed offsets exceed the log end offsets by %d: they come from another cluster, or the log was truncated", l.Ahead)))
 	}
 	if l.UnknownPartitions > 0 {
 		lines = append(lines, t.Yellow("not known for "+human.Count(l.UnknownPartitions, "partition")+": "+human.Escape(l.Problem)))

@@ -125,7 +125,7 @@ func clocksOff(v *pipeline.View) (list []ClockOff) {
 // assumedMinISR returns the message that Kafka's default min.insync.replicas is assumed, with the reason that no broker
 // reported the actual value.
 func assumedMinISR(v *pipeline.View) string {
-	why := "no broker has been queried"
+	why := "no broker's configuration has been fetched"
 	if v.Untold != nil {
 		why = v.Untold.Error()
 	}

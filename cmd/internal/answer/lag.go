@@ -56,7 +56,7 @@ func alarms(l *api.Lag) (all []string) {
 		all = append(all, fmt.Sprintf("%d LOST", l.Lost))
 	}
 	if l.Ahead > 0 {
-		all = append(all, fmt.Sprintf("%d past the log end offset", l.Ahead))
+		all = append(all, fmt.Sprintf("%d offsets past the log end", l.Ahead))
 	}
 	return all
 }

@@ -84,7 +84,7 @@ func TestBadListsEnd(t *testing.T) {
 		"twice": {map[string]string{"/v1/groups?limit=1000": `{"groups":[{"group":"b"},{"group":"b"}]}`},
 			"the list is out of order"},
 		"empty page": {map[string]string{"/v1/groups?limit=1000": `{"groups":[],"next":"x"}`},
-			"an empty page is not the last page"},
+			"received an empty page before the last page"},
 		"in a circle": {map[string]string{
 			"/v1/groups?limit=1000":         `{"groups":[{"group":"b"}],"next":"x"}`,
 			"/v1/groups?after=x&limit=1000": `{"groups":[{"group":"b"}],"next":"x"}`,

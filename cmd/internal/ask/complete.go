@@ -96,7 +96,7 @@ func (c *Client) uncovered(ctx context.Context, answers *api.Completeness) (miss
 	}
 	for leader, partitions := range lacking {
 		missing = append(missing, api.Missing{
-			Broker: leader, Error: fmt.Sprintf("no queried sidecar reported on %s of %s (%s)",
+			Broker: leader, Error: fmt.Sprintf("none of the queried sidecars returned data for %s of %s (%s)",
 				human.Count(len(partitions), "partition"), kafka.OffsetsTopic, human.Ranges(partitions)),
 		})
 	}

@@ -35,7 +35,7 @@ type list[E any] struct {
 
 var (
 	errOrder = errors.New("invalid response: the list is out of order")
-	errEmpty = errors.New("invalid response: an empty page is not the last page")
+	errEmpty = errors.New("invalid response: received an empty page before the last page")
 	errLong  = errors.New("the list is too long; narrow the query")
 )
 

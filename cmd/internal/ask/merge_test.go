@@ -71,7 +71,7 @@ func TestSeveralServers(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"a", "b", "c"}, ids(groups.Groups))
 	require.EqualValues(t, 2, groups.Groups[0].Epoch, "what was read further")
-	uncovered := "no queried sidecar reported on 1 partition of __consumer_offsets "
+	uncovered := "none of the queried sidecars returned data for 1 partition of __consumer_offsets "
 	require.Equal(t, []api.Missing{
 		{Broker: 3, Error: "x"},
 		{Broker: kafka.NoNode, Error: uncovered + "(4)"},

@@ -18,7 +18,7 @@ func (t *trial) acceptance() finding {
 		return failing(quotaTodo,
 			"a copy of the pod is rejected even with minimal requests for its other containers: %v", t.refusal)
 	case t.small:
-		return passing("a copy exceeds a quota alongside the running pod (%v), but a replacement would fit: "+
+		return passing("a copy of the pod exceeds a quota while the original is running (%v), but a replacement would fit: "+
 			"a copy with minimal requests for the other containers is accepted", t.refusal)
 	case t.refusal == nil && t.added:
 		return passing("the API server accepts a copy of the pod with the sidecar injected")
@@ -43,8 +43,8 @@ func remedy(err error) string {
 	text := err.Error()
 	for _, r := range []struct{ sign, todo string }{
 		{"exceeded quota", quotaTodo},
-		{"violates PodSecurity", "the message lists the offending fields: " +
-			"the chart sets those of container kraftside, and the rest belong to the broker"},
+		{"violates PodSecurity", "the message lists the offending fields; the chart sets the fields of the kraftside container, " +
+			"and the rest belong to the broker"},
 		{"security context constraint", "the pod's service account needs a security context constraint that allows " +
 			"the pod; on OpenShift, set the chart's runAsUser to 0"},
 		{"admission webhook", "ask the webhook's owner to allow the pod"},

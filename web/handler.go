@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -134,6 +135,10 @@ const clusterHeader = "Kraftside-Cluster"
 // including requests that it sent itself.
 const brokerHeader = "Kraftside-Broker"
 
+// recordingTimeHeader holds the playback position if the server replays a recording, so that clients can measure ages
+// and relative periods on the same clock as the server.
+const recordingTimeHeader = "Kraftside-Recording-Time"
+
 func (s *Server) withIdentity(h handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		if id := s.o.View().NodeID; id != kafka.NoNode {
@@ -141,6 +146,9 @@ func (s *Server) withIdentity(h handler) handler {
 		}
 		if id := call(s.o.ClusterID); id != "" {
 			w.Header().Set(clusterHeader, id)
+		}
+		if s.o.GroupsSource == "recording" {
+			w.Header().Set(recordingTimeHeader, s.o.Now().UTC().Format(time.RFC3339Nano))
 		}
 		return h(w, r)
 	}

@@ -11,6 +11,16 @@ type Clock struct {
 	Now time.Time
 	// Zone is the reader's time zone; nil means UTC.
 	Zone *time.Location
+	// End is the time at which the data ends, if it comes from log files or a recording. It is zero for a live cluster.
+	End time.Time
+}
+
+// reference returns the time that ages are measured from: End if it is set, and Now otherwise.
+func (c Clock) reference() time.Time {
+	if c.End.IsZero() {
+		return c.Now
+	}
+	return c.End
 }
 
 // Format formats a time, given in Unix milliseconds, with its time zone. It includes the date unless the date is today.
@@ -42,12 +52,32 @@ func (t Time) MarshalJSON() ([]byte, error) {
 	return strconv.AppendQuote(nil, time.UnixMilli(int64(t)).UTC().Format("2006-01-02T15:04:05.000Z")), nil
 }
 
-// Elapsed formats the time that has passed since ms, a time in Unix milliseconds. It returns "" for a time in the
-// future, which means that the clock that produced the timestamp is ahead.
+// Elapsed returns the duration from a time in Unix milliseconds to the reference time. It returns "" for a later time,
+// which means that the clock that wrote it is ahead.
 func (c Clock) Elapsed(ms int64) string {
-	d := c.Now.Sub(time.UnixMilli(ms))
+	d := c.reference().Sub(time.UnixMilli(ms))
 	if d < 0 {
 		return ""
 	}
 	return Duration(d)
+}
+
+// Ago returns the age of a time in Unix milliseconds as a phrase, or "" if the time is after the reference time.
+func (c Clock) Ago(ms int64) string {
+	switch elapsed := c.Elapsed(ms); {
+	case elapsed == "":
+		return ""
+	case c.End.IsZero():
+		return elapsed + " ago"
+	default:
+		return elapsed + " before the end of the log"
+	}
+}
+
+// InTheLast returns a phrase for the period of the given length, such as "hour", that ends at the reference time.
+func (c Clock) InTheLast(length string) string {
+	if c.End.IsZero() {
+		return "in the last " + length
+	}
+	return "in the last " + length + " of the log"
 }

@@ -96,8 +96,8 @@ func epochWord(r *api.Rebalance) string {
 
 func rebalanceHead(t *display.Text, r *api.Rebalance) string {
 	at := t.Format(int64(r.StartedAt))
-	if ago := t.Elapsed(int64(r.StartedAt)); ago != "" {
-		at += " (" + ago + " ago)"
+	if ago := t.Ago(int64(r.StartedAt)); ago != "" {
+		at += " (" + ago + ")"
 	}
 	line := fmt.Sprintf("%s   %s", t.Bold(fmt.Sprintf("%s %d", epochWord(r), r.Epoch)), at)
 	if text := outcome(t, r); text != "" {

@@ -174,7 +174,7 @@ func (a *Status) busiest(t *display.Text) {
 	if len(a.Busiest) == 0 {
 		return
 	}
-	t.Printf("\nmost rebalances in the last 15 minutes\n")
+	t.Printf("\nmost rebalances %s\n", t.InTheLast("15 minutes"))
 	var rows [][]string
 	for _, g := range a.Busiest[:min(len(a.Busiest), human.MaxListed)] {
 		rows = append(rows, []string{t.Bold(human.Name(g.Group)), g.Type, fmt.Sprint(g.Bumps)})

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
@@ -55,6 +56,18 @@ type Client struct {
 	http    http.Client
 	// Size limits, in bytes, for one response and for all pages of a list.
 	maxResponse, maxList int64
+	// recordingTime is the playback position, in Unix milliseconds, in the latest response from the demo. It is 0 for a
+	// live cluster.
+	recordingTime atomic.Int64
+}
+
+// RecordingTime returns the playback position of the demo. It returns the zero time before the first response, and for
+// the sidecars of a live cluster.
+func (c *Client) RecordingTime() time.Time {
+	if ms := c.recordingTime.Load(); ms != 0 {
+		return time.UnixMilli(ms)
+	}
+	return time.Time{}
 }
 
 const (

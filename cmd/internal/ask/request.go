@@ -155,6 +155,9 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 		return nil, c.unreachable(s, err)
 	}
 	defer response.Body.Close()
+	if at, err := time.Parse(time.RFC3339, response.Header.Get("Kraftside-Recording-Time")); err == nil {
+		c.recordingTime.Store(at.UnixMilli())
+	}
 	// Read one extra byte to detect an oversized response.
 	body, err := io.ReadAll(io.LimitReader(response.Body, c.maxResponse+1))
 	switch {

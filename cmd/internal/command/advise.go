@@ -1,10 +1,13 @@
 package command
 
 import (
+	"time"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 func adviseCommand(out *display.Output) *cobra.Command {
@@ -45,7 +48,9 @@ func advise(c *cobra.Command, out *display.Output, s *source, p *period, args []
 			return a.failed(err)
 		}
 	}
-	got, err := a.Advice(c.Context(), p.from(a.now(out)), group)
+	got, err := queryPeriod(a, out, p, func(since time.Time) (*api.Groups[api.GroupAdvice], error) {
+		return a.Advice(c.Context(), since, group)
+	})
 	if err != nil {
 		return a.failed(err)
 	}

@@ -143,7 +143,7 @@ func playDemo(ctx context.Context, out *display.Output, player *demo.Player, l d
 		return err
 	}
 	if l.http != nil {
-		fmt.Fprint(out.Err, nextSteps(l, day(out, player.Now())))
+		fmt.Fprint(out.Err, nextSteps(l))
 		<-ctx.Done()
 	}
 	if summary.Mismatches > 0 {
@@ -198,18 +198,16 @@ func serveDemo(ctx context.Context, recording *demo.Recording, player *demo.Play
 // forever is a maximum staleness that disables the staleness limit, because a recording does not age.
 const forever = math.MaxInt64
 
-// nextSteps suggests commands to try on the recording. They need --since, because the recording is from a past day and
-// some commands default to the last hour.
-func nextSteps(l demoListeners, since string) string {
+// nextSteps suggests commands to try on the recording.
+func nextSteps(l demoListeners) string {
 	address, server := l.http.Addr().String(), ""
 	if address != defaultListen {
 		server = " --server http://" + address
 	}
 	text := fmt.Sprintf("\nThe demo is serving the recording on http://%s. Try these in another terminal:\n\n", address)
 	for _, command := range []string{
-		"status", "explain payments", "explain --all --since " + since, "history --since " + since, "groups mailer",
-		"topics orders",
-		"verify", "whatif --add-partitions orders=6",
+		"status", "explain payments", "explain --all", "history", "groups mailer", "topics orders", "verify",
+		"whatif --add-partitions orders=6",
 	} {
 		text += fmt.Sprintf("  kraftside %s%s\n", command, server)
 	}
@@ -217,14 +215,4 @@ func nextSteps(l demoListeners, since string) string {
 		text += fmt.Sprintf("\nKafka's own tools and clients can use %s as the bootstrap server.\n", l.admin.Addr())
 	}
 	return text + fmt.Sprintf("\nPress Ctrl-C to exit, or open the web UI:\n\n  http://%s/\n", address)
-}
-
-// day returns the date to pass to --since for a recording that ends at the given time. It is the date one hour before
-// the end, because a recording lasts only minutes.
-func day(out *display.Output, end time.Time) string {
-	zone := out.Clock.Zone
-	if zone == nil {
-		zone = time.UTC
-	}
-	return end.Add(-time.Hour).In(zone).Format(time.DateOnly)
 }

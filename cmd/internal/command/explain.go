@@ -4,6 +4,7 @@ import (
 	"context"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // explainFlags holds the flags that select which rebalances to explain, and how.
@@ -108,11 +110,14 @@ func (f *explainFlags) check(c *cobra.Command, out *display.Output, files bool) 
 func (f *explainFlags) explain(
 	ctx context.Context, out *display.Output, a *openSource, group string,
 ) (answer.Answer, error) {
-	which := ask.Rebalances{Epoch: f.epoch, Since: f.from(a.now(out))}
+	which := ask.Rebalances{Epoch: f.epoch}
 	if f.epoch < 0 && f.since == "" {
 		which.Last = f.last
 	}
-	got, err := a.Rebalances(ctx, group, which)
+	got, err := queryPeriod(a, out, &f.period, func(since time.Time) (*api.Rebalances, error) {
+		which.Since = since
+		return a.Rebalances(ctx, group, which)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +139,9 @@ func (f *explainFlags) explain(
 }
 
 func (f *explainFlags) explainAll(ctx context.Context, out *display.Output, a *openSource) (answer.Answer, error) {
-	got, err := a.AllRebalances(ctx, f.from(a.now(out)))
+	got, err := queryPeriod(a, out, &f.period, func(since time.Time) (*api.RebalanceList, error) {
+		return a.AllRebalances(ctx, since)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -65,7 +65,9 @@ func (f *historyFlags) run(c *cobra.Command, out *display.Output, s *source) err
 	if err != nil {
 		return err
 	}
-	h, err := f.history(c.Context(), out, a, f.from(a.now(out)))
+	h, err := queryPeriod(a, out, &f.period, func(since time.Time) (*answer.History, error) {
+		return f.history(c.Context(), out, a, since)
+	})
 	if err == nil && f.topic != "" && len(h.Events) == 0 {
 		err = a.checkTopic(c.Context(), f.topic)
 	}
@@ -135,7 +137,7 @@ const lookBack = time.Hour
 
 // followEvents prints h, then polls for and prints new events until ctx is done.
 func (f *historyFlags) followEvents(ctx context.Context, out *display.Output, a *openSource, h *answer.History) error {
-	begin, again := f.from(out.Now()), time.NewTicker(watchInterval)
+	begin, again := f.from(a.now(out)), time.NewTicker(watchInterval)
 	defer again.Stop()
 	var followed answer.Followed
 	problem := reportOnce(out, h.Lacking(), "")
@@ -148,7 +150,7 @@ func (f *historyFlags) followEvents(ctx context.Context, out *display.Output, a 
 			return nil
 		case <-again.C:
 		}
-		next, err := f.history(ctx, out, a, later(begin, out.Now().Add(-lookBack)))
+		next, err := f.history(ctx, out, a, later(begin, a.now(out).Add(-lookBack)))
 		if ctx.Err() != nil {
 			return nil
 		}

@@ -55,16 +55,28 @@ func (p *period) from(now time.Time) time.Time {
 	return now.Add(-p.ago)
 }
 
-// text describes the period as a phrase for the end of a sentence, such as "in the available history".
+// queryPeriod calls query with the start of period p. A relative period ends where the data of source a ends. The demo
+// reveals that time only in its first response, in which case the query is repeated.
+func queryPeriod[T any](a *openSource, out *display.Output, p *period, query func(time.Time) (T, error)) (T, error) {
+	endWasKnown := !a.end().IsZero()
+	result, err := query(p.from(a.now(out)))
+	out.Clock.End = a.end()
+	if isRelative := p.since != "" && p.at.IsZero(); isRelative && !endWasKnown && !a.end().IsZero() {
+		return query(p.from(a.end()))
+	}
+	return result, err
+}
+
+// text describes the period as a phrase that ends a sentence.
 func (p *period) text(out *display.Output) string {
 	switch {
 	case p.since == "":
 		return "in the available history"
 	case p.isDefault:
-		return "in the last hour; use --since to look further back"
+		return out.Clock.InTheLast("hour") + "; use --since to look further back"
 	case p.at.IsZero():
-		return "in the last " + human.Escape(strings.TrimPrefix(strings.TrimSuffix(strings.TrimSpace(p.since), " ago"),
-			"-"))
+		length := strings.TrimPrefix(strings.TrimSuffix(strings.TrimSpace(p.since), " ago"), "-")
+		return out.Clock.InTheLast(human.Escape(length))
 	}
 	return "since " + out.Clock.Format(p.at.UnixMilli())
 }

@@ -65,6 +65,9 @@ func (s *source) isFiles() bool { return s.dirs.Metadata != "" || len(s.dirs.Off
 type openSource struct {
 	querier
 	files *files.Files // nil when querying sidecars
+	// end returns the time at which the data ends: the newest record of log files, or the playback position of the demo.
+	// It returns the zero time for a live cluster.
+	end func() time.Time
 }
 
 // open reads the log files or connects to the sidecars.
@@ -80,13 +83,13 @@ func (s *source) open(out *display.Output) (*openSource, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &openSource{f, f}, nil
+		return &openSource{querier: f, files: f, end: func() time.Time { return f.Newest }}, nil
 	}
 	client, err := s.connect()
 	if err != nil {
 		return nil, err
 	}
-	return &openSource{client, nil}, nil
+	return &openSource{querier: client, end: client.RecordingTime}, nil
 }
 
 // openForGroups is like open, but requires --offsets-dir when reading files, because the metadata log has no groups.
@@ -103,6 +106,7 @@ func (s *source) openForGroups(out *display.Output) (*openSource, error) {
 func (a *openSource) print(
 	out *display.Output, v answer.Qualified, text func(*display.Text), extraErrs ...error,
 ) error {
+	out.Clock.End = a.end()
 	if err := out.Print(v, answer.WithWarning(v, text)); err != nil {
 		return err
 	}
@@ -118,10 +122,10 @@ func (a *openSource) printNotes(out *display.Output, beside ...error) error {
 	return a.failed(beside...)
 }
 
-// now returns the reference time for ages. When reading files, it is the timestamp of the newest record.
+// now returns the time from which relative periods are measured.
 func (a *openSource) now(out *display.Output) time.Time {
-	if a.files != nil {
-		return a.files.Newest
+	if end := a.end(); !end.IsZero() {
+		return end
 	}
 	return out.Now()
 }

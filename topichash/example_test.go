@@ -32,9 +32,13 @@ func Example() {
 	if err := metadatalog.ReadDir("../image/loader/testdata/log", kafka.UnknownOffset, sink); err != nil {
 		log.Fatal(err)
 	}
-	topic, _ := sink.Image().Topics().ByName("topic-1")
+	topic, found := sink.Image().Topics().ByName("topic-1")
+	if !found {
+		log.Fatal("topic-1 does not exist")
+	}
 	var scratch []kafka.NodeID
-	hash, err := topichash.HashTopic(topichash.NewHasher(), topichash.Kafka, topichash.RacksOf(sink.Image().Cluster()), topic, &scratch)
+	racks := topichash.RacksOf(sink.Image().Cluster())
+	hash, err := topichash.HashTopic(topichash.NewHasher(), topichash.Kafka, racks, topic, &scratch)
 	if err != nil {
 		log.Fatal(err)
 	}

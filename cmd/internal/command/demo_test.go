@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"io"
 	"net"
@@ -52,20 +51,30 @@ func TestDemoUsage(t *testing.T) {
 	}
 }
 
-// After playback, the demo serves the recording like a sidecar.
-func TestDemoStands(t *testing.T) {
-	ctx, interrupt := context.WithCancel(t.Context())
+// startDemo plays the demo and serves it until the test ends. It returns the narration and the suggested next steps.
+func startDemo(t *testing.T) (story, nextSteps string) {
 	read, write := io.Pipe()
-	var story bytes.Buffer
-	ended := make(chan error)
+	var narration bytes.Buffer
+	ended := make(chan error, 1)
 	go func() {
-		ended <- runDemo(ctx, &display.Output{Out: &story, Err: write, Format: display.TextFormat}, demoFlags{listen: "127.0.0.1:0", admin: "127.0.0.1:0"})
+		out := &display.Output{Out: &narration, Err: write, Format: display.TextFormat}
+		ended <- runDemo(t.Context(), out, demoFlags{listen: "127.0.0.1:0", admin: "127.0.0.1:0"})
+		write.Close()
 	}()
-	said := make([]byte, 2000)
-	n, err := read.Read(said)
+	t.Cleanup(func() { require.NoError(t, <-ended) })
+	steps := make([]byte, 2000)
+	n, err := read.Read(steps)
 	require.NoError(t, err)
-	address := regexp.MustCompile(`http://[0-9.]+:[0-9]+`).FindString(string(said[:n]))
-	commands := regexp.MustCompile(`(?m)^  kraftside (.+)$`).FindAllStringSubmatch(string(said[:n]), -1)
+	return narration.String(), string(steps[:n])
+}
+
+var demoURL = regexp.MustCompile(`http://[0-9.]+:[0-9]+`)
+
+// After playback, the demo serves the recording like a sidecar.
+func TestDemoServes(t *testing.T) {
+	story, steps := startDemo(t)
+	address := demoURL.FindString(steps)
+	commands := regexp.MustCompile(`(?m)^  kraftside (.+)$`).FindAllStringSubmatch(steps, -1)
 	require.Len(t, commands, 8)
 	for _, command := range commands {
 		o := runLine(command[1] + " --utc")
@@ -77,23 +86,32 @@ func TestDemoStands(t *testing.T) {
 	getJSON(t, address+"/v1/groups", &groups)
 	require.NotEmpty(t, groups.Groups)
 	for _, g := range groups.Groups {
-		require.Contains(t, story.String(), g.Group)
+		require.Contains(t, story, g.Group)
 	}
 	var ready struct{ Ready bool }
 	getJSON(t, address+"/readyz", &ready)
 	require.True(t, ready.Ready)
 
-	bootstrap := regexp.MustCompile(`([0-9.:]+) as the bootstrap server`).FindStringSubmatch(string(said[:n]))
+	bootstrap := regexp.MustCompile(`([0-9.:]+) as the bootstrap server`).FindStringSubmatch(steps)
 	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap[1]))
 	require.NoError(t, err)
 	defer client.Close()
 	listed, err := kadm.NewClient(client).ListGroups(t.Context())
 	require.NoError(t, err)
 	require.Len(t, listed, len(groups.Groups))
+	require.True(t, strings.HasSuffix(story, " mismatches\n"))
+}
 
-	interrupt()
-	require.NoError(t, <-ended)
-	require.True(t, strings.HasSuffix(story.String(), " mismatches\n"))
+// The demo's clock stops where the recording ends, so all commands must measure their periods from that time.
+func TestDemoPeriodsAgree(t *testing.T) {
+	_, steps := startDemo(t)
+	query := func(line string) string { return runLine(line + " --server " + demoURL.FindString(steps)).stdout }
+	require.Regexp(t, `most rebalances in the last 15 minutes of the log\n  payments +consumer +8\n`, query("status"))
+	require.Contains(t, query("explain --all"), "25 rebalances in 6 groups in the last hour of the log")
+	require.Contains(t, query("explain --all --since 8s"), "1 rebalance in 1 group in the last 8s of the log")
+	require.Contains(t, query("advise --since 8s"), "1 rebalance in 1 group in the last 8s of the log")
+	require.Contains(t, query("history --since 8s"), "payments  epoch 9")
+	require.Contains(t, query("explain payments --since 8s"), "before the end of the log)")
 }
 
 func getJSON(t *testing.T, url string, v any) {

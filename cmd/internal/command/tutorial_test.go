@@ -1,0 +1,35 @@
+package command
+
+import (
+	"flag"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/cmd/internal/cli"
+)
+
+// TestTutorial runs each command in the tutorial against the demo, and compares its output with the tutorial's. Run it
+// with -rewrite to update the tutorial.
+func TestTutorial(t *testing.T) {
+	const path = "../../../docs/getting-started.md"
+	page, err := os.ReadFile(path)
+	require.NoError(t, err)
+	_, steps := startDemo(t)
+
+	block := regexp.MustCompile("(?s)```console\n\\$ kraftside ([^\n]*)\n.*?```")
+	require.NotEmpty(t, block.FindAll(page, -1))
+	want := block.ReplaceAllStringFunc(string(page), func(shown string) string {
+		line := block.FindStringSubmatch(shown)[1]
+		got := runLine(line + " --utc --server " + demoURL.FindString(steps))
+		require.Contains(t, []cli.Code{cli.OK, cli.Found}, got.code, "%s: %s", line, got.stderr)
+		return "```console\n$ kraftside " + line + "\n" + got.stdout + "```"
+	})
+	if flag.Lookup("rewrite").Value.String() == "true" {
+		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
+		return
+	}
+	require.Equal(t, want, string(page), "run go test -run TestTutorial -rewrite, and review the diff")
+}

@@ -185,6 +185,7 @@ var layers = map[string]layer{
 
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},
 	"test/realkafka":                    {why: "starts real Kafka brokers on loopback", imports: []string{"*"}, testing: true},
+	"test/docs":                         {why: "checks the links in the documentation", testing: true},
 	"test/fields":                       {why: "sets every field of a struct, so that a test can name a field that was missed", testing: true},
 	"test/released":                     {why: "has a released binary write a store that later releases must open", imports: []string{"*"}, testing: true},
 	"test/recorddemo":                   {why: "runs the demo scenario on real Kafka and records it (make record-demo)", imports: []string{"*"}, testing: true},

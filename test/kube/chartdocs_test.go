@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -24,23 +23,5 @@ func TestReadme(t *testing.T) {
 	require.Equal(t, strings.TrimSpace(string(made)), strings.TrimSpace(string(readme)), "run make chart-docs")
 	for line := range strings.Lines(string(readme)) {
 		require.False(t, strings.HasSuffix(line, "|  |\n"), "what is it? %s", line)
-	}
-}
-
-var link = regexp.MustCompile(`\]\(([^)#:]+)\)`)
-
-// Relative links in the chart's documentation point to existing files.
-func TestLinks(t *testing.T) {
-	for _, page := range []string{"README.md", "README.md.gotmpl", "UPGRADING.md"} {
-		text, err := os.ReadFile(filepath.Join(chartDir, page))
-		require.NoError(t, err)
-		for _, m := range link.FindAllStringSubmatch(string(text), -1) {
-			target := filepath.Join(chartDir, m[1])
-			if docs, ok := strings.CutPrefix(m[1], "../../docs"); ok {
-				target = filepath.Join("testdata", "docs", docs)
-			}
-			_, err := os.Stat(target)
-			require.NoError(t, err, page)
-		}
 	}
 }

@@ -14,8 +14,10 @@ type Source func(ctx context.Context, leader kafka.NodeID, q *Question) (*Answer
 
 // Partition is a partition of a topic.
 type Partition struct {
-	Topic  string `json:"topic"`
-	Number int32  `json:"partition"`
+	// Topic is the topic name.
+	Topic string `json:"topic"`
+	// Number is the partition number.
+	Number int32 `json:"partition"`
 }
 
 // Compare orders partitions by topic and number.
@@ -28,8 +30,10 @@ const MaxLookups = 64
 
 // Question is a request for the end offsets and timestamps of partitions that one broker leads.
 type Question struct {
+	// Ends lists the partitions whose start and end offsets are requested.
 	Ends []Partition `json:"ends,omitempty"`
-	// Lookups must name distinct partitions, because ListOffsets accepts each partition only once.
+	// Lookups lists the messages to look up. They must name distinct partitions, because ListOffsets accepts each
+	// partition only once.
 	Lookups []Lookup `json:"lookups,omitempty"`
 }
 
@@ -43,16 +47,21 @@ func (q *Question) Without(omit func(Partition) bool) *Question {
 
 // Answer is the response to a Question. It may be partial, in which case the rest is requested again later.
 type Answer struct {
-	Ends  []End   `json:"ends,omitempty"`
+	// Ends holds the start and end offsets of the requested partitions.
+	Ends []End `json:"ends,omitempty"`
+	// Found holds the results of the lookups.
 	Found []Found `json:"found,omitempty"`
 }
 
 // End holds the start and end offsets of a partition's log.
 type End struct {
 	Partition
+	// Start is the log start offset.
 	Start int64 `json:"start"`
-	End   int64 `json:"end"` // the high watermark
-	// Age is how long ago End was sampled, in milliseconds. It is not a timestamp because sidecar clocks differ.
+	// End is the high watermark.
+	End int64 `json:"end"`
+	// Age is how long ago the high watermark was sampled, in milliseconds. It is not a timestamp because sidecar clocks
+	// differ.
 	Age int64 `json:"ageMs"`
 	// Problem, if set, explains why the other fields are unknown.
 	Problem string `json:"problem,omitempty"`
@@ -61,26 +70,31 @@ type End struct {
 // Lookup requests the timestamp of the first message in the offset range [Offset, End).
 type Lookup struct {
 	Partition
+	// Offset is the start of the offset range, inclusive.
 	Offset int64 `json:"offset"`
-	End    int64 `json:"end"`
+	// End is the end of the offset range, exclusive.
+	End int64 `json:"end"`
 	// Guess is the timestamp at which the search starts.
 	Guess int64 `json:"guess"`
-	// Stuck requests a check for transactions that hold a consumer at Offset. Size requests the size of the log.
+	// Stuck requests a check for transactions that hold a consumer at [Lookup.Offset].
 	Stuck bool `json:"stuck,omitempty"`
-	Size  bool `json:"size,omitempty"`
+	// Size requests the size of the log.
+	Size bool `json:"size,omitempty"`
 }
 
 // Found is the result of a Lookup.
 type Found struct {
 	Partition
 	// Offset is the offset of the message. It exceeds the requested offset if transaction markers or a compaction gap
-	// come first. It is Lookup.End if there is no message.
+	// come first. It is [Lookup.End] if there is no message.
 	Offset int64 `json:"offset"`
-	// Earliest and Latest bound the message's timestamp. Both are 0 if the timestamp is unknown.
+	// Earliest is the lower bound of the message's timestamp in Unix milliseconds, or 0 if it is unknown.
 	Earliest int64 `json:"earliest"`
-	Latest   int64 `json:"latest"`
-	// Note is MayBeMarker, OpenTransaction or empty.
-	Note  Note  `json:"note,omitempty"`
+	// Latest is the upper bound of the message's timestamp in Unix milliseconds, or 0 if it is unknown.
+	Latest int64 `json:"latest"`
+	// Note is set if the offset may be a transaction marker, or if an open transaction holds the consumer.
+	Note Note `json:"note,omitempty"`
+	// Bytes is the size of the log, if it was requested.
 	Bytes int64 `json:"bytes,omitempty"`
 	// Unfinished reports that the lookup ran out of time and is worth retrying.
 	Unfinished bool `json:"unfinished,omitempty"`

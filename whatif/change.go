@@ -42,11 +42,22 @@ var kinds = []string{
 
 // Change is one planned change. Fields that do not apply to its kind are omitted.
 type Change struct {
-	Kind  Kind   `json:"kind"`
+	// Kind is the type of change, and determines which other fields are required:
+	//   - reassign: [Change.Plan].
+	//   - addPartitions, createTopic: [Change.Topic] and [Change.Partitions].
+	//   - deleteTopic: [Change.Topic].
+	//   - rack: [Change.Broker] and [Change.Rack].
+	//   - restartBroker, unregisterBroker: [Change.Broker].
+	//   - moveCoordinator: [Change.Partition] and [Change.Broker].
+	//   - upgrade: [Change.From]. It must be the only change in its plan.
+	//   - downgrade: [Change.To]. It must be the only change in its plan.
+	Kind Kind `json:"kind"`
+	// Topic is the topic name.
 	Topic string `json:"topic,omitempty"`
 	// Partitions is the topic's desired total partition count.
-	Partitions int32         `json:"partitions,omitempty"`
-	Broker     *kafka.NodeID `json:"broker,omitempty"`
+	Partitions int32 `json:"partitions,omitempty"`
+	// Broker is the broker ID.
+	Broker *kafka.NodeID `json:"broker,omitempty"`
 	// Rack is the broker's new rack. An empty string removes the rack.
 	Rack *string `json:"rack,omitempty"`
 	// Partition is a __consumer_offsets partition.
@@ -55,7 +66,8 @@ type Change struct {
 	From string `json:"from,omitempty"`
 	// To is the Kafka release being downgraded to: 4.0.
 	To string `json:"to,omitempty"`
-	// Plan is a reassignment in the JSON format of kafka-reassign-partitions.
+	// Plan is a reassignment in the JSON format of kafka-reassign-partitions. The HTTP API also accepts the text of
+	// such a file as a string.
 	Plan json.RawMessage `json:"plan,omitempty"`
 }
 

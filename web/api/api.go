@@ -1,5 +1,9 @@
 // Package api defines the JSON of the HTTP API as Go types, so that the server, the sidecars that query their peers,
-// and the CLI agree on every field. docs/http.md describes the fields.
+// and the CLI agree on every field.
+//
+// The OpenAPI document, web/openapi.json, is generated from these types and their doc comments by go test ./web/api
+// -rewrite. Every field therefore needs its own comment, which starts with the field's name and refers to other fields
+// with doc links.
 //
 // Values are built from a single pipeline.View and share no mutable state with it. A value that is unknown or does not
 // apply is null; -1 never stands for a missing offset or broker. Lists are never null. A 64-bit hash is a string,

@@ -7,6 +7,7 @@ import (
 
 // BrokerList is the response of /v1/brokers: the registered brokers, sorted by ID.
 type BrokerList struct {
+	// Brokers lists the registered brokers, sorted by ID.
 	Brokers []Broker `json:"brokers"`
 	// NotCurrent is absent if the metadata is current.
 	NotCurrent []NotCurrent `json:"notCurrent,omitempty"`
@@ -14,9 +15,12 @@ type BrokerList struct {
 
 // Broker is a registered broker.
 type Broker struct {
+	// Broker is the broker ID.
 	Broker kafka.NodeID `json:"broker"`
-	Rack   *string      `json:"rack"`
-	Fenced bool         `json:"fenced"`
+	// Rack is the broker's rack, or null if it has none.
+	Rack *string `json:"rack"`
+	// Fenced is true if the controller has fenced the broker.
+	Fenced bool `json:"fenced"`
 }
 
 // NewBrokerList lists the brokers registered in m.

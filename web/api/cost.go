@@ -8,14 +8,16 @@ import (
 
 // Unread sums the periods during which partitions were not consumed, or tasks were not run.
 type Unread struct {
-	// Partitions is the number of distinct partitions. If Tasks is true, it counts tasks instead.
-	Partitions int  `json:"partitions"`
-	Tasks      bool `json:"tasks,omitempty"`
-	// LongestMs is the largest total pause of any one partition. AtMostMs is its upper bound, which assumes that every
-	// pause began as early as possible. TotalMs is the sum over all partitions.
+	// Partitions is the number of distinct partitions that were paused.
+	Partitions int `json:"partitions"`
+	// Tasks is true if the counts refer to tasks instead of partitions.
+	Tasks bool `json:"tasks,omitempty"`
+	// LongestMs is the largest total pause of any one partition.
 	LongestMs int64 `json:"longestMs"`
-	AtMostMs  int64 `json:"atMostMs"`
-	TotalMs   int64 `json:"totalMs"`
+	// AtMostMs is the upper bound of [Unread.LongestMs], which assumes that every pause began as early as possible.
+	AtMostMs int64 `json:"atMostMs"`
+	// TotalMs is the sum of the pauses of all partitions.
+	TotalMs int64 `json:"totalMs"`
 }
 
 func newUnread(c rebalance.Cost, of *rebalance.Rebalance) Unread {
@@ -31,34 +33,42 @@ type Cost struct {
 	Assigned int `json:"assigned"`
 	// BeganEarlier is true if the longest pause began with a member's departure in an earlier rebalance.
 	BeganEarlier bool `json:"beganEarlier,omitempty"`
-	// Recovery is omitted if no messages were produced during the pauses, or if no sidecar observed them.
+	// Recovery describes the effect on consumer lag. It is absent if no messages were produced during the pauses, or if
+	// no sidecar observed them. A change to it sends no event.
 	Recovery *Recovery `json:"recovery,omitempty"`
 }
 
 // Recovery describes the effect of pauses on consumer lag.
 type Recovery struct {
-	// State is catchingUp, caughtUp or unwatched. Unwatched means that the group had not caught up when it was last
-	// observed.
+	// State is the progress of the recovery. The value unwatched means that the group had not caught up when it was
+	// last observed.
 	State string `json:"state"`
 	// Messages is the number of messages produced to the partitions while they were paused.
 	Messages int64 `json:"messages"`
-	// At is when the group caught up or was last observed. AfterMs is the time from the end of the last pause to At.
-	// Both are null while the group is catching up.
-	At      *Time  `json:"at"`
+	// At is when the group caught up or was last observed. It is null while the group is catching up.
+	At *Time `json:"at"`
+	// AfterMs is the time from the end of the last pause to [Recovery.At]. It is null while the group is catching up.
 	AfterMs *int64 `json:"afterMs"`
 }
 
 // Pause is a period during which some partitions were not consumed, or some tasks were not run.
 type Pause struct {
+	// Partitions lists the paused partitions or tasks.
 	Partitions Assignment `json:"partitions"`
-	// Reason is revoked, rejoined, left, sessionTimeout or pollTimeout. MemberID is set for the last three.
-	Reason   string  `json:"reason"`
+	// Reason is why consumption paused:
+	//   - revoked: the coordinator had a member revoke the partitions.
+	//   - rejoined: a member revoked them to rejoin, as with an eager assignor.
+	//   - left, sessionTimeout, pollTimeout: their owner left or timed out.
+	Reason string `json:"reason"`
+	// MemberID is the member that left or timed out, or null for other reasons.
 	MemberID *string `json:"memberId"`
-	// From is the most likely start of the pause, and Earliest is the earliest possible start. Until is null if the
-	// pause did not end in this rebalance.
-	From     Time  `json:"from"`
-	Earliest Time  `json:"earliest"`
-	Until    *Time `json:"until"`
+	// From is the most likely start of the pause.
+	From Time `json:"from"`
+	// Earliest is the earliest possible start of the pause.
+	Earliest Time `json:"earliest"`
+	// Until is the end of the pause. It is null if the pause did not end in this rebalance, in which case the next
+	// rebalance lists it again.
+	Until *Time `json:"until"`
 }
 
 func (n names) pauses(r *rebalance.Rebalance) (list []Pause) {

@@ -7,9 +7,13 @@ import (
 
 // Counts tallies the groups that a sidecar is responsible for. Zero counts are omitted from the maps.
 type Counts struct {
-	Groups   int                       `json:"groups"`
-	Types    map[string]int            `json:"types"`
-	States   map[string]int            `json:"states"`
+	// Groups is the total number of groups.
+	Groups int `json:"groups"`
+	// Types is the number of groups by type.
+	Types map[string]int `json:"types"`
+	// States is the number of groups by state.
+	States map[string]int `json:"states"`
+	// Verdicts is the number of groups by verdict.
 	Verdicts map[topichash.Verdict]int `json:"verdicts"`
 }
 

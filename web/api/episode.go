@@ -7,23 +7,32 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// Episode is a sequence of related rebalances of one group, such as the two steps in which a classic group with
-// cooperative rebalancing moves a partition.
+// Episode is a sequence of related rebalances of one group. Examples are a deployment, three or more members joining or
+// leaving at most 2 minutes apart, and the two steps in which a classic group with cooperative rebalancing moves a
+// partition.
 type Episode struct {
-	StartedAt   Time   `json:"startedAt"`
-	CompletedAt *Time  `json:"completedAt"` // null if the last step is in progress or another will follow
-	DurationMs  *int64 `json:"durationMs"`
-	Moved       int    `json:"moved"`
+	// StartedAt is when the first step started.
+	StartedAt Time `json:"startedAt"`
+	// CompletedAt is when the last step completed. It is null if that step is in progress or another will follow.
+	CompletedAt *Time `json:"completedAt"`
+	// DurationMs is the duration of all steps, or null if it is not known yet.
+	DurationMs *int64 `json:"durationMs"`
+	// Moved is the number of partition moves in all steps.
+	Moved int `json:"moved"`
 	// Why briefly names who or what caused the episode. It is null if that is unknown.
-	Why        *string `json:"why"`
+	Why *string `json:"why"`
+	// Confidence is the confidence in [Episode.Why], or null.
 	Confidence *string `json:"confidence"`
-	Advice     *string `json:"advice,omitempty"` // how to reduce the cost next time
-	// Restarted counts members that left and came back, Joined counts new members, and Left counts members that did not
-	// return. Each member is counted once. MayHaveRun is true if the restarted members may in fact have kept running,
-	// in which case Why gives the alternative explanation.
-	Restarted  int  `json:"restarted"`
-	Joined     int  `json:"joined"`
-	Left       int  `json:"left"`
+	// Advice suggests how to reduce the cost next time.
+	Advice *string `json:"advice,omitempty"`
+	// Restarted is the number of members that left and came back.
+	Restarted int `json:"restarted"`
+	// Joined is the number of new members.
+	Joined int `json:"joined"`
+	// Left is the number of members that left and did not return.
+	Left int `json:"left"`
+	// MayHaveRun is true if the restarted members may in fact have kept running, in which case [Episode.Why] gives the
+	// alternative explanation.
 	MayHaveRun bool `json:"mayHaveRun,omitempty"`
 	// IdleMs is how long the group had no members.
 	IdleMs int64 `json:"idleMs"`
@@ -31,18 +40,23 @@ type Episode struct {
 	Cost *Cost `json:"cost,omitempty"`
 	// ProtocolType is the protocol type of the episode's rebalances.
 	ProtocolType string `json:"protocolType,omitempty"`
-	Steps        []Step `json:"steps"` // oldest first
+	// Steps lists the episode's rebalances, oldest first.
+	Steps []Step `json:"steps"`
 }
 
 // Step summarizes one rebalance in an episode.
 type Step struct {
-	ID        string `json:"id"`
-	Epoch     int32  `json:"epoch"`
-	StartedAt Time   `json:"startedAt"`
+	// ID is the rebalance ID.
+	ID string `json:"id"`
+	// Epoch is the group epoch that the rebalance started, or the generation of a classic group.
+	Epoch int32 `json:"epoch"`
+	// StartedAt is when the rebalance started.
+	StartedAt Time `json:"startedAt"`
 	// Continues is true if this step is a continuation of the previous one.
 	Continues bool `json:"continues,omitempty"`
 	// Cause is the summary of the primary cause, or null until it is known.
-	Cause      *string `json:"cause"`
+	Cause *string `json:"cause"`
+	// Confidence is the confidence in the primary cause, or null until the cause is known.
 	Confidence *string `json:"confidence"`
 }
 

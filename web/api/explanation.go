@@ -11,15 +11,17 @@ import (
 
 // Explanation is the response of /v1/explanation: one rebalance and its group, with the text that the CLI prints.
 type Explanation struct {
+	// Words holds the text that the explain command prints.
 	Words Words `json:"words"`
-	// Rebalance and Episode are null if no rebalance is known. Group is null if the group no longer exists or its
-	// sidecar did not respond.
+	// Rebalance is the requested rebalance, by default the newest. It is null if no rebalance is known.
 	Rebalance *Rebalance `json:"rebalance"`
-	Episode   *Episode   `json:"episode"`
-	Group     *Group     `json:"group"`
+	// Episode is the episode that contains the rebalance, or null.
+	Episode *Episode `json:"episode"`
+	// Group is the group's current state. It is null if the group no longer exists or its sidecar did not respond.
+	Group *Group `json:"group"`
 	// FormerTopics maps the IDs of deleted topics, as they appear in the rebalance, to their names.
 	FormerTopics map[string]string `json:"formerTopics,omitempty"`
-	// TraceURL is null unless a template is configured.
+	// TraceURL links to the rebalance's trace. It is null unless http.trace-url is set.
 	TraceURL *string `json:"traceUrl"`
 	// Now is the sidecar's current time.
 	Now Time `json:"now"`
@@ -28,13 +30,18 @@ type Explanation struct {
 
 // Words holds the human-readable text of an Explanation. The wording may change between kraftside versions.
 type Words struct {
-	// Sentence is the first line that the explain command prints. It is empty if there is nothing to report.
+	// Sentence is the headline of the explain command, in up to three sentences. It is empty if there is nothing to
+	// report.
 	Sentence string `json:"sentence"`
-	// Cost and Members describe the rebalance. The other fields describe the group's current state.
-	Cost    []string `json:"cost"`
+	// Cost holds the lines about the cost of the rebalance.
+	Cost []string `json:"cost"`
+	// Members holds the lines about the members in the rebalance.
 	Members []string `json:"members"`
+	// Verdict holds the lines about the group's current verdict.
 	Verdict []string `json:"verdict"`
-	Lag     []string `json:"lag"`
+	// Lag holds the lines about the group's current consumer lag.
+	Lag []string `json:"lag"`
+	// Remarks holds the lines about missing topics, takeovers, and unassigned or unevenly assigned partitions.
 	Remarks []string `json:"remarks"`
 }
 

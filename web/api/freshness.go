@@ -23,10 +23,12 @@ const (
 type NotCurrent struct {
 	// Reason is what /readyz of the affected sidecar reports.
 	Reason
-	// Broker is the local broker of that sidecar, or null if it has none.
+	// Broker is the local broker of the affected sidecar, or null if it has none.
 	Broker *kafka.NodeID `json:"broker"`
-	Log    string        `json:"log"`
-	State  string        `json:"state"`
+	// Log is the affected log: the metadata log or __consumer_offsets.
+	Log string `json:"log"`
+	// State is unknown if the data has not been read yet, or outdated if the response shows the last known state.
+	State string `json:"state"`
 	// Since is when outdated data was last known to be current, or null if that is not known.
 	Since *Time `json:"since"`
 	// Partitions are the affected partitions of __consumer_offsets. The field is absent if all are affected.

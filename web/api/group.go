@@ -9,110 +9,176 @@ import (
 
 // Group describes a group, its members, and the verdict on its metadata hash.
 type Group struct {
-	Group           string        `json:"group"`
-	Type            string        `json:"type"`
-	State           string        `json:"state"`
-	Epoch           int32         `json:"epoch"`
-	AssignmentEpoch int32         `json:"assignmentEpoch"`
-	Coordinator     *kafka.NodeID `json:"coordinator"`
+	// Group is the group ID.
+	Group string `json:"group"`
+	// Type is the group type.
+	Type string `json:"type"`
+	// State is the group state, under Kafka's name.
+	State string `json:"state"`
+	// Epoch is the group epoch, or the generation of a classic group.
+	Epoch int32 `json:"epoch"`
+	// AssignmentEpoch is the epoch of the target assignment.
+	AssignmentEpoch int32 `json:"assignmentEpoch"`
+	// Coordinator is the broker that leads the group's partition of __consumer_offsets, or null if there is no known
+	// leader.
+	Coordinator *kafka.NodeID `json:"coordinator"`
 	// OffsetsPartition is the partition of __consumer_offsets that stores the group.
-	OffsetsPartition int32    `json:"offsetsPartition"`
-	Assignor         *string  `json:"assignor"`
-	Members          []Member `json:"members"`
+	OffsetsPartition int32 `json:"offsetsPartition"`
+	// Assignor is the name of the group's assignor, or null if it is unknown.
+	Assignor *string `json:"assignor"`
+	// Members lists the group's members.
+	Members []Member `json:"members"`
+	// SubscribedTopics lists the topics that members subscribe to by name or by regular expression, whether or not the
+	// topics exist.
 	SubscribedTopics []string `json:"subscribedTopics"`
-	Regexes          []Regex  `json:"regexes,omitempty"`
-	// MissingTopics lists the subscribed topics that do not exist. Unread lists the partitions of the other subscribed
-	// topics that are in no member's current or target assignment. List responses omit both.
+	// Regexes lists the members' regular expressions and the topics that they match.
+	Regexes []Regex `json:"regexes,omitempty"`
+	// MissingTopics lists the subscribed topics that do not exist. It is absent in lists, and while the data is not
+	// current.
 	MissingTopics []MissingTopic `json:"missingTopics,omitempty"`
-	Unread        Assignment     `json:"unread,omitempty"`
-	MetadataHash  MetadataHash   `json:"metadataHash"`
+	// Unread lists the partitions of subscribed topics that are in no member's current or target assignment. It is
+	// absent in lists, and while the data is not current.
+	Unread Assignment `json:"unread,omitempty"`
+	// MetadataHash holds the stored and computed hashes and the verdict.
+	MetadataHash MetadataHash `json:"metadataHash"`
 	// OutdatedTopics lists the topics whose hash in the coordinator's cache is out of date, if the verdict is pending
 	// or stale. The coordinator evicts a cached hash only when that topic's metadata changes.
 	OutdatedTopics []string `json:"outdatedTopics,omitempty"`
-	// TopicHashes are the topic hashes that make up MetadataHash, sorted by name. List responses omit them.
+	// TopicHashes lists the topic hashes that make up the group's hash, sorted by name. It is absent in lists, and if
+	// the verdict is none.
 	TopicHashes []GroupTopicHash `json:"topicHashes,omitempty"`
-	ReadAt      ReadAt           `json:"readAt"`
+	// ReadAt is the position in both logs that the entry reflects.
+	ReadAt ReadAt `json:"readAt"`
 	// Lag is absent if the group has no committed offsets, or if the sidecar does not report lag.
 	Lag *GroupLag `json:"lag,omitempty"`
 
-	Classic   *Classic   `json:"classic,omitempty"`
-	Share     *Share     `json:"share,omitempty"`
-	Streams   *Streams   `json:"streams,omitempty"`
+	// Classic is set for classic groups.
+	Classic *Classic `json:"classic,omitempty"`
+	// Share is set for share groups that have share state.
+	Share *Share `json:"share,omitempty"`
+	// Streams is set for streams groups.
+	Streams *Streams `json:"streams,omitempty"`
+	// Anomalies is set if the group has records that Kafka would not replay.
 	Anomalies *Anomalies `json:"anomalies,omitempty"`
 	// Takeovers lists the static members of a classic group that were replaced by another process, most frequent first.
 	Takeovers []Takeovers `json:"takeovers,omitempty"`
-	// NotCurrent is absent if the group's data is current. Lists have it once, next to the groups.
+	// NotCurrent lists the reasons why the group's data is not current, and is absent if it is current. Lists report it
+	// once, next to the groups.
 	NotCurrent []NotCurrent `json:"notCurrent,omitempty"`
 }
 
-// Member is a member of a group. Assigned and Target are keyed by topic name, or by topic ID if the topic is not in the
-// metadata image. A member of a streams group has tasks instead. Target is null if the log has no target assignment, as
-// for classic groups.
+// Member is a member of a group.
 type Member struct {
-	MemberID          string      `json:"memberId"`
-	InstanceID        *string     `json:"instanceId"`
-	RackID            *string     `json:"rackId"`
-	ClientID          string      `json:"clientId"`
-	ClientHost        string      `json:"clientHost"`
-	SubscribedTopics  []string    `json:"subscribedTopics"`
-	SubscribedRegex   *string     `json:"subscribedRegex"`
-	MemberEpoch       int32       `json:"memberEpoch"`
-	State             *string     `json:"state"` // null in classic groups
-	Assigned          Assignment  `json:"assigned"`
-	PendingRevocation Assignment  `json:"pendingRevocation,omitempty"`
-	Target            *Assignment `json:"target"`
+	// MemberID is the member ID.
+	MemberID string `json:"memberId"`
+	// InstanceID is the group.instance.id of a static member, or null.
+	InstanceID *string `json:"instanceId"`
+	// RackID is the member's client.rack, or null.
+	RackID *string `json:"rackId"`
+	// ClientID is the member's client.id.
+	ClientID string `json:"clientId"`
+	// ClientHost is the address that the member connected from, as Kafka records it, such as /10.2.3.4.
+	ClientHost string `json:"clientHost"`
+	// SubscribedTopics lists the topics that the member subscribes to by name.
+	SubscribedTopics []string `json:"subscribedTopics"`
+	// SubscribedRegex is the member's regular expression, or null.
+	SubscribedRegex *string `json:"subscribedRegex"`
+	// MemberEpoch is the member epoch.
+	MemberEpoch int32 `json:"memberEpoch"`
+	// State is the member's reconciliation state. It is null in classic groups.
+	State *string `json:"state"`
+	// Assigned is the member's current assignment. A member of a streams group has tasks in [Member.Streams] instead.
+	Assigned Assignment `json:"assigned"`
+	// PendingRevocation lists the partitions that the member must still revoke.
+	PendingRevocation Assignment `json:"pendingRevocation,omitempty"`
+	// Target is the member's target assignment. It is null in classic groups.
+	Target *Assignment `json:"target"`
 
+	// Streams is set for members of streams groups.
 	Streams *StreamsMember `json:"streams,omitempty"`
 	// Classic is set only for Kafka Connect workers and for Kafka Streams clients that use the classic protocol.
 	Classic *ClassicClient `json:"classic,omitempty"`
 }
 
-// Assignment maps topics to partition numbers.
+// Assignment maps topics to partition numbers. The key is the topic name, or the topic ID if the topic is not in the
+// metadata image. For tasks, the key is the subtopology or the connector.
 type Assignment map[string][]int32
 
 // Regex is a subscription pattern, the topics that the coordinator resolved it to, and the metadata offset at which it
 // was resolved.
 type Regex struct {
-	Expression     string        `json:"expression"`
-	Topics         []string      `json:"topics"`
+	// Expression is the regular expression.
+	Expression string `json:"expression"`
+	// Topics lists the topics that matched.
+	Topics []string `json:"topics"`
+	// MetadataOffset is the metadata offset at which the expression was resolved, or null if it is unknown.
 	MetadataOffset *kafka.Offset `json:"metadataOffset"`
-	Timestamp      *Time         `json:"timestamp"`
+	// Timestamp is when the expression was resolved, or null if that is unknown.
+	Timestamp *Time `json:"timestamp"`
 }
 
 // MetadataHash compares the hash that the coordinator stored with the hash computed from the metadata image.
 type MetadataHash struct {
-	Scheme           string            `json:"scheme"`
-	Stored           *Hash             `json:"stored"`
-	StoredAtEpoch    *int32            `json:"storedAtEpoch"`
-	Computed         *Hash             `json:"computed"`
-	ComputedAtOffset *kafka.Offset     `json:"computedAtOffset"`
-	Verdict          topichash.Verdict `json:"verdict"`
-	Reason           *string           `json:"reason"`
-	Since            *Time             `json:"since"`
-	// KIP is the group's hash as the text of the KIP specifies it. List responses omit it.
+	// Scheme is the hashing scheme, kafka-xxh3.
+	Scheme string `json:"scheme"`
+	// Stored is the hash that the coordinator stored, or null if there is none.
+	Stored *Hash `json:"stored"`
+	// StoredAtEpoch is the group epoch at which the hash was stored, or null.
+	StoredAtEpoch *int32 `json:"storedAtEpoch"`
+	// Computed is the hash according to the metadata log. It is null if the verdict is none or the metadata is unknown.
+	Computed *Hash `json:"computed"`
+	// ComputedAtOffset is the metadata offset at which the hash was computed, or null.
+	ComputedAtOffset *kafka.Offset `json:"computedAtOffset"`
+	// Verdict is the result of the comparison. While the group's partition of __consumer_offsets is behind or
+	// unreadable, it stays as it was when the partition was last read to the end.
+	//   - match: the hashes are equal.
+	//   - pending: the coordinator will recompute a hash at the next heartbeat. After two heartbeat intervals or the
+	//     session timeout, the verdict becomes stale.
+	//   - stale: the coordinator uses outdated topic hashes. The group will rebalance when the metadata of an outdated
+	//     topic changes or the coordinator moves.
+	//   - unknown: the verdict cannot be determined; see [MetadataHash.Reason].
+	//   - none: there is no hash, as for classic groups and Kafka 4.0.
+	//   - drift: no metadata image explains the stored hash.
+	Verdict topichash.Verdict `json:"verdict"`
+	// Reason is set only if the verdict is unknown. It is olderThanHistory, behindCoordinator, notStoredYet, noMembers,
+	// noMetadata or tooManyMixes.
+	Reason *string `json:"reason"`
+	// Since is when the coordinator's hash became outdated, if the verdict is pending or stale.
+	Since *Time `json:"since"`
+	// KIP is the group's hash as the text of KIP-1101 specifies it. It is absent in lists, and if the verdict is none.
 	KIP *Hash `json:"kip,omitempty"`
 }
 
 // ReadAt is the position in both logs that a response reflects: the offsets of the last metadata record and of the last
 // record in the group's partition.
 type ReadAt struct {
+	// MetadataOffset is the offset of the last metadata record read, or null if there is none.
 	MetadataOffset *kafka.Offset `json:"metadataOffset"`
-	Offset         *kafka.Offset `json:"offset"`
+	// Offset is the offset of the last record read from the group's partition of __consumer_offsets, or null if there
+	// is none.
+	Offset *kafka.Offset `json:"offset"`
 }
 
 // Anomalies counts the group's records that Kafka would not replay.
 type Anomalies struct {
-	Count int64   `json:"count"`
-	Last  Anomaly `json:"last"`
+	// Count is the number of such records.
+	Count int64 `json:"count"`
+	// Last is the most recent of them.
+	Last Anomaly `json:"last"`
 }
 
 // Anomaly is a record that Kafka would not replay.
 type Anomaly struct {
-	Kind      string        `json:"kind"`
-	Offset    *kafka.Offset `json:"offset"`
-	Timestamp *Time         `json:"timestamp"`
-	Record    *string       `json:"record"`
-	Reason    string        `json:"reason"`
+	// Kind is the type of anomaly.
+	Kind string `json:"kind"`
+	// Offset is the record's offset, or null if it is unknown.
+	Offset *kafka.Offset `json:"offset"`
+	// Timestamp is the record's timestamp, or null if it is unknown.
+	Timestamp *Time `json:"timestamp"`
+	// Record is the name of the record type, or null if it is unknown.
+	Record *string `json:"record"`
+	// Reason explains why Kafka would not replay the record.
+	Reason string `json:"reason"`
 }
 
 func readAt(v *pipeline.View, g *pipeline.Group) ReadAt {

@@ -15,66 +15,84 @@ import (
 
 // Health lists the cluster's problems. In a healthy cluster, all lists and counts are empty.
 type Health struct {
+	// BrokersDown lists the registered brokers that are fenced or shut down.
 	BrokersDown []BrokerDown `json:"brokersDown"`
-	// Leaderless partitions cannot be read or written. UnderMinISR partitions reject producers that use acks=all.
-	Leaderless      PartitionCount `json:"leaderless"`
+	// Leaderless counts the partitions without a leader, which cannot be read or written.
+	Leaderless PartitionCount `json:"leaderless"`
+	// UnderReplicated counts the under-replicated partitions.
 	UnderReplicated PartitionCount `json:"underReplicated"`
-	UnderMinISR     PartitionCount `json:"underMinIsr"`
+	// UnderMinISR counts the partitions below min.insync.replicas, which reject producers that use acks=all.
+	UnderMinISR PartitionCount `json:"underMinIsr"`
 	// OfflineDirectory counts partitions with a replica in an offline log directory.
 	OfflineDirectory PartitionCount `json:"offlineDirectory"`
 	// ReassignmentWaits counts partitions that are being reassigned to a broker that is down.
 	ReassignmentWaits PartitionCount `json:"reassignmentWaits"`
 	// CannotRestart lists the running brokers that cannot be stopped safely right now.
-	CannotRestart   []CannotRestart `json:"cannotRestart"`
-	MetadataVersion VersionRange    `json:"metadataVersion"`
+	CannotRestart []CannotRestart `json:"cannotRestart"`
+	// MetadataVersion describes how far metadata.version can be raised.
+	MetadataVersion VersionRange `json:"metadataVersion"`
 	// ClocksOff lists the coordinators whose clocks are skewed by at least a minute, sorted by ID.
 	ClocksOff []ClockOff `json:"clocksOff,omitempty"`
-	// Assumed states an assumption that the other fields depend on and that no broker confirmed. It is a sentence
-	// without a final period.
+	// Assumed is set if min.insync.replicas is unknown for some topics. It states the assumed value and the reason, as
+	// a sentence without a final period.
 	Assumed string `json:"assumed,omitempty"`
 }
 
 // BrokerDown is a registered broker that is not serving.
 type BrokerDown struct {
+	// Broker is the broker ID.
 	Broker kafka.NodeID `json:"broker"`
-	Since  *Time        `json:"since"` // null if it predates the retained history
+	// Since is when the broker went down, or null if that predates the retained history.
+	Since *Time `json:"since"`
 }
 
-// ClockOff is how far a broker's clock is behind the controllers' clock; it is negative if the broker is ahead. The
-// timestamps of the broker's groups are corrected by this amount.
+// ClockOff is the clock skew of a coordinator. The times of its groups and rebalances are corrected by this amount, so
+// they differ from the record timestamps that the dump command prints.
 type ClockOff struct {
-	Broker   kafka.NodeID `json:"broker"`
-	BehindMs int64        `json:"behindMs"`
+	// Broker is the broker ID.
+	Broker kafka.NodeID `json:"broker"`
+	// BehindMs is how far the broker's clock is behind the controllers' clock. It is negative if the broker is ahead.
+	BehindMs int64 `json:"behindMs"`
 }
 
 // PartitionCount holds a partition count and lists the first few of those partitions: at most 5, unless documented
 // otherwise.
 type PartitionCount struct {
-	Count int              `json:"count"`
+	// Count is the number of partitions.
+	Count int `json:"count"`
+	// First lists the first few of the partitions.
 	First []NamedPartition `json:"first"`
 }
 
-// NamedPartition identifies a partition. MendedBy lists its eligible leader replicas, any one of which can bring it
-// back online.
+// NamedPartition identifies a partition.
 type NamedPartition struct {
-	Topic     string         `json:"topic"`
-	Partition int32          `json:"partition"`
-	MendedBy  []kafka.NodeID `json:"mendedBy,omitempty"`
+	// Topic is the topic name.
+	Topic string `json:"topic"`
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
+	// MendedBy lists the eligible leader replicas, any one of which can bring the partition back online without data
+	// loss.
+	MendedBy []kafka.NodeID `json:"mendedBy,omitempty"`
 }
 
 // CannotRestart is a broker and the partitions that would lose their last in-sync replica, or fall below
 // min.insync.replicas, if it stopped.
 type CannotRestart struct {
-	Broker      kafka.NodeID   `json:"broker"`
-	Leaderless  PartitionCount `json:"leaderless"`
+	// Broker is the broker ID.
+	Broker kafka.NodeID `json:"broker"`
+	// Leaderless counts the partitions that would lose their last in-sync replica.
+	Leaderless PartitionCount `json:"leaderless"`
+	// UnderMinISR counts the partitions that would fall below min.insync.replicas.
 	UnderMinISR PartitionCount `json:"underMinIsr"`
 }
 
-// VersionRange describes how far metadata.version can be raised. HeldBackBy lists the nodes that support no higher
-// version, in the form "broker 1" or "controller 3000".
+// VersionRange describes how far metadata.version can be raised.
 type VersionRange struct {
-	Finalized  *string  `json:"finalized"`
-	Supported  *string  `json:"supported"`
+	// Finalized is the current metadata.version, or null if it is unknown.
+	Finalized *string `json:"finalized"`
+	// Supported is the highest version that all nodes support, or null if it is unknown.
+	Supported *string `json:"supported"`
+	// HeldBackBy lists the nodes that support no higher version, in the form "broker 1" or "controller 3000".
 	HeldBackBy []string `json:"heldBackBy"`
 }
 

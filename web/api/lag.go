@@ -9,54 +9,81 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// Lag is a group's consumer lag in one partition or across all of them. Messages and the ages are null if the state is
-// unknown.
+// Lag is a group's consumer lag in one partition or across several. Across partitions, message counts and rates are
+// sums, and the other fields describe the worst partition.
 type Lag struct {
-	State    string `json:"state"`
+	// State is the trend of the consumer lag:
+	//   - unknown: see [Lag.Problem].
+	//   - keepsUp: at or near the log end at the last commit, and the next commit is not overdue.
+	//   - catchingUp: consuming faster than producers write.
+	//   - behind: consuming about as fast as producers write, or the rate is not known yet.
+	//   - fallingBehind: consuming slower than producers write.
+	//   - stalled: messages are waiting, and the group is not committing.
+	State string `json:"state"`
+	// Messages is the number of messages that the group has not committed. It is null if the state is unknown.
 	Messages *int64 `json:"messages"`
-	// AgeMs is the estimated age of the oldest message that the group has not committed. The true age is between
-	// MinAgeMs and MaxAgeMs. MaxAgeMs is null if there is no upper bound.
-	AgeMs       *int64 `json:"ageMs"`
-	MinAgeMs    *int64 `json:"minAgeMs"`
-	MaxAgeMs    *int64 `json:"maxAgeMs"`
-	ByTimestamp bool   `json:"byTimestamp,omitempty"`
-	// ReadRate and WriteRate are in messages per second.
-	ReadRate    float64 `json:"readRate"`
-	WriteRate   float64 `json:"writeRate"`
-	CatchUpInMs *int64  `json:"catchUpInMs"`
-	// LossInMs is the time until retention may delete messages that the group has not committed. Lost is how many it
-	// has already deleted.
+	// AgeMs is the estimated age of the oldest message that the group has not committed. It is null if the state is
+	// unknown.
+	AgeMs *int64 `json:"ageMs"`
+	// MinAgeMs is the lower bound of the true age. It is null if the state is unknown.
+	MinAgeMs *int64 `json:"minAgeMs"`
+	// MaxAgeMs is the upper bound of the true age. It is null if there is no bound or the state is unknown.
+	MaxAgeMs *int64 `json:"maxAgeMs"`
+	// ByTimestamp is true if the age is based on the message's timestamp.
+	ByTimestamp bool `json:"byTimestamp,omitempty"`
+	// ReadRate is the consumption rate, in messages per second.
+	ReadRate float64 `json:"readRate"`
+	// WriteRate is the production rate, in messages per second.
+	WriteRate float64 `json:"writeRate"`
+	// CatchUpInMs is the estimated time until the group reaches the log end, or null if it is not catching up.
+	CatchUpInMs *int64 `json:"catchUpInMs"`
+	// LossInMs is the estimated time until retention may delete messages that the group has not committed, or null.
 	LossInMs *int64 `json:"lossInMs"`
-	Lost     int64  `json:"lost,omitempty"`
+	// Lost is the number of messages that were deleted before the group committed them.
+	Lost int64 `json:"lost,omitempty"`
 	// Ahead is the number of offsets by which the group is past the log end offset.
-	Ahead   int64  `json:"ahead,omitempty"`
+	Ahead int64 `json:"ahead,omitempty"`
+	// Problem explains why the lag is unknown or outdated.
 	Problem string `json:"problem,omitempty"`
 }
 
 // GroupLag is the lag of a group.
 type GroupLag struct {
 	Lag
-	AsOf              Time `json:"asOf"`
-	UnknownPartitions int  `json:"unknownPartitions,omitempty"`
-	// Dormant is true if the group has no members and has not committed for hours.
+	// AsOf is when the lag was last sampled. Lag is not part of the state that readAt identifies.
+	AsOf Time `json:"asOf"`
+	// UnknownPartitions is the number of partitions whose lag is unknown.
+	UnknownPartitions int `json:"unknownPartitions,omitempty"`
+	// Dormant is true if the group has no members and has not committed for 6 hours.
 	Dormant bool `json:"dormant,omitempty"`
-	// Partitions is sorted by topic and partition number. List responses omit it.
+	// Partitions holds the lag per partition, sorted by topic and partition number. List responses omit it.
 	Partitions []PartitionLag `json:"partitions,omitempty"`
 }
 
 // PartitionLag is the lag of a group in a partition.
 type PartitionLag struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
+	// Topic is the topic name.
+	Topic string `json:"topic"`
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
 	// Members lists the IDs of the members that own the partition. Only a share group can have more than one.
-	Members         []string `json:"members"`
-	CommittedOffset int64    `json:"committedOffset"`
-	EndOffset       *int64   `json:"endOffset"`
+	Members []string `json:"members"`
+	// CommittedOffset is the group's committed offset.
+	CommittedOffset int64 `json:"committedOffset"`
+	// EndOffset is the partition's high watermark, or null if it is unknown.
+	EndOffset *int64 `json:"endOffset"`
 	Lag
-	// CommittedAt is when the committed offset last changed, and AgeAtCommitMs is the value of AgeMs at that time.
-	CommittedAt   *Time  `json:"committedAt"`
+	// CommittedAt is when the committed offset last changed, or null if that is unknown.
+	CommittedAt *Time `json:"committedAt"`
+	// AgeAtCommitMs is the age of the oldest uncommitted message at that time, or null if it is unknown.
 	AgeAtCommitMs *int64 `json:"ageAtCommitMs"`
-	Note          string `json:"note,omitempty"`
+	// Note qualifies the lag:
+	//   - markers: only transaction markers remain.
+	//   - mayBeMarker: one offset remains, which may be a transaction marker.
+	//   - openTransaction: an open transaction blocks read_committed consumers.
+	//   - compacted: compaction may have removed messages, so the true lag may be lower.
+	//   - unsubscribed: no member subscribes to the topic, so totals exclude the partition.
+	Note string `json:"note,omitempty"`
 }
 
 // known returns a pointer to n, or nil for lag.None.
@@ -160,15 +187,17 @@ func OlderFirst(a, b *Lag) int {
 type LagStatus struct {
 	// States is the number of groups in each lag state.
 	States map[string]int `json:"states"`
-	// Incomplete counts the groups whose lag is unknown in some partition. Problem gives the reason for one of them.
-	Incomplete int    `json:"incomplete"`
-	Problem    string `json:"problem,omitempty"`
+	// Incomplete is the number of groups whose lag is unknown in some partition.
+	Incomplete int `json:"incomplete"`
+	// Problem explains why the lag of one of those groups is unknown.
+	Problem string `json:"problem,omitempty"`
 	// Worst lists up to 10 groups that are not keeping up, have lost messages, or are ahead of the log.
 	Worst []LaggingGroup `json:"worst"`
 }
 
 // LaggingGroup is a group with its lag.
 type LaggingGroup struct {
+	// Group is the group ID.
 	Group string `json:"group"`
 	GroupLag
 }

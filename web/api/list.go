@@ -12,23 +12,28 @@ import (
 
 // Completeness describes which data a response covers and which it lacks.
 type Completeness struct {
-	// Missing lists the sidecars that did not respond, sorted by broker.
+	// Missing lists the sidecars that did not respond or did not cover all of their partitions, sorted by broker. Their
+	// groups are omitted.
 	Missing []Missing `json:"missing"`
-	// Loading lists the partitions whose groups are still absent or out of date.
+	// Loading lists the partitions of __consumer_offsets whose groups are still absent or out of date.
 	Loading []Loading `json:"loading,omitempty"`
 	// OffsetsPartitions lists the partitions of __consumer_offsets that the response covers, in ascending order.
 	OffsetsPartitions []int32 `json:"offsetsPartitions"`
-	// NotCurrent is absent if the data of every sidecar that contributed is current.
+	// NotCurrent lists the reasons why the data is not current. It is absent if the data of every sidecar that
+	// contributed is current.
 	NotCurrent []NotCurrent `json:"notCurrent,omitempty"`
 }
 
 // Missing is a sidecar that did not respond, or did not cover every partition that its broker leads. It can be the
-// queried sidecar itself, in which case Host is empty. Broker is -1 for a sidecar without a local broker, and for
-// partitions without a leader.
+// queried sidecar itself.
 type Missing struct {
+	// Broker is the sidecar's local broker. It is -1 for a sidecar without a local broker, and for partitions without a
+	// leader.
 	Broker kafka.NodeID `json:"broker"`
-	Host   string       `json:"host"`
-	Error  string       `json:"error"`
+	// Host is the sidecar's host. It is empty for the queried sidecar itself, and if it is unknown.
+	Host string `json:"host"`
+	// Error explains why the sidecar's groups are missing.
+	Error string `json:"error"`
 }
 
 // NewCompleteness returns the completeness, at the given time, of a response from v's sidecar alone.
@@ -75,18 +80,25 @@ func (c *Completeness) Add(other Completeness) {
 	c.OffsetsPartitions = slices.Compact(c.OffsetsPartitions)
 }
 
-// Groups is the response of /v1/groups and /v1/verify. G is Group or its encoded form.
+// Groups is one page of a list with an entry per group.
+//
+// G is the entry type or its encoded form.
 type Groups[G any] struct {
+	// Groups holds one entry per group, sorted by group ID.
 	Groups []G `json:"groups"`
 	Completeness
-	// Next is the value of ?after= for the next page. It is absent on the last page.
+	// Next is the value of the after parameter for the next page. It is opaque, and absent on the last page.
 	Next string `json:"next,omitempty"`
 }
 
-// TopicList is the response of /v1/topics. T is Topic or its encoded form.
+// TopicList is the response of /v1/topics.
+//
+// T is Topic or its encoded form.
 type TopicList[T any] struct {
+	// Topics lists the topics, sorted by name.
 	Topics []T `json:"topics"`
 	Completeness
+	// Next is the value of the after parameter for the next page. It is opaque, and absent on the last page.
 	Next string `json:"next,omitempty"`
 }
 
@@ -98,19 +110,23 @@ type OneTopic struct {
 
 // SubscriptionList is the response of /v1/subscriptions.
 type SubscriptionList struct {
+	// Topics maps each topic to the IDs of this sidecar's groups that subscribe to it.
 	Topics Subscriptions `json:"topics"`
 	Completeness
 }
 
 // Error is the body of every error response.
 type Error struct {
+	// Error describes the error.
 	Error ErrorBody `json:"error"`
 }
 
-// ErrorBody describes an error. Code is machine-readable and Message is human-readable.
+// ErrorBody describes an error.
 type ErrorBody struct {
-	Code    string `json:"code"`
+	// Code identifies the error for programs.
+	Code string `json:"code"`
+	// Message describes the error for people.
 	Message string `json:"message"`
-	// Missing is set if Code is incomplete.
+	// Missing lists the sidecars that did not respond, if the code is incomplete.
 	Missing []Missing `json:"missing,omitempty"`
 }

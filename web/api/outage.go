@@ -8,23 +8,32 @@ import (
 // Harm is the impact of planned changes on partition availability. Except for the group counts in summaries, every
 // sidecar reports the same result.
 type Harm struct {
-	Outages []Outage `json:"outages"` // most severe first
-	// Assumed states an assumption that the outages depend on and that no broker confirmed. It is a sentence without a
-	// final period.
+	// Outages lists the partition outages that the plan would cause, most severe first. Every page repeats it.
+	Outages []Outage `json:"outages"`
+	// Assumed is set if no broker reported min.insync.replicas. It states the assumed value and the reason, as a
+	// sentence without a final period.
 	Assumed string `json:"assumed,omitempty"`
 }
 
 // Outage is a set of partitions that suffer the same kind of outage over the same steps of a plan.
 type Outage struct {
+	// Kind is the type of outage:
+	//   - leaderless: the partitions cannot be read or written.
+	//   - noCoordinator: the same for __consumer_offsets, so groups can neither heartbeat nor commit.
+	//   - underMinIsr: the partitions reject producers that use acks=all.
+	//   - coordinatorUnderMinIsr: the same for __consumer_offsets, so groups can neither commit nor rebalance.
+	//   - reassignmentWaits: the partitions keep their old replicas because a target broker is down.
 	Kind whatif.OutageKind `json:"kind"`
-	// After is the step that starts the outage. Until is the step that ends it, or null if no step does.
-	After string  `json:"after"`
+	// After is the step that starts the outage.
+	After string `json:"after"`
+	// Until is the step that ends the outage, or null if no step does.
 	Until *string `json:"until"`
-	// Partitions names at most 50 partitions.
+	// Partitions counts the affected partitions and names at most 50.
 	Partitions PartitionCount `json:"partitions"`
-	Advice     string         `json:"advice"` // what to do beforehand to avoid the outage
-	// Summary describes the outage in one sentence without a final period. Its wording may change. It is absent in
-	// responses from earlier releases, and NewHarm leaves it empty because it counts the groups of all sidecars.
+	// Advice says what to do beforehand to avoid the outage.
+	Advice string `json:"advice"`
+	// Summary describes the outage in one sentence without a final period, and counts the affected groups if all
+	// sidecars responded. It is absent in responses from earlier releases.
 	Summary string `json:"summary,omitempty"`
 }
 

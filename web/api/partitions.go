@@ -18,27 +18,40 @@ const (
 
 // OffsetsPartition is the status of a partition of __consumer_offsets.
 type OffsetsPartition struct {
-	Partition int32  `json:"partition"`
-	Role      string `json:"role"`
-	// Offset is the offset of the last record read. EndOffset is the last known high watermark (exclusive).
-	Offset    *kafka.Offset `json:"offset"`
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
+	// Role is answers if the sidecar serves the partition's groups, or follows if it only reads the partition as a
+	// standby.
+	Role string `json:"role"`
+	// Offset is the offset of the last record read, or null if there is none.
+	Offset *kafka.Offset `json:"offset"`
+	// EndOffset is the last known high watermark (exclusive), or null.
 	EndOffset *kafka.Offset `json:"endOffset"`
-	Leader    *kafka.NodeID `json:"leader"` // according to the metadata image
-	Loading   bool          `json:"loading"`
-	// Percent and RemainingMs are set while the partition is loading.
-	Percent     *int           `json:"percent,omitempty"`
-	RemainingMs *int64         `json:"remainingMs,omitempty"`
-	Problem     *GroupsProblem `json:"problem,omitempty"`
+	// Leader is the partition leader according to the metadata image, or null.
+	Leader *kafka.NodeID `json:"leader"`
+	// Loading is true until the partition has been read to the end.
+	Loading bool `json:"loading"`
+	// Percent is the loading progress. It is set while the partition is loading.
+	Percent *int `json:"percent,omitempty"`
+	// RemainingMs is the estimated time to finish loading. It is set once an estimate is possible.
+	RemainingMs *int64 `json:"remainingMs,omitempty"`
+	// Problem is set if the partition cannot be read.
+	Problem *GroupsProblem `json:"problem,omitempty"`
 }
 
 // GroupsProblem is an error that prevents the sidecar from reading a partition of __consumer_offsets, or from
 // determining which partitions to read.
 type GroupsProblem struct {
-	Kind     offsetslog.ProblemKind `json:"kind"`
-	Message  string                 `json:"message"`
-	Advice   string                 `json:"advice"`
-	Since    *Time                  `json:"since"`
-	Attempts int                    `json:"attempts"`
+	// Kind is the type of problem.
+	Kind offsetslog.ProblemKind `json:"kind"`
+	// Message describes the error.
+	Message string `json:"message"`
+	// Advice says how to fix the problem.
+	Advice string `json:"advice"`
+	// Since is when the problem began, or null if that is unknown.
+	Since *Time `json:"since"`
+	// Attempts is the number of failed attempts.
+	Attempts int `json:"attempts"`
 }
 
 // OffsetsPartitions lists the partitions of __consumer_offsets that v's sidecar must follow, in ascending order.
@@ -92,12 +105,16 @@ func remaining(p *pipeline.Partition, now time.Time) *int64 {
 // Loading is a __consumer_offsets partition that has not been read to the end yet, so its groups are missing from the
 // response or out of date.
 type Loading struct {
-	Broker    *kafka.NodeID `json:"broker"` // local broker of the sidecar reading the partition
-	Partition int32         `json:"partition"`
-	Percent   int           `json:"percent"`
+	// Broker is the local broker of the sidecar that is reading the partition, or null if it has none.
+	Broker *kafka.NodeID `json:"broker"`
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
+	// Percent is the loading progress.
+	Percent int `json:"percent"`
 	// RemainingMs is the estimated time to finish loading, or null if unknown.
-	RemainingMs *int64         `json:"remainingMs"`
-	Problem     *GroupsProblem `json:"problem,omitempty"`
+	RemainingMs *int64 `json:"remainingMs"`
+	// Problem is set if the partition cannot be read.
+	Problem *GroupsProblem `json:"problem,omitempty"`
 }
 
 // NewLoading lists the partitions that v is responsible for and that are loading at the given time.

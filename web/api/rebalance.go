@@ -14,129 +14,201 @@ import (
 
 // Rebalances is the rebalance history of one group.
 type Rebalances struct {
+	// Group is the group ID.
 	Group string `json:"group"`
-	// Exists reports whether the group currently exists.
-	Exists     bool        `json:"exists"`
-	Rebalances []Rebalance `json:"rebalances"` // newest first
+	// Exists reports whether the group currently exists. A deleted group keeps its rebalances.
+	Exists bool `json:"exists"`
+	// Rebalances lists the matching rebalances, newest first.
+	Rebalances []Rebalance `json:"rebalances"`
 	// Episodes lists the episodes that the rebalances belong to, newest first, each with all its steps.
 	Episodes []Episode `json:"episodes"`
-	Gaps     []Gap     `json:"gaps"`
+	// Gaps lists the epochs between those rebalances that no sidecar observed.
+	Gaps []Gap `json:"gaps"`
 	Completeness
 }
 
 // RebalanceList is the response of /v1/rebalances: the rebalances of all groups, newest first.
 type RebalanceList struct {
+	// Rebalances lists the rebalances, newest first.
 	Rebalances []Rebalance `json:"rebalances"`
 	Completeness
+	// Next is the value of the after parameter for the next page. It is opaque, and absent on the last page.
 	Next string `json:"next,omitempty"`
 }
 
-// Gap is a range of epochs that no sidecar observed, between two rebalances or before the first known one.
+// Gap is a range of epochs between two rebalances that no sidecar observed.
 type Gap struct {
-	Type      string `json:"type"`
-	FromEpoch int32  `json:"fromEpoch"`
-	ToEpoch   int32  `json:"toEpoch"`
+	// Type is the group type.
+	Type string `json:"type"`
+	// FromEpoch is the first epoch that was not observed.
+	FromEpoch int32 `json:"fromEpoch"`
+	// ToEpoch is the last epoch that was not observed.
+	ToEpoch int32 `json:"toEpoch"`
 }
 
 // Rebalance is one bump of a group's epoch, with its causes and its effects.
 type Rebalance struct {
-	ID            string `json:"id"`
-	Group         string `json:"group"`
-	Type          string `json:"type"`
-	Epoch         int32  `json:"epoch"`
-	PreviousEpoch int32  `json:"previousEpoch"`
-	// ProtocolType is the protocol type of a classic group, such as consumer or connect.
+	// ID identifies the rebalance, and is the same on every sidecar. It is derived from the cluster ID, the topic ID of
+	// __consumer_offsets, and the partition and offset of the epoch bump.
+	ID string `json:"id"`
+	// Group is the group ID.
+	Group string `json:"group"`
+	// Type is the group type.
+	Type string `json:"type"`
+	// Epoch is the group epoch that the rebalance started, or the generation of a classic group.
+	Epoch int32 `json:"epoch"`
+	// PreviousEpoch is the group epoch before the bump.
+	PreviousEpoch int32 `json:"previousEpoch"`
+	// ProtocolType is the protocol type of a classic group, such as consumer or connect. With connect, topics stand for
+	// connectors and partitions for tasks.
 	ProtocolType string `json:"protocolType,omitempty"`
-	StartedAt    Time   `json:"startedAt"`
-	CompletedAt  *Time  `json:"completedAt"`
-	DurationMs   *int64 `json:"durationMs"`
-	// TargetAt is when the target assignment was written.
+	// StartedAt is when the epoch bump was written. The log records only the end of a classic group's rebalance, so for
+	// a classic group it is the end time.
+	StartedAt Time `json:"startedAt"`
+	// CompletedAt is when the last member reached its target assignment, or null if that has not happened.
+	CompletedAt *Time `json:"completedAt"`
+	// DurationMs is the time from [Rebalance.StartedAt] to [Rebalance.CompletedAt], or null. For a classic group it is
+	// how long the coordinator was seen rebalancing, accurate to 2 s, or null if the coordinator was not polled.
+	DurationMs *int64 `json:"durationMs"`
+	// TargetAt is when the target assignment was written, or null.
 	TargetAt *Time `json:"targetAt"`
-	// SupersededBy is the epoch of the bump that interrupted this rebalance before it completed.
+	// SupersededBy is the epoch of the bump that interrupted this rebalance before it completed, or null.
 	SupersededBy *int32 `json:"supersededBy"`
 	// Continues is the epoch of the earlier rebalance that this one continues.
 	Continues *int32 `json:"continues,omitempty"`
-	// Settled is true if the causes are final.
-	Settled    bool              `json:"settled"`
-	Causes     []Cause           `json:"causes"`
-	MoreCauses int               `json:"moreCauses,omitempty"`
-	Hash       *HashChange       `json:"hash"`
-	Members    []RebalanceMember `json:"members"`
-	Moved      int               `json:"moved"`
-	// Cost sums the Pauses that have ended. It is omitted if the records do not determine it.
-	Cost   *Cost   `json:"cost,omitempty"`
+	// Settled is true if the causes are final. That can require reading the metadata log past the time of the bump.
+	Settled bool `json:"settled"`
+	// Causes lists up to 32 causes, starting with the primary cause.
+	Causes []Cause `json:"causes"`
+	// MoreCauses is the number of causes omitted.
+	MoreCauses int `json:"moreCauses,omitempty"`
+	// Hash holds the metadata hash before and after the rebalance, or null if no hash was stored.
+	Hash *HashChange `json:"hash"`
+	// Members describes the effect on each member.
+	Members []RebalanceMember `json:"members"`
+	// Moved is the number of partitions that moved between members. A move that takes two generations counts in the
+	// second.
+	Moved int `json:"moved"`
+	// Cost sums the pauses that have ended. It is absent if the records do not determine it, as for share groups.
+	Cost *Cost `json:"cost,omitempty"`
+	// Pauses lists the periods during which partitions were not consumed.
 	Pauses []Pause `json:"pauses,omitempty"`
-	// TraceID is the ID of the rebalance's trace, as 32 hexadecimal digits. It is derived from the cluster ID and the
-	// topic ID of __consumer_offsets, and is null if either is unknown.
+	// TraceID is the ID of the rebalance's trace, as 32 hexadecimal digits, whether or not the trace was exported. It
+	// is null if the cluster ID or the topic ID of __consumer_offsets is unknown.
 	TraceID *string `json:"traceId"`
-	// ReplacedLog is true if the offsets of the rebalance and its evidence refer to a log that has since been replaced.
+	// ReplacedLog is true if the offsets of the rebalance and its evidence refer to a log that has since been replaced,
+	// for example because __consumer_offsets was re-created or lost records.
 	ReplacedLog bool `json:"replacedLog,omitempty"`
 }
 
 // Cause is one reason for a rebalance. The primary cause is listed first.
 type Cause struct {
-	Kind       string         `json:"kind"`
-	Summary    string         `json:"summary"`
-	Confidence string         `json:"confidence"`
-	Reason     *string        `json:"reason"`           // why the cause is not certain
-	Advice     *string        `json:"advice,omitempty"` // set only if a remedy is proven to help
-	MemberID   *string        `json:"memberId"`
-	Topic      *string        `json:"topic"`
-	TopicID    *kafka.TopicID `json:"topicId"`
-	Field      *string        `json:"field"`
-	Partition  *int32         `json:"partition"`
-	// Before and After each hold a list of racks, a single value, or nothing.
-	Before   []string   `json:"before"`
-	After    []string   `json:"after"`
+	// Kind is the type of cause. docs/causes.md describes each kind.
+	Kind string `json:"kind"`
+	// Summary describes the cause in one sentence.
+	Summary string `json:"summary"`
+	// Confidence is certain if the records prove the cause, and likely otherwise.
+	Confidence string `json:"confidence"`
+	// Reason explains why the cause is not certain, or is null.
+	Reason *string `json:"reason"`
+	// Advice says what to do. It is set only if a remedy is proven to help.
+	Advice *string `json:"advice,omitempty"`
+	// MemberID is the member that caused the rebalance, or null.
+	MemberID *string `json:"memberId"`
+	// Topic is the topic that changed, or null.
+	Topic *string `json:"topic"`
+	// TopicID is the ID of that topic, or null.
+	TopicID *kafka.TopicID `json:"topicId"`
+	// Field is the topic metadata that changed, or null for other kinds of cause:
+	//   - topic: the topic was created or deleted.
+	//   - id: the topic was deleted and re-created.
+	//   - partitions: the partition count changed.
+	//   - racks: the replica racks changed. There is one cause per partition.
+	Field *string `json:"field"`
+	// Partition is the partition that changed, or null.
+	Partition *int32 `json:"partition"`
+	// Before is the old value: a list such as racks, a single value, or empty.
+	Before []string `json:"before"`
+	// After is the new value, in the same form as [Cause.Before].
+	After []string `json:"after"`
+	// Evidence lists the records that support the cause.
 	Evidence []Evidence `json:"evidence"`
-	Trigger  *Trigger   `json:"trigger"`
+	// Trigger is the event that made the coordinator notice the cause, or null if the cause itself did.
+	Trigger *Trigger `json:"trigger"`
 }
 
 // Evidence is a log record that supports a cause or trigger.
 type Evidence struct {
-	Log       string       `json:"log"`
-	Offset    kafka.Offset `json:"offset"`
-	Timestamp *Time        `json:"timestamp"`
-	Record    string       `json:"record"`
-	Detail    *string      `json:"detail"`
+	// Log is metadata for the metadata log, or offsets-N for partition N of __consumer_offsets.
+	Log string `json:"log"`
+	// Offset is the record's offset.
+	Offset kafka.Offset `json:"offset"`
+	// Timestamp is the record's timestamp, or null if it is unknown.
+	Timestamp *Time `json:"timestamp"`
+	// Record is the name of the record type.
+	Record string `json:"record"`
+	// Detail summarizes the record's content, or is null. It is "tombstone" for a tombstone.
+	Detail *string `json:"detail"`
 }
 
 // Trigger is the event that made the coordinator notice a cause, if the cause itself did not.
 type Trigger struct {
-	Kind     string     `json:"kind"`
-	Summary  string     `json:"summary"`
+	// Kind is the type of trigger:
+	//   - topicTouched: a record changed the topic's metadata, which evicted its cached hash.
+	//   - coordinatorMoved: the new coordinator started with an empty cache.
+	//   - regexRefresh: regular expressions were resolved again.
+	Kind string `json:"kind"`
+	// Summary describes the trigger in one sentence.
+	Summary string `json:"summary"`
+	// Evidence lists the records that support the trigger.
 	Evidence []Evidence `json:"evidence"`
 }
 
 // HashChange holds a group's stored metadata hash before and after a rebalance, and the hash computed from the metadata
 // image that explains the stored hash.
 type HashChange struct {
-	Before   *Hash             `json:"before"`
-	After    Hash              `json:"after"`
-	Computed *Hash             `json:"computed"`
-	Verdict  topichash.Verdict `json:"verdict"`
-	Reason   *string           `json:"reason"`
+	// Before is the hash that was stored before the rebalance, or null if there was none.
+	Before *Hash `json:"before"`
+	// After is the hash that the rebalance stored.
+	After Hash `json:"after"`
+	// Computed is the hash of the metadata image that explains the stored hash. It is null until the causes are final,
+	// and if the verdict is none.
+	Computed *Hash `json:"computed"`
+	// Verdict is the verdict at the time of the rebalance. It is pending until the causes are final.
+	Verdict topichash.Verdict `json:"verdict"`
+	// Reason qualifies the verdict, or is null.
+	Reason *string `json:"reason"`
 }
 
 // RebalanceMember is the effect of a rebalance on one member. In a streams group, the assignments are active tasks by
-// subtopology. Before is null for a member that joined. After is null for a member that left or has no target
-// assignment yet.
+// subtopology.
 type RebalanceMember struct {
-	MemberID     string      `json:"memberId"`
-	InstanceID   *string     `json:"instanceId"`
-	ClientID     string      `json:"clientId"`
-	ClientHost   string      `json:"clientHost"`
-	Before       *Assignment `json:"before"`
-	After        *Assignment `json:"after"`
-	WaitedFor    []Wait      `json:"waitedFor"`
-	ReconciledAt *Time       `json:"reconciledAt"`
-	DurationMs   *int64      `json:"durationMs"`
+	// MemberID is the member ID.
+	MemberID string `json:"memberId"`
+	// InstanceID is the group.instance.id of a static member, or null.
+	InstanceID *string `json:"instanceId"`
+	// ClientID is the member's client.id.
+	ClientID string `json:"clientId"`
+	// ClientHost is the address that the member connected from, as Kafka records it, such as /10.2.3.4.
+	ClientHost string `json:"clientHost"`
+	// Before is the member's assignment before the rebalance, or null if the member joined.
+	Before *Assignment `json:"before"`
+	// After is the member's target assignment. It is null if the member left or there is no target assignment yet.
+	After *Assignment `json:"after"`
+	// WaitedFor lists the members whose revocations this member waited for.
+	WaitedFor []Wait `json:"waitedFor"`
+	// ReconciledAt is when the member reached its target assignment, or null if it has not.
+	ReconciledAt *Time `json:"reconciledAt"`
+	// DurationMs is the time from the epoch bump to [RebalanceMember.ReconciledAt], or null.
+	DurationMs *int64 `json:"durationMs"`
 }
 
 // Wait identifies a member that blocked another member during a rebalance, and the partitions that it had yet to
 // revoke.
 type Wait struct {
-	MemberID   string     `json:"memberId"`
+	// MemberID is the member ID.
+	MemberID string `json:"memberId"`
+	// Partitions lists the partitions that the member had yet to revoke.
 	Partitions Assignment `json:"partitions"`
 }
 

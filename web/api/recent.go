@@ -13,18 +13,26 @@ import (
 
 // BusyGroup is a group that rebalanced recently.
 type BusyGroup struct {
+	// Group is the group ID.
 	Group string `json:"group"`
-	Type  string `json:"type"`
-	Bumps int    `json:"bumps"`
+	// Type is the group type.
+	Type string `json:"type"`
+	// Bumps is the number of epoch bumps in the last 15 minutes.
+	Bumps int `json:"bumps"`
 }
 
 // RecentChange summarizes a metadata change.
 type RecentChange struct {
-	Offset    kafka.Offset `json:"offset"`
-	Timestamp Time         `json:"timestamp"`
-	Summary   string       `json:"summary"`     // describes the first difference
-	More      int          `json:"moreChanges"` // number of other differences
-	Groups    int          `json:"groups"`      // number of groups that rebalanced as a result
+	// Offset is the offset of the change's last record.
+	Offset kafka.Offset `json:"offset"`
+	// Timestamp is when the records were written.
+	Timestamp Time `json:"timestamp"`
+	// Summary describes the first difference.
+	Summary string `json:"summary"`
+	// More is the number of other differences.
+	More int `json:"moreChanges"`
+	// Groups is the number of groups that rebalanced as a result.
+	Groups int `json:"groups"`
 }
 
 const (

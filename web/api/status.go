@@ -15,30 +15,45 @@ import (
 
 // Status is the status of a sidecar, with a summary of its peers.
 type Status struct {
-	ClusterID *string        `json:"clusterId"`
-	Cluster   *string        `json:"cluster"` // the configured name
-	NodeID    *kafka.NodeID  `json:"nodeId"`
-	Ready     bool           `json:"ready"`
-	Reasons   []Reason       `json:"reasons,omitempty"` // why it is not ready
-	Metadata  MetadataStatus `json:"metadata"`
-	Groups    GroupsStatus   `json:"groups"`
-	Store     *StoreStatus   `json:"store"` // null if nothing is persisted
-	Kafka     KafkaStatus    `json:"kafka"`
-	Health    *Health        `json:"health,omitempty"` // cluster problems
-	Peers     []PeerStatus   `json:"peers"`
-	// OpenRebalances lists the open rebalances of all sidecars that responded, oldest first.
+	// ClusterID is the Kafka cluster ID, or null until it is known.
+	ClusterID *string `json:"clusterId"`
+	// Cluster is the configured cluster-name, or null.
+	Cluster *string `json:"cluster"`
+	// NodeID is the ID of the local broker, or null if there is none.
+	NodeID *kafka.NodeID `json:"nodeId"`
+	// Ready is true if /readyz returns 200.
+	Ready bool `json:"ready"`
+	// Reasons lists why the sidecar is not ready.
+	Reasons []Reason `json:"reasons,omitempty"`
+	// Metadata is the status of the metadata log reader.
+	Metadata MetadataStatus `json:"metadata"`
+	// Groups is the status of the __consumer_offsets reader.
+	Groups GroupsStatus `json:"groups"`
+	// Store is the status of the store, or null if nothing is persisted.
+	Store *StoreStatus `json:"store"`
+	// Kafka describes the cluster.
+	Kafka KafkaStatus `json:"kafka"`
+	// Health lists the cluster's problems. It is absent if the metadata is unknown or the health check is quarantined.
+	Health *Health `json:"health,omitempty"`
+	// Peers lists the other sidecars that responded, sorted by broker.
+	Peers []PeerStatus `json:"peers"`
+	// OpenRebalances lists up to 50 open rebalances of all sidecars that responded, oldest first.
 	OpenRebalances []OpenRebalance `json:"openRebalances"`
 	// Busiest lists up to 10 groups with more than one epoch bump in the last 15 minutes, most bumps first.
 	Busiest []BusyGroup `json:"busiest"`
-	// Lag is absent if no sidecar reports lag.
+	// Lag summarizes consumer lag. It is absent if no sidecar reports lag.
 	Lag *LagStatus `json:"lag,omitempty"`
 	// RecentChanges lists the last 5 metadata changes, newest first.
 	RecentChanges []RecentChange `json:"recentChanges"`
-	Missing       []Missing      `json:"missing"`
-	Version       string         `json:"version"`
-	// NotCurrent is absent if the data of this sidecar and of all its peers is current.
+	// Missing lists the sidecars that did not respond.
+	Missing []Missing `json:"missing"`
+	// Version is the kraftside version.
+	Version string `json:"version"`
+	// NotCurrent lists the reasons why the data is not current. It is absent if the data of this sidecar and of all its
+	// peers is current.
 	NotCurrent []NotCurrent `json:"notCurrent,omitempty"`
-	// Warnings are problems of this sidecar that do not affect its readiness.
+	// Warnings lists this sidecar's problems that do not affect readiness, such as a panic in the last hour or skipped
+	// record types.
 	Warnings []Reason `json:"warnings,omitempty"`
 	// Quarantined are the components that are partly or wholly disabled after internal errors, on this sidecar or on a
 	// peer, sorted.
@@ -47,65 +62,92 @@ type Status struct {
 
 // Reason explains why a sidecar is not ready and what an operator can do about it.
 type Reason struct {
+	// What describes the problem.
 	What string `json:"what"`
-	Do   string `json:"do"`
+	// Do says how to fix the problem.
+	Do string `json:"do"`
 }
 
 // MetadataStatus is the status of the metadata log reader.
 type MetadataStatus struct {
-	Source *string `json:"source"` // quorum or dir
-	// Offset is the offset of the last record in the image, and Epoch is that record's leader epoch.
+	// Source is quorum (fetched from the controllers), dir (read from a log directory) or recording (the demo). It is
+	// null until the source is chosen.
+	Source *string `json:"source"`
+	// Offset is the offset of the last record in the image, or null if there is none.
 	Offset *kafka.Offset `json:"offset"`
-	Epoch  *kafka.Epoch  `json:"epoch"`
-	// WrittenAt is when the controller wrote that record.
-	WrittenAt           *Time         `json:"writtenAt"`
-	HighWatermark       *kafka.Offset `json:"highWatermark"` // exclusive
+	// Epoch is that record's leader epoch, or null.
+	Epoch *kafka.Epoch `json:"epoch"`
+	// WrittenAt is when the controller wrote that record, or null.
+	WrittenAt *Time `json:"writtenAt"`
+	// HighWatermark is the high watermark of the metadata log (exclusive), or null until it is known.
+	HighWatermark *kafka.Offset `json:"highWatermark"`
+	// BrokerAppliedOffset is the metadata offset that the local broker has applied, or null if it is unknown.
 	BrokerAppliedOffset *kafka.Offset `json:"brokerAppliedOffset"`
 	// LagMs is 0 if the image includes every committed record, and otherwise the age of its last record. It is null
 	// while unknown.
 	LagMs *int64 `json:"lagMs"`
 	// SilentSince is when the sidecar lost track of whether the log is advancing. If it is set, the metadata may be
 	// outdated.
-	SilentSince *Time             `json:"silentSince,omitempty"`
-	Leader      *kafka.NodeID     `json:"leader"` // the active controller
-	Snapshot    *SnapshotProgress `json:"snapshot,omitempty"`
-	Problem     *Problem          `json:"problem,omitempty"`
-	Refused     *string           `json:"refused,omitempty"`
+	SilentSince *Time `json:"silentSince,omitempty"`
+	// Leader is the active controller, or null if it is unknown.
+	Leader *kafka.NodeID `json:"leader"`
+	// Snapshot is set while a snapshot is being downloaded.
+	Snapshot *SnapshotProgress `json:"snapshot,omitempty"`
+	// Problem is set if the metadata log cannot be read.
+	Problem *Problem `json:"problem,omitempty"`
+	// Refused describes the rejected record at which replay stopped, if any.
+	Refused *string `json:"refused,omitempty"`
 }
 
 // SnapshotProgress is the progress of a snapshot download, in bytes.
 type SnapshotProgress struct {
-	ID    string `json:"id"`
-	Bytes int64  `json:"bytes"`
-	Size  int64  `json:"size"` // 0 until it is known
+	// ID identifies the snapshot by its end offset and epoch.
+	ID string `json:"id"`
+	// Bytes is the number of bytes downloaded.
+	Bytes int64 `json:"bytes"`
+	// Size is the size of the snapshot, or 0 until it is known.
+	Size int64 `json:"size"`
 }
 
 // Problem is an error that prevents the sidecar from reading the metadata log.
 type Problem struct {
-	Kind     metadatalog.ProblemKind `json:"kind"`
-	Message  string                  `json:"message"`
-	Advice   string                  `json:"advice"`
-	Since    *Time                   `json:"since"`
-	Attempts int                     `json:"attempts"`
+	// Kind is the type of problem.
+	Kind metadatalog.ProblemKind `json:"kind"`
+	// Message describes the error.
+	Message string `json:"message"`
+	// Advice says how to fix the problem.
+	Advice string `json:"advice"`
+	// Since is when the problem began, or null if that is unknown.
+	Since *Time `json:"since"`
+	// Attempts is the number of failed attempts.
+	Attempts int `json:"attempts"`
 }
 
 // GroupsStatus is the status of the __consumer_offsets reader.
 type GroupsStatus struct {
-	Scope      pipeline.Scope     `json:"scope"`
-	Source     *string            `json:"source"` // kafka or dir
+	// Scope is local if the sidecar serves the groups that its local broker coordinates, or all if it serves every
+	// group.
+	Scope pipeline.Scope `json:"scope"`
+	// Source is kafka (fetched from brokers), dir (read from log directories), recording (the demo) or null.
+	Source *string `json:"source"`
+	// Partitions lists the partitions of __consumer_offsets that the sidecar follows.
 	Partitions []OffsetsPartition `json:"partitions"`
-	Counts     Counts             `json:"counts"`
+	// Counts tallies the groups that this sidecar serves. Add the counts of its peers to cover the cluster.
+	Counts Counts `json:"counts"`
 	// Problem is the error that prevents the sidecar from determining which partitions to follow.
 	Problem *GroupsProblem `json:"problem,omitempty"`
 }
 
 // StoreStatus is the status of the on-disk store.
 type StoreStatus struct {
-	Format int   `json:"format"`
-	Bytes  int64 `json:"bytes"`
-	// Persisting is false while the store is not writing. Reason then explains why and what to do.
-	Persisting bool    `json:"persisting"`
-	Reason     *string `json:"reason"`
+	// Format is the version of the on-disk format.
+	Format int `json:"format"`
+	// Bytes is the size of the store's files.
+	Bytes int64 `json:"bytes"`
+	// Persisting is false while the store is not writing.
+	Persisting bool `json:"persisting"`
+	// Reason explains why the store is not writing and what to do, or is null.
+	Reason *string `json:"reason"`
 }
 
 // NewStoreStatus converts a store's status to its API form.
@@ -123,23 +165,37 @@ func NewGroupsStatus(v *pipeline.View, source string, now time.Time) GroupsStatu
 
 // KafkaStatus describes the cluster according to its metadata.
 type KafkaStatus struct {
-	MetadataVersion *string `json:"metadataVersion"` // "4.4-IV2", or the level if its name is unknown
-	Brokers         int     `json:"brokers"`         // registered
+	// MetadataVersion is the finalized metadata.version, such as 4.4-IV2, or its level if the name is unknown. It is
+	// null while the metadata is unknown.
+	MetadataVersion *string `json:"metadataVersion"`
+	// Brokers is the number of registered brokers.
+	Brokers int `json:"brokers"`
 }
 
 // PeerStatus summarizes the status of another sidecar.
 type PeerStatus struct {
-	Broker         kafka.NodeID  `json:"broker"`
-	Host           string        `json:"host"`
-	Ready          bool          `json:"ready"`
-	Reasons        []Reason      `json:"reasons,omitempty"`
-	Warnings       []Reason      `json:"warnings,omitempty"`
-	Version        string        `json:"version"`
+	// Broker is the peer's local broker.
+	Broker kafka.NodeID `json:"broker"`
+	// Host is the peer's host.
+	Host string `json:"host"`
+	// Ready is true if the peer is ready.
+	Ready bool `json:"ready"`
+	// Reasons lists why the peer is not ready.
+	Reasons []Reason `json:"reasons,omitempty"`
+	// Warnings lists the peer's problems that do not affect readiness.
+	Warnings []Reason `json:"warnings,omitempty"`
+	// Version is the peer's kraftside version.
+	Version string `json:"version"`
+	// MetadataOffset is the offset of the last record in the peer's image, or null.
 	MetadataOffset *kafka.Offset `json:"metadataOffset"`
-	LagMs          *int64        `json:"lagMs"`
-	Answers        []int32       `json:"answers"` // partitions of __consumer_offsets
-	Loading        []int32       `json:"loading"` // the subset of Answers that is loading
-	Counts         Counts        `json:"counts"`
+	// LagMs is the peer's [MetadataStatus.LagMs].
+	LagMs *int64 `json:"lagMs"`
+	// Answers lists the partitions of __consumer_offsets that the peer serves.
+	Answers []int32 `json:"answers"`
+	// Loading lists the served partitions that are still loading.
+	Loading []int32 `json:"loading"`
+	// Counts tallies the groups that the peer serves.
+	Counts Counts `json:"counts"`
 }
 
 // Peer summarizes s for inclusion in another sidecar's response.

@@ -9,21 +9,31 @@ import (
 
 // Summary is a group without its members, compact enough for lists of thousands of groups.
 type Summary struct {
+	// Group is the group ID.
 	Group string `json:"group"`
-	Type  string `json:"type"`
+	// Type is the group type.
+	Type string `json:"type"`
 	// ProtocolType is the protocol type of a classic group.
-	ProtocolType string            `json:"protocolType,omitempty"`
-	Assignor     *string           `json:"assignor"`
-	State        string            `json:"state"`
-	Members      int               `json:"members"`
-	Coordinator  *kafka.NodeID     `json:"coordinator"`
-	Verdict      topichash.Verdict `json:"verdict"`
-	// OutdatedTopics is the same as Group.OutdatedTopics.
+	ProtocolType string `json:"protocolType,omitempty"`
+	// Assignor is the name of the group's assignor, or null if it is unknown.
+	Assignor *string `json:"assignor"`
+	// State is the group state, under Kafka's name.
+	State string `json:"state"`
+	// Members is the number of members.
+	Members int `json:"members"`
+	// Coordinator is the group's coordinator, or null if there is no known coordinator.
+	Coordinator *kafka.NodeID `json:"coordinator"`
+	// Verdict is the same as [MetadataHash.Verdict].
+	Verdict topichash.Verdict `json:"verdict"`
+	// OutdatedTopics is the same as [Group.OutdatedTopics].
 	OutdatedTopics []string `json:"outdatedTopics,omitempty"`
-	// Lag is the group's total lag, and TopicLags is its lag by topic.
-	Lag       *GroupLag      `json:"lag,omitempty"`
+	// Lag is the group's total consumer lag. It is absent if the group has no committed offsets, or if the sidecar does
+	// not report lag.
+	Lag *GroupLag `json:"lag,omitempty"`
+	// TopicLags is the group's consumer lag by topic.
 	TopicLags map[string]Lag `json:"topicLags,omitempty"`
-	ReadAt    ReadAt         `json:"readAt"`
+	// ReadAt is the position in both logs that the entry reflects.
+	ReadAt ReadAt `json:"readAt"`
 }
 
 // NewSummary summarizes g as of v. The lag l may be nil.

@@ -12,53 +12,73 @@ import (
 // Topic is a topic with its partitions, its hashes and the groups that
 // subscribe to it.
 type Topic struct {
-	Name       string        `json:"name"`
-	TopicID    kafka.TopicID `json:"topicId"`
-	Partitions []Partition   `json:"partitions"`
-	Hash       TopicHash     `json:"hash"`
-	// Groups holds the sorted IDs of the subscribing groups.
-	Groups    []string   `json:"groups"`
+	// Name is the topic name.
+	Name string `json:"name"`
+	// TopicID is the topic ID.
+	TopicID kafka.TopicID `json:"topicId"`
+	// Partitions lists the topic's partitions.
+	Partitions []Partition `json:"partitions"`
+	// Hash holds the topic's hashes.
+	Hash TopicHash `json:"hash"`
+	// Groups holds the sorted IDs of the subscribing groups in the whole cluster.
+	Groups []string `json:"groups"`
+	// ChangedAt identifies the latest metadata record that referred to the topic. It is null if none of the queried
+	// sidecar's groups subscribes to the topic, or if there has been no such record since one did.
 	ChangedAt *ChangedAt `json:"changedAt"`
 }
 
-// TopicHash holds a topic's hash under both hashing schemes, topichash.Kafka and topichash.KIP. The hashes are null if
-// the topic's partition numbers have a gap.
+// TopicHash holds a topic's hash under both hashing schemes. The hashes are null if the topic's partition numbers have
+// a gap.
 type TopicHash struct {
+	// Kafka is the hash that Kafka's coordinator computes.
 	Kafka *Hash `json:"kafka"`
-	KIP   *Hash `json:"kip"`
-	// Since is null if none of the queried sidecar's groups subscribes to the topic.
+	// KIP is the hash as the text of KIP-1101 specifies it.
+	KIP *Hash `json:"kip"`
+	// Since identifies the record that gave the topic this hash, which may be a change to a broker's rack. It is null
+	// if none of the queried sidecar's groups subscribes to the topic.
 	Since *HashSince `json:"since"`
 }
 
-// HashSince identifies the metadata record that gave a topic its current hash. Record is the name of the record type.
-// Record is null if the record predates the retained history, in which case the topic already had the hash at Offset.
+// HashSince identifies the metadata record that gave a topic its current hash.
 type HashSince struct {
-	Offset    *kafka.Offset `json:"offset"`
-	Timestamp *Time         `json:"timestamp"`
-	Record    *string       `json:"record"`
+	// Offset is the record's offset, or null if it is unknown.
+	Offset *kafka.Offset `json:"offset"`
+	// Timestamp is the record's timestamp, or null if it is unknown.
+	Timestamp *Time `json:"timestamp"`
+	// Record is the name of the record type. It is null if the record predates the retained history, in which case the
+	// topic already had the hash at [HashSince.Offset].
+	Record *string `json:"record"`
 }
 
 // ChangedAt holds the offset and time of the latest metadata record that referred to a topic. A sidecar tracks these
-// records only while at least one of its groups subscribes to the topic. The value is null if the queried sidecar does
-// not track the topic, or has seen no such record since it began tracking the topic.
+// records only while at least one of its groups subscribes to the topic.
 type ChangedAt struct {
-	Offset    *kafka.Offset `json:"offset"`
-	Timestamp *Time         `json:"timestamp"`
+	// Offset is the record's offset, or null if it is unknown.
+	Offset *kafka.Offset `json:"offset"`
+	// Timestamp is the record's timestamp, or null if it is unknown.
+	Timestamp *Time `json:"timestamp"`
 }
 
 // Partition is a partition of a topic.
 type Partition struct {
-	Partition   int32          `json:"partition"`
-	Leader      *kafka.NodeID  `json:"leader"`
-	LeaderEpoch kafka.Epoch    `json:"leaderEpoch"`
-	Replicas    []kafka.NodeID `json:"replicas"`
-	Isr         []kafka.NodeID `json:"isr"`
-	Elr         []kafka.NodeID `json:"elr"`
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
+	// Leader is the partition leader, or null if there is none.
+	Leader *kafka.NodeID `json:"leader"`
+	// LeaderEpoch is the leader epoch.
+	LeaderEpoch kafka.Epoch `json:"leaderEpoch"`
+	// Replicas lists the brokers that host a replica.
+	Replicas []kafka.NodeID `json:"replicas"`
+	// Isr lists the in-sync replicas.
+	Isr []kafka.NodeID `json:"isr"`
+	// Elr lists the eligible leader replicas (KIP-966).
+	Elr []kafka.NodeID `json:"elr"`
 	// Racks lists the replica racks, sorted, including duplicates. A replica whose broker is unregistered or has no
 	// rack contributes nothing.
 	Racks []string `json:"racks"`
-	// Adding and Removing are set during a reassignment.
-	Adding   []kafka.NodeID `json:"addingReplicas,omitempty"`
+	// Adding lists the replicas that a reassignment is adding.
+	Adding []kafka.NodeID `json:"addingReplicas,omitempty"`
+	// Removing lists the replicas that a reassignment is removing.
 	Removing []kafka.NodeID `json:"removingReplicas,omitempty"`
 }
 

@@ -10,10 +10,11 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// MissingTopic is a subscribed topic that does not exist. Nearest is the topic that was probably intended, if one has a
-// similar name.
+// MissingTopic is a subscribed topic that does not exist.
 type MissingTopic struct {
-	Topic   string  `json:"topic"`
+	// Topic is the topic name.
+	Topic string `json:"topic"`
+	// Nearest is the existing topic that was probably intended, or null if none has a similar name.
 	Nearest *string `json:"nearest"`
 }
 

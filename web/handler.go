@@ -83,14 +83,18 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	if err != nil {
 		status, body = http.StatusInternalServerError, []byte(`{"error":{"code":"internal","message":"the response cannot be encoded"}}`)
 	}
+	writeJSONHeader(w, status, len(body)+1)
+	// A write error means that the client is gone, so there is nowhere to report it.
+	_, _ = w.Write(append(body, '\n'))
+}
+
+func writeJSONHeader(w http.ResponseWriter, status, length int) {
 	h := w.Header()
 	h.Set("Content-Type", "application/json")
-	h.Set("Content-Length", strconv.Itoa(len(body)+1))
+	h.Set("Content-Length", strconv.Itoa(length))
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	// A write error means that the client is gone, so there is nowhere to report it.
-	_, _ = w.Write(append(body, '\n'))
 }
 
 func notFound(_ http.ResponseWriter, r *http.Request) error {

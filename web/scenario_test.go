@@ -37,6 +37,7 @@ type scenario struct {
 // sidecar is one sidecar of a scenario, with its server. Peers reach it at b<node ID>.example:9464.
 type sidecar struct {
 	*webtest.Cluster
+	scenario *scenario
 	options  Options
 	server   *Server
 	listener *memoryServer
@@ -53,7 +54,7 @@ func newScenario(tb testing.TB) *scenario {
 // add starts a sidecar that requires neither a token nor a certificate.
 func (s *scenario) add(node kafka.NodeID, o pipeline.Options, change func(*Options)) *sidecar {
 	o.NodeID = node
-	c := &sidecar{Cluster: webtest.New(s.tb, o), store: store.Status{Persisting: true, Bytes: 4096}}
+	c := &sidecar{Cluster: webtest.New(s.tb, o), scenario: s, store: store.Status{Persisting: true, Bytes: 4096}}
 	c.options = Options{
 		View:           c.View,
 		Version:        "1.2.3",
@@ -121,22 +122,18 @@ func (s *scenario) groups(partition int32, lines ...string) {
 	})
 }
 
-// get sends a GET request as a local client.
+// get sends a GET request as a local client, and checks the response against the OpenAPI document.
 func (c *sidecar) get(path string) *http.Response {
-	w := httptest.NewRecorder()
 	r := httptest.NewRequest(http.MethodGet, path, nil)
 	r.RemoteAddr, r.Host = "127.0.0.1:5000", "localhost:9464"
-	c.server.ServeHTTP(w, r)
-	return w.Result()
+	return serveChecked(c.scenario.tb, c.server, r).Result()
 }
 
-// post sends a POST request as a local client.
+// post sends a POST request as a local client, and checks the response against the OpenAPI document.
 func (c *sidecar) post(path, body string) *http.Response {
-	w := httptest.NewRecorder()
 	r := httptest.NewRequest(http.MethodPost, path, strings.NewReader(body))
 	r.RemoteAddr, r.Host = "127.0.0.1:5000", "localhost:9464"
-	c.server.ServeHTTP(w, r)
-	return w.Result()
+	return serveChecked(c.scenario.tb, c.server, r).Result()
 }
 
 // show formats a response for a golden file.

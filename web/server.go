@@ -123,9 +123,20 @@ func New(o Options) (*Server, error) {
 }
 
 func (s *Server) newRoutes() *http.ServeMux {
-	mux, limits := http.NewServeMux(), newLimiter()
-	open := func(path string, h handler) { mux.Handle(path, h) }
-	v1 := func(path string, h handler) { mux.Handle(path, s.guard.protect(limits.limit(s.withIdentity(h)))) }
+	mux := http.NewServeMux()
+	for pattern, h := range s.handlers() {
+		mux.Handle(pattern, h)
+	}
+	mux.Handle("/", handler(notFound))
+	return mux
+}
+
+// handlers returns the handler of each route, by http.ServeMux pattern. Every route must be in the OpenAPI document;
+// see web/api/openapi_routes_test.go.
+func (s *Server) handlers() map[string]http.Handler {
+	all, limits := ui.Routes(), newLimiter()
+	open := func(path string, h handler) { all[path] = h }
+	v1 := func(path string, h handler) { all[path] = s.guard.protect(limits.limit(s.withIdentity(h))) }
 
 	open("/healthz", s.healthz)
 	open("/readyz", s.readyz)
@@ -147,16 +158,13 @@ func (s *Server) newRoutes() *http.ServeMux {
 	v1("/v1/topics/{topic}", s.topic)
 	v1("/v1/subscriptions", s.subscriptions)
 	v1("/v1/verify", s.verify)
-	mux.Handle("/v1/events", s.guard.protect(s.withIdentity(s.events))) // long-lived, so exempt from the limiter
-	mux.Handle("/v1/whatif", poster(s.guard.protect(limits.limit(s.withIdentity(s.whatif)))))
+	v1("/v1/openapi.json", openAPI)
+	all["/v1/events"] = s.guard.protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
+	all["/v1/whatif"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.whatif))))
 	// This route has its own limiter, because all peers poll it constantly and their requests block while the broker
 	// hangs.
-	mux.Handle("/v1/ends", poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends)))))
-	for pattern, file := range ui.Routes() {
-		mux.Handle(pattern, file)
-	}
-	open("/", notFound)
-	return mux
+	all["/v1/ends"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends))))
+	return all
 }
 
 // These constants limit HTTP client connections. The header limit is large because a group ID can be 32 KiB long, or

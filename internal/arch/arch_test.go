@@ -217,10 +217,11 @@ func layerOf(dir string) (l layer, known bool) {
 	return l, known
 }
 
-// libraries lists third-party modules that are restricted to a few directories.
+// libraries lists third-party modules that are restricted to a few directories. Tests may import any of them.
 var libraries = map[string][]string{
 	"go.opentelemetry.io/":           {"telemetry", "cmd/internal/command"},
 	"github.com/cockroachdb/pebble/": {"store", "store/storetest"},
+	"github.com/getkin/kin-openapi/": nil, // the binary embeds the generated document
 	"k8s.io/":                        {"cmd/internal/kubernetes"},
 	"github.com/spf13/cobra":         {"cmd/internal/command"},
 	"github.com/spf13/pflag":         {"cmd/internal/command", "internal/config"},

@@ -24,6 +24,7 @@ func TestRulesBite(t *testing.T) {
 		"unknown import":         {"cmd/internal/command/a.go", `import _ ` + ours + `misc"`, "it is not in the table"},
 
 		"otel in telemetry": {"telemetry/a.go", `import _ "go.opentelemetry.io/otel/sdk/metric"`, ""},
+		"library for tests": {"web/a.go", `import _ "github.com/getkin/kin-openapi/openapi3"`, "only tests may"},
 		"otel elsewhere":    {"web/a.go", `import _ "go.opentelemetry.io/otel/sdk/metric"`, "only telemetry and cmd/internal/command may"},
 		"pebble elsewhere":  {"groups/a.go", `import _ "github.com/cockroachdb/pebble/v2"`, "only store and store/storetest may"},
 		"k8s elsewhere":     {"sidecar/a.go", `import _ "k8s.io/client-go/rest"`, "only cmd/internal/kubernetes may"},

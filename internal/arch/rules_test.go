@@ -1,6 +1,7 @@
 package arch
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -82,7 +83,7 @@ func (s source) refuses(l layer, name string) string {
 	}
 	for library, dirs := range libraries {
 		if strings.HasPrefix(name+"/", library) && !slices.Contains(dirs, s.dir) && !s.test {
-			return "only " + strings.Join(dirs, " and ") + " may"
+			return "only " + cmp.Or(strings.Join(dirs, " and "), "tests") + " may"
 		}
 	}
 	if l.pure && !s.test && isImpure(name) {

@@ -70,7 +70,8 @@ var routes = []struct {
 		`/v1/whatif [{"kind":"rack","broker":2,"rack":"rack-7"},{"kind":"restartBroker","broker":3},{"kind":"unregisterBroker","broker":3}]`,
 		`/v1/whatif [{"kind":"moveCoordinator","partition":1,"broker":3}]`,
 	}},
-	{"POST /v1/ends", lag.Answer{}, nil}, // only served in sidecar mode
+	{"GET /v1/openapi.json", new(any), []string{"/v1/openapi.json"}}, // only the route is a promise
+	{"POST /v1/ends", lag.Answer{}, nil},                             // only served in sidecar mode
 	{"errors", api.Error{}, []string{
 		"/v1/nothing", "/v1/groups/nobody", "/v1/groups/nobody/rebalances", "/v1/topics/nothing", "/v1/groups?verdict=good", "/v1/groups?limit=none",
 		"/v1/whatif", "/v1/groups []", `/v1/whatif [{"kind":"upgrade","from":"4.0"}]`, `/v1/whatif [{"kind":"deleteTopic","topic":"nothing"}]`,

@@ -58,7 +58,7 @@ func (d declarations) typeOf(t reflect.Type) string {
 	case kind == reflect.Map:
 		return "Record<string, " + d.typeOf(t.Elem()) + ">"
 	case kind == reflect.Struct:
-		name, _, _ := strings.Cut(t.Name(), "[")
+		name := typeName(t)
 		d[name] = d.fieldsOf(t)
 		return name
 	}
@@ -66,14 +66,11 @@ func (d declarations) typeOf(t reflect.Type) string {
 }
 
 func (d declarations) fieldsOf(t reflect.Type) (lines string) {
-	for _, f := range reflect.VisibleFields(t) {
-		name, omitted, _ := strings.Cut(f.Tag.Get("json"), ",")
-		switch {
-		case name == "" || name == "-":
-		case omitted != "":
-			lines += fmt.Sprintf("  %s?: %s;\n", name, strings.TrimSuffix(d.typeOf(f.Type), " | null"))
-		default:
-			lines += fmt.Sprintf("  %s: %s;\n", name, d.typeOf(f.Type))
+	for f := range jsonFields(t) {
+		if f.optional {
+			lines += fmt.Sprintf("  %s?: %s;\n", f.name, strings.TrimSuffix(d.typeOf(f.Type), " | null"))
+		} else {
+			lines += fmt.Sprintf("  %s: %s;\n", f.name, d.typeOf(f.Type))
 		}
 	}
 	return lines

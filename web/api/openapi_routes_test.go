@@ -1,0 +1,302 @@
+//go:build !race
+
+package api
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/getkin/kin-openapi/openapi3"
+
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/whatif"
+)
+
+// liveness is the response of /healthz.
+type liveness struct {
+	// Healthy is always true.
+	Healthy bool `json:"healthy"`
+}
+
+// readiness is the response of /readyz.
+type readiness struct {
+	// Ready is true if the sidecar's results are complete and current.
+	Ready bool `json:"ready"`
+	// Reasons lists why the sidecar is not ready.
+	Reasons []Reason `json:"reasons"`
+	// Warnings lists problems that do not affect readiness.
+	Warnings []Reason `json:"warnings,omitempty"`
+}
+
+type parameters = []*openapi3.Parameter
+
+func queryParameter(name string, schema *openapi3.Schema, description string) *openapi3.Parameter {
+	return openapi3.NewQueryParameter(name).WithSchema(schema).WithDescription(description)
+}
+
+func stringParameter(name, description string) *openapi3.Parameter {
+	return queryParameter(name, openapi3.NewStringSchema(), description)
+}
+
+func timeParameter(name, description string) *openapi3.Parameter {
+	return queryParameter(name, openapi3.NewDateTimeSchema(), description)
+}
+
+func positiveParameter(name string, fallback int, description string) *openapi3.Parameter {
+	return queryParameter(name, openapi3.NewIntegerSchema().WithMin(1).WithDefault(fallback), description)
+}
+
+// listParameter returns a parameter that takes comma-separated values.
+func listParameter(name string, values []string, description string) *openapi3.Parameter {
+	items := openapi3.NewStringSchema().WithEnum(anys(values)...)
+	p := queryParameter(name, openapi3.NewArraySchema().WithItems(items), description)
+	p.Explode = new(false)
+	return p
+}
+
+func pathParameter(name, description string) *openapi3.Parameter {
+	return openapi3.NewPathParameter(name).WithSchema(openapi3.NewStringSchema()).WithDescription(description)
+}
+
+func matchParameter(what string) *openapi3.Parameter {
+	return queryParameter("match", openapi3.NewStringSchema().WithMaxLength(maxExpression),
+		"An unanchored RE2 regular expression for the "+what+".")
+}
+
+func textContent(types ...string) openapi3.Content {
+	return openapi3.NewContentWithSchema(openapi3.NewStringSchema(), types)
+}
+
+var (
+	localParameter = queryParameter("local", openapi3.NewBoolSchema().WithDefault(false),
+		"Respond for this sidecar only, without querying its peers. The `Kraftside-Peer` request header, which "+
+			"sidecars send to each other, has the same effect.")
+	bytesParameter = positiveParameter("bytes", 4<<20,
+		"The approximate size limit of the response. The default is also the maximum.")
+	groupParameter = pathParameter("group", "The group ID, percent-encoded.")
+	sinceParameter = timeParameter("since", "Include only rebalances that started at or after this time.")
+	idParameter    = stringParameter("id", "Select the rebalance with this ID.")
+	epochParameter = queryParameter("epoch", openapi3.NewInt32Schema().WithMin(0),
+		"Select the rebalance that started this group epoch.")
+
+	pageParameters = parameters{
+		positiveParameter("limit", 100, "The maximum number of items. Values above 1000 are treated as 1000."),
+		stringParameter("after", "The value of `next` from the previous page."),
+		bytesParameter, localParameter,
+	}
+	filterParameters = parameters{
+		listParameter("verdict", Verdicts(), "Include only groups with one of these verdicts."),
+		listParameter("type", Types(), "Include only groups of these types."),
+		listParameter("state", States(), "Include only groups in one of these states."),
+		matchParameter("group ID"),
+	}
+)
+
+func paged(own ...*openapi3.Parameter) parameters { return slices.Concat(own, pageParameters) }
+
+const badParameter = "`badRequest`: a parameter is invalid. The message names it."
+
+// routes lists every route of web.Server. A test in package web fails if the two differ.
+func routes(s *schemas) []route {
+	invalid := map[int]string{400: badParameter}
+	return []route{
+		{
+			pattern: "GET /v1/status", id: "getStatus", tag: "Cluster", response: Status{},
+			summary:    "Get the status of the cluster and its sidecars",
+			parameters: parameters{localParameter},
+		},
+		{
+			pattern: "GET /v1/brokers", id: "listBrokers", tag: "Cluster", response: BrokerList{},
+			summary: "List the registered brokers",
+		},
+		{
+			pattern: "GET /v1/topics", id: "listTopics", tag: "Cluster", response: TopicList[Topic]{},
+			summary:    "List topics",
+			parameters: paged(matchParameter("topic name")), failures: invalid,
+		},
+		{
+			pattern: "GET /v1/topics/{topic}", id: "getTopic", tag: "Cluster", response: OneTopic{},
+			summary:    "Get a topic",
+			parameters: parameters{pathParameter("topic", "The topic name."), localParameter},
+			failures:   map[int]string{404: "`notFound`: the topic does not exist."},
+		},
+		{
+			pattern: "GET /v1/changes", id: "listChanges", tag: "Cluster", response: ChangeList{},
+			summary: "List metadata changes and the rebalances that they triggered",
+			description: "Lists the batches and transactions of the metadata log that changed topics, partitions, " +
+				"brokers, configs or the quorum. Routine changes, such as moving a leader between running brokers, " +
+				"are omitted. The sidecar keeps the last 10,000 changes for `history.max-age`.",
+			parameters: paged(
+				timeParameter("since", "Include only changes at or after this time."),
+				stringParameter("topic", "Include only changes to this topic, to brokers that host its replicas, or "+
+					"behind a rebalance that the topic caused."),
+			),
+			failures: invalid,
+		},
+		{
+			pattern: "GET /v1/groups", id: "listGroups", tag: "Groups", response: Groups[Group]{},
+			summary: "List groups",
+			description: "While a coordinator moves, two sidecars may report the same group. The response uses the " +
+				"one that has read more of the metadata log.",
+			parameters: paged(filterParameters...), failures: invalid,
+		},
+		{
+			pattern: "GET /v1/summaries", id: "listSummaries", tag: "Groups", response: Groups[Summary]{},
+			summary:    "List groups without their members",
+			parameters: paged(filterParameters...), failures: invalid,
+		},
+		{
+			pattern: "GET /v1/verify", id: "verify", tag: "Groups", response: Groups[Group]{},
+			summary:    "List the groups whose verdict is neither match nor none",
+			parameters: paged(), failures: invalid,
+		},
+		{
+			pattern: "GET /v1/groups/{group}", id: "getGroup", tag: "Groups", response: Group{},
+			summary:    "Get a group, with its topic hashes and consumer lag per partition",
+			parameters: parameters{groupParameter, localParameter},
+			failures:   map[int]string{404: "`notFound`: the group does not exist."},
+		},
+		{
+			pattern: "GET /v1/groups/{group}/rebalances", id: "listGroupRebalances", tag: "Rebalances",
+			response: Rebalances{},
+			summary:  "List a group's rebalances and their causes",
+			description: "Merges the history of every sidecar that follows the group's partition of " +
+				"`__consumer_offsets`. A rebalance appears once it has been persisted.",
+			parameters: parameters{
+				groupParameter,
+				positiveParameter("last", 10, "The maximum number of rebalances. It is 1000 if the value is higher "+
+					"or `since` is set."),
+				sinceParameter, epochParameter, idParameter, bytesParameter, localParameter,
+			},
+			failures: map[int]string{
+				400: badParameter, 404: "`notFound`: the group does not exist and has no matching rebalances.",
+			},
+		},
+		{
+			pattern: "GET /v1/rebalances", id: "listRebalances", tag: "Rebalances", response: RebalanceList{},
+			summary:    "List the rebalances of all groups",
+			parameters: paged(sinceParameter), failures: invalid,
+		},
+		{
+			pattern: "GET /v1/explanation", id: "explain", tag: "Rebalances", response: Explanation{},
+			summary: "Explain a rebalance in the words of the explain command",
+			parameters: parameters{
+				stringParameter("group", "The group ID.").WithRequired(true), epochParameter, idParameter,
+				queryParameter("utcOffset", openapi3.NewIntegerSchema().WithMin(-18*60).WithMax(18*60).WithDefault(0),
+					"The time zone for times in the text, in minutes ahead of UTC."),
+				localParameter,
+			},
+			failures: map[int]string{400: badParameter, 404: "`notFound`: the group or rebalance does not exist."},
+		},
+		{
+			pattern: "GET /v1/timeline", id: "getTimeline", tag: "Rebalances", response: Timeline{},
+			summary:     "Summarize the metadata changes and rebalances in a period",
+			description: "The response is not paginated. `moreLanes` and `moreChanges` count what did not fit.",
+			parameters: parameters{
+				queryParameter("last", openapi3.NewStringSchema().WithDefault("1h"),
+					"The length of the period, such as 90s, 6h or 7d. It is ignored if `since` is set."),
+				timeParameter("since", "The start of the period."),
+				timeParameter("until", "The end of the period. The default is a minute from now, for clock skew."),
+				stringParameter("group", "Include only this group."), matchParameter("group ID"),
+				positiveParameter("bytes", 8<<20, bytesParameter.Description), localParameter,
+			},
+			failures: invalid,
+		},
+		{
+			pattern: "GET /v1/advice", id: "listAdvice", tag: "Rebalances", response: Groups[GroupAdvice]{},
+			summary:    "List the groups that rebalanced, with settings that would have helped",
+			parameters: paged(stringParameter("group", "Include only this group."), sinceParameter), failures: invalid,
+		},
+		{
+			pattern: "GET /v1/events", id: "streamEvents", tag: "Rebalances", content: eventStream(s),
+			summary: "Stream metadata changes and rebalances as server-sent events",
+			description: "Events are sent once they have been persisted, and are not replayed. A comment is sent " +
+				"every 15 s as a keep-alive. `x-events` has the schema of each event's data.\n\n" +
+				"- `change`: a metadata change, without its rebalances.\n" +
+				"- `rebalance`: a rebalance, each time it progresses.\n" +
+				"- `missing`: with `scope=cluster`, the sidecars whose events are unavailable, each time that list " +
+				"changes. They are retried every 5 s.\n" +
+				"- `lost`: the client fell 1,024 events behind, and the stream ends.",
+			parameters: parameters{
+				queryParameter("scope", openapi3.NewStringSchema().WithEnum("cluster"),
+					"Merge and deduplicate the events of all sidecars. By default only this sidecar's are sent."),
+				localParameter,
+			},
+		},
+		{
+			pattern: "POST /v1/whatif", id: "whatif", tag: "Rebalances",
+			body: []whatif.Change{}, response: Whatif[Prediction]{},
+			summary: "Predict the outages and rebalances that planned changes would cause",
+			description: "The body lists the changes in order, and may be up to 100 changes and 4 MiB. They are " +
+				"validated against the current metadata. Nothing is changed in Kafka.",
+			parameters: paged(),
+			failures: map[int]string{
+				400: "`badRequest`: a parameter is invalid, or a change is malformed or impossible.",
+				404: "`notFound`: a change names a topic, partition or broker that does not exist.",
+				413: "`tooLarge`: the plan is too large. Split it into several requests.",
+			},
+		},
+		{
+			pattern: "GET /v1/subscriptions", id: "listSubscriptions", tag: "Peers", response: SubscriptionList{},
+			summary: "List this sidecar's groups by subscribed topic",
+			parameters: parameters{
+				stringParameter("first", "The first topic name in the range, inclusive."),
+				stringParameter("last", "The last topic name in the range, inclusive. Without it, the range is empty."),
+			},
+			failures: invalid,
+		},
+		{
+			pattern: "POST /v1/ends", id: "getEndOffsets", tag: "Peers", body: lag.Question{}, response: lag.Answer{},
+			summary:     "Get end offsets and message timestamps from the local broker",
+			description: "Partitions that the local broker does not lead are ignored.",
+			failures: map[int]string{
+				400: "`badRequest`: the body is malformed.",
+				404: "`notFound`: the sidecar has no local broker.",
+				413: "`tooLarge`: the body exceeds 4 MiB.",
+			},
+		},
+		{
+			pattern: "GET /v1/openapi.json", id: "getOpenAPI", tag: "Operations", summary: "Get this document",
+			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
+		},
+		{
+			pattern: "GET /healthz", id: "getLiveness", tag: "Operations", response: liveness{},
+			summary:     "Check liveness",
+			description: "Succeeds even while Kafka is unreachable, because restarting the sidecar would not help.",
+		},
+		{
+			pattern: "GET /readyz", id: "getReadiness", tag: "Operations", response: readiness{},
+			summary: "Check readiness",
+			description: "Returns 503 while results would be incomplete or outdated. The response names no groups " +
+				"or topics, except in errors from Kafka.",
+		},
+		{
+			pattern: "GET /metrics", id: "getMetrics", tag: "Operations", summary: "Get Prometheus metrics",
+			content: textContent("text/plain", "application/openmetrics-text"),
+		},
+		uiFile("/", "getWebUI", "entry page", "text/html"),
+		uiFile("/page.js", "getWebUIScript", "script", "text/javascript"),
+		uiFile("/page.css", "getWebUIStyleSheet", "style sheet", "text/css"),
+		uiFile("/icon.svg", "getWebUIIcon", "icon", "image/svg+xml"),
+		uiFile("/licences.txt", "getWebUILicenses", "third-party licenses", "text/plain"),
+	}
+}
+
+func uiFile(path, id, what, mediaType string) route {
+	return route{
+		pattern: "GET " + path, id: id, tag: "Web UI", summary: "Get the web UI's " + what,
+		content: textContent(mediaType),
+	}
+}
+
+// eventStream describes /v1/events. OpenAPI 3.1 cannot describe individual events, so an extension lists them.
+func eventStream(s *schemas) openapi3.Content {
+	content := textContent("text/event-stream")
+	content["text/event-stream"].Extensions = map[string]any{"x-events": openapi3.Schemas{
+		"change":    s.of(reflect.TypeFor[Change]()),
+		"rebalance": s.of(reflect.TypeFor[Rebalance]()),
+		"missing":   s.of(reflect.TypeFor[[]Missing]()),
+		"lost":      openapi3.NewObjectSchema().NewRef(),
+	}}
+	return content
+}

@@ -20,7 +20,7 @@ type instrument struct {
 }
 
 // observed lists the metrics that are read at scrape time. The metrics in the lists named counted and timed are instead
-// updated as events happen. A test checks docs/metrics.md against all three lists.
+// updated as events happen. go test ./telemetry -rewrite generates the table in docs/metrics.md.
 var observed = []instrument{
 	{"kraftside.build.info", "", false, "Always 1. The labels give the kraftside and Go versions."},
 	{"kraftside.cluster.info", "", false, "Always 1. The labels describe the cluster and this sidecar's role in it."},

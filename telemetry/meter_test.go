@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -149,26 +151,28 @@ func TestOpenMetrics(t *testing.T) {
 	require.Contains(t, text, "# TYPE kraftside_records counter\n", "a counter without its suffix")
 }
 
-// docs/metrics.md lists exactly the existing metrics, each with its name, type, labels and description.
+// docs/metrics.md lists exactly the existing metrics, each with its name, type, labels and description. With -rewrite,
+// the test regenerates those rows.
 func TestDocument(t *testing.T) {
 	var rows []string
 	for name, family := range allFamilies(t, "") {
 		if strings.HasPrefix(name, "kraftside_") {
-			rows = append(rows, row(name, family))
+			rows = append(rows, row(name, family)+"\n")
 		}
 	}
-	slices.Sort(rows)
-	page, err := os.ReadFile(filepath.Join("..", "docs", "metrics.md"))
-	require.NoError(t, err)
-	var documented []string
-	for line := range strings.Lines(string(page)) {
-		if strings.HasPrefix(line, "| `kraftside_") {
-			documented = append(documented, strings.TrimSuffix(line, "\n"))
-		}
-	}
-	slices.Sort(documented)
-	require.Equal(t, rows, documented)
 	require.Len(t, rows, len(observed)+len(counted)+len(timed))
+	slices.Sort(rows)
+	file := filepath.Join("..", "docs", "metrics.md")
+	page, err := os.ReadFile(file)
+	require.NoError(t, err)
+	table := regexp.MustCompile("(?m)(^\\| `kraftside_.*\n)+")
+	require.Len(t, table.FindAll(page, -1), 1, "%s must have one table of metrics", file)
+	want := table.ReplaceAllLiteralString(string(page), strings.Join(rows, ""))
+	if flag.Lookup("rewrite").Value.String() == "true" {
+		require.NoError(t, os.WriteFile(file, []byte(want), 0o644))
+		return
+	}
+	require.Equal(t, want, string(page), "run go test ./telemetry -rewrite")
 }
 
 func row(name string, family *dto.MetricFamily) string {

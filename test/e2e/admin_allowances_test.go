@@ -15,24 +15,24 @@ import (
 var allowances = []allowance{
 	{
 		path:   regexp.MustCompile(`^(Brokers|Coordinators)\[.*\]\.(Host|Port)$|^(Host|Port)$`),
-		reason: "The address leads to a sidecar. Clients follow it, and would otherwise ask brokers.",
+		reason: "The sidecar advertises sidecar addresses, so that clients do not connect to brokers.",
 	},
 	{
 		api: "ApiVersions", path: regexp.MustCompile(`^ApiKeys\[.*\]`),
-		reason: "The sidecar lists only the requests that it answers.",
+		reason: "The sidecar lists only the APIs that it supports.",
 	},
 	{
 		path:   regexp.MustCompile(`^ControllerID$`),
-		reason: "A broker names any broker that is alive, a different one each time. The sidecar names the broker that is asked.",
+		reason: "A broker returns a random live broker. The sidecar returns the broker that the request was addressed to.",
 	},
 	{
 		api: "ApiVersions", path: regexp.MustCompile(`^FinalizedFeaturesEpoch$`),
-		reason: "Both show the metadata offset of that moment, which grows by itself.",
+		reason: "The value is the current metadata offset, which advances continuously.",
 		when:   near,
 	},
 	{
 		api: "DescribeConfigs", path: regexp.MustCompile(`^Resources\[.*\]\.Configs\[.*\]$`),
-		reason: "Of defaults, and of the broker's own file, the sidecar knows only what topics and groups go by.",
+		reason: "The sidecar knows only the defaults and server.properties values that apply to topics and groups.",
 		when: func(d difference) bool {
 			c, ok := d.broker.(kmsg.DescribeConfigsResponseResourceConfig)
 			return ok && unknownHere(d) && static(c.Source)
@@ -40,53 +40,53 @@ var allowances = []allowance{
 	},
 	{
 		api: "DescribeConfigs", path: regexp.MustCompile(`^Resources\[GROUP.*\]\.Configs\[(share|streams)\..*\](\.(Source|Value))?$`),
-		reason: "Before Kafka 4.3 a group with settings of its own does not get these from the broker's file, but Kafka's defaults.",
+		reason: "Before Kafka 4.3, a broker returns Kafka's defaults instead of its server.properties values if the group has config overrides.",
 		older:  true,
 	},
 	{
 		api: "DescribeConfigs", path: regexp.MustCompile(`^Resources\[BROKER.*\]\.Configs\[.*\.replication\.throttled\.rate\]\.ReadOnly$`),
-		reason:    "Kafka 4.1 says that these cannot be changed, although they can.",
+		reason:    "Kafka 4.1 incorrectly reports these configs as read-only.",
 		sometimes: true,
 	},
 	{
 		api: "DescribeQuorum", path: regexp.MustCompile(`^Topics\[.*\]\.Partitions\[.*\]\.Observers\[.*\]$`),
-		reason: "Only the leader knows the observers.",
+		reason: "Only the quorum leader knows the observers.",
 		when:   unknownHere,
 	},
 	{
 		api: "DescribeQuorum", path: regexp.MustCompile(`^Topics\[.*\]\.Partitions\[.*\]\.CurrentVoters\[.*\]\.(LogEndOffset|LastFetchTimestamp|LastCaughtUpTimestamp)$`),
-		reason: "Only the leader knows how far a voter is.",
+		reason: "Only the quorum leader knows each voter's progress.",
 	},
 	{
 		api: "DescribeQuorum", path: regexp.MustCompile(`^Topics\[.*\]\.Partitions\[.*\]\.HighWatermark$`),
-		reason: "It grows by itself.",
+		reason: "The high watermark advances continuously.",
 		when:   near,
 	},
 	{
 		api: "StreamsGroupDescribe", path: regexp.MustCompile(`^Groups\[.*\]\.Topology\.Subtopologies\[.*\]\.(RepartitionSourceTopics|StateChangelogTopics)\[.*\]\.NumPartitions$`),
-		reason: "A coordinator that has just loaded the group does not know the number until a member sends a heartbeat. The sidecar knows the topic.",
+		reason: "A coordinator that has just loaded the group reports 0 until a member sends a heartbeat. The sidecar reports the topic's partition count.",
 		when:   func(d difference) bool { return d.broker == int32(0) }, sometimes: true,
 	},
 	{
 		path:   regexp.MustCompile(`^ErrorMessage$`),
-		reason: "A broker that refuses DescribeAcls or ListPartitionReassignments shows its internal request in the message.",
+		reason: "A broker that denies DescribeAcls or ListPartitionReassignments includes its internal request object in the message.",
 		when:   func(d difference) bool { return strings.Contains(show(d.broker), "Request(processor=") }, refused: true,
 	},
 	{
 		api: "DescribeDelegationToken", path: regexp.MustCompile(`^ErrorCode$`),
-		reason: "Only the broker's own file says whether tokens are in use. If there are none, the sidecar lists none.",
+		reason: "Only server.properties shows whether delegation tokens are enabled. The sidecar returns an empty list instead of an error.",
 		when: func(d difference) bool {
 			return d.broker == kerr.DelegationTokenAuthDisabled.Code && d.other == int16(0)
 		}, refused: true,
 	},
 	{
 		api: "DescribeUserSCRAMCredentials", path: regexp.MustCompile(`^Results\[(#\d+)?\]$`),
-		reason: "A broker that refuses the request repeats the error for each named user, without the name.",
+		reason: "A broker that denies the request repeats the error for each requested user, without the user name.",
 		when:   unknownHere, refused: true,
 	},
 	{
 		api: "ListPartitionReassignments", path: regexp.MustCompile(`^Topics\[.*\]$`),
-		reason: "A broker that refuses the request repeats the named topics, with nothing in them.",
+		reason: "A broker that denies the request returns an empty entry for each requested topic.",
 		when:   unknownHere, refused: true,
 	},
 }

@@ -19,7 +19,7 @@ func adviseCommand(out *display.Output) *cobra.Command {
 		Short:   "Recommend settings that would have avoided the costliest rebalances",
 		Long: `advise analyzes the recorded rebalances of one group or of all groups. It lists the causes that a
 configuration change can address, each with the evidence, the setting and its trade-off. Causes that paused partitions
-for the longest time come first.
+for the longest time come first. Text output shows 10 settings; -o wide shows all of them.
 
 ` + sourceHelp,
 		Example: `  kraftside advise

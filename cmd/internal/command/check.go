@@ -20,7 +20,8 @@ reports any record that the coordinator would reject as an anomaly.
 
 ` + filesHelp + `
 
-Exit code 5 means that corruption was found. Group anomalies alone do not affect the exit code.`,
+Exit code 5 means that corruption was found. Otherwise, exit code 1 means that something could not be checked, such as a
+record from a newer Kafka version. Group anomalies alone do not affect the exit code.`,
 		Example: `  kraftside check /var/lib/kafka`,
 		Args:    takes(1, -1, "specify at least one file or directory"),
 		RunE: func(_ *cobra.Command, paths []string) error {

@@ -1,6 +1,6 @@
 // Package command implements the kraftside command line: it parses arguments and wires the other packages together.
-// docs/commands.md describes the commands and their output. The sibling packages query sidecars, read files, compare
-// states and print results.
+// docs/commands.md is generated from the help text. The sibling packages query sidecars, read files, compare states
+// and print results.
 package command
 
 import (

@@ -34,9 +34,12 @@ func configCheckCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check [FILE]",
 		Short: "Print the effective configuration and the source of each value",
-		Long: `check loads the configuration exactly as run does: from FILE, KRAFTSIDE_… environment variables and flags.
-It prints every setting with the file line, variable or flag that set it. Secrets are redacted. It does not start the
-sidecar or open any connections.
+		Long: `config check loads the configuration exactly as run does: from FILE, KRAFTSIDE_… environment variables and
+flags. It prints every setting with the file line, variable or flag that set it. Secrets are redacted. It does not start
+the sidecar or open any connections. A missing certificate or password file is only a note, because the sidecar may run
+on another host.
+
+In JSON output, the source of a value is default, file, environment, flag or settings (derived from other settings).
 
 Exit code 2 means that run would reject the configuration. Each error is printed on its own line.`,
 		Example: `  kraftside config check /etc/kraftside.yaml

@@ -40,12 +40,12 @@ func demoCommand(out *display.Output) *cobra.Command {
 		Use:     "demo",
 		GroupID: live,
 		Short:   "Replay a recorded Kafka cluster",
-		Long: `demo replays a built-in recording of a real Kafka cluster. It needs no Kafka, Java or network. It shows which groups
-rebalanced and why, and checks that the hashes that the coordinators stored match the hashes that kraftside computes. The
-exit code is 1 if any hash does not match. Use -o wide to see every record and hash, or -o json or yaml for the totals only.
+		Long: `demo replays a built-in recording of a real Kafka cluster. It needs no Kafka, Java or network. It shows which
+groups rebalanced and why, and compares the coordinators' stored hashes with the hashes that kraftside computes. The exit
+code is 1 if any hash does not match. Use -o wide to see every record and hash, or -o json for the totals only.
 
-The demo then keeps running as a sidecar until you interrupt it. The web UI and the other commands connect to --http.listen,
-and Kafka's own tools and clients connect to --admin.listen.`,
+The demo then keeps running as a sidecar until you interrupt it. The web UI and the other commands connect to
+--http.listen, and Kafka's own tools and clients connect to --admin.listen.`,
 		Example: `  kraftside demo
   kraftside demo --once --speed 10`,
 		Args: takes(0, 0, "expected no arguments"),

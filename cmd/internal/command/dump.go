@@ -50,7 +50,7 @@ with code 5.`,
 	f.SortFlags = false
 	logFlag(c, &log)
 	f.Int64Var(&from, "from", 0, "first `OFFSET` to print; skips snapshots")
-	f.Int64Var(&to, "to", -1, "last `OFFSET` to print; skips snapshots")
+	f.Int64Var(&to, "to", -1, "last `OFFSET` to print, or -1 for no limit; skips snapshots")
 	f.BoolVar(&secrets, "show-secrets", false, "print SCRAM keys and sensitive configuration values unredacted")
 	c.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveDefault)
 	return c
@@ -59,7 +59,7 @@ with code 5.`,
 // logFlag adds the --log flag to c.
 func logFlag(c *cobra.Command, log *string) {
 	c.Flags().StringVar(log, "log", "",
-		"`LOG` that the files belong to, if the directory name does not identify it: "+strings.Join(logfile.Logs(),
+		"`LOG` to read from a log directory, or that unrecognized files belong to: "+strings.Join(logfile.Logs(),
 			", "))
 	_ = c.RegisterFlagCompletionFunc("log", cobra.FixedCompletions(logfile.Logs(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 }

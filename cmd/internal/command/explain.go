@@ -31,12 +31,14 @@ func explainCommand(out *display.Output) *cobra.Command {
 		Use:     "explain {GROUP | --all}",
 		GroupID: live,
 		Short:   "Explain why a group rebalanced, with the records that prove it",
-		Long: `explain shows why a group rebalanced: the member, or the topic, partition and rack, that caused the
-rebalance, and the record that proves it. It also shows the trigger, if a separate event made the coordinator notice
-the change, how long the rebalance took, which members waited for which, and how long each partition was paused. A
-cause that no record proves is marked as likely, followed by the reasoning.
+		Long: `explain shows why a group rebalanced: the member, topic, partition or rack that changed, and the record that
+proves it. A cause that no record proves is marked as likely, followed by the reasoning. If a later event made the
+coordinator notice the change, that event is shown as the trigger. The output also shows how long the rebalance took,
+which members delayed it, and how long each partition was paused.
 
-With --all, it explains the rebalances of all groups, and combines those caused by the same metadata change.
+With --all, it explains the rebalances of all groups, and combines those caused by the same metadata change. Text output
+then shows 10 changes with 20 rebalances each; -o wide shows all of them. Other rebalances are counted by kind of cause,
+or as unsettled until the metadata log has been read far enough.
 
 ` + sourceHelp,
 		Example: `  kraftside explain payments
@@ -52,10 +54,11 @@ With --all, it explains the rebalances of all groups, and combines those caused 
 	}
 	f := c.Flags()
 	f.IntVar(&flags.last, "last", 1, "explain the `N` most recent rebalances")
-	f.Int32Var(&flags.epoch, "epoch", -1, "explain only the rebalance that produced epoch `N`")
+	f.Int32Var(&flags.epoch, "epoch", -1, "explain only the rebalance that produced epoch or generation `N`")
 	flags.addFlag(c, "rebalances", "default with --all: "+lastHour+", or everything when reading files")
 	f.BoolVar(&flags.all, "all", false, "explain the rebalances of all groups, organized by cause")
-	f.BoolVarP(&flags.watch, "watch", "w", false, "poll every 2 seconds and print changes until interrupted")
+	f.BoolVarP(&flags.watch, "watch", "w", false,
+		"poll every 2 seconds and print changes until interrupted; not available for files")
 	c.MarkFlagsMutuallyExclusive("last", "epoch", "since")
 	s.addFlags(c)
 	c.ValidArgsFunction = s.argument(groupNames)

@@ -79,7 +79,7 @@ is not available from files.
 	f.StringVar(&q.Verdict, "verdict", "", "filter by these comma-separated `VERDICTS`")
 	f.StringVar(&q.Type, "type", "", "filter by these group `TYPES`: classic, consumer, share, streams")
 	f.StringVar(&q.State, "state", "", "filter by these group `STATES`, such as Stable or Empty")
-	f.StringVar(&q.Match, "match", "", "filter by a regular `EXPRESSION` (RE2) that matches any part of the group ID")
+	f.StringVar(&q.Match, "match", "", "filter by a `REGEX` (RE2) that matches any part of the group ID")
 	f.StringVar(&order, "sort", "name",
 		"sort `ORDER` for groups, or for one group's partitions: name, or lag (highest first)")
 	_ = c.RegisterFlagCompletionFunc("sort",

@@ -30,9 +30,12 @@ func historyCommand(out *display.Output) *cobra.Command {
 		Use:     "history",
 		GroupID: live,
 		Short:   "Show a timeline of metadata changes and rebalances",
-		Long: `history shows a timeline of topic and broker changes, with the record behind each change and the groups that
-it caused to rebalance, and of every rebalance with its cause. With --group, it shows that group's rebalances and the
-changes that triggered them. With --topic, it shows that topic's changes and the rebalances that they triggered.
+		Long: `history shows a timeline of rebalances and cluster changes, oldest first. Each rebalance comes with its cause
+and cost. Each change to a broker, disk, topic or configuration comes with its record and the groups that it rebalanced.
+Text output shows the last 100 events; -o wide shows all of them.
+
+With --group, the changes behind the group's rebalances are shown even if they are older than --since. With --follow, a
+rebalance is printed when its cause is known, when it completes, and when its partitions have caught up.
 
 ` + sourceHelp,
 		Example: `  kraftside history --since 15m
@@ -43,7 +46,8 @@ changes that triggered them. With --topic, it shows that topic's changes and the
 	}
 	f := c.Flags()
 	f.StringVar(&flags.group, "group", "", "show only the rebalances of `GROUP` and the changes that triggered them")
-	f.StringVar(&flags.topic, "topic", "", "show only changes to `TOPIC` and the rebalances that they triggered")
+	f.StringVar(&flags.topic, "topic", "",
+		"show only changes to `TOPIC` or its brokers, and the rebalances that the topic caused")
 	flags.addFlag(c, "events", "default: "+lastHour+", or everything when reading files")
 	f.BoolVarP(&flags.follow, "follow", "f", false, "keep printing new events until interrupted")
 	c.MarkFlagsMutuallyExclusive("group", "topic")

@@ -105,11 +105,33 @@ func preflightCommand(out *display.Output) *cobra.Command {
 		Short:   "Check the broker pods before adding the sidecar",
 		Long: `preflight looks for problems that could prevent a broker from starting once it has a sidecar. It submits
 copies of the running broker pods to the API server as dry runs and inspects the results, without changing anything.
-The chart must be installed. Until injection.enabled is true, the chart's policy applies only to these copies.
+The chart must be installed. Until injection.enabled is true, the chart's policy applies only to these copies, which are
+labeled kraftside.io/preflight=true. If a snippet adds the sidecar instead, preflight inspects the running pods. Pods
+annotated with kraftside.io/inject=false are skipped. The checks pass if:
 
-With --pull, it also runs a short-lived pod on each broker node. The pod pulls the sidecar image, prints its version
-and is deleted. A broker cannot start until the sidecar image has been pulled, and this is the only way to confirm
-that a node can pull it.
+  permissions     you can get, list, create and patch pods
+  brokers         some pods match the selector
+  policy          exactly one policy injects the sidecar, and an error in it cannot block pod creation
+  dry run         quotas, limit ranges, Pod Security and webhooks accept the pod
+  sidecar         the container has restartPolicy Always
+  QoS class       the pod is no more likely to be evicted than before
+  resources       the sidecar does not share a pod-level limit with the broker
+  configuration   the ConfigMap and Secrets exist (their contents are not read)
+  volumes         the sidecar's volumes are available wherever the broker's data is
+  ports           no other container mentions the sidecar's ports, and they are not 9092 or 9093
+  user            the sidecar has the broker's UID, or reads none of its files
+  node ids        each sidecar gets a different node ID
+  node            the kubelet is 1.29 or later, and the node has enough capacity
+  image           the image is on the node, and is not pulled again on every start
+  pull secrets    the pod's pull secrets exist
+  quota           the namespace has room for all sidecars
+
+preflight cannot detect policies that depend on the account that creates the pods, such as OpenShift's security context
+constraints.
+
+With --pull, it also runs a pod on each broker node for up to 3 minutes, with the broker's pull secrets, service account
+and tolerations but none of its labels. The pod pulls the sidecar image, prints its version and is deleted. A broker
+cannot start until the sidecar image has been pulled, and this is the only way to confirm that a node can pull it.
 
 Exit code 3 means that a check failed. Exit code 6 means that no check failed, but at least one result is unknown.`,
 		Example: `  kraftside preflight -n kafka --cluster prod
@@ -149,21 +171,27 @@ func upgradeInPlaceCommand(out *display.Output) *cobra.Command {
 	var b brokerFlags
 	var change kube.Change
 	c := &cobra.Command{
-		Use:     "upgrade-in-place",
+		Use:     "upgrade-in-place --image IMAGE",
 		GroupID: kubernetes,
 		Short:   "Change the image of running sidecars without restarting brokers",
 		Long: `upgrade-in-place changes the image of the kraftside init container in running broker pods, one pod at a
-time, and changes nothing else. It waits until the sidecar is running the new image and the pod is Ready. If a pod
-fails, it is rolled back to its previous image and the remaining pods are left unchanged. Pods that are not Ready to
-begin with are skipped.
+time, and changes nothing else. It waits until the sidecar has run the new image for 5 seconds and the pod is Ready. If a
+pod fails, it is rolled back to its previous image and the remaining pods are left unchanged. After an interruption, run
+the command again to resume.
+
+A pod is skipped if it is not Ready, is being deleted, has no sidecar, or is on a node older than Kubernetes 1.32.
 
 Update the image in the chart as well, because new pods get their image from the chart.
 
-Exit code 1 means that a pod failed. Exit code 3 means that some pods were skipped.`,
+In JSON output, a pod's outcome is upgraded, hasIt (already had the image), passedOver (skipped), putBack (rolled back),
+unsettled (has the new image, but is not confirmed healthy) or notReached (not attempted).
+
+Exit code 1 means that a pod failed or the command was interrupted. Exit code 3 means that some pods were skipped, and
+exit code 4 that no pod matched.`,
 		Example: `  kraftside upgrade-in-place -n kafka --cluster prod \
-      --image kraftside/kraftside:0.2.0 --dry-run
+      --image registry.example.com/kraftside:0.2.0 --dry-run
   kraftside upgrade-in-place -n kafka --cluster prod \
-      --image kraftside/kraftside:0.2.0`,
+      --image registry.example.com/kraftside:0.2.0`,
 		Args: takes(0, 0, "expected no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := change.Validate(); err != nil {
@@ -191,8 +219,8 @@ Exit code 1 means that a pod failed. Exit code 3 means that some pods were skipp
 	}
 	b.addFlags(c)
 	f := c.Flags()
-	f.StringVar(&change.Image, "image", "", "`REFERENCE` of the new image, by tag or digest")
+	f.StringVar(&change.Image, "image", "", "new sidecar `IMAGE`, with a tag or digest")
 	f.BoolVar(&change.DryRun, "dry-run", false, "validate the change with the API server without applying it")
-	addDuration(c, &change.Timeout, "timeout", 2*time.Minute, "how long to wait for each pod")
+	addDuration(c, &change.Timeout, "timeout", 2*time.Minute, "maximum `DURATION` to wait for each pod")
 	return c
 }

@@ -22,10 +22,16 @@ func renderCommand(out *display.Output) *cobra.Command {
 		Use:     "render --flavour FLAVOUR",
 		GroupID: kubernetes,
 		Short:   "Print the snippet that adds the sidecar to broker pods",
-		Long: `render prints the same snippet as the Helm chart does with injection.mode=snippet: the values, overlay or
-patch that adds the sidecar container to bitnami, cfk, koperator or custom (your own StatefulSet) brokers. Strimzi
-does not allow additional containers, so Strimzi brokers need the chart's admission policy instead. The container
-mounts a ConfigMap created by the chart.`,
+		Long: `render prints the snippet that adds the sidecar container to broker pods, followed by a command that checks the
+result. The snippet is the same as the Helm chart prints with injection.mode=snippet, but render needs neither Helm nor
+a cluster. The container mounts a ConfigMap that the chart creates. The snippet depends on --flavour:
+
+  bitnami     values for the Bitnami chart
+  cfk         a pod overlay for Confluent for Kubernetes
+  koperator   part of a KafkaCluster resource
+  custom      a patch for your own StatefulSet
+
+Strimzi does not allow additional containers, so Strimzi brokers need the chart's admission policy instead.`,
 		Example: `  kraftside render --flavour cfk --cluster prod -n kafka \
       --set image.repository=registry.example.com/kraftside
   kraftside render --flavour custom -f values.yaml`,
@@ -52,13 +58,13 @@ mounts a ConfigMap created by the chart.`,
 	}
 	flags := c.Flags()
 	flags.StringVar(&flavour, "flavour", "",
-		"operator or chart that manages the broker pods: bitnami, cfk, koperator or custom")
-	flags.StringVar(&cluster, "cluster", "", "name of the Kafka cluster: its custom resource name or Helm release name")
+		"operator or chart that manages the broker pods; `FLAVOUR` is one of bitnami, cfk, koperator, custom")
+	flags.StringVar(&cluster, "cluster", "", "`NAME` of the Kafka cluster's custom resource or Helm release")
 	flags.StringVar(&release.Name, "release", "kraftside",
-		"name of the Helm release whose ConfigMap the container mounts")
-	flags.StringVarP(&release.Namespace, "namespace", "n", "default", "namespace of the brokers")
+		"`NAME` of the Helm release whose ConfigMap the container mounts")
+	flags.StringVarP(&release.Namespace, "namespace", "n", "default", "`NAMESPACE` of the brokers")
 	flags.StringVarP(&file, "values", "f", "", "YAML `FILE` of chart values")
-	flags.StringArrayVar(&set, "set", nil, "set a chart value (PATH=VALUE); can be repeated")
+	flags.StringArrayVar(&set, "set", nil, "set a chart value (`PATH=VALUE`); can be repeated")
 	return c
 }
 

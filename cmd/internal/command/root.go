@@ -88,7 +88,7 @@ func newRoot(out *display.Output) *cobra.Command {
 	root.SetOut(out.Out)
 	root.SetErr(out.Err)
 	flags := root.PersistentFlags()
-	flags.StringVarP(&format, "output", "o", string(display.TextFormat), "output format: text, wide, json or yaml")
+	flags.StringVarP(&format, "output", "o", string(display.TextFormat), "output `FORMAT`: text, wide, json or yaml")
 	flags.BoolVar(&utc, "utc", false, "show times in UTC instead of the local time zone")
 	flags.SortFlags = false
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version (same as the version command)")

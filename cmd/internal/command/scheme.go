@@ -13,7 +13,7 @@ import (
 // addScheme adds --scheme, which selects the hash scheme to display.
 func addScheme(c *cobra.Command) *string {
 	scheme := c.Flags().String("scheme", "kafka",
-		"hash scheme: `kafka` shows the hash that Kafka computes; kip adds the hash as described in KIP-1101")
+		"hash `SCHEME`: kafka shows the hash that Kafka computes; kip adds the hash as described in KIP-1101")
 	_ = c.RegisterFlagCompletionFunc("scheme",
 		cobra.FixedCompletions([]string{"kafka", "kip"}, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	return scheme

@@ -28,7 +28,7 @@ func (s *sidecarFlags) addFlags(c *cobra.Command) {
 	f.SortFlags = false
 	f.StringVar(&s.target, "target", "", "`NAME` of a cluster saved with kraftside target add")
 	addServerFlags(f, &s.given, []string{ask.DefaultServer})
-	addDuration(c, &s.timeout, "timeout", ask.DefaultTimeout, "how long to wait for a response")
+	addDuration(c, &s.timeout, "timeout", ask.DefaultTimeout, "maximum `DURATION` to wait for a response")
 	for name, variable := range config.ClientVariables {
 		f.Lookup(name).Usage += " (" + variable + ")"
 	}

@@ -22,9 +22,13 @@ func targetCommand(out *display.Output) *cobra.Command {
 		Use:     "target",
 		GroupID: live,
 		Short:   "Manage named clusters for use with --target",
-		Long: `target saves connection details for named clusters in your configuration directory. Every command that
-queries sidecars accepts such a name with --target. For a Kubernetes target, the command forwards a port to a ready
-sidecar for as long as it runs.`,
+		Long: `target saves connection details for named clusters. Every command that queries sidecars accepts such a name
+with --target. Targets are stored in kraftside/targets.yaml in your configuration directory (~/.config on Linux). The
+file holds the paths of tokens and certificates, but no secrets. Adding or removing a target discards its comments.
+
+For a Kubernetes target, each command forwards a port to a ready sidecar, and fails over to another if necessary. This
+requires permission to list pods, get configmaps and create pods/portforward. The connection uses TLS if the target has
+--ca-file, --cert-file or --server-name.`,
 		Example: `  kraftside target add prod --context eu-1 -n kafka --cluster prod
   kraftside status --target prod`,
 		Args: takes(0, 0, "expected the subcommand add, list or remove"),
@@ -68,7 +72,8 @@ func addTargetCommand(out *display.Output) *cobra.Command {
 	f.StringVar(&k.Context, "context", "",
 		"`NAME` of the kubeconfig context (default: the context that is current when the target is added)")
 	f.StringVarP(&k.Namespace, "namespace", "n", "", "`NAMESPACE` of the sidecars (default: the context's namespace)")
-	f.StringVar(&k.Cluster, "cluster", "", "`NAME` of the Kafka cluster, as in the chart's cluster value")
+	f.StringVar(&k.Cluster, "cluster", "",
+		"`NAME` of the Kafka cluster, as in the chart's cluster value; required if the namespace has several")
 	return c
 }
 

@@ -32,7 +32,8 @@ func uiCommand(out *display.Output) *cobra.Command {
 		Short:   "Open the web UI in a browser",
 		Long: `ui proxies a sidecar's web UI to this machine and opens it in a browser. The proxy adds your token and
 client certificate to each request, and fails over to another sidecar if one becomes unreachable. While it runs, any
-user on this machine can access the web UI.`,
+user on this machine can access the web UI and the HTTP API through it.
+If the default port is in use, ui picks a free one.`,
 		Example: `  kraftside ui --target prod
   kraftside ui --server broker-1:9464 --token-file token --no-browser`,
 		Args: takes(0, 0, "expected no arguments"),

@@ -26,16 +26,17 @@ func whatifCommand(out *display.Output) *cobra.Command {
 		Use:     "whatif CHANGE…",
 		GroupID: live,
 		Short:   "Predict which groups a planned change will rebalance",
-		Long: `whatif predicts which groups a planned change will rebalance, how many times and why, and the hash that each
-group will end up with. Each CHANGE is one of the flags below, and multiple changes are applied in the order given.
-The cluster is not modified: whatif replays the records that the controller would write against a copy of the
-metadata.
+		Long: `whatif predicts which partitions a planned change will take offline, which groups it will rebalance, how many
+times and why, and which partitions will move. Each CHANGE is one of the flags below, and multiple changes are applied
+in the order given. The cluster is not modified: whatif replays the records that the controller would write against a
+copy of the metadata.
 
 A change happens in steps, and the steps that a group observes depend on when its members send heartbeats. The
 prediction is therefore a range. Some groups rebalance only if a heartbeat arrives between two steps, and others are
 unaffected until a later event makes their coordinator refresh the metadata.
 
-Exit code 3 means that the change takes something out of service, or that at least one group may rebalance.
+Exit code 3 means that the change takes something out of service, or that at least one group may rebalance. Exit
+code 2 means that the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
 
 ` + sourceHelp,
 		Example: `  kraftside whatif --reassign plan.json
@@ -78,8 +79,8 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 	flag := func(name, kind, usage string, parse func(string) (whatif.Change, error)) {
 		f.Var(&changeFlag{plan: p, kind: kind, parse: parse}, name, usage)
 	}
-	flag("reassign", "FILE", "reassign partitions using the JSON plan in `FILE` (kafka-reassign-partitions input or "+
-		"output); - reads standard input", p.reassign)
+	flag("reassign", "FILE", "reassign partitions using the JSON plan in `FILE` (kafka-reassign-partitions.sh input or "+
+		"output), or - for standard input", p.reassign)
 	flag("add-partitions", "TOPIC=COUNT", "increase TOPIC to COUNT partitions (`TOPIC=COUNT`)",
 		topicParser(whatif.AddPartitions))
 	flag("create-topic", "TOPIC=COUNT", "create TOPIC with COUNT partitions (`TOPIC=COUNT`)",
@@ -91,8 +92,8 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 	flag("restart-broker", "BROKER", "restart `BROKER`", brokerParser(whatif.RestartBroker))
 	flag("unregister-broker", "BROKER", "stop `BROKER` if it is running, and unregister it",
 		brokerParser(whatif.UnregisterBroker))
-	flag("move-coordinator", "N=BROKER", "make BROKER the leader of __consumer_offsets partition N (`N=BROKER`)",
-		parseMove)
+	flag("move-coordinator", "N=BROKER",
+		"make BROKER, which must be in the ISR, the leader of __consumer_offsets partition N (`N=BROKER`)", parseMove)
 	flag("upgrade-from", "VERSION", "upgrade the brokers from Kafka `VERSION` (4.0 or 4.1) to any later version",
 		func(text string) (whatif.Change, error) {
 			return whatif.Change{Kind: whatif.Upgrade, From: withoutPatchVersion(text)}, nil

@@ -1,0 +1,233 @@
+//go:build !beside
+
+package command
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/cmd/internal/answer"
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const commandsIntroduction = `# Commands
+
+<!-- Generated from the help text by: go test ./cmd/internal/command -run TestCommandsPage -rewrite -->
+
+[Command-line conventions](cli.md) covers output formats, times and exit codes. In the JSON outlines below, capitalized
+names are [HTTP API](http.md) types. Commands that query sidecars also print the
+[fields that mark incomplete results](cli.md#incomplete-results).
+`
+
+// guides maps a command to the page that explains how to use it.
+var guides = map[string]string{
+	"advise":           "[Rebalance cost](rebalance-cost.md#what-advise-recommends)",
+	"check":            "[Log files](log-files.md#check)",
+	"demo":             "[Getting started](getting-started.md)",
+	"diff":             "[Log files](log-files.md#diff)",
+	"dump":             "[Log files](log-files.md#dump)",
+	"explain":          "[Investigating a rebalance](investigating.md)",
+	"groups":           "[Consumer lag](lag.md)",
+	"history":          "[Investigating a rebalance](investigating.md)",
+	"preflight":        "[Running on Kubernetes](kubernetes.md)",
+	"render":           "[Running on Kubernetes](kubernetes.md)",
+	"topics":           "[Metadata hash](hashes.md)",
+	"ui":               "[Web UI](ui.md)",
+	"upgrade-in-place": "[Running on Kubernetes](kubernetes.md)",
+	"verify":           "[Verdicts](concepts.md#verdicts)",
+	"whatif":           "[Planning maintenance](maintenance.md)",
+}
+
+// TestCommandsPage checks that docs/commands.md matches the command tree. Run it with -rewrite to regenerate the page.
+func TestCommandsPage(t *testing.T) {
+	const path = "../../../docs/commands.md"
+	want := commandsPage()
+	if flag.Lookup("rewrite").Value.String() == "true" {
+		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
+	}
+	page, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, want, string(page), "run go test -run TestCommandsPage -rewrite, and review the diff")
+}
+
+// flagGroup is a set of flags that is documented once, instead of under each command that has it.
+type flagGroup struct {
+	link  string
+	flags *pflag.FlagSet
+}
+
+// has reports whether the group has a flag with the same name and meaning as f.
+func (g flagGroup) has(f *pflag.Flag) bool {
+	shared := g.flags.Lookup(f.Name)
+	return shared != nil && shared.Usage == f.Usage
+}
+
+func commandsPage() string {
+	root := newRoot(new(display.Output))
+	root.InitDefaultHelpCmd()
+	var connection, both cobra.Command
+	new(sidecarFlags).addFlags(&connection)
+	new(source).addFlags(&both)
+	settings := pflag.NewFlagSet("", pflag.ContinueOnError)
+	config.NewLoader(settings)
+	groups := []flagGroup{
+		{"the [connection flags](#connection-flags)", connection.Flags()},
+		{"the [file flags](#file-flags)", both.Flags()}, // a flag belongs to the first group that has it
+		{"`--config FILE` and a flag for every [setting](configuration.md)", settings},
+	}
+
+	var b strings.Builder
+	b.WriteString(commandsIntroduction + "\n| command | purpose |\n|---|---|\n")
+	for _, c := range root.Commands() {
+		fmt.Fprintf(&b, "| [`%s`](#%[1]s) | %s |\n", c.Name(), markdown(c.Short))
+	}
+	b.WriteString("\n## Shared flags\n\nEvery command accepts `--help` and these flags:\n")
+	writeFlags(&b, root.PersistentFlags(), nil)
+	b.WriteString("\n### Connection flags\n\nThese flags [select the sidecars to query](cli.md#targets-and-servers). " +
+		"Environment variables are in parentheses.\n")
+	writeFlags(&b, connection.Flags(), nil)
+	b.WriteString("\n### File flags\n\nThese flags make a command [read log files](cli.md#reading-files) instead.\n")
+	writeFlags(&b, both.Flags(), groups[:1])
+	for _, c := range root.Commands() {
+		writeCommand(&b, c, groups)
+	}
+	return b.String()
+}
+
+// writeCommand writes the sections of c and its subcommands.
+func writeCommand(b *strings.Builder, c *cobra.Command, groups []flagGroup) {
+	name := strings.TrimPrefix(c.CommandPath(), "kraftside ")
+	usage := strings.TrimSuffix(c.UseLine(), " [flags]")
+	if c.HasSubCommands() {
+		var names []string
+		for _, sub := range c.Commands() {
+			names = append(names, sub.Name())
+		}
+		usage += " " + strings.Join(names, "|")
+	}
+	fmt.Fprintf(b, "\n## %s\n\n```\n%s\n```\n", name, usage)
+	description := strings.TrimSpace(strings.Replace(c.Long, display.Wrap(sourceHelp), "", 1))
+	for paragraph := range strings.SplitSeq(cmp.Or(description, c.Short+"."), "\n\n") {
+		if strings.HasPrefix(paragraph, " ") {
+			b.WriteString("\n```\n" + unindent(paragraph) + "\n```\n")
+			continue
+		}
+		if paragraph = markdown(paragraph); strings.HasPrefix(paragraph, name+" ") {
+			paragraph = "`" + name + "`" + paragraph[len(name):]
+		}
+		writeParagraph(b, paragraph)
+	}
+	if c.Example != "" {
+		b.WriteString("\n```sh\n" + unindent(c.Example) + "\n```\n")
+	}
+	if shared := writeFlags(b, c.LocalFlags(), groups); len(shared) > 0 {
+		writeParagraph(b, "Accepts "+strings.Join(shared, " and ")+".")
+	}
+	for _, call := range calls {
+		if variant, ok := strings.CutPrefix(call.command+" ", name+" "); ok && call.prints != nil && !c.HasSubCommands() {
+			writeParagraph(b, "With `"+variant+"-o json`: `"+jsonOutline(reflect.TypeOf(call.prints))+"`")
+		}
+	}
+	if guide := guides[name]; guide != "" {
+		writeParagraph(b, "See also "+guide+".")
+	}
+	if name != "completion" { // cobra's per-shell help is installation instructions
+		for _, sub := range c.Commands() {
+			writeCommand(b, sub, groups)
+		}
+	}
+}
+
+// writeFlags writes a table of the flags that are in none of the groups, and returns the links of the groups in use.
+func writeFlags(b *strings.Builder, flags *pflag.FlagSet, groups []flagGroup) (links []string) {
+	head := "\n| flag | description | default |\n|---|---|---|\n"
+	flags.VisitAll(func(f *pflag.Flag) {
+		if i := slices.IndexFunc(groups, func(g flagGroup) bool { return g.has(f) }); i >= 0 {
+			links = append(links, groups[i].link)
+			return
+		}
+		placeholder, usage := pflag.UnquoteUsage(f)
+		usage = strings.Replace(usage, " ("+placeholder+")", "", 1)
+		name := strings.TrimSpace("--" + f.Name + " " + placeholder)
+		if f.Shorthand != "" {
+			name = "-" + f.Shorthand + ", " + name
+		}
+		value := strings.Trim(f.DefValue, "[]")
+		if slices.Contains([]string{"", "false", "0", "-1"}, value) {
+			value = ""
+		} else {
+			value = "`" + value + "`"
+		}
+		fmt.Fprintf(b, "%s| `%s` | %s | %s |\n", head, name, markdown(usage), value)
+		head = ""
+	})
+	return slices.Compact(links)
+}
+
+// jsonOutline returns the field names in the JSON encoding of t. HTTP API types appear by name, because the OpenAPI
+// document describes them. The result is empty for a scalar, and for a list or map of scalars.
+func jsonOutline(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return jsonOutline(t.Elem())
+	case reflect.Slice:
+		if element := jsonOutline(t.Elem()); element != "" {
+			return "[" + element + "]"
+		}
+	case reflect.Struct:
+		if t.PkgPath() == reflect.TypeFor[api.Group]().PkgPath() {
+			return t.Name()
+		}
+		if fields := jsonFields(t); len(fields) > 0 {
+			return "{" + strings.Join(fields, ", ") + "}"
+		}
+	}
+	return ""
+}
+
+func jsonFields(t reflect.Type) (fields []string) {
+	for f := range t.Fields() {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		switch {
+		case name == "-" || f.Type == reflect.TypeFor[answer.Scope]():
+		case f.Anonymous && f.Type.Kind() == reflect.Pointer:
+			fields = append(fields, "…"+jsonOutline(f.Type))
+		case f.Anonymous:
+			fields = append(fields, jsonFields(f.Type)...)
+		case name != "":
+			fields = append(fields, strings.TrimSuffix(name+": "+jsonOutline(f.Type), ": "))
+		}
+	}
+	return fields
+}
+
+// literal matches the parts of help text that Markdown shows as code: flags, variables, paths and dotted names.
+var literal = regexp.MustCompile(`-o \w+|--\w[\w.-]*\w|__\w[\w-]*|\*\.\w+|\$?(KRAFTSIDE_[A-Z_…]*|KUBECONFIG)|` +
+	`~/[\w./]*\w|\b[a-z][\w/-]*\.[a-z][\w./=]*\w`)
+
+func markdown(help string) string {
+	return literal.ReplaceAllString(strings.Join(strings.Fields(help), " "), "`$0`")
+}
+
+func unindent(text string) string { return strings.ReplaceAll("\n"+text, "\n  ", "\n")[1:] }
+
+// writeParagraph writes text wrapped at 120 columns.
+func writeParagraph(b *strings.Builder, text string) {
+	b.WriteString("\n")
+	for _, line := range regexp.MustCompile(`.{1,120}( |$)`).FindAllString(text, -1) {
+		b.WriteString(strings.TrimSpace(line) + "\n")
+	}
+}

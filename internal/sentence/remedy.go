@@ -7,8 +7,8 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// This file holds advice on rebalances. Advice and trade-offs are complete sentences. docs/causes.md lists the advice,
-// so the functions that it quotes take a formatted duration: the result of DurationRoundedUp, or a placeholder.
+// This file holds advice on rebalances. Advice and trade-offs are complete sentences. The Advise functions take a
+// duration formatted by DurationRoundedUp.
 
 // DurationRoundedUp formats a duration in milliseconds, rounding up. It is used for a duration that a setting must
 // exceed, where a rounded-down value would be too low.

@@ -106,7 +106,6 @@ func streamsGroup(s *scene) {
 	}
 	s.begin("streams-topology-invalid")
 	s.grow("in")
-	s.showFirst = true
 	if s.is("4.1") {
 		s.await(1)
 	} else {

@@ -102,7 +102,6 @@ func (s *stage) requireExplanations(t *testing.T, history bool) {
 	c := &explanationsCheck{Groups: slices.Sorted(maps.Keys(s.ids)), History: history}
 	s.awaitCheck(t, "the logs support the explanations", check{Explanations: c})
 	s.recorder.requireTranscripts(t, s.Version())
-	requireCausesDoc(t, s.Version(), s.examples)
 }
 
 // logsStay returns broker properties that retain both logs in full, since they are reread at the end. They also let

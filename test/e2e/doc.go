@@ -6,8 +6,7 @@
 //   - TestHashes compares every hash with the broker's own log and with Kafka's own classes. The sidecar's view is
 //     sampled continuously, so a scenario knows which verdicts a group had before, during and after an event.
 //   - TestCauses runs many scenes concurrently on one cluster. It compares the explanations with testdata/causes, with
-//     the logs, and with the explanations from copies of the logs. With -rewrite it regenerates testdata/causes and
-//     docs/causes.md.
+//     the logs, and with the explanations from copies of the logs. With -rewrite it regenerates testdata/causes.
 //   - TestTraces runs sidecar processes that export to Jaeger. It reads both logs itself to determine which spans must
 //     exist.
 //

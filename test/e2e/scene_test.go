@@ -27,14 +27,13 @@ import (
 type stage struct {
 	*world
 
-	mu       sync.Mutex        // Cluster is not safe for concurrent use
-	examples map[string]string // the output of explain, by scenario
-	ids      map[string]bool   // group IDs of all scenes
+	mu  sync.Mutex      // Cluster is not safe for concurrent use
+	ids map[string]bool // group IDs of all scenes
 }
 
 func newStage(w *world) *stage {
 	eventually(w.t, "the HTTP server listens", w.all.listens)
-	s := &stage{world: w, examples: map[string]string{}, ids: map[string]bool{}}
+	s := &stage{world: w, ids: map[string]bool{}}
 	s.awaitCoordinators()
 	return s
 }
@@ -66,10 +65,8 @@ type scene struct {
 	part     string // name of the current scenario
 	groupIDs []string
 	// open is set if the scenario's last rebalance is expected to stay incomplete.
-	open bool
-	// showFirst makes the documentation show the scenario's first rebalance instead of its last.
-	showFirst bool
-	before    map[string]int // each group's rebalance count when the scenario began
+	open   bool
+	before map[string]int // each group's rebalance count when the scenario began
 }
 
 // longSession is a timeout that outlasts a scene, so that a member is removed only when the scene intends it.
@@ -222,28 +219,22 @@ func (s *scene) end() {
 	}
 	pause(s.t, 6*heartbeat)
 	c := &transcriptCheck{Scenario: s.part, Scene: sceneName(s.name)}
-	example := ""
 	for _, id := range s.groupIDs {
 		if !s.open {
 			s.awaitCompleted(id)
 		}
 		c.Groups = append(c.Groups, groupSince{id, s.before[id]})
-		if all := s.settled(id)[s.before[id]:]; len(all) > 0 && example == "" {
-			shown := len(all) - 1
-			if s.showFirst {
-				shown = 0
-			}
-			example = s.explanation(id, all[shown])
+		if all := s.settled(id)[s.before[id]:]; len(all) > 0 {
+			s.requireExplainOutput(id, all[len(all)-1])
 		}
 	}
 	s.awaitCheck(s.t, "the transcript of "+s.part, check{Transcript: c})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.examples[s.part] = example
 	for _, id := range s.groupIDs {
 		s.ids[id] = true
 	}
-	s.part, s.open, s.showFirst = "", false, false
+	s.part, s.open = "", false
 }
 
 // awaitCompleted waits until all of a group's rebalances are completed or superseded.
@@ -305,10 +296,9 @@ func (s *scene) rebalances(id string) []api.Rebalance {
 	return rebalances(s.t, s.all.Address(), id)
 }
 
-// explanation returns the output of explain for one rebalance, as an example for the documentation.
-func (s *scene) explanation(id string, r api.Rebalance) string {
+// requireExplainOutput checks that the explain command prints something for one rebalance.
+func (s *scene) requireExplainOutput(id string, r api.Rebalance) {
 	// The exit code does not matter here: it is not 0 while a broker of the scene is down.
 	out, err := build(s.t).try(s.t, "explain", id, "--epoch", fmt.Sprint(r.Epoch), "--utc", "--server", s.all.Address())
 	require.NotEmpty(s.t, out, "%v", err)
-	return out
 }

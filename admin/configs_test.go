@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Brokers are queried for the configs that affect topics and groups, and never for secrets.
+// The sidecar queries brokers for the configs that affect topics and groups, and never for secrets.
 func TestBrokerConfigs(t *testing.T) {
 	names := BrokerConfigs()
 	t.Logf("%d names", len(names))

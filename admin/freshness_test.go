@@ -17,7 +17,8 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// On disk, a broker that has dropped out of the ISR looks like an idle broker.
+// Data read from the disk of an out-of-sync replica must not count as fresh. On disk, a broker that has dropped out of
+// the ISR looks like an idle broker.
 func TestDiskOfAnOutOfSyncReplicaIsNotFresh(t *testing.T) {
 	e := newEndpoint(t, nil)
 	e.Metadata(
@@ -35,7 +36,8 @@ func TestDiskOfAnOutOfSyncReplicaIsNotFresh(t *testing.T) {
 	require.False(t, fresh())
 }
 
-// After a panic the pipeline returns to an older image, which may lack an ACL or a skipped record.
+// An image that the pipeline rolled back to after a panic must not be served, because it may lack an ACL or a skipped
+// record.
 func TestRolledBackImageIsNotServed(t *testing.T) {
 	users := filepath.Join(t.TempDir(), "users")
 	require.NoError(t, os.WriteFile(users, []byte("admin:a\n"), 0o600))

@@ -58,7 +58,7 @@ func (e *endpoint) dial(tb testing.TB) net.Conn {
 	return c
 }
 
-// metadataRequest returns a valid encoded request.
+// metadataRequest returns a valid encoded Metadata request.
 func metadataRequest() []byte {
 	q := kmsg.NewPtrMetadataRequest()
 	q.SetVersion(12)
@@ -125,7 +125,8 @@ func (e *endpoint) requireAnswers(t testing.TB) {
 	require.Len(t, r.Topics, 1)
 }
 
-// An unknown ApiVersions version still gets a response, so that any client can discover the supported versions.
+// An ApiVersions request with an unknown version still gets a response, so that any client can discover the supported
+// versions.
 func TestFutureApiVersions(t *testing.T) {
 	e, _ := newHostile(t)
 	c := e.dial(t)

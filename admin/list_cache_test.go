@@ -67,7 +67,7 @@ func TestCachedTopics(t *testing.T) {
 	require.Empty(t, e.server.topics.lists)
 }
 
-// A client that may see only some topics neither reads nor populates the cache.
+// Requests from a client that is authorized for only some topics neither read nor populate the response cache.
 func TestCacheSkipsRestrictedClients(t *testing.T) {
 	e := newEndpoint(t, func(o *Options) {
 		o.Login.Mechanisms = []string{"SCRAM-SHA-256"}

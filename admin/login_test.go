@@ -159,7 +159,7 @@ func TestScram(t *testing.T) {
 	require.NotContains(t, logged.String(), "wonderland")
 }
 
-// keys is a private signing key and a JWKS that contains its public key.
+// keys holds a private signing key and a JSON Web Key Set (JWKS) that contains the matching public key.
 type keys struct {
 	private crypto.Signer
 	set     []byte
@@ -285,7 +285,7 @@ func TestCertificates(t *testing.T) {
 	require.Contains(t, logged.String(), "TLS handshake")
 }
 
-// New reports invalid Login settings and files.
+// New returns an error for invalid Login settings and files.
 func TestWrongLogin(t *testing.T) {
 	users := filepath.Join(t.TempDir(), "users")
 	require.NoError(t, os.WriteFile(users, []byte("alice:a\nbob\n"), 0o600))

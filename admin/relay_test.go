@@ -22,7 +22,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// fakeLeader returns the same result for every partition.
+// fakeLeader is a fake partition leader that returns the same result for every partition.
 type fakeLeader struct {
 	code int16
 	err  error
@@ -71,7 +71,7 @@ func listOrders(partitions int32, timestamp int64) *kmsg.ListOffsetsRequest {
 	return &kmsg.ListOffsetsRequest{Version: 11, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{t}}
 }
 
-// last serves a request and returns the result for its last partition.
+// last serves a ListOffsets request and returns the result for its last partition.
 func (e *endpoint) last(q *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
 	all := e.server.newCall(context.Background(), q.Version, kafka.NoNode, nil, nil, authn.SessionOf(authn.Anonymous)).listOffsets(q).Topics[0].Partitions
 	return all[len(all)-1]

@@ -50,8 +50,8 @@ func newEndpoint(tb testing.TB, change func(*Options)) *endpoint {
 	return e
 }
 
-// serve listens until the test ends. The cluster must not be fed afterward, because its clock is not safe for
-// concurrent use.
+// serve accepts connections until the test ends. Do not feed records to the cluster afterward, because its clock is not
+// safe for concurrent use.
 func (e *endpoint) serve(tb testing.TB) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(tb, err)

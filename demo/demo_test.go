@@ -30,7 +30,7 @@ func open(t *testing.T) *Recording {
 	return r
 }
 
-// play plays the whole recording, with times in UTC.
+// play plays the whole recording and returns its summary and output, with times in UTC.
 func play(t *testing.T, r *Recording, o Options) (Summary, string) {
 	var text bytes.Buffer
 	if o.Out == nil {
@@ -97,8 +97,8 @@ func (s sequences) String() string {
 	return b.String()
 }
 
-// Every hash that Kafka's dump tool finds in the recording is compared, once,
-// and explained by an image.
+// Every hash that Kafka's dump tool finds in the recording is compared exactly once, and is explained by a metadata
+// image.
 func TestEveryHash(t *testing.T) {
 	r := open(t)
 	types := map[groups.Type]int{groups.Consumer: 3, groups.Share: 11, groups.Streams: 17}
@@ -209,7 +209,7 @@ func TestInterrupted(t *testing.T) {
 	require.Empty(t, left)
 }
 
-// TestColor checks that colors are only used on request.
+// TestColor checks that the output is colored only when color is requested.
 func TestColor(t *testing.T) {
 	_, plain := play(t, open(t), Options{})
 	require.NotContains(t, plain, "\x1b")

@@ -15,7 +15,7 @@ import (
 // The recording is embedded in the binary, so it must stay small.
 func TestSize(t *testing.T) { require.Less(t, len(embedded), 1_000_000) }
 
-// The logs begin with their first record, and no batch is missing.
+// The recorded logs are complete: each starts at its first record, and no batch is missing.
 func TestRecordingIsWhole(t *testing.T) {
 	r := open(t)
 	next := map[int32]int64{metadata: 0}

@@ -20,7 +20,8 @@ func TestAllocationsOfAMemberRecord(t *testing.T) {
 	require.LessOrEqual(t, testing.AllocsPerRun(10, replay), float64(len(log)*(member+assignment)))
 }
 
-// Replaying an old log goes through many rebalances with no reader, and must not allocate for them.
+// Replaying a member that no caller has read must not allocate. This matters for old logs, which contain many
+// rebalances that are never observed.
 func TestUnseenMemberAllocatesNothing(t *testing.T) {
 	s, log := NewShard(0, Options{}), bigGroup(t, 10)
 	require.Zero(t, testing.AllocsPerRun(10, func() {

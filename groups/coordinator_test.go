@@ -149,7 +149,7 @@ func (c *coordinator) topics() []string {
 	return all[:1+c.rng.IntN(3)]
 }
 
-// pick returns a random member, or nil if the group is empty.
+// pick returns a random member of g, or nil if the group is empty.
 func (c *coordinator) pick(g *simGroup) *simMember {
 	if len(g.members) == 0 {
 		return nil

@@ -130,7 +130,7 @@ func TestUnseenIsSeen(t *testing.T) {
 	}
 }
 
-// exposeMembers fetches members of g from s, using one of the three accessors.
+// exposeMembers fetches members of g from s through one of the three accessors, selected by way.
 func exposeMembers(s *Shard, g *Group, way uint64) []*Member {
 	switch {
 	case way == 0 || len(g.Members) == 0 || g.Type == Classic:

@@ -67,7 +67,8 @@ func BenchmarkReplayConsumerGroup(b *testing.B) {
 	replayForever(b, NewShard(0, Options{}), bigGroup(b, 1000))
 }
 
-// BenchmarkReplayMoves freezes the group first, as happens when rebalances are explained.
+// BenchmarkReplayMoves replays partition moves in a group that was frozen first, as happens when rebalances are
+// explained.
 func BenchmarkReplayMoves(b *testing.B) {
 	s, log := NewShard(0, Options{}), moves(b, 1000)
 	s.Replay(&log[0])

@@ -59,7 +59,7 @@ func (m mirror) rows(reverse bool) []Row {
 	return rows
 }
 
-// replica is a shard with its rows.
+// replica holds a shard together with a copy of its stored rows.
 type replica struct {
 	*Shard
 	mirror mirror

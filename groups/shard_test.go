@@ -70,7 +70,7 @@ func TestFreezeIsNotChanged(t *testing.T) {
 	}
 }
 
-// The caller owns a record's bytes and may reuse them.
+// Replay must not retain a record's bytes, because the caller owns them and may reuse them.
 func TestReplayKeepsNoBytes(t *testing.T) {
 	log := newCoordinator(t, 1).run(historyLength)
 	a, b := NewShard(0, Options{}), NewShard(0, Options{})
@@ -97,7 +97,7 @@ func TestReplayKeepsNoBytes(t *testing.T) {
 	require.True(t, a.Equal(b))
 }
 
-// Applying the changes that outcomes report must reproduce the shard's groups and its subscribed topics.
+// Applying the changes reported in each Outcome must reproduce the shard's groups and subscribed topics.
 func TestOutcomesAddUp(t *testing.T) {
 	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 4))
@@ -186,7 +186,7 @@ func TestPreferredAssignor(t *testing.T) {
 	require.Equal(t, "uniform", preferredAssignor(members("uniform", "range", "uniform")))
 }
 
-// Members usually subscribe to the same topics, and should share one slice.
+// Members that subscribe to the same topics, as most do, share a single slice of topic names.
 func TestMembersShareTopics(t *testing.T) {
 	s := NewShard(0, Options{})
 	for i := range 3 {

@@ -133,7 +133,7 @@ func BenchmarkAfterAChange(b *testing.B) {
 	}
 }
 
-// withSettings gives each topic its own min.insync.replicas.
+// withSettings returns a copy of m in which each topic has its own min.insync.replicas override.
 func withSettings(t testing.TB, m *image.MetadataImage, topics int) *image.MetadataImage {
 	d := delta.New(m)
 	for i := range topics {

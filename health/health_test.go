@@ -94,8 +94,8 @@ func TestCache(t *testing.T) {
 	require.NotSame(t, first, c.Of(imageOf(t, m, `BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":3,"fenced":1}`), nil))
 }
 
-// The min.insync.replicas in the leader's server.properties applies. If no broker reported it, Kafka's default is
-// assumed.
+// The min.insync.replicas value from the leader's server.properties is used. If no broker has reported a value, Kafka's
+// default is assumed.
 func TestMinISRFromStaticConfig(t *testing.T) {
 	m := imageOf(t, image.Empty(), three+`
 	ConfigRecord {"resourceType":2,"resourceName":"orders","name":"min.insync.replicas","value":null}

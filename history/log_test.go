@@ -53,8 +53,8 @@ func offsets(l *Log) (list []kafka.Offset) {
 	return list
 }
 
-// Neither an image without reportable changes nor the first snapshot yields an entry. A later snapshot yields its
-// difference from the previous image.
+// The history gets no entry for the first snapshot or for an image without reportable changes. A later snapshot
+// produces an entry with its differences from the previous image.
 func TestFollow(t *testing.T) {
 	c, l := newCluster(t), New(DefaultLimits)
 	require.Nil(t, l.Follow(c.snapshot(10, topic(1))))
@@ -79,7 +79,7 @@ func TestFollowFromTheFirstRecord(t *testing.T) {
 	require.Equal(t, []kafka.Offset{0}, offsets(l))
 }
 
-// Entries are dropped from the point where the log was rewritten.
+// When the metadata log is rewritten, history entries from that offset onward are dropped.
 func TestReplacedLog(t *testing.T) {
 	c, l := newCluster(t), New(DefaultLimits)
 	l.Follow(c.next(1, topic(1)))
@@ -97,8 +97,8 @@ func TestReplacedLog(t *testing.T) {
 	require.Empty(t, offsets(l))
 }
 
-// The oldest entries are dropped first, by count, size and age. The newest entry is retained whatever its size, with
-// its changes truncated.
+// When the count, size or age limit is exceeded, the oldest entries are dropped first. The newest entry is retained
+// regardless of its size, with its changes truncated.
 func TestLimits(t *testing.T) {
 	c, l := newCluster(t), New(Limits{Entries: 3, Changes: 2, All: 4})
 	for n := range 5 {

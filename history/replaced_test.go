@@ -12,7 +12,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// reset returns the delta that a loader emits when the log no longer contains what it has read.
+// reset returns the delta that a loader emits when the log no longer contains the records that it has read.
 func (c *cluster) reset() *delta.Delta {
 	d := delta.NewSnapshot(c.image)
 	c.image = d.Apply(image.Empty().Provenance())
@@ -62,7 +62,7 @@ func TestAnotherLog(t *testing.T) {
 	}
 }
 
-// A broker that lost its disk re-reads the same log, which adds no entries.
+// Re-reading the same log, as after a broker has lost its disk, adds no history entries.
 func TestSameLogAgain(t *testing.T) {
 	c, l := newCluster(t), New(DefaultLimits)
 	writeLog := func() {
@@ -77,7 +77,8 @@ func TestSameLogAgain(t *testing.T) {
 	require.Equal(t, []kafka.Offset{0, 1, 2}, offsets(l))
 }
 
-// A controller's disk is restored from a backup, so the log matches up to the backup and then diverges.
+// TestLogFromABackup restores a controller's disk from a backup, so that the new log matches the old one up to the
+// backup and then diverges.
 func TestLogFromABackup(t *testing.T) {
 	c, l := newCluster(t), New(DefaultLimits)
 	l.Follow(c.next(1, topic(1)))

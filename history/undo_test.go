@@ -121,7 +121,7 @@ func (w *undoWorld) messages() []record.Message {
 	return []record.Message{m}
 }
 
-// essence formats the parts of an image that rebalance explanations use, as lines of text.
+// essence formats the parts of an image that rebalance explanations depend on, as lines of text.
 func essence(m *image.MetadataImage) (lines []string) {
 	for t := range m.Topics().All() {
 		for number, p := range t.Partitions() {

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// Several goroutines may copy one table concurrently. A failure shows only under the race detector.
+// Several goroutines may copy the same table concurrently. Failures are detected only with the race detector enabled.
 func TestCopiesAtOnce(t *testing.T) {
 	base := newTable(cmp.Less[int])
 	base.set(-1)

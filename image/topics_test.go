@@ -65,7 +65,7 @@ func requireModel(t *testing.T, want model, got *TopicsImage) {
 	require.Equal(t, partitions, got.NumPartitions())
 }
 
-// generator generates random partitions. Most are ordinary, but some fit no row layout.
+// generator generates random partitions. Most are ordinary, but some do not fit any packed row layout.
 type generator struct{ *rand.Rand }
 
 func (g generator) oneIn(n int) bool { return g.IntN(n) == 0 }

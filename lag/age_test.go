@@ -150,7 +150,7 @@ func TestBusyBroker(t *testing.T) {
 	})
 }
 
-// The sidecar's own observations take precedence over the timestamp from one producer with a wrong clock.
+// The sidecar's own observations take precedence over the timestamps from a single producer with a skewed clock.
 func TestOneWrongClock(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 0)
@@ -229,7 +229,8 @@ func TestLastMessage(t *testing.T) {
 	})
 }
 
-// A share group's start offset stays behind its last acknowledged records until more records arrive.
+// TestShareGroup checks the lag of a share group, whose start offset stays behind its last acknowledged records until
+// more records arrive.
 func TestShareGroup(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 0)

@@ -120,7 +120,8 @@ func TestLossIsTold(t *testing.T) {
 	})
 }
 
-// Retention deletes the segment that a slow group is reading, and the group jumps to the next segment within seconds.
+// TestOvertaken covers a slow group whose current segment is deleted by retention. The group jumps to the next segment
+// within seconds.
 func TestOvertaken(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 100, "retention.ms", "55000")

@@ -54,7 +54,8 @@ func TestRepeatedPanicStopsLagTracking(t *testing.T) {
 	})
 }
 
-// The producer's clock is wrong, so only the stored log end offsets can give the age of the messages.
+// Stored log end offsets are restored after a panic. The producer's clock is wrong in this test, so only those offsets
+// can provide the message age.
 func TestPanicRestoresStoredEndOffsets(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

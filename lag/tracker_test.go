@@ -60,8 +60,8 @@ func TestDenied(t *testing.T) {
 	})
 }
 
-// Without fresh end offsets, a group that was behind is still known to be behind, but a group that was keeping up
-// becomes unknown.
+// Without fresh log end offsets, a group that was behind is still reported as behind, but the state of a group that was
+// keeping up becomes unknown.
 func TestLeaderAway(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 10)

@@ -97,7 +97,8 @@ func TestAppliedBoundAsksTheBrokerItself(t *testing.T) {
 	require.Equal(t, WrongCluster, kind)
 }
 
-// Without a local broker, any broker can provide the bound, even while others are down.
+// Without a local broker, the applied offset that bounds reading can come from any broker, even while other brokers are
+// down.
 func TestAppliedBoundAsksAnyBroker(t *testing.T) {
 	b := startBrokers(t)
 	for i := range b.applied {

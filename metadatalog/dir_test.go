@@ -498,8 +498,8 @@ func reformat(t *testing.T, log *logdirtest.Log, time int64, batches int) {
 	}
 }
 
-// A replacement log starts at offset 0, usually in the same epoch. At first it is shorter than the old log, so the
-// bound shows no new committed records.
+// A Dir must detect that its log was replaced. The replacement starts at offset 0, usually in the same epoch. At first
+// it is shorter than the old log, so the bound shows no new committed records.
 func TestDirReadsAnotherLogInTheSamePlace(t *testing.T) {
 	bubble(t, func(t *testing.T, log *logdirtest.Log) {
 		log.Append(1, "a")
@@ -513,7 +513,7 @@ func TestDirReadsAnotherLogInTheSamePlace(t *testing.T) {
 	})
 }
 
-// While the broker was down, the replacement log may have grown longer than the old log.
+// A Dir must detect a replacement log even if it grew longer than the old log while the broker was down.
 func TestDirReadsALongerLogInTheSamePlace(t *testing.T) {
 	bubble(t, func(t *testing.T, log *logdirtest.Log) {
 		reformat(t, log, 1000, 2)

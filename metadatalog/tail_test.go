@@ -48,7 +48,7 @@ func TestTailTakesOnlyWhatContinuesIt(t *testing.T) {
 	require.ErrorIs(t, err, errOutOfOrder)
 }
 
-// A batch that spans the high watermark waits until all of it is committed.
+// A batch that spans the high watermark is not delivered until all of it is committed.
 func TestTailDeliversWholeBatches(t *testing.T) {
 	var l tail
 	l.restart(Position{})

@@ -31,7 +31,7 @@ func newTestView(t *testing.T, controllers ...string) *view {
 	return v
 }
 
-// wholeRound returns the addresses that the rest of the round tries.
+// wholeRound returns the controller addresses that remain to be tried in the current round.
 func (v *view) wholeRound() (addresses []string) {
 	for {
 		addresses = append(addresses, v.target().address)
@@ -86,7 +86,7 @@ func TestViewOverridesAdvertisedAddress(t *testing.T) {
 	require.Equal(t, "b:1", v.target().address)
 }
 
-// If the leader's address is not advertised, the leader is found among the bootstrap controllers by its response.
+// If the leader's address is not advertised, the leader is identified by the responses of the bootstrap controllers.
 func TestViewWithoutAnAddress(t *testing.T) {
 	v := newTestView(t, "a:1", "b:1")
 	require.False(t, v.learn(2, 5, ""))
@@ -95,7 +95,7 @@ func TestViewWithoutAnAddress(t *testing.T) {
 	require.Equal(t, endpoint{2, "b:1"}, v.target())
 }
 
-// If every controller reports an older epoch, the quorum has been replaced.
+// If every controller reports an older epoch, the quorum has been replaced, and the view forgets the newer epoch.
 func TestViewForgetsAnEpochThatIsGone(t *testing.T) {
 	v := newTestView(t, "a:1", "b:1")
 	v.learn(1, 9, "a:1")

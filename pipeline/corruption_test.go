@@ -48,12 +48,12 @@ var corruptions = map[string]func(row) row{
 	"another form":   func(r row) row { return row{append(slices.Clip(r.key[:2]), "\x7F?"...), r.value} },
 }
 
-// diskAt returns a copy of a file system.
+// diskAt returns a copy of the current state of an in-memory file system.
 func diskAt(fs *vfs.MemFS) *vfs.MemFS {
 	return fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
 }
 
-// openRows opens the database of a store, which must be closed.
+// openRows opens a store's underlying Pebble database. The store itself must be closed.
 func openRows(t *testing.T, fs vfs.FS) *pebble.DB {
 	db, err := pebble.Open("dir/db", &pebble.Options{FS: fs, Logger: silent{}})
 	require.NoError(t, err)
@@ -68,7 +68,7 @@ func (silent) Fatalf(format string, args ...any) {
 	panic(fmt.Sprintf(format, args...))
 }
 
-// rowsOf returns the first and last row of each family.
+// rowsOf returns the first and last row of each kind (key prefix) in the store.
 func rowsOf(t *testing.T, fs *vfs.MemFS) map[string][]row {
 	db := openRows(t, diskAt(fs))
 	defer func() { require.NoError(t, db.Close()) }()

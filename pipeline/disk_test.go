@@ -39,7 +39,7 @@ func TestDiskFailsAnywhere(t *testing.T) {
 	}
 }
 
-// diskBaseline is the expected behavior that a sidecar on a failing disk is checked against.
+// diskBaseline holds the expected results that a sidecar on a failing disk is checked against.
 type diskBaseline struct {
 	scenario *scenario
 	views    []*View

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 )
 
-// Held topics stay subscribed in the hash cache until every assigned partition is loaded.
+// Topics retained with hold stay subscribed in the hash cache until every assigned partition is loaded.
 func TestFollowedHoldsTopics(t *testing.T) {
 	f := followed{logs: map[int32]*groupLog{}}
 	f.hold("orders", "payments", "orders")

@@ -79,7 +79,8 @@ func TestKnownHidesAPartialImage(t *testing.T) {
 	require.True(t, c.View().Answers(g), "the original view is unchanged")
 }
 
-// A source restarts when the sidecar learns the cluster ID, usually in the middle of the initial replay.
+// The initial replay continues across a source restart. A source restarts when the sidecar learns the cluster ID, which
+// usually happens in the middle of that replay.
 func TestReplayOutlastsASourceRestart(t *testing.T) {
 	c := threePartitions(t)
 	c.MetadataProgress(metadatalog.Progress{HighWatermark: 5000, Replaying: true})

@@ -29,8 +29,8 @@ func emptyLog(partition int32) *groupLog {
 	return newGroupLog(groups.NewShard(partition, groups.Options{}))
 }
 
-// The groups of a caught-up partition are known as of the current time. If the partition lags, its groups are known as
-// of the last time that it was caught up.
+// The group state of a caught-up partition is valid as of the current time. If the partition lags, the state is valid
+// as of the last time that the partition was caught up.
 func TestGroupLogKnowsUntilWhen(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	l := emptyLog(0)
@@ -53,8 +53,8 @@ func TestGroupLogKnowsUntilWhen(t *testing.T) {
 	require.False(t, l.isCaughtUp(), "its source may not see what is new")
 }
 
-// A groupLog that replaces another groupLog does not report the same records again, and inherits the time as of which
-// the groups are known.
+// A groupLog that replaces another does not report the same records again, and inherits the time up to which the group
+// state is known.
 func TestGroupLogReplaces(t *testing.T) {
 	old, now := emptyLog(0), time.Unix(7, 0)
 	old.at.Offset, old.checked, old.explained = 20, 10, 30

@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/store"
 )
 
-// reader is a notifier with a store. It records what the notifier publishes.
+// reader is a test fixture with a notifier and a store. It records what the notifier publishes.
 type reader struct {
 	*notifier
 	image     *image.MetadataImage
@@ -75,8 +75,8 @@ func TestNotifierWithStoppedStore(t *testing.T) {
 	require.Equal(t, []kafka.Offset{first, second}, r.published)
 }
 
-// An entry that is dropped before it becomes durable is never published. A published entry that is dropped leaves the
-// next view immediately.
+// An entry that is dropped before it becomes durable is never published. A published entry that is dropped disappears
+// from the very next view.
 func TestNotifierSkipsDroppedEntries(t *testing.T) {
 	r := newReader(t)
 	r.change(t, topic(1, "orders"))

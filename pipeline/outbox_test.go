@@ -32,7 +32,7 @@ func target(group string, epoch int32) keyed {
 		&grouprecord.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch}}
 }
 
-// reached returns the record that shows that a member has reached its target assignment.
+// reached returns a record showing that a member has reached its target assignment.
 func reached(group, id string, epoch int32) keyed {
 	return keyed{&grouprecord.ConsumerGroupCurrentMemberAssignmentKey{GroupID: group, MemberID: id},
 		&grouprecord.ConsumerGroupCurrentMemberAssignmentValue{MemberEpoch: epoch}}
@@ -81,7 +81,7 @@ func TestOutbox(t *testing.T) {
 	require.NoError(t, again.p.state.Store.Close())
 }
 
-// crash starts a new sidecar from the durable state.
+// crash simulates a crash, and starts a new sidecar from the durable state.
 func (c *cluster) crash(fs *vfs.MemFS) (*cluster, *vfs.MemFS) {
 	clone := fs.CrashClone(vfs.CrashCloneCfg{})
 	require.NoError(c.t, c.p.state.Store.Close())

@@ -125,7 +125,7 @@ func (c *cluster) appendRaw(partition int32, flags recordbatch.Attributes, produ
 	c.offsets[partition] += kafka.Offset(len(records))
 }
 
-// reach reports end as the partition's high watermark.
+// reach reports to the pipeline that the partition's high watermark is end.
 func (c *cluster) reach(partition int32, end kafka.Offset) {
 	require.NoError(c.t, c.p.GroupsSink().Progress(offsetslog.Progress{
 		Partition: partition, Next: c.offsets[partition], End: end, Loading: c.offsets[partition] < end,
@@ -264,7 +264,7 @@ func TestFilesAreRead(t *testing.T) {
 	c.requireVerdict("g", topichash.Stale)
 }
 
-// A sidecar with local scope is responsible for the partitions that its broker leads, and does not need to load a
+// A sidecar with scope "local" is responsible for the partitions that its broker leads, and does not need to load a
 // partition when a coordinator moves to that broker.
 func TestLocalScope(t *testing.T) {
 	c := newCluster(t, Options{Scope: Local, NodeID: 2})
@@ -301,7 +301,7 @@ func TestLoading(t *testing.T) {
 	c.requireVerdict("g", topichash.Match)
 }
 
-// Starting a partition over discards its state.
+// Re-reading a partition from the start discards its state.
 func TestStartOver(t *testing.T) {
 	c := newCluster(t, Options{Scope: All, NodeID: kafka.NoNode})
 	c.start()
@@ -314,7 +314,7 @@ func TestStartOver(t *testing.T) {
 	require.Zero(t, c.p.GroupsSink().Resume(0).Offset)
 }
 
-// A Kafka 4.0 coordinator stores no hash.
+// TestKafka40HasNoHash checks the verdict for a group on a Kafka 4.0 coordinator, which does not store a hash.
 func TestKafka40HasNoHash(t *testing.T) {
 	c := newCluster(t, Options{Scope: All, NodeID: kafka.NoNode})
 	c.start()
@@ -324,7 +324,7 @@ func TestKafka40HasNoHash(t *testing.T) {
 	c.requireVerdict("g", topichash.None)
 }
 
-// A view does not change when the state does.
+// A published view is unaffected by later state changes.
 func TestViewsDoNotChange(t *testing.T) {
 	c := newCluster(t, Options{Scope: All, NodeID: kafka.NoNode})
 	c.start()

@@ -11,7 +11,8 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// In the scenario of TestStaleRack, the cause is broker 1 and the trigger is the coordinator move.
+// TestRebalances explains the rebalance in the TestStaleRack scenario. The cause is the change to broker 1, and the
+// trigger is the coordinator move.
 func TestRebalances(t *testing.T) {
 	var reported []*rebalance.Rebalance
 	c := newCluster(t, Options{
@@ -91,7 +92,7 @@ func TestSlicesOfALoadEnd(t *testing.T) {
 }
 
 // Starting a second partition makes the store commit before that partition is read. The commit must include the
-// rebalances of the partition that is still loading.
+// rebalances of the first partition, which is still loading.
 func TestAPartitionStartsInALoad(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	st, _ := openStore(t, fs)

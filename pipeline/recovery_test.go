@@ -10,8 +10,8 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// A lag recovery is exported once it is final and durable, even after a crash. The rebalance's trace is exported
-// without waiting for the recovery.
+// A group's lag recovery after a rebalance is exported once it is final and durable, even after a crash. The
+// rebalance's trace is exported without waiting for the recovery.
 func TestRecoveryIsExported(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	c := outboxed(t, Exports{SlowAfter: time.Minute}, fs)

@@ -110,7 +110,7 @@ func (r *run) catchUp(n int) {
 	}
 }
 
-// play feeds the sidecar one event.
+// play feeds the sidecar the scenario's event at index i.
 func (r *run) play(i int) {
 	e := &r.scenario.events[i]
 	r.tick(e.at)
@@ -227,7 +227,7 @@ func (r *run) startAgain() {
 	}
 }
 
-// views returns the view after each event of a sidecar that never stops and has no store.
+// views returns the reference view after each event, taken from a sidecar that never stops and has no store.
 func (s *scenario) views(t *testing.T) (all []*View) {
 	r := startRun(t, s, nil)
 	for i := range s.events {
@@ -319,7 +319,7 @@ func topicsOf(v *View) map[string]topicRecords {
 	return all
 }
 
-// TestScenario checks that the scenario is a useful test input: it produces every verdict except drift, and ends with
+// TestScenario checks that the scenario is a useful test input: it produces every verdict except "drift", and ends with
 // several different verdicts.
 func TestScenario(t *testing.T) {
 	views := buildScenario(t).views(t)

@@ -34,7 +34,7 @@ type event struct {
 	follow []int32
 }
 
-// scenarioBuilder records a scenario.
+// scenarioBuilder builds a scenario one event at a time.
 type scenarioBuilder struct {
 	*cluster
 	scenario
@@ -95,8 +95,8 @@ func subscriber(group, id string, topics ...string) keyed {
 }
 
 // buildScenario returns a scenario that exercises everything that is stored: every kind of row, every verdict except
-// drift, an election, a snapshot, long-running transactions in both logs, records that Kafka would not replay, a
-// partition that stops being followed, and a topic that loses its last subscriber.
+// "drift", an election, a snapshot, long-running transactions in both logs, records that Kafka would reject on replay,
+// a partition that stops being followed, and a topic that loses its last subscriber.
 func buildScenario(t *testing.T) *scenario {
 	s := &scenarioBuilder{cluster: newCluster(t, Options{Scope: All, NodeID: kafka.NoNode})}
 	s.written = func(partition int32, batch []byte) {
@@ -131,7 +131,7 @@ func (s *scenarioBuilder) join() {
 	s.write(0, subscriber("i", "m", "payments", "nowhere"))
 }
 
-// change makes stored hashes stale in a metadata transaction, and moves a coordinator.
+// change adds a metadata transaction that makes stored hashes stale, and moves a coordinator.
 func (s *scenarioBuilder) change() {
 	s.apply(`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"retention.ms","value":"1000"}`, `BeginTransactionRecord {"name":"move"}`,
 		change(1, 0, `"replicas":[2,3],"isr":[2,3],"leader":2`))

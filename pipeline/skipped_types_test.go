@@ -66,7 +66,8 @@ func TestSkippedTypesFollowTheImage(t *testing.T) {
 	require.NoError(t, c.p.state.Store.Close())
 }
 
-// The skip policy behaves as in earlier kraftside versions, and does not disable the Admin API endpoint.
+// The "skip" policy for unknown records behaves as in earlier kraftside versions, and does not disable the Admin API
+// endpoint.
 func TestSkipRecordsNoTypes(t *testing.T) {
 	c := newCluster(t, Options{Scope: All, NodeID: kafka.NoNode, Unknown: loader.Skip})
 	require.NoError(t, c.applyRaw(unknownRecord(100)))

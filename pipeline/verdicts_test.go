@@ -35,7 +35,8 @@ func (l *groupLog) put(t *testing.T, second int64, records ...keyed) {
 	}
 }
 
-// newVerdictsFixture returns verdicts and a partition with group g, which has the current hash of topic orders.
+// newVerdictsFixture returns a verdicts instance and a partition containing group g, whose stored hash is the current
+// hash for topic orders.
 func newVerdictsFixture(t *testing.T) (*verdicts, map[int32]*groupLog) {
 	m, _ := imageOf(t, image.Empty(), 1, broker(1, "a"), topic(1, "orders"), partition(1, 0, "[1]", 1),
 		topic(9, kafka.OffsetsTopic), partition(9, 0, "[1]", 1))

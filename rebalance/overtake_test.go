@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// The coordinator's clock is an hour ahead. The metadata log contains everything that the coordinator saw, but will not
-// reach the bump's timestamp for an hour.
+// TestClocksHoursApart covers a coordinator whose clock is an hour ahead. The metadata log contains everything that the
+// coordinator saw, but will not reach the epoch bump's timestamp for an hour.
 func TestClocksHoursApart(t *testing.T) {
 	s := newScenario()
 	s.now = 1_000

@@ -8,8 +8,8 @@ import (
 	"github.com/kraftside/kraftside/groups"
 )
 
-// A thousand members each hand over a partition within 10 s. Their pauses are merged into a few pauses with nearly the
-// same total duration.
+// When a thousand members each hand over a partition within 10 s, their pauses are merged into a few pauses with nearly
+// the same total duration.
 func TestManyPauses(t *testing.T) {
 	var r Rebalance
 	one := func(n int64) []groups.TopicPartitions {

@@ -76,8 +76,8 @@ func (s *scenario) requireRestarts(t *testing.T) {
 	}
 }
 
-// restoredScenario produces every kind of row: a rebalancing group, a bump waiting for the metadata log, and every kind
-// of topic change.
+// restoredScenario returns a scenario that produces every kind of stored row: a rebalancing group, an epoch bump
+// waiting for the metadata log, and every kind of topic change.
 func restoredScenario(tb testing.TB) *scenario {
 	s := newScenario()
 	s.now = 1_000

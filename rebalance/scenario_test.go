@@ -414,5 +414,5 @@ func (p *player) everything() string {
 	return b.String()
 }
 
-// seconds formats milliseconds without rounding.
+// seconds formats a duration in milliseconds as seconds, without rounding.
 func seconds(ms int64) string { return strconv.FormatFloat(float64(ms)/1000, 'f', -1, 64) + " s" }

@@ -35,8 +35,8 @@ func (l *lines) has(text string) bool {
 	return strings.Contains(l.b.String(), text)
 }
 
-// A broker that starts for the first time formats its disk after the sidecar has started. The sidecar then learns the
-// broker's node ID.
+// The sidecar learns the node ID from a log directory that appears after startup. This happens when a new broker
+// formats its disk after the sidecar has started.
 func TestLogDirectoryThatComesLater(t *testing.T) {
 	dir := t.TempDir()
 	c := reachable(t, freeAddress(t))
@@ -59,7 +59,8 @@ func TestLogDirectoryThatComesLater(t *testing.T) {
 	require.NoError(t, s.close())
 }
 
-// A broker with several disks may keep its metadata log on any of them, and the pod spec only lists the disks.
+// The sidecar finds the metadata log on any of a broker's disks. The pod spec lists the disks, but not which one holds
+// the log.
 func TestLogDirectoryOnAnotherDisk(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
 	c := reachable(t, freeAddress(t))

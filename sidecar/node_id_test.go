@@ -14,8 +14,8 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// A node ID is wrong if another broker runs on this host and the named broker does not. An inconclusive check reports
-// no problem.
+// The configured node ID is reported as wrong if a different broker runs on this host and the configured broker does
+// not. An inconclusive check reports no problem.
 func TestCheckNodeID(t *testing.T) {
 	names := map[string]string{"b1.example": "10.0.0.1", "b2.example": "10.0.0.2", "out.example": "192.0.2.9", "localhost": "127.0.0.1"}
 	p := hostChecker{

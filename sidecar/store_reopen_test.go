@@ -12,7 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 )
 
-// A store that was unreadable at startup is reopened once its directory becomes writable, but only once.
+// A store that was unreadable at startup is reopened when its directory becomes writable. It is reopened at most once.
 func TestStoreThatCanBeReadLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "store")

@@ -46,7 +46,8 @@ func advance(t *testing.T, d time.Duration) {
 	synctest.Wait()
 }
 
-// A source that was created before the cluster id was known accepts any cluster, so it is replaced once.
+// A source that was created before the cluster ID was known accepts any cluster, so it is restarted once when the ID
+// becomes known.
 func TestSourcesStartAgainWhenTheClusterIsKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSource(t)

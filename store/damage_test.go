@@ -136,7 +136,7 @@ func (d *damageCase) play(t *testing.T, rng *rand.Rand, damage func(*rand.Rand, 
 	return playOn(t, s, d.fs, d.what, "found by a Load")
 }
 
-// playOn checks that the new store that replaced a corrupt store is usable.
+// playOn checks that the new store that replaced a corrupt one is usable.
 func playOn(t *testing.T, s *Store, fs vfs.FS, what, how string) string {
 	w := newWorld(t, 5)
 	w.store = s
@@ -149,7 +149,7 @@ func playOn(t *testing.T, s *Store, fs vfs.FS, what, how string) string {
 	return how
 }
 
-// Rows that pass Pebble's checksums may still be invalid.
+// Invalid rows are detected even if they pass Pebble's checksums.
 func TestBadRows(t *testing.T) {
 	for name, row := range map[string]struct{ key, value string }{
 		"created":              {"Mt", "\xff"},
@@ -196,7 +196,7 @@ func TestBadRows(t *testing.T) {
 	}
 }
 
-// A shard that rejects its rows also marks the store as corrupt.
+// The store is marked as corrupt if a shard rejects the stored rows.
 func TestRowsThatAreRefused(t *testing.T) {
 	w := newWorld(t, 2)
 	w.store = open(t, memOptions(vfs.NewMem()))
@@ -233,7 +233,7 @@ func TestCondemn(t *testing.T) {
 	playOn(t, w.store, fs, "condemned", "")
 }
 
-// Loading a partition returns effects that have not been committed yet.
+// Loading a partition from the store includes writes that have not been committed yet.
 func TestLoadAfterEffects(t *testing.T) {
 	w := newWorld(t, 2)
 	w.store = open(t, memOptions(vfs.NewMem()))

@@ -33,8 +33,8 @@ func TestDiskFailsAnywhere(t *testing.T) {
 	}
 }
 
-// failAt runs a history in which one operation fails. It returns false if the history has too few operations to reach
-// it.
+// failAt runs a sequence of store operations in which one disk operation fails. It returns false if the sequence ends
+// before reaching that operation.
 func failAt(t *testing.T, template *storetest.Faults) bool {
 	f := &storetest.Faults{Kind: template.Kind, From: template.From, Always: template.Always, Err: template.Err}
 	fs := vfs.NewMem()
@@ -127,8 +127,8 @@ func (w *world) goBack(t *testing.T) {
 	}
 }
 
-// finish runs a few more slices, closes the store, and checks its contents. It loops because a background failure may
-// surface late.
+// finish applies a few more batches of events, closes the store, and checks its contents. It loops because a background
+// failure may surface late.
 func (w *world) finish(t *testing.T, fs vfs.FS) {
 	for stopped := true; stopped; stopped = w.store.Flush() != nil {
 		w.recover(t)

@@ -30,8 +30,8 @@ func (h *hang) MaybeError(op errorfs.Op) error {
 
 func (h *hang) String() string { return "hang" }
 
-// shortDiskTimeout is longer than a healthy disk stalls on a busy machine. The tests use real time, because simulated
-// time does not advance while Pebble's goroutines wait for mutexes.
+// shortDiskTimeout is the disk timeout for these tests. It exceeds the time that a healthy disk stalls on a busy
+// machine. The tests use real time, because simulated time does not advance while Pebble's goroutines wait for mutexes.
 const shortDiskTimeout = time.Second
 
 func (h *hang) set(gate chan struct{}) {

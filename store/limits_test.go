@@ -26,7 +26,8 @@ func (d *disk) options(fs vfs.FS) Options {
 	return o
 }
 
-// Persistence stops while Pebble still has room, and resumes once there is space to spare.
+// As the disk fills up, the store stops persisting before Pebble runs out of space, and resumes once enough space is
+// free.
 func TestDiskFills(t *testing.T) {
 	var d disk
 	d.free.Store(20 << 20)

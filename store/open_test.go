@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// played returns a file system with a store for cluster-a that holds a few slices.
+// played returns a file system with a store for cluster-a, to which a few batches of random events have been applied.
 func played(t *testing.T) (*vfs.MemFS, *world) {
 	fs := vfs.NewMem()
 	w := newWorld(t, 9)
@@ -71,7 +71,7 @@ func TestOneIsKeptAside(t *testing.T) {
 	require.NoError(t, s.Close())
 }
 
-// A sidecar may have to open its store before it knows the cluster ID.
+// The cluster ID can be set after the store is opened, because a sidecar may not know it at startup.
 func TestClusterIsToldLater(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, ofCluster(fs, "", ""))

@@ -34,7 +34,7 @@ func TestReopen(t *testing.T) {
 	require.NoError(t, w.store.Close())
 }
 
-// Effects are committed after 50 ms, and offset-only changes after 5 s.
+// Store writes are committed after 50 ms, and offset-only changes after 5 s.
 func TestGroupCommit(t *testing.T) {
 	s := open(t, memOptions(vfs.NewMem()))
 	at := func(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }

@@ -12,8 +12,8 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// A rebalance storm that lasts for days must not fill the store, so the oldest hours of tallies expire before the usual
-// one-week retention ends.
+// A rebalance storm that lasts for days must not fill the store, so the oldest hourly rebalance counts expire before
+// the usual one-week retention ends.
 func TestTalliesKeepToAQuarter(t *testing.T) {
 	const hours, groups = 11, 64 // 1 MiB per hour, in incompressible names
 	// The limit is only lowered for the expiry. Obsolete files come and go with the timing of compactions, and could

@@ -60,7 +60,7 @@ func newWorld(t testing.TB, seed uint64) *world {
 
 var start = time.UnixMilli(1_700_000_000_000)
 
-// smallPebble shrinks Pebble so that a few hundred rows trigger flushes and compactions.
+// smallPebble reduces Pebble's size thresholds, so that a few hundred rows trigger flushes and compactions.
 func smallPebble(o *pebble.Options) {
 	o.MemTableSize = 16 << 10
 	o.L0CompactionThreshold = 2
@@ -72,7 +72,7 @@ func memOptions(fs vfs.FS) Options {
 	return Options{FS: fs, Now: start, ClusterID: "cluster-a", tune: smallPebble, ahead: 2 << 10}
 }
 
-// turn generates the events of one slice and applies them to the store.
+// turn generates the events for one slice (a single turn of the writer) and applies them to the store.
 func (w *world) turn() {
 	w.slice++
 	for range 1 + w.rng.IntN(3) {
@@ -315,7 +315,7 @@ func (w *world) putRebalance(row rebalance.Row) {
 	})
 }
 
-// state returns the argument for Rebuild.
+// state returns the world's current state in the form that Store.Rebuild takes.
 func (w *world) state() State {
 	return State{Image: w.image, Model: maps.All(w.model), Hashes: maps.All(w.hashes), Rebalances: w.rebalanceRows, ExportsOf: []int32{0, 1}, Exports: maps.All(w.exports), Changes: maps.All(w.changes)}
 }

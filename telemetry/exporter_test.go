@@ -250,8 +250,8 @@ func TestRefused(t *testing.T) {
 	require.Equal(t, 1, b.lines("receiver rejected"), b.log)
 }
 
-// A rebalance on which the receiver keeps failing does not block the others forever. After several attempts it is
-// dropped and counted as refused.
+// A rebalance that the receiver repeatedly fails to process does not block other exports forever. After several
+// attempts it is dropped and counted as refused.
 func TestReceiverFailsAtOne(t *testing.T) {
 	r := newReceiver(t)
 	b := newFixture(t, OTLP{Endpoint: r.URL, Protocol: "http"}, itemsOf(3)...)
@@ -299,7 +299,7 @@ func TestTracesAlone(t *testing.T) {
 	require.Empty(t, b.outbox.items)
 }
 
-// If the outbox cannot record an export, this process still does not resend it.
+// If the outbox fails to mark an export as sent, the running process still does not resend it.
 func TestOutboxFails(t *testing.T) {
 	r := newReceiver(t)
 	b := newFixture(t, OTLP{Endpoint: r.URL, Protocol: "http"}, itemsOf(2)...)
@@ -315,8 +315,8 @@ func TestOutboxFails(t *testing.T) {
 	require.Len(t, r.traces, 2)
 }
 
-// Header values are redacted, even if a receiver echoes them or the header is malformed. So is a password in an
-// endpoint.
+// Header values are redacted, even if a receiver echoes them or the header is malformed. A password in an endpoint URL
+// is redacted too.
 func TestSecrets(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "x-token=hush%20one,x-other")
 	t.Setenv("OTEL_EXPORTER_OTLP_LOGS_HEADERS", "hush-two")

@@ -64,7 +64,7 @@ func serveGRPC(t *testing.T, r *grpcReceiver, l *grpcLogs) (endpoint string) {
 	return "http://" + listener.Addr().String()
 }
 
-// gRPC carries the same payload as HTTP, and the headers set in the environment.
+// A gRPC export carries the same payload as an HTTP export, along with the headers set in the environment.
 func TestGRPC(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "x-token=hush")
 	r, l := new(grpcReceiver), new(grpcLogs)

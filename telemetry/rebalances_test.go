@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// listener is a Rebalances whose log is captured. Its clock is fixed at 100 s into the scenario.
+// listener is a Rebalances instance whose log output is captured. Its clock is fixed at 100 s into the scenario.
 type listener struct {
 	*Rebalances
 	log   bytes.Buffer
@@ -83,7 +83,7 @@ func TestLines(t *testing.T) {
 	})
 }
 
-// The number of rebalances that are remembered as already reported is bounded.
+// The set that tracks already reported rebalances is bounded in size.
 func TestKnownIsBounded(t *testing.T) {
 	l := newListener(t)
 	for i := range 2 * maxKnown {

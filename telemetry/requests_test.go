@@ -65,7 +65,7 @@ func TestErrorKinds(t *testing.T) {
 	}
 }
 
-// A real client calls the hook.
+// The request hook counts the requests of a real Kafka client.
 func TestRequestsOfClient(t *testing.T) {
 	m, _ := newMeter(t, nil)
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))

@@ -36,9 +36,9 @@ func TestSurfaceMetrics(t *testing.T) {
 	surface.Check(t, "metrics", all)
 }
 
-// addLabels records a metric's label set as a single promise. Adding a label breaks queries that join the metric with
-// others, and adds series to queries that sum without a label. Info metrics are exempt, because they are joined for the
-// sake of their labels.
+// addLabels records a metric's whole label set as a single compatibility promise. Adding a label breaks queries that
+// join the metric with others, and adds series to queries that use "sum without". Info metrics are exempt, because
+// queries join them only to obtain their labels.
 func addLabels(all surface.Promises, name string, metric *dto.Metric) {
 	var labels []string
 	for _, l := range metric.Label {

@@ -143,7 +143,7 @@ func moveCoordinator(r *rebalance.Rebalance, ms int64) {
 	}
 }
 
-// requireSound checks the invariants of every trace.
+// requireSound checks the invariants that every trace must satisfy.
 func requireSound(t *testing.T, spans []*span) {
 	root, ids := spans[0], map[string]bool{}
 	require.False(t, root.parent.IsValid())

@@ -132,8 +132,8 @@ func walk(t *testing.T, c *sidecar, path, query string) (names []string) {
 	return nil
 }
 
-// However the sidecars split their responses, the merged pages are the union of their groups, each in its newest
-// version.
+// Regardless of how the sidecars paginate their responses, the merged pages contain the union of their groups, each in
+// its newest version.
 func TestMergeLaw(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -172,7 +172,7 @@ func TestMergeLaw(t *testing.T) {
 	}
 }
 
-// partOf simulates a sidecar's response: a prefix of random length of the groups after the cursor.
+// partOf simulates a sidecar's response by returning a random-length prefix of the groups after the cursor.
 func partOf(all []encodedGroup, p page, random *rand.Rand) *groupList {
 	var rest []encodedGroup
 	for _, g := range all {

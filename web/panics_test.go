@@ -17,7 +17,8 @@ import (
 	"github.com/kraftside/kraftside/web/webtest"
 )
 
-// guardedServer returns a function that requests a path from a ready sidecar. edit changes the view of each request.
+// guardedServer returns a function that requests a path from a ready sidecar. edit modifies the view used for each
+// request.
 func guardedServer(t *testing.T, edit func(*pipeline.View)) func(path string, into any) (status int) {
 	c := webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})
 	c.Metadata(

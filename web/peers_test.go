@@ -29,7 +29,7 @@ func brokers(n int) (lines []string) {
 	return lines
 }
 
-// manySidecars starts a scenario with n sidecars in local scope.
+// manySidecars starts a scenario with n sidecars that have scope "local".
 func manySidecars(t testing.TB, n int, change func(kafka.NodeID, *Options)) *scenario {
 	s := newScenario(t)
 	for id := kafka.NodeID(1); id <= kafka.NodeID(n); id++ {
@@ -111,7 +111,8 @@ func TestFaultyPeers(t *testing.T) {
 	}
 }
 
-// A broker's address may have been taken over by another cluster. That sidecar's data must be excluded from responses.
+// If another cluster has taken over a broker's address, data from the sidecar at that address must be excluded from
+// responses.
 func TestPeerOfAnotherCluster(t *testing.T) {
 	id := "aaaaaaaaaaaaaaaaaaaaaa"
 	s := manySidecars(t, 3, func(broker kafka.NodeID, o *Options) {
@@ -223,7 +224,7 @@ func TestScopeAllAsksNobody(t *testing.T) {
 	require.Empty(t, missingOf(t, s.sidecars[kafka.NoNode].get("/v1/status")))
 }
 
-// Requests to peers carry the first token, and the peers accept it.
+// Requests to peers carry the first configured token, and the peers accept it.
 func TestPeersBringTheToken(t *testing.T) {
 	path := writeFile(t, "token", "first\nsecond\n")
 	s := manySidecars(t, 2, func(_ kafka.NodeID, o *Options) { o.Access = Access{TokenFile: path} })

@@ -163,7 +163,7 @@ func (s *scenario) ask(t *testing.T, d *datadriven.TestData, paths []string, sho
 	return b.String()
 }
 
-// showIDs formats only the names in a list response and what it reports as missing or loading.
+// showIDs formats a list response, keeping only the item names and anything reported as missing or loading.
 func showIDs(tb testing.TB, r *http.Response) string {
 	var parsed struct {
 		Groups []struct{ Group string }

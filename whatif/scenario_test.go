@@ -228,7 +228,7 @@ func (s *scenario) write(b *strings.Builder, g *pipeline.Group, p *whatif.Predic
 	}
 }
 
-// name returns a short name for a hash. Other tests check the values.
+// name returns a short label for a hash. The actual hash values are checked by other tests.
 func (s *scenario) name(hash *int64) string {
 	if hash == nil {
 		return "?"

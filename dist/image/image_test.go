@@ -39,8 +39,8 @@ const (
 	loaded = "kraftside/kraftside:test" // the image's name after docker load
 )
 
-// TestImage builds the image twice, from copies of the sources in different directories and with different go command
-// settings.
+// TestImage checks that the container image is reproducible. It builds the image twice, from copies of the sources in
+// different directories and with different go command settings.
 func TestImage(t *testing.T) {
 	one, two := filepath.Join(t.TempDir(), "a"), filepath.Join(t.TempDir(), "elsewhere", "and", "deeper")
 	revision := copyOfSources(t, one)
@@ -143,7 +143,7 @@ func git(t *testing.T, dir string, arguments ...string) string {
 	return strings.TrimSpace(string(output))
 }
 
-// onlyIndex returns the single index that the layout refers to.
+// onlyIndex returns the single image index in the OCI layout at dir.
 func onlyIndex(t *testing.T, dir string) v1.ImageIndex {
 	t.Helper()
 	top, err := layout.ImageIndexFromPath(dir)

@@ -70,7 +70,7 @@ func TestMoves(t *testing.T) {
 	}, next.Moves(g))
 }
 
-// The log may contain inconsistent target assignments.
+// TestContradictingTargets runs the assignor on inconsistent target assignments, which the log may contain.
 func TestContradictingTargets(t *testing.T) {
 	_, err := New(four).Assign(pair("uniform", []int32{0, 1}, []int32{1, 0}))
 	require.ErrorIs(t, err, errLeftover)

@@ -79,8 +79,8 @@ func tasks(t *testing.T, text string) (out []groups.TaskIDs) {
 	return out
 }
 
-// Exact assignments must match Kafka's. Inexact ones also match, except for two groups whose process order no record
-// reveals.
+// Streams assignments that are reported as exact must match Kafka's. Inexact assignments also match, except in two
+// groups whose process order cannot be determined from the records.
 func TestStreamsVectors(t *testing.T) {
 	exact, others, vectors := 0, 0, readVectors[streamsVector](t, "testdata/streams.jsonl.gz")
 	for _, v := range vectors {

@@ -19,7 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// disk is a broker's log directory and a Dir that reads it, in a synctest bubble.
+// disk is a test fixture with a broker log directory and a Dir that reads it. It runs in a synctest bubble.
 type disk struct {
 	*testing.T
 	path  string
@@ -216,8 +216,8 @@ func TestDirSeesThatTheTopicIsAnother(t *testing.T) {
 	})
 }
 
-// A re-created topic starts with the same offsets and epochs as the old one. When first seen, its log may be shorter,
-// the same length, or longer.
+// A Dir must detect that the topic was re-created. The new topic starts with the same offsets and epochs as the old
+// one, and when first seen its log may be shorter, the same length, or longer.
 func TestDirSeesThatTheTopicWasMadeAnew(t *testing.T) {
 	for _, records := range []int{0, 2, 5} {
 		onDisk(t, func(t *testing.T, d *disk) {
@@ -240,7 +240,8 @@ func TestDirSeesThatTheTopicWasMadeAnew(t *testing.T) {
 	}
 }
 
-// A replica can lose committed records when an out-of-sync replica is elected leader. It truncates its files in place.
+// A Dir must detect that a replica truncated its log files in place. A replica can lose committed records this way when
+// an out-of-sync replica is elected leader.
 func TestDirSeesThatTheLogWasTruncated(t *testing.T) {
 	onDisk(t, func(t *testing.T, d *disk) {
 		log := d.create(0, 9)

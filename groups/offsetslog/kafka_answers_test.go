@@ -48,7 +48,8 @@ func (w *world) answer(fn func(asked *kmsg.FetchRequestTopicPartition, p *kmsg.F
 	})
 }
 
-// log responds to each fetch with the batches that end after the requested offset. end is the high watermark.
+// log makes the fake cluster respond to each fetch with the batches that end after the requested offset. end is the
+// high watermark.
 func (w *world) log(end kafka.Offset, batches ...[]byte) {
 	w.answer(func(asked *kmsg.FetchRequestTopicPartition, p *kmsg.FetchResponseTopicPartition) {
 		p.HighWatermark = int64(end)
@@ -95,8 +96,8 @@ func TestKafkaWhereNothingIsLeft(t *testing.T) {
 	}
 }
 
-// Other partitions may use up the response's size limit. An empty result proves that there is no data only if the
-// partition came first in the request.
+// An empty fetch result proves that a partition has no data only if the partition came first in the request, because
+// other partitions may use up the response size limit.
 func TestKafkaDoesNotTakeACrowdedOutPartitionForAnEmptyOne(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(2)
@@ -215,7 +216,7 @@ func TestKafkaReadsABatchLargerThanAnAnswer(t *testing.T) {
 	})
 }
 
-// A fetch must not request more than one second's worth of the rate limit.
+// A fetch must not request more bytes than the rate limit allows per second.
 func TestKafkaAsksForNoMoreThanItMayRead(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		const rate = 4 << 10
@@ -238,7 +239,8 @@ func TestKafkaAsksForNoMoreThanItMayRead(t *testing.T) {
 	})
 }
 
-// A throttled client gets responses without partitions until it is back within its quota.
+// The source must cope with throttling, during which responses contain no partitions until the client is back within
+// its quota.
 func TestKafkaIsThrottled(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)
@@ -263,7 +265,8 @@ func TestKafkaIsThrottled(t *testing.T) {
 	})
 }
 
-// If a partition is unreachable for longer than the tombstone retention, deletions may have been missed.
+// A partition that was unreachable for longer than the tombstone retention is re-read from the start, because deletions
+// may have been missed.
 func TestKafkaStartsOverAfterBeingCutOffForTooLong(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)

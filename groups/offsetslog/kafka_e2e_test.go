@@ -131,7 +131,7 @@ func (s *scenario) transaction(ctx context.Context, id string, end kgo.Transacti
 	require.NoError(s.t, s.begin(ctx, id).EndTransaction(ctx, end))
 }
 
-// bothHave waits until both mirrors have an offset for the given group.
+// bothHave waits until both mirrors contain a committed offset for the group numbered last.
 func (s *scenario) bothHave(ctx context.Context, fetched, read *mirror, last int) {
 	for _, m := range []*mirror{fetched, read} {
 		m.await(ctx, group(last), func() bool { return m.mentions(group(last)) })

@@ -161,7 +161,7 @@ func (c *counts) note(node int32, req kmsg.Request) {
 	}
 }
 
-// most returns the highest number of requests that any broker received within 5 s.
+// most returns the highest number of requests that any broker received in a 5 s window.
 func (c *counts) most() (most int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -245,7 +245,7 @@ func toRecords(partition int32, records []string) (out []*kgo.Record) {
 	return out
 }
 
-// run is a running source.
+// run is an offsets log source that a test has started.
 type run struct {
 	*world
 	source *Kafka

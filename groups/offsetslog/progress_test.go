@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// During an outage the problem changes as other brokers are tried. The grace period must not restart each time.
+// The start time of an outage, and thus its grace period, must not be reset when the reported problem changes as other
+// brokers are tried.
 func TestBeganSurvivesOtherProblems(t *testing.T) {
 	first := &Problem{Kind: Unreachable, Node: 1, Since: time.Unix(1_700_000_000, 0)}
 	second := (&Problem{Kind: NoLeader, Node: 2}).after(first)

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// pair is a key with its value.
+// pair holds a record key and its value.
 type pair struct {
 	key   Key
 	value Value
@@ -63,7 +63,8 @@ func (e *encoded) decode(d *Decoder) error {
 	return err
 }
 
-// Commits for one group and topic are adjacent in the log, so even their strings can be reused.
+// Decoding does not allocate. Commits for the same group and topic are adjacent in the log, so even their strings can
+// be reused.
 func TestDecodeDoesNotAllocate(t *testing.T) {
 	records := []encoded{encode(t, offsetCommit()), encode(t, consumerMember()), encode(t, currentAssignment())}
 	var d Decoder

@@ -36,7 +36,8 @@ func TestConsumerProtocolVectors(t *testing.T) {
 	}
 }
 
-// A consumer newer than this code may send a version that only appends fields.
+// Later versions of the consumer protocol must be decodable, because a newer consumer may send a version that only
+// appends fields.
 func TestConsumerProtocolReadsLaterVersions(t *testing.T) {
 	rack := "r1"
 	want := ConsumerProtocolSubscription{Topics: []string{"t"}, OwnedPartitions: []ProtocolTopicPartitions{}, GenerationID: 5, RackID: &rack}

@@ -24,7 +24,7 @@ func TestHostileBytes(t *testing.T) {
 	}
 }
 
-// TestHugeLengths covers every kind of length prefix.
+// TestHugeLengths decodes a huge value in every kind of length prefix.
 func TestHugeLengths(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -101,8 +101,8 @@ func TestTypes(t *testing.T) {
 	require.EqualValues(t, 4, TypeOffsetCommit.HighestVersion())
 }
 
-// Share groups were early access in Kafka 4.0, and that version's share group records can be recognized only by their
-// encoding.
+// TestFormOf40 covers the share group records of Kafka 4.0, where share groups were in early access. Those records can
+// be recognized only by their encoding.
 func TestFormOf40(t *testing.T) {
 	var d Decoder
 	forms := make(map[bool]int)

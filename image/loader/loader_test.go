@@ -174,7 +174,7 @@ func TestReset(t *testing.T) {
 	require.ElementsMatch(t, kafkaLines(t), lines(t, l.Image()))
 }
 
-// logged is a data record with its position.
+// logged is a data record together with its position in the log.
 type logged struct {
 	offset kafka.Offset
 	epoch  kafka.Epoch
@@ -360,7 +360,8 @@ func TestSkipUnknownTypes(t *testing.T) {
 }
 
 // Confluent Server finalizes its own feature instead of metadata.version, and may write record types that Apache Kafka
-// does not have. Those records must not stop the loader, but a known record that cannot be applied still does.
+// does not define. Those records must not stop the loader, but a known record that cannot be applied must still stop
+// it.
 func TestConfluentsRecords(t *testing.T) {
 	feature := frame(t, 0, &record.FeatureLevelRecord{Name: image.ConfluentVersionFeature, FeatureLevel: 141})
 	unknown := frame(t, 1, &record.NoOpRecord{})

@@ -167,7 +167,8 @@ func irregularRecords(t *testing.T, g *rand.Rand) (records []logged) {
 	return records
 }
 
-// Replaying packed runs must produce the same image and errors as replaying the records individually from a log.
+// Replaying packed runs of partition records must produce the same image and errors as replaying the records
+// individually from a log.
 func TestRunsAreTheirRecords(t *testing.T) {
 	for seed := range uint64(4) {
 		var got, want []string

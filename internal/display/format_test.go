@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// answer has the kinds of fields that command results have.
+// answer is a sample command result that contains every kind of field used by real results.
 type answer struct {
 	Name  string         `json:"name"`
 	Hash  int64          `json:"hash,string"`

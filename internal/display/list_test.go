@@ -36,7 +36,7 @@ func TestListIsPrintedAsTheWhole(t *testing.T) {
 	}
 }
 
-// An endless list proves that items are streamed.
+// List items are streamed: printing an endless list ends once its reader stops.
 func TestListEndsWithItsReader(t *testing.T) {
 	r, w := io.Pipe()
 	require.NoError(t, r.Close())

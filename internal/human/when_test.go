@@ -62,7 +62,7 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
-// Every time that is printed can be parsed again.
+// Every printed timestamp can be parsed back.
 func TestParsePrinted(t *testing.T) {
 	for _, name := range []string{"UTC", "Europe/Berlin", "America/Sao_Paulo", "Asia/Kolkata", "Asia/Kathmandu", "America/St_Johns"} {
 		zone, err := time.LoadLocation(name)

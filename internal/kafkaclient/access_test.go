@@ -182,7 +182,8 @@ func TestNoConnectionWithBrokenFiles(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
 }
 
-// Servers reject software versions in any other format.
+// The client software version is sanitized, because Kafka servers reject versions that do not match their expected
+// format.
 func TestSanitizeVersion(t *testing.T) {
 	for in, want := range map[string]string{
 		"v1.2.3": "v1.2.3", "(devel)": "devel", "": "0", "...": "0", "v0.0.0-20260101-abc+dirty": "v0.0.0-20260101-abc-dirty", "1 ü-": "1",
@@ -210,8 +211,8 @@ func closing(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// mismatch is a listener, a client configuration that does not match it, and the expected advice. Without server
-// options, the listener comes from closing.
+// mismatch is a test case with a listener, a client configuration that does not match it, and the expected advice. If
+// the case has no server options, the closing helper provides the listener.
 type mismatch struct {
 	server []kfake.Opt
 	client config.Security

@@ -35,7 +35,7 @@ func read(f *Follower, end kafka.Offset) (bases []kafka.Offset, err error) {
 	}
 }
 
-// follow follows a log from its start or from an offset, with an unknown epoch.
+// follow returns a Follower that reads l from its start or from the given offset, with an unknown epoch.
 func follow(t testing.TB, l *logdirtest.Log, from kafka.Offset, o Options) *Follower {
 	f := Follow(l.Dir, from, kafka.UnknownEpoch, o)
 	t.Cleanup(f.Close)
@@ -79,7 +79,8 @@ func TestFollowForgetsATailThatWasTruncated(t *testing.T) {
 	require.Equal(t, offsets(2), drain(t, f, 5))
 }
 
-// The committed end advances between two batches that were buffered by the same read. The second must be reread.
+// If the committed end advances between two batches that were buffered by the same read, the second batch must be
+// reread.
 func TestFollowRereadsWhenTheCommittedEndMoves(t *testing.T) {
 	l := logdirtest.New(t, t.TempDir(), 0)
 	l.Append(1, "a")
@@ -134,8 +135,8 @@ func TestFollowSaysThatTheLogStartPassed(t *testing.T) {
 	require.Equal(t, offsets(2), drain(t, follow(t, l, kafka.UnknownOffset, Options{}), 3))
 }
 
-// A replica that falls too far behind its leader deletes its log and restarts from a snapshot. Data in the old segment
-// beyond the last offset read may never have been committed.
+// The Follower must not trust a deleted segment, because data beyond the last offset read may never have been
+// committed. A replica deletes its log and restarts from a snapshot when it falls too far behind its leader.
 func TestFollowDistrustsADetachedSegment(t *testing.T) {
 	l := logdirtest.New(t, t.TempDir(), 0)
 	l.Append(1, "a")
@@ -300,7 +301,7 @@ func TestFollowChecksTheEpochItResumesFrom(t *testing.T) {
 	}
 }
 
-// A partition that was moved off this broker and back is a different log.
+// A partition directory that was moved off this broker and back must be treated as a different log.
 func TestFollowSeesThatTheDirectoryWasReplaced(t *testing.T) {
 	root := t.TempDir()
 	l := logdirtest.New(t, filepath.Join(root, "p-0"), 0)
@@ -395,7 +396,8 @@ func TestFollowAllocatesNothingPerBatch(t *testing.T) {
 	require.Zero(t, testing.AllocsPerRun(10, func() { f.Next(0) }), "a caller whose committed end stands still costs nothing")
 }
 
-// A segment may grow between the read that hits its end and the listing that shows its successor.
+// The Follower must not miss data that is appended to a segment between the read that reaches its end and the directory
+// listing that shows the next segment.
 func TestFollowReadsWhatCameBeforeARoll(t *testing.T) {
 	l := logdirtest.New(t, t.TempDir(), 0)
 	l.Append(1, "a")

@@ -52,7 +52,7 @@ func (w *world) values() []string {
 	return values
 }
 
-// write performs one random Kafka operation.
+// write applies one random Kafka write operation to the log.
 func (w *world) write() {
 	switch n := w.rand.IntN(100); {
 	case n < 35:
@@ -136,7 +136,7 @@ func (w *world) clean() {
 	})
 }
 
-// read lets the reader read a few batches.
+// read advances the reader by a few batches.
 func (w *world) read() {
 	if w.rand.IntN(10) == 0 { // simulate a sidecar restart
 		next, epoch := w.follower.Offset(), w.follower.Epoch()
@@ -185,7 +185,7 @@ func (w *world) check(b *recordbatch.Batch) {
 	require.NoError(w.t, d.Err())
 }
 
-// finish commits and reads everything.
+// finish commits the whole log and reads it to the end.
 func (w *world) finish() {
 	w.log.Finish()
 	w.log.Append(w.epoch, "the last")
@@ -231,7 +231,8 @@ func TestAnyInterleavingYieldsTheCommittedLog(t *testing.T) {
 	}
 }
 
-// The writer runs concurrently here, so it can append, roll and truncate between any two of the reader's system calls.
+// The Follower must be correct with a concurrent writer, which can append, roll and truncate between any two of the
+// reader's system calls.
 func TestFollowWhileKafkaWrites(t *testing.T) {
 	for name, bounded := range map[string]bool{"below the committed end": true, "to the end of a log that is never truncated": false} {
 		t.Run(name, func(t *testing.T) {

@@ -139,7 +139,7 @@ func TestHostileRecords(t *testing.T) {
 		"a record header is passed over")
 }
 
-// Repeated or decreasing offsets would make a reader resume at the wrong position.
+// Repeated or decreasing offsets are rejected, because they would make a reader resume at the wrong position.
 func TestOffsetsMustRise(t *testing.T) {
 	b := simpleBatch(t, 7, 2)
 	same := record(0, 0, -1, -1, 0)
@@ -168,7 +168,7 @@ func TestEveryBitFlip(t *testing.T) {
 	}
 }
 
-// Corruption under a valid CRC must not cause a panic either, so flip each bit and recompute the CRC.
+// Corruption behind a valid CRC must not cause a panic. The test flips each payload bit and recomputes the CRC.
 func TestEveryBitFlipOfThePayload(t *testing.T) {
 	var d Decoder
 	for _, v := range readVectors(t) {

@@ -68,7 +68,8 @@ func TestReaderReadsEverything(t *testing.T) {
 	}
 }
 
-// If every batch is larger than a block, the tail is larger than the block that it is copied into.
+// The Reader must handle a file in which every batch is larger than a read block. The partial batch carried over is
+// then larger than the block that it is copied into.
 func TestReaderReadsLargeBatches(t *testing.T) {
 	var b []byte
 	offset := kafka.Offset(0)
@@ -321,8 +322,8 @@ func TestReaderReset(t *testing.T) {
 	}
 }
 
-// Kafka's snapshot writer emits a small batch after each full one. If that batch had a block to itself, nothing else
-// would be read ahead.
+// A small batch shares its read-ahead block with a large batch. Kafka's snapshot writer emits a small batch after each
+// full one, and if that batch had a block to itself, nothing else would be read ahead.
 func TestSmallBatchSharesItsBlockWithALargeOne(t *testing.T) {
 	var file []byte
 	for _, size := range []int{10, 3 * blockSize, 10, 3 * blockSize} {

@@ -17,7 +17,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "regenerate the golden files")
 
-// samples are the results of sample calls, by the name of the function or constant.
+// samples maps the name of a function or constant to its sample results.
 type samples map[string][]any
 
 // requireGolden compares the samples for NAME.go with testdata/NAME.txt. Every exported function and string constant
@@ -87,7 +87,7 @@ func isString(e ast.Expr) bool {
 	return ok && literal.Kind == token.STRING
 }
 
-// TestEveryFileHasSamples makes sure that the golden files list all sentences.
+// TestEveryFileHasSamples checks that every source file has samples, so that the golden files list all sentences.
 func TestEveryFileHasSamples(t *testing.T) {
 	sources, err := filepath.Glob("*.go")
 	require.NoError(t, err)

@@ -73,7 +73,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// The file was copied from a ticket or chat together with its code fence.
+// A Markdown code fence around the contents is removed, since a file may have been copied from a ticket or chat
+// together with its fence.
 func TestFence(t *testing.T) {
 	require.Equal(t, "\na: 1\nb: 2\n", string(Plain([]byte("```yaml\na: 1\nb: 2\n```\n"))))
 	require.Equal(t, "a: ```\n", string(Plain([]byte("a: ```\n"))))

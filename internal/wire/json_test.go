@@ -59,7 +59,8 @@ func TestJSON(t *testing.T) {
 	require.Equal(t, `"(redacted)"`, string(j.Bytes()))
 }
 
-// Below DEL, the escaping matches Jackson's. From DEL up, the encoding may differ, but it decodes to the same string.
+// For characters below DEL (0x7f), JSON string escaping matches Jackson's. For DEL and above, the encoding may differ,
+// but it decodes to the same string.
 func TestJSONString(t *testing.T) {
 	for in, want := range map[string]string{
 		"":                `""`,
@@ -92,7 +93,7 @@ func FuzzJSONString(f *testing.F) {
 	})
 }
 
-// The expected values follow the specification of Double.toString since JDK 19. Earlier JDK versions print some of them
+// Doubles are formatted as specified for Java's Double.toString since JDK 19. Earlier JDK versions print some values
 // with more digits.
 func TestJavaDouble(t *testing.T) {
 	for want, v := range map[string]float64{

@@ -68,7 +68,8 @@ func TestControlVectors(t *testing.T) {
 	}
 }
 
-// Kafka sets the version field of a Raft record to the version that it writes.
+// A control record's version is taken from its value, because Kafka sets the version field of a Raft record to the
+// version that it writes.
 func TestDecodeControlTakesTheVersionFromTheValue(t *testing.T) {
 	for _, v := range vectors.Load(t, "control") {
 		msg, highest := newControl(v.APIKey)

@@ -23,7 +23,8 @@ const (
 	pollInterval = 20 * time.Millisecond
 )
 
-// Context returns the context for one wait. It ends with the test, or at the same deadline as Until.
+// Context returns a context for a single wait. It is canceled when the test ends, or at the same deadline that Until
+// uses.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithDeadline(t.Context(), deadline(t))
 	t.Cleanup(cancel)
@@ -38,8 +39,9 @@ func deadline(t testing.TB) time.Time {
 	return own
 }
 
-// Until polls until check returns nil. At the deadline it fails the test with what was awaited and check's last error,
-// which should describe the value that it saw. The cleanups of the test's servers then print their logs.
+// Until polls until check returns nil. At the deadline, it fails the test with the description in what and the last
+// error from check, which should describe the observed value. The cleanup functions of the test's servers then print
+// their logs.
 func Until(t testing.TB, what string, check func() error) {
 	t.Helper()
 	began, end := time.Now(), deadline(t)

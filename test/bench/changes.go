@@ -46,7 +46,7 @@ type isrChange struct {
 	inSync    int32
 }
 
-// fill copies c into r, which the caller must have Reset once before.
+// fill copies c into r. The caller must have called Reset on r at least once.
 func (c *isrChange) fill(r *record.PartitionChangeRecord) {
 	r.TopicID, r.PartitionID, r.Isr, r.Leader = c.topic, c.partition, c.isr[:c.inSync], c.isr[0]
 }
@@ -63,7 +63,7 @@ func (b *bench) apply(base *image.MetadataImage, changes []isrChange) (*image.Me
 	return d.Apply(image.Provenance{Offset: b.id.EndOffset}), nil
 }
 
-// outages measures the failure of one broker, and of a third of the brokers.
+// outages measures the time to apply the failure of one broker, and the failure of a third of the brokers.
 func (b *bench) outages() (err error) {
 	if b.OutageRecords, b.OutageApplyMs, err = b.outage(1, b.runs); err == nil {
 		b.StormRecords, b.StormMs, err = b.outage(b.image.Cluster().NumBrokers()/3, 1)

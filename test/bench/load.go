@@ -18,7 +18,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// bench is one run of the command.
+// bench holds the state of one benchmark run.
 type bench struct {
 	result
 	file   string

@@ -29,7 +29,8 @@ type logs struct {
 	err                    error
 }
 
-// inPipeline measures a change and an explanation end to end, starting from their encoded batches.
+// inPipeline measures the end-to-end time to apply a metadata change and to explain a rebalance, starting from encoded
+// batches.
 func (b *bench) inPipeline() error {
 	p, err := pipeline.New(pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})
 	if err != nil {
@@ -65,8 +66,8 @@ func (l *logs) startGroups() {
 	l.keep(l.GroupsSink().Start(offsetslog.Start{TopicID: id, Reason: offsetslog.Fresh}))
 }
 
-// explain joins a group to a topic and adds a partition. It returns the time from that record to the HTTP response that
-// cites it as the cause.
+// explain subscribes a group to a topic and adds a partition to the topic. It returns the time from the partition
+// record to the HTTP response that cites it as the cause.
 func (l *logs) explain(server http.Handler, group, topic string) time.Duration {
 	l.groups(l.encode(&grouprecord.ConsumerGroupMemberMetadataKey{GroupID: group, MemberID: "m"},
 		&grouprecord.ConsumerGroupMemberMetadataValue{SubscribedTopicNames: []string{topic}}), l.bump(group, topic, 2))
@@ -139,7 +140,7 @@ func (l *logs) measure(work func() error) {
 	l.took += time.Since(start)
 }
 
-// keep records the first error.
+// keep stores err unless an earlier error is already stored.
 func (l *logs) keep(err error) {
 	if l.err == nil {
 		l.err = err

@@ -72,7 +72,7 @@ func demo(t testing.TB) string {
 
 func TestDemo(t *testing.T) { play(t, "demo", demo(t), nil) }
 
-// BenchmarkPage takes the screenshots for docs/ui.md, and prints the measurements that it quotes.
+// BenchmarkPage takes the screenshots for docs/ui.md, and prints the measurements quoted in that document.
 func BenchmarkPage(b *testing.B) {
 	play(b, "pictures", demo(b), nil)
 	play(b, "frames", large(b), nil)
@@ -97,7 +97,7 @@ func TestKafka(t *testing.T) {
 	})
 }
 
-// readBehind creates a group with one member, which has committed 2 of 7 messages.
+// readBehind creates a lagging group with one member, which has committed 2 of 7 messages.
 func readBehind(t *testing.T, cluster *realkafka.Cluster) {
 	ctx, admin := await.Context(t), cluster.Admin()
 	_, err := admin.CreateTopic(ctx, 1, 1, nil, "orders")

@@ -73,7 +73,7 @@ func behindProxy(t testing.TB, c *webtest.Cluster, o web.Options) string {
 	return server.URL + "/tools/kafka/"
 }
 
-// TestTroubled covers token authentication, hostile names, and a broker whose sidecar is down.
+// TestTroubled tests the web UI with token authentication, malicious names, and a broker whose sidecar is down.
 func TestTroubled(t *testing.T) {
 	events := web.NewEvents()
 	c := newCluster(t, pipeline.Options{NodeID: 1, Scope: pipeline.Local, OnChange: events.OnChange, OnRebalance: events.OnRebalance})

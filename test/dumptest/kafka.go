@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordgen/vectors"
 )
 
-// line is one record that kraftside printed.
+// line is one record in the output of kraftside dump.
 type line struct {
 	Offset    *int64          `json:"offset"`
 	Timestamp *int64          `json:"timestamp"`
@@ -30,9 +30,9 @@ type line struct {
 // toolLine matches a record line of DumpLogSegments. It captures the offset, the timestamp and the decoder's output.
 var toolLine = regexp.MustCompile(`^\| offset: (\d+) \w+Time: (-?\d+) keySize: .*? headerKeys: \[.*?\] ?(.*)$`)
 
-// RequireSame fails the test unless both outputs contain the same records. Payloads, keys and values must be the same
-// JSON, including field order, and control records must match. A record that Kafka's tool cannot decode must be an
-// error in ours too. It returns the number of records.
+// RequireSame fails the test unless the dumps from Kafka's tool and from kraftside contain the same records. Payloads,
+// keys and values must be the same JSON, including field order, and control records must match. A record that Kafka's
+// tool cannot decode must also be an error in kraftside's dump. It returns the number of records.
 func RequireSame(tb testing.TB, kafka []string, ours []byte) (records int) {
 	tb.Helper()
 	var lines [][]byte
@@ -90,7 +90,7 @@ func (l *line) requireSameKey(tb testing.TB, decoded string) {
 	vectors.RequireSameJSON(tb, []byte(value), l.Value, decoded)
 }
 
-// controlNames maps the control record names that DumpLogSegments prints to ours.
+// controlNames maps the control record names that DumpLogSegments prints to the names that kraftside prints.
 var controlNames = map[string]string{
 	"LeaderChange":   "LEADER_CHANGE",
 	"SnapshotHeader": "SNAPSHOT_HEADER",

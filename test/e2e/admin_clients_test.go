@@ -197,7 +197,7 @@ func allACLs() *kadm.ACLBuilder {
 		Allow().AllowHosts().Deny().DenyHosts()
 }
 
-// dynamic drops defaults and static broker configuration.
+// dynamic filters the configs down to dynamic ones, dropping defaults and static broker configuration.
 func dynamic(all kadm.ResourceConfigs, err error) (kadm.ResourceConfigs, error) {
 	for i := range all {
 		all[i].Configs = slices.DeleteFunc(all[i].Configs, func(c kadm.Config) bool { return static(c.Source) })
@@ -209,7 +209,8 @@ func dynamic(all kadm.ResourceConfigs, err error) (kadm.ResourceConfigs, error) 
 	return all, err
 }
 
-// unserved makes calls that need a broker's disk or modify the cluster, and returns their errors by name.
+// unserved makes the admin calls that need a broker's disk or modify the cluster, and returns their errors keyed by
+// call name.
 func unserved(t *testing.T, c *kadm.Client) map[string]error {
 	topics := kadm.TopicsSet{}
 	topics.Add("orders", 0)
@@ -271,7 +272,8 @@ func (q query) answer(t *testing.T, c *kadm.Client, coordinators bool) string {
 	return string(text)
 }
 
-// comparable removes the fields in left from decoded JSON, and sorts lists if q.inAnyOrder is set.
+// comparable normalizes decoded JSON for comparison. It removes the fields named in left, and sorts lists if
+// q.inAnyOrder is set.
 func (q query) comparable(v any, left []string) any {
 	switch v := v.(type) {
 	case map[string]any:

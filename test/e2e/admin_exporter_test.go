@@ -22,7 +22,8 @@ import (
 
 var kafkaExporter = flag.String("kafka-exporter", "", "the program kafka_exporter, if TestAdminClients is to compare its series too")
 
-// compareExporter compares the series that kafka_exporter reports for the cluster and for address.
+// compareExporter compares the series that kafka_exporter reports for the real cluster with those it reports for the
+// endpoint at address.
 func (s *adminStage) compareExporter(t *testing.T, address string) {
 	if *kafkaExporter == "" {
 		return

@@ -21,7 +21,8 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// compareLibrdkafka compares the cluster with address using librdkafka, through both its Python binding and kcat.
+// compareLibrdkafka uses librdkafka, through both its Python binding and kcat, to compare the real cluster with the
+// endpoint at address.
 func (s *adminStage) compareLibrdkafka(t *testing.T, address string) {
 	cluster := strings.Join(s.Bootstrap(), ",")
 	python := func(at string) string {
@@ -60,7 +61,8 @@ func confluentKafka(t *testing.T) string {
 	return dir
 }
 
-// kcat returns the installed kcat, or else one extracted from Debian's packages along with its library directory.
+// kcat returns the path of the installed kcat. If kcat is not installed, it returns a copy extracted from Debian's
+// packages, along with its library directory.
 func kcat(t *testing.T) (program, libraries string) {
 	if program, err := exec.LookPath("kcat"); err == nil {
 		return program, ""

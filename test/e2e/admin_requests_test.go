@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// adminCase is one variant of a request. Fields that a version lacks are omitted from it.
+// adminCase is one variant of an Admin API request. Fields that an API version does not support are omitted when the
+// request is encoded.
 type adminCase struct {
 	name string
 	make func(version int16) kmsg.Request

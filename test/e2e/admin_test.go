@@ -37,7 +37,7 @@ func TestAdmin(t *testing.T) {
 	}
 }
 
-// adminStage is a cluster and a sidecar that responds on behalf of each broker.
+// adminStage is a test fixture with a Kafka cluster and a sidecar that serves the Admin API on behalf of each broker.
 type adminStage struct {
 	*world
 	*comparison
@@ -240,7 +240,7 @@ func (s *adminStage) commit(t *testing.T, id, metadata string, topics ...string)
 	require.NoError(t, s.admin.CommitAllOffsets(within(t), id, offsets))
 }
 
-// commit commits offsets as the member.
+// commit commits offsets for the topics on behalf of the group's member.
 func (g *group) commit(t *testing.T, topics ...string) {
 	offsets := map[string]map[int32]kgo.EpochOffset{}
 	for _, topic := range topics {

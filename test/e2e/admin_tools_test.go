@@ -29,8 +29,8 @@ type tool struct {
 	inAnyOrder bool
 }
 
-// Patterns for tool.compared. settings cuts off the synonyms that follow a config, which include defaults and static
-// broker configuration.
+// These are the patterns for tool.compared. The settings pattern strips the synonyms that follow a config, which
+// include defaults and static broker configuration.
 var (
 	settings = regexp.MustCompile(`^(.* sensitive=\w+|[^=]*)`)
 	quorum   = regexp.MustCompile(`^(ClusterId|LeaderId|LeaderEpoch):.*`)
@@ -81,7 +81,8 @@ func (w *world) startTools(t *testing.T) *jvm.Process {
 	return tools
 }
 
-// compareTools runs Kafka's own tools against the cluster and against an address, and compares their output.
+// compareTools runs Kafka's own tools against the real cluster and against the endpoint at address, and compares their
+// output.
 func (s *adminStage) compareTools(t *testing.T, address string, tools ...tool) {
 	for _, one := range tools {
 		got := one.run(t, s.tools, address)

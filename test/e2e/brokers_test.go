@@ -13,8 +13,8 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// Stopping a broker leaves the hashes unchanged. When it returns in another rack, they change some time after it
-// registers, once it rejoins a topic's ISR.
+// rackChanged checks that stopping a broker leaves the hashes unchanged. When the broker returns in another rack, the
+// hashes change some time after it registers, once it rejoins a topic's ISR.
 func (c *fixture) rackChanged(t *testing.T) {
 	keepHash(t, c.groups(), func() { require.NoError(t, c.StopBroker(2)) })
 	bump(t, c.groups(), pendingOrStale, func() {
@@ -22,7 +22,8 @@ func (c *fixture) rackChanged(t *testing.T) {
 	})
 }
 
-// A broker restart changes no hash, although leaders, ISRs and coordinators change twice.
+// brokerAway checks that a broker restart does not change any hash, although leaders, ISRs and coordinators change
+// twice.
 func (c *fixture) brokerAway(t *testing.T) {
 	keepHash(t, c.groups(), func() {
 		require.NoError(t, c.StopBroker(3))
@@ -30,7 +31,7 @@ func (c *fixture) brokerAway(t *testing.T) {
 	})
 }
 
-// Leadership is not part of any hash.
+// leadersElected checks that leader elections do not change any hash.
 func (c *fixture) leadersElected(t *testing.T) {
 	moved := 0
 	keepHash(t, c.groups(), func() {
@@ -56,8 +57,8 @@ func (c *fixture) leadersElected(t *testing.T) {
 }
 
 // unregistered reproduces a rebalance that seems to have no cause. A broker is unregistered after it has left every
-// ISR. No coordinator notices, so the sidecar reports the groups as stale. The event that finally bumps their epochs is
-// unrelated.
+// ISR. No coordinator notices, so the sidecar reports the groups as "stale". An unrelated event finally bumps their
+// epochs.
 func (c *fixture) unregistered(t *testing.T) {
 	keepHash(t, c.groups(), func() {
 		c.coordinateAt(t, partitionOf(c.share.id), 2, c.BrokerIDs())
@@ -130,9 +131,9 @@ func (c *fixture) anotherRestarts(t *testing.T, before []storedHash, marks []mar
 	c.share.bumped(t, mixed, m, pendingOrStale)
 }
 
-// turnsStale waits until the sidecar reports the group's hash as stale after a broker was unregistered at the given
-// time. It checks that the verdict was first pending for a session timeout, which gives the members time to notice the
-// change.
+// turnsStale waits until the sidecar reports the group's hash as "stale" after a broker was unregistered at the given
+// time. It checks that the verdict was first "pending" for a session timeout, which gives the members time to notice
+// the change.
 func (g *group) turnsStale(t testing.TB, m mark, unregistered time.Time) {
 	t.Helper()
 	eventually(t, "group "+g.id+" turns stale", func() error {

@@ -73,7 +73,8 @@ func racksChange(s *scene) {
 	}
 }
 
-// awaitVerified waits until /v1/verify on b lists exactly the given groups of this scene, with the given verdict.
+// awaitVerified waits until /v1/verify on sidecar b lists exactly the given groups from this scene, each with the given
+// verdict.
 func (s *scene) awaitVerified(b *inProcess, verdict topichash.Verdict, all ...*group) {
 	s.t.Helper()
 	eventually(s.t, fmt.Sprintf("verify by the sidecar %s lists groups as %s", b.name, verdict), func() error {
@@ -99,8 +100,8 @@ func (s *scene) awaitVerified(b *inProcess, verdict topichash.Verdict, all ...*g
 	})
 }
 
-// sameExplanation checks that a sidecar with scope local, which holds some or none of the group's rebalances, returns
-// the same result with its peers' help as the sidecar with scope all.
+// sameExplanation checks that b, a sidecar with scope "local", explains the group the same way as the sidecar with
+// scope "all". b holds only some or none of the group's rebalances, and gets the rest from its peers.
 func (s *scene) sameExplanation(b *inProcess, id string) {
 	s.t.Helper()
 	eventually(s.t, fmt.Sprintf("the sidecar %s explains group %s", b.name, id), func() error {

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// memberJoins has a first member join a group, and then a second one join and leave.
+// memberJoins tests a member joining an empty group, followed by a second member joining and leaving.
 func memberJoins(s *scene) {
 	s.create("orders", 4)
 	s.begin("consumer-first-member")
@@ -109,7 +109,7 @@ func (s *scene) beatFor(n int, members ...*manualMember) {
 	s.await(n)
 }
 
-// expressions covers regex subscriptions.
+// expressions tests rebalances caused by regex subscriptions.
 func expressions(s *scene) {
 	s.create("orders", 2)
 	s.create("returns", 1)
@@ -167,7 +167,7 @@ func (s *scene) resolved(check func(topics []string) error, members ...*manualMe
 	}, members...)
 }
 
-// resolutions counts how often the group's regexes were resolved.
+// resolutions returns the number of times that the group's regexes were resolved.
 func (s *scene) resolutions() (n int) {
 	s.t.Helper()
 	s.log.awaitEnd(s.t)
@@ -227,7 +227,7 @@ func membersTimeOut(s *scene) {
 	d.leave()
 }
 
-// staticMember has a static member leave temporarily and return.
+// staticMember tests a static member that leaves temporarily and returns.
 func staticMember(s *scene) {
 	s.create("orders", 2)
 	a, b := s.manualMember("a", "orders"), s.manualMember("b", "orders")
@@ -261,7 +261,7 @@ func assignorChanges(s *scene) {
 	a.leave()
 }
 
-// neverReconciles has a member fail to revoke partitions that another member is waiting for.
+// neverReconciles tests a member that never revokes the partitions that another member is waiting for.
 func neverReconciles(s *scene) {
 	s.create("orders", 2)
 	a, b := s.manualMember("a", "orders"), s.manualMember("b", "orders")
@@ -282,7 +282,7 @@ func neverReconciles(s *scene) {
 	a.leave()
 }
 
-// targetLater has two members join within the minimum interval between target assignments.
+// targetLater tests two members that join within the minimum interval between target assignments.
 func targetLater(s *scene) {
 	s.configure(map[string]string{"assignment.interval.ms": "15000"})
 	s.create("orders", 2)
@@ -309,7 +309,7 @@ func targetLater(s *scene) {
 // bothIn is the __consumer_offsets partition that stores both groups of the twoGroups scene.
 const bothIn = 2
 
-// twoGroups has members join two groups on the same coordinator concurrently, so that both epoch bumps land in one
+// twoGroups makes members join two groups on the same coordinator concurrently, so that both epoch bumps land in one
 // batch.
 func twoGroups(s *scene) {
 	s.create("orders", 2)

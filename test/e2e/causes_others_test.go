@@ -12,9 +12,9 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// shareGroup covers share groups. Partitions can be assigned only once their share state is initialized, which always
-// takes a second rebalance. The Kafka 4.1 assignor hashes the member ID, and these IDs give each member one partition
-// to itself.
+// shareGroup tests share group rebalances. Partitions can be assigned only once their share state is initialized, which
+// always takes a second rebalance. The Kafka 4.1 assignor hashes the member ID, and the IDs used here give each member
+// one exclusive partition.
 func shareGroup(s *scene) {
 	s.create("orders", 2)
 	s.create("returns", 1)
@@ -71,8 +71,8 @@ func cooperativeGroup(s *scene) {
 	b.end()
 }
 
-// conversion has a KIP-848 member join a classic group, which converts it to a consumer group, and then leave, which
-// converts it back.
+// conversion tests a KIP-848 member that joins a classic group, which converts it to a consumer group, and then leaves,
+// which converts it back.
 func conversion(s *scene) {
 	s.create("orders", 2)
 	s.kind = groups.Classic
@@ -90,7 +90,7 @@ func conversion(s *scene) {
 	a.end()
 }
 
-// streamsGroup covers a topology with internal topics.
+// streamsGroup tests the rebalances of a streams group whose topology has internal topics.
 func streamsGroup(s *scene) {
 	s.create("in", 2)
 	s.create("out", 2)
@@ -115,7 +115,7 @@ func streamsGroup(s *scene) {
 	require.NoError(s.t, a.Kill())
 }
 
-// streamsMembers covers membership changes with a stateless topology.
+// streamsMembers tests membership changes in a streams group with a stateless topology.
 func streamsMembers(s *scene) {
 	s.create("in", 2)
 	s.create("out", 2)

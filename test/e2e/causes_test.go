@@ -35,7 +35,7 @@ func TestCauses(t *testing.T) {
 	}
 }
 
-// sceneSpec declares a scene.
+// sceneSpec declares a scene, which is a sequence of test scenarios with its own groups and topics.
 type sceneSpec struct {
 	name string
 	kind groups.Type

@@ -24,7 +24,7 @@ type transcriptCheck struct {
 	text string // set by verify
 }
 
-// groupSince selects the rebalances of a group after the first Skip.
+// groupSince selects a group's rebalances, omitting the first Skip of them.
 type groupSince struct {
 	Group string
 	Skip  int
@@ -48,7 +48,7 @@ func (c *transcriptCheck) verify(t testing.TB, s *subject) error {
 // expectations is the directory of the expected transcripts, with one file per Kafka version.
 const expectations = "testdata/causes"
 
-// requireTranscripts compares all transcripts of a run, if it has any, with the file of its Kafka version.
+// requireTranscripts compares a run's transcripts, if any, with the golden file for its Kafka version.
 func (r *recording) requireTranscripts(t *testing.T, version string) {
 	texts := map[string]string{}
 	for _, c := range r.checkpoints {
@@ -72,7 +72,8 @@ func (r *recording) requireTranscripts(t *testing.T, version string) {
 	}
 }
 
-// triggersCheck asserts the causes of a group's latest rebalances, each as its kind and the summary of its trigger.
+// triggersCheck asserts the causes of a group's latest rebalances. Each cause is given as its kind and its trigger's
+// summary.
 type triggersCheck struct {
 	groupSince
 	Causes []string

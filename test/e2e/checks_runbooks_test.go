@@ -49,8 +49,8 @@ func (c *commandCheck) verify(t testing.TB, s *subject) error {
 	return nil
 }
 
-// gaugeCheck asserts that an alert's condition is true or false: that the sum of a metric's series with a label is
-// above a limit.
+// gaugeCheck asserts whether an alert's condition holds. It sums the metric's series that have the label, and expects
+// the sum to exceed Limit if and only if Above is set.
 type gaugeCheck struct {
 	Metric string
 	Label  string `json:",omitempty"`
@@ -65,7 +65,7 @@ func (c *gaugeCheck) verify(t testing.TB, s *subject) error {
 	return nil
 }
 
-// gauge returns the sum of a metric's series that have a label.
+// gauge returns the sum of the named metric's series that have the given label.
 func gauge(t testing.TB, address, name, label string) (sum float64) {
 	t.Helper()
 	for line := range strings.Lines(string(get(t, address, "/metrics"))) {

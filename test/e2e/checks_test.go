@@ -32,7 +32,7 @@ type verifier interface {
 	verify(testing.TB, *subject) error
 }
 
-// check is one verifier of any kind. Exactly one field is set.
+// check wraps a verifier of any kind. Exactly one field is set.
 type check struct {
 	Hash         *hashCheck         `json:",omitempty"`
 	Verdicts     *verdictsCheck     `json:",omitempty"`

@@ -20,8 +20,8 @@ import (
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// predict posts a plan, which is a JSON list of changes. It returns the predictions by group, or why the sidecar
-// refuses the plan.
+// predict posts a plan, which is a JSON list of changes. It returns the predictions by group, or the reason that the
+// sidecar rejected the plan.
 func predict(t testing.TB, address string, plan []byte) (predicted map[string]api.Prediction, refusal string) {
 	resp, err := http.Post("http://"+address+"/v1/whatif?limit=1000", "application/json", bytes.NewReader(plan))
 	require.NoError(t, err)
@@ -42,7 +42,8 @@ func predict(t testing.TB, address string, plan []byte) (predicted map[string]ap
 	return predicted, ""
 }
 
-// bumpsOnceCheck asserts that a plan is predicted to bump each of these groups exactly once, and no other group.
+// bumpsOnceCheck asserts that a plan is predicted to bump the epoch of each listed group exactly once, and to affect no
+// other group.
 type bumpsOnceCheck struct {
 	Plan   json.RawMessage
 	Groups []string
@@ -57,7 +58,7 @@ func (c *bumpsOnceCheck) verify(t testing.TB, s *subject) error {
 	return nil
 }
 
-// refusalCheck asserts that a plan is refused with a message that contains a reason.
+// refusalCheck asserts that a plan is rejected with a message that contains the expected reason.
 type refusalCheck struct {
 	Plan   json.RawMessage
 	Reason string
@@ -70,7 +71,8 @@ func (c *refusalCheck) verify(t testing.TB, s *subject) error {
 	return nil
 }
 
-// planCheck compares a prediction with what Kafka did when the plan was applied. Its checkpoint is before the plan.
+// planCheck compares a prediction with what Kafka did when the plan was applied. Its checkpoint is taken before the
+// plan is applied.
 type planCheck struct {
 	Plan    json.RawMessage
 	Refused bool `json:",omitempty"`
@@ -133,7 +135,7 @@ func (o outcome) hasOtherHash(p api.Prediction) bool {
 	return o.Rebalances > 0 && p.Final.After != nil && int64(*p.Final.After) != o.Hash
 }
 
-// mismatch is the part of a prediction that was wrong.
+// mismatch describes the part of a prediction that was wrong.
 type mismatch struct{ kind, what string }
 
 // The kinds of mismatches.

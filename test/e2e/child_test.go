@@ -34,12 +34,12 @@ func (p program) with(env ...string) program {
 	return p
 }
 
-// run starts a sidecar of scope all behind a proxy, with its store in dir.
+// run starts a sidecar with scope "all" that connects to Kafka through a proxy and keeps its store in dir.
 func (p program) run(t *testing.T, proxy *proxy, dir string, args ...string) *child {
 	return p.start(t, proxy.controllers, proxy.bootstrap, dir, args...)
 }
 
-// start starts a sidecar of scope all, with its store in dir.
+// start starts a sidecar with scope "all" that keeps its store in dir.
 func (p program) start(t *testing.T, controllers, bootstrap []string, dir string, args ...string) *child {
 	c := &child{log: filepath.Join(t.TempDir(), "log"), done: make(chan error, 1)}
 	log, err := os.Create(c.log)

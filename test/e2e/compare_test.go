@@ -45,7 +45,7 @@ var identity = []string{
 	"NodeID", "ReplicaID", "User", "Mechanism", "ApiKey", "Key", "SubtopologyID", "Principal", "Host", "Operation", "PermissionType", "Entity", "TokenID",
 }
 
-// key returns the identity of a list element.
+// key returns the string that identifies a list element when two lists are paired up.
 func key(v reflect.Value) string {
 	var parts []string
 	for _, name := range identity {

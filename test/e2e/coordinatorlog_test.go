@@ -21,8 +21,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// storedHash is a record of type 3, 11 or 17 as the broker wrote it. A
-// tombstone has no hash.
+// storedHash is a group metadata record (type 3, 11 or 17) as the broker wrote it. A tombstone has no hash.
 type storedHash struct {
 	Type      record.Type
 	Group     string
@@ -139,7 +138,7 @@ func (l *coordinatorLog) add(r *kgo.Record) error {
 	return nil
 }
 
-// addGeneration keeps a classic group's record unless its generation was already seen.
+// addGeneration stores a classic group's record unless its generation has already been seen.
 func (l *coordinatorLog) addGeneration(s storedHash, b []byte) error {
 	if s.Tombstone {
 		return nil

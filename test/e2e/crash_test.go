@@ -40,7 +40,7 @@ const (
 )
 
 // moments returns the points at which the sidecar is killed, in order. The test keeps a producer transaction open
-// during every second kill.
+// during every other kill.
 func moments() []moment {
 	return []moment{
 		inLoad, inLoad, inLoad, atStart, inCommit, anywhere, inCommit, anywhere, inCommit, anywhere,
@@ -177,9 +177,9 @@ func logged(dir string) bool {
 	return false
 }
 
-// await waits until the sidecar with its store in dir reaches the moment when, and reports whether it did. held is true
-// if the write-ahead log was non-empty at startup, in which case the first new sstable comes from flushing that log and
-// not from a compaction.
+// await waits until the sidecar whose store is in dir reaches the kill point given by when, and reports whether it did.
+// held is true if the write-ahead log was non-empty at startup, in which case the first new sstable comes from flushing
+// that log and not from a compaction.
 func (c *fixture) await(t *testing.T, when moment, random *rand.Rand, dir string, held bool) bool {
 	switch when {
 	case anywhere:
@@ -356,7 +356,7 @@ func (c *fixture) disturb(ctx context.Context, random *rand.Rand, i int) error {
 	return c.admin.CommitAllOffsets(ctx, fmt.Sprintf("simple-%d", random.IntN(40)), offsets)
 }
 
-// unless returns err unless it is the given harmless error.
+// unless returns nil if err is the given harmless error, and err otherwise.
 func unless(err, harmless error) error {
 	if errors.Is(err, harmless) {
 		return nil

@@ -23,8 +23,8 @@ func dumped(t testing.TB, format string, secrets bool, paths ...string) string {
 	return build(t).output(t, append([]string{"dump", "-o", format, fmt.Sprint("--show-secrets=", secrets)}, paths...)...)
 }
 
-// sameDump compares `dump --show-secrets` with the Kafka version's DumpLogSegments on the logs that the scenarios left.
-// It also checks the dumped hashes against the ones seen live.
+// sameDump compares `dump --show-secrets` with the Kafka version's DumpLogSegments on the logs that the scenarios
+// produced. It also checks the dumped hashes against the hashes observed live.
 func (c *fixture) sameDump(t *testing.T) { c.world.sameDump(t) }
 
 func (w *world) sameDump(t *testing.T) {

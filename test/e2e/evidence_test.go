@@ -23,8 +23,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// verifyEvidence looks up every record that an explanation cites. It must exist, have that type, and be about that
-// group or topic.
+// verifyEvidence looks up every record that an explanation cites. Each record must exist, have the cited type, and
+// refer to the cited group or topic.
 func verifyEvidence(t testing.TB, v *pipeline.View, dirs logDirs, explained map[string][]api.Rebalance) error {
 	p := readMetadata(t, dirs.metadata)
 	p.offsetsTopic, _ = v.Image.Topics().ByName(kafka.OffsetsTopic)
@@ -56,7 +56,7 @@ func readMetadata(t testing.TB, dir string) *logRecords {
 	return p
 }
 
-// readOffsets adds the records of one replica of an offsets topic partition.
+// readOffsets indexes the records from one replica of a __consumer_offsets partition.
 func (p *logRecords) readOffsets(t testing.TB, dir string) {
 	segment, err := os.ReadFile(filepath.Join(dir, firstSegment))
 	require.NoError(t, err)
@@ -132,7 +132,7 @@ func (p *logRecords) Reset(reason error) error { return reason }
 // Progress implements metadatalog.Sink.
 func (p *logRecords) Progress(metadatalog.Progress) error { return nil }
 
-// check looks up the records that one cause cites, and returns their number.
+// check looks up the records that a cause cites, and returns the number of records looked up.
 func (p *logRecords) check(group string, c *api.Cause) (looked int, err error) {
 	for i := range c.Evidence {
 		if err := p.find(group, &c.Evidence[i], subjects(c)); err != nil {
@@ -177,7 +177,7 @@ func subjects(c *api.Cause) (all []string) {
 	return all
 }
 
-// find looks up one record.
+// find looks up the record that evidence e cites, and returns an error if it does not match.
 func (p *logRecords) find(group string, e *api.Evidence, about []string) error {
 	if e.Log != "metadata" {
 		return p.findInOffsets(group, e)

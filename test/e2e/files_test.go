@@ -87,8 +87,7 @@ func copyDir(t testing.TB, dir string) string {
 	return to
 }
 
-// copyLogs copies the metadata log of a controller and every replica of
-// __consumer_offsets.
+// copyLogs copies a controller's metadata log and every replica of __consumer_offsets.
 func (w *world) copyLogs(t testing.TB) logDirs {
 	d := logDirs{metadata: copyDir(t, w.MetadataDir(w.ControllerIDs()[0]))}
 	for _, broker := range w.BrokerIDs() {

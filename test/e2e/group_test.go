@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// group is a group of real members.
+// group is a Kafka group whose members are real clients.
 type group struct {
 	w      *world
 	kind   groups.Type
@@ -75,12 +75,13 @@ func (w *world) connect(t testing.TB, kind groups.Type, id string, topics []stri
 	return g
 }
 
-// streams starts a streams group with one member that copies its sources.
+// streams starts a streams group with one member that copies its source topics to the sink topic.
 func (w *world) streams(id, sink string, sources ...string) *group {
 	return w.joinStreams(id, realkafka.Pass, sources, sink, sources...)
 }
 
-// counting starts a streams group with one member that runs a count. Its hash also covers two internal topics.
+// counting starts a streams group with one member that runs a count aggregation. The group's hash also covers two
+// internal topics.
 func (w *world) counting(id, sink, source string) *group {
 	return w.joinStreams(id, realkafka.Count, []string{source, id + "-by-value-repartition", id + "-count-changelog"}, sink, source)
 }
@@ -101,7 +102,7 @@ func (w *world) joinStreams(id string, topology realkafka.Topology, topics []str
 	return g
 }
 
-// end makes the members leave.
+// end makes all members leave the group.
 func (g *group) end() {
 	if g.leave != nil {
 		g.leave()
@@ -204,8 +205,8 @@ func settleAll(t testing.TB, all []*group) ([]storedHash, []mark) {
 	return before, marks
 }
 
-// bumped waits until the group's hash differs from before, and returns the verdicts other than match that it has had
-// since m.
+// bumped waits until the group's hash differs from before, and returns the verdicts other than "match" that the group
+// has had since mark m.
 func (g *group) bumped(t testing.TB, before storedHash, m mark, allowed []topichash.Verdict) []topichash.Verdict {
 	t.Helper()
 	eventually(t, "group "+g.id+" bumps", func() error {
@@ -240,7 +241,7 @@ func (g *group) explain(err error, m mark) error {
 }
 
 // keepHash runs an event that must not change any group's hash or epoch, and then waits for a few heartbeats. The
-// verdict must be match throughout.
+// verdict must be "match" throughout.
 func keepHash(t testing.TB, all []*group, event func()) {
 	t.Helper()
 	before, marks := settleAll(t, all)

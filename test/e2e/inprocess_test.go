@@ -45,8 +45,8 @@ func (o *output) String() string {
 	return o.b.String()
 }
 
-// sidecar starts a sidecar with its store in dir. By default it reads metadata from the quorum and groups from the
-// brokers, with scope all. It is stopped with the cluster, if not earlier.
+// sidecar starts a sidecar with its store in dir. By default it has scope "all", and reads metadata from the quorum and
+// groups from the brokers. It is stopped with the cluster, if not earlier.
 func (w *world) sidecar(name, dir string, options ...func(*config.Config)) *inProcess {
 	t := w.t
 	t.Helper()

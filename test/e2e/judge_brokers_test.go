@@ -145,7 +145,7 @@ func (j *judge) takeDown(broker int32) {
 	j.quiet()
 }
 
-// startAgain starts a broker and waits until it has its partitions back.
+// startAgain restarts a broker and waits until it has regained its partitions.
 func (j *judge) startAgain(broker int32, options ...realkafka.StartOption) {
 	require.NoError(j.t, j.StartBroker(broker, options...))
 	j.awaitLeaders()

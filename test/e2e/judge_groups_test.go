@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// judged is a group whose predictions are checked.
+// judged is a group for which predictions are compared with the actual outcome.
 type judged struct {
 	id     string
 	form   string // the kind of clients, as a label in the score
@@ -133,11 +133,12 @@ type clients struct {
 	join          []string // the join command; nil means "start" with random topics
 }
 
-// pattern matches two of the initial topics, and the topics that create-matched plans create.
+// pattern is a subscription regex that matches two of the initial topics, and the topics created by "create-matched"
+// plans.
 const pattern = "^t-1.*"
 
-// kept is a topic that no plan deletes. A classic librdkafka client with no topics left leaves its group, after which
-// it appears in no record.
+// kept is a topic that no plan deletes. It is needed because a classic librdkafka client with no remaining topics
+// leaves its group, and then no longer appears in any record.
 const kept = "t-1-kept"
 
 // pollingInterval is the max.poll.interval.ms of the Java clients.
@@ -187,7 +188,7 @@ func (j *judge) librdkafka() {
 	}
 }
 
-// start has two members join a new group.
+// start creates a new group and makes two members join it.
 func (j *judge) start(c clients, newMember func(group, client string) (tell func(...string))) {
 	if c.join == nil {
 		c.join = append([]string{"start"}, j.some()...)
@@ -214,7 +215,7 @@ func (j *judge) start(c clients, newMember func(group, client string) (tell func
 	}
 }
 
-// commander returns a function that sends commands to p, each prefixed with first.
+// commander returns a function that sends commands to p, prefixing each with the words in first.
 func (j *judge) commander(p *jvm.Process, first ...string) func(...string) {
 	return func(words ...string) {
 		_, err := p.Ask(slices.Concat(first, words)...)

@@ -48,7 +48,8 @@ func (j *judge) kinds() []string {
 	return append(all, "upgrade", "rollback", "grow-application", "grow-application") // last, since the applications do not recover
 }
 
-// draw generates a plan of the given kind, or returns nil if the Kafka version or the cluster does not allow one.
+// draw generates a random plan of the given kind, or returns nil if the Kafka version or the cluster does not support
+// that kind.
 func (j *judge) draw(kind string) *randomPlan {
 	broker := j.brokers[j.random.IntN(len(j.brokers))]
 	topic := j.topics[j.random.IntN(len(j.topics))]

@@ -19,10 +19,10 @@ import (
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// score counts the generated plans and the prediction outcomes, by table and row.
+// score counts the generated plans and the prediction outcomes, keyed by report table and row.
 type score map[string]map[string]int
 
-// The tables of a score.
+// These are the names of the tables in a score report.
 const (
 	plans            = "plans"
 	plansByKind      = "plans, by kind"

@@ -179,7 +179,7 @@ func (j *judge) quiet() {
 	})
 }
 
-// shown returns an error if the sidecar does not show some group's latest epoch.
+// shown returns an error unless the sidecar shows the latest epoch of every group.
 func (j *judge) shown() error {
 	for _, g := range j.groups {
 		all := j.log.rebalances(g.id)
@@ -194,7 +194,7 @@ func (j *judge) shown() error {
 	return nil
 }
 
-// clusterBefore is the cluster as it was before the changes of a plan.
+// clusterBefore holds the state of the cluster before a plan was applied.
 type clusterBefore struct {
 	*pipeline.View
 	changes    []whatif.Change

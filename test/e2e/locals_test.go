@@ -15,8 +15,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// locals starts one sidecar with scope local per broker. They find each other at the loopback addresses 127.0.0.{broker
-// ID}.
+// locals starts one sidecar with scope "local" per broker. The sidecars find each other at the loopback addresses
+// 127.0.0.{broker ID}.
 func (w *world) locals(t *testing.T, options ...func(id int32, c *config.Config)) map[int32]*inProcess {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -117,8 +117,8 @@ func (c *fixture) answeredBy(t *testing.T, locals map[int32]*inProcess, g *group
 	})
 }
 
-// sameAnswers queries one local sidecar for all groups and topics, and compares the results with the sidecar that has
-// scope all.
+// sameAnswers queries a sidecar with scope "local" for all groups and topics, and compares the results with those from
+// the sidecar with scope "all".
 func (c *fixture) sameAnswers(t *testing.T, b *inProcess) {
 	var topics struct {
 		Topics  []api.Topic

@@ -39,8 +39,8 @@ func versions(t *testing.T) []string {
 // hasNewest reports whether the newest Kafka version is selected.
 func hasNewest(t *testing.T) bool { return slices.Contains(versions(t), jvm.Newest) }
 
-// slots limits the tests that run at the same time. A test keeps about half a CPU busy, and on an overloaded machine
-// Kafka holds elections that no test expects.
+// slots is a semaphore that limits the number of concurrent tests. A test keeps about half a CPU busy, and on an
+// overloaded machine Kafka holds unexpected elections.
 var slots = make(chan struct{}, max(2, runtime.NumCPU()))
 
 // parallel is t.Parallel for a test that starts a cluster. It waits for a free slot.

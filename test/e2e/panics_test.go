@@ -87,7 +87,7 @@ func TestPanics(t *testing.T) {
 	t.Run("runbook for an unreachable quorum", s.metadataTailStopped)
 }
 
-// prints runs a command against a sidecar, and checks its exit code and that its output has every phrase.
+// prints runs a command against a sidecar, and checks its exit code and that its output contains every phrase.
 func (p program) prints(sidecar *child, code int, command string, phrases ...string) error {
 	address, err := sidecar.address()
 	if err != nil {
@@ -102,7 +102,7 @@ func (p program) prints(sidecar *child, code int, command string, phrases ...str
 	return containsAll(string(out), phrases)
 }
 
-// serves checks that the response for a path has every phrase, whatever its status.
+// serves checks that the response for path contains every phrase, regardless of the status code.
 func (c *child) serves(path string, phrases ...string) error {
 	address, err := c.address()
 	if err != nil {

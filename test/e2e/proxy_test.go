@@ -21,8 +21,8 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 )
 
-// proxy sits between a sidecar and all servers of a cluster and records the sidecar's requests. It rewrites broker
-// addresses in responses to its own.
+// proxy sits between a sidecar and all servers of a cluster, and records the sidecar's requests. It replaces the broker
+// addresses in responses with its own addresses.
 type proxy struct {
 	bootstrap, controllers []string
 	ports                  map[int32]int32 // maps a server's port to the proxy's
@@ -45,7 +45,7 @@ func (w *world) proxy(t *testing.T) *proxy {
 	return p
 }
 
-// between puts the proxy between a sidecar and the cluster.
+// between changes the sidecar configuration c so that it connects to the cluster through the proxy.
 func (p *proxy) between(c *config.Config) {
 	c.Metadata.Controllers, c.Kafka.Bootstrap = p.controllers, p.bootstrap
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 )
 
-// A change written after a controller failover is observed like any other.
+// controllerKilled checks that a metadata change written after a controller failover is observed normally.
 func (c *fixture) controllerKilled(t *testing.T) {
 	c.leaderLost(t, c.KillController)
 }
@@ -28,7 +28,7 @@ func (c *fixture) quorumMoved(t *testing.T) {
 	}
 }
 
-// leaderLost stops the active controller by calling stop, has its successor write a change, and then restarts the
+// leaderLost stops the active controller by calling stop, makes its successor write a change, and then restarts the
 // stopped controller.
 func (c *fixture) leaderLost(t *testing.T, stop func(int32) error) {
 	groups := []*group{c.consumer, c.share}

@@ -40,7 +40,7 @@ func (w *world) recordAs(name string) *world {
 	return w
 }
 
-// subject returns the cluster's sidecar with scope all, as the target of checks.
+// subject returns the cluster's sidecar with scope "all", as the target of checks.
 func (w *world) subject() *subject {
 	return &subject{view: w.all.View, address: w.all.Address(), watch: w.all.watch, copyLogs: w.copyLogs}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
-// recordingsDir has two files per recording. NAME.jsonl lists the checkpoints, one per line. NAME.zip has the logs as
-// Kafka wrote them, and the static broker configuration.
+// recordingsDir contains two files per recording. NAME.jsonl lists the checkpoints, one per line. NAME.zip contains the
+// logs as Kafka wrote them, and the static broker configuration.
 const recordingsDir = "testdata/recordings"
 
 // recording is a live run of a scenario, with everything needed to repeat its checks without Kafka.
@@ -35,7 +35,7 @@ type recording struct {
 // partition.
 const metadataLog int32 = -1
 
-// checkpoint is a check that passed in the live run, and how far the sidecar had read by then.
+// checkpoint holds a check that passed in the live run, and the sidecar's read position at that time.
 type checkpoint struct {
 	Step string                 // the name of the live subtest
 	At   int64                  // Unix milliseconds
@@ -43,7 +43,7 @@ type checkpoint struct {
 	check
 }
 
-// brokerConfigs are the brokers' responses to DescribeConfigs, which no log contains.
+// brokerConfigs holds the brokers' DescribeConfigs responses, which are not recorded in either log.
 type brokerConfigs struct {
 	At      int64 // Unix milliseconds; they apply from the first checkpoint that is not older
 	Brokers []brokerconfig.Broker

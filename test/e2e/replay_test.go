@@ -52,7 +52,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// replay is a pipeline with its HTTP server and metrics, on the clock of a recording.
+// replay is a pipeline with its HTTP server and metrics, driven by the clock of a recording.
 type replay struct {
 	*subject
 	t         *testing.T
@@ -112,7 +112,8 @@ func (p *replay) advanceTo(c *checkpoint) {
 	p.tick(c.At)
 }
 
-// oldestUnread returns the next batch before a checkpoint and its log, or nil if there is none.
+// oldestUnread returns the oldest undelivered batch before checkpoint c and the log that it belongs to. The batch is
+// nil if none is left.
 func (p *replay) oldestUnread(c *checkpoint) (from int32, oldest *recordbatch.Batch) {
 	for _, log := range p.logs {
 		rest := p.recording.logs[log][p.delivered[log]:]

@@ -47,7 +47,7 @@ func TestStreamsUpgraded(t *testing.T) {
 	}
 }
 
-// roll is a cluster that is being moved to another Kafka version.
+// roll is a cluster that is undergoing a rolling upgrade or downgrade.
 type roll struct {
 	*stage
 	t           *testing.T

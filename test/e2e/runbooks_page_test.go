@@ -68,7 +68,7 @@ func (p *runbook) kraftside(words []string, prints ...string) {
 	p.require(p.t, check{Command: &commandCheck{Args: words[1:], Files: p.files, Prints: prints}})
 }
 
-// tool runs a command of Kafka's tools that take returned.
+// tool runs a Kafka tool command that was returned by take.
 func (p *runbook) tool(words []string) {
 	p.t.Helper()
 	out, err := p.tools.Ask(append([]string{classes[words[0]]}, words[1:]...)...)

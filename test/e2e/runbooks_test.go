@@ -49,7 +49,8 @@ func TestRunbooks(t *testing.T) {
 	}
 }
 
-// rebalanceStuck has a member hold on to a partition that another is waiting for, until it is restarted.
+// rebalanceStuck makes a member hold on to a partition that another member is waiting for, until the first member is
+// restarted.
 func rebalanceStuck(p *runbook) {
 	s := p.scene(p.t, "stuck", groups.Consumer)
 	s.create("orders", 2)
@@ -78,7 +79,7 @@ func rebalanceStuck(p *runbook) {
 	s.remove("orders") // or one of its partitions would lose its leader later
 }
 
-// rebalanceStorm has a member join and leave repeatedly.
+// rebalanceStorm makes a member join and leave repeatedly.
 func rebalanceStorm(p *runbook) {
 	s := p.scene(p.t, "storm", groups.Consumer)
 	s.create("orders", 1)
@@ -95,7 +96,7 @@ func rebalanceStorm(p *runbook) {
 	a.leave()
 }
 
-// instanceIDTwice has processes with the same group.instance.id replace each other.
+// instanceIDTwice makes processes with the same group.instance.id replace each other.
 func instanceIDTwice(p *runbook) {
 	s := p.scene(p.t, "twice", groups.Classic)
 	s.create("orders", 1)
@@ -171,7 +172,8 @@ func partitionsLeaderless(p *runbook) {
 	p.awaitGauge(p.t, unhealthy, `lacks="leader"`, 0, false)
 }
 
-// partitionsUnderMinISR continues from the state that partitionsLeaderless left.
+// partitionsUnderMinISR follows the runbook for partitions below min.insync.replicas, starting from the state that
+// partitionsLeaderless left.
 func partitionsUnderMinISR(p *runbook) {
 	p.awaitGauge(p.t, unhealthy, `lacks="min_isr"`, 0, true)
 	p.kraftside(p.take("kraftside status"), "broker 2 has been down since")
@@ -180,7 +182,7 @@ func partitionsUnderMinISR(p *runbook) {
 	p.awaitGauge(p.t, unhealthy, `lacks="min_isr"`, 0, false)
 }
 
-// brokerDown decommissions a broker.
+// brokerDown follows the runbook for a broker that is down, and decommissions the broker.
 func brokerDown(p *runbook) {
 	p.create(p.t, "orders", []int32{1, 2}, []int32{2, 3})
 	for _, name := range []string{"billing", "payments"} {
@@ -195,9 +197,9 @@ func brokerDown(p *runbook) {
 	p.awaitGauge(p.t, "kraftside_brokers_down", "", 0, false)
 }
 
-// stale continues from the state that brokerDown left: the broker's rack has dropped out of the topic hashes, but no
-// coordinator has noticed. Restarting a member does not help, because another group keeps the hash in the coordinator's
-// cache.
+// stale follows the runbook for stale hashes, starting from the state that brokerDown left: the broker's rack has
+// dropped out of the topic hashes, but no coordinator has noticed. Restarting a member does not help, because another
+// group keeps the hash in the coordinator's cache.
 func stale(p *runbook) {
 	const verdicts, label = "kraftside_group_verdicts", `verdict="stale"`
 	p.awaitGauge(p.t, verdicts, label, 1, true)

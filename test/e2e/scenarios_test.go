@@ -13,7 +13,8 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// TestHashes runs the changes that KIP-1101 names, and those that it does not, with consumer, share and streams groups.
+// TestHashes applies the metadata changes that KIP-1101 lists, and others that it does not, to a cluster with consumer,
+// share and streams groups.
 func TestHashes(t *testing.T) {
 	for _, version := range versionsWithHashes(t) {
 		t.Run(version, func(t *testing.T) {
@@ -23,8 +24,8 @@ func TestHashes(t *testing.T) {
 	}
 }
 
-// TestRecovery covers what no recording can: quorum failover, catching up from a snapshot, local sidecars, every
-// metadata source, and kill -9.
+// TestRecovery covers the cases that cannot be replayed from a recording: quorum failover, catching up from a snapshot,
+// local sidecars, every metadata source, and kill -9.
 func TestRecovery(t *testing.T) {
 	t.Parallel() // without a slot, so that the longest test never starts last
 	for _, version := range versionsWithHashes(t) {
@@ -62,7 +63,8 @@ type scenario struct {
 	run  func(*testing.T)
 }
 
-// hashScenarios omits most broker changes on Kafka 4.3, which differs from 4.4 only in its member and assignment records.
+// hashScenarios returns the scenarios for TestHashes. It omits most broker changes on Kafka 4.3, which differs from 4.4
+// only in its member and assignment records.
 func (c *fixture) hashScenarios() []scenario {
 	all := []scenario{
 		{"groups join", c.join},

@@ -23,7 +23,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// stage is the cluster on which scenes run, with a sidecar that explains their rebalances.
+// stage is the Kafka cluster that all scenes (sequences of test scenarios) share, with a sidecar that explains their
+// rebalances.
 type stage struct {
 	*world
 
@@ -69,7 +70,7 @@ type scene struct {
 	before map[string]int // each group's rebalance count when the scenario began
 }
 
-// longSession is a timeout that outlasts a scene, so that a member is removed only when the scene intends it.
+// longSession is a session timeout that outlasts a scene, so that a member is removed only when the test intends it.
 const longSession = 40 * time.Second
 
 func (s *stage) scene(t *testing.T, name string, kind groups.Type) *scene {

@@ -72,7 +72,7 @@ func (c *fixture) secretsStay(t *testing.T) {
 	}
 }
 
-// outputs returns the log, HTTP responses and formatted image of the sidecar with scope all, keyed by source.
+// outputs returns the log, HTTP responses and formatted image of the sidecar with scope "all", keyed by source.
 func (c *fixture) outputs(t *testing.T) map[string]string {
 	outputs := map[string]string{"its log": c.all.output.String()}
 	paths := []string{"/healthz", "/readyz", "/metrics", "/v1/status", "/v1/groups", "/v1/topics", "/v1/verify", "/v1/nothing", "/"}

@@ -53,8 +53,8 @@ func readPermissions(t *testing.T) (table permissionTable) {
 	return table
 }
 
-// of returns the only row of the table with the given setting and the given kind of queried server (asked). It fails
-// the test unless exactly one row matches.
+// of returns the row of the table that matches the given setting and the kind of server being queried. It fails the
+// test unless exactly one row matches.
 func (p permissionTable) of(t *testing.T, setting, asked string) permission {
 	var found []permission
 	for _, row := range p {

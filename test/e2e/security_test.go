@@ -124,7 +124,8 @@ func (s *securedCluster) trusting() config.TLS {
 	return config.TLS{Enabled: config.On, CAFile: s.files.path("ca.pem")}
 }
 
-// withCertificate returns the trusting configuration with a client certificate and no SASL.
+// withCertificate returns a security configuration that trusts the cluster's CA and uses a client certificate instead
+// of SASL.
 func (s *securedCluster) withCertificate(name string) config.Security {
 	tls := s.trusting()
 	tls.CertFile, tls.KeyFile = s.files.path(name+".cert"), s.files.path(name+".key")
@@ -184,8 +185,9 @@ func (s *securedCluster) client(t *testing.T, l *login) *kgo.Client {
 	return c
 }
 
-// checkSource runs a source with every login concurrently. Without being restarted, each must be denied, catch up once
-// the ACL is granted, and be denied again once it is revoked. A source that needs no ACL must catch up immediately.
+// checkSource runs a source with every login concurrently. Each instance must be denied at first, catch up once the ACL
+// is granted, and be denied again once it is revoked, all without a restart. A source that needs no ACL must catch up
+// immediately.
 func (s *securedCluster) checkSource(t *testing.T, source source, p permission) {
 	s.requireNoACLs(t)
 	ctx, cancel := context.WithCancel(s.ctx)

@@ -54,7 +54,7 @@ func sameState(v, want *pipeline.View) error {
 	return nil
 }
 
-// images is a sink that keeps the image of every offset.
+// images is a metadata sink that keeps the image at every offset.
 type images struct {
 	loader *loader.Loader
 
@@ -165,7 +165,7 @@ func (w *world) sameCopy(t *testing.T, id int32) error {
 	return single.same(want)
 }
 
-// past skips the batches that the loaded snapshot already covers.
+// past is a metadata sink that skips the batches already covered by the loaded snapshot.
 type past struct{ *images }
 
 func (p *past) Append(b *recordbatch.Batch) error {

@@ -29,7 +29,7 @@ func (c *fixture) partitionsAdded(t *testing.T) {
 	bump(t, []*group{c.streams}, onlyPending, func() { c.addPartition(t, "in", 3, 1) })
 }
 
-// A re-created topic has a new ID, and therefore a different hash.
+// topicRecreated checks that a re-created topic has a new ID, and therefore a different hash.
 func (c *fixture) topicRecreated(t *testing.T) {
 	groups := []*group{c.consumer, c.share}
 	first, _ := settleAll(t, groups)
@@ -47,8 +47,8 @@ func (c *fixture) topicRecreated(t *testing.T) {
 	}
 }
 
-// A reassignment has two steps: the partition first has both its old and new replicas, and then only the new ones.
-// Throttling holds it between the two.
+// reassigned checks the hashes at both steps of a reassignment. The partition first has both its old and new replicas,
+// and then only the new ones. Throttling pauses the reassignment between the two steps.
 func (c *fixture) reassigned(t *testing.T) {
 	c.create(t, "moving", []int32{1, 2})
 	c.fill(t, "moving")
@@ -110,8 +110,8 @@ func (c *fixture) adding(t *testing.T, topic string) []int32 {
 	return r[topic][0].AddingReplicas
 }
 
-// The coordinator re-resolves regexes when a topic is created, but no sooner than ten seconds after the last
-// resolution.
+// regexMatches checks that the coordinator re-resolves regexes when a topic is created, but no sooner than ten seconds
+// after the last resolution.
 func (c *fixture) regexMatches(t *testing.T) {
 	g := c.regexConsumers(idIn(3, "regex"), "order.*", []string{"orders", "orders-eu"})
 	eventually(t, "the expression is resolved", func() error {
@@ -142,7 +142,8 @@ func (c *fixture) regexMatches(t *testing.T) {
 	g.end()
 }
 
-// When the last member leaves, the group stores the hash of no topics. Deleting the group removes it from the sidecar.
+// groupDeleted checks that a group stores the hash of an empty topic set when its last member leaves, and that deleting
+// the group removes it from the sidecar.
 func (c *fixture) groupDeleted(t *testing.T) {
 	groups := []*group{c.consumers(idIn(1, "gone"), []string{"orders"}), c.shares(idIn(3, "gone-share"), []string{"orders"})}
 	for _, g := range groups {
@@ -169,7 +170,8 @@ func (c *fixture) groupDeleted(t *testing.T) {
 	}
 }
 
-// A static member that leaves and returns is still the same member, so the group stores no new epoch or hash.
+// staticReturns checks that a group stores no new epoch or hash when a static member leaves and returns, since it is
+// still the same member.
 func (c *fixture) staticReturns(t *testing.T) {
 	before := c.static.settled(t)
 	c.log.awaitEnd(t)
@@ -197,7 +199,8 @@ func (c *fixture) staticReturns(t *testing.T) {
 	require.NotContains(t, since, record.TypeConsumerGroupMetadata)
 }
 
-// The hash also covers a topology's internal topics. Kafka 4.1 drops the hash when a member leaves.
+// countingLeaves checks that a streams group's hash also covers the topology's internal topics, and that Kafka 4.1
+// drops the hash when a member leaves.
 func (c *fixture) countingLeaves(t *testing.T) {
 	c.create(t, "counted", []int32{2, 3})
 	g := c.counting(idIn(0, "counting"), "out", "counted")

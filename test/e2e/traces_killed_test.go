@@ -113,7 +113,7 @@ func (k *killing) beat(check func() error, members ...*manualMember) {
 	})
 }
 
-// awaitThere sends heartbeats until came is closed.
+// awaitThere sends heartbeats for the members until the given channel is closed.
 func (k *killing) awaitThere(came <-chan struct{}, members ...*manualMember) {
 	k.t.Helper()
 	k.beat(func() error {
@@ -173,8 +173,8 @@ func (k *killing) inLog(h *manualMember) error {
 	return nil
 }
 
-// requireAll waits for the last export and checks all traces against the log. For each of the last two rebalances,
-// which were exported as incomplete, reached lists the members that had reached the epoch at that time.
+// requireAll waits for the last export and checks all traces against the log. The last two rebalances were exported as
+// incomplete, and for each of them, reached lists the members that had reached the new epoch at export time.
 func (k *killing) requireAll(j *jaeger.Server, reached ...[]string) {
 	all := k.over(k.t, k.group, 4)
 	var want []*wantTrace

@@ -73,7 +73,7 @@ type bumpReader struct {
 	hash      int64
 }
 
-// read applies the next record. value is nil for a tombstone.
+// read applies the group's next __consumer_offsets record. value is nil for a tombstone.
 func (r *bumpReader) read(key record.Key, value record.Value, offset, at int64) {
 	var now *epochBump
 	if len(r.all) > 0 {
@@ -217,7 +217,7 @@ func (b *epochBump) newTrace(kind string) *wantTrace {
 	return &wantTrace{epochBump: b, id: b.derived("trace", role, 16), linked: kind == completion, spans: map[string]wantSpan{}}
 }
 
-// fill adds the spans. last is the end time of the root span.
+// fill adds the expected spans to w. last is the end time of the root span.
 func (w *wantTrace) fill(kind string, last int64, members map[string]*bumpMember) {
 	prefix := ""
 	if kind != "" {

@@ -89,7 +89,7 @@ func (o *outage) start(t *testing.T) {
 
 func (o *outage) until(t *testing.T, since time.Duration) { pause(t, time.Until(o.began.Add(since))) }
 
-// rebalance has a member join and leave group i repeatedly throughout the outage.
+// rebalance makes a member join and leave group i repeatedly throughout the outage.
 func (o *outage) rebalance(i int) {
 	c, first := o.scenes[i], o.members[i]
 	for n := range awayCycles {

@@ -88,7 +88,8 @@ func attribute(all []*commonpb.KeyValue, key string) string {
 	return ""
 }
 
-// kindOf classifies a request for the group as incomplete or completion. It returns "" for any other request.
+// kindOf classifies an export request for the group as "incomplete" or "completion". It returns "" for any other
+// request.
 func kindOf(r *jaeger.Request, group string) string {
 	spans := spansIn(r)
 	switch {

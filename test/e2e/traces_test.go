@@ -127,7 +127,8 @@ func (s *tracing) rackChanged(t *testing.T) {
 	child.stop(t)
 }
 
-// over waits until the log shows at least n rebalances of a group and the last has completed, and returns them.
+// over waits until the log shows at least n rebalances of a group and the last one has completed. It returns the
+// rebalances.
 func (s *tracing) over(t *testing.T, group string, n int) (all []*epochBump) {
 	t.Helper()
 	topic, ok := s.all.View().Image.Topics().ByName(kafka.OffsetsTopic)
@@ -147,8 +148,8 @@ func (s *tracing) over(t *testing.T, group string, n int) (all []*epochBump) {
 	return all
 }
 
-// ledBy finds the first metadata record that contains all of texts, and the first later record that refers to the
-// topic.
+// ledBy returns the first metadata record that contains all the given strings, and the first later record that refers
+// to the topic.
 func (s *tracing) ledBy(t *testing.T, topic string, texts ...string) (change, trigger *ledBy) {
 	t.Helper()
 	image, ok := s.all.View().Image.Topics().ByName(topic)

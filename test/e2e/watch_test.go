@@ -68,7 +68,7 @@ func watchView(view func() *pipeline.View) *watch {
 	return w
 }
 
-// newWatch returns a watch that only samples the views passed to look.
+// newWatch returns a watch that samples only the views passed to its look method.
 func newWatch() *watch { return &watch{samples: map[string][]sample{}, gone: map[string]bool{}} }
 
 func (w *watch) stop() {
@@ -149,7 +149,7 @@ func (w *watch) timeOf(group string, m mark) int64 {
 	return 0
 }
 
-// since returns the group's samples from m on, inclusive.
+// since returns the group's samples, starting with the sample at mark m.
 func (w *watch) since(group string, m mark) []sample {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -167,7 +167,7 @@ func (w *watch) newest(group string) (sample, bool) {
 	return all[len(all)-1], true
 }
 
-// text formats the samples from m on, one per line.
+// text formats the group's samples, starting at mark m, one per line.
 func (w *watch) text(group string, m mark) string {
 	var b strings.Builder
 	for _, s := range w.since(group, m) {
@@ -176,7 +176,7 @@ func (w *watch) text(group string, m mark) string {
 	return b.String()
 }
 
-// drifted returns every drift verdict that was seen. Tests expect none.
+// drifted returns every "drift" verdict that was observed. Tests expect none.
 func (w *watch) drifted() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

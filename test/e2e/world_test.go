@@ -34,7 +34,7 @@ type world struct {
 	recorder *recorder // nil unless the scenario is replayed in make test
 }
 
-// newWorld starts a cluster and a sidecar with scope all.
+// newWorld starts a cluster and a sidecar with scope "all".
 func newWorld(t *testing.T, config realkafka.Config) *world {
 	properties := map[string]string{
 		// Leaders move only when a test moves them.

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Fill recursively sets every exported field of the struct that v points to, except fields whose path ends with an
-// element of without. No slice, map or pointer is left empty. The field at the path other gets a different value than
-// it normally would. Fill returns the paths of the fields that it set.
+// Fill recursively sets every exported field of the struct that v points to, except fields whose path ends with one of
+// the suffixes in without. No slice, map or pointer is left empty. The field whose path equals other gets a different
+// value than it normally would. Fill returns the paths of the fields that it set.
 func Fill(v any, other string, without ...string) (paths []string) {
 	f := filler{other: other, without: without}
 	f.fill(reflect.ValueOf(v).Elem(), reflect.TypeOf(v).Elem().Name())
@@ -31,7 +31,7 @@ func Forgotten[T any](empty func() *T, same func(full, other *T) bool, without .
 	return paths
 }
 
-// filler sets fields. Each number is unique, so that swapped fields are detected.
+// filler fills struct fields with test values. Each number is unique, so that swapped fields are detected.
 type filler struct {
 	other   string
 	without []string

@@ -98,7 +98,8 @@ func New(tb testing.TB) *Server {
 	return s
 }
 
-// configuration runs Jaeger as an all-in-one process, with disk storage and no batching.
+// configuration is the template for a Jaeger configuration that runs an all-in-one process, with disk storage and no
+// batching.
 var configuration = template.Must(template.New("").Parse(`service:
   extensions: [jaeger_storage, jaeger_query]
   pipelines:

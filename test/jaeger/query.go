@@ -41,7 +41,7 @@ type Reference struct {
 	SpanID  string `json:"spanID"`
 }
 
-// Tag is an attribute.
+// Tag is a span attribute as returned by Jaeger.
 type Tag struct {
 	Key   string `json:"key"`
 	Value any    `json:"value"`

@@ -70,7 +70,7 @@ func (r *Recorder) serve(q *http.Request, to *Server) int {
 }
 
 // Answer installs a function that decides whether an accepted request is acknowledged to the exporter. If decide is
-// nil, every request is. decide may block until ctx is done, which happens when the exporter times out.
+// nil, every request is acknowledged. decide may block until ctx is done, which happens when the exporter times out.
 func (r *Recorder) Answer(decide func(ctx context.Context, r Request) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

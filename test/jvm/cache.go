@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// CacheDir returns the directory that holds jars and compiled programs: $KRAFTSIDE_CACHE, or kraftside in the user's
-// cache directory. It exists on return.
+// CacheDir returns the directory that holds jars and compiled programs, creating it if necessary. It is
+// $KRAFTSIDE_CACHE, or the kraftside subdirectory of the user's cache directory.
 func CacheDir() (string, error) {
 	dir := os.Getenv("KRAFTSIDE_CACHE")
 	if dir == "" {

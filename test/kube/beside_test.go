@@ -84,8 +84,8 @@ func TestOnceOrNever(t *testing.T) {
 	require.Empty(t, out.Spec.InitContainers)
 }
 
-// A sidecar image that does not exist blocks the broker from starting. That is the reason to pull by digest before the
-// first rolling restart, and to restart one broker first. The test also shows that the fake kubelet does not report
+// A sidecar image that does not exist blocks the broker from starting. This is why users should pull by digest before
+// the first rolling restart, and restart one broker first. The test also shows that the fake kubelet does not report
 // every pod as ready.
 func TestImageThatDoesNotExist(t *testing.T) {
 	p := server(t)

@@ -72,7 +72,8 @@ func decoded(t *testing.T, o object) {
 	require.NoError(t, err, "%s %s", o.kind(), o.name())
 }
 
-// At least one values file in ci/ exercises every template branch. The validation templates are left to TestRefused.
+// Every template branch is exercised by at least one values file in ci/. The validation templates are covered by
+// TestRefused instead.
 func TestBranches(t *testing.T) {
 	plain, r := newRenderer(t), newRenderer(t)
 	var branches []string

@@ -16,8 +16,8 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 )
 
-// configuration returns the configuration that kraftside loads from the environment of c and from the ConfigMap that
-// values render.
+// configuration returns the configuration that kraftside loads from the environment of container c and from the
+// ConfigMap rendered with the given chart values.
 func configuration(t *testing.T, values string, c *corev1.Container) *config.Config {
 	t.Helper()
 	objects, err := render(t, values)

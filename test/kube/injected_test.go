@@ -40,7 +40,7 @@ func brokerPod(t *testing.T, flavour string) *corev1.Pod {
 	return &p
 }
 
-// valuesWith returns a flavor's chart values as YAML, with top-level keys replaced by the entries of others.
+// valuesWith returns a flavor's chart values as YAML, with top-level keys overridden by the entries in the others map.
 func valuesWith(t *testing.T, flavour string, others map[string]any) string {
 	t.Helper()
 	var values map[string]any

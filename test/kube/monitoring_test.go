@@ -125,8 +125,8 @@ func TestDisruptionBudget(t *testing.T) {
 	}
 }
 
-// Before Kubernetes 1.33, a Service does not resolve the named port of a native sidecar, so Prometheus would find no
-// targets.
+// TestServiceMonitorOnOlderKubernetes covers Kubernetes versions before 1.33, where a Service does not resolve the
+// named port of a native sidecar, so Prometheus would find no targets.
 func TestServiceMonitorOnOlderKubernetes(t *testing.T) {
 	r := newRenderer(t)
 	r.cluster.Version = "v1.32.9-eks-1"

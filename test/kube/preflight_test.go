@@ -98,7 +98,8 @@ func TestPreflight(t *testing.T) {
 }
 
 // TestPreflightFinds checks the preflight output when something in a Strimzi pod or its namespace would keep the broker
-// from starting. In each case, pod modifies the broker pod before it is created, and then runs afterwards.
+// from starting. In each test case, the "pod" function modifies the broker pod before it is created, and the "then"
+// function runs afterward.
 func TestPreflightFinds(t *testing.T) {
 	p := server(t)
 	for name, c := range map[string]struct {

@@ -46,8 +46,8 @@ var binary = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
-// scene is a sidecar running against a real broker, started from the container spec that the API server injected into
-// the broker's pod.
+// scene is a test fixture with a sidecar that runs against a real broker. The sidecar is started from the container
+// spec that the API server injected into the broker's pod.
 type scene struct {
 	t         *testing.T
 	cluster   *realkafka.Cluster

@@ -165,7 +165,8 @@ func TestStateBesideTheData(t *testing.T) {
 	}
 }
 
-// withSidecar deletes a broker pod and re-creates it as mutated by the policy that values render.
+// withSidecar deletes a broker pod and re-creates it with the mutations from the policy that the given chart values
+// produce.
 func (p *controlPlane) withSidecar(t *testing.T, namespace string, broker *corev1.Pod, values map[string]any) *corev1.Pod {
 	t.Helper()
 	pods := p.client.CoreV1().Pods(namespace)

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/test/jvm"
 )
 
-// Broker IDs start at 1 and controller IDs at 3001.
+// Broker IDs start at 1, and controller IDs start at 3001.
 const (
 	firstBroker     = 1
 	firstController = 3001

@@ -27,7 +27,7 @@ type java struct {
 	options   []string // passed to every JVM
 }
 
-// newJava downloads and prepares what the Kafka version needs.
+// newJava downloads and prepares the files needed to run servers of the given Kafka version.
 func newJava(ctx context.Context, version string) (java, error) {
 	classPath, err := jvm.ClassPath(ctx, version)
 	if err != nil {
@@ -46,7 +46,7 @@ func newJava(ctx context.Context, version string) (java, error) {
 	return j, nil
 }
 
-// server returns the command line of a server.
+// server returns the command line that starts server n.
 func (j java) server(n *node, extra ...string) []string {
 	line := slices.Concat([]string{"java", heaps[n.role]}, j.options, extra)
 	return append(line, "-cp", j.classPath, "kafka.Kafka", n.configFile())
@@ -64,8 +64,8 @@ func classArchive(ctx context.Context, version string, j java) (string, error) {
 	return filepath.Join(dir, name), err
 }
 
-// train runs one server in combined mode, so that it loads the classes of both roles, and has it write the archive on
-// exit.
+// train creates the class data sharing archive. It runs one server in combined mode, so that the classes of both roles
+// are loaded, and the JVM writes the archive on exit.
 func train(ctx context.Context, j java, dir, file string) error {
 	ports, err := FreePorts(2)
 	if err != nil {

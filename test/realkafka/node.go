@@ -106,7 +106,7 @@ func (n *node) running() bool {
 	}
 }
 
-// start runs the server; its output is appended to its log file.
+// start starts the server and appends its output to its log file.
 func (n *node) start(command []string) error {
 	if n.running() {
 		return fmt.Errorf("%s is running", n.name())

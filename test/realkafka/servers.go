@@ -54,7 +54,7 @@ func (c *Cluster) Resume(id int32) error {
 	return c.find(id).process.cmd.Process.Signal(syscall.SIGCONT)
 }
 
-// Release sets the Kafka version that a server runs from its next start.
+// Release sets the Kafka version that a server will run after its next restart.
 func (c *Cluster) Release(id int32, version string) error {
 	java, err := newJava(c.ctx(), version)
 	if err == nil {
@@ -77,10 +77,10 @@ func (c *Cluster) StopController(id int32) error { return c.find(id).stop(c.ctx(
 // KillController kills a controller.
 func (c *Cluster) KillController(id int32) error { return c.find(id).kill() }
 
-// BrokerIDs returns the node ids of all brokers, running or not.
+// BrokerIDs returns the node IDs of all brokers, running or not.
 func (c *Cluster) BrokerIDs() []int32 { return ids(c.brokers) }
 
-// ControllerIDs returns the node ids of all controllers, running or not.
+// ControllerIDs returns the node IDs of all controllers, running or not.
 func (c *Cluster) ControllerIDs() []int32 { return ids(c.controllers) }
 
 func ids(nodes []*node) []int32 {
@@ -106,7 +106,7 @@ func (c *Cluster) MetadataDir(id int32) string {
 // ConfigFile returns the configuration file that a server runs with.
 func (c *Cluster) ConfigFile(id int32) string { return c.find(id).configFile() }
 
-// ActiveController returns the node id of the leader of the metadata quorum.
+// ActiveController returns the node ID of the metadata quorum leader.
 func (c *Cluster) ActiveController(ctx context.Context) (int32, error) {
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = "__cluster_metadata"

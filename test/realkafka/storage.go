@@ -83,7 +83,7 @@ func (c *Cluster) FormatAgain(ids ...int32) error {
 // FormatDisks formats a server's unformatted log directories.
 func (c *Cluster) FormatDisks(id int32) error { return c.format([]*node{c.find(id)}) }
 
-// AddBroker adds a broker with the next node id and starts it.
+// AddBroker adds a broker with the next node ID and starts it.
 func (c *Cluster) AddBroker(options ...StartOption) (int32, error) {
 	ports, err := FreePorts(1)
 	if err != nil {

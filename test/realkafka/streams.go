@@ -26,7 +26,8 @@ type StreamsMember struct {
 	process *jvm.Process
 }
 
-// NewStreamsMember starts the program without joining the group. The client ID must be unique in the cluster.
+// NewStreamsMember starts a streams member process without joining the group. The client ID must be unique in the
+// cluster.
 func (c *Cluster) NewStreamsMember(ctx context.Context, group, clientID string) (*StreamsMember, error) {
 	p, err := c.StartMember(ctx, "StreamsMember", group, clientID, filepath.Join(c.dir, "streams-"+clientID))
 	return &StreamsMember{process: p}, err
@@ -53,7 +54,7 @@ func (m *StreamsMember) Set(key, value string) error {
 	return err
 }
 
-// Start joins the group with a topology from the sources to the sink.
+// Start joins the group with a topology that reads the source topics and writes to the sink topic.
 func (m *StreamsMember) Start(topology Topology, sink string, sources ...string) error {
 	_, err := m.process.Ask(append([]string{"start", string(topology), sink}, sources...)...)
 	return err
@@ -62,7 +63,7 @@ func (m *StreamsMember) Start(topology Topology, sink string, sources ...string)
 // State returns the client's state: NONE before Start, then REBALANCING, RUNNING and so on.
 func (m *StreamsMember) State() (string, error) { return m.process.Ask("state") }
 
-// Stop leaves the group. Start may join it again.
+// Stop makes the member leave the group. Call Start to rejoin.
 func (m *StreamsMember) Stop() error {
 	_, err := m.process.Ask("stop")
 	return err

@@ -55,7 +55,8 @@ func run(ctx context.Context, out string) (err error) {
 	return errors.Join(pack(out, logs, m), os.RemoveAll(dir))
 }
 
-// play runs the scenario on a cluster whose files are in servers, and copies the cluster's logs to logs.
+// play runs the scenario on a cluster whose files are in the servers directory, and copies the cluster's logs to the
+// logs directory.
 func play(ctx context.Context, servers, logs string) (m *demo.Manifest, err error) {
 	start := time.Now()
 	cluster, err := realkafka.Run(servers, configuration())

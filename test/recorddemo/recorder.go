@@ -56,7 +56,7 @@ func (r *recorder) close() error {
 	return r.cluster.Close()
 }
 
-// step records the start of a step. The first step is backdated to the start of the cluster.
+// step records the start of a scenario step. The first step is backdated to the cluster's start time.
 func (r *recorder) step(text string) {
 	at := time.Now()
 	if len(r.steps) == 0 {

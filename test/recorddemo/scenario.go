@@ -14,8 +14,8 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// The groups in the scenario. Their IDs determine the __consumer_offsets partition: 0 for mailer, 1 for payments, 3 for
-// reports and 2 for the others.
+// These are the groups in the scenario. Their IDs determine the __consumer_offsets partition: 0 for mailer, 1 for
+// payments, 3 for reports and 2 for the others.
 const (
 	payments   = "payments"   // consumer: orders, returns
 	archive    = "archive"    // consumer: every topic whose name contains "orders"
@@ -25,7 +25,7 @@ const (
 	reports    = "reports"    // classic: orders
 )
 
-// The topics. Broker 3 has no replica of the first two.
+// These are the topics in the scenario. Broker 3 hosts no replicas of the first two.
 const (
 	orders    = "orders"
 	customers = "customers"
@@ -34,7 +34,8 @@ const (
 	ordersEU  = "orders-eu"
 )
 
-// unnoticed is a wait that exceeds the time a coordinator is given to notice a change before the verdict becomes stale.
+// unnoticed is how long to wait for the verdict to become "stale". It exceeds the time that a coordinator is given to
+// notice a change.
 const unnoticed = 50 * time.Second
 
 // scenario runs all the steps in order.

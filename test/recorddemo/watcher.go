@@ -100,7 +100,7 @@ func (w *watcher) snapshot() map[string]stored {
 	return maps.Clone(w.groups)
 }
 
-// last returns when the last hash was seen.
+// last returns the time at which the most recent hash was seen.
 func (w *watcher) last() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -9,7 +9,8 @@ import (
 	"github.com/kraftside/kraftside/test/bench/process"
 )
 
-// firstRun writes the input for the sidecar's first run, with at least one of everything that a cluster can contain.
+// firstRun writes the input for the sidecar's first run, with at least one instance of everything that a cluster can
+// contain.
 func firstRun(ctx context.Context, c *cluster, _ *receiver, s *process.Sidecar) error {
 	c.metadata(
 		`FeatureLevelRecord {"name":"metadata.version","featureLevel":33}`,
@@ -126,8 +127,8 @@ func secondRun(ctx context.Context, c *cluster, r *receiver, s *process.Sidecar)
 	return c.await(ctx, s, "/readyz", "/v1/groups/late")
 }
 
-// joins writes the records in which member second joins a group at the given epoch. The new member's target assignment
-// includes a partition that member first has not revoked yet.
+// joins writes the records for a second member joining a group at the given epoch. The new member's target assignment
+// includes a partition that the first member has not revoked yet.
 func (c *cluster) joins(group, first, second, epoch string) {
 	c.groups(
 		member(group, second), `3 {"groupId":"`+group+`"} {"epoch":`+epoch+`,"metadataHash":"$hash orders"}`,

@@ -21,7 +21,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Each of 4 partitions receives 10 messages per second, and a member can process 80 per second.
+// These constants define the load: each of 4 partitions receives 10 messages per second, and a member can process 80
+// per second.
 const (
 	costPartitions = 4
 	writeEvery     = 100 * time.Millisecond
@@ -173,7 +174,7 @@ func (r *readers) acknowledge(m *kgo.Record, _ error) {
 }
 
 // told waits until `kraftside explain` reports that the group has caught up, and returns the cost of the latest
-// episode.
+// rebalance episode.
 func (r *readers) told() (c *api.Cost) {
 	second := time.Tick(time.Second)
 	await.Until(r.t, "explain says that the group has caught up", func() error {

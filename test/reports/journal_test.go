@@ -61,7 +61,7 @@ func (r *readers) readJournals() journals {
 func fresh(e entry) bool { return e.written > 0 && e.at-e.written <= 1000 }
 
 // calm reports whether the given number of partitions are all caught up at time now, and none was reassigned after time
-// since. Times are in Unix milliseconds.
+// since. Both times are in Unix milliseconds.
 func (all journals) calm(partitions int, since, now int64) bool {
 	for p := range int32(partitions) {
 		moved := slices.ContainsFunc(all[p], func(e entry) bool { return e.at > since && e.written == 0 })

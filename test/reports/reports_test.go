@@ -14,7 +14,7 @@ func all() []report {
 	return slices.Concat(slow(), gone(), static(), started(), unread(), changed(), programs())
 }
 
-// slow returns the reports about members that are too slow to poll, heartbeat or revoke partitions.
+// slow returns the problem reports about members that are too slow to poll, heartbeat or revoke partitions.
 func slow() []report {
 	// A member processes for 12 s, although max.poll.interval.ms is only about 5 s.
 	tooLong := func(join func(s *scene, client string) *member) func(*scene) {
@@ -188,7 +188,7 @@ func slow() []report {
 	}
 }
 
-// gone returns the reports about members that leave the group, and in some cases rejoin.
+// gone returns the problem reports about members that leave the group, and in some cases rejoin.
 func gone() []report {
 	killed := func(join func(s *scene, client string) *member) func(*scene) {
 		return func(s *scene) {
@@ -300,7 +300,7 @@ func gone() []report {
 	}
 }
 
-// static returns the reports about static membership (group.instance.id).
+// static returns the problem reports about static membership (group.instance.id).
 func static() []report {
 	const instance = "group.instance.id"
 	return []report{
@@ -379,7 +379,7 @@ func static() []report {
 	}
 }
 
-// started returns the reports about members that join a group.
+// started returns the problem reports about members that join a group.
 func started() []report {
 	const assignor = "partition.assignment.strategy"
 	return []report{
@@ -446,7 +446,7 @@ func started() []report {
 	}
 }
 
-// unread returns the reports about partitions that are not consumed, although no error is reported.
+// unread returns the problem reports about partitions that are not consumed even though no error occurs.
 func unread() []report {
 	missing := func(settings func(...string) []string) func(*scene) {
 		return func(s *scene) {
@@ -501,7 +501,7 @@ func unread() []report {
 	}
 }
 
-// changed returns the reports about changes to topics and subscriptions.
+// changed returns the problem reports about changes to topics and subscriptions.
 func changed() []report {
 	grown := func(settings func(...string) []string) func(*scene) {
 		return func(s *scene) {
@@ -605,7 +605,7 @@ func changed() []report {
 	}
 }
 
-// programs returns the reports about Kafka Connect, Kafka Streams and share groups.
+// programs returns the problem reports about Kafka Connect, Kafka Streams and share groups.
 func programs() []report {
 	const delay = "scheduled.rebalance.max.delay.ms"
 	stateful := func(protocol string) func(*scene) {
@@ -741,7 +741,7 @@ func programs() []report {
 	}
 }
 
-// alone returns the reports about broker changes. They affect every group, so they cannot run in parallel.
+// alone returns the problem reports about broker changes. These affect every group, so they cannot run in parallel.
 func alone() []report {
 	return []report{{
 		name: "racks", client: "Java consumer, new protocol",

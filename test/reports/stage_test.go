@@ -122,7 +122,7 @@ func (s *scene) java(client string, settings ...string) *member {
 	return m.set(settings...)
 }
 
-// sharer starts a share group member, without the consumer settings that java applies.
+// sharer starts a share group member. Unlike the java method, it applies no consumer settings.
 func (s *scene) sharer(client string) *member { return s.start("GroupMember", client) }
 
 func (m *member) set(settings ...string) *member {
@@ -256,7 +256,7 @@ func (s *scene) now() (g api.Group, err error) {
 
 func (s *scene) must(err error) { require.NoError(s.t, err) }
 
-// turn reverses the replica order of every partition of topics.
+// turn reverses the replica order of every partition in the given topics.
 func (s *scene) turn(topics ...string) {
 	described, err := s.Admin().ListTopics(s.t.Context(), topics...)
 	s.must(err)

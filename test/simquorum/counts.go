@@ -28,7 +28,7 @@ func (q *Quorum) Seen(id kafka.NodeID) Counts {
 	}
 }
 
-// MostIn returns the largest number of times that fall within any closed interval of length d.
+// MostIn returns the largest number of timestamps that fall within any closed interval of length d.
 func MostIn(times []time.Time, d time.Duration) int {
 	most, first := 0, 0
 	for i := range times {

@@ -44,7 +44,7 @@ func (q *Quorum) fetch(c *controller, f Fault, req *kmsg.FetchRequest) kmsg.Resp
 	}
 }
 
-// fill stores p as the only partition of resp, and adds the quorum leader as controller c reports it.
+// fill stores p as the only partition in resp, and adds the quorum leader as reported by controller c.
 func (q *Quorum) fill(c *controller, f Fault, resp *kmsg.FetchResponse, p kmsg.FetchResponseTopicPartition) {
 	leader, epoch, at := q.named(c, f)
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader), int32(epoch)
@@ -134,7 +134,8 @@ func (q *Quorum) diverges(from position) (position, bool) {
 	return end, end.Epoch != from.Epoch || end.Offset < from.Offset
 }
 
-// records returns the log starting at from. It returns the first batch whole, and truncates a later batch at max bytes.
+// records returns the log bytes starting at offset from. The first batch is always returned whole, but a later batch
+// may be truncated at max bytes.
 func (q *Quorum) records(from kafka.Offset, max int) []byte {
 	b := []byte{}
 	for i := range q.log {

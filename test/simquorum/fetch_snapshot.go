@@ -7,8 +7,8 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// fetchSnapshot handles one FetchSnapshot request. It reproduces a behavior of Kafka 4.4.0, which fails while handling
-// its own response if that has a partition-level error, so that the client receives only UNKNOWN_SERVER_ERROR and no
+// fetchSnapshot handles one FetchSnapshot request. It reproduces a behavior of Kafka 4.4.0: if the response has a
+// partition-level error, Kafka fails while handling it, and the client receives only UNKNOWN_SERVER_ERROR and no
 // topics. The error code of an injected fault is sent unchanged.
 func (q *Quorum) fetchSnapshot(c *controller, f Fault, req *kmsg.FetchSnapshotRequest) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.FetchSnapshotResponse)

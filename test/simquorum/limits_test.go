@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/test/simquorum"
 )
 
-// The most traffic that an observer may send to one controller in any 5 s window.
+// These are the limits on the traffic that an observer may send to one controller in any 5 s window.
 const (
 	span           = 5 * time.Second
 	maxRequests    = 10
@@ -41,8 +41,8 @@ func TestLimits(t *testing.T) {
 	})
 }
 
-// tick is the interval between the events of a failure. It is not a multiple or a divisor of any observer backoff, so
-// no two events coincide and the result is deterministic.
+// tick is the interval between the repeated actions of an injected failure. It is not a multiple or a divisor of any
+// observer backoff, so no two events coincide and the result is deterministic.
 const tick = 97100 * time.Microsecond
 
 // failure is either a controller fault or an action that runs on every tick.
@@ -120,7 +120,7 @@ var (
 		kerr.ClusterAuthorizationFailed, kerr.UnsupportedVersion, kerr.RequestTimedOut}
 )
 
-// measureOtherCodes returns the highest peak across error codes, including unexpected ones.
+// measureOtherCodes returns the highest peak traffic across error codes, including unexpected codes.
 func measureOtherCodes(t *testing.T) most {
 	var worst most
 	for code := int16(-1); code < 150; code++ {
@@ -170,7 +170,7 @@ type failureRun struct {
 	from, to    time.Time // start and end of the failure
 }
 
-// during returns the elements of times that fall within the period of the injected failure.
+// during returns the timestamps that fall within the period of the injected failure.
 func (s *failureRun) during(times []time.Time) (in []time.Time) {
 	for _, t := range times {
 		if !t.Before(s.from) && t.Before(s.to) {

@@ -272,7 +272,7 @@ func (r *recorder) event(format string, args ...any) {
 	fmt.Fprintf(&r.events, "%.1fs %s\n", time.Since(r.begin).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// take returns what was written since the last call.
+// take returns the lines logged since the previous call.
 func (r *recorder) take() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

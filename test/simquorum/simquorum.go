@@ -190,7 +190,7 @@ func (q *Quorum) Rewrite(n int, epoch kafka.Epoch) {
 	q.highWatermark = q.end().Offset
 }
 
-// position is an offset with the epoch of the record before it.
+// position is a log offset together with the epoch of the preceding record.
 type position struct {
 	Offset kafka.Offset
 	Epoch  kafka.Epoch

@@ -99,7 +99,7 @@ var (
 	versionLine   = regexp.MustCompile(`(?m)^Feature: metadata.version\s.*FinalizedVersionLevel: (\S+)`)
 )
 
-// facts queries the brokers, or a sidecar's Admin API endpoint.
+// facts collects the cluster state by querying the brokers, or a sidecar's Admin API endpoint, at bootstrap.
 func (k *tools) facts(bootstrap string) (f facts, err error) {
 	count := func(which string) int {
 		text, failed := k.ask("TopicCommand", bootstrap, "--describe --"+which)

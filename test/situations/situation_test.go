@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// situation is an event in a cluster and the output that kraftside must then show.
+// situation is a test case: an event in a cluster, and the output that kraftside must show afterward.
 type situation struct {
 	name      string
 	reproduce func() error
@@ -28,7 +28,7 @@ type situation struct {
 	without []string
 }
 
-// patience is how long kraftside may take to agree with Kafka's tools.
+// patience is the maximum time that kraftside may take to agree with Kafka's tools.
 const patience = time.Minute
 
 // play reproduces situations in order. Each builds on the previous ones, so play stops after one that could not be
@@ -48,7 +48,7 @@ func (s *stage) play(situations []situation) {
 	}
 }
 
-// observation is the latest result of polling for facts, and the time since which it has been unchanged.
+// observation holds the latest polled cluster state, and the time when that state last changed.
 type observation struct {
 	mu    sync.Mutex
 	facts facts
@@ -71,7 +71,7 @@ func (d *observation) get() (facts, time.Time, error) {
 	return d.facts, d.since, d.err
 }
 
-// follow polls ask in the background until done is closed.
+// follow calls the ask function periodically in the background until done is closed.
 func follow(wait *sync.WaitGroup, done chan struct{}, ask func() (facts, error)) *observation {
 	d := new(observation)
 	wait.Go(func() {

@@ -74,7 +74,7 @@ func (s *stage) observer(name, dir string) *source {
 	return s.sidecar(name, dir, "--metadata.source", "quorum", "--metadata.controllers", strings.Join(s.ControllerBootstrap(), ","))
 }
 
-// keepStore saves a copy of the current store, for later use by the reopened situation.
+// keepStore saves a copy of the current store for the situation that the reopened method returns.
 func (s *stage) keepStore() {
 	w := s.sources[0]
 	s.eventually("the sidecar has caught up", func() error {

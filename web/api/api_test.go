@@ -55,7 +55,7 @@ func TestWhatIsNotKnownIsNull(t *testing.T) {
 	require.Equal(t, kafka.NodeID(0), *Node(0), "0 is a broker")
 }
 
-// Every verdict except match and none needs attention.
+// Every verdict except "match" and "none" counts as needing attention.
 func TestDisagreeing(t *testing.T) {
 	require.Equal(t, []topichash.Verdict{topichash.Pending, topichash.Stale, topichash.Unknown, topichash.Drift}, Disagreeing().Verdicts)
 }

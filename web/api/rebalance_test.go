@@ -9,7 +9,8 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-// The most informative version of a rebalance wins, since a sidecar that has just started may have missed the cause.
+// When sidecars report the same rebalance, the most informative version wins, since a sidecar that has just started may
+// have missed the cause.
 func TestJoinRebalances(t *testing.T) {
 	unknown := Rebalance{ID: "b", Type: "consumer", Epoch: 6, PreviousEpoch: 5, StartedAt: 20, Settled: true, CompletedAt: new(Time(30)), Causes: []Cause{{Kind: "unknown"}}}
 	known := Rebalance{ID: "b", Type: "consumer", Epoch: 6, PreviousEpoch: 5, StartedAt: 20, Settled: true, Causes: []Cause{{Kind: "metadata", Confidence: "certain"}}}
@@ -36,7 +37,7 @@ func TestTraceID(t *testing.T) {
 	require.Nil(t, traceID(id), "copied files need not tell which topic they are of")
 }
 
-// The duration is unknown if the coordinator moved to a host whose clock is behind.
+// A rebalance's duration is unknown if the coordinator moved to a host whose clock is behind.
 func TestDuration(t *testing.T) {
 	require.Equal(t, int64(5), *duration(10, 15))
 	require.Nil(t, duration(10, 0), "it is not over")

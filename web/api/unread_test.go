@@ -12,8 +12,8 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// With cooperative rebalancing, a partition that moves has no owner for one generation. It must not be reported as
-// unread.
+// With cooperative rebalancing, a moving partition has no owner for one generation. It must not be reported as
+// unconsumed.
 func TestUnreadWhileHandedOver(t *testing.T) {
 	d := delta.New(image.Empty())
 	id := kafka.NewUUID(1, 1)

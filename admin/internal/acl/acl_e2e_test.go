@@ -19,7 +19,8 @@ var (
 	aclSets = flag.Int("acl-sets", 1000, "number of ACL sets in TestLiveDecisions, each with 80 requests")
 )
 
-// TestLiveDecisions compares our decisions with Kafka's StandardAuthorizer on more ACLs than testdata has.
+// TestLiveDecisions compares kraftside's authorization decisions with those of Kafka's StandardAuthorizer, using more
+// ACLs than testdata contains.
 func TestLiveDecisions(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "decisions.jsonl")
 	cmd, err := jvm.Command(await.Context(t), jvm.Newest, "AclDecisions", []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"},

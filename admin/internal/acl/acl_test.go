@@ -29,8 +29,8 @@ func hostAt(address string) clientHost {
 	return hostOf(net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(address), 50000)))
 }
 
-// compareDecisions replays a file of aclSets and returns the number of decisions. With well-formed ACLs every decision
-// must equal Kafka's. With others we may deny more than Kafka, but never allow more.
+// compareDecisions replays a file of aclSets and returns the number of decisions compared. With well-formed ACLs, every
+// decision must equal Kafka's. With malformed ACLs, kraftside may deny more than Kafka does, but never allow more.
 func compareDecisions(t *testing.T, file string) (compared int) {
 	f, err := os.Open(file)
 	require.NoError(t, err)
@@ -116,7 +116,7 @@ func TestUninterpretableACL(t *testing.T) {
 	assert.True(t, allows(Policy{}, "User:alice", valid, denyBob), "the known fields of a DENY still limit it")
 }
 
-// A dual-stack listener reports IPv4 clients in their IPv4-mapped form.
+// An IPv4-mapped client address is treated as an IPv4 address. Dual-stack listeners report IPv4 clients in that form.
 func TestMappedClientIsIPv4(t *testing.T) {
 	require.Equal(t, hostAt("10.0.0.1"), hostAt("::ffff:10.0.0.1"))
 }

@@ -270,7 +270,7 @@ type brokenPipe struct{}
 
 func (brokenPipe) Write([]byte) (int, error) { return 0, errBroken }
 
-// In Kubernetes, all broker host names share a long domain suffix.
+// TestCommonDomain covers broker host names that share a long domain suffix, as they do in Kubernetes.
 func TestCommonDomain(t *testing.T) {
 	peers := func(hosts ...string) (all []api.PeerStatus) {
 		for _, h := range hosts {

@@ -20,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// writePair writes a test server's certificate and key.
+// writePair writes a test server's certificate and key to files, and returns their paths.
 func writePair(t *testing.T, s *httptest.Server) (ca, cert, key string) {
 	dir := t.TempDir()
 	write := func(name, kind string, der []byte) string {

@@ -111,7 +111,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 	}
 }
 
-// snapshotOf encodes a snapshot.
+// snapshotOf returns an encoded metadata snapshot that contains the given record frames.
 func snapshotOf(t testing.TB, epoch kafka.Epoch, frames ...string) []byte {
 	var data []recordbatch.Record
 	for _, f := range frames {

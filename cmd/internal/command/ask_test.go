@@ -100,8 +100,8 @@ func (c *testCluster) each(do func(*testSidecar)) {
 	}
 }
 
-// run runs command lines. $N expands to the URL of broker N's sidecar and $0 to the standalone sidecar's. Double-quoted
-// words may contain escapes.
+// run runs the command lines in input and returns their output. $N expands to the URL of broker N's sidecar, and $0 to
+// the standalone sidecar's URL. Double-quoted words may contain escape sequences.
 func (c *testCluster) run(input string) string {
 	var b strings.Builder
 	for line := range strings.Lines(input) {
@@ -125,10 +125,10 @@ func (c *testCluster) run(input string) string {
 	return strings.ReplaceAll(b.String(), ":"+c.port, ":PORT")
 }
 
-// sidecarNames are $0 to $9.
+// sidecarNames matches the placeholders $0 to $9, which stand for sidecar URLs in command lines.
 var sidecarNames = regexp.MustCompile(`\$([0-9])`)
 
-// expand replaces the names of sidecars by their URLs.
+// expand replaces the placeholders $0 to $9 in text with the corresponding sidecar URLs.
 func (c *testCluster) expand(text string) string {
 	return sidecarNames.ReplaceAllStringFunc(text, func(name string) string {
 		return "http://127.0.0." + max(name[1:], "1") + ":" + c.port

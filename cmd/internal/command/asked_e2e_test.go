@@ -71,7 +71,7 @@ func TestAskedBesideKafka(t *testing.T) {
 	}
 }
 
-// join starts a member that polls until the test ends.
+// join starts a group member that polls until the test ends.
 func join(t *testing.T, cluster *realkafka.Cluster, options ...kgo.Opt) {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(cluster.Bootstrap()...),
 		kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(2*time.Second))...)
@@ -88,7 +88,7 @@ func join(t *testing.T, cluster *realkafka.Cluster, options ...kgo.Opt) {
 	})
 }
 
-// joinStreams starts a member of a streams group that copies its sources.
+// joinStreams starts a streams group member that copies its source topics to the sink topic.
 func joinStreams(t *testing.T, cluster *realkafka.Cluster, group, sink string, sources ...string) {
 	m, err := cluster.NewStreamsMember(context.WithoutCancel(t.Context()), group, group+"-client")
 	require.NoError(t, err)
@@ -96,7 +96,8 @@ func joinStreams(t *testing.T, cluster *realkafka.Cluster, group, sink string, s
 	t.Cleanup(func() { require.NoError(t, m.Stop()) })
 }
 
-// startLocals starts a sidecar for each broker, and returns the flag that queries the first.
+// startLocals starts a sidecar for each broker, and returns the command-line flag that selects the first sidecar as the
+// server.
 func startLocals(t *testing.T, cluster *realkafka.Cluster) (flag string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -151,8 +152,9 @@ func awaitVerdicts(t *testing.T, server string, want topichash.Verdict) map[stri
 	return hashesOf(t, o)
 }
 
-// awaitSame waits until copies of the log directories give the same hashes as live, and returns the flags that read the
-// copies. Offline, the current time is the newest record's timestamp, which lags slightly.
+// awaitSame waits until copies of the log directories yield the same hashes as the live sidecars, and returns the
+// command-line flags for reading the copies. Offline commands use the newest record's timestamp as the current time,
+// which lags slightly.
 func awaitSame(t *testing.T, cluster *realkafka.Cluster, live map[string]hash) (copies string) {
 	await.Until(t, "the files say the same", func() error {
 		copies = copyLogs(t, cluster)
@@ -177,8 +179,7 @@ func settled(o outcome, want topichash.Verdict) bool {
 	return true
 }
 
-// copyLogs copies the log directories of the brokers, and returns the flags
-// that read the copies.
+// copyLogs copies the brokers' log directories, and returns the command-line flags for reading the copies.
 func copyLogs(t *testing.T, cluster *realkafka.Cluster) (flags string) {
 	dir := t.TempDir()
 	for _, id := range cluster.BrokerIDs() {

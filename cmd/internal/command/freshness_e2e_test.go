@@ -18,7 +18,8 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// TestClusterDown kills a real cluster under sidecars with each combination of sources, and starts it again.
+// TestClusterDown kills and restarts a real Kafka cluster while sidecars with every combination of sources are
+// following it.
 func TestClusterDown(t *testing.T) {
 	cluster := realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 1})
 	_, err := cluster.Admin().CreateTopics(t.Context(), 1, 1, nil, "orders")

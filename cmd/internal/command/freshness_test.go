@@ -54,7 +54,8 @@ func forAllGroups(t *testing.T) *webtest.Cluster {
 	return webtest.New(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
 }
 
-// withoutMetadataLog returns a cluster that has read the groups of billingCluster, but not the metadata log.
+// withoutMetadataLog returns a test cluster whose sidecar has read the group records of billingCluster, but not the
+// metadata log.
 func withoutMetadataLog(t *testing.T) *webtest.Cluster {
 	c, donor := forAllGroups(t), forAllGroups(t)
 	donor.Written = func(partition int32, raw []byte) {
@@ -87,8 +88,8 @@ func partitionProblem(kind offsetslog.ProblemKind, since time.Time) offsetslog.P
 		Problem: &offsetslog.Problem{Kind: kind, Node: 1, Err: errRefusedConnection, Since: since}}
 }
 
-// degradedStates are the states in which a sidecar must not present its data as fact. Each starts from billingCluster
-// unless it has its own start, and lasts 35 seconds.
+// degradedStates lists the states in which a sidecar must not present its data as current. Each state lasts 35 seconds,
+// and starts from billingCluster unless it defines its own start.
 var degradedStates = []struct {
 	name, log, state string
 	start            func(*testing.T) *webtest.Cluster
@@ -142,7 +143,8 @@ var degradedStates = []struct {
 		}},
 }
 
-// The read-only commands and routes. Those that name "absent" refer to something that does not exist.
+// These are the read-only commands and HTTP routes under test. The name "absent" refers to a resource that does not
+// exist.
 var (
 	readOnlyCommands = []string{
 		"status", "groups", "groups billing", "groups absent", "topics", "topics orders", "topics absent", "verify",
@@ -195,7 +197,7 @@ func serveCluster(t *testing.T, c *webtest.Cluster) string {
 	return server.URL
 }
 
-// requestRoute sends a GET, or a POST if the path is followed by a body.
+// requestRoute sends a GET request for route, or a POST request if route is a path followed by a body.
 func requestRoute(t *testing.T, url, route string) (status int, body string) {
 	path, sent, isPost := strings.Cut(route, " ")
 	r, err := http.NewRequestWithContext(t.Context(), map[bool]string{false: "GET", true: "POST"}[isPost], url+path,
@@ -217,7 +219,7 @@ func firstReadinessReason(t *testing.T, url string) string {
 	return ready.Reasons[0].What
 }
 
-// expectation is what every output of a degraded sidecar has to report.
+// expectation holds the reason, log and state that every output of a degraded sidecar must report.
 type expectation struct{ reason, log, state string }
 
 func (e expectation) noFalseClaims(t *testing.T, request, output string) {
@@ -322,7 +324,7 @@ func TestNoClaimsWithoutData(t *testing.T) {
 	}
 }
 
-// A controller election and a partition leader election change no output.
+// Short interruptions, such as a controller election or a partition leader election, do not change any output.
 func TestShortInterruptionsAreCurrent(t *testing.T) {
 	c := billingCluster(t, forAllGroups(t))
 	c.MetadataProgress(metadatalog.Progress{SilentSince: c.Now(),
@@ -352,7 +354,8 @@ func TestCurrentDataHasZeroMetrics(t *testing.T) {
 	}
 }
 
-// The sidecar of broker 2 is current, but the group's data comes from the sidecar of broker 1, which is not.
+// TestOutdatedPeer queries broker 2's sidecar, which is up to date, about a group whose data comes from broker 1's
+// sidecar, which is outdated.
 func TestOutdatedPeer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c := &testCluster{t: t, port: "0", sidecars: make(map[kafka.NodeID]*testSidecar)}

@@ -17,7 +17,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 )
 
-// emptyAPIServer starts an API server that permits everything and has no pods, and returns a kubeconfig file for it.
+// emptyAPIServer starts a fake Kubernetes API server that permits everything and has no pods, and returns a kubeconfig
+// file for it.
 func emptyAPIServer(t *testing.T) (server *httptest.Server, file string) {
 	server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

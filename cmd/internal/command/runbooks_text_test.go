@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A sentence that continues after a code block is easily split by a later edit, so every paragraph must start a new one.
+// Every runbook paragraph must start with a new sentence, because a sentence that continues after a code block is
+// easily broken by a later edit.
 func TestRunbookParagraphs(t *testing.T) {
 	files, err := filepath.Glob("../../../docs/runbooks/*.md")
 	require.NoError(t, err)

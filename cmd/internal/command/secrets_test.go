@@ -14,7 +14,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// secrets are planted in the log that TestNoSecretGetsOut reads, each in a different way.
+// secrets lists the secret values planted in the log that TestNoSecretGetsOut reads. Each is stored in a different way.
 var secrets = map[string]string{
 	"salt":            "salt-8c1f",
 	"stored key":      "stored-key-77aa",

@@ -40,7 +40,8 @@ func explainRecording(t *testing.T, name, group string) []api.Rebalance {
 	return answer.Rebalances
 }
 
-// The metadata log was copied before __consumer_offsets, so it ends before the first rebalance.
+// TestMetadataEndsFirst uses a recording whose metadata log was copied before __consumer_offsets, and therefore ends
+// before the first rebalance.
 func TestMetadataEndsFirst(t *testing.T) {
 	list := explainRecording(t, "metadata-ends-first", "slow-new")
 	require.GreaterOrEqual(t, len(list), 4)
@@ -51,8 +52,9 @@ func TestMetadataEndsFirst(t *testing.T) {
 	}
 }
 
-// Broker 2 registers in another rack at offset 531. Offset 530, in the same batch, removes it from the ELR
-// of audit-0. The next change of audit, at offset 539, was written 1.5 s after the rebalance.
+// TestTriggerInRegistrationBatch covers a trigger that is in the same batch as its cause. Broker 2 registers in another
+// rack at offset 531, and offset 530 removes it from the eligible leader replicas (ELR) of audit-0. The next change to
+// topic audit, at offset 539, was written 1.5 s after the rebalance.
 func TestTriggerInRegistrationBatch(t *testing.T) {
 	list := explainRecording(t, "trigger-after-the-rebalance", "mailer")
 	r := list[slices.IndexFunc(list, func(r api.Rebalance) bool { return r.Epoch == 6 })]
@@ -64,8 +66,9 @@ func TestTriggerInRegistrationBatch(t *testing.T) {
 	require.Equal(t, kafka.Offset(530), c.Trigger.Evidence[0].Offset)
 }
 
-// A rack change that is older than the snapshot caused epoch 18. Compaction has kept the share state record
-// that caused epoch 16, 11 minutes earlier.
+// An old share state record must not be reported as the cause of a later rebalance. In the recording, epoch 18 was
+// caused by a rack change that predates the snapshot, and compaction has kept the share state record that caused epoch
+// 16, 11 minutes earlier.
 func TestOldShareStateIsNoCause(t *testing.T) {
 	list := explainRecording(t, "old-share-state-as-cause", "mailer")
 	require.Len(t, list, 1)

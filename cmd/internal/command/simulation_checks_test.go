@@ -19,7 +19,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// simChecker checks the results of one seed.
+// simChecker checks the results of the simulation run for one seed.
 type simChecker struct {
 	t    *testing.T
 	plan *simPlan
@@ -30,7 +30,7 @@ type simChecker struct {
 	broken map[string]bool // rules that this seed has violated
 }
 
-// failf reports the first violation of each rule.
+// failf reports a rule violation as a test failure. Only the first violation of each rule is reported.
 func (c *simChecker) failf(rule, format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,7 +73,7 @@ func TestSimulationFindsNegativeDurations(t *testing.T) {
 	}
 }
 
-// checkOutput checks that a response or the output of a command has no negative duration.
+// checkOutput checks that an HTTP response or command output contains no negative duration.
 func (c *simChecker) checkOutput(query string, output []byte) {
 	if i := indexNegativeDuration(output); i >= 0 {
 		c.failf("negative duration", "%s: ...%s...", query, output[max(0, i-200):min(len(output), i+60)])
@@ -94,7 +94,7 @@ func (c *simChecker) onRebalance(v *pipeline.View, r *rebalance.Rebalance) {
 	}
 }
 
-// checkVerdicts checks that no group has the verdict drift, which cannot occur in logs written by real brokers.
+// checkVerdicts checks that no group has the "drift" verdict, which cannot occur in logs written by real brokers.
 func (c *simChecker) checkVerdicts(v *pipeline.View) {
 	for g := range v.GroupsFrom("") {
 		if g.Answer.Verdict == topichash.Drift && !c.plan.skewed {
@@ -217,8 +217,8 @@ func timedOut(r *api.Rebalance, cause *api.Cause) bool {
 	})
 }
 
-// checkComplete checks that with full input neither order, batching nor restarts change an explanation. It
-// keeps the other rules from being met by answering "unknown" to everything.
+// checkComplete checks that, with full input, explanations do not depend on ordering, batching or restarts. Without
+// this rule, reporting "unknown" for everything would satisfy all the other rules.
 func (c *simChecker) checkComplete() {
 	if c.plan.reduced || c.plan.skewed {
 		return

@@ -29,7 +29,7 @@ import (
 
 // This file loads recorded logs for the simulation, and transforms them as Kafka or a copy would.
 
-// simLogs are the logs of one cluster. Transformations return new slices and never modify a batch in place.
+// simLogs holds the logs of one cluster. Transformations return new slices and never modify a batch in place.
 type simLogs struct {
 	metadata []simBatch
 	offsets  map[int32][]simBatch // by partition of __consumer_offsets
@@ -136,7 +136,7 @@ func (b *simBatch) snapshotID() metadatalog.SnapshotID {
 	return metadatalog.SnapshotID{EndOffset: b.NextOffset(), Epoch: b.LeaderEpoch}
 }
 
-// encode returns the batch as it is in a segment, or the content of the snapshot file.
+// encode returns the batch as stored in a log segment or, for a snapshot, the contents of the snapshot file.
 func (b *simBatch) encode(t *testing.T) []byte {
 	if b.snapshot != nil {
 		return b.encodeSnapshot(t)
@@ -179,7 +179,8 @@ func (b *simBatch) encodeSnapshot(t *testing.T) (file []byte) {
 	return file
 }
 
-// write creates a log directory. As on a broker's disk, only the last snapshot and what follows it remain.
+// write writes the logs to the log directory dir. As on a broker's disk, only the latest snapshot and the batches after
+// it are kept.
 func (l *simLogs) write(t *testing.T, dir string) {
 	write := func(partition string, log []simBatch) {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, partition), 0o755))
@@ -251,7 +252,7 @@ func splitBatches(r *rand.Rand, log []simBatch, canSplit func(a, b *recordbatch.
 	return out
 }
 
-// joinBatches joins batches that were written within 100 ms, as a coordinator with a longer linger would.
+// joinBatches merges batches that were written within 100 ms, as a coordinator with a longer linger time would.
 func joinBatches(r *rand.Rand, log []simBatch) (out []simBatch) {
 	for _, b := range log {
 		if n := len(out); n > 0 && r.IntN(2) == 0 {
@@ -267,7 +268,7 @@ func joinBatches(r *rand.Rand, log []simBatch) (out []simBatch) {
 	return out
 }
 
-// shiftClock adds milliseconds to the timestamps of the batches from index from on.
+// shiftClock shifts the timestamps of the batches in log[from:] by the given number of milliseconds.
 func shiftClock(log []simBatch, from int, by int64) []simBatch {
 	log = slices.Clone(log)
 	for i := from; i < len(log); i++ {

@@ -28,7 +28,7 @@ import (
 // In the queries below, GROUP and TOPIC stand for random names from the recording, which the simulated
 // sidecar may not know. BROKER is a random broker ID, and DIR the directory with the logs.
 
-// simRoutes are the requests that the simulation makes. A request with a body is a POST.
+// simRoutes lists the HTTP requests that the simulation sends. A request with a body is a POST.
 var simRoutes = []string{
 	"/healthz", "/readyz", "/metrics", "/v1/status", "/v1/groups", "/v1/groups/GROUP",
 	"/v1/groups/GROUP/rebalances?last=100",
@@ -58,7 +58,7 @@ var simCommands = [][]string{
 	},
 }
 
-// simFileCommands are the command lines that only read files.
+// simFileCommands lists the simulation's command lines that can only read log files.
 var simFileCommands = [][]string{
 	{"check DIR"},
 	{"dump DIR/__cluster_metadata-0", "dump DIR"},
@@ -87,7 +87,7 @@ func TestSimulationCoversQueries(t *testing.T) {
 	}
 }
 
-// fill replaces the placeholders of a query.
+// fill returns query with its placeholders replaced by values.
 func (p *simPlan) fill(query string, escape func(string) string) string {
 	return strings.NewReplacer(
 		"GROUP", escape(oneOf(p.rand, p.recording.groups...)), "TOPIC", oneOf(p.rand, p.recording.topics...), "BROKER",

@@ -20,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/store/storetest"
 )
 
-// simSidecar drives a pipeline as the sources of a sidecar do, on one goroutine and a simulated clock.
+// simSidecar drives a pipeline the way a sidecar's sources do, but on a single goroutine with a simulated clock.
 type simSidecar struct {
 	*pipeline.Pipeline
 	t    *testing.T
@@ -54,7 +54,7 @@ func (s *simSource) written(now int64) int {
 	return sort.Search(len(s.log), func(i int) bool { return s.log[i].at > now })
 }
 
-// after returns the position after the first n batches.
+// after returns the log position that follows the first n batches.
 func (s *simSource) after(n int) (kafka.Offset, kafka.Epoch) {
 	if n == 0 {
 		return 0, 0
@@ -129,7 +129,7 @@ func (s *simSidecar) restart() {
 	s.start()
 }
 
-// run reads everything that the plan allows. It calls pause at about four random points on the way.
+// run feeds the pipeline all the input that the plan allows, calling pause at about four random points along the way.
 func (s *simSidecar) run(pause func()) {
 	p, batches := s.plan, 0
 	for _, source := range s.sources {
@@ -158,7 +158,8 @@ func (s *simSidecar) run(pause func()) {
 	require.NoError(s.t, s.Flush())
 }
 
-// advance moves the clock at least to the next unread batch. It returns false if there is none.
+// advance moves the clock forward to at least the timestamp of the next unread batch. It returns false if no batches
+// are left.
 func (s *simSidecar) advance() bool {
 	next := int64(math.MaxInt64)
 	for _, source := range s.sources {
@@ -180,7 +181,7 @@ func (s *simSidecar) advance() bool {
 	return true
 }
 
-// poll delivers some of the batches that were written by now, and returns how many.
+// poll delivers some of the batches written so far to the pipeline, and returns the number delivered.
 func (s *simSidecar) poll(source *simSource) int {
 	n := min(source.written(s.now), source.end) - source.next
 	if n <= 0 {
@@ -211,7 +212,7 @@ func (s *simSidecar) deliver(partition int32, b *simBatch) {
 	}
 }
 
-// report gives the pipeline the position and the high watermark of a log.
+// report passes a source's read position and high watermark to the pipeline.
 func (s *simSidecar) report(source *simSource) {
 	next, epoch := source.after(source.next)
 	if source.partition != simMetadata {

@@ -158,7 +158,7 @@ func loadRecording(t *testing.T, file string) *simRecording {
 	return r
 }
 
-// span returns the times of the first and the last batch, in Unix milliseconds.
+// span returns the timestamps of the recording's first and last batches, in Unix milliseconds.
 func (r *simRecording) span() (first, last int64) {
 	first, last = r.metadata[0].at, r.metadata[len(r.metadata)-1].at
 	for _, log := range r.offsets {

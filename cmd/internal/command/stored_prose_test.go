@@ -48,8 +48,8 @@ func TestStoredProseExemption(t *testing.T) {
 	}
 }
 
-// TestStoredFreezesNoSentence rewords every sentence of the released responses. It fails for a text field that is
-// missing from test/surface/prose.go.
+// TestStoredFreezesNoSentence checks that the wording of released responses is free to change, by rewording every
+// sentence in them. It fails if a text field is not listed in test/surface/prose.go.
 func TestStoredFreezesNoSentence(t *testing.T) {
 	eachReleased(t, func(t *testing.T, commit string) {
 		for _, was := range readAnswers(t, commit) {

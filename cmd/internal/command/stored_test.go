@@ -98,7 +98,7 @@ func TestStored(t *testing.T) {
 	})
 }
 
-// eachReleased runs a test for every line of commits.txt.
+// eachReleased runs test once for each released commit listed in commits.txt.
 func eachReleased(t *testing.T, test func(t *testing.T, commit string)) {
 	list, err := os.ReadFile(filepath.Join(released, "commits.txt"))
 	require.NoError(t, err)
@@ -302,8 +302,8 @@ func (s *storedSidecar) run(line string) []byte {
 	return out.Bytes()
 }
 
-// lost lists the values under path that a released response had and that are now missing or different. An object may
-// gain fields, but a list must keep its length. Human-readable text only has to be present.
+// lost lists the values under path that were present in a released response but are now missing or different. An object
+// may gain fields, but a list must keep its length. Human-readable text only has to be present.
 func lost(path string, was, is any) (differences []string) {
 	if surface.IsProse(path, was) && surface.IsProse(path, is) && reflect.TypeOf(was) == reflect.TypeOf(is) {
 		return nil

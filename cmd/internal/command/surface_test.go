@@ -26,8 +26,8 @@ import (
 	"github.com/kraftside/kraftside/test/surface"
 )
 
-// calls are command lines for the recorded cluster, whose logs are in the current directory, grouped by the type of
-// their JSON output. A nil type means Kafka's records.
+// calls lists command lines to run against the recorded cluster, whose logs are in the current directory. They are
+// grouped by the type of their JSON output, where nil stands for Kafka records.
 var calls = []struct {
 	command string
 	prints  any
@@ -134,7 +134,7 @@ func TestSurfaceCommands(t *testing.T) {
 	surface.Check(t, "commands", all)
 }
 
-// addCommand adds a command and its subcommands, including hidden ones.
+// addCommand adds c and all its subcommands, including hidden ones, to the compatibility promises in all.
 func addCommand(all surface.Promises, c *cobra.Command) {
 	name := c.CommandPath()
 	all.Add(name)

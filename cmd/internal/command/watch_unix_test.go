@@ -19,7 +19,7 @@ import (
 	"github.com/kraftside/kraftside/web"
 )
 
-// interrupting captures output and interrupts the process that writes it.
+// interrupting is a buffer that captures output and sends an interrupt signal to the process that writes it.
 type interrupting struct{ bytes.Buffer }
 
 func (w *interrupting) Write(b []byte) (int, error) {

@@ -18,7 +18,7 @@ import (
 
 const loaderLog = "../../../image/loader/testdata/log/"
 
-// everything selects all offsets.
+// everything holds dump options that select all offsets and show secrets.
 var everything = Options{ShowSecrets: true, To: kafka.UnknownOffset}
 
 // print dumps paths in the given format.
@@ -29,7 +29,7 @@ func print(t testing.TB, format display.Format, o Options, paths ...string) (std
 	return out.String(), notes.String(), err
 }
 
-// kafkaRecord is a record as Kafka's reader sees it.
+// kafkaRecord is a record as decoded by Kafka's own reader.
 type kafkaRecord struct {
 	Offset    int64           `json:"offset"`
 	Timestamp int64           `json:"timestamp"`
@@ -40,7 +40,7 @@ type kafkaRecord struct {
 	epoch     int64
 }
 
-// kafkaRecords reads a file under testdata/kafka.
+// kafkaRecords returns the records in the named file under testdata/kafka.
 func kafkaRecords(t testing.TB, name string) (all []kafkaRecord) {
 	f, err := os.Open(filepath.Join("testdata/kafka", name))
 	require.NoError(t, err)

@@ -21,8 +21,9 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// TestSameAsDumpLogSegments compares our output with Kafka's dump tool for every record that a Kafka version can write,
-// and for corrupt records, tombstones, transaction markers and the two byte strings in a classic group.
+// TestSameAsDumpLogSegments compares the output of dump with Kafka's DumpLogSegments tool. It covers every record that
+// a Kafka version can write, as well as corrupt records, tombstones, transaction markers and the two byte-string fields
+// of a classic group.
 func TestSameAsDumpLogSegments(t *testing.T) {
 	// The vectors contain non-ASCII names, and older Java versions take their encoding from the locale.
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Dfile.encoding=UTF-8 -Dsun.stdout.encoding=UTF-8 -Dstdout.encoding=UTF-8")
@@ -63,7 +64,7 @@ func requireSameDump(t *testing.T, version, path string) {
 	t.Logf("%d records", dumptest.RequireSame(t, kafka, []byte(ours)))
 }
 
-// appendOddities appends the edge cases that the vectors lack.
+// appendOddities appends records for the edge cases that the test vectors do not cover.
 func appendOddities(t *testing.T, log *logdirtest.Log) {
 	add := func(attributes recordbatch.Attributes, key, value []byte) {
 		log.AppendBatch(recordbatch.Header{Attributes: attributes, ProducerID: 7},

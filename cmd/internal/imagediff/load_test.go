@@ -26,12 +26,12 @@ func frame(t testing.TB, line string) string {
 	return string(b)
 }
 
-// feature returns a record that encodes level in feature f.
+// feature returns an encoded FeatureLevelRecord that stores level in the feature named "f".
 func feature(t testing.TB, level kafka.Offset) string {
 	return frame(t, fmt.Sprintf(`FeatureLevelRecord {"name":"f","featureLevel":%d}`, level+1))
 }
 
-// level returns the level last set by feature, or -1 if there is none.
+// level returns the value that the feature helper last stored in the image of s, or -1 if there is none.
 func level(s *State) kafka.Offset { return kafka.Offset(s.Image.Features().Level("f")) - 1 }
 
 // featureLog writes a log in which each record sets the feature to its own offset, in batches of three across four

@@ -17,7 +17,7 @@ func voters(version int16, ids ...kafka.NodeID) *metadatalog.VoterSet {
 	return s
 }
 
-// A controller is replaced by another one after kraft.version was raised.
+// TestQuorum compares quorum states in which one controller is replaced by another after kraft.version has been raised.
 func TestQuorum(t *testing.T) {
 	var summaries []string
 	for _, c := range quorum(voters(0, 100, 101), voters(1, 100, 102)) {

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestFlavourTable checks testdata/flavours.json against the table. TestFlavours in test/kube checks the chart against
-// the same file.
+// TestFlavourTable checks testdata/flavours.json against this package's flavor table. TestFlavours in test/kube checks
+// the chart against the same file.
 func TestFlavourTable(t *testing.T) {
 	var rows []map[string]any
 	for _, f := range flavours {

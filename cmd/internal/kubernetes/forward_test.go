@@ -17,8 +17,8 @@ import (
 	"github.com/kraftside/kraftside/test/await"
 )
 
-// forwarding starts an API server whose pods reply to a connection with their name and port. It sends each tunnel to
-// tunnels.
+// forwarding starts a fake API server whose pods reply to a forwarded connection with their name and port. Each new
+// tunnel is sent on the tunnels channel.
 func forwarding(t *testing.T, tunnels chan<- io.Closer) *Cluster {
 	var pods []string
 	for _, name := range []string{"lab-0", "prod-0", "prod-1", "prod-2"} {

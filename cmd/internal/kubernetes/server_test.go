@@ -20,10 +20,11 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// object is an object of the API, or a part of one.
+// object is a Kubernetes API object, or a nested part of an object.
 type object = map[string]any
 
-// apiServer is an in-memory fake that supports list, get, access reviews, dry runs and image patches.
+// apiServer is an in-memory fake Kubernetes API server that supports list, get, access reviews, dry runs and image
+// patches.
 type apiServer struct {
 	t  *testing.T
 	mu sync.Mutex
@@ -165,7 +166,8 @@ func (s *apiServer) startPull(under string, pod object) object {
 	return pod
 }
 
-// list returns a collection. "/api/v1/pods" returns the pods in all namespaces on the node selected by fields.
+// list returns the objects under an API path prefix. For "/api/v1/pods", it returns the pods from all namespaces that
+// run on the node selected by fields.
 func (s *apiServer) list(prefix, selector, fields string) object {
 	chosen, err := labels.Parse(selector)
 	require.NoError(s.t, err)

@@ -110,7 +110,7 @@ func TestUpgradeDryRun(t *testing.T) {
 	require.Empty(t, s.patches)
 }
 
-// The first pod that fails is rolled back, and the rest are not changed.
+// The first pod that fails to upgrade is rolled back, and the remaining pods are not changed.
 func TestUpgradeFails(t *testing.T) {
 	s := newServer(t)
 	s.patched = func(pod object, image string) {
@@ -133,7 +133,7 @@ func TestUpgradeFails(t *testing.T) {
 	require.Equal(t, []string{"prod-0 " + newImage, "prod-1 " + newImage, "prod-1 " + oldImage}, s.patches)
 }
 
-// A pod that is not ready in time also fails, whatever the reason.
+// The upgrade fails if a pod does not become ready in time, whatever the reason.
 func TestUpgradeTimesOut(t *testing.T) {
 	for want, patched := range map[string]func(pod object, image string){
 		"timed out after 300 ms: the sidecar is still running the previous image": func(object, string) {},
@@ -187,7 +187,7 @@ func TestUpgradeCrashes(t *testing.T) {
 	}
 }
 
-// Ineligible pods are skipped, which counts as a finding.
+// Pods that are not eligible for an in-place upgrade are skipped, and this is reported as a finding.
 func TestUpgradePassesOver(t *testing.T) {
 	s := newServer(t)
 	s.patched = kubelet
@@ -216,8 +216,8 @@ func TestUpgradePassesOver(t *testing.T) {
 	require.Empty(t, s.patches)
 }
 
-// A kubelet before 1.32 does not restart the container, so its pods are skipped. Without permission to read nodes, the
-// upgrade times out instead.
+// Kubelets older than 1.32 do not restart the container, so their pods are skipped. Without permission to read nodes,
+// the upgrade times out instead.
 func TestUpgradeOnOldNodes(t *testing.T) {
 	s := newServer(t)
 	s.patched = kubelet

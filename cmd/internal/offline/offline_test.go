@@ -196,7 +196,7 @@ func TestOneGroup(t *testing.T) {
 	require.Equal(t, answer.Missing, topic.Missing)
 }
 
-// TestCopies checks that the replica with the latest leader epoch is read, and that the longest wins a tie.
+// TestCopies checks that the replica with the latest leader epoch is read, and that the longest log wins a tie.
 func TestCopies(t *testing.T) {
 	d := newDisk(t)
 	lost := filepath.Join(t.TempDir(), "lost")

@@ -7,7 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// A file that parses can be added to and saved, and no target changes when it is read back.
+// FuzzFile checks that any target file that parses can be extended and saved, and that no target changes when it is
+// read back.
 func FuzzFile(f *testing.F) {
 	f.Add("targets:\n  prod:\n    kubernetes: {context: eu-1}\n  lab: {servers: [a, b], token-file: t}\n")
 	f.Add("targets:\n\tprod:")
@@ -31,7 +32,7 @@ func FuzzFile(f *testing.F) {
 	})
 }
 
-// A file with the wrong structure is described in YAML's terms, not in Go's.
+// The error for a file with the wrong structure uses YAML terms rather than Go type names.
 func TestParseNamesWhatIsExpected(t *testing.T) {
 	for text, want := range map[string]string{
 		"targets: 7":                        "line 1: expected a mapping",

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each codec's tests count the vectors of their own kind. Together they must cover all vectors.
+// Every test vector must belong to a known kind, because each codec's tests count only the vectors of their own kind.
 func TestEveryVectorHasAKind(t *testing.T) {
 	kinds := make(map[string]int)
 	all := Load(t)

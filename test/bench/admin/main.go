@@ -68,7 +68,7 @@ func measure(ctx context.Context) error {
 	return errors.Join(compare(cluster.Bootstrap()[0], sidecar), sidecar.Stop())
 }
 
-// requests returns the requests to measure. The broker and the sidecar get the same ones.
+// requests returns the requests to measure. The same requests are sent to the broker and the sidecar.
 func requests() []kmsg.Request {
 	var some []string
 	for i := range min(1000, *groups) {

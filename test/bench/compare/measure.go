@@ -19,7 +19,7 @@ const (
 	snapshot = "00000000001000000000-0000000007.checkpoint"
 )
 
-// programs is the directory that holds the binaries being measured.
+// programs is the path of the directory that holds the binaries being measured.
 type programs string
 
 func (p programs) build(ctx context.Context) error {
@@ -52,7 +52,7 @@ func runJVM(ctx context.Context, args ...string) (string, error) {
 	return output(c)
 }
 
-// file is a snapshot and its measurements.
+// file is a metadata snapshot file together with its benchmark results.
 type file struct {
 	title, size, shape string
 	brief              bool
@@ -76,7 +76,8 @@ func (f *file) dir(ctx context.Context) (string, error) {
 	})
 }
 
-// measure interleaves the files, so that a slow period on the machine does not skew just one of them.
+// measure benchmarks the snapshot files in interleaved order, so that a slow period on the machine does not skew the
+// results for a single file.
 func (p programs) measure(ctx context.Context, files []*file) error {
 	for _, f := range files {
 		f.jvm, f.own = figures{}, figures{}

@@ -15,7 +15,7 @@ type curve struct {
 	of           func(*file) float64
 }
 
-// Blue and orange are distinguishable with color blindness.
+// These are the plot colors for kraftside (blue) and the JVM (orange). Color-blind readers can tell them apart.
 const ownColor, jvmColor = "#0b5cad", "#b45309"
 
 func ofBoth(r row, suffix string, dashed bool) []curve {

@@ -32,7 +32,7 @@ type figures struct {
 	otlp           float64 // bytes per second
 }
 
-// subject is a sidecar being measured, with the other sources of its figures.
+// subject is a sidecar under measurement, together with the other sources of its measurements.
 type subject struct {
 	*process.Sidecar
 	store    string   // store directory
@@ -42,7 +42,7 @@ type subject struct {
 	load     *load
 }
 
-// start starts the sidecar and its receiver.
+// start starts the sidecar and the OTLP receiver that it exports to.
 func (s *subject) start(ctx context.Context, binary string, cluster *realkafka.Cluster) (err error) {
 	if s.receiver, err = newReceiver(); err != nil {
 		return err
@@ -139,7 +139,7 @@ func ignoreGone(err error) error {
 	return err
 }
 
-// measure compares the counters before and after the duration, and samples memory every second in between.
+// measure computes how much the counters change over the given duration, and samples memory usage every second.
 func (s *subject) measure(ctx context.Context, duration time.Duration) (f figures, err error) {
 	before, err := s.read(ctx)
 	if err != nil {

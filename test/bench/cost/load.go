@@ -28,7 +28,7 @@ type load struct {
 	commits  atomic.Int64
 }
 
-// group is a consumer group whose rebalances are serialized.
+// group is a consumer group that runs only one rebalance at a time.
 type group struct {
 	*traffic.Group
 	rebalancing sync.Mutex
@@ -136,7 +136,7 @@ func (l *load) rebalances(ctx context.Context, n int) error {
 	return rebalancing.Wait()
 }
 
-// rebalance has a member leave and rejoin, which causes two rebalances.
+// rebalance makes a member leave and rejoin, which causes two rebalances.
 func rebalance(ctx context.Context, g *group) error {
 	g.rebalancing.Lock()
 	defer g.rebalancing.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// messages is the number of messages per partition per second.
+// messages is the number of messages produced per partition per second.
 const messages = 10
 
 // producer writes to all partitions at the same rate.

@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// received returns the bytes that a process has received so far on its open connections to the given addresses. It
-// reads the kernel's per-connection counters through ss (iproute2), because /proc has no such number per process.
+// received returns the number of bytes that a process has received so far on its open connections to the given
+// addresses. It reads the kernel's per-connection counters through ss (iproute2), because /proc has no per-process
+// equivalent.
 func received(ctx context.Context, pid int, from []string) (total int64, err error) {
 	out, err := exec.CommandContext(ctx, "ss", "--tcp", "--info", "--numeric", "--processes", "--no-header", "--oneline", "state", "established").Output()
 	if err != nil {

@@ -28,7 +28,7 @@ func (c *committing) err() error {
 	return c.failed
 }
 
-// startCommits commits perSecond offsets per second until ctx is done.
+// startCommits commits offsets at the given rate until ctx is done.
 func startCommits(ctx context.Context, client *kgo.Client, topic traffic.Topic, perSecond int) *committing {
 	c := new(committing)
 	topic.Partitions = 1 // each request commits one offset
@@ -58,7 +58,7 @@ func (c *committing) run(ctx context.Context, group *traffic.Group, every time.D
 	}
 }
 
-// rebalance has a member alternately join and leave a group, which bumps the epoch each time.
+// rebalance makes a member alternately join and leave a group, which bumps the epoch each time.
 func rebalance(ctx context.Context, group *traffic.Group, times int, every time.Duration) error {
 	next := time.NewTicker(every)
 	defer next.Stop()

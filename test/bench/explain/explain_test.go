@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// small is a small mix that covers every kind of record.
+// small is a small workload that covers every kind of record.
 var small = mix{name: "small", records: 5000, groups: 10, largest: 50, ofGroups: 0.5}
 
 func TestLogsAreTheSameInEveryRun(t *testing.T) {

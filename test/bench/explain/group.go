@@ -52,7 +52,7 @@ type report struct {
 	owned, revoking []slot
 }
 
-// States of members, as in Kafka's MemberState.
+// These are the member states, as in Kafka's MemberState.
 const (
 	stable int8 = iota
 	unrevoked
@@ -188,7 +188,7 @@ func (g *group) target(sorted []slot) *record.ConsumerGroupTargetAssignmentMembe
 	return v
 }
 
-// currentAssignment returns the record of a member's current assignment.
+// currentAssignment returns a member's current assignment record.
 func (g *group) currentAssignment(r *report) (record.Key, record.Value) {
 	v := &record.ConsumerGroupCurrentMemberAssignmentValue{MemberEpoch: r.epoch, PreviousMemberEpoch: r.member.epoch, State: r.state}
 	list := func(sorted []slot) (all []record.CurrentTopicPartitions) {
@@ -211,12 +211,12 @@ func (g *group) joined(m *member) (record.Key, record.Value) {
 	return &record.ConsumerGroupMemberMetadataKey{GroupID: g.id, MemberID: m.id}, v
 }
 
-// bumped returns the record of the group's epoch.
+// bumped returns the record that stores the group's epoch.
 func (g *group) bumped() (record.Key, record.Value) {
 	return &record.ConsumerGroupMetadataKey{GroupID: g.id}, &record.ConsumerGroupMetadataValue{Epoch: g.epoch, MetadataHash: g.hash}
 }
 
-// assigned returns the record of the target assignment's epoch.
+// assigned returns the record that stores the target assignment epoch.
 func (g *group) assigned(at int64) (record.Key, record.Value) {
 	return &record.ConsumerGroupTargetAssignmentMetadataKey{GroupID: g.id},
 		&record.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: g.epoch, AssignmentTimestamp: at}

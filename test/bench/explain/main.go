@@ -61,7 +61,7 @@ func mixes(records int) []mix {
 	return all
 }
 
-// measure runs one mix and prints its results.
+// measure benchmarks one workload and prints the results.
 func measure(ctx context.Context, m mix, runs int) error {
 	dir, err := os.MkdirTemp("", "kraftside-explain-")
 	if err != nil {
@@ -91,7 +91,7 @@ func measure(ctx context.Context, m mix, runs int) error {
 	return nil
 }
 
-// show prints the median and the spread, and returns the median.
+// show prints the median and spread of the replay times, and returns the median.
 func show(what string, all []replayed) time.Duration {
 	slices.SortFunc(all, func(a, b replayed) int { return cmp.Compare(a.cpu, b.cpu) })
 	median := all[len(all)/2].cpu

@@ -13,7 +13,7 @@ const (
 	racks   = 3
 )
 
-// Levels of metadata.version that Kafka 4.4 supports.
+// These are the lowest and highest metadata.version levels that Kafka 4.4 supports.
 const lowestLevel, highestLevel = 7, 33
 
 func rackOf(broker kafka.NodeID) string { return fmt.Sprint("rack-", int(broker)%racks) }
@@ -55,7 +55,7 @@ func (w *writer) writePartition(t *topic, p int32) {
 	w.meta.metadata(w.clock, &record.PartitionRecord{TopicID: t.id, PartitionID: p, Replicas: replicas, Isr: replicas, Leader: replicas[0]})
 }
 
-// hashes computes the MetadataHash of groups as the coordinator does.
+// hashes computes each group's MetadataHash the same way as the coordinator.
 type hashes struct {
 	hasher *topichash.Hasher
 	racks  *topichash.Racks

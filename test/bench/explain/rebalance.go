@@ -27,7 +27,7 @@ func (w *writer) step(due bool) {
 	}
 }
 
-// heartbeat advances a random ongoing rebalance.
+// heartbeat advances a randomly chosen ongoing rebalance by one heartbeat.
 func (w *writer) heartbeat() {
 	i := w.IntN(len(w.busy))
 	g := w.busy[i]
@@ -38,7 +38,7 @@ func (w *writer) heartbeat() {
 	}
 }
 
-// report writes the next queued assignment change of one of g's members.
+// report writes the next queued assignment change for a member of g.
 func (w *writer) report(g *group) {
 	r := &g.reports[0]
 	w.row(g.currentAssignment(r))

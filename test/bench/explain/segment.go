@@ -72,7 +72,7 @@ func (s *segment) group(at int64, k record.Key, v record.Value) {
 	})
 }
 
-// metadata adds a record of the metadata log.
+// metadata adds a metadata log record to the segment.
 func (s *segment) metadata(at int64, m metarecord.Message) {
 	s.add(at, func(b []byte) (key, value []byte, err error) {
 		value, err = metarecord.AppendFrame(b, m, m.Type().HighestVersion())

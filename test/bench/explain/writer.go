@@ -123,7 +123,7 @@ func (w *writer) writeHead() {
 	}
 }
 
-// row writes a record of a group.
+// row writes a group record to the offsets log.
 func (w *writer) row(key record.Key, value record.Value) {
 	w.offsets.group(w.clock, key, value)
 	w.grouped++

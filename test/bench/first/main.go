@@ -48,7 +48,7 @@ func measure(ctx context.Context) (err error) {
 	return nil
 }
 
-// walk runs the commands in order.
+// walk runs the commands of this installation path in order.
 func (w *way) walk(ctx context.Context, r *root, tools string) error {
 	fmt.Printf("\n%s:\n\n", w.name)
 	begin := time.Now()

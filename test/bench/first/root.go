@@ -17,7 +17,8 @@ type root struct {
 	running []*exec.Cmd
 }
 
-// setUp creates the chroot. The package's service runs as the broker's user, which here is the user of this process.
+// setUp is the shell script that creates the chroot. The package's service runs as the broker's user, which here is the
+// user running this process.
 const setUp = `set -e
 cd "$1"
 apt-get download debootstrap >/dev/null 2>&1
@@ -45,8 +46,8 @@ func newRoot(ctx context.Context, dir, data string) (*root, error) {
 	}}, err
 }
 
-// enter runs a shell in the chroot. Each shell has its own mount namespace, so removing the chroot never descends into
-// a bind mount.
+// enter is the shell script that runs a shell in the chroot. Each shell has its own mount namespace, so removing the
+// chroot never descends into a bind mount.
 const enter = `set -e
 root=$1 line=$2
 shift 2

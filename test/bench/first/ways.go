@@ -17,7 +17,7 @@ type way struct {
 	typed []command
 }
 
-// command is a line that the user types.
+// command is a command line that a user would type during installation.
 type command struct {
 	line string
 	// instead, if set, runs in place of line, because the chroot has no systemd.

@@ -47,7 +47,7 @@ func measure(ctx context.Context, wait time.Duration) error {
 	return errors.Join(watch(sidecar, wait), sidecar.Stop())
 }
 
-// watch prints a sidecar's usage every minute and at the end.
+// watch prints a sidecar's resource usage every minute and once more at the end.
 func watch(sidecar *process.Sidecar, wait time.Duration) error {
 	start := time.Now()
 	before, err := sidecar.Usage()

@@ -62,7 +62,7 @@ func (t *topic) produce(ctx context.Context, client *kgo.Client, random *rand.Ra
 	}
 }
 
-// consume commits every 5 s, as most clients do.
+// consume consumes the topic and commits offsets every 5 s, as most clients do.
 func (t *topic) consume(ctx context.Context, client *kgo.Client) {
 	const step = 200 * time.Millisecond
 	for due := 0.0; pause.For(ctx, step) == nil; due -= float64(int(due)) {

@@ -91,8 +91,8 @@ func (r *run) report(ctx context.Context) error {
 	return nil
 }
 
-// report prints the age errors for a topic. It omits samples whose true and reported lag are both zero, since they
-// would skew the median.
+// report prints the error of the estimated message ages for a topic. It omits samples whose true and reported lag are
+// both zero, since they would skew the median.
 func (w *watcher) report(topic string, times *[partitions][]int64) {
 	var errs []int64
 	var oldest, beyond int64

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// ticksPerSecond is the unit of CPU times in /proc. It is the same on every Linux platform that Go supports.
+// ticksPerSecond is the number of clock ticks per second, the unit of CPU times in /proc. It is the same on every Linux
+// platform that Go supports.
 const ticksPerSecond = 100
 
 // Usage is a process's resource usage.

@@ -84,7 +84,7 @@ func restarts(ctx context.Context, p program, c *cluster, runs int) error {
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// run holds the measurements of one start, up to readiness.
+// run holds the measurements for one sidecar startup, from launch to readiness.
 type run struct {
 	ready time.Duration
 	seen  []seen // per controller

@@ -22,7 +22,7 @@ const (
 // large epochs.
 type records struct{ *rand.Rand }
 
-// versioned is a record and the version it is written in.
+// versioned is a metadata record together with the version to encode it in.
 type versioned struct {
 	record.Message
 	version int16
@@ -37,7 +37,7 @@ func directory(broker int32, slot int) kafka.UUID {
 	return kafka.NewUUID(9, 100+uint64(broker)*directories+uint64(slot))
 }
 
-// cluster returns the records that precede the first topic.
+// cluster returns the cluster-level metadata records that precede the first topic.
 func (r *records) cluster() []versioned {
 	all := []versioned{{&record.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: metadataVersion}, 0}}
 	for id := range int32(brokers) {

@@ -42,7 +42,7 @@ type Group struct {
 	members []*member
 }
 
-// member is a joined member and the partitions that it reports as owned.
+// member is a member that has joined the group, with the partitions that it reports as owned.
 type member struct {
 	id    string
 	epoch int32
@@ -100,7 +100,7 @@ func (g *Group) Settle(ctx context.Context) error {
 	return fmt.Errorf("%s has not settled after %d heartbeats of each member", g.id, settleRounds)
 }
 
-// heartbeat reports a member's owned partitions and applies the response to it.
+// heartbeat sends a heartbeat with the partitions that m owns, and applies the response to m.
 func (g *Group) heartbeat(ctx context.Context, m *member) (changed bool, err error) {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Group, q.MemberID, q.MemberEpoch, q.RebalanceTimeoutMillis = g.id, m.id, m.epoch, 3_600_000

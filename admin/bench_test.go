@@ -64,7 +64,7 @@ func (e *endpoint) responseSize(b *testing.B, q kmsg.Request) int {
 	n := len(*buffer)
 	e.server.buffers.Put(buffer)
 	if n < 1000 {
-		b.Fatal("the answer is empty")
+		b.Fatal("the response is empty")
 	}
 	return n
 }

@@ -122,7 +122,7 @@ func TestCachedGroups(t *testing.T) {
 			}
 		}
 		cached := [][]byte{e.encoded(list, 5), e.encoded(empty, 5), e.encoded(describe, 1)}
-		require.Len(t, e.server.listed.lists, 4+2+2, "states can be asked for from v4 on")
+		require.Len(t, e.server.listed.lists, 4+2+2, "the states filter is supported from v4")
 		require.Len(t, e.server.described.lists, 2)
 		e.server.forgetAll()
 		for i, q := range all {
@@ -164,11 +164,11 @@ func TestCacheIsBounded(t *testing.T) {
 	require.True(t, has("d"))
 	require.Len(t, k.lists, 1)
 	keep(1, strings.Repeat("e", maxCacheBytes), 1)
-	require.Len(t, k.lists, 1, "requests count, too")
+	require.Len(t, k.lists, 1, "the request size counts toward the limit")
 	keep(2, "f", 1)
-	require.Len(t, k.lists, 1, "of another state")
+	require.Len(t, k.lists, 1, "lists from a different state are evicted")
 	require.Equal(t, k.lists[cacheKey{request: "f"}].size(cacheKey{request: "f"}), k.bytes)
 	k.forget(now.Add(cacheTTL + time.Second))
 	require.Zero(t, k.bytes)
-	require.Zero(t, k.of, "nothing of the state is held")
+	require.Zero(t, k.of, "no reference to the state is retained")
 }

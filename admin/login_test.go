@@ -212,7 +212,7 @@ func TestTokens(t *testing.T) {
 			require.Error(t, err, what)
 		}
 	}
-	require.Equal(t, 1, asked, "the keys are asked for once, and again after a minute at the earliest")
+	require.Equal(t, 1, asked, "the keys are fetched once, and not again for at least a minute")
 }
 
 func bearer(token string) kgo.Opt { return kgo.SASL(oauth.Auth{Token: token}.AsMechanism()) }

@@ -86,7 +86,7 @@ func TestClientsCannotFloodTheBroker(t *testing.T) {
 			clients.Go(func() { assert.Equal(t, codeRequestTimedOut, e.last(listOrders(200, 1000)).ErrorCode) })
 		}
 		synctest.Wait()
-		require.Equal(t, codeNone, e.last(listOrders(1, latestTimestamp)).ErrorCode, "a modest client gets its turn")
+		require.Equal(t, codeNone, e.last(listOrders(1, latestTimestamp)).ErrorCode, "a low-volume client is still served")
 		clients.Wait()
 		searched := 0
 		for _, n := range f.requests {
@@ -94,7 +94,7 @@ func TestClientsCannotFloodTheBroker(t *testing.T) {
 			searched += n
 		}
 		require.LessOrEqual(t, float64(searched), 50+200*time.Since(began).Seconds())
-		require.Equal(t, codeNone, e.last(listOrders(200, 1000)).ErrorCode, "one alone gets all its answers")
+		require.Equal(t, codeNone, e.last(listOrders(200, 1000)).ErrorCode, "a lone client gets all its results")
 	})
 }
 
@@ -128,12 +128,12 @@ func TestDiskAnswersForABrokerThatRefuses(t *testing.T) {
 	e, q := newLeaderSidecar(t, &fakeLeader{code: codeTopicAuthorizationFailed}, 2, logends.NewDir([]string{dir})), listOrders(1, latestTimestamp)
 	require.Equal(t, kmsg.ListOffsetsResponseTopicPartition{Offset: 12, Timestamp: -1, LeaderEpoch: 3}, e.last(q))
 	log.Append(3, "c")
-	require.EqualValues(t, 13, e.last(q).Offset, "a consumer may have committed what no checkpoint has yet")
+	require.EqualValues(t, 13, e.last(q).Offset, "a consumer may have committed an offset beyond the last checkpoint")
 	log.Roll()
 	require.EqualValues(t, 13, e.last(q).Offset)
 	require.EqualValues(t, 10, e.last(listOrders(1, earliestTimestamp)).Offset)
 	for _, timestamp := range []int64{latestTimestamp, earliestTimestamp} {
-		require.Equal(t, codeLeaderNotAvailable, e.last(listOrders(2, timestamp)).ErrorCode, "a partition that is not on the disk yet")
+		require.Equal(t, codeLeaderNotAvailable, e.last(listOrders(2, timestamp)).ErrorCode, "a partition that is not on disk yet")
 	}
 	require.Equal(t, codeTopicAuthorizationFailed, e.last(listOrders(1, 1000)).ErrorCode)
 	q.IsolationLevel = readCommitted

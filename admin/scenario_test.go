@@ -166,7 +166,7 @@ func requestNamed(t testing.TB, name string) kmsg.Request {
 			return kmsg.RequestForKey(key)
 		}
 	}
-	t.Fatalf("no API %s is served", name)
+	t.Fatalf("API %s is not supported", name)
 	return nil
 }
 

@@ -53,7 +53,7 @@ func TestBroker(t *testing.T) {
 	require.Equal(t, []brokerconfig.Config{{Name: "min.insync.replicas", Value: "2"}, {Name: "min.insync.replicas", Value: "1", Default: true}}, reported.Of(1, "min.insync.replicas"))
 
 	require.Equal(t, "1", value(configs(t, reported.Without(1)), 1), "broker 1 is forgotten")
-	require.Equal(t, "2", value(configs(t, reported), 1), "what was told does not change")
+	require.Equal(t, "2", value(configs(t, reported), 1), "the reported configuration is not modified")
 }
 
 func TestGroup(t *testing.T) {
@@ -70,9 +70,9 @@ func TestGroup(t *testing.T) {
 	require.Equal(t, int64(30_000), timeout(c, 1, "g"))
 	require.Equal(t, int64(45_000), timeout(c, 2, "g"))
 	require.Equal(t, int64(25_000), timeout(c, 1, "own"))
-	require.Equal(t, int64(60_000), timeout(c, 1, "long"), "the broker allows no more")
-	require.Equal(t, int64(20_000), timeout(c, 1, "short"), "the broker allows no less")
-	require.Equal(t, int64(1000), timeout(c, 2, "short"), "the range is not known")
+	require.Equal(t, int64(60_000), timeout(c, 1, "long"), "capped at the broker's maximum")
+	require.Equal(t, int64(20_000), timeout(c, 1, "short"), "raised to the broker's minimum")
+	require.Equal(t, int64(1000), timeout(c, 2, "short"), "the allowed range is unknown")
 	_, known := configs(t, nil).Group(1, "g", key)
 	require.False(t, known)
 }

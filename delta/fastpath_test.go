@@ -88,7 +88,7 @@ func TestPatchedIsMerged(t *testing.T) {
 
 // Changes skips topics unless mayChangePlacement is true. The result must match a full comparison of every topic that a
 // record referred to.
-func TestChangesAreThoseOfTopics(t *testing.T) {
+func TestChangesMatchFullComparison(t *testing.T) {
 	g := recordGenerator{rand.New(rand.NewPCG(1, 2))}
 	m, seen := g.image(t), map[ChangeKind]bool{}
 	for range 300 {

@@ -30,10 +30,10 @@ func TestStoredFields(t *testing.T) {
 		made := func(m *record.Message) *image.MetadataImage { return imageOfStored(t, *m) }
 		assert.Empty(t, fields.Forgotten(empty, func(full, other *record.Message) bool {
 			return made(full).Equal(made(other))
-		}, notKept...), "fields that MetadataImage.Equal forgets")
+		}, notKept...), "fields that MetadataImage.Equal ignores")
 		assert.Empty(t, fields.Forgotten(empty, func(full, other *record.Message) bool {
 			return string(made(full).AppendText(nil, wire.ShowSecrets)) == string(made(other).AppendText(nil, wire.ShowSecrets))
-		}, notKept...), "fields that the text of the image forgets")
+		}, notKept...), "fields missing from the image's text format")
 	}
 }
 
@@ -61,7 +61,7 @@ func imageOfStored(t *testing.T, m record.Message) *image.MetadataImage {
 	}
 	restored := restoreStored(t, next, whole, at)
 	require.Equal(t, string(next.AppendText(nil, wire.ShowSecrets)), string(restored.AppendText(nil, wire.ShowSecrets)), "the whole image")
-	require.True(t, next.Equal(restoreStored(t, next, edits, at)), "changes of the image")
+	require.True(t, next.Equal(restoreStored(t, next, edits, at)), "incremental image changes")
 	return restored
 }
 

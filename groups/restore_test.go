@@ -106,7 +106,7 @@ func requireRestoreLaw(tb testing.TB, log []event, step int) {
 			s := r.restored(tb, i%2 == 0)
 			if !r.Equal(s.Shard) {
 				require.Equal(tb, r.String(), s.String(), "cut at %d", i)
-				require.FailNow(tb, "shards differ in what their text does not show")
+				require.FailNow(tb, "the shards differ in state that their text format omits")
 			}
 			requireSound(tb, s.Shard)
 			ends = append(ends, s)

@@ -91,7 +91,7 @@ func (r *replica) requireRestorable(tb testing.TB) {
 		s := r.restored(tb, reverse)
 		if !r.Equal(s.Shard) {
 			require.Equal(tb, r.String(), s.String())
-			require.FailNow(tb, "shards differ in what their text does not show")
+			require.FailNow(tb, "the shards differ in state that their text format omits")
 		}
 		requireSound(tb, s.Shard)
 	}

@@ -33,7 +33,7 @@ func TestJavaHash(t *testing.T) {
 }
 
 func TestPartitionFor(t *testing.T) {
-	require.Equal(t, int32(0), PartitionFor("polygenelubricants", 50), "the hash has no absolute value")
+	require.Equal(t, int32(0), PartitionFor("polygenelubricants", 50), "the hash is Integer.MIN_VALUE, which has no absolute value")
 	require.Equal(t, int32(2112%50), PartitionFor("Aa", 50))
 	for i := range 1000 {
 		p := PartitionFor(fmt.Sprint("group ", i), 7)

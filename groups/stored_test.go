@@ -56,9 +56,9 @@ func TestStoredFields(t *testing.T) {
 		empty := func() *record.Value { _, v := make(); return &v }
 		assert.Empty(t, fields.Forgotten(empty, func(full, other *record.Value) bool {
 			return group(full).Equal(group(other).Shard)
-		}, notKept...), "fields that Shard.Equal forgets")
+		}, notKept...), "fields that Shard.Equal ignores")
 		assert.Empty(t, fields.Forgotten(empty, func(full, other *record.Value) bool {
 			return group(full).String() == group(other).String()
-		}, notKept...), "fields that Shard.String forgets")
+		}, notKept...), "fields that Shard.String omits")
 	}
 }

@@ -90,7 +90,7 @@ func TestCache(t *testing.T) {
 	var c Cache
 	m := imageOf(t, image.Empty(), three)
 	first := c.Of(m, nil)
-	require.Same(t, first, c.Of(imageOf(t, m, `NoOpRecord {}`), nil), "nothing that counts has changed")
+	require.Same(t, first, c.Of(imageOf(t, m, `NoOpRecord {}`), nil), "nothing relevant has changed")
 	require.NotSame(t, first, c.Of(imageOf(t, m, `BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":3,"fenced":1}`), nil))
 }
 

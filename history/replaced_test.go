@@ -44,7 +44,7 @@ func TestAnotherLog(t *testing.T) {
 		l.Follow(c.next(1, topic(1)))
 		l.Follow(c.next(2, topic(2)))
 		require.Nil(t, l.Follow(c.reset()))
-		require.Len(t, describe(l), 2, "which log it is is not known yet")
+		require.Len(t, describe(l), 2, "the log has not been identified yet")
 		if restarts {
 			l = restart(t, c, l)
 		}

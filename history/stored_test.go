@@ -15,7 +15,7 @@ import (
 
 // Every stored field has an explicit on-disk name and survives a round trip.
 func TestStoredFields(t *testing.T) {
-	require.Empty(t, fields.Unnamed(reflect.TypeFor[Entry](), "cbor"), "fields without a name on disk: give each a cbor tag")
+	require.Empty(t, fields.Unnamed(reflect.TypeFor[Entry](), "cbor"), "fields without an on-disk name: give each a cbor tag")
 	read := func(e *Entry) *Entry {
 		e.Offset = 1000
 		got, err := parse(e.Place(), e.row())
@@ -31,7 +31,7 @@ func TestStoredFields(t *testing.T) {
 }
 
 func isStored[T any](t *testing.T) {
-	require.Empty(t, fields.Unnamed(reflect.TypeFor[T](), "cbor"), "fields without a name on disk: give each a cbor tag")
+	require.Empty(t, fields.Unnamed(reflect.TypeFor[T](), "cbor"), "fields without an on-disk name: give each a cbor tag")
 	again := func(v *T) *T {
 		into := new(T)
 		require.NoError(t, rowvalue.Decode(rowvalue.Encode(v), into))

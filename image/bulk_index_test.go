@@ -37,7 +37,7 @@ func TestTrieOfTable(t *testing.T) {
 		}
 		for _, e := range kept {
 			require.True(t, slices.Contains(changed.bucket(e.hash), e), "seed %d", seed)
-			require.True(t, slices.Contains(made.bucket(e.hash), e), "the trie that was changed, seed %d", seed)
+			require.True(t, slices.Contains(made.bucket(e.hash), e), "the modified trie, seed %d", seed)
 		}
 		for _, e := range gone {
 			require.False(t, slices.Contains(changed.bucket(e.hash), e), "seed %d", seed)

@@ -99,7 +99,7 @@ func TestFramesAreDecodedPartitions(t *testing.T) {
 		}
 		w.requireSameBytes(t)
 	}
-	require.Greater(t, min(taken[true], taken[false]), 1000, "both ways are tested")
+	require.Greater(t, min(taken[true], taken[false]), 1000, "both code paths are tested")
 }
 
 func FuzzPartitionFrame(f *testing.F) {

@@ -10,7 +10,7 @@ import (
 )
 
 // Several goroutines may copy the same table concurrently. Failures are detected only with the race detector enabled.
-func TestCopiesAtOnce(t *testing.T) {
+func TestConcurrentCopies(t *testing.T) {
 	base := newTable(cmp.Less[int])
 	base.set(-1)
 	var builders sync.WaitGroup

@@ -143,7 +143,7 @@ func (g generator) distort(p *Partition) {
 
 // After any sequence of operations, the image must match the model. It must also stay unchanged when later images are
 // built from it (invariant 2).
-func TestTopicsAreAsInPlainMaps(t *testing.T) {
+func TestTopicsMatchModel(t *testing.T) {
 	for seed := range uint64(30) {
 		g := generator{rand.New(rand.NewPCG(seed, 1))}
 		img, want := emptyTopics, model{}
@@ -232,7 +232,7 @@ func TestLargeTopic(t *testing.T) {
 		require.True(t, ok)
 		require.Equal(t, n, topic.NumPartitions())
 	}
-	require.LessOrEqual(t, packedBytes(three), size+3*n, "the rows are packed again once all have three replicas")
+	require.LessOrEqual(t, packedBytes(three), size+3*n, "the rows are repacked once all partitions have three replicas")
 }
 
 func packedBytes(img *TopicsImage) (n int) {
@@ -252,7 +252,7 @@ func TestSetPartitionRefusesImpossibleNumbers(t *testing.T) {
 	require.Error(t, b.SetPartition(ref, -1, &Partition{}))
 	require.Error(t, b.SetPartition(ref, MaxPartitions, &Partition{}))
 	require.NoError(t, b.SetPartition(ref, MaxPartitions-1, &Partition{Leader: kafka.NoNode}))
-	require.Less(t, packedBytes(b.Build()), 1<<16, "a far partition costs a chunk, not all before it")
+	require.Less(t, packedBytes(b.Build()), 1<<16, "a high partition number allocates one chunk, not all preceding chunks")
 }
 
 func TestSubsetsAreACode(t *testing.T) {
@@ -269,7 +269,7 @@ func TestSubsetsAreACode(t *testing.T) {
 }
 
 // Exporting and re-importing the rows must produce the same topics.
-func TestRowsLeaveAndComeBack(t *testing.T) {
+func TestRowsRoundTrip(t *testing.T) {
 	g := generator{rand.New(rand.NewPCG(7, 7))}
 	b := NewTopicsBuilder(emptyTopics)
 	want := model{}

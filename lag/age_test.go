@@ -32,7 +32,7 @@ func (w world) requireAge(l *lagtest.Log, offset int64, within time.Duration) {
 	w.t.Helper()
 	reported, truth := w.lag().Age, l.Age(offset).Milliseconds()
 	require.InDelta(w.t, truth, reported.Likely, float64(within.Milliseconds()))
-	require.True(w.t, reported.Least <= truth && truth <= reported.Most, "%d ms are not within %+v", truth, reported)
+	require.True(w.t, reported.Least <= truth && truth <= reported.Most, "%d ms is not within %+v", truth, reported)
 }
 
 // A commit that is newer than the sampled end offset must not produce negative lag or count as ahead of the log.
@@ -146,7 +146,7 @@ func TestBusyBroker(t *testing.T) {
 		}
 		w.Busy = false
 		w.Run(2 * time.Second)
-		require.Less(t, w.lag().Age.Most-w.lag().Age.Least, int64(1000), "it is looked up again")
+		require.Less(t, w.lag().Age.Most-w.lag().Age.Least, int64(1000), "the timestamp is looked up again")
 	})
 }
 
@@ -251,6 +251,6 @@ func TestShareGroup(t *testing.T) {
 		require.EqualValues(t, 3, w.lag().Messages)
 		w.requireAge(orders, 100, time.Second)
 		report(-1)
-		require.EqualValues(t, 33, w.lag().Messages, "Kafka 4.1 tells only the start offset")
+		require.EqualValues(t, 33, w.lag().Messages, "Kafka 4.1 reports only the start offset")
 	})
 }

@@ -21,7 +21,7 @@ func (w world) until(cond func() bool) int64 {
 	return time.Since(began).Milliseconds()
 }
 
-func TestCatchesUpWhenItSaid(t *testing.T) {
+func TestCatchesUpAsForecast(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		w.Topic("orders", 20)
 		r := w.Reader("g", "orders", 0)
@@ -37,7 +37,7 @@ func TestCatchesUpWhenItSaid(t *testing.T) {
 		r.Rate = 30
 		w.Run(12 * time.Second)
 		p := w.lag()
-		require.Equal(t, lag.CatchingUp, p.State, "two commits after it stood")
+		require.Equal(t, lag.CatchingUp, p.State, "two commits after the stall")
 		require.InDelta(t, 30, p.ReadRate, 0.5)
 		require.InDelta(t, 20, p.WriteRate, 0.5)
 		require.InDelta(t, p.CatchUpIn, w.until(func() bool { return w.lag().AgeAtCommit == 0 }), 10_000)
@@ -113,7 +113,7 @@ func TestLossIsTold(t *testing.T) {
 		r.GoTo(orders.End())
 		orders.Rate, r.Every = 0, 0
 		w.Run(time.Minute)
-		require.Equal(t, []any{lag.KeepsUp, int64(400), int64(400)}, []any{w.lag().State, w.lag().Lost, w.Told["g"]}, "after it has gone on")
+		require.Equal(t, []any{lag.KeepsUp, int64(400), int64(400)}, []any{w.lag().State, w.lag().Lost, w.Told["g"]}, "after the group has resumed")
 		<-time.After(24 * time.Hour)
 		w.Run(2 * time.Second)
 		require.Zero(t, w.lag().Lost)

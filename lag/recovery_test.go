@@ -109,18 +109,18 @@ func TestRecoveryThatIsNotSeen(t *testing.T) {
 	quiet.read(20, 100)
 	quiet.crash()
 	quiet.read(20, 100)
-	require.Equal(t, "nothing", quiet.reported(), "no message came")
+	require.Equal(t, "nothing", quiet.reported(), "no messages arrived")
 
 	r := newHandoff(t, 10)
 	r.read(20, 100)
 	r.start()
 	r.crash()
 	r.read(20, 100)
-	require.Equal(t, "nothing", r.reported(), "the pause began before the sidecar did")
+	require.Equal(t, "nothing", r.reported(), "the pause began before the sidecar started")
 
 	r.crash()
 	r.read(5, 20)
 	r.start()
 	r.read(40, 20)
-	require.Equal(t, "300 unwatched", r.reported(), "it may have caught up while the sidecar was away")
+	require.Equal(t, "300 unwatched", r.reported(), "the group may have caught up while the sidecar was down")
 }

@@ -33,12 +33,12 @@ func TestRateOfRequests(t *testing.T) {
 			readers = append(readers, w.Reader(fmt.Sprint("g", n), topic, 10))
 		}
 		w.Run(20 * time.Second)
-		require.Equal(t, 30+6, w.requests(time.Minute), "ends every 2 s, starts every 10 s")
+		require.Equal(t, 30+6, w.requests(time.Minute), "end offsets every 2 s, start offsets every 10 s")
 		for _, r := range readers {
 			r.Leave()
 		}
 		require.Less(t, w.requests(time.Minute), 30+6+100)
-		require.Equal(t, 30+6, w.requests(time.Minute), "who stands is looked up once")
+		require.Equal(t, 30+6, w.requests(time.Minute), "a stalled group is looked up only once")
 	})
 }
 
@@ -47,7 +47,7 @@ func TestDenied(t *testing.T) {
 		secret := w.Topic("secret", 1)
 		secret.Denied = []kmsg.Key{kmsg.ListOffsets}
 		w.Reader("g", "secret", 0)
-		require.Equal(t, 1, w.requests(time.Minute), "each denial is a line in the broker's log")
+		require.Equal(t, 1, w.requests(time.Minute), "each denial adds a line to the broker's log")
 		w.Topic("orders", 10)
 		w.Reader("g", "orders", 0)
 		w.Run(time.Minute)
@@ -62,7 +62,7 @@ func TestDenied(t *testing.T) {
 
 // Without fresh log end offsets, a group that was behind is still reported as behind, but the state of a group that was
 // keeping up becomes unknown.
-func TestLeaderAway(t *testing.T) {
+func TestLeaderUnreachable(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 10)
 		w.Reader("g", "orders", 0)
@@ -80,7 +80,7 @@ func TestLeaderAway(t *testing.T) {
 }
 
 // A group is not reported as stalled when the sidecar cannot read its commits.
-func TestCommitsAway(t *testing.T) {
+func TestCommitsUnreadable(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		w.Topic("orders", 10)
 		r := w.Reader("g", "orders", 100)

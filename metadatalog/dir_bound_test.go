@@ -82,7 +82,7 @@ func TestAppliedBoundAsksTheBrokerItself(t *testing.T) {
 		b.applied[1].Store(applied)
 		end, err := ask(t, bound)
 		require.NoError(t, err)
-		require.Equal(t, kafka.Offset(applied+1), end, "the offset of the last record that was applied, exclusive")
+		require.Equal(t, kafka.Offset(applied+1), end, "the exclusive end offset of the applied records")
 	}
 	b.applied[1].Store(-1)
 	_, err := ask(t, bound)
@@ -115,7 +115,7 @@ func TestAppliedBoundAsksAnyBroker(t *testing.T) {
 	require.Equal(t, kafka.Offset(301), end)
 }
 
-func TestAppliedBoundOfABrokerThatIsAway(t *testing.T) {
+func TestAppliedBoundWithBrokerDown(t *testing.T) {
 	b := startBrokers(t)
 	bound := &AppliedBound{Client: b.client, Node: 1}
 	b.applied[1].Store(5)

@@ -52,11 +52,11 @@ func directoryScenario(t *testing.T, version string) {
 
 	require.NoError(t, c.KillBroker(broker))
 	both("while-away", besideController)
-	require.False(t, besideBroker.mentions("while-away"), "the broker does not have it")
+	require.False(t, besideBroker.mentions("while-away"), "the broker does not have the record")
 	require.NoError(t, c.StartBroker(broker))
-	besideBroker.await(ctx, "what was missed", func() bool { return besideBroker.mentions("while-away") })
+	besideBroker.await(ctx, "the records written while the broker was down", func() bool { return besideBroker.mentions("while-away") })
 	both("back", besideBroker, besideController)
-	besideBroker.await(ctx, "all being well", func() bool { return besideBroker.progress().Problem == nil })
+	besideBroker.await(ctx, "the problem to clear", func() bool { return besideBroker.progress().Problem == nil })
 
 	besideBroker.await(ctx, "a snapshot", func() bool { return hasSnapshot(t, c.MetadataDir(broker)) })
 	require.NoError(t, metadatalog.CheckDir(c.LogDir(broker)))

@@ -87,7 +87,7 @@ type fakeBound struct {
 func (b *fakeBound) CommittedEnd(context.Context) (kafka.Offset, error) {
 	b.asked.Add(1)
 	if b.fails.Load() {
-		return kafka.UnknownOffset, errors.New("the broker is away")
+		return kafka.UnknownOffset, errors.New("the broker is down")
 	}
 	return kafka.Offset(b.end.Load()), nil
 }
@@ -139,9 +139,9 @@ func TestDirFollowsUpToTheBound(t *testing.T) {
 		log.Append(1, "a", "b")
 		log.Append(1, "lost")
 		d := startDir(t, log, Position{}, kafka.UnknownOffset)
-		require.Empty(t, d.after(10*tick), "no bound, no reading")
+		require.Empty(t, d.after(10*tick), "nothing is read without a bound")
 		d.bound.end.Store(1)
-		require.Empty(t, d.after(tick), "half a batch is not committed")
+		require.Empty(t, d.after(tick), "a partially committed batch is not delivered")
 		d.bound.end.Store(2)
 		require.Equal(t, []string{"0..1 epoch 1"}, d.after(tick))
 
@@ -149,7 +149,7 @@ func TestDirFollowsUpToTheBound(t *testing.T) {
 		log.Append(2, "c")
 		log.Roll()
 		log.Append(2, "d")
-		require.Empty(t, d.after(10*tick), "the bound stands still, and so does the source")
+		require.Empty(t, d.after(10*tick), "the source does not advance while the bound is unchanged")
 		d.bound.end.Store(4)
 		require.Equal(t, []string{"2..2 epoch 2", "3..3 epoch 2"}, d.after(tick))
 		require.Equal(t, Progress{
@@ -158,7 +158,7 @@ func TestDirFollowsUpToTheBound(t *testing.T) {
 
 		d.bound.end.Store(1)
 		log.Append(2, "e")
-		require.Empty(t, d.after(tick), "a bound that falls is one that restarted")
+		require.Empty(t, d.after(tick), "a decreasing bound indicates a restart")
 		require.Equal(t, kafka.Offset(4), d.sink.progress().HighWatermark)
 	})
 }
@@ -178,7 +178,7 @@ func TestDirReportsItsInitialReplay(t *testing.T) {
 	})
 }
 
-func TestDirGoesOnWhileTheBrokerIsAway(t *testing.T) {
+func TestDirWithBrokerDown(t *testing.T) {
 	bubble(t, func(t *testing.T, log *logdirtest.Log) {
 		log.Append(1, "a")
 		log.Append(1, "b")
@@ -187,10 +187,10 @@ func TestDirGoesOnWhileTheBrokerIsAway(t *testing.T) {
 		d.bound.fails.Store(true)
 		asked := d.bound.asked.Load()
 		require.Empty(t, d.after(time.Minute))
-		require.Less(t, d.bound.asked.Load()-asked, int64(20), "an absent broker is asked ever more seldom")
+		require.Less(t, d.bound.asked.Load()-asked, int64(20), "a broker that is down is queried with increasing backoff")
 		p := d.sink.progress().Problem
 		require.Equal(t, Unreachable, p.Kind)
-		require.ErrorContains(t, p, "the broker is away")
+		require.ErrorContains(t, p, "the broker is down")
 		require.Greater(t, p.Attempts, 5)
 
 		d.bound.fails.Store(false)
@@ -233,7 +233,7 @@ func TestDirResumes(t *testing.T) {
 		log.Append(2, "d")
 		log.Snapshot(4, 2, readKafkaFile(t, kafkaSnapshotName))
 		require.Equal(t, []string{"1..2 epoch 2", "3..3 epoch 2"}, startDir(t, log, Position{2, 2}, 4).after(tick),
-			"a log that goes back far enough tells more than a snapshot")
+			"a log that reaches back far enough is preferred to a snapshot")
 		d := startDir(t, log, Position{2, 1}, 4)
 		require.Equal(t, []string{"reset"}, d.after(0))
 		require.Equal(t, Diverged, d.sink.progress().Problem.Kind)
@@ -456,7 +456,7 @@ func TestReadDir(t *testing.T) {
 	log.Finish()
 }
 
-func TestReadDirGoesOnBehindDamage(t *testing.T) {
+func TestReadDirContinuesAfterCorruption(t *testing.T) {
 	log := logdirtest.New(t, t.TempDir(), 0)
 	content := readKafkaFile(t, kafkaSnapshotName)
 	log.Append(1, "a", "b")
@@ -471,7 +471,7 @@ func TestReadDirGoesOnBehindDamage(t *testing.T) {
 	var corrupt *logdir.CorruptError
 	require.ErrorAs(t, ReadDir(log.Dir, kafka.UnknownOffset, &sink), &corrupt)
 	require.Equal(t, kafka.Offset(2), corrupt.Offset)
-	require.Equal(t, []string{"0..1 epoch 1", "snapshot 4-1", "4..4 epoch 1"}, sink.take(), "the snapshot that reaches beyond the damage")
+	require.Equal(t, []string{"0..1 epoch 1", "snapshot 4-1", "4..4 epoch 1"}, sink.take(), "the snapshot that ends after the corruption")
 }
 
 func TestProblemsOfADirectorySayWhatToDo(t *testing.T) {
@@ -561,7 +561,7 @@ func TestDirResumesInAnotherLog(t *testing.T) {
 }
 
 // An idle log counts as up to date only if the quorum confirms it.
-func TestDirHearsNothing(t *testing.T) {
+func TestDirIdleLogNeedsQuorumConfirmation(t *testing.T) {
 	bubble(t, func(t *testing.T, log *logdirtest.Log) {
 		log.Append(1, "a")
 		var quorum fakeBound
@@ -570,7 +570,7 @@ func TestDirHearsNothing(t *testing.T) {
 		lag := func() int64 { p := d.sink.progress(); return p.Lag() }
 		d.after(time.Minute)
 		require.Zero(t, lag())
-		require.Less(t, quorum.asked.Load(), int64(13), "the quorum is asked seldom")
+		require.Less(t, quorum.asked.Load(), int64(13), "the quorum is queried infrequently")
 
 		quorum.end.Store(9) // the broker is partitioned from the quorum
 		d.after(10 * time.Second)
@@ -581,7 +581,7 @@ func TestDirHearsNothing(t *testing.T) {
 		p := d.sink.progress()
 		require.EqualValues(t, -1, lag())
 		require.Equal(t, NoLeader, p.Problem.Kind)
-		require.Greater(t, time.Since(p.Problem.Since), time.Minute, "it is as old as the newest record")
+		require.Greater(t, time.Since(p.Problem.Since), time.Minute, "the data is as old as the newest record")
 
 		quorum.fails.Store(false)
 		log.Append(1, "b")

@@ -55,7 +55,7 @@ func TestReadSegmentFile(t *testing.T) {
 	require.Equal(t, 166, c.records)
 	require.Len(t, c.progress, 1)
 	require.Equal(t, kafkaSnapshot.Position(), c.progress[0].Delivered)
-	require.Equal(t, kafka.UnknownOffset, c.progress[0].HighWatermark, "nothing says what is committed")
+	require.Equal(t, kafka.UnknownOffset, c.progress[0].HighWatermark, "the committed offset is unknown")
 	require.Equal(t, int64(-1), c.progress[0].Lag())
 }
 

@@ -34,7 +34,7 @@ func TestPaceHoldsItsLimit(t *testing.T) {
 	}
 }
 
-func TestPaceFollowsProgressAtOnce(t *testing.T) {
+func TestPaceDoesNotDelayAfterProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPace(func() float64 { return 0.5 })
 		begin := time.Now()
@@ -65,7 +65,7 @@ func TestPaceBacksOff(t *testing.T) {
 		p.settle(stuck, false, false)
 		last = time.Now()
 		require.NoError(t, p.wait(t.Context()))
-		require.Equal(t, minBackoff, time.Since(last), "being caught up forgives")
+		require.Equal(t, minBackoff, time.Since(last), "catching up resets the backoff")
 	})
 }
 
@@ -81,8 +81,8 @@ func TestMarkOnlyRises(t *testing.T) {
 	var k readMark
 	require.True(t, k.advance(readMark{10, 0}))
 	require.False(t, k.advance(readMark{10, 0}))
-	require.True(t, k.advance(readMark{20, 64}), "a piece of a snapshot that ends further")
-	require.False(t, k.advance(readMark{20, 0}), "the same snapshot from its start")
+	require.True(t, k.advance(readMark{20, 64}), "a chunk of a snapshot with a later end offset")
+	require.False(t, k.advance(readMark{20, 0}), "the same snapshot again from the start")
 	require.False(t, k.advance(readMark{10, 1 << 20}))
 	require.True(t, k.advance(readMark{21, 0}))
 }

@@ -50,12 +50,12 @@ func quorumScenario(t *testing.T, version string) {
 	_, err = c.Admin().CreateTopic(ctx, 3, 1, nil, "after")
 	require.NoError(t, err)
 	begin := time.Now()
-	first.await(ctx, "a topic that another leader wrote", func() bool { return first.mentions("after") })
-	t.Logf("seen %.1f s after it was created at the new leader", time.Since(begin).Seconds())
+	first.await(ctx, "a topic created under a different leader", func() bool { return first.mentions("after") })
+	t.Logf("seen %.1f s after it was created on the new leader", time.Since(begin).Seconds())
 	require.NotEqual(t, kafka.NodeID(leader), first.progress().Leader)
 
 	// The leader can redirect to a snapshot only once it has one.
-	first.await(ctx, "a snapshot of the new leader", func() bool { return hasSnapshot(t, c.MetadataDir(int32(first.progress().Leader))) })
+	first.await(ctx, "a snapshot from the new leader", func() bool { return hasSnapshot(t, c.MetadataDir(int32(first.progress().Leader))) })
 	second := observe(t, c.ControllerBootstrap(), "")
 	second.await(ctx, "the log after a snapshot", func() bool {
 		p := second.progress()
@@ -142,7 +142,7 @@ func (o *observer) await(ctx context.Context, what string, ok func() bool) {
 		select {
 		case err := <-o.ended:
 			o.ended <- err
-			require.NoError(o.t, err, "the observer ended while the test waited for %s", what)
+			require.NoError(o.t, err, "the observer exited while the test was waiting for %s", what)
 		case <-ctx.Done():
 			p := o.progress()
 			require.Fail(o.t, "timed out", "waiting for %s: %+v, problem %v", what, p, p.Problem)
@@ -191,7 +191,7 @@ func (o *observer) LoadSnapshot(s *metadatalog.SnapshotReader) error {
 
 func (o *observer) Append(b *recordbatch.Batch) error {
 	if b.BaseOffset != o.next {
-		return fmt.Errorf("batch at %d where %d is next", b.BaseOffset, o.next)
+		return fmt.Errorf("got a batch at offset %d, want offset %d", b.BaseOffset, o.next)
 	}
 	o.next = b.NextOffset()
 	if err := o.read(b); err != nil {
@@ -247,5 +247,5 @@ func (o *observer) requireSameAs(t *testing.T, dir string) {
 		}
 		require.NoError(t, f.Close())
 	}
-	require.Equal(t, len(o.batches), same, "batches that the broker has too")
+	require.Equal(t, len(o.batches), same, "batches that match the broker's log")
 }

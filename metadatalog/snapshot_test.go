@@ -138,7 +138,7 @@ func TestDownload(t *testing.T) {
 	d.close()
 
 	d = openDownload(dir, kafkaSnapshot, 1)
-	require.Equal(t, int64(4), d.position, "the next one goes on from there")
+	require.Equal(t, int64(4), d.position, "the next download resumes from there")
 	require.NoError(t, d.write(4, 10, []byte("456789")))
 	require.True(t, d.complete())
 	f, err := d.rewind()

@@ -64,7 +64,7 @@ func TestTailDeliversWholeBatches(t *testing.T) {
 	require.Equal(t, Position{3, 1}, l.delivered)
 	l.raise(kafka.UnknownOffset)
 	l.raise(1)
-	require.Equal(t, kafka.Offset(4), l.highWatermark, "it never falls")
+	require.Equal(t, kafka.Offset(4), l.highWatermark, "the high watermark never decreases")
 	require.False(t, l.behind())
 	l.raise(9)
 	require.True(t, l.behind())

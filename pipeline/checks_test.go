@@ -29,7 +29,7 @@ func TestChecksWaitForTheImage(t *testing.T) {
 	c.record(l, r, "g", time.Unix(30, 0))
 	require.Empty(t, reported)
 	c.settleAll()
-	require.Empty(t, reported, "the image is as it was")
+	require.Empty(t, reported, "the image is unchanged")
 	v.cache.OnMetadataUpdate(d)
 	c.settleAll()
 	require.Len(t, reported, 1)
@@ -38,5 +38,5 @@ func TestChecksWaitForTheImage(t *testing.T) {
 
 	l.checked = r.Offset + 1
 	c.record(l, r, "g", time.Unix(30, 0))
-	require.Len(t, reported, 1, "it was told when it was read before")
+	require.Len(t, reported, 1, "the record was already reported when it was first read")
 }

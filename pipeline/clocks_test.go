@@ -47,7 +47,7 @@ func TestCoordinatorsClockIsHoursOff(t *testing.T) {
 			c.wait(3)
 			change(`NoOpRecord {}`)
 			last := c.p.View().Rebalances("g")[0]
-			require.True(t, last.Settled, "at once, and not when the clocks have met")
+			require.True(t, last.Settled, "settled immediately, without waiting for the other clock to catch up")
 			require.Equal(t, rebalance.Metadata, last.Causes[0].Kind, "%+v", last.Causes)
 			require.InDelta(t, at, last.StartedAt, 2000)
 

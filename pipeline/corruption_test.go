@@ -128,9 +128,9 @@ func TestCorruptRows(t *testing.T) {
 	}
 	t.Log(reported)
 	for family := range families {
-		require.Positive(t, reported[family], "%s: the pipeline reads every family", family)
+		require.Positive(t, reported[family], "%s: the pipeline reads every kind of row", family)
 	}
-	require.Equal(t, 17, len(families), "as many as docs/format/store.md has, without the groups' hashes of earlier programs")
+	require.Equal(t, 17, len(families), "the row kinds in docs/format/store.md, except the group hashes of earlier versions")
 }
 
 // setRow writes a row. It returns false if an identical row already exists.

@@ -234,7 +234,7 @@ func TestDiskFailsWhileSettingAside(t *testing.T) {
 	}
 	require.Greater(t, n, 30)
 	require.Greater(t, reported, 30)
-	t.Logf("%d operations, told %d times", n-1, reported)
+	t.Logf("%d operations, reported %d times", n-1, reported)
 }
 
 func (l *diskBaseline) failAside(t *testing.T, disk *vfs.MemFS, n int, reported *int) bool {

@@ -45,7 +45,7 @@ func TestFreshnessIsPerPartition(t *testing.T) {
 	require.Equal(t, pipeline.Current, f.Offsets())
 
 	f = corrupt(1)
-	require.Len(t, f, 1, "one cause is reported once")
+	require.Len(t, f, 1, "each cause is reported once")
 	require.Equal(t, pipeline.Current, f.Metadata())
 	require.Equal(t, pipeline.Outdated, f.OfPartition(1).Offsets())
 	require.Equal(t, pipeline.Current, f.OfPartition(0).Offsets())

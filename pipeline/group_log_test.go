@@ -31,12 +31,12 @@ func emptyLog(partition int32) *groupLog {
 
 // The group state of a caught-up partition is valid as of the current time. If the partition lags, the state is valid
 // as of the last time that the partition was caught up.
-func TestGroupLogKnowsUntilWhen(t *testing.T) {
+func TestGroupLogTracksCaughtUpTime(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	l := emptyLog(0)
 	l.start(topicID(9), 0, at(1))
 	require.False(t, l.isCaughtUp())
-	require.True(t, l.asOf(at(1)).IsZero(), "it is loading")
+	require.True(t, l.asOf(at(1)).IsZero(), "the partition is loading")
 
 	l.follow(offsetslog.Progress{Next: 5, End: 5}, at(2))
 	require.True(t, l.isCaughtUp())
@@ -50,7 +50,7 @@ func TestGroupLogKnowsUntilWhen(t *testing.T) {
 	require.False(t, l.wasRead(at(5)))
 
 	l.follow(offsetslog.Progress{Next: 6, End: 6, Problem: &offsetslog.Problem{}}, at(10))
-	require.False(t, l.isCaughtUp(), "its source may not see what is new")
+	require.False(t, l.isCaughtUp(), "the partition's source may be missing new records")
 }
 
 // A groupLog that replaces another does not report the same records again, and inherits the time up to which the group

@@ -57,7 +57,7 @@ func TestNotifierWaitsForTheStore(t *testing.T) {
 	require.Zero(t, r.viewBuilder.changes.Len())
 
 	require.NoError(t, r.Store.Flush())
-	require.Empty(t, r.published, "nobody looked")
+	require.Empty(t, r.published, "the notifier has not checked the store yet")
 	r.publishDurable()
 	require.Equal(t, []kafka.Offset{first, second}, r.published)
 	require.Equal(t, []*rebalance.Rebalance{state}, r.states)

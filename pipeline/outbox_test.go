@@ -46,11 +46,11 @@ func TestOutbox(t *testing.T) {
 	c.start()
 	require.NoError(t, c.p.Flush())
 	c.write(0, member("g"), epoch("g", 2, c.fresh("orders")))
-	require.Empty(t, c.p.Pending(10), "it is not durable")
+	require.Empty(t, c.p.Pending(10), "the rebalance is not durable yet")
 	require.NoError(t, c.p.Flush())
-	require.Empty(t, c.p.Pending(10), "it may end soon")
+	require.Empty(t, c.p.Pending(10), "the rebalance may still end soon")
 	c.wait(61)
-	require.Empty(t, c.p.Pending(10), "that it is exported as it is, and how that is, is not durable")
+	require.Empty(t, c.p.Pending(10), "the export snapshot is not durable yet")
 	require.NoError(t, c.p.Flush())
 	list := c.p.Pending(10)
 	require.Len(t, list, 1)
@@ -58,7 +58,7 @@ func TestOutbox(t *testing.T) {
 
 	c.write(0, epoch("g", 3, c.fresh("orders"))) // before the previous rebalance ends
 	require.NoError(t, c.p.Flush())
-	require.Equal(t, list, c.p.Pending(10), "nothing else until it was sent")
+	require.Equal(t, list, c.p.Pending(10), "the export does not change until it is sent")
 	require.NoError(t, c.p.Sent(list))
 	list = c.p.Pending(10)
 	require.Len(t, list, 1)
@@ -68,10 +68,10 @@ func TestOutbox(t *testing.T) {
 	require.NoError(t, c.p.state.Store.Close())
 
 	again := outboxed(t, Exports{SlowAfter: time.Minute}, fs)
-	require.Equal(t, list, again.p.Pending(10), "it was not sent")
+	require.Equal(t, list, again.p.Pending(10), "the export was not sent")
 	require.NoError(t, again.p.Sent(list))
 	require.NoError(t, again.p.Flush())
-	require.Empty(t, again.p.Pending(10), "the second one has just begun")
+	require.Empty(t, again.p.Pending(10), "the second rebalance has just begun")
 	again.offsets = c.offsets
 	again.reach(0, c.offsets[0])
 	again.wait(200)
@@ -115,14 +115,14 @@ func TestOutboxAfterCrash(t *testing.T) {
 	require.NoError(t, c.p.Flush())
 	require.False(t, c.p.View().Rebalances("g")[0].Open())
 	c, fs = c.crash(fs)
-	require.Equal(t, exported, c.p.Pending(10), "it is over")
+	require.Equal(t, exported, c.p.Pending(10), "the rebalance has ended")
 	require.NoError(t, c.p.Sent(exported))
 	completion := c.p.Pending(10)
 	require.Len(t, completion, 1)
 	require.True(t, completion[0].Completion)
 
 	c, fs = c.crash(fs)
-	require.Equal(t, exported, c.p.Pending(10), "that it was sent was not durable")
+	require.Equal(t, exported, c.p.Pending(10), "the sent marker was not durable")
 	require.NoError(t, c.p.Sent(exported))
 	require.NoError(t, c.p.Flush())
 	c, _ = c.crash(fs)
@@ -132,7 +132,7 @@ func TestOutboxAfterCrash(t *testing.T) {
 
 // After downtime, a sidecar catches up before it decides that a rebalance is slow, because the rebalance may have ended
 // long ago.
-func TestOutboxReadsOnFirst(t *testing.T) {
+func TestOutboxCatchesUpFirst(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	c := outboxed(t, Exports{SlowAfter: time.Minute}, fs)
 	c.start()
@@ -140,11 +140,11 @@ func TestOutboxReadsOnFirst(t *testing.T) {
 	require.NoError(t, c.p.Flush())
 	c, _ = c.crash(fs)
 	c.wait(600)
-	require.Empty(t, pending(t, c.p), "nothing was read")
+	require.Empty(t, pending(t, c.p), "nothing has been read yet")
 	end := c.offsets[0] + 1
 	c.reach(0, end)
 	c.wait(1)
-	require.Empty(t, pending(t, c.p), "there is more")
+	require.Empty(t, pending(t, c.p), "more records remain to be read")
 	c.append(0, reached("g", "m", 2))
 	c.reach(0, end)
 	list := pending(t, c.p)
@@ -193,7 +193,7 @@ func TestOutboxIsBounded(t *testing.T) {
 }
 
 // A rebalance is not exported if it is too old when first seen, or if another sidecar is responsible for it.
-func TestOutboxIsForOurOwn(t *testing.T) {
+func TestOutboxSkipsOldAndForeignRebalances(t *testing.T) {
 	for name, o := range map[string]Options{
 		"old":    {Scope: All, NodeID: kafka.NoNode, Exports: &Exports{MaxAge: time.Second}},
 		"others": {Scope: Local, NodeID: 7, Exports: &Exports{}},
@@ -224,7 +224,7 @@ func TestOutboxOfOpenAndClosed(t *testing.T) {
 	o.add(closed)
 	slow := false
 	pending := func() []Export { return o.pending(10, func(*rebalance.Rebalance) bool { return slow }) }
-	require.Empty(t, pending(), "they were not told yet")
+	require.Empty(t, pending(), "the rebalances have not been published yet")
 
 	o.notifier.viewBuilder.setRebalances("g", []*rebalance.Rebalance{closed, open})
 	require.Equal(t, []Export{{Rebalance: closed}}, pending())
@@ -232,7 +232,7 @@ func TestOutboxOfOpenAndClosed(t *testing.T) {
 	require.Equal(t, []Export{{Rebalance: open, Incomplete: true}, {Rebalance: closed}}, pending())
 	ended := at(1, 70)
 	o.notifier.viewBuilder.setRebalances("g", []*rebalance.Rebalance{closed, ended})
-	require.Equal(t, []Export{{Rebalance: open, Incomplete: true}, {Rebalance: closed}}, pending(), "it was not sent")
+	require.Equal(t, []Export{{Rebalance: open, Incomplete: true}, {Rebalance: closed}}, pending(), "the export was not sent")
 
 	for _, e := range pending() {
 		o.sent(&e)

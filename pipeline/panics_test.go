@@ -116,7 +116,7 @@ func TestPanicRollsBack(t *testing.T) {
 				})
 			})
 		}
-		require.Greater(t, rollbacks, len(s.events)/3, "the injection at %s is hardly reached", point[0])
+		require.Greater(t, rollbacks, len(s.events)/3, "the injection point at %s is rarely reached", point[0])
 	}
 }
 
@@ -181,7 +181,7 @@ func TestRepeatedPanicStopsTheMetadataTail(t *testing.T) {
 			r.restartSources(n)
 			sink := r.p.MetadataSink()
 			require.ErrorIs(t, sink.Append(bad), errRolledBack)
-			require.ErrorIs(t, sink.Append(bad), errRolledBack, "the sink of the old source stays invalid")
+			require.ErrorIs(t, sink.Append(bad), errRolledBack, "the old source's sink stays invalid")
 		}
 		r.restartSources(n)
 		const message = "internal error in metadata log replay"

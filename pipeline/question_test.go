@@ -21,7 +21,7 @@ func TestWindow(t *testing.T) {
 	}
 	require.Equal(t, int64(brokerconfig.DefaultSessionTimeout), window("g"))
 	reported = reported.With(1, []brokerconfig.Config{{Name: "group.consumer.session.timeout.ms", Value: "30000"}})
-	require.Equal(t, int64(30_000), window("g"), "as the broker's file says")
+	require.Equal(t, int64(30_000), window("g"), "as set in the broker's server.properties")
 	m, _ = imageOf(t, m, 1,
 		`ConfigRecord {"resourceType":4,"resourceName":"","name":"group.consumer.session.timeout.ms","value":"50000"}`,
 		`ConfigRecord {"resourceType":32,"resourceName":"g","name":"consumer.session.timeout.ms","value":"60000"}`,

@@ -31,7 +31,7 @@ func TestRecoveryIsExported(t *testing.T) {
 	set(rebalance.CaughtUp)
 	set(rebalance.Unwatched)
 	require.NoError(t, c.p.Sent(trace))
-	require.Empty(t, c.p.Pending(10), "it is not durable")
+	require.Empty(t, c.p.Pending(10), "the recovery is not durable yet")
 	late := pending(t, c.p)
 	require.Len(t, late, 1)
 	require.True(t, late[0].Recovery)

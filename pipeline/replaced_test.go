@@ -46,7 +46,7 @@ func TestRebalancesOutliveTheirLog(t *testing.T) {
 		_, there := c.p.View().Group("g")
 		require.False(t, there)
 		require.NoError(t, c.p.Flush())
-		require.Equal(t, " 3* 2*", epochs(c.p, "g"), "how the last one ended is not known")
+		require.Equal(t, " 3* 2*", epochs(c.p, "g"), "the outcome of the last rebalance is unknown")
 		c.write(0, member("g"), epoch("g", 2, c.fresh("orders")))
 		want := " 2 3* 2*"
 		require.NoError(t, c.p.Flush())
@@ -65,7 +65,7 @@ func TestRebalancesOutliveTheirLog(t *testing.T) {
 
 		st, _ = openStore(t, fs)
 		again = newCluster(t, Options{Scope: All, NodeID: kafka.NoNode, Store: st})
-		require.Empty(t, epochs(again.p, "g"), "rows are gone, too")
+		require.Empty(t, epochs(again.p, "g"), "the rows are deleted too")
 		require.NoError(t, st.Close())
 	}
 }

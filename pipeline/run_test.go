@@ -254,7 +254,7 @@ func requireShown(t *testing.T, want, got *View, where string) {
 	require.True(t, want.Image.Equal(got.Image), where)
 	if a, b := shown(want), shown(got); !reflect.DeepEqual(a, b) {
 		require.Equal(t, text(a), text(b), where)
-		require.Fail(t, "groups differ in what their text does not show", where)
+		require.Fail(t, "the groups differ in state that their text format omits", where)
 	}
 }
 

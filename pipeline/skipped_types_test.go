@@ -45,7 +45,7 @@ func TestSkippedTypesFollowTheImage(t *testing.T) {
 	c.start()
 	require.Error(t, c.applyRaw(unknownRecord(99), []byte{1, byte(record.TypeTopicRecord), 0}))
 	c.apply(`NoOpRecord {}`)
-	require.Empty(t, c.p.View().SkippedTypes, "the batch was refused as a whole")
+	require.Empty(t, c.p.View().SkippedTypes, "the whole batch was rejected")
 
 	require.NoError(t, c.applyRaw(unknownRecord(120), unknownRecord(100), unknownRecord(120)))
 	require.Equal(t, []record.Type{100, 120}, c.p.View().SkippedTypes)

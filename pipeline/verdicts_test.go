@@ -74,15 +74,15 @@ func TestVerdictsShowByPhase(t *testing.T) {
 
 	v.viewBuilder.changed = false
 	require.Same(t, shown, v.assessed(logs, l))
-	require.False(t, v.viewBuilder.changed, "it is as it was")
+	require.False(t, v.viewBuilder.changed, "the view is unchanged")
 
 	again := emptyLog(0)
 	again.replace(l, time.Unix(10, 0))
 	logs[0] = again
-	require.Same(t, shown, v.assessed(logs, again), "the new log does not have it yet")
+	require.Same(t, shown, v.assessed(logs, again), "the new log does not contain the group yet")
 	v.markLog(again)
 	again.phase = loaded
-	require.Nil(t, v.assessed(logs, again), "it was gone")
+	require.Nil(t, v.assessed(logs, again), "the group no longer exists")
 	require.Zero(t, v.viewBuilder.groups.Len())
 }
 
@@ -101,7 +101,7 @@ func TestVerdictsWait(t *testing.T) {
 
 	_, d := imageOf(t, v.cache.Image(), 20, partition(1, 1, "[1]", 1))
 	v.cache.OnMetadataUpdate(d)
-	require.Equal(t, topichash.Match, verdict(20), "it was not marked")
+	require.Equal(t, topichash.Match, verdict(20), "the group was not marked for reassessment")
 	v.markSubscribers(logs[0], "payments")
 	require.Empty(t, v.dirty)
 	v.markSubscribers(logs[0], "orders")

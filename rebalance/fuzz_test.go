@@ -32,7 +32,7 @@ func FuzzRecords(f *testing.F) {
 			kept += len(g.rebalances)
 		}
 		if kept > 3 || len(p.e.waiting) > 2 {
-			t.Fatalf("%d rebalances and %d waiting are kept", kept, len(p.e.waiting))
+			t.Fatalf("%d rebalances and %d waiting bumps are retained", kept, len(p.e.waiting))
 		}
 	})
 }

@@ -45,7 +45,7 @@ func TestSessionTimeoutFromStaticConfig(t *testing.T) {
 
 // An old record of member activity does not determine why the member was removed. A member that is killed long after
 // its last record is indistinguishable from one that shuts down cleanly.
-func TestOldSignOfLifeDecidesNothing(t *testing.T) {
+func TestOldActivityIsInconclusive(t *testing.T) {
 	require.Equal(t, "member m1 left", goneAt(t, 8_000).Summary)
 	require.Equal(t, "member m1 left or timed out", goneAt(t, 60_000).Summary)
 }

@@ -32,7 +32,7 @@ PartitionRecord {"topicId":"$1","partitionId":0,"replicas":[1],"isr":[1],"leader
 	s.e.Overtake(start)
 	require.False(t, settled())
 	s.e.Overtake(start.Add(maxMetadataWait - 1))
-	require.False(t, settled(), "a coordinator may be a little ahead")
+	require.False(t, settled(), "a coordinator's clock may be slightly ahead")
 	s.e.Overtake(start.Add(maxMetadataWait))
 	require.True(t, settled())
 	require.Equal(t, Unknown, s.e.Group("g")[0].Causes[0].Kind)
@@ -40,7 +40,7 @@ PartitionRecord {"topicId":"$1","partitionId":0,"replicas":[1],"isr":[1],"leader
 }
 
 // The time since a member's last activity is measured by the coordinator's clock alone, however skewed that clock is.
-func TestSilenceByAClockThatIsAhead(t *testing.T) {
+func TestInactivityWithSkewedClock(t *testing.T) {
 	s := newScenario()
 	s.now = 1_000
 	s.metadata(t, false, `TopicRecord {"name":"orders","topicId":"$1"}`)

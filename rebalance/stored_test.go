@@ -21,7 +21,7 @@ func TestStoredFields(t *testing.T) {
 }
 
 func isStored[T any](t *testing.T) {
-	require.Empty(t, fields.Unnamed(reflect.TypeFor[T](), "cbor"), "fields without a name on disk: give each a cbor tag")
+	require.Empty(t, fields.Unnamed(reflect.TypeFor[T](), "cbor"), "fields without an on-disk name: give each a cbor tag")
 	read := func(v *T) *T {
 		into := new(T)
 		require.NoError(t, rowvalue.Decode(rowvalue.Encode(v), into))

@@ -96,7 +96,7 @@ func TestPollBrokerConfigs(t *testing.T) {
 			return broker.asked.Load() - before
 		}
 
-		require.Zero(t, pass(time.Minute), "nobody is registered")
+		require.Zero(t, pass(time.Minute), "no broker is registered")
 		c.Metadata(`RegisterBrokerRecord {"brokerId":0,"brokerEpoch":1,"fenced":false}`, `RegisterBrokerRecord {"brokerId":7,"brokerEpoch":2,"fenced":false}`)
 		s.awaitConfigs(ctx)
 		require.ErrorContains(t, s.View().Untold, "fetch the configuration of broker 0: CLUSTER_AUTHORIZATION_FAILED; grant the principal DESCRIBE_CONFIGS on the cluster")
@@ -110,7 +110,7 @@ func TestPollBrokerConfigs(t *testing.T) {
 			{Name: "min.insync.replicas", Value: "2"}, {Name: "min.insync.replicas", Value: "1", Default: true},
 		}}}, s.View().BrokerConfigs.All())
 		c.Metadata(`RegisterBrokerRecord {"brokerId":0,"brokerEpoch":9,"fenced":false}`)
-		require.Equal(t, int32(1), pass(time.Hour), "its file may be another one")
+		require.Equal(t, int32(1), pass(time.Hour), "the broker's server.properties may have changed")
 		stop()
 		<-done
 	})

@@ -19,9 +19,9 @@ func TestAnotherListens(t *testing.T) {
 	none := filepath.Join(dir, "none")
 	ours := table("ours", "   0: 00000000:24F8 00000000:0000 0A 0 0\n   1: 0100007F:23E8 00000000:0000 0A 0 0\n")
 	require.False(t, anotherListens(own, ours, none))
-	require.False(t, anotherListens(own, ours, table("connected", "   0: 0100007F:2384 0100007F:8000 01 0 0\n")), "a connection is no listener")
+	require.False(t, anotherListens(own, ours, table("connected", "   0: 0100007F:2384 0100007F:8000 01 0 0\n")), "a connection is not a listener")
 	require.True(t, anotherListens(own, ours, table("broker", "   0: 00000000000000000000000000000000:2384 00000000000000000000000000000000:0000 0A 0 0\n")))
-	require.True(t, anotherListens(own, none), "where there is no table nobody waits")
+	require.True(t, anotherListens(own, none), "without a socket table there is no waiting")
 }
 
 func TestIsLoopback(t *testing.T) {

@@ -123,7 +123,7 @@ func TestFollow(t *testing.T) {
 
 	s.set(nil, errors.New("torn"))
 	await.True(t, "one that has become wrong", reports(first, "the configuration is invalid: torn"))
-	require.Greater(t, len(readiness(first)), 1, "the former one is in effect")
+	require.Greater(t, len(readiness(first)), 1, "the previous configuration is still in effect")
 
 	moved := reachable(t, second)
 	moved.Store.Dir = works.Store.Dir + "/." // the same store, which only one sidecar can open at a time
@@ -143,7 +143,7 @@ func TestFollow(t *testing.T) {
 		change(changed)
 		s.set(changed, nil)
 		await.True(t, what, reports(second, "the configuration is invalid: "+what))
-		require.Greater(t, len(readiness(second)), 1, "the former one is in effect")
+		require.Greater(t, len(readiness(second)), 1, "the previous configuration is still in effect")
 	}
 	require.NoError(t, os.WriteFile(broken, []byte("secret"), 0o600))
 	corrected := reachable(t, first)

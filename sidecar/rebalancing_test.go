@@ -98,7 +98,7 @@ func TestPollCoordinators(t *testing.T) {
 			`TopicRecord {"name":"__consumer_offsets","topicId":"$9"}`,
 			`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[0],"isr":[0],"leader":0}`)
 		c.Groups(0, `3 {"groupId":"modern"} {"epoch":1}`)
-		require.Zero(t, broker.pass(time.Minute), "no group is classic")
+		require.Zero(t, broker.pass(time.Minute), "there are no classic groups")
 
 		c.Groups(0, `2 {"group":"shop"} {"protocolType":"consumer","generation":1,"members":[{"memberId":"old"}]}`)
 		require.Equal(t, 30, broker.pass(time.Minute))
@@ -117,11 +117,11 @@ func TestPollCoordinators(t *testing.T) {
 		require.Equal(t, []pipeline.Joining{{MemberID: "new", ClientID: "checkout", ClientHost: "/10.0.0.2"}}, g.Rebalancing.Members)
 		broker.pass(time.Minute)
 		g, _ = s.View().Group("shop")
-		require.Equal(t, since, g.Rebalancing.Since, "it is the same rebalance")
+		require.Equal(t, since, g.Rebalancing.Since, "still the same rebalance")
 
 		broker.change(func() { broker.refuses = true })
 		require.LessOrEqual(t, broker.pass(time.Minute), 6)
-		require.Equal(t, groups.Stable, state(), "nobody knows")
+		require.Equal(t, groups.Stable, state(), "the coordinator's state is unknown")
 		stop()
 		<-done
 	})

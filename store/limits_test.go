@@ -51,7 +51,7 @@ func TestDiskFills(t *testing.T) {
 	require.ErrorIs(t, w.store.Flush(), ErrStopped)
 	durable := w.store.Durable()
 	require.Less(t, durable.Partitions[0].Next, before.Partitions[0].Next+30)
-	require.NotNil(t, w.store.engine, "Pebble is well")
+	require.NotNil(t, w.store.engine, "Pebble is still running")
 
 	d.free.Store(11 << 20) // above MinFree, but within the margin
 	for range 20 {
@@ -62,7 +62,7 @@ func TestDiskFills(t *testing.T) {
 	require.False(t, w.store.Recoverable())
 	d.free.Store(20 << 20)
 	require.Nil(t, w.recover(t))
-	require.Equal(t, durable.Partitions[0].Next, w.partitions[0].at.Next, "the partition goes on from what is stored")
+	require.Equal(t, durable.Partitions[0].Next, w.partitions[0].at.Next, "the partition resumes from the stored state")
 	w.finish(t, fs)
 }
 
@@ -89,7 +89,7 @@ func TestStoreReachesItsLimit(t *testing.T) {
 	fill(400)
 	require.Regexp(t, `^the store in dir uses . MiB, and its limit is 1 MiB \(--store.max-bytes\); kraftside is serving from memory and persisting nothing`, s.Status().Reason)
 	require.Greater(t, most, int64(400<<10))
-	require.Less(t, most, int64(2<<20), "it stopped in time")
+	require.Less(t, most, int64(2<<20), "the store stopped in time")
 
 	s.o.MaxBytes = 16 << 20
 	for !s.Recoverable() {
@@ -110,7 +110,7 @@ func TestStoreReachesItsLimit(t *testing.T) {
 }
 
 // If the old and new metadata images may not both fit on the disk, Rebuild deletes the old image first.
-func TestRebuildInLittleRoom(t *testing.T) {
+func TestRebuildWithLowDiskSpace(t *testing.T) {
 	fs := vfs.NewMem()
 	w := newWorld(t, 5)
 	w.store = open(t, memOptions(fs))

@@ -72,7 +72,7 @@ func TestOneIsKeptAside(t *testing.T) {
 }
 
 // The cluster ID can be set after the store is opened, because a sidecar may not know it at startup.
-func TestClusterIsToldLater(t *testing.T) {
+func TestClusterIDIsSetLater(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, ofCluster(fs, "", ""))
 	require.Empty(t, s.ClusterID())
@@ -92,7 +92,7 @@ func TestClusterIsToldLater(t *testing.T) {
 }
 
 // If a store that was opened without a cluster ID is later found corrupt, its replacement keeps the stored cluster ID.
-func TestClusterOutlivesDamage(t *testing.T) {
+func TestClusterIDSurvivesCorruption(t *testing.T) {
 	fs, w := played(t)
 	s := open(t, ofCluster(fs, "", ""))
 	s.stop(damaged("as if"))
@@ -111,7 +111,7 @@ func TestNewerFormat(t *testing.T) {
 	before := readFile(t, fs, "dir/db/FORMAT")
 	_, _, err := Open("dir", ofCluster(fs, "cluster-a", Fail))
 	require.EqualError(t, err, "the store in dir has format 2, but this version of kraftside only supports formats up to 1: upgrade kraftside, use a different --store.dir, or pass --store.on-mismatch set-aside to start with an empty store")
-	require.Equal(t, before, readFile(t, fs, "dir/db/FORMAT"), "an older program leaves it as it is")
+	require.Equal(t, before, readFile(t, fs, "dir/db/FORMAT"), "an older version leaves the store unchanged")
 
 	s, warning, err := Open("dir", memOptions(fs))
 	require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestStepForEachFormat(t *testing.T) {
-	require.Equal(t, Format, 1+len(migrations), "a format needs a step from the one before")
+	require.Equal(t, Format, 1+len(migrations), "each format needs a migration from the previous format")
 }
 
 // addLetter returns a migration that appends a letter to every verdict, so applying it twice or partially is

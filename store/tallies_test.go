@@ -14,7 +14,7 @@ import (
 
 // A rebalance storm that lasts for days must not fill the store, so the oldest hourly rebalance counts expire before
 // the usual one-week retention ends.
-func TestTalliesKeepToAQuarter(t *testing.T) {
+func TestTalliesAreLimitedToAQuarterOfTheStore(t *testing.T) {
 	const hours, groups = 11, 64 // 1 MiB per hour, in incompressible names
 	// The limit is only lowered for the expiry. Obsolete files come and go with the timing of compactions, and could
 	// otherwise stop the store from persisting.
@@ -39,6 +39,6 @@ func TestTalliesKeepToAQuarter(t *testing.T) {
 	require.NoError(t, s.Flush())
 	left, err := s.LoadTallies(0, rebalance.Tally{At: math.MaxInt64}, hours*groups)
 	require.NoError(t, err)
-	require.Equal(t, 7*groups, len(left), "eight hours with their keys and indexes are more than 8 MiB")
+	require.Equal(t, 7*groups, len(left), "eight hours of counts, including keys and indexes, exceed 8 MiB")
 	require.Equal(t, []int64{ago(1), ago(7)}, []int64{left[0].At, left[len(left)-1].At})
 }

@@ -123,7 +123,7 @@ func itemsOf(n int) (out []Item) {
 func TestExport(t *testing.T) {
 	r := newReceiver(t)
 	b := newFixture(t, OTLP{Endpoint: r.URL, Protocol: "http"}, itemsOf(pageItems+10)...)
-	require.Zero(t, b.round(t.Context()), "there is more")
+	require.Zero(t, b.round(t.Context()), "no delay while more items remain")
 	require.Equal(t, b.poll, b.round(t.Context()))
 	require.Equal(t, b.poll, b.round(t.Context()))
 	require.Empty(t, b.outbox.items)
@@ -179,7 +179,7 @@ func TestRetriesAreTheSame(t *testing.T) {
 
 // Nothing is lost while the receiver is down. The outage and the recovery are each logged once, and accepted requests
 // are not resent.
-func TestReceiverIsAway(t *testing.T) {
+func TestReceiverOutage(t *testing.T) {
 	r := newReceiver(t)
 	b := newFixture(t, OTLP{Endpoint: r.URL, Protocol: "http"}, itemsOf(3)...)
 	r.answer = func(path string) int { return map[string]int{"/v1/logs": http.StatusServiceUnavailable}[path] }
@@ -252,7 +252,7 @@ func TestRefused(t *testing.T) {
 
 // A rebalance that the receiver repeatedly fails to process does not block other exports forever. After several
 // attempts it is dropped and counted as refused.
-func TestReceiverFailsAtOne(t *testing.T) {
+func TestReceiverFailsOnOneRebalance(t *testing.T) {
 	r := newReceiver(t)
 	b := newFixture(t, OTLP{Endpoint: r.URL, Protocol: "http"}, itemsOf(3)...)
 	failing := true
@@ -332,12 +332,12 @@ func TestSecrets(t *testing.T) {
 }
 
 func TestEnvironment(t *testing.T) {
-	require.False(t, OTLP{}.Enabled(), "nobody said where to")
+	require.False(t, OTLP{}.Enabled(), "no endpoint is configured")
 	require.True(t, OTLP{Endpoint: "http://h:1"}.Enabled())
 	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "http://h:1")
 	require.True(t, OTLP{}.Enabled())
 	require.False(t, OTLP{}.on(signalLogs))
-	require.Empty(t, OTLP{Endpoint: "http://o:1"}.url(signalTraces, true), "that of the signal wins")
+	require.Empty(t, OTLP{Endpoint: "http://o:1"}.url(signalTraces, true), "the signal-specific setting takes precedence")
 	require.Equal(t, "http://o:1/v1/logs", OTLP{Endpoint: "http://o:1/"}.url(signalLogs, true))
 	t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json")
 	_, err := NewExporter(ExporterOptions{OTLP: OTLP{}, Log: slog.New(slog.DiscardHandler)})

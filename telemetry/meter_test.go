@@ -124,10 +124,10 @@ func TestSamples(t *testing.T) {
 	datadriven.RunTest(t, filepath.Join("testdata", "samples"), func(*testing.T, *datadriven.TestData) string { return ours(text) })
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "kraftside_rebalance_open_seconds{") && !strings.HasPrefix(line, "kraftside_group_bumps{") {
-			require.NotContains(t, line, "secret", "a group is in a label")
+			require.NotContains(t, line, "secret", "a label contains a group name")
 		}
 	}
-	require.NotContains(t, text, "orders", "a topic is in a label")
+	require.NotContains(t, text, "orders", "a label contains a topic name")
 	require.NotContains(t, text, "otel_scope")
 }
 
@@ -148,7 +148,7 @@ func TestOpenMetrics(t *testing.T) {
 	text, header := scrape(t, m, "application/openmetrics-text;version=1.0.0,text/plain;q=0.5")
 	require.Contains(t, header.Get("Content-Type"), "application/openmetrics-text")
 	require.True(t, strings.HasSuffix(text, "# EOF\n"))
-	require.Contains(t, text, "# TYPE kraftside_records counter\n", "a counter without its suffix")
+	require.Contains(t, text, "# TYPE kraftside_records counter\n", "a counter is missing its suffix")
 }
 
 // docs/metrics.md lists exactly the existing metrics, each with its name, type, labels and description. With -rewrite,
@@ -245,9 +245,9 @@ func TestSeriesAreBounded(t *testing.T) {
 	all := families(t, m)
 	require.Len(t, all["kraftside_rebalance_open_seconds"].Metric, maxGroups)
 	require.Len(t, all["kraftside_group_bumps"].Metric, maxGroups)
-	require.Equal(t, before-3+2*maxGroups, series(t, m), "both metrics had a sample before, and a takeover was not long ago")
+	require.Equal(t, before-3+2*maxGroups, series(t, m), "both metrics already had a sample, and the last takeover was recent")
 	for _, metric := range all["kraftside_group_bumps"].Metric {
-		require.GreaterOrEqual(t, metric.GetGauge().GetValue(), 6.0, "those with most were left out")
+		require.GreaterOrEqual(t, metric.GetGauge().GetValue(), 6.0, "the groups with the most bumps were omitted")
 	}
 }
 

@@ -59,7 +59,7 @@ func command(t *testing.T, c *webtest.Cluster, d *datadriven.TestData) string {
 		requireSound(t, spans)
 		require.Equal(t, spans, testConverter.spans(item))
 		if !item.Completion {
-			require.Equal(t, spans[0].context.TraceID().String(), *api.NewRebalance(c.View(), item.Rebalance).TraceID, "what JSON says can be looked for")
+			require.Equal(t, spans[0].context.TraceID().String(), *api.NewRebalance(c.View(), item.Rebalance).TraceID, "the trace ID in the JSON response must match the exported trace")
 		}
 		return spansText(spans)
 	case "log":
@@ -150,13 +150,13 @@ func requireSound(t *testing.T, spans []*span) {
 	require.Equal(t, len(spans)-1, root.children)
 	for _, s := range spans {
 		require.True(t, s.context.IsValid())
-		require.False(t, ids[s.context.SpanID().String()], "two spans have one id")
+		require.False(t, ids[s.context.SpanID().String()], "two spans have the same ID")
 		ids[s.context.SpanID().String()] = true
 		require.Equal(t, root.context.TraceID(), s.context.TraceID())
 		require.LessOrEqual(t, s.from, s.to)
 		require.GreaterOrEqual(t, s.from, root.from)
 		require.LessOrEqual(t, s.to, root.to)
-		require.Equal(t, root.attributes[:4], s.attributes[:4], "group, cluster and its name are everywhere")
+		require.Equal(t, root.attributes[:4], s.attributes[:4], "every span has the group, cluster ID and cluster name attributes")
 		if s != root {
 			require.Equal(t, root.context, s.parent)
 		}

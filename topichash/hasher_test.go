@@ -161,7 +161,7 @@ func TestBufferSizeDoesNotMatter(t *testing.T) {
 			want := topic.sum(whole, s)
 			require.False(t, whole.flushed)
 			require.Equal(t, want, topic.sum(pieces, s))
-			require.Equal(t, want, topic.sum(pieces, s), "a hasher that was used before")
+			require.Equal(t, want, topic.sum(pieces, s), "a reused hasher")
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestSumUniformMatchesSumAny(t *testing.T) {
 			}
 		}
 	}
-	require.Greater(t, min(taken[true], taken[false]), 300, "both ways are tested")
+	require.Greater(t, min(taken[true], taken[false]), 300, "both code paths are tested")
 }
 
 func TestTopicIsHashedWithoutAllocation(t *testing.T) {

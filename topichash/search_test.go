@@ -117,7 +117,7 @@ func TestSearchFindsWhatCoordinatorsStore(t *testing.T) {
 }
 
 // For every metadata image, the topic's recorded hash version matches the hash computed from that image.
-func TestVersionsAreThoseOfEveryImage(t *testing.T) {
+func TestVersionsMatchEveryImage(t *testing.T) {
 	for seed := range uint64(20) {
 		world := &coordinator{rng: rand.New(rand.NewPCG(seed, 2)), image: image.Empty()}
 		cache := NewCache(Kafka, world.image)

@@ -176,13 +176,13 @@ func TestCorruptHistoryIsRejected(t *testing.T) {
 	for n := range row {
 		require.ErrorIs(t, c.Restore("t", row[:n]), ErrBadRow)
 	}
-	require.NoError(t, c.Restore("t", append(row, 0)), "a later program may have added something")
+	require.NoError(t, c.Restore("t", append(row, 0)), "a later version may have added fields")
 	require.NoError(t, c.Restore("t", row))
 }
 
 // A group that is still loading may be assessed for the first time only after several metadata changes. Such a group
 // gets the same verdict as a group whose hash was computed before the changes.
-func TestAskedLate(t *testing.T) {
+func TestLateAssessmentGivesSameVerdict(t *testing.T) {
 	begin := func() *scenario {
 		return &scenario{
 			cache: NewCache(Kafka, image.Empty()),

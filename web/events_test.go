@@ -136,5 +136,5 @@ func TestTooManyListeners(t *testing.T) {
 	require.NoError(t, resp.Body.Close())
 	l.events.OnChange(&history.Entry{})
 	l.stop()
-	require.Nil(t, l.events.listen(), "it has stopped")
+	require.Nil(t, l.events.listen(), "the server has stopped")
 }

@@ -67,7 +67,7 @@ func TestHostileRequests(t *testing.T) {
 		require.Contains(t, []int{200, 301, 307, 400, 404}, w.Code, "%.60q: %.200s", target, w.Body)
 		if w.Code == 200 || w.Code >= 400 {
 			require.True(t, json.Valid(w.Body.Bytes()), "%.60q", target)
-			require.Less(t, w.Body.Len(), 8000, "%.60q: an answer that echoes", target)
+			require.Less(t, w.Body.Len(), 8000, "%.60q: the response echoes the input", target)
 		}
 	}
 }

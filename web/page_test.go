@@ -38,7 +38,7 @@ func TestPagesAreTheWholeList(t *testing.T) {
 		local = append(local, walk(t, s.sidecars[node], "/v1/groups", "limit=4&local=true")...)
 	}
 	slices.Sort(local)
-	require.Equal(t, ids, local, "every sidecar by itself")
+	require.Equal(t, ids, local, "the union of each sidecar's local results")
 }
 
 func TestPagesOfTopics(t *testing.T) {
@@ -128,7 +128,7 @@ func walk(t *testing.T, c *sidecar, path, query string) (names []string) {
 			return names
 		}
 	}
-	t.Fatal("the pages do not end")
+	t.Fatal("pagination does not terminate")
 	return nil
 }
 
@@ -160,7 +160,7 @@ func TestMergeLaw(t *testing.T) {
 			}
 			merged := mergeGroups(parts, p)
 			for _, g := range merged.groups {
-				require.NotContains(t, got, g.id, "seed %d: a group twice", seed)
+				require.NotContains(t, got, g.id, "seed %d: duplicate group", seed)
 				got[g.id] = offset(g.at.MetadataOffset)
 			}
 			if !merged.more {
@@ -196,7 +196,7 @@ func FuzzToken(f *testing.F) {
 	f.Fuzz(func(t *testing.T, token string) {
 		name, err := parseToken(token)
 		if err == nil {
-			require.Equal(t, token, newToken(name), "two tokens for one name")
+			require.Equal(t, token, newToken(name), "one name has two different tokens")
 		}
 	})
 }

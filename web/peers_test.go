@@ -162,7 +162,7 @@ func TestBrokersAtOneAddress(t *testing.T) {
 }
 
 // Fan-out is limited to one hop: a sidecar does not query its peers to serve a peer's request.
-func TestPeersAskNobody(t *testing.T) {
+func TestPeerRequestsDoNotFanOut(t *testing.T) {
 	s := manySidecars(t, 3, nil)
 	asked := make(chan *http.Request, 10)
 	for _, c := range s.sidecars {
@@ -216,7 +216,7 @@ func without(q url.Values, names ...string) string {
 }
 
 // A sidecar that covers the whole cluster queries no peers, whichever brokers are registered.
-func TestScopeAllAsksNobody(t *testing.T) {
+func TestScopeAllQueriesNoPeers(t *testing.T) {
 	s := newScenario(t)
 	s.add(kafka.NoNode, pipeline.Options{Scope: pipeline.All}, nil)
 	s.metadata(brokers(3)...)
@@ -225,7 +225,7 @@ func TestScopeAllAsksNobody(t *testing.T) {
 }
 
 // Requests to peers carry the first configured token, and the peers accept it.
-func TestPeersBringTheToken(t *testing.T) {
+func TestPeerRequestsCarryToken(t *testing.T) {
 	path := writeFile(t, "token", "first\nsecond\n")
 	s := manySidecars(t, 2, func(_ kafka.NodeID, o *Options) { o.Access = Access{TokenFile: path} })
 	require.Empty(t, missingOf(t, s.sidecars[1].get("/v1/groups")))
@@ -249,7 +249,7 @@ func testGroupOfPeer(t *testing.T) {
 	require.Equal(t, "b", decode[api.Group](t, s.sidecars[1].get("/v1/groups/b")).Group)
 	r := s.sidecars[1].get("/v1/groups/e") // would be in partition 2 as well
 	require.Equal(t, http.StatusNotFound, r.StatusCode)
-	require.Equal(t, before, time.Now(), "waited for the peer that hangs")
+	require.Equal(t, before, time.Now(), "the request waited for the hung peer")
 }
 
 func TestLoadingPeer(t *testing.T) {

@@ -87,7 +87,7 @@ func TestEventsOfCluster(t *testing.T) {
 		seen := map[string]bool{}
 		for event := in.next(); event != ": still here"; event = in.next() {
 			require.Contains(t, event, "event: rebalance")
-			require.False(t, seen[event], "twice: %s", event)
+			require.False(t, seen[event], "duplicate: %s", event)
 			seen[event] = true
 		}
 		require.NotEmpty(t, seen)

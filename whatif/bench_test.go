@@ -120,7 +120,7 @@ func BenchmarkReassign(b *testing.B) {
 					}
 				}
 				if rebalanced != n {
-					b.Fatalf("%d groups rebalance, not %d", rebalanced, n)
+					b.Fatalf("%d groups rebalance, want %d", rebalanced, n)
 				}
 			}
 		})

@@ -52,7 +52,7 @@ func TestImage(t *testing.T) {
 	t.Setenv("CGO_ENABLED", "1")
 	again, err := run(context.Background(), sources{two, tags}, filepath.Join(t.TempDir(), "image"), loaded)
 	require.NoError(t, err)
-	require.Equal(t, digest.String(), again.String(), "the same sources at two places")
+	require.Equal(t, digest.String(), again.String(), "the same sources in two directories")
 
 	index := onlyIndex(t, out)
 	written, err := index.Digest()
@@ -76,7 +76,7 @@ func TestImage(t *testing.T) {
 			checkFiles(t, files)
 			checkProgram(t, files[programPath].content, p, revision)
 			bill := bills[d.Digest.String()]
-			require.NotEmpty(t, bill, "the index has no bill of materials for %s", p)
+			require.NotEmpty(t, bill, "the index has no SBOM for %s", p)
 			beside, err := os.ReadFile(out + "-linux-" + p.Architecture + ".spdx.json")
 			require.NoError(t, err)
 			require.JSONEq(t, string(beside), string(bill))
@@ -139,7 +139,7 @@ func git(t *testing.T, dir string, arguments ...string) string {
 		"GIT_AUTHOR_NAME=a", "GIT_AUTHOR_EMAIL=a@example.org", "GIT_AUTHOR_DATE=2026-01-02T03:04:05Z",
 		"GIT_COMMITTER_NAME=a", "GIT_COMMITTER_EMAIL=a@example.org", "GIT_COMMITTER_DATE=2026-01-02T03:04:05Z")
 	output, err := c.CombinedOutput()
-	require.NoError(t, err, "git, with which the go command finds the revision of the sources: %s", output)
+	require.NoError(t, err, "git is required for the go command to determine the source revision: %s", output)
 	return strings.TrimSpace(string(output))
 }
 
@@ -185,7 +185,7 @@ func checkConfiguration(t *testing.T, image v1.Image, p v1.Platform, revision st
 	c, err := image.ConfigFile()
 	require.NoError(t, err)
 	require.Equal(t, p.String(), c.Platform().String())
-	require.Equal(t, "65532:65532", c.Config.User, "it must not run as root")
+	require.Equal(t, "65532:65532", c.Config.User, "the image must not run as root")
 	require.Equal(t, []string{"/kraftside"}, c.Config.Entrypoint)
 	require.Equal(t, "2026-01-02T03:04:05Z", c.Config.Labels["org.opencontainers.image.created"])
 	require.Equal(t, revision, c.Config.Labels["org.opencontainers.image.revision"])
@@ -214,8 +214,8 @@ func filesOf(t *testing.T, image v1.Image) map[string]file {
 
 func checkFiles(t *testing.T, files map[string]file) {
 	for path, f := range files {
-		require.True(t, f.owner == 0 || path == statePath, "%s belongs to its user, who could change it", path)
-		require.True(t, f.mode&0o022 == 0 || path == "/tmp", "%s can be written by others", path)
+		require.True(t, f.owner == 0 || path == statePath, "%s is owned by the image's user, who could modify it", path)
+		require.True(t, f.mode&0o022 == 0 || path == "/tmp", "%s is writable by others", path)
 	}
 	require.Equal(t, userID, files[statePath].owner)
 	pool, n := x509.NewCertPool(), 0
@@ -229,7 +229,7 @@ func checkFiles(t *testing.T, files map[string]file) {
 		require.True(t, c.IsCA, c.Subject.String())
 		pool.AddCert(c)
 	}
-	require.NotZero(t, n, "no authority is trusted")
+	require.NotZero(t, n, "the image has no trusted CAs")
 }
 
 // checkProgram inspects the binary's ELF headers, and runs it if it was built for this platform.
@@ -241,7 +241,7 @@ func checkProgram(t *testing.T, content []byte, p v1.Platform, revision string) 
 	require.NoError(t, err)
 	require.Empty(t, libraries)
 	for _, part := range f.Progs {
-		require.NotEqual(t, elf.PT_INTERP, part.Type, "it needs a dynamic loader, which the image does not have")
+		require.NotEqual(t, elf.PT_INTERP, part.Type, "the binary needs a dynamic loader, which the image does not contain")
 	}
 	if p.OS != runtime.GOOS || p.Architecture != runtime.GOARCH {
 		return
@@ -278,7 +278,7 @@ func checkBill(t *testing.T, bill, program []byte, p v1.Platform) {
 	require.NoError(t, err)
 	mod, err := modfile.Parse("go.mod", content, nil)
 	require.NoError(t, err)
-	require.Empty(t, mod.Replace, "the versions of go.mod are then not those that are linked")
+	require.Empty(t, mod.Replace, "the linked versions would differ from go.mod")
 	want := map[string]string{mod.Module.Mod.Path: versions[mod.Module.Mod.Path], "stdlib": versions["stdlib"]}
 	linked := modulesOf(t, p)
 	for _, r := range mod.Require {
@@ -321,7 +321,7 @@ func TestDockerfile(t *testing.T) {
 	content, err := os.ReadFile(filepath.Join(root, "Dockerfile"))
 	require.NoError(t, err)
 	_, last, found := strings.Cut(string(content), "\nFROM scratch\n")
-	require.True(t, found, "the last stage has nothing but what is copied to it")
+	require.True(t, found, "the last stage must contain only copied files")
 	for _, line := range []string{
 		"USER " + userAndID, `ENTRYPOINT ["` + programPath + `"]`, "EXPOSE " + strings.TrimSuffix(httpPort, "/tcp"),
 		"COPY --from=build /kraftside " + programPath, "COPY --from=build /etc/ssl/certs/ca-certificates.crt " + rootsPath,

@@ -84,7 +84,7 @@ func TestChaos(t *testing.T) {
 					for _, p := range next.Members[i] {
 						for _, n := range p.Partitions {
 							id := fmt.Sprint(p.TopicID, p.Topic, n)
-							require.False(t, kind != groups.Share && seen[id], "%s is given twice", id)
+							require.False(t, kind != groups.Share && seen[id], "%s is assigned twice", id)
 							seen[id] = true
 						}
 					}

@@ -85,7 +85,7 @@ func TestDirFollowsUpToTheHighWatermark(t *testing.T) {
 		log.Append(1, "a")
 		log.Append(1, "lost")
 		d.start(nil)
-		require.Empty(t, d.after(soon), "not a partition yet that the broker has a high watermark of")
+		require.Empty(t, d.after(soon), "the broker has not checkpointed a high watermark for the partition yet")
 		require.Equal(t, Assignment{Known: true}, d.sink.assignment())
 		d.commit(0, 1)
 		d.commit(7, 0)
@@ -97,7 +97,7 @@ func TestDirFollowsUpToTheHighWatermark(t *testing.T) {
 
 		log.TruncateTo(1)
 		log.Append(2, "b", "c")
-		require.Empty(t, d.after(time.Minute), "while the broker is away its marks stand still")
+		require.Empty(t, d.after(time.Minute), "high watermarks do not advance while the broker is down")
 		d.commit(0, 3)
 		require.Equal(t, []string{"1 =b", "2 =c"}, d.after(soon))
 		p := d.sink.progress(0)
@@ -122,7 +122,7 @@ func TestDirTransactions(t *testing.T) {
 		require.Equal(t, []string{
 			"fresh at 0", "0 k=v in transaction", "1 k tombstone", "2 commit in transaction", "3 abort in transaction",
 		}, d.after(soon))
-		require.Zero(t, d.sink.progress(0).Unreadable, "a control record of another kind is none of our business")
+		require.Zero(t, d.sink.progress(0).Unreadable, "other kinds of control records are ignored")
 	})
 }
 
@@ -168,7 +168,7 @@ func TestDirFollowsACompactedLog(t *testing.T) {
 		d.start(nil)
 		require.Equal(t, []string{"fresh at 0"}, d.after(soon))
 		p := d.sink.progress(0)
-		require.False(t, p.Loading, "nothing is left to load")
+		require.False(t, p.Loading, "the partition has finished loading")
 		require.Equal(t, Position{Offset: 3, Epoch: kafka.UnknownEpoch}, Position{Offset: p.Next, Epoch: p.Epoch})
 		log.Append(1, "new")
 		d.commit(0, 4)
@@ -186,7 +186,7 @@ func TestDirPartitionsComeAndGo(t *testing.T) {
 		require.Len(t, d.after(soon), 3)
 
 		require.NoError(t, os.Rename(log.Dir, log.Dir+".0123-delete"))
-		require.Empty(t, d.after(soon), "the marks still have it")
+		require.Empty(t, d.after(soon), "the checkpoint file still lists the partition")
 		delete(d.marks, 0)
 		d.commit(1, 0)
 		require.Equal(t, []string{"stop"}, d.after(soon))
@@ -194,7 +194,7 @@ func TestDirPartitionsComeAndGo(t *testing.T) {
 		d.sink.resume[0] = Position{Offset: 2, Epoch: 1, TopicID: kafka.UUID{15: 9}}
 		d.create(0, 9).Append(4, "x")
 		d.commit(0, 1)
-		require.Equal(t, []string{"diverged at 0", "0 =x"}, d.after(soon), "although it has not come as far again")
+		require.Equal(t, []string{"diverged at 0", "0 =x"}, d.after(soon), "detected even though the new log is still shorter")
 		d.logs[0].Append(4, "y")
 		d.logs[0].Append(4, "z")
 		d.commit(0, 3)
@@ -202,7 +202,7 @@ func TestDirPartitionsComeAndGo(t *testing.T) {
 	})
 }
 
-func TestDirSeesThatTheTopicIsAnother(t *testing.T) {
+func TestDirDetectsDifferentTopic(t *testing.T) {
 	onDisk(t, func(t *testing.T, d *disk) {
 		log := d.create(0, 9)
 		log.Append(1, "a")
@@ -218,7 +218,7 @@ func TestDirSeesThatTheTopicIsAnother(t *testing.T) {
 
 // A Dir must detect that the topic was re-created. The new topic starts with the same offsets and epochs as the old
 // one, and when first seen its log may be shorter, the same length, or longer.
-func TestDirSeesThatTheTopicWasMadeAnew(t *testing.T) {
+func TestDirDetectsRecreatedTopic(t *testing.T) {
 	for _, records := range []int{0, 2, 5} {
 		onDisk(t, func(t *testing.T, d *disk) {
 			log := d.create(0, 9)
@@ -242,7 +242,7 @@ func TestDirSeesThatTheTopicWasMadeAnew(t *testing.T) {
 
 // A Dir must detect that a replica truncated its log files in place. A replica can lose committed records this way when
 // an out-of-sync replica is elected leader.
-func TestDirSeesThatTheLogWasTruncated(t *testing.T) {
+func TestDirDetectsTruncatedLog(t *testing.T) {
 	onDisk(t, func(t *testing.T, d *disk) {
 		log := d.create(0, 9)
 		log.Append(1, "a")
@@ -314,7 +314,7 @@ func TestDirSaysWhatIsWrong(t *testing.T) {
 		require.Equal(t, []string{"fresh at 0", "0 =a"}, d.after(time.Minute))
 		require.Equal(t, Corrupt, d.sink.progress(0).Problem.Kind)
 		require.ErrorContains(t, d.sink.progress(0).Problem, fmt.Sprintf("%s at byte %d, offset 1", log.Path(0), a.Size))
-		require.Equal(t, []string{"fresh at 0", "0 =x"}, d.sink.take(1), "the others go on")
+		require.Equal(t, []string{"fresh at 0", "0 =x"}, d.sink.take(1), "the other partitions continue")
 		_, err = file.WriteAt(b.Bytes()[b.Size-1:], int64(a.Size+b.Size-1))
 		require.NoError(t, err)
 		require.Equal(t, []string{"1 =bbb", "2 =c"}, d.after(time.Minute))
@@ -353,7 +353,7 @@ func TestDirWaitsForItsDirectory(t *testing.T) {
 	})
 }
 
-func TestDirKeepsToItsBudget(t *testing.T) {
+func TestDirRespectsRateLimit(t *testing.T) {
 	onDisk(t, func(t *testing.T, d *disk) {
 		value := strings.Repeat("v", 100<<10)
 		for id := range int32(2) {
@@ -405,7 +405,7 @@ func TestReadFiles(t *testing.T) {
 	require.Equal(t, []string{"fresh at 0", "0 =a", "1 =b"}, sink.take(2))
 	require.Equal(t, kafka.Offset(2), sink.progress(2).Next)
 	require.False(t, sink.progress(2).Loading)
-	require.Zero(t, sink.topics[2], "of a directory that does not say it")
+	require.Zero(t, sink.topics[2], "the directory does not record a topic ID")
 
 	id := kafka.UUID{15: 7}
 	logdirtest.Replace(t, filepath.Join(log.Dir, "partition.metadata"), fmt.Sprintf("version: 0\ntopic_id: %v", id))

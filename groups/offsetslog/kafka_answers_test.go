@@ -63,7 +63,7 @@ func (w *world) log(end kafka.Offset, batches ...[]byte) {
 
 // Compaction may keep an empty batch to preserve producer state, or may remove a batch entirely, even the last one
 // below the high watermark. Neither may prevent a partition from finishing its load.
-func TestKafkaWhereNothingIsLeft(t *testing.T) {
+func TestKafkaLoadsCompactedAwayBatches(t *testing.T) {
 	emptied := recordbatch.Header{ProducerID: 7, LastOffsetDelta: 4}
 	for name, c := range map[string]struct {
 		batches func(t *testing.T) [][]byte
@@ -98,7 +98,7 @@ func TestKafkaWhereNothingIsLeft(t *testing.T) {
 
 // An empty fetch result proves that a partition has no data only if the partition came first in the request, because
 // other partitions may use up the response size limit.
-func TestKafkaDoesNotTakeACrowdedOutPartitionForAnEmptyOne(t *testing.T) {
+func TestKafkaFullResponseDoesNotMeanEmptyPartition(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(2)
 		require.NoError(t, w.MoveTopicPartition(kafka.OffsetsTopic, 0, 1))
@@ -142,9 +142,9 @@ func TestKafkaDeliversNothingAboveTheHighWatermark(t *testing.T) {
 		r := w.start(newRecorder(), nil)
 		require.Equal(t, []string{"fresh at 0", "0 k=a"}, r.after(soon))
 		end.Store(2)
-		require.Empty(t, r.after(soon), "half a batch is not committed")
+		require.Empty(t, r.after(soon), "a partially committed batch is not delivered")
 		end.Store(0)
-		require.Empty(t, r.after(soon), "a new leader may know less")
+		require.Empty(t, r.after(soon), "a new leader may report a lower high watermark")
 		require.Nil(t, r.sink.progress(0).Problem)
 		end.Store(3)
 		require.Equal(t, []string{"1 k=b", "2 k=c"}, r.after(soon))
@@ -197,7 +197,7 @@ func TestKafkaUnreadableRecords(t *testing.T) {
 	})
 }
 
-func TestKafkaReadsABatchLargerThanAnAnswer(t *testing.T) {
+func TestKafkaReadsBatchLargerThanFetchLimit(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)
 		large := batch(t, 0, noProducer, string(make([]byte, 3*partitionBytes)))
@@ -217,7 +217,7 @@ func TestKafkaReadsABatchLargerThanAnAnswer(t *testing.T) {
 }
 
 // A fetch must not request more bytes than the rate limit allows per second.
-func TestKafkaAsksForNoMoreThanItMayRead(t *testing.T) {
+func TestKafkaFetchSizeRespectsRateLimit(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		const rate = 4 << 10
 		w.createTopic(1)
@@ -279,7 +279,7 @@ func TestKafkaStartsOverAfterBeingCutOffForTooLong(t *testing.T) {
 		require.Empty(t, r.after(2*maxBackoff))
 		require.Nil(t, r.sink.progress(0).Problem)
 
-		require.Empty(t, r.after(10*time.Minute), "nothing new is not out of reach")
+		require.Empty(t, r.after(10*time.Minute), "an idle partition is not treated as unreachable")
 		cut = w.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: kafka.OffsetsTopic, Err: kerr.NotLeaderForPartition, Count: -1})
 		require.Empty(t, r.after(3*time.Minute))
 		cut.Remove()

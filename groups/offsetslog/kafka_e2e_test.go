@@ -56,7 +56,7 @@ func offsetsScenario(t *testing.T, version string) {
 	s.commit(ctx, 40, 41)
 	s.bothHave(ctx, fetched, read, 40)
 	require.NoError(t, hanging.EndTransaction(ctx, kgo.TryAbort))
-	fetched.await(ctx, "the ends of three transactions", func() bool { return fetched.commits == 1 && fetched.aborts == 2 })
+	fetched.await(ctx, "three transaction markers", func() bool { return fetched.commits == 1 && fetched.aborts == 2 })
 
 	// Move leadership, which bumps the leader epochs.
 	require.NoError(t, c.StopBroker(2))
@@ -65,7 +65,7 @@ func offsetsScenario(t *testing.T, version string) {
 	s.commit(ctx, 43, 45)
 	s.bothHave(ctx, fetched, read, 44)
 	positions := fetched.stop()
-	require.Empty(t, fetched.startedOver, "nothing was started over")
+	require.Empty(t, fetched.startedOver, "no partition was re-read from the start")
 
 	s.resume(ctx, positions)
 	s.diverge(ctx, positions)
@@ -81,7 +81,7 @@ func offsetsScenario(t *testing.T, version string) {
 	require.NoError(t, offsetslog.ReadFiles(ctx, []string{c.LogDir(1)}, offline))
 	require.Equal(t, reread.state(), offline.state())
 	require.Less(t, offline.records, read.records, "the log was compacted")
-	t.Logf("%d records read, %d of them left", read.records, offline.records)
+	t.Logf("%d records read, %d of them remaining", read.records, offline.records)
 }
 
 // scenario holds the cluster under test.
@@ -108,7 +108,7 @@ func (s *scenario) commit(ctx context.Context, from, to int) {
 	for i := from; i < to; i++ {
 		offsets := make(kadm.Offsets)
 		offsets.AddOffset("orders", 0, int64(i), -1)
-		await.Until(s.t, "the coordinator is there", func() error { return s.admin.CommitAllOffsets(ctx, group(i), offsets) })
+		await.Until(s.t, "the coordinator is available", func() error { return s.admin.CommitAllOffsets(ctx, group(i), offsets) })
 	}
 }
 
@@ -123,7 +123,7 @@ func (s *scenario) begin(ctx context.Context, id string) *kgo.Client {
 	require.NoError(s.t, client.ProduceSync(ctx, kgo.StringRecord("x")).FirstErr())
 	producer, epoch, err := client.ProducerID(ctx)
 	require.NoError(s.t, err)
-	await.Until(s.t, "the coordinator is there", func() error { return txnOffsetCommit(ctx, client, s.orders, id, producer, epoch) })
+	await.Until(s.t, "the coordinator is available", func() error { return txnOffsetCommit(ctx, client, s.orders, id, producer, epoch) })
 	return client
 }
 
@@ -143,7 +143,7 @@ func (s *scenario) resume(ctx context.Context, positions map[int32]offsetslog.Po
 	m := newMirror(s.t)
 	m.positions = positions
 	s.watch(m, s.fromKafka(nil))
-	m.await(ctx, "the end", m.loaded)
+	m.await(ctx, "the end of the log", m.loaded)
 	m.stop()
 	require.Empty(s.t, m.startedOver)
 }
@@ -159,11 +159,11 @@ func (s *scenario) diverge(ctx context.Context, positions map[int32]offsetslog.P
 		}
 		m.positions[id], want[id] = offsetslog.Position{Offset: p.Offset, Epoch: p.Epoch - 1}, offsetslog.Diverged
 	}
-	require.NotEmpty(s.t, want, "some leader has moved")
+	require.NotEmpty(s.t, want, "at least one leader has moved")
 	s.watch(m, s.fromKafka(func(c *offsetslog.KafkaConfig) {
 		c.Follow = func(id int32, _ []kafka.NodeID) bool { return want[id] != "" }
 	}))
-	m.await(ctx, "the end", m.loaded)
+	m.await(ctx, "the end of the log", m.loaded)
 	m.stop()
 	require.Equal(s.t, want, m.startedOver, "the leader compares our last epoch with its log")
 }
@@ -254,7 +254,7 @@ func (m *mirror) await(ctx context.Context, what string, ok func() bool) {
 	for !locked() {
 		select {
 		case err := <-m.ended:
-			require.NoError(m.t, err, "the source ended while the test waited for %s", what)
+			require.NoError(m.t, err, "the source exited while the test was waiting for %s", what)
 		case <-ctx.Done():
 			m.mu.Lock()
 			defer m.mu.Unlock()

@@ -393,7 +393,7 @@ func TestKafkaResumes(t *testing.T) {
 }
 
 // A partition with nothing to read must finish loading immediately, without waiting for a long poll.
-func TestKafkaHearsAtOnceThatThereIsNothing(t *testing.T) {
+func TestKafkaEmptyPartitionLoadsImmediately(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(2)
 		w.produce(0, "a=1")
@@ -476,7 +476,7 @@ func TestKafkaWaitsForTheFirstGroup(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		r := w.start(newRecorder(), nil)
 		r.after(time.Minute)
-		require.Equal(t, Assignment{Known: true}, r.sink.assignment(), "a cluster without groups is no problem")
+		require.Equal(t, Assignment{Known: true}, r.sink.assignment(), "a cluster without groups is not a problem")
 		require.Len(t, r.sink.assigned, 1)
 		require.Less(t, w.counts.total(), 20)
 		w.createTopic(1)
@@ -497,7 +497,7 @@ func TestKafkaWaitsForTheFirstGroup(t *testing.T) {
 
 // A broker that has just started knows no topics, so a missing __consumer_offsets topic must not be treated as deleted
 // immediately.
-func TestKafkaBelievesSlowlyThatTheTopicIsGone(t *testing.T) {
+func TestKafkaDelaysReportingTopicDeletion(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)
 		r := w.start(newRecorder(), nil)
@@ -511,7 +511,7 @@ func TestKafkaBelievesSlowlyThatTheTopicIsGone(t *testing.T) {
 	})
 }
 
-func TestKafkaSeesThatTheTopicIsAnother(t *testing.T) {
+func TestKafkaDetectsDifferentTopic(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)
 		w.produce(0, "a=1")
@@ -525,7 +525,7 @@ func TestKafkaSeesThatTheTopicIsAnother(t *testing.T) {
 	})
 }
 
-func TestKafkaFollowsWhatItIsToldTo(t *testing.T) {
+func TestKafkaFollowsAssignedPartitions(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(6)
 		var mu sync.Mutex
@@ -551,7 +551,7 @@ func TestKafkaFollowsWhatItIsToldTo(t *testing.T) {
 	})
 }
 
-func TestKafkaSaysWhatIsWrong(t *testing.T) {
+func TestKafkaReportsProblems(t *testing.T) {
 	topic := func(f kfake.Fault) kfake.Fault {
 		f.Count = -1
 		if !f.TopLevel {
@@ -625,7 +625,7 @@ func TestKafkaAfterASwap(t *testing.T) {
 		w.produce(0, "x=1", "y=1", "z=1")
 		require.Empty(t, r.after(time.Minute))
 		require.Empty(t, r.sink.take(1))
-		require.Equal(t, []int32{0}, r.sink.assignment().Partitions, "what is followed is still followed")
+		require.Equal(t, []int32{0}, r.sink.assignment().Partitions, "followed partitions are still followed")
 		for _, problem := range []*Problem{r.sink.assignment().Problem, r.sink.progress(0).Problem} {
 			require.Equal(t, WrongCluster, problem.Kind)
 			require.ErrorContains(t, problem, "found other, expected c")
@@ -634,7 +634,7 @@ func TestKafkaAfterASwap(t *testing.T) {
 		w.count()
 		r.after(time.Minute)
 		require.NotZero(t, w.counts.total())
-		require.Zero(t, w.counts.log, "nobody is asked for a log")
+		require.Zero(t, w.counts.log, "no broker receives a log request")
 
 		w.Close()
 		w.begin("c")
@@ -656,7 +656,7 @@ func TestKafkaUnreachable(t *testing.T) {
 		r.after(time.Minute)
 		require.Equal(t, Unreachable, r.sink.progress(0).Problem.Kind)
 		require.Equal(t, Unreachable, r.sink.assignment().Problem.Kind)
-		require.Equal(t, []int32{0}, r.sink.assignment().Partitions, "what is followed is still followed")
+		require.Equal(t, []int32{0}, r.sink.assignment().Partitions, "followed partitions are still followed")
 		require.ErrorContains(t, r.sink.progress(0).Problem, "broker")
 	})
 }

@@ -24,7 +24,7 @@ const (
 
 // Regardless of their responses, brokers must not receive more requests than in normal operation, apart from brief
 // bursts.
-func TestKafkaIsGentle(t *testing.T) {
+func TestKafkaLimitsRequestRate(t *testing.T) {
 	type control func(*world, kmsg.Request) (kmsg.Response, error, bool)
 	failures := map[string]control{
 		"nothing": func(*world, kmsg.Request) (kmsg.Response, error, bool) { return nil, nil, false },
@@ -98,14 +98,14 @@ func TestKafkaIsGentle(t *testing.T) {
 				r.after(2 * time.Minute)
 				require.LessOrEqual(t, w.counts.most(), mostIn5s)
 				require.LessOrEqual(t, w.counts.total(), mostIn120s)
-				t.Logf("at most %d in 5 s, %d in 120 s of three brokers", w.counts.most(), w.counts.total())
+				t.Logf("at most %d requests in 5 s, and %d in 120 s across three brokers", w.counts.most(), w.counts.total())
 			})
 		})
 	}
 }
 
 // Loading is rate-limited, but must not delay partitions that are already loaded.
-func TestKafkaKeepsToItsBudget(t *testing.T) {
+func TestKafkaLoadIsRateLimited(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(2)
 		for id := range int32(2) {
@@ -124,7 +124,7 @@ func TestKafkaKeepsToItsBudget(t *testing.T) {
 			r.after(time.Second)
 			w.produce(0, "a=1")
 			r.after(300 * time.Millisecond)
-			require.Equal(t, kafka.Offset(i+1), sink.progress(0).Next, "the loaded partition is read on")
+			require.Equal(t, kafka.Offset(i+1), sink.progress(0).Next, "the loaded partition is still being read")
 			p := sink.progress(1)
 			require.True(t, p.Loading, "after %d s", i)
 			require.Greater(t, p.Percent(), percent)

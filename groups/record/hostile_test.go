@@ -101,9 +101,9 @@ func TestTypes(t *testing.T) {
 	require.EqualValues(t, 4, TypeOffsetCommit.HighestVersion())
 }
 
-// TestFormOf40 covers the share group records of Kafka 4.0, where share groups were in early access. Those records can
+// TestKafka40ShareRecordEncoding covers the share group records of Kafka 4.0, where share groups were in early access. Those records can
 // be recognized only by their encoding.
-func TestFormOf40(t *testing.T) {
+func TestKafka40ShareRecordEncoding(t *testing.T) {
 	var d Decoder
 	forms := make(map[bool]int)
 	for _, v := range vectors.Load(t, "group") {
@@ -127,9 +127,9 @@ func TestFormOf40(t *testing.T) {
 	require.Equal(t, map[bool]int{true: 10, false: 10}, forms)
 
 	_, _, err := d.Value(TypeShareGroupMetadata, []byte{0, 0, 0, 0, 0, 1, 0, 9})
-	require.EqualError(t, err, "decode ShareGroupMetadata version 0: byte 6: unexpected end of input", "fits neither form")
+	require.EqualError(t, err, "decode ShareGroupMetadata version 0: byte 6: unexpected end of input", "matches neither encoding")
 	_, _, err = d.Value(TypeShareGroupMetadata, append(make([]byte, 2+4+8+1), 9))
-	require.ErrorIs(t, err, wire.ErrMalformed, "bytes left over in either form")
+	require.ErrorIs(t, err, wire.ErrMalformed, "trailing bytes in either encoding")
 	value, _, err := d.Value(TypeShareGroupMetadata, make([]byte, 2+4+8+1))
 	require.NoError(t, err)
 	require.False(t, value.(*ShareGroupMetadataValue).Form40)
@@ -153,7 +153,7 @@ func TestClassicMemberMetadata(t *testing.T) {
 	require.Equal(t, &ClassicMemberMetadata{}, decode(0))
 	require.Equal(t, "r", decode(full...).SupportedProtocols[0].Name)
 	require.Nil(t, decode(1, 0, 1, 0))
-	require.Empty(t, decode(0).SupportedProtocols, "nothing is left over from the record before")
+	require.Empty(t, decode(0).SupportedProtocols, "no state leaks from the previous record")
 }
 
 func TestDefaults(t *testing.T) {
@@ -185,7 +185,7 @@ func FuzzGroupRecord(f *testing.F) {
 		}
 		encoded, err := AppendKey(nil, key)
 		require.NoError(t, err)
-		require.Equal(t, append([]byte{}, keyBytes...), encoded, "a key has one encoding")
+		require.Equal(t, append([]byte{}, keyBytes...), encoded, "a key has exactly one encoding")
 
 		value, version, err := first.Value(key.Type(), valueBytes)
 		if err != nil {

@@ -228,7 +228,7 @@ func TestEverySplitGivesTheSameImage(t *testing.T) {
 				require.NoError(t, l.Append(rebatch(t, records[from:min(from+size, len(records))])))
 			}
 			if !want.Equal(l.Image()) {
-				require.Equal(t, lines(t, want), lines(t, l.Image()), "first batch %d, later ones %d records", first, later)
+				require.Equal(t, lines(t, want), lines(t, l.Image()), "first batch has %d records, later batches %d", first, later)
 			}
 		}
 	}
@@ -362,7 +362,7 @@ func TestSkipUnknownTypes(t *testing.T) {
 // Confluent Server finalizes its own feature instead of metadata.version, and may write record types that Apache Kafka
 // does not define. Those records must not stop the loader, but a known record that cannot be applied must still stop
 // it.
-func TestConfluentsRecords(t *testing.T) {
+func TestConfluentRecords(t *testing.T) {
 	feature := frame(t, 0, &record.FeatureLevelRecord{Name: image.ConfluentVersionFeature, FeatureLevel: 141})
 	unknown := frame(t, 1, &record.NoOpRecord{})
 	unknown.value = []byte{1, 126, 3}

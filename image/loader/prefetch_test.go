@@ -48,7 +48,7 @@ type reader struct {
 
 func (r *reader) next() (recordbatch.Batch, error) {
 	if r.closed {
-		r.t.Error("read after LoadSnapshot has returned")
+		r.t.Error("read after LoadSnapshot returned")
 	}
 	if len(r.batches) == 0 {
 		return recordbatch.Batch{}, r.err
@@ -169,7 +169,7 @@ func irregularRecords(t *testing.T, g *rand.Rand) (records []logged) {
 
 // Replaying packed runs of partition records must produce the same image and errors as replaying the records
 // individually from a log.
-func TestRunsAreTheirRecords(t *testing.T) {
+func TestPackedRunsMatchRecords(t *testing.T) {
 	for seed := range uint64(4) {
 		var got, want []string
 		skipping := func(into *[]string) *Loader {

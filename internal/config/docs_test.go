@@ -88,7 +88,7 @@ func TestNames(t *testing.T) {
 	for _, s := range k.settings {
 		require.NotEmpty(t, s.help, s.key)
 		require.Regexp(t, `^[a-z.-]+$`, s.key)
-		require.NotContains(t, s.help, "`", "pflag takes a name in backquotes for the value's")
-		require.False(t, isForeign(variable(s.key), ""), "%s looks like a variable of Kubernetes", variable(s.key))
+		require.NotContains(t, s.help, "`", "pflag treats a backquoted word as the name of the value")
+		require.False(t, isForeign(variable(s.key), ""), "%s looks like a Kubernetes environment variable", variable(s.key))
 	}
 }

@@ -23,8 +23,8 @@ func TestFit(t *testing.T) {
 	require.Equal(t, "  GROUP   TYPE      STATE   COORDINATOR  VERDICT\n"+
 		"  orders  consumer  Stable  broker 1     match\n"+
 		"  "+long[0]+"  consumer  Stable  broker 1     match\n",
-		fit(false, head, short, long), "one long name moves its own row only")
-	require.Equal(t, 3, strings.Count(fit(false, long, long, long), long[0]+"  consumer  Stable"), "where most names are long, columns stay")
+		fit(false, head, short, long), "a single long name shifts only its own row")
+	require.Equal(t, 3, strings.Count(fit(false, long, long, long), long[0]+"  consumer  Stable"), "columns stay aligned if most names are long")
 	require.Contains(t, fit(true, head, short, long), "  orders"+strings.Repeat(" ", len(long[0])-len("orders")+gap)+"consumer")
 }
 
@@ -34,7 +34,7 @@ func TestFitSentences(t *testing.T) {
 		fit(false, []string{"store", "nothing is kept: the disk is full, and of what was to be written since noon nothing can be"}))
 	name := strings.Repeat("n", 40)
 	require.Equal(t, "  "+name+"\n      waits for a member that does not answer\n",
-		fit(false, []string{name, "waits for a member that does not answer"}), "where little room is left, all of it is below")
+		fit(false, []string{name, "waits for a member that does not answer"}), "if little width is left, all the text moves to the next line")
 	text := NewText(&Output{Color: true})
 	text.Sentence("", text.Red(strings.Repeat("word ", 20)+"end"), 2)
 	require.Equal(t, "\x1b[31m"+strings.TrimSuffix(strings.Repeat("word ", 16), " ")+"\n  word word word word end\x1b[0m\n", string(text.Bytes()))

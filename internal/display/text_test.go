@@ -39,7 +39,7 @@ func TestProgress(t *testing.T) {
 	out := &Output{Err: &b, ShowsProgress: true, Now: func() time.Time { return now }}
 	p := out.NewProgress(200)
 	p.Add(50, "a")
-	require.Empty(t, b.String(), "what is soon done is not shown")
+	require.Empty(t, b.String(), "no progress is shown for short operations")
 	p.Clear()
 	require.Empty(t, b.String())
 	now = now.Add(progressPause)

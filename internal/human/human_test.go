@@ -36,7 +36,7 @@ func TestClock(t *testing.T) {
 		require.NoError(t, err)
 		return at.UnixMilli()
 	}
-	require.Equal(t, "00:08:17.317 CET", c.Format(ms("2026-02-28T23:08:17.317Z")), "today is a matter of the zone")
+	require.Equal(t, "00:08:17.317 CET", c.Format(ms("2026-02-28T23:08:17.317Z")), "what counts as today depends on the time zone")
 	require.Equal(t, "2026-02-28 23:59:59.999 CET", c.Format(ms("2026-02-28T22:59:59.999Z")))
 	require.Equal(t, "2025-03-01 00:30:00.000 CET", c.Format(ms("2025-02-28T23:30:00Z")))
 	require.Equal(t, "-", c.Format(-1))
@@ -67,5 +67,5 @@ func TestFormats(t *testing.T) {
 	require.Equal(t, "a", either(many[:1]))
 	require.Equal(t, `a or "\u001B"`, either([]string{"a", "\x1b"}))
 	require.Equal(t, "a, b, c, d, e, f, g, h or 2 others", either(many))
-	require.Equal(t, "a, b and c", And(Limit(many[:3], 2)), "one more name is shorter than a count")
+	require.Equal(t, "a, b and c", And(Limit(many[:3], 2)), "listing one more name is shorter than printing a count")
 }

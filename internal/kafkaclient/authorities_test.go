@@ -41,6 +41,6 @@ func TestAuthoritiesOfTheSystem(t *testing.T) {
 		return child.Run() == nil
 	}
 	require.True(t, trusts(own, empty))
-	require.True(t, trusts(other, filepath.Dir(other)), "the file does not decide alone")
+	require.True(t, trusts(other, filepath.Dir(other)), "SSL_CERT_FILE alone does not determine the trusted CAs")
 	require.False(t, trusts(other, empty))
 }

@@ -39,7 +39,7 @@ func TestList(t *testing.T) {
 			{400, 1, path("00000000000000000400-0000000001.checkpoint")},
 			{300, 2, path("00000000000000000300-0000000002.checkpoint")},
 		},
-	}, l, "no bootstrap snapshot, nothing unfinished, nothing deleted")
+	}, l, "bootstrap, unfinished and deleted snapshots are excluded")
 	for offset, want := range map[kafka.Offset]int{0: 0, 310: 0, 311: 1, 1000: 1} {
 		require.Equal(t, want, l.find(offset), "offset %d", offset)
 	}
@@ -136,7 +136,7 @@ func TestHighWatermarks(t *testing.T) {
 
 	logdirtest.Replace(t, filepath.Join(dir, highWatermarkFile), "")
 	marks, err = HighWatermarks(dir, kafka.OffsetsTopic)
-	require.NoError(t, err, "a broker that starts makes an empty one")
+	require.NoError(t, err, "a starting broker creates an empty file")
 	require.Empty(t, marks)
 
 	for content, problem := range map[string]string{

@@ -52,7 +52,7 @@ func TestFollowNeverPassesTheCommittedEnd(t *testing.T) {
 	f := follow(t, l, 0, Options{})
 	require.Empty(t, drain(t, f, 0))
 	require.Equal(t, offsets(0), drain(t, f, 1))
-	require.Empty(t, drain(t, f, 2), "half a batch is none")
+	require.Empty(t, drain(t, f, 2), "a partial batch is not returned")
 	require.Equal(t, offsets(1), drain(t, f, 3))
 	require.Equal(t, offsets(3), drain(t, f, math.MaxInt64))
 	require.Equal(t, kafka.Offset(4), f.Offset())
@@ -116,7 +116,7 @@ func TestFollowThroughRollsAndRenames(t *testing.T) {
 	require.Equal(t, offsets(3, 4), drain(t, f, 5))
 }
 
-func TestFollowSaysThatTheLogStartPassed(t *testing.T) {
+func TestFollowReportsAdvancedLogStart(t *testing.T) {
 	l := logdirtest.New(t, t.TempDir(), 0)
 	for range 3 {
 		l.Append(1, "a")
@@ -212,21 +212,21 @@ func eventually(t testing.TB, f *Follower, end kafka.Offset) error {
 			return err
 		}
 	}
-	t.Fatal("damage was not reported")
+	t.Fatal("corruption was not reported")
 	return nil
 }
 
-func TestFollowNamesDamageOnceItIsSure(t *testing.T) {
+func TestFollowReportsConfirmedCorruption(t *testing.T) {
 	l := logdirtest.New(t, t.TempDir(), 0)
 	a := l.Append(1, "a")
 	b := l.Append(1, "bbb")
 	l.Append(1, "c")
 	overwrite(t, l.Path(0), int64(a.Size+b.Size-1), 1)
 	f := follow(t, l, 0, Options{})
-	require.Equal(t, offsets(0), drain(t, f, 3), "the first sight of damage may be a write in progress")
+	require.Equal(t, offsets(0), drain(t, f, 3), "apparent corruption may at first be a write in progress")
 
 	overwrite(t, l.Path(0), int64(a.Size+b.Size-1), b.Bytes()[b.Size-1])
-	require.Equal(t, offsets(1, 2), drain(t, f, 3), "it was")
+	require.Equal(t, offsets(1, 2), drain(t, f, 3), "the write has now completed")
 
 	overwrite(t, l.Path(0), int64(a.Size+b.Size-1), 1)
 	f = follow(t, l, 0, Options{})
@@ -238,7 +238,7 @@ func TestFollowNamesDamageOnceItIsSure(t *testing.T) {
 	require.Equal(t, l.Path(0), corrupt.Path)
 
 	_, err := read(follow(t, l, 0, Options{Static: true}), math.MaxInt64)
-	require.ErrorAs(t, err, &corrupt, "nobody writes: there is nothing to wait for")
+	require.ErrorAs(t, err, &corrupt, "with no writer, there is nothing to wait for")
 }
 
 func TestFollowMissesOffsets(t *testing.T) {
@@ -339,7 +339,7 @@ func TestFollowCompactedLogs(t *testing.T) {
 	l.Clean(3, func(r recordbatch.Record) bool { return false })
 	f = follow(t, l, 0, Options{Compacted: true})
 	require.Empty(t, drain(t, f, 9))
-	require.Equal(t, kafka.Offset(9), f.Offset(), "nothing is left, but the end is reached")
+	require.Equal(t, kafka.Offset(9), f.Offset(), "no records remain, but the end is reached")
 	require.Equal(t, kafka.UnknownEpoch, f.Epoch())
 	l.Append(1, "new")
 	require.Equal(t, offsets(9), drain(t, f, 10))
@@ -357,7 +357,7 @@ func TestFollowEmptyBatches(t *testing.T) {
 	require.Equal(t, kafka.Offset(2), b.NextOffset())
 }
 
-func TestFollowADirectoryInTheMaking(t *testing.T) {
+func TestFollowDirectoryBeingCreated(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "p-0")
 	f := Follow(dir, 0, kafka.UnknownEpoch, Options{})
 	defer f.Close()
@@ -393,7 +393,7 @@ func TestFollowAllocatesNothingPerBatch(t *testing.T) {
 			t.Fatal(err)
 		}
 	}))
-	require.Zero(t, testing.AllocsPerRun(10, func() { f.Next(0) }), "a caller whose committed end stands still costs nothing")
+	require.Zero(t, testing.AllocsPerRun(10, func() { f.Next(0) }), "polling with an unchanged committed end does not allocate")
 }
 
 // The Follower must not miss data that is appended to a segment between the read that reaches its end and the directory

@@ -43,7 +43,7 @@ func TestHeaders(t *testing.T) {
 	}
 	require.Error(t, files.Headers(99, first))
 	require.NoError(t, os.Remove(index))
-	require.ErrorIs(t, files.Headers(1499, first), logdir.ErrFar, "a segment is never read through")
+	require.ErrorIs(t, files.Headers(1499, first), logdir.ErrFar, "a segment is never scanned in full")
 }
 
 func FuzzHeaders(f *testing.F) {

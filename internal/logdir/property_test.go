@@ -179,7 +179,7 @@ func (w *world) check(b *recordbatch.Batch) {
 	var d recordbatch.Decoder
 	require.NoError(w.t, d.Start(b))
 	for r := (recordbatch.Record{}); d.Next(&r); {
-		require.NotContains(w.t, w.seen, r.Offset, "offset %d came twice", r.Offset)
+		require.NotContains(w.t, w.seen, r.Offset, "offset %d was returned twice", r.Offset)
 		w.seen[r.Offset] = string(r.Value)
 	}
 	require.NoError(w.t, d.Err())
@@ -204,7 +204,7 @@ func (w *world) finish() {
 		var d recordbatch.Decoder
 		require.NoError(w.t, d.Start(&b))
 		for r := (recordbatch.Record{}); d.Next(&r); {
-			require.Equal(w.t, string(r.Value), w.seen[r.Offset], "offset %d was left out", r.Offset)
+			require.Equal(w.t, string(r.Value), w.seen[r.Offset], "offset %d was skipped", r.Offset)
 		}
 	}
 }
@@ -267,7 +267,7 @@ func TestFollowWhileKafkaWrites(t *testing.T) {
 					require.ErrorIs(t, err, ErrWait)
 					select {
 					case <-done:
-						require.Positive(t, retries, "offset %d does not come", next)
+						require.Positive(t, retries, "offset %d was never returned", next)
 						retries--
 					default:
 					}

@@ -136,7 +136,7 @@ func TestHostileRecords(t *testing.T) {
 	}
 	require.NoError(t, read(withPayload(simpleBatch(t, 7, 1), None, record(0, 0, null, null, 0))))
 	require.NoError(t, read(withPayload(simpleBatch(t, 7, 1), None, record(0, 0, null, null, 1, 0, null))),
-		"a record header is passed over")
+		"record headers are skipped")
 }
 
 // Repeated or decreasing offsets are rejected, because they would make a reader resume at the wrong position.

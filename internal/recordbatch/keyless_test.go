@@ -36,5 +36,5 @@ func TestKeylessIsAny(t *testing.T) {
 		require.Equal(t, want, got)
 		require.Equal(t, slow, fast)
 	}
-	require.Greater(t, min(taken[true], taken[false]), 1000, "both ways are tested")
+	require.Greater(t, min(taken[true], taken[false]), 1000, "both code paths are tested")
 }

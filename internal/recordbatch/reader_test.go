@@ -136,7 +136,7 @@ func TestReaderStopsAtZeros(t *testing.T) {
 				dirty := append(bytes.Clone(b), make([]byte, n+100)...)
 				dirty[len(dirty)-1] = 1
 				_, position, err = drain(t, open(bytes.NewReader(dirty), 0))
-				require.ErrorIs(t, err, ErrCorrupt, "zeros with data behind them are damage")
+				require.ErrorIs(t, err, ErrCorrupt, "zeros followed by data are corruption")
 				require.Equal(t, size, position)
 			})
 		}
@@ -171,7 +171,7 @@ func TestReaderEndsWhereAGrowingFileEnded(t *testing.T) {
 	}
 }
 
-func TestReaderNamesWhereDamageIs(t *testing.T) {
+func TestReaderReportsCorruptionPosition(t *testing.T) {
 	b, bounds := segment(t, 100)
 	at := bounds[70]
 	b[at+30] ^= 1

@@ -24,7 +24,7 @@ func TestCommittedFilesAreGenerated(t *testing.T) {
 		for _, path := range committed {
 			rel, err := filepath.Rel(root, path)
 			require.NoError(t, err)
-			require.Contains(t, files, filepath.ToSlash(rel), "generated no longer")
+			require.Contains(t, files, filepath.ToSlash(rel), "this file is no longer generated")
 		}
 	}
 }

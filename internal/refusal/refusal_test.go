@@ -21,7 +21,7 @@ func TestShort(t *testing.T) {
 	require.NoError(t, Short(nil))
 	require.Equal(t, io.EOF, Short(io.EOF))
 	wrapped := fmt.Errorf("ask broker 1: %w", kerr.NotController)
-	require.Equal(t, wrapped, Short(wrapped), "what was added to a code stays")
+	require.Equal(t, wrapped, Short(wrapped), "context added to an error code is preserved")
 }
 
 func TestIsLogin(t *testing.T) {

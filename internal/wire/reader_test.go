@@ -73,8 +73,8 @@ func TestReaderFailsOnEveryPrefix(t *testing.T) {
 		for n := range c.bytes {
 			r := NewReader(c.bytes[:n])
 			c.read(&r)
-			require.False(t, r.OK(), "%s cut to %d", c.name, n)
-			require.ErrorIs(t, r.Err(), ErrTruncated, "%s cut to %d", c.name, n)
+			require.False(t, r.OK(), "%s truncated to %d bytes", c.name, n)
+			require.ErrorIs(t, r.Err(), ErrTruncated, "%s truncated to %d bytes", c.name, n)
 			first := r.Err()
 			require.Zero(t, r.Len())
 			require.Zero(t, r.Int64())
@@ -153,7 +153,7 @@ func TestReaderReusesMemory(t *testing.T) {
 	r := NewReader([]byte{4, 'a', 'b', 'c', 4, 'a', 'b', 'c', 4, 'a', 'b', 'c'})
 	require.Same(t, &text, r.CompactNullableString(&text))
 	require.NotSame(t, &other, r.CompactNullableString(&other))
-	require.Equal(t, "abd", other, "what was handed out does not change")
+	require.Equal(t, "abd", other, "previously returned values do not change")
 	input := []byte{4, 'a', 'b', 'c'}
 	require.Zero(t, testing.AllocsPerRun(10, func() {
 		r.Reset(input)
@@ -167,7 +167,7 @@ func TestReaderReusesMemory(t *testing.T) {
 	require.Same(t, &ints[0], &got[0])
 
 	names := []string{"x", "y"}
-	require.Equal(t, []string{"x"}, Extend(names[:0]), "an element keeps what it held")
+	require.Equal(t, []string{"x"}, Extend(names[:0]), "an element keeps its previous contents")
 	require.Equal(t, []string{"x", "y", ""}, Extend(names))
 
 	var null, spare []int32

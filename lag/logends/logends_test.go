@@ -44,7 +44,7 @@ func TestRates(t *testing.T) {
 		}
 		require.Equal(t, 50, reader.ends)
 		require.InDelta(t, lookupBurst+90*lookupRate, reader.cost, maxSteps)
-		require.Less(t, len(leader.wanted), 700, "what nobody asks for any more is not read")
+		require.Less(t, len(leader.wanted), 700, "partitions that are no longer requested are not read")
 	})
 }
 

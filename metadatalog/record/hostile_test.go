@@ -37,7 +37,7 @@ func TestHugeLengthInEveryField(t *testing.T) {
 			require.Error(t, err, v)
 		}
 	}
-	require.Equal(t, 95, lengths, "fields with a length, sections of tags, and five booleans that are true")
+	require.Equal(t, 95, lengths, "length-prefixed fields, tagged field sections, and five true booleans")
 }
 
 // TestHostileBytes mutates every byte of every record, which also covers array elements and tagged fields. Decoding

@@ -67,7 +67,7 @@ func scaled(t testing.TB, d time.Duration) time.Duration {
 	text := cmp.Or(os.Getenv("AWAIT_SCALE"), "1")
 	factor, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(factor > 0 && factor <= 1000) {
-		t.Fatalf("AWAIT_SCALE is %q; want a number above 0 and up to 1000", text)
+		t.Fatalf("AWAIT_SCALE is %q; want a number greater than 0 and at most 1000", text)
 	}
 	return time.Duration(float64(d) * factor)
 }

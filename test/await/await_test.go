@@ -42,7 +42,7 @@ func TestWaitingEndsBeforeTheRun(t *testing.T) {
 		require.True(t, ok)
 		require.True(t, end.Before(e.at))
 		require.PanicsWithValue(t, e, func() { True(e, "what never comes", func() bool { return false }) })
-		require.True(t, time.Now().Before(e.at), "there is time left to say so")
+		require.True(t, time.Now().Before(e.at), "there is time left to report the failure")
 		require.NotEmpty(t, e.message)
 	})
 }

@@ -115,7 +115,7 @@ func (b *bench) verifyRoundTrip() error {
 			return err
 		}
 		if !bytes.Equal(frame, want) {
-			return fmt.Errorf("record %d, %s: the image has %x, the file %x", file.n, m.Type().RecordName(), frame, want)
+			return fmt.Errorf("record %d, %s: the image has %x, but the file has %x", file.n, m.Type().RecordName(), frame, want)
 		}
 		return nil
 	})

@@ -47,11 +47,11 @@ type result struct {
 
 func main() {
 	snapshot := flag.String("snapshot", "", "snapshot `FILE`, named ENDOFFSET-EPOCH.checkpoint")
-	runs := flag.Int("runs", 5, "how often each is measured")
-	changes := flag.Int("changes", 1_000_000, "how many random changes follow each other")
+	runs := flag.Int("runs", 5, "number of runs per measurement")
+	changes := flag.Int("changes", 1_000_000, "number of consecutive random changes")
 	asJSON := flag.Bool("json", false, "print one JSON object")
-	coldOnly := flag.Bool("cold", false, "only the first load of the process, its memory and its allocations")
-	brief := flag.Bool("brief", false, "only the first load, changes and explanations")
+	coldOnly := flag.Bool("cold", false, "measure only the first load, including its memory and allocations")
+	brief := flag.Bool("brief", false, "measure only the first load, changes and explanations")
 	flag.Parse()
 	if err := run(*snapshot, *runs, *changes, *asJSON, *coldOnly, *brief); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -61,7 +61,7 @@ func main() {
 
 func run(file string, runs, changes int, asJSON, coldOnly, brief bool) error {
 	if file == "" {
-		return fmt.Errorf("no snapshot given: make one with test/jvm, then pass -snapshot FILE")
+		return fmt.Errorf("no snapshot specified: generate one with test/jvm, then pass -snapshot FILE")
 	}
 	id, err := metadatalog.ParseSnapshotID(filepath.Base(file))
 	if err != nil {

@@ -80,7 +80,7 @@ func (l *logs) explain(server http.Handler, group, topic string) time.Duration {
 	answer, request := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "http://localhost/v1/explanation?group="+group, nil)
 	l.measure(func() error { server.ServeHTTP(answer, request); return nil })
 	if text := answer.Body.String(); !strings.Contains(text, `"PartitionRecord"`) || !strings.Contains(text, `"certain"`) {
-		l.keep(fmt.Errorf("the new partition is not the certain cause: %s", text))
+		l.keep(fmt.Errorf("the new partition is not reported as the certain cause: %s", text))
 	}
 	return l.took
 }

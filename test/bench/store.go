@@ -37,7 +37,7 @@ func (b *bench) storeRoundTrip() error {
 		}
 		times = append(times, time.Since(start))
 		if !restored.Equal(b.image) {
-			return errors.New("the store gives back another image")
+			return errors.New("the image loaded from the store differs from the original")
 		}
 	}
 	b.StoreOpenMs = milliseconds(median(times))

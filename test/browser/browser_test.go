@@ -34,7 +34,7 @@ func play(t testing.TB, file, url string, next func()) {
 	cmd := exec.CommandContext(t.Context(), "node_modules/.bin/playwright", "test", "-c", "tests", "--output", t.TempDir(), file+".spec.ts")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "../../web/ui", os.Stdout, os.Stderr
 	cmd.Env = append(os.Environ(), "PAGE_URL="+url, "NEXT_URL="+hook.URL, "CHROMIUM="+chromium)
-	require.NoError(t, cmd.Run(), "make browser installs what this needs")
+	require.NoError(t, cmd.Run(), "run make browser to install the dependencies")
 }
 
 func build(t testing.TB) string {

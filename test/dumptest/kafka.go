@@ -44,7 +44,7 @@ func RequireSame(tb testing.TB, kafka []string, ours []byte) (records int) {
 		if m == nil {
 			continue // a batch or file header
 		}
-		require.Greater(tb, len(lines), records, "only Kafka has %s", text)
+		require.Greater(tb, len(lines), records, "only Kafka's dump contains %s", text)
 		var l line
 		require.NoError(tb, json.Unmarshal(lines[records], &l), "%s", lines[records])
 		if l.Offset != nil {
@@ -56,7 +56,7 @@ func RequireSame(tb testing.TB, kafka []string, ours []byte) (records int) {
 		l.requireSame(tb, m[3])
 		records++
 	}
-	require.Len(tb, lines, records, "records that only we have")
+	require.Len(tb, lines, records, "records that only kraftside's dump contains")
 	return records
 }
 
@@ -71,7 +71,7 @@ func (l *line) requireSame(tb testing.TB, decoded string) {
 	case hasKey && strings.HasPrefix(key, "{"):
 		l.requireSameKey(tb, key)
 	case hasPayload, hasKey, decoded == "":
-		require.NotEmpty(tb, l.Error, "Kafka says: %s", decoded)
+		require.NotEmpty(tb, l.Error, "Kafka's output: %s", decoded)
 	default:
 		l.requireSameControl(tb, decoded)
 	}
@@ -114,7 +114,7 @@ func (l *line) requireSameControl(tb testing.TB, decoded string) {
 	}
 	word, data, _ := strings.Cut(decoded, " ")
 	name, known := controlNames[strings.TrimSuffix(word, ":")]
-	require.True(tb, known, "Kafka says: %s", decoded)
+	require.True(tb, known, "Kafka's output: %s", decoded)
 	require.Equal(tb, name, l.Control, decoded)
 	vectors.RequireSameJSON(tb, []byte(data), l.Data, decoded)
 }

@@ -35,7 +35,7 @@ import (
 // request to both. Whatever the broker denies a user, the sidecar must deny in the same way, entry by entry.
 func TestAdminAccess(t *testing.T) {
 	if !hasNewest(t) {
-		t.Skip("the rules are those of the newest release")
+		t.Skip("access rules are only tested on the newest Kafka version")
 	}
 	parallel(t)
 	s := &adminStage{comparison: newComparison(jvm.Newest), topics: map[string]kafka.TopicID{}}
@@ -58,7 +58,7 @@ func TestAdminAccess(t *testing.T) {
 	s.groups[0].commit(t, "orders", "returns")
 	s.commit(t, "simple", "of simple", "orders")
 	s.alterConfig(t, kmsg.ConfigResourceTypeTopic, "orders", map[string]string{"retention.ms": "86400000"})
-	eventually(t, "coordinators of transactions are there", func() error {
+	eventually(t, "transaction coordinators are available", func() error {
 		return s.admin.FindTxnCoordinators(within(t), "transactions").Error()
 	})
 	names := []string{"alice", "bob"}

@@ -34,7 +34,7 @@ import (
 func TestAdminClients(t *testing.T) {
 	parallel(t)
 	if !hasNewest(t) {
-		t.Skip("clients are those of the newest release")
+		t.Skip("clients are only tested on the newest Kafka version")
 	}
 	s := newAdminStage(t, jvm.Newest)
 	s.tools = s.startTools(t)
@@ -69,7 +69,7 @@ func TestAdminClients(t *testing.T) {
 		s.asked = s.sidecar("self", store, func(c *config.Config) {
 			c.Admin.Listen, c.Admin.MaxStaleness, c.Groups.Scope = "127.0.0.1:0", patience, config.ScopeAll
 		})
-		eventually(t, "the endpoint listens", s.asked.listensForKafka)
+		eventually(t, "the endpoint is listening", s.asked.listensForKafka)
 		s.settle(t)
 		// kadm treats whichever node lists a group as its coordinator.
 		s.compareKadm(t, s.asked.AdminAddress(), false, func(host string, port int) bool {
@@ -91,7 +91,7 @@ func (s *adminStage) adminPort(t *testing.T) int {
 
 func (b *inProcess) listensForKafka() error {
 	if b.AdminAddress() == "" {
-		return errors.New("it does not")
+		return errors.New("not listening yet")
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (s *adminStage) adminLocals(t *testing.T, options ...func(int32, *config.Co
 		c.Admin.Listen, c.Admin.AllowAnonymous, c.Admin.MaxStaleness = fmt.Sprintf("127.0.0.%d:%d", id, free[0]), false, patience
 	})
 	for _, b := range s.locals(t, options...) {
-		eventually(t, "the endpoint of "+b.name+" listens", b.listensForKafka)
+		eventually(t, "the endpoint of "+b.name+" is listening", b.listensForKafka)
 		b.awaitCaughtUp(t)
 	}
 	return free[0]
@@ -252,7 +252,7 @@ func (s *adminStage) compareKadm(t *testing.T, address string, coordinators bool
 	for _, at := range seen.all {
 		require.True(t, good(at.host, at.port), "the client connected to %v", at)
 	}
-	t.Logf("%d questions, the same answers; connections to %v", len(queries), seen.distinct())
+	t.Logf("%d queries returned the same results; connections to %v", len(queries), seen.distinct())
 }
 
 // answer runs the query and returns its result as JSON text, without addresses. If coordinators is false, the group

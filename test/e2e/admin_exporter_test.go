@@ -20,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-var kafkaExporter = flag.String("kafka-exporter", "", "the program kafka_exporter, if TestAdminClients is to compare its series too")
+var kafkaExporter = flag.String("kafka-exporter", "", "path of the kafka_exporter binary; if set, TestAdminClients also compares its series")
 
 // compareExporter compares the series that kafka_exporter reports for the real cluster with those it reports for the
 // endpoint at address.
@@ -56,7 +56,7 @@ func scrapeExporter(t *testing.T, address string) (series []string) {
 
 func kafkaSeries(t *testing.T, listen string) (series []string) {
 	var resp *http.Response
-	eventually(t, "kafka_exporter listens", func() (err error) {
+	eventually(t, "kafka_exporter is listening", func() (err error) {
 		resp, err = http.Get("http://" + listen + "/metrics")
 		return err
 	})

@@ -69,7 +69,7 @@ func kcat(t *testing.T) (program, libraries string) {
 	}
 	dir, err := jvm.Cached("kcat", func(dir string) error {
 		if err := download(t.Context(), dir, "apt-get", "download", "kcat", "librdkafka1", "libyajl2"); err != nil {
-			return fmt.Errorf("kcat is not installed, and could not be taken from Debian's packages: %w", err)
+			return fmt.Errorf("kcat is not installed, and could not be extracted from Debian's packages: %w", err)
 		}
 		packages, err := filepath.Glob(filepath.Join(dir, "*.deb"))
 		if err != nil {

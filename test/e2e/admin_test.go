@@ -95,9 +95,9 @@ func (s *adminStage) loseQuorum(t *testing.T) {
 	for _, id := range s.ControllerIDs() {
 		require.NoError(t, s.KillController(id))
 	}
-	eventually(t, "the quorum is silent", func() error {
+	eventually(t, "the quorum is reported as unresponsive", func() error {
 		if b.View().Metadata.SilentSince.IsZero() {
-			return errors.New("it is not")
+			return errors.New("not yet")
 		}
 		return nil
 	})
@@ -138,7 +138,7 @@ func (s *adminStage) populate(t *testing.T) {
 	s.access(t)
 	s.messages(t)
 	s.members(t)
-	eventually(t, "coordinators of transactions are there", func() error { // the lookup makes a broker create the transaction log
+	eventually(t, "transaction coordinators are available", func() error { // the lookup makes a broker create the transaction log
 		return s.admin.FindTxnCoordinators(within(t), "transactions").Error()
 	})
 }
@@ -306,7 +306,7 @@ func (s *adminStage) settle(t *testing.T) {
 		for _, g := range s.groups {
 			switch shown, ok := s.asked.View().Group(g.id); {
 			case !ok:
-				return fmt.Errorf("group %s is not there", g.id)
+				return fmt.Errorf("group %s does not exist", g.id)
 			case shown.State != groups.Stable && shown.State != groups.Empty:
 				return fmt.Errorf("group %s is %s", g.id, shown.State)
 			case string(shown.State) != there[g.id].State:
@@ -318,9 +318,9 @@ func (s *adminStage) settle(t *testing.T) {
 	})
 	s.awaitApplied(t, s.away)
 	end := s.metadataEnd(t)
-	eventually(t, "the sidecar has the metadata", func() error {
+	eventually(t, "the sidecar has caught up on the metadata log", func() error {
 		if at := s.asked.View().Metadata.Delivered.Offset; at < end {
-			return fmt.Errorf("it is at %d of %d", at, end)
+			return fmt.Errorf("at offset %d of %d", at, end)
 		}
 		return s.asked.caughtUp()
 	})
@@ -330,7 +330,7 @@ func (s *adminStage) settle(t *testing.T) {
 // partition, so a freshly loaded streams group is listed as NotReady until the next write, even after a heartbeat has
 // made it ready.
 func (s *adminStage) nudge(t *testing.T, id string) {
-	t.Logf("group %s: nudged", id)
+	t.Logf("group %s: forced a coordinator write", id)
 	s.commit(t, idIn(partitionOf(id), "nudge"), "", "orders")
 }
 
@@ -367,7 +367,7 @@ type pair struct {
 // request, the sidecar must too.
 func (p *pair) compare(key, version int16, when string, id int32) {
 	t, cases := p.stage.t, p.stage.adminCases()
-	require.Contains(t, cases, key, "cases of %s, which the sidecar serves", kmsg.NameForKey(key))
+	require.Contains(t, cases, key, "no test cases for %s, which the sidecar supports", kmsg.NameForKey(key))
 	for _, c := range cases[key] {
 		if version < c.from || p.refused && c.unanswered {
 			continue
@@ -381,8 +381,8 @@ func (p *pair) compare(key, version int16, when string, id int32) {
 			p.stage.add(r, want, got)
 			continue
 		}
-		require.ErrorIs(t, theirs, io.EOF, "%s: the broker; the sidecar: %v", r, ours)
-		require.ErrorIs(t, ours, io.EOF, "%s: the sidecar", r)
+		require.ErrorIs(t, theirs, io.EOF, "%s: the broker's error; the sidecar returned: %v", r, ours)
+		require.ErrorIs(t, ours, io.EOF, "%s: the sidecar's error", r)
 		p.stage.compared[r.api]++
 		p.broker, p.sidecar = p.broker.again(), p.sidecar.again()
 	}

@@ -124,7 +124,7 @@ func (p *autoMembers) answered(n int) func() error {
 		defer p.mu.Unlock()
 		for g, now := range p.answers {
 			if now-before[g] < n {
-				return errors.Join(fmt.Errorf("a member of %s has %d answers of %d", g.id, now-before[g], n), p.last[g.id])
+				return errors.Join(fmt.Errorf("a member of %s has received %d of %d heartbeat responses", g.id, now-before[g], n), p.last[g.id])
 			}
 		}
 		return nil

@@ -32,14 +32,14 @@ func TestBrokerConfigs(t *testing.T) {
 		v := w.all.View()
 		h := health.Of(v.Image, v.BrokerConfigs)
 		if len(h.Restarts) != 2 || h.Restarts[0].BelowMinISR.Count != 1 || h.AssumedMinISR {
-			return fmt.Errorf("%+v, and nobody told: %v", h, v.Untold)
+			return fmt.Errorf("%+v, not reported by any broker: %v", h, v.Untold)
 		}
 		return nil
 	})
 
 	g := &autoMember{kind: groups.Consumer, id: "g", topics: []string{"orders"}, member: "member", coordinator: -1}
 	eventually(t, "a member joins", func() error { return (&autoMembers{w: w, last: map[string]error{}}).beat(within(t), g) })
-	eventually(t, "it is removed after the timeout of the file", func() error {
+	eventually(t, "the member is removed after the timeout in server.properties", func() error {
 		list := w.all.View().Rebalances(g.id)
 		if len(list) < 2 || !list[0].Settled {
 			return fmt.Errorf("%d rebalances", len(list))

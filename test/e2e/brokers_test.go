@@ -44,7 +44,7 @@ func (c *fixture) leadersElected(t *testing.T) {
 				}
 				moved++
 				c.electPreferred(t, topic, p)
-				eventually(t, "the preferred leader leads", func() error {
+				eventually(t, "the preferred replica is the leader", func() error {
 					if at := c.leader(t, topic, p); at != d.Replicas[0] {
 						return fmt.Errorf("broker %d leads %s-%d", at, topic, p)
 					}
@@ -94,7 +94,7 @@ func (c *fixture) coordinatorMovesAlone(t *testing.T, before []storedHash) {
 	touched, m := c.touched("orders"), c.all.now(c.consumer.id)
 	c.moveCoordinator(t, partitionOf(c.consumer.id))
 	c.consumer.bumped(t, before[0], m, pendingOrStale)
-	require.Equal(t, touched, c.touched("orders"), "the topic since the coordinator moved")
+	require.Equal(t, touched, c.touched("orders"), "the topic must be unchanged since the coordinator moved")
 	for i, g := range c.groups()[1:] {
 		now, err := g.agrees(t, topichash.Stale)
 		require.NoError(t, err)
@@ -115,14 +115,14 @@ func (c *fixture) anotherRestarts(t *testing.T, before []storedHash, marks []mar
 			g.bumped(t, before[i], marks[i], pendingOrStale)
 		}
 	}
-	require.Equal(t, settled, c.consumer.settled(t), "of the group that was not stale any more")
+	require.Equal(t, settled, c.consumer.settled(t), "the hash of the group that was no longer stale")
 
 	m := c.all.now(c.share.id)
 	var mixed storedHash
-	eventually(t, "the share group bumps to a mix", func() (err error) {
+	eventually(t, "the share group stores a mix of fresh and stale topic hashes", func() (err error) {
 		mixed, err = c.share.agrees(t, topichash.Stale)
 		if err == nil && mixed.Hash == before[2].Hash {
-			err = fmt.Errorf("it has not bumped")
+			err = fmt.Errorf("the epoch has not been bumped")
 		}
 		return c.share.explain(err, m)
 	})
@@ -142,14 +142,14 @@ func (g *group) turnsStale(t testing.TB, m mark, unregistered time.Time) {
 	})
 	shown := g.w.all.since(g.id, m)
 	last := shown[len(shown)-1]
-	require.InDelta(t, unregistered.UnixMilli(), last.answer.Since, float64(session.Milliseconds()), "since when it is stale: %s", last)
+	require.InDelta(t, unregistered.UnixMilli(), last.answer.Since, float64(session.Milliseconds()), "time at which the hash became stale: %s", last)
 	for _, s := range shown {
 		if s.answer.Verdict != topichash.Pending {
 			continue
 		}
 		window := last.at.Sub(time.UnixMilli(s.answer.Since))
-		require.GreaterOrEqual(t, window, session, "pending, then stale after that:\n%s", g.w.all.text(g.id, m))
-		require.Less(t, window, session+5*time.Second, "pending, then stale after that:\n%s", g.w.all.text(g.id, m))
+		require.GreaterOrEqual(t, window, session, "expected pending, then stale:\n%s", g.w.all.text(g.id, m))
+		require.Less(t, window, session+5*time.Second, "expected pending, then stale:\n%s", g.w.all.text(g.id, m))
 	}
 }
 

@@ -57,7 +57,7 @@ func racksChange(s *scene) {
 	require.NoError(s.t, s.StopBroker(3))
 	require.NoError(s.t, s.StartBroker(3))
 	s.await(1)
-	require.Equal(s.t, int32(2), s.leader(s.t, kafka.OffsetsTopic, 0), "the coordinator of the consumer group has moved")
+	require.Equal(s.t, int32(2), s.leader(s.t, kafka.OffsetsTopic, 0), "the consumer group's coordinator has moved")
 	s.end()
 	for _, id := range []int32{2, 3} {
 		s.awaitVerified(locals[id], topichash.Match)
@@ -77,7 +77,7 @@ func racksChange(s *scene) {
 // verdict.
 func (s *scene) awaitVerified(b *inProcess, verdict topichash.Verdict, all ...*group) {
 	s.t.Helper()
-	eventually(s.t, fmt.Sprintf("verify by the sidecar %s lists groups as %s", b.name, verdict), func() error {
+	eventually(s.t, fmt.Sprintf("verify on sidecar %s lists groups as %s", b.name, verdict), func() error {
 		said := ""
 		for line := range strings.Lines(getGroups(s.t, b.Address(), "/v1/verify")) {
 			if strings.Contains(line, s.name) || strings.HasPrefix(line, "missing") {
@@ -104,9 +104,9 @@ func (s *scene) awaitVerified(b *inProcess, verdict topichash.Verdict, all ...*g
 // scope "all". b holds only some or none of the group's rebalances, and gets the rest from its peers.
 func (s *scene) sameExplanation(b *inProcess, id string) {
 	s.t.Helper()
-	eventually(s.t, fmt.Sprintf("the sidecar %s explains group %s", b.name, id), func() error {
+	eventually(s.t, fmt.Sprintf("sidecar %s explains group %s", b.name, id), func() error {
 		if one, all := encode(s.t, rebalances(s.t, b.Address(), id)), encode(s.t, s.rebalances(id)); one != all {
-			return fmt.Errorf("%s\nthe one that follows everything:\n%s", one, all)
+			return fmt.Errorf("%s\nfrom the sidecar with scope all:\n%s", one, all)
 		}
 		return nil
 	})

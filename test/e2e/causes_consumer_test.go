@@ -87,7 +87,7 @@ func (s *scene) move(name string, partition int32, replicas ...int32) {
 			return err
 		}
 		if r := topics[s.topic(name)].Partitions[partition].Replicas; !slices.Equal(r, replicas) {
-			return fmt.Errorf("its replicas are %v", r)
+			return fmt.Errorf("the replicas are %v", r)
 		}
 		return nil
 	})
@@ -100,7 +100,7 @@ func (s *scene) beatFor(n int, members ...*manualMember) {
 	s.beatUntil(fmt.Sprintf("%s: %d rebalances", s.part, n), func() error {
 		for _, id := range s.groupIDs {
 			if all := s.rebalances(id); len(all)-s.before[id] < n {
-				return fmt.Errorf("there are %d:\n%s", len(all)-s.before[id], s.transcript(all))
+				return fmt.Errorf("got %d:\n%s", len(all)-s.before[id], s.transcript(all))
 			}
 		}
 		return nil
@@ -120,7 +120,7 @@ func expressions(s *scene) {
 	b.beat()
 	s.resolved(func(topics []string) error {
 		if !slices.Equal(topics, []string{s.topic("orders"), s.topic("returns")}) {
-			return fmt.Errorf("it subscribes to %v", topics)
+			return fmt.Errorf("the group subscribes to %v", topics)
 		}
 		return nil
 	}, a, b)
@@ -134,7 +134,7 @@ func expressions(s *scene) {
 	s.begin("consumer-regex-unchanged")
 	before := s.resolutions()
 	s.create("other", 1)
-	s.beatUntil("the expressions are resolved again", func() error {
+	s.beatUntil("the regexes are resolved again", func() error {
 		if s.resolutions() == before {
 			return errors.New("not yet")
 		}
@@ -158,7 +158,7 @@ func expressions(s *scene) {
 // resolved sends heartbeats until check accepts the group's subscribed topics.
 func (s *scene) resolved(check func(topics []string) error, members ...*manualMember) {
 	s.t.Helper()
-	s.beatUntil("the expressions are resolved", func() error {
+	s.beatUntil("the regexes are resolved", func() error {
 		shown, ok := s.all.View().Group(s.group)
 		if !ok {
 			return errors.New("the group is not shown")
@@ -293,7 +293,7 @@ func targetLater(s *scene) {
 	b.beat()
 	s.await(1)
 	r := s.rebalances(s.group)
-	require.Nil(s.t, r[len(r)-1].TargetAt, "the target assignment, before its time")
+	require.Nil(s.t, r[len(r)-1].TargetAt, "the target assignment was computed too early")
 	s.configure(map[string]string{"assignment.interval.ms": "1000"})
 	s.settle(a, b)
 	s.end()

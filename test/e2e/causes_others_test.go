@@ -153,7 +153,7 @@ func streamsMembers(s *scene) {
 func (s *scene) running(members ...*realkafka.StreamsMember) {
 	s.t.Helper()
 	for _, m := range members {
-		eventually(s.t, "the streams member runs", func() error {
+		eventually(s.t, "the streams member is running", func() error {
 			state, err := m.State()
 			if err == nil && state != "RUNNING" {
 				err = errors.New(state)

@@ -141,5 +141,5 @@ func (s *stage) requireSharedBatch(t *testing.T) {
 			return
 		}
 	}
-	require.Fail(t, "no batch has the bumps of both groups", "%v", bumps)
+	require.Fail(t, "no batch contains the epoch bumps of both groups", "%v", bumps)
 }

@@ -77,7 +77,7 @@ func (c *child) logText() string {
 func (c *child) address() (string, error) {
 	_, after, ok := strings.Cut(c.logText(), "msg=listening address=")
 	if !ok {
-		return "", errors.New("it does not listen yet")
+		return "", errors.New("the sidecar is not listening yet")
 	}
 	at, _, _ := strings.Cut(after, "\n")
 	return at, nil
@@ -85,7 +85,7 @@ func (c *child) address() (string, error) {
 
 // kill sends SIGKILL and waits for the process to exit.
 func (c *child) kill(t *testing.T) {
-	require.NoError(t, c.cmd.Process.Kill(), "it ended by itself:\n%s", c.logText())
+	require.NoError(t, c.cmd.Process.Kill(), "the sidecar exited unexpectedly:\n%s", c.logText())
 	<-c.done
 }
 
@@ -96,7 +96,7 @@ func (c *child) stop(t *testing.T) {
 	case err := <-c.done:
 		require.NoError(t, err, c.logText())
 	case <-within(t).Done():
-		require.Fail(t, "it does not end", c.logText())
+		require.Fail(t, "the sidecar did not exit", c.logText())
 	}
 }
 

@@ -179,7 +179,7 @@ func (l *coordinatorLog) awaitEnd(t testing.TB) {
 	ends, err := kadm.NewClient(l.client).ListEndOffsets(within(t), kafka.OffsetsTopic)
 	require.NoError(t, err)
 	require.NoError(t, ends.Error())
-	eventually(t, "the coordinators' log is read", func() error {
+	eventually(t, "__consumer_offsets is read to the end", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for partition, end := range ends[kafka.OffsetsTopic] {
@@ -194,7 +194,7 @@ func (l *coordinatorLog) awaitEnd(t testing.TB) {
 // reaches returns an error unless all records below next have been consumed. l.mu must be held.
 func (l *coordinatorLog) reaches(partition int32, next kafka.Offset) error {
 	if all := l.entries[partition]; next > 0 && (len(all) == 0 || all[len(all)-1].Offset < next-1) {
-		return fmt.Errorf("partition %d is not read up to offset %d", partition, next)
+		return fmt.Errorf("partition %d has not been read up to offset %d", partition, next)
 	}
 	return nil
 }
@@ -265,6 +265,6 @@ func (l *coordinatorLog) replay(partition int32, next kafka.Offset, o groups.Opt
 func (l *coordinatorLog) mustNewest(t testing.TB, group string) storedHash {
 	t.Helper()
 	h, ok := l.newest(group)
-	require.True(t, ok, "a hash of group %s", group)
+	require.True(t, ok, "group %s has no stored hash", group)
 	return h
 }

@@ -95,7 +95,7 @@ func (c *fixture) killed(t *testing.T) {
 		before := vector
 		vector = c.requirePrefix(t, dir, history, vector, when)
 		if when == inLoad {
-			require.Less(t, loaded(vector, ends), offsetsPartitions, "partitions that are loaded")
+			require.Less(t, loaded(vector, ends), offsetsPartitions, "number of loaded partitions")
 		}
 		if len(proxy.metadataFetches()) > 0 && len(proxy.groupFetches()) == offsetsPartitions {
 			requireResumed(t, proxy, before) // covers runs that may be killed before they fetch
@@ -114,19 +114,19 @@ func (c *fixture) killed(t *testing.T) {
 	proxy.forget()
 	requireResumed(t, proxy, vector)
 	c.all.awaitCaughtUp(t)
-	eventually(t, "the last sidecar has the groups of the one that was never killed", func() error {
+	eventually(t, "the last sidecar has the same groups as the sidecar that was never killed", func() error {
 		address, err := child.address()
 		if err != nil {
 			return err
 		}
 		if want, got := getGroups(t, c.all.Address(), "/v1/groups"), getGroups(t, address, "/v1/groups"); want != got {
-			return fmt.Errorf("%s\nthe other:\n%s", got, want)
+			return fmt.Errorf("%s\nthe other sidecar:\n%s", got, want)
 		}
 		return nil
 	})
 	child.stop(t)
 	st, p := restore(t, copyStore(t, dir))
-	eventually(t, "what was never killed has the same state", func() error { return sameState(p.View(), c.all.View()) })
+	eventually(t, "the sidecar that was never killed has the same state", func() error { return sameState(p.View(), c.all.View()) })
 	require.NoError(t, st.Close())
 }
 
@@ -190,10 +190,10 @@ func (c *fixture) await(t *testing.T, when moment, random *rand.Rand, dir string
 		pause(t, time.Duration(random.Int64N(int64(700*time.Millisecond))))
 	case inCommit:
 		pause(t, time.Duration(random.Int64N(int64(300*time.Millisecond))))
-		require.True(t, grows(within(t), dir, ".log"), "a commit")
+		require.True(t, grows(within(t), dir, ".log"), "expected a commit")
 	case inCompaction:
 		if held {
-			require.True(t, appears(within(t), dir, ".sst"), "a table of what the write-ahead log held")
+			require.True(t, appears(within(t), dir, ".sst"), "expected an sstable flushed from the write-ahead log")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
@@ -208,14 +208,14 @@ func requireResumed(t *testing.T, p *proxy, vector *store.Offsets) {
 	t.Helper()
 	eventually(t, "the first fetches", func() error {
 		if n, m := len(p.metadataFetches()), len(p.groupFetches()); n < 2 || m < offsetsPartitions {
-			return fmt.Errorf("%d of the metadata, %d of groups", n, m)
+			return fmt.Errorf("%d metadata fetches, %d group fetches", n, m)
 		}
 		return nil
 	})
 	if vector != nil && vector.Metadata.Offset != kafka.UnknownOffset {
 		requireResumesAt(t, metadatalog.Position{Offset: vector.Metadata.Offset + 1, Epoch: vector.Metadata.Epoch}, p.metadataFetches())
 	} else {
-		require.Equal(t, metadatalog.Position{}, p.metadataFetches()[0], "the first fetch of the metadata")
+		require.Equal(t, metadatalog.Position{}, p.metadataFetches()[0], "the first metadata fetch")
 	}
 	if vector == nil {
 		return
@@ -244,7 +244,7 @@ func (c *fixture) requirePrefix(t *testing.T, dir string, history *images, befor
 	if vector.Metadata.Offset != kafka.UnknownOffset {
 		restored, err := st.LoadImage()
 		require.NoError(t, err)
-		eventually(t, "the image of the offset", func() error { return history.same(restored) })
+		eventually(t, "the image at the offset is available", func() error { return history.same(restored) })
 	}
 	for number, at := range vector.Partitions {
 		var restored *groups.Shard
@@ -254,11 +254,11 @@ func (c *fixture) requirePrefix(t *testing.T, dir string, history *images, befor
 		})
 		require.NoError(t, err)
 		require.True(t, ok)
-		eventually(t, "the log of the partition is read", func() error {
+		eventually(t, "the partition's log has been read", func() error {
 			want, err := c.log.replay(number, at.Next, c.shardOptions())
 			if err == nil && !restored.Equal(want) {
 				require.Equal(t, want.String(), restored.String(), "partition %d below offset %d", number, at.Next)
-				require.Fail(t, "shards differ in what their text does not show")
+				require.Fail(t, "the shards differ in state that their text format omits")
 			}
 			return err
 		})
@@ -297,7 +297,7 @@ func (w *world) history(t *testing.T) *images {
 		cancel()
 		require.ErrorIs(t, <-ended, context.Canceled)
 	})
-	eventually(t, "images are kept", func() error { return s.same(w.all.View().Image) })
+	eventually(t, "images are being recorded", func() error { return s.same(w.all.View().Image) })
 	return s
 }
 
@@ -388,7 +388,7 @@ func (c *fixture) transactions(t *testing.T) *transactions {
 func (x *transactions) begin(t *testing.T) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &x.id, int32(patience.Milliseconds())
-	eventually(t, "there is a producer", func() error {
+	eventually(t, "the producer is initialized", func() error {
 		resp, err := req.RequestWith(within(t), x.client)
 		if err == nil {
 			x.producer, x.epoch, err = resp.ProducerID, resp.ProducerEpoch, kerr.ErrorForCode(resp.ErrorCode)

@@ -185,9 +185,9 @@ func (p *logRecords) find(group string, e *api.Evidence, about []string) error {
 	row, ok := p.metadata[e.Offset]
 	switch {
 	case !ok || row.name != e.Record:
-		return fmt.Errorf("%s at metadata offset %d, where there is %q", e.Record, e.Offset, row.name)
+		return fmt.Errorf("%s is cited at metadata offset %d, but the record there is %q", e.Record, e.Offset, row.name)
 	case !slices.ContainsFunc(about, func(a string) bool { return strings.Contains(row.json, a) }):
-		return fmt.Errorf("%s at metadata offset %d is about none of %q: %s", e.Record, e.Offset, about, row.json)
+		return fmt.Errorf("%s at metadata offset %d mentions none of %q: %s", e.Record, e.Offset, about, row.json)
 	}
 	return nil
 }

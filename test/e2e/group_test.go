@@ -165,7 +165,7 @@ func (g *group) quiescent(t testing.TB) error {
 		want += len(topic.Partitions)
 	}
 	if initialized, target := count(shown.Share.Initialized), count(shown.Members[0].Target); initialized != want || target != want {
-		return fmt.Errorf("of %d partitions %d are initialized and %d assigned", want, initialized, target)
+		return fmt.Errorf("of %d partitions, %d are initialized and %d are assigned", want, initialized, target)
 	}
 	return nil
 }
@@ -209,7 +209,7 @@ func settleAll(t testing.TB, all []*group) ([]storedHash, []mark) {
 // has had since mark m.
 func (g *group) bumped(t testing.TB, before storedHash, m mark, allowed []topichash.Verdict) []topichash.Verdict {
 	t.Helper()
-	eventually(t, "group "+g.id+" bumps", func() error {
+	eventually(t, "group "+g.id+" bumps its epoch", func() error {
 		now, err := g.agrees(t, topichash.Match)
 		if err == nil && now.Hash == before.Hash {
 			err = fmt.Errorf("the hash is still %d", now.Hash)
@@ -247,7 +247,7 @@ func keepHash(t testing.TB, all []*group, event func()) {
 	before, marks := settleAll(t, all)
 	event()
 	all[0].w.all.awaitCaughtUp(t)
-	throughout(t, 3*heartbeat, "no group bumps", func() error { return unmoved(all, before) })
+	throughout(t, 3*heartbeat, "no group epoch is bumped", func() error { return unmoved(all, before) })
 	for i, g := range all {
 		require.Equal(t, before[i], g.settled(t))
 		g.w.require(t, check{Verdicts: &verdictsCheck{

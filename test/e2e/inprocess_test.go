@@ -83,9 +83,9 @@ func (b *inProcess) end(t testing.TB) {
 	b.cancel = nil
 	require.NoError(t, <-b.done, "sidecar %s", b.name)
 	b.watch.stop()
-	require.Empty(t, b.drifted(), "sidecar %s: verdicts of drift", b.name)
+	require.Empty(t, b.drifted(), "sidecar %s: drift verdicts", b.name)
 	if t.Failed() {
-		t.Logf("log of the sidecar %s:\n%s", b.name, b.output)
+		t.Logf("log of sidecar %s:\n%s", b.name, b.output)
 	}
 }
 
@@ -100,7 +100,7 @@ func (b *inProcess) caughtUp() error {
 	case v.Metadata.Lag() != 0:
 		return fmt.Errorf("the metadata lags by %d offsets", v.Metadata.Lag())
 	case !v.Assignment.Known:
-		return fmt.Errorf("partitions are not known: %v", v.Assignment.Problem)
+		return fmt.Errorf("the partitions are not known yet: %v", v.Assignment.Problem)
 	}
 	for _, p := range v.Partitions {
 		if p.Loading || p.Problem != nil || p.Lag() != 0 {

@@ -138,7 +138,7 @@ func (j *judge) takeDown(broker int32) {
 	require.NoError(j.t, end(broker))
 	eventually(j.t, "the broker is fenced", func() error {
 		if b, _ := j.all.View().Image.Cluster().Broker(kafka.NodeID(broker)); !b.Fenced {
-			return errors.New("it is not")
+			return errors.New("not yet")
 		}
 		return nil
 	})
@@ -154,7 +154,7 @@ func (j *judge) startAgain(broker int32, options ...realkafka.StartOption) {
 // awaitLeaders waits until all replicas are in sync and, if automatic leader rebalancing is on, the preferred replicas
 // lead.
 func (j *judge) awaitLeaders() {
-	eventually(j.t, "all is as it was", func() error {
+	eventually(j.t, "the cluster is back in its original state", func() error {
 		topics, err := j.admin.ListTopicsWithInternal(within(j.t))
 		if err != nil {
 			return err

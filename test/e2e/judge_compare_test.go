@@ -23,7 +23,7 @@ const (
 
 // compare checks the predictions against what happened, adds the outcomes to c, and returns how many groups rebalanced.
 func (j *judge) compare(predicted map[string]api.Prediction, before *clusterBefore, c *planCheck) (rebalanced int) {
-	require.Empty(j.t, j.autoMembers.rejoined(), "members that joined again")
+	require.Empty(j.t, j.autoMembers.rejoined(), "members that rejoined")
 	details := map[string]bool{}
 	for _, g := range j.groups {
 		p, came := predicted[g.id], j.log.rebalances(g.id)[before.rebalances[g.id]:]

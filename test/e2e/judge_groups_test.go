@@ -251,13 +251,13 @@ func (j *judge) connectWorker() {
 	tell("set", "session.timeout.ms", "60000")
 	tell("set", "plugin.discovery", "service_load") // scanning all jars is slow
 	tell("start")
-	eventually(j.t, "the worker takes a connector", func() error {
+	eventually(j.t, "the worker accepts a connector", func() error {
 		_, err := worker.Ask("connector", "idle", "2")
 		return err
 	})
-	eventually(j.t, "its tasks run", func() error {
+	eventually(j.t, "the connector's tasks are running", func() error {
 		if n, err := worker.Ask("running", "idle"); n != "2" {
-			return errors.Join(err, fmt.Errorf("%q do", n))
+			return errors.Join(err, fmt.Errorf("running: %q", n))
 		}
 		return nil
 	})

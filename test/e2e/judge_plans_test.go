@@ -96,7 +96,7 @@ func (j *judge) draw(kind string) *randomPlan {
 	case "coordinator", "coordinator-stale":
 		return j.drawCoordinator()
 	}
-	j.t.Fatalf("there are no plans of the kind %q", kind)
+	j.t.Fatalf("unknown plan kind %q", kind)
 	return nil
 }
 
@@ -262,9 +262,9 @@ func (j *judge) drawCordoned(broker int32) *randomPlan {
 // would cordon it again after every restart.
 func (j *judge) cordon(broker int32, directories string) {
 	j.alterConfig(j.t, kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker), map[string]string{"cordoned.log.dirs": directories, "log.cleaner.backoff.ms": "15000"})
-	eventually(j.t, "the controller knows what is cordoned", func() error {
+	eventually(j.t, "the controller knows the cordoned directories", func() error {
 		if b, _ := j.all.View().Image.Cluster().Broker(kafka.NodeID(broker)); (len(b.CordonedLogDirs) > 0) != (directories != "") {
-			return fmt.Errorf("cordoned are %v", b.CordonedLogDirs)
+			return fmt.Errorf("cordoned directories: %v", b.CordonedLogDirs)
 		}
 		return nil
 	})

@@ -35,7 +35,7 @@ func (j *judge) report(m *mismatch, before *clusterBefore, group string) {
 		require.NoError(j.t, json.NewEncoder(&plan).Encode(c))
 	}
 	command("whatif", plan.String())
-	j.t.Errorf("a mismatch:\n%s", &b)
+	j.t.Errorf("prediction mismatch:\n%s", &b)
 }
 
 // groupLines returns a group's records below next, compacted as Kafka would compact them and without offset commits.

@@ -86,7 +86,7 @@ func keptScore(t *testing.T, run func() score) (s score) {
 	text, err := os.ReadFile(file)
 	if !errors.Is(err, fs.ErrNotExist) {
 		require.NoError(t, errors.Join(err, json.Unmarshal(text, &s)))
-		t.Logf("the score is that in %s", file)
+		t.Logf("using the saved score in %s", file)
 		return s
 	}
 	t.Cleanup(func() { // runs after the cluster's cleanups, which may fail for reasons that the score omits

@@ -22,10 +22,10 @@ import (
 )
 
 var (
-	firstSeed   = flag.Uint64("seed", 20261130, "from which the first cluster of TestPredictions is drawn; each other has the next one")
-	drawnSeeds  = flag.Int("clusters", 0, "how many clusters TestPredictions draws for each release; 0 for one of the newest, with a part of the plans")
-	onlyOfKinds = flag.String("plans", "", "kinds of plans that TestPredictions draws, separated by commas; empty for all")
-	scoresDir   = flag.String("scores", "", "a directory in which TestPredictions keeps the score of each cluster; those that it finds there are not drawn again")
+	firstSeed   = flag.Uint64("seed", 20261130, "seed for the first cluster in TestPredictions; incremented for each further cluster")
+	drawnSeeds  = flag.Int("clusters", 0, "number of clusters that TestPredictions generates per Kafka version; 0 runs a subset of the plans on one cluster of the newest version")
+	onlyOfKinds = flag.String("plans", "", "comma-separated plan kinds that TestPredictions generates; empty for all")
+	scoresDir   = flag.String("scores", "", "directory in which TestPredictions saves each cluster's score; clusters with a saved score are not run again")
 )
 
 // TestPredictions checks a sidecar's predictions against what Kafka does when its own tools apply the plans: whether it
@@ -161,7 +161,7 @@ func (j *judge) plan(kind string, d *randomPlan) string {
 func (j *judge) quiet() {
 	last, since := -1, time.Now()
 	var answered func() error
-	eventually(j.t, "nothing happens any more", func() error {
+	eventually(j.t, "the cluster is quiet", func() error {
 		all, err := j.log.all()
 		if err != nil {
 			return err
@@ -218,7 +218,7 @@ func (j *judge) now(changes []whatif.Change) *clusterBefore {
 // prediction is reported as a mismatch.
 func (j *judge) awaitCertain(predicted map[string]api.Prediction, before *clusterBefore) {
 	end := time.Now().Add(time.Minute)
-	eventually(j.t, "what is certain comes", func() error {
+	eventually(j.t, "the outcomes predicted as certain occur", func() error {
 		for _, g := range j.groups {
 			p, o := predicted[g.id], j.outcome(g, before)
 			come := o.Rebalances >= p.Bumps.Min && !o.hasOtherHash(p)

@@ -102,12 +102,12 @@ func (s *lagStage) commit(t *testing.T, name string, offset int64) {
 // awaitLag waits until a sidecar reports a lag for the group's first partition that satisfies wanted.
 func awaitLag(t *testing.T, b *inProcess, group, what string, wanted func(*api.PartitionLag) bool) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("sidecar %s tells of %s: %s", b.name, group, what), func() error {
+	eventually(t, fmt.Sprintf("sidecar %s reports for %s: %s", b.name, group, what), func() error {
 		var g api.Group
 		body, err := read("http://" + b.Address() + "/v1/groups/" + group)
 		if err != nil || json.Unmarshal([]byte(body), &g) != nil || g.Lag == nil || len(g.Lag.Partitions) == 0 || !wanted(&g.Lag.Partitions[0]) {
 			pause(t, 200*time.Millisecond)
-			return fmt.Errorf("it answers %s (%v)", body, err)
+			return fmt.Errorf("got %s (%v)", body, err)
 		}
 		return nil
 	})
@@ -139,10 +139,10 @@ func (s *lagStage) oldMessages(t *testing.T) func(*testing.T) {
 	s.commit(t, "old", 17)
 	written := time.Now().Add(-13 * time.Hour)
 	return func(t *testing.T) {
-		s.both(t, "old", "the age", writtenAt(written))
+		s.both(t, "old", "the message age", writtenAt(written))
 		said, err := s.tools.Ask("consumer.group.ConsumerGroupCommand", "--bootstrap-server", s.Bootstrap()[0], "--describe", "--group", "old", "--timeout", "600000")
 		require.NoError(t, err)
-		s.both(t, "old", "what Kafka's tool does: "+said, func(p *api.PartitionLag) bool {
+		s.both(t, "old", "the same lag as Kafka's tool: "+said, func(p *api.PartitionLag) bool {
 			return p.State == "stalled" && strings.Contains(strings.Join(strings.Fields(said), " "), fmt.Sprintf("old old 0 %d %d %d ", p.CommittedOffset, *p.EndOffset, *p.Messages))
 		})
 		p := s.open(t, "KraftsideGroupBehind")
@@ -156,9 +156,9 @@ func (s *lagStage) oldMessages(t *testing.T) func(*testing.T) {
 // awaitCheckpoint waits until the broker has checkpointed the given high watermark, so that no sidecar observes the
 // messages arriving.
 func (s *lagStage) awaitCheckpoint(t *testing.T, topic string, end kafka.Offset) {
-	eventually(t, "the checkpoint has the high watermark", func() error {
+	eventually(t, "the checkpoint contains the high watermark", func() error {
 		if marks, err := logdir.HighWatermarks(s.LogDir(2), topic); marks[0] != end {
-			return fmt.Errorf("it has %v (%v)", marks, err)
+			return fmt.Errorf("got %v (%v)", marks, err)
 		}
 		return nil
 	})
@@ -173,7 +173,7 @@ func (s *lagStage) wrongClock(t *testing.T) func(*testing.T) {
 	s.commit(t, "clock", 0)
 	right := writtenAt(time.Now())
 	return func(t *testing.T) {
-		s.both(t, "clock", "the age", func(p *api.PartitionLag) bool {
+		s.both(t, "clock", "the message age", func(p *api.PartitionLag) bool {
 			write(t, s.producer, "clock", 5*time.Hour)
 			return right(p)
 		})
@@ -188,7 +188,7 @@ func (s *lagStage) appendTime(t *testing.T) func(*testing.T) {
 	s.awaitCheckpoint(t, "appended", 1)
 	s.commit(t, "appended", 0)
 	right := writtenAt(time.Now())
-	return func(t *testing.T) { s.both(t, "appended", "the age", right) }
+	return func(t *testing.T) { s.both(t, "appended", "the message age", right) }
 }
 
 func (s *lagStage) transactions(t *testing.T) func(*testing.T) {
@@ -215,7 +215,7 @@ func (s *lagStage) bySize(t *testing.T) func(*testing.T) {
 	write(t, s.producer, "small", 0)
 	s.commit(t, "small", 0)
 	return func(t *testing.T) {
-		s.both(t, "small", "when 10 MB are full", func(p *api.PartitionLag) bool {
+		s.both(t, "small", "when the 10 MB limit is reached", func(p *api.PartitionLag) bool {
 			write(t, s.producer, "small", 0)
 			return p.LossInMs != nil
 		})
@@ -231,12 +231,12 @@ func (s *lagStage) shareGroup(t *testing.T) func(*testing.T) {
 	write(t, s.producer, "shared", 0)
 	g := s.shares("shared", []string{"shared"})
 	return func(t *testing.T) {
-		s.both(t, "shared", "that it is done", func(p *api.PartitionLag) bool { return *p.EndOffset == 2 && *p.Messages == 0 && *p.AgeMs == 0 })
+		s.both(t, "shared", "that the group has caught up", func(p *api.PartitionLag) bool { return *p.EndOffset == 2 && *p.Messages == 0 && *p.AgeMs == 0 })
 		g.end()
 		for range 3 {
 			write(t, s.producer, "shared", 0)
 		}
-		s.both(t, "shared", "what waits", func(p *api.PartitionLag) bool { return *p.Messages == 3 && *p.AgeMs > 0 })
+		s.both(t, "shared", "the pending messages", func(p *api.PartitionLag) bool { return *p.Messages == 3 && *p.AgeMs > 0 })
 	}
 }
 
@@ -253,9 +253,9 @@ func (s *lagStage) permissions(t *testing.T) func(*testing.T) {
 		c.Kafka.Bootstrap, c.Kafka.SASL = s.SecuredBootstrap(), config.SASL{Mechanism: "PLAIN", Username: "limited", Password: "secret"}
 	})
 	return func(t *testing.T) {
-		awaitLag(t, limited, "old", "the age", func(p *api.PartitionLag) bool { return p.ByTimestamp })
-		awaitLag(t, limited, "marker", "that it may be one", func(p *api.PartitionLag) bool { return p.Note == string(lag.MayBeMarker) })
-		awaitLag(t, limited, "open", "what to grant", func(p *api.PartitionLag) bool {
+		awaitLag(t, limited, "old", "the message age", func(p *api.PartitionLag) bool { return p.ByTimestamp })
+		awaitLag(t, limited, "marker", "a note that the message may be a transaction marker", func(p *api.PartitionLag) bool { return p.Note == string(lag.MayBeMarker) })
+		awaitLag(t, limited, "open", "the ACL to grant", func(p *api.PartitionLag) bool {
 			return p.Messages == nil && strings.Contains(p.Problem, "DESCRIBE on topic open")
 		})
 		limited.awaitCaughtUp(t)
@@ -304,5 +304,5 @@ func (s *lagStage) withoutPeer(t *testing.T) {
 	for _, b := range []*inProcess{s.disks[1], asking} {
 		awaitLag(t, b, "twice", "the lag", func(p *api.PartitionLag) bool { return p.Messages != nil && *p.Messages == 1 })
 	}
-	awaitLag(t, s.disks[1], "old", "who is missing", func(p *api.PartitionLag) bool { return strings.Contains(p.Problem, "the sidecar of broker 2") })
+	awaitLag(t, s.disks[1], "old", "the missing sidecar", func(p *api.PartitionLag) bool { return strings.Contains(p.Problem, "the sidecar of broker 2") })
 }

@@ -35,14 +35,14 @@ func (w *world) locals(t *testing.T, options ...func(id int32, c *config.Config)
 	}
 	for _, b := range all {
 		b.awaitCaughtUp(t)
-		eventually(t, "the HTTP server listens", func() error { return b.listens() })
+		eventually(t, "the HTTP server is listening", func() error { return b.listens() })
 	}
 	return all
 }
 
 func (b *inProcess) listens() error {
 	if b.Address() == "" {
-		return fmt.Errorf("sidecar %s does not listen", b.name)
+		return fmt.Errorf("sidecar %s is not listening", b.name)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (c *fixture) localSidecars(t *testing.T) {
 	for id, b := range locals {
 		eventually(t, fmt.Sprintf("sidecar %d follows every partition", id), func() error {
 			if n := len(b.loadedAt()); n != offsetsPartitions {
-				return fmt.Errorf("it follows %d of %d", n, offsetsPartitions)
+				return fmt.Errorf("following %d of %d partitions", n, offsetsPartitions)
 			}
 			return nil
 		})
@@ -72,8 +72,8 @@ func (c *fixture) localSidecars(t *testing.T) {
 		c.answeredBy(t, locals, g, to)
 	}
 	for id, b := range locals {
-		require.Equal(t, hides[id], b.hides(), "sidecar %d hides no group while it loads", id)
-		require.Equal(t, loads[id], b.loadedAt(), "sidecar %d loads nothing", id)
+		require.Equal(t, hides[id], b.hides(), "sidecar %d must not hide any group while loading", id)
+		require.Equal(t, loads[id], b.loadedAt(), "sidecar %d must not load any partition", id)
 	}
 	for _, b := range locals {
 		c.sameAnswers(t, b)
@@ -98,16 +98,16 @@ func (b *inProcess) loadedAt() map[int32]time.Time {
 // hash.
 func (c *fixture) answeredBy(t *testing.T, locals map[int32]*inProcess, g *group, broker int32) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("sidecar %d answers for group %s", broker, g.id), func() error {
+	eventually(t, fmt.Sprintf("sidecar %d is responsible for group %s", broker, g.id), func() error {
 		stored := c.log.mustNewest(t, g.id)
 		for id, b := range locals {
 			v := b.View()
 			shown, ok := v.Group(g.id)
 			if !ok {
-				return fmt.Errorf("sidecar %d does not show it", id)
+				return fmt.Errorf("sidecar %d does not show the group", id)
 			}
 			if v.Answers(shown) != (id == broker) {
-				return fmt.Errorf("sidecar %d answers: %t", id, v.Answers(shown))
+				return fmt.Errorf("sidecar %d is responsible: %t", id, v.Answers(shown))
 			}
 			if shown.Hash == nil || shown.Hash.Value != stored.Hash || shown.Answer.Computed != stored.Hash {
 				return fmt.Errorf("sidecar %d: %v %v, stored %s", id, shown.Hash, shown.Answer, stored)
@@ -125,10 +125,10 @@ func (c *fixture) sameAnswers(t *testing.T, b *inProcess) {
 		Missing []api.Missing
 	}
 	for _, path := range []string{"/v1/groups", "/v1/verify"} {
-		eventually(t, path+" of sidecar "+b.name+" is that of the cluster", func() error {
+		eventually(t, path+" of sidecar "+b.name+" covers the whole cluster", func() error {
 			one, all := getGroups(t, b.Address(), path), getGroups(t, c.all.Address(), path)
 			if one != all {
-				return fmt.Errorf("%s\nthe one that follows everything:\n%s", one, all)
+				return fmt.Errorf("%s\nfrom the sidecar with scope all:\n%s", one, all)
 			}
 			return nil
 		})

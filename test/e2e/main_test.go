@@ -18,7 +18,7 @@ import (
 )
 
 var releases = flag.String("kafka", os.Getenv("KRAFTSIDE_KAFKA_VERSIONS"),
-	"releases of Kafka to test on, separated by commas; \"all\" for every one, empty for the newest")
+	"comma-separated Kafka versions to test; \"all\" for every version, empty for the newest")
 
 // versions returns the Kafka versions selected for this run.
 func versions(t *testing.T) []string {
@@ -31,7 +31,7 @@ func versions(t *testing.T) []string {
 	asked := strings.Split(*releases, ",")
 	for _, v := range asked {
 		sameLine := func(known string) bool { return strings.HasPrefix(v, known[:strings.LastIndex(known, ".")+1]) }
-		require.True(t, slices.ContainsFunc(jvm.Versions(), sameLine), "%s is none of %v, and no other patch of them", v, jvm.Versions())
+		require.True(t, slices.ContainsFunc(jvm.Versions(), sameLine), "%s is not one of %v, or another patch release of those versions", v, jvm.Versions())
 	}
 	return asked
 }

@@ -69,7 +69,7 @@ func (h *manualMember) send() (changed bool, err error) {
 
 // ask sends a heartbeat, retrying until a coordinator is available.
 func (h *manualMember) ask(req *kmsg.ConsumerGroupHeartbeatRequest) (resp *kmsg.ConsumerGroupHeartbeatResponse, err error) {
-	eventually(h.s.t, "the coordinator answers", func() (wait error) {
+	eventually(h.s.t, "the coordinator responds", func() (wait error) {
 		if resp, err = h.request(req); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (h *manualMember) ask(req *kmsg.ConsumerGroupHeartbeatRequest) (resp *kmsg.
 			code = fmt.Errorf("%w: %s", code, *resp.ErrorMessage)
 		}
 		if err = code; err != nil {
-			err = fmt.Errorf("heartbeat of %s in epoch %d: %w", req.MemberID, req.MemberEpoch, err)
+			err = fmt.Errorf("send heartbeat for %s in epoch %d: %w", req.MemberID, req.MemberEpoch, err)
 		}
 		return nil
 	})
@@ -147,11 +147,11 @@ func (s *scene) settle(members ...*manualMember) {
 	eventually(s.t, "the sidecar has seen that the group is stable", func() error {
 		shown, ok := s.all.View().Group(s.group)
 		if !ok || shown.State != groups.Stable {
-			return errors.New("it has not")
+			return errors.New("not yet")
 		}
 		for _, h := range members {
 			if h.state.MemberEpoch > shown.AssignmentEpoch {
-				return fmt.Errorf("member %s has epoch %d, and %d is shown", h.state.MemberID, h.state.MemberEpoch, shown.AssignmentEpoch)
+				return fmt.Errorf("member %s has epoch %d, but the sidecar shows %d", h.state.MemberID, h.state.MemberEpoch, shown.AssignmentEpoch)
 			}
 		}
 		return nil
@@ -166,7 +166,7 @@ func (s *scene) beatUntil(what string, check func() error, members ...*manualMem
 			changed, err := h.send()
 			require.NoError(s.t, err)
 			if changed {
-				return fmt.Errorf("member %s has news", h.state.MemberID)
+				return fmt.Errorf("the epoch or assignment of member %s changed", h.state.MemberID)
 			}
 		}
 		return check()

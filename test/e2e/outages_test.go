@@ -67,7 +67,7 @@ func (w *world) awaitOutages(t *testing.T, change whatif.Change, want ...string)
 			}
 		}
 		if slices.Sort(got); !slices.Equal(got, want) {
-			return fmt.Errorf("it has %v", got)
+			return fmt.Errorf("got %v", got)
 		}
 		return nil
 	})

@@ -69,10 +69,10 @@ func TestPanics(t *testing.T) {
 	require.Empty(t, sentOf(t, recorder, inExport).spans)
 	require.NoError(t, sidecar.serves("/healthz", `"healthy":true`))
 	require.NoError(t, sidecar.serves("/readyz", `"ready":false`, "internal error in the analysis"))
-	require.Equal(t, 8, strings.Count(sidecar.logText(), "recovered from a panic"), "two for each injection")
-	require.Error(t, sidecar.serves("/readyz", inLag), "it needs no authentication, and so names no group")
+	require.Equal(t, 8, strings.Count(sidecar.logText(), "recovered from a panic"), "two per injection point")
+	require.Error(t, sidecar.serves("/readyz", inLag), "the endpoint needs no authentication, so it must not name any group")
 	require.Regexp(t, inExplain+`\\", offset \d+`, sidecar.logText())
-	require.Contains(t, sidecar.logText(), "rebalance.(*Explainer).try", "the log has the stack")
+	require.Contains(t, sidecar.logText(), "rebalance.(*Explainer).try", "the log contains the stack trace")
 	sidecar.stop(t)
 
 	sidecar = s.export(t, s.kraftside, dir, "http", recorder.URL)

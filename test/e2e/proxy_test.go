@@ -79,7 +79,7 @@ func (p *proxy) end(t *testing.T) {
 	p.conns = nil
 	bad := p.bad
 	p.mu.Unlock()
-	require.Empty(t, bad, "messages that the proxy cannot read")
+	require.Empty(t, bad, "messages that the proxy cannot decode")
 }
 
 func port(address string) int32 {
@@ -194,7 +194,7 @@ func (p *proxy) answer(req kmsg.Request, message []byte) ([]byte, error) {
 	}
 	head := message[:len(message)-len(b.Src)]
 	if err := resp.ReadFrom(b.Src); err != nil {
-		return nil, fmt.Errorf("read the answer to %s: %w", kmsg.NameForKey(req.Key()), err)
+		return nil, fmt.Errorf("read the response to %s: %w", kmsg.NameForKey(req.Key()), err)
 	}
 	switch r := resp.(type) {
 	case *kmsg.MetadataResponse:

@@ -37,10 +37,10 @@ func (c *fixture) leaderLost(t *testing.T, stop func(int32) error) {
 	require.NoError(t, err)
 	require.NoError(t, stop(old))
 	bump(t, groups, onlyPending, func() {
-		eventually(t, "another controller leads", func() error {
+		eventually(t, "another controller is the leader", func() error {
 			id, err := c.ActiveController(within(t))
 			if err == nil && id == old {
-				err = fmt.Errorf("controller %d still does", old)
+				err = fmt.Errorf("controller %d is still the leader", old)
 			}
 			return err
 		})
@@ -81,7 +81,7 @@ func (c *fixture) comesBack(t *testing.T) {
 	b := c.sidecar("absent", c.absent.dir, p.between)
 	b.awaitCaughtUp(t)
 	requireResumesAt(t, next, p.metadataFetches())
-	require.NotEmpty(t, p.requests(kmsg.NewPtrFetchSnapshotRequest().Key()), "requests for a snapshot")
+	require.NotEmpty(t, p.requests(kmsg.NewPtrFetchSnapshotRequest().Key()), "FetchSnapshot requests")
 	c.requireSameState(t, b)
 	b.end(t)
 }
@@ -91,7 +91,7 @@ func (c *fixture) comesBack(t *testing.T) {
 func requireResumesAt(t *testing.T, next metadatalog.Position, fetches []metadatalog.Position) {
 	last := metadatalog.Position{Offset: next.Offset - 1, Epoch: next.Epoch}
 	require.GreaterOrEqual(t, len(fetches), 2)
-	require.Equal(t, []metadatalog.Position{last, next}, fetches[:2], "the first fetches of the metadata")
+	require.Equal(t, []metadatalog.Position{last, next}, fetches[:2], "the first metadata fetches")
 }
 
 func (w *world) active(t *testing.T) int32 {
@@ -120,7 +120,7 @@ func (w *world) cleaned(t *testing.T, from metadatalog.Position) error {
 	}
 	p := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 	if p.SnapshotID.EndOffset < 0 && p.ErrorCode == 0 {
-		return fmt.Errorf("the log still has %s", from)
+		return fmt.Errorf("the log still contains %s", from)
 	}
 	return kerr.ErrorForCode(p.ErrorCode)
 }

@@ -51,7 +51,7 @@ func (w *rawConn) ask(q kmsg.Request) (kmsg.Response, error) {
 		return nil, err
 	}
 	if got := int32(binary.BigEndian.Uint32(head[4:])); got != w.sent {
-		return nil, fmt.Errorf("the answer is to request %d, not %d", got, w.sent)
+		return nil, fmt.Errorf("the response is for request %d, not %d", got, w.sent)
 	}
 	body := make([]byte, binary.BigEndian.Uint32(head[:])-4)
 	if _, err := io.ReadFull(w.conn, body); err != nil {

@@ -92,11 +92,11 @@ func (r *roll) awaitStable(id string) {
 	eventually(r.t, "group "+id+" has its partitions", func() error {
 		shown, ok := r.all.View().Group(id)
 		if !ok || shown.State != groups.Stable || shown.Type == groups.Consumer && count(shown.Members[0].Target) != 2 {
-			return errors.New("it has not")
+			return errors.New("not yet")
 		}
 		all := rebalances(r.t, r.all.Address(), id)
 		if r.checked[id] = len(all); len(all) == 0 || all[len(all)-1].Epoch != shown.Epoch {
-			return errors.New("it is not told how it got them")
+			return errors.New("the rebalance that assigned the partitions is not reported yet")
 		}
 		return nil
 	})
@@ -156,7 +156,7 @@ func (r *roll) newTypes() {
 	for _, id := range []string{idIn(2, "streams"), idIn(3, "share")} {
 		eventually(r.t, "group "+id+" has a hash", func() error {
 			if stored, ok := r.log.newest(id); !ok || stored.Hash == 0 {
-				return errors.New("it has none")
+				return errors.New("no hash is stored")
 			}
 			return nil
 		})
@@ -206,7 +206,7 @@ func (r *roll) requireCauses(id string, want ...string) {
 	eventually(r.t, fmt.Sprintf("%d rebalances of %s are explained", len(want), id), func() error {
 		all := rebalances(r.t, r.all.Address(), id)[r.checked[id]:]
 		if len(all) < len(want) || !settled(all) {
-			return fmt.Errorf("it has %d", len(all))
+			return fmt.Errorf("got %d rebalances", len(all))
 		}
 		return nil
 	})

@@ -51,12 +51,12 @@ func (d *onCallEnv) open(t *testing.T, alert string) *runbook {
 }
 
 // close checks that every command was run.
-func (p *runbook) close() { require.Empty(p.t, p.left, "commands that the test did not type") }
+func (p *runbook) close() { require.Empty(p.t, p.left, "commands that the test did not run") }
 
 // take removes a command from the runbook's list, and returns its words with the placeholders filled in.
 func (p *runbook) take(command string, values ...string) []string {
 	p.t.Helper()
-	require.Contains(p.t, p.left, command, "the page has other commands")
+	require.Contains(p.t, p.left, command, "the runbook does not contain this command")
 	p.left = slices.DeleteFunc(p.left, func(c string) bool { return c == command })
 	values = append(values, "HOST:PORT", strings.Join(p.Bootstrap(), ","), "INSTANCE", p.all.Address())
 	return strings.Fields(strings.NewReplacer(values...).Replace(command))

@@ -45,7 +45,7 @@ func TestRunbooks(t *testing.T) {
 			p := d.open(t, r.alert)
 			r.play(p)
 			p.close()
-		}), "the next ones go on where it ended")
+		}), "the remaining runbooks continue from this state")
 	}
 }
 
@@ -57,13 +57,13 @@ func rebalanceStuck(p *runbook) {
 	a, b := s.manualMember("a", "orders"), s.manualMember("b", "orders")
 	a.holds = true
 	s.settle(a)
-	eventually(p.t, "a member has to release a partition", func() error {
+	eventually(p.t, "a member has to revoke a partition", func() error {
 		a.beat()
 		b.beat()
 		all := s.rebalances(s.group)
 		waits := func(m api.RebalanceMember) bool { return len(m.WaitedFor) > 0 }
 		if len(all) < 2 || !slices.ContainsFunc(all[len(all)-1].Members, waits) {
-			return fmt.Errorf("nobody waits yet:\n%s", s.transcript(all))
+			return fmt.Errorf("no member is waiting yet:\n%s", s.transcript(all))
 		}
 		return nil
 	})
@@ -103,7 +103,7 @@ func instanceIDTwice(p *runbook) {
 	for n := range 6 {
 		s.client(fmt.Sprint("process-", n), []string{"orders"}, kgo.InstanceID("instance-7"))
 		if n > 0 {
-			eventually(p.t, "the next process has the place", func() error {
+			eventually(p.t, "the next process has taken over", func() error {
 				if v := p.takeovers(s.group); v < int64(n) {
 					return fmt.Errorf("%d takeovers", v)
 				}
@@ -164,7 +164,7 @@ func partitionsLeaderless(p *runbook) {
 	require.NoError(p.t, p.StartBroker(3))
 	eventually(p.t, "only one partition has no leader", func() error {
 		if n := gauge(p.t, p.all.Address(), unhealthy, `lacks="leader"`); n != 1 {
-			return fmt.Errorf("%g have none", n)
+			return fmt.Errorf("%g partitions have no leader", n)
 		}
 		return nil
 	})
@@ -207,9 +207,9 @@ func stale(p *runbook) {
 	before := len(rebalances(p.t, p.all.Address(), restarted))
 	p.readers[0].end()
 	p.consumers(restarted, []string{"orders"})
-	eventually(p.t, "the group has rebalanced for the member that left, and for the one that came", func() error {
+	eventually(p.t, "the group has rebalanced for both the member that left and the member that joined", func() error {
 		if n := len(rebalances(p.t, p.all.Address(), restarted)); n < before+2 {
-			return fmt.Errorf("%d times, and %d before", n, before)
+			return fmt.Errorf("%d rebalances, previously %d", n, before)
 		}
 		return nil
 	})
@@ -224,10 +224,10 @@ func stale(p *runbook) {
 	p.kraftside(p.take("kraftside whatif --reassign plan.json"), `2 of \d+ groups will rebalance`)
 	p.tool(p.take("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json --bootstrap-server HOST:PORT", "plan.json", file))
 	for _, id := range []string{restarted, other} {
-		eventually(p.t, "group "+id+" rebalances for what had changed", func() error {
+		eventually(p.t, "group "+id+" rebalances because of the earlier change", func() error {
 			all := rebalances(p.t, p.all.Address(), id)
 			if last := all[len(all)-1]; !last.Settled || last.Causes[0].Kind != "metadata" {
-				return fmt.Errorf("the last time it was for %v", last.Causes)
+				return fmt.Errorf("the last rebalance was caused by %v", last.Causes)
 			}
 			return nil
 		})

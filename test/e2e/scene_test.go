@@ -33,7 +33,7 @@ type stage struct {
 }
 
 func newStage(w *world) *stage {
-	eventually(w.t, "the HTTP server listens", w.all.listens)
+	eventually(w.t, "the HTTP server is listening", w.all.listens)
 	s := &stage{world: w, ids: map[string]bool{}}
 	s.awaitCoordinators()
 	return s
@@ -42,13 +42,13 @@ func newStage(w *world) *stage {
 // awaitCoordinators makes Kafka create __consumer_offsets, and waits until the sidecar has loaded every partition.
 func (s *stage) awaitCoordinators() {
 	t := s.world.t
-	eventually(t, "coordinators are there", func() error {
+	eventually(t, "coordinators are available", func() error {
 		for p := range int32(offsetsPartitions) {
 			if r := s.admin.FindGroupCoordinators(within(t), idIn(p, "anybody")); r.Error() != nil {
 				return r.Error()
 			}
 			if p, read := s.all.View().Partition(p); !read || p.Loading || p.Hidden {
-				return errors.New("not all partitions are read")
+				return errors.New("not all partitions have been read")
 			}
 		}
 		return s.all.caughtUp()
@@ -132,7 +132,7 @@ func (w *world) awaitApplied(t testing.TB, away ...int32) {
 			// A broker reports an image before its coordinators have it, but hands each image to them before it reports
 			// the next one.
 			if err == nil && (first < 0 || at == first) {
-				err = fmt.Errorf("it is at %d, and the log at %d", at, end)
+				err = fmt.Errorf("at offset %d, but the log ends at %d", at, end)
 			}
 			return err
 		})
@@ -257,7 +257,7 @@ func (s *scene) await(n int) {
 		eventually(s.t, fmt.Sprintf("%s: %d rebalances of group %s are explained", s.part, n, id), func() error {
 			all := s.rebalances(id)
 			if all = all[min(s.before[id], len(all)):]; len(all) < n || !settled(all) {
-				return fmt.Errorf("it has %d:\n%s", len(all), s.transcript(all))
+				return fmt.Errorf("got %d:\n%s", len(all), s.transcript(all))
 			}
 			return nil
 		})
@@ -281,7 +281,7 @@ func (s *scene) settled(id string) (all []api.Rebalance) {
 		stored, ok := s.log.newest(id)
 		switch {
 		case !settled(all):
-			return errors.New("not all are")
+			return errors.New("not all rebalances are settled")
 		case ok && (len(all) == 0 || all[len(all)-1].Epoch < stored.Epoch):
 			return fmt.Errorf("the broker stored %s", stored)
 		}

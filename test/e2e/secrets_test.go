@@ -58,7 +58,7 @@ func (c *fixture) secretsStay(t *testing.T) {
 	require.NoError(t, err)
 	shown := dumped(t, "json", true, segments...)
 	require.True(t, holds(shown, stored[:]), "the SCRAM stored key is in the log")
-	require.True(t, holds(shown, []byte(configPassword)), "the password of a configuration is in the log")
+	require.True(t, holds(shown, []byte(configPassword)), "the password from a config is in the log")
 	require.Contains(t, shown, token.TokenID, "the token is in the log")
 
 	outputs := c.outputs(t)

@@ -66,7 +66,7 @@ func (s *securedCluster) advice(t *testing.T) {
 			require.Contains(t, a.Advice(err), m.advice, "broker: %v", err)
 
 			r := readQuorum(ctx, t, m.security, s.ID, controllers)
-			r.await(ctx, t, "have a problem", func(r *reading) bool { return r.problem() != nil })
+			r.await(ctx, t, "report a problem", func(r *reading) bool { return r.problem() != nil })
 			require.Contains(t, a.Advice(r.problem()), m.advice, "controller: %v", r.problem())
 		})
 	}

@@ -62,7 +62,7 @@ func (p permissionTable) of(t *testing.T, setting, asked string) permission {
 			found = append(found, row)
 		}
 	}
-	require.Len(t, found, 1, "rows about %s, asking %s", setting, asked)
+	require.Len(t, found, 1, "rows for setting %s and server %s", setting, asked)
 	return found[0]
 }
 
@@ -128,7 +128,7 @@ func (r *reading) await(ctx context.Context, t *testing.T, what string, ok func(
 	for !ok(r) {
 		select {
 		case <-ctx.Done():
-			require.Fail(t, "timed out", "%s; its problem: %v", what, r.problem())
+			require.Fail(t, "timed out", "%s; reported problem: %v", what, r.problem())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

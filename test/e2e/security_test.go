@@ -204,11 +204,11 @@ func (s *securedCluster) checkSource(t *testing.T, source source, p permission) 
 		problem := r.problem()
 		return problem != nil && strings.Contains(problem.Error(), "_AUTHORIZATION_FAILED; ") && strings.HasSuffix(problem.Error(), p.refusal)
 	}
-	awaitAll(ctx, t, "be refused", readings, refused)
+	awaitAll(ctx, t, "be denied", readings, refused)
 	s.grant(t, p)
 	awaitAll(ctx, t, "read", readings, (*reading).caughtUp)
 	s.revoke(t)
-	awaitAll(ctx, t, "be refused again", readings, refused)
+	awaitAll(ctx, t, "be denied again", readings, refused)
 }
 
 func (s *securedCluster) grant(t *testing.T, p permission) {

@@ -48,7 +48,7 @@ func sameState(v, want *pipeline.View) error {
 	}
 	for g := range v.GroupsFrom("") {
 		if _, ok := want.Group(g.ID); !ok {
-			return fmt.Errorf("group %s is no more", g.ID)
+			return fmt.Errorf("group %s should no longer exist", g.ID)
 		}
 	}
 	return nil
@@ -94,11 +94,11 @@ func (s *images) same(want *image.MetadataImage) error {
 	got := s.at[offset]
 	switch {
 	case got == nil:
-		return fmt.Errorf("no image of offset %d", offset)
+		return fmt.Errorf("no image at offset %d", offset)
 	case got.Provenance() != want.Provenance():
 		return fmt.Errorf("%v, not %v", got.Provenance(), want.Provenance())
 	case !got.Equal(want):
-		return fmt.Errorf("images of offset %d differ:\n%s\n%s", offset, got, want)
+		return fmt.Errorf("images at offset %d differ:\n%s\n%s", offset, got, want)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func TestSwap(t *testing.T) {
 		require.NoError(t, err)
 		defer client.Close()
 		admin := kadm.NewClient(client)
-		eventually(t, "topic orders is there", func() error {
+		eventually(t, "topic orders exists", func() error {
 			_, err := admin.CreateTopic(within(t), 1, 1, nil, "orders")
 			if errors.Is(err, kerr.TopicAlreadyExists) {
 				return nil
@@ -57,10 +57,10 @@ func TestSwap(t *testing.T) {
 	eventually(t, "the sidecar reads the new topic", func() error {
 		v := b.View()
 		if _, there := v.Group("before"); !there {
-			return errors.New("its group is not there")
+			return errors.New("the new topic's group is missing")
 		}
 		if _, there := v.Group("deleted"); there {
-			return errors.New("the group of the old one is still there")
+			return errors.New("the old topic's group is still shown")
 		}
 		return b.caughtUp()
 	})
@@ -71,7 +71,7 @@ func TestSwap(t *testing.T) {
 	eventually(t, "the sidecar notices", func() error {
 		v := b.View()
 		if m, g := v.Metadata.Problem, v.Assignment.Problem; m == nil || g == nil || m.Kind != metadatalog.WrongCluster || g.Kind != offsetslog.WrongCluster {
-			return errors.Join(errors.New("it has not"), ready(b))
+			return errors.Join(errors.New("not yet"), ready(b))
 		}
 		return nil
 	})

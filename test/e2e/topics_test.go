@@ -42,7 +42,7 @@ func (c *fixture) topicRecreated(t *testing.T) {
 	for i, g := range groups {
 		g.bumped(t, second[i], marks[i], onlyPending)
 		if now := g.settled(t); now.Hash == first[i].Hash {
-			t.Errorf("the hash of a topic does not depend on its id: %s", now)
+			t.Errorf("the topic hash did not change with the topic ID: %s", now)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func (c *fixture) reassigned(t *testing.T) {
 	before, _ := settleAll(t, groups)
 	c.throttle(t, "moving", "1")
 	bump(t, groups, onlyPending, func() { c.reassign(t, "moving", 0, 1, 3) })
-	require.Equal(t, []int32{3}, c.adding(t, "moving"), "the reassignment stands between its steps")
+	require.Equal(t, []int32{3}, c.adding(t, "moving"), "the reassignment is paused between its two steps")
 	between, _ := settleAll(t, groups)
 	bump(t, groups, onlyPending, func() { c.throttle(t, "moving", "") })
 	require.Empty(t, c.adding(t, "moving"))
@@ -114,10 +114,10 @@ func (c *fixture) adding(t *testing.T, topic string) []int32 {
 // after the last resolution.
 func (c *fixture) regexMatches(t *testing.T) {
 	g := c.regexConsumers(idIn(3, "regex"), "order.*", []string{"orders", "orders-eu"})
-	eventually(t, "the expression is resolved", func() error {
+	eventually(t, "the regex is resolved", func() error {
 		shown, ok := c.all.View().Group(g.id)
 		if !ok || len(shown.Regexes) != 1 || !slices.Equal(shown.Regexes[0].Topics, []string{"orders"}) {
-			return errors.New("it is not")
+			return errors.New("not yet")
 		}
 		return nil
 	})
@@ -130,10 +130,10 @@ func (c *fixture) regexMatches(t *testing.T) {
 		require.Equal(t, topichash.NotStoredYet, shown.answer.Reason, shown.String())
 	}
 	c.create(t, "orders-eu", []int32{3, 2})
-	eventually(t, "the group bumps", func() error {
+	eventually(t, "the group epoch is bumped", func() error {
 		now, err := g.agrees(t, topichash.Match)
 		if err == nil && stored && now.Hash == before.Hash {
-			err = errors.New("the hash is the same")
+			err = errors.New("the hash is unchanged")
 		}
 		return g.explain(err, m)
 	})
@@ -184,7 +184,7 @@ func (c *fixture) staticReturns(t *testing.T) {
 	resp, err := req.RequestWith(within(t), c.client)
 	require.NoError(t, err)
 	require.NoError(t, kerr.ErrorForCode(resp.ErrorCode))
-	eventually(t, "the member is away", func() error {
+	eventually(t, "the member has left temporarily", func() error {
 		shown, _ := c.all.View().Group(c.static.id)
 		if len(shown.Members) != 1 || shown.Members[0].Epoch != -2 {
 			return fmt.Errorf("%v", shown)

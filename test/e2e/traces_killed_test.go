@@ -105,7 +105,7 @@ func (k *killing) kill() {
 // beat sends heartbeats until check returns nil.
 func (k *killing) beat(check func() error, members ...*manualMember) {
 	k.t.Helper()
-	eventually(k.t, "what is waited for comes", func() error {
+	eventually(k.t, "the expected event occurs", func() error {
 		for _, h := range members {
 			h.beat()
 		}
@@ -121,7 +121,7 @@ func (k *killing) awaitThere(came <-chan struct{}, members ...*manualMember) {
 		case <-came:
 			return nil
 		default:
-			return fmt.Errorf("it has not come:\n%s", k.child.logText())
+			return fmt.Errorf("still waiting:\n%s", k.child.logText())
 		}
 	}, members...)
 }
@@ -168,7 +168,7 @@ func (k *killing) inLog(h *manualMember) error {
 		return err
 	}
 	if m := all[len(all)-1].members[h.state.MemberID]; m == nil || m.reached == 0 {
-		return fmt.Errorf("it has not")
+		return fmt.Errorf("not yet")
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ func (k *killing) requireAll(j *jaeger.Server, reached ...[]string) {
 		}
 		want = append(want, w)
 	}
-	eventually(k.t, "all was exported", func() error {
+	eventually(k.t, "everything is exported", func() error {
 		got := sentOf(k.t, k.recorder, k.group)
 		for _, w := range want {
 			if !got.has(w) || !got.logs[w.id] {
@@ -210,7 +210,7 @@ func (k *killing) requireAll(j *jaeger.Server, reached ...[]string) {
 		spans += len(w.spans)
 	}
 	require.Len(k.t, shown, len(got.spans))
-	require.GreaterOrEqual(k.t, got.again, 3, "requests that came again")
-	k.t.Logf("%d kills, %d rebalances in %d traces with %d distinct spans; %d requests came again, with the same bytes",
+	require.GreaterOrEqual(k.t, got.again, 3, "retried requests")
+	k.t.Logf("%d kills, %d rebalances in %d traces with %d distinct spans; %d requests were retried with identical bytes",
 		k.kills, len(all), len(got.spans), spans, got.again)
 }

@@ -76,7 +76,7 @@ func (s *tracing) receiverDown(t *testing.T) {
 	o.recorder.Answer(nil)
 	back := time.Now()
 	o.requireAll(t)
-	t.Logf("all was there %.1f s after Jaeger was back", time.Since(back).Seconds())
+	t.Logf("all traces arrived %.1f s after Jaeger restarted", time.Since(back).Seconds())
 	require.Equal(t, 1, strings.Count(o.silent.logText(), "rebalances cannot be exported"), o.silent.logText())
 	o.refused.stop(t)
 	o.silent.stop(t)
@@ -105,7 +105,7 @@ func (o *outage) rebalance(i int) {
 // requireKeepsRunning checks that during the outage the sidecar tracks every rebalance, logs the export failure only
 // once, and does not grow in memory. It then kills and restarts the sidecar.
 func (o *outage) requireKeepsRunning(t *testing.T, before int64) {
-	eventually(t, "many rebalances wait", func() error {
+	eventually(t, "many rebalances are pending", func() error {
 		n, err := metric(t, o.refused, "kraftside_otlp_pending")
 		if err == nil && n != 64 {
 			err = fmt.Errorf("%v", n)
@@ -119,9 +119,9 @@ func (o *outage) requireKeepsRunning(t *testing.T, before int64) {
 		known, err := o.log.bumps(c.group)
 		require.NoError(t, err)
 		n += len(known)
-		eventually(t, "the sidecar goes on", func() error {
+		eventually(t, "the sidecar keeps tracking rebalances", func() error {
 			if all := rebalances(t, address, c.group); len(all) < len(known) {
-				return fmt.Errorf("it has %d rebalances, not %d", len(all), len(known))
+				return fmt.Errorf("got %d rebalances, want %d", len(all), len(known))
 			}
 			return nil
 		})
@@ -129,7 +129,7 @@ func (o *outage) requireKeepsRunning(t *testing.T, before int64) {
 	now := rss(t, o.refused)
 	require.Less(t, now, before+mostGrowth)
 	require.Equal(t, 1, strings.Count(o.refused.logText(), "rebalances cannot be exported"), o.refused.logText())
-	t.Logf("resident memory was %d MB, and is %d MB with %d rebalances that wait", before>>20, now>>20, n-awayGroups)
+	t.Logf("resident memory went from %d MB to %d MB with %d pending rebalances", before>>20, now>>20, n-awayGroups)
 	o.refused.kill(t)
 	o.start(t)
 }
@@ -140,12 +140,12 @@ func (o *outage) requireAll(t *testing.T) {
 	for _, c := range o.scenes {
 		all := o.over(t, c.group, 1+2*awayCycles)
 		o.awaitTraces(t, o.jaeger, c.group, len(all), o.members...)
-		eventually(t, "the other receiver has all", func() error {
+		eventually(t, "the other receiver has received everything", func() error {
 			for _, h := range o.members {
 				h.beat()
 			}
 			if got := sentOf(t, o.recorder, c.group); len(got.spans) < len(all) || len(got.logs) < len(all) {
-				return fmt.Errorf("%d traces and %d log records of %d", len(got.spans), len(got.logs), len(all))
+				return fmt.Errorf("got %d traces and %d log records, want %d", len(got.spans), len(got.logs), len(all))
 			}
 			return nil
 		})
@@ -161,7 +161,7 @@ func (o *outage) requireAll(t *testing.T) {
 		traces, again = traces+len(all), again+got.again
 	}
 	require.Positive(t, again)
-	t.Logf("%d rebalances, each a trace, with %d distinct spans; the silent receiver got %d requests again", traces, spans, again)
+	t.Logf("%d rebalances, one trace each, with %d distinct spans; %d requests to the unresponsive receiver were retried", traces, spans, again)
 }
 
 // rss returns a sidecar's resident memory in bytes.

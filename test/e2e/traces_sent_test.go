@@ -34,7 +34,7 @@ func sentOf(t *testing.T, r *jaeger.Recorder, group string) *sent {
 	for _, one := range r.Accepted() {
 		if of, ok := s.take(t, &one, group); ok {
 			if earlier, known := s.bodies[of]; known {
-				require.True(t, bytes.Equal(earlier, one.Body), "%s comes again, with other bytes:\n%q\n%q", of, earlier, one.Body)
+				require.True(t, bytes.Equal(earlier, one.Body), "%s was resent with different bytes:\n%q\n%q", of, earlier, one.Body)
 				s.again++
 			}
 			s.bodies[of] = one.Body

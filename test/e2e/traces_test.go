@@ -122,7 +122,7 @@ func (s *tracing) rackChanged(t *testing.T) {
 		w := earlier.trace("")
 		requireTrace(t, w, shown[w.id])
 	}
-	t.Logf("%d traces; that of the rack: %d spans, %d ms from the change to the bump, %d ms from there to the last member",
+	t.Logf("%d traces; the rack change trace has %d spans, %d ms from the change to the bump, and %d ms from the bump to the last member",
 		len(shown), len(want.spans), b.at-b.change.at, b.completed()-b.at)
 	child.stop(t)
 }
@@ -133,12 +133,12 @@ func (s *tracing) over(t *testing.T, group string, n int) (all []*epochBump) {
 	t.Helper()
 	topic, ok := s.all.View().Image.Topics().ByName(kafka.OffsetsTopic)
 	require.True(t, ok)
-	eventually(t, "the rebalances of group "+group+" are over", func() (err error) {
+	eventually(t, "the rebalances of group "+group+" have completed", func() (err error) {
 		if all, err = s.log.bumps(group); err != nil {
 			return err
 		}
 		if len(all) < n || all[len(all)-1].completed() == 0 {
-			return fmt.Errorf("there are %d of %d, or the last is open", len(all), n)
+			return fmt.Errorf("got %d of %d rebalances, or the last one is still open", len(all), n)
 		}
 		return nil
 	})
@@ -164,7 +164,7 @@ func (s *tracing) ledBy(t *testing.T, topic string, texts ...string) (change, tr
 			return change, &ledBy{int64(offset), row.at}
 		}
 	}
-	require.Fail(t, "no such records")
+	require.Fail(t, "no matching records")
 	return nil, nil
 }
 

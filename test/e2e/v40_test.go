@@ -71,22 +71,22 @@ func (c *fixture) rackChangedWithout(t *testing.T) {
 	before := []storedHash{c.log.mustNewest(t, c.consumer.id), c.log.mustNewest(t, c.static.id)}
 	require.NoError(t, c.StopBroker(2))
 	require.NoError(t, c.StartBroker(2, realkafka.WithRack("rack-9")))
-	eventually(t, "the image has the rack, and the broker in the ISR", func() error {
+	eventually(t, "the image shows the new rack, and the broker is in the ISR", func() error {
 		image := c.all.View().Image
 		if rack, ok := image.Cluster().Rack(kafka.NodeID(2)); !ok || rack != "rack-9" {
 			return fmt.Errorf("the rack is %q", rack)
 		}
 		orders, ok := image.Topics().ByName("orders")
 		if !ok {
-			return errors.New("the topic is not there")
+			return errors.New("the topic does not exist")
 		}
 		for number, p := range orders.Partitions() {
 			if len(p.Isr) != 2 {
-				return fmt.Errorf("in sync for partition %d are %v", number, p.Isr)
+				return fmt.Errorf("the ISR of partition %d is %v", number, p.Isr)
 			}
 		}
 		return nil
 	})
-	throughout(t, 3*heartbeat, "no group bumps", func() error { return unmoved([]*group{c.consumer, c.static}, before) })
+	throughout(t, 3*heartbeat, "no group epoch is bumped", func() error { return unmoved([]*group{c.consumer, c.static}, before) })
 	c.requireNone(t, 2)
 }

@@ -164,7 +164,7 @@ func (w *world) coordinateAt(t testing.TB, partition, broker int32, replicas []i
 	eventually(t, "the coordinator moves", func() error {
 		w.electPreferred(t, kafka.OffsetsTopic, partition)
 		if at := w.leader(t, kafka.OffsetsTopic, partition); at != broker {
-			return fmt.Errorf("broker %d leads, not %d", at, broker)
+			return fmt.Errorf("the leader is broker %d, not %d", at, broker)
 		}
 		return nil
 	})
@@ -183,7 +183,7 @@ func (w *world) awaitReplicas(t testing.TB, partition int32) {
 			return err
 		}
 		if isr := topics[kafka.OffsetsTopic].Partitions[partition].ISR; len(isr) != len(w.BrokerIDs()) {
-			return fmt.Errorf("in sync are %v", isr)
+			return fmt.Errorf("the ISR is %v", isr)
 		}
 		return nil
 	})

@@ -41,7 +41,7 @@ func moduleDir() (string, error) {
 			return build, nil
 		}
 		if dir == filepath.Dir(dir) {
-			err = errors.New("no test/jaeger/build above the test")
+			err = errors.New("test/jaeger/build not found in any parent directory")
 		}
 		dir = filepath.Dir(dir)
 	}
@@ -163,7 +163,7 @@ func (s *Server) Start() {
 		answer.Body.Close()
 		return answer.StatusCode == http.StatusOK
 	}
-	await.Until(s.tb, "Jaeger answers", func() error {
+	await.Until(s.tb, "Jaeger responds", func() error {
 		if !ready() {
 			return errors.New(s.String())
 		}

@@ -55,7 +55,7 @@ func TestJaegerShowsRebalances(t *testing.T) {
 
 	one := all[slices.IndexFunc(all, func(r *rebalance.Rebalance) bool { return r.Causes[0].Kind == rebalance.Metadata })]
 	tags := map[string]string{"messaging.consumer.group.name": one.Group, "kraftside.cause.kind": "metadata"}
-	require.Contains(t, byRebalance(t, s.Traces("rebalance", tags, from, to)), one.ID.String(), "the search form finds it")
+	require.Contains(t, byRebalance(t, s.Traces("rebalance", tags, from, to)), one.ID.String(), "the trace is found by Jaeger's search")
 }
 
 // byRebalance groups traces by rebalance ID.
@@ -74,7 +74,7 @@ func root(t *testing.T, tr *jaeger.Trace) (found *jaeger.Span) {
 	for i := range tr.Spans {
 		s := &tr.Spans[i]
 		if !slices.ContainsFunc(s.References, func(r jaeger.Reference) bool { return r.RefType == "CHILD_OF" }) {
-			require.Nil(t, found, "two roots")
+			require.Nil(t, found, "the trace has two root spans")
 			found = s
 		}
 	}
@@ -217,7 +217,7 @@ func TestJaegerShowsIncomplete(t *testing.T) {
 
 // Jaeger is stopped during an export, and some responses are lost. Every rebalance must still arrive, retried requests
 // must be byte-identical, and the backlog must not grow the heap.
-func TestJaegerIsAway(t *testing.T) {
+func TestJaegerOutage(t *testing.T) {
 	newLogReceiver(t)
 	s := jaeger.New(t)
 	s.Start()
@@ -239,8 +239,8 @@ func TestJaegerIsAway(t *testing.T) {
 	s.Stop()
 	before := heap()
 	box.add(itemsOf(many[100:]))
-	require.Never(t, func() bool { return box.len() < 300 }, 10*time.Second, 100*time.Millisecond, "sent without a receiver")
-	require.Less(t, heap(), before+4<<20, "what waits is in memory")
+	require.Never(t, func() bool { return box.len() < 300 }, 10*time.Second, 100*time.Millisecond, "exports were marked as sent without a receiver")
+	require.Less(t, heap(), before+4<<20, "the backlog grew the heap")
 	stop() // the sidecar restarts during the outage
 	export(t, way, box, io.Discard)
 	s.Start()
@@ -253,9 +253,9 @@ func TestJaegerIsAway(t *testing.T) {
 		require.Len(t, found[r.ID.String()], 1)
 		requireTrace(t, r, found[r.ID.String()][0])
 	}
-	require.Positive(t, duplicates(t, f), "no answer was lost")
+	require.Positive(t, duplicates(t, f), "no response was lost")
 	afterAnswers := log.Bytes()[bytes.LastIndex(log.Bytes(), []byte("export has recovered"))+1:]
-	require.Equal(t, 1, bytes.Count(afterAnswers, []byte("cannot be exported")), "Jaeger is away: %s", log.String())
+	require.Equal(t, 1, bytes.Count(afterAnswers, []byte("cannot be exported")), "Jaeger is down: %s", log.String())
 }
 
 func (o *outbox) add(items []telemetry.Item) {

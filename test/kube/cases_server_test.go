@@ -13,7 +13,7 @@ import (
 )
 
 // A real API server accepts every object rendered from the values files in ci/. Custom resources are skipped.
-func TestServerTakesCases(t *testing.T) {
+func TestServerAcceptsCIValues(t *testing.T) {
 	p := server(t)
 	r := newRenderer(t)
 	namespaces := p.client.CoreV1().Namespaces()

@@ -93,7 +93,7 @@ func TestBranches(t *testing.T) {
 		require.NoError(t, err, name)
 		got, err := r.files(values)
 		require.NoError(t, err, name)
-		require.Equal(t, want, got, "marks change nothing")
+		require.Equal(t, want, got, "the branch markers must not change the output")
 	}
 	var missed []string
 	for i, branch := range branches {
@@ -101,7 +101,7 @@ func TestBranches(t *testing.T) {
 			missed = append(missed, branch)
 		}
 	}
-	require.Empty(t, missed, "no case of ci/ takes these branches")
+	require.Empty(t, missed, "no values file in ci/ exercises these branches")
 }
 
 // marked returns the template text with a call to "taken" inserted at the start of each branch. It appends the location

@@ -22,6 +22,6 @@ func TestReadme(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, strings.TrimSpace(string(made)), strings.TrimSpace(string(readme)), "run make chart-docs")
 	for line := range strings.Lines(string(readme)) {
-		require.False(t, strings.HasSuffix(line, "|  |\n"), "what is it? %s", line)
+		require.False(t, strings.HasSuffix(line, "|  |\n"), "value has no description: %s", line)
 	}
 }

@@ -78,7 +78,7 @@ func TestOwnSettings(t *testing.T) {
 	require.Equal(t, "debug", c.Log.Level)
 	require.Equal(t, "json", c.Log.Format)
 	require.EqualValues(t, 1<<30, c.Store.MaxBytes)
-	require.Equal(t, "REPLICATION-9091", c.Peers.Listener, "which all of Strimzi's brokers have, at the pod's own address")
+	require.Equal(t, "REPLICATION-9091", c.Peers.Listener, "every Strimzi broker has this listener, on the pod's own address")
 }
 
 // Secrets and extra volumes are mounted. The state can be stored on an existing pod volume or on a volume claim.

@@ -46,7 +46,7 @@ type bind struct {
 // emptyDir.
 func (p *controlPlane) newContainer(t *testing.T, pod *corev1.Pod, c *corev1.Container, program string, volumes map[string]string) *container {
 	t.Helper()
-	require.Zero(t, os.Getuid(), "only root may make mount namespaces and become another user")
+	require.Zero(t, os.Getuid(), "only root can create mount namespaces and switch users")
 	dir := t.TempDir()
 	require.NoError(t, os.Chmod(filepath.Dir(dir), 0o755))
 	require.NoError(t, os.Chmod(dir, 0o755))
@@ -54,7 +54,7 @@ func (p *controlPlane) newContainer(t *testing.T, pod *corev1.Pod, c *corev1.Con
 		Root: filepath.Join(dir, "root"), Args: append([]string{"/kraftside"}, c.Args...), UID: uid(t, pod, c),
 		ReadOnlyRoot: *c.SecurityContext.ReadOnlyRootFilesystem, program: program, file: filepath.Join(dir, "container.json"),
 	}
-	require.False(t, *c.SecurityContext.RunAsNonRoot && out.UID == 0, "the kubelet does not start it: runAsNonRoot, and the UID is 0")
+	require.False(t, *c.SecurityContext.RunAsNonRoot && out.UID == 0, "the kubelet would not start the container: runAsNonRoot is set and the UID is 0")
 	for _, e := range c.Env {
 		out.Env = append(out.Env, e.Name+"="+value(t, pod, e))
 	}
@@ -87,7 +87,7 @@ func value(t *testing.T, pod *corev1.Pod, e corev1.EnvVar) string {
 	if e.ValueFrom == nil {
 		return e.Value
 	}
-	require.NotNil(t, e.ValueFrom.FieldRef, "%s: only fields of the pod are resolved", e.Name)
+	require.NotNil(t, e.ValueFrom.FieldRef, "%s: only pod field references are supported", e.Name)
 	key, isLabel := strings.CutPrefix(e.ValueFrom.FieldRef.FieldPath, "metadata.labels['")
 	require.True(t, isLabel, e.ValueFrom.FieldRef.FieldPath)
 	return pod.Labels[strings.TrimSuffix(key, "']")]
@@ -111,7 +111,7 @@ func (p *controlPlane) volume(t *testing.T, pod *corev1.Pod, name, dir string, g
 		case v.EmptyDir != nil:
 			require.NoError(t, os.Chmod(dir, 0o777)) // the mode that the kubelet uses
 		default:
-			t.Fatalf("volume %s is of a kind that is not resolved", name)
+			t.Fatalf("volume %s has an unsupported type", name)
 		}
 		return dir
 	}

@@ -174,7 +174,7 @@ func (p *controlPlane) connect() error {
 			return nil
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("the API server does not become ready: %w", err)
+			return fmt.Errorf("the API server did not become ready: %w", err)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}

@@ -97,7 +97,7 @@ func occupy(t *testing.T, taken map[[2]int]string, p panel) {
 	require.LessOrEqual(t, p.GridPos.X+p.GridPos.W, 24, p.Title)
 	for x := p.GridPos.X; x < p.GridPos.X+p.GridPos.W; x++ {
 		for y := p.GridPos.Y; y < p.GridPos.Y+p.GridPos.H; y++ {
-			require.Empty(t, taken[[2]int{x, y}], "%s lies over it", p.Title)
+			require.Empty(t, taken[[2]int{x, y}], "overlaps panel %s", p.Title)
 			taken[[2]int{x, y}] = p.Title
 		}
 	}

@@ -13,7 +13,7 @@ import (
 func TestExamples(t *testing.T) {
 	folders, err := filepath.Glob(filepath.Join(chartDir, "examples", "*"))
 	require.NoError(t, err)
-	require.Len(t, folders, 7, "one for each flavour, standalone, and the first hour")
+	require.Len(t, folders, 7, "one example per flavor, plus standalone and first-hour")
 	r := newRenderer(t)
 	for _, folder := range folders {
 		t.Run(filepath.Base(folder), func(t *testing.T) {

@@ -56,7 +56,7 @@ func TestFirstHour(t *testing.T) {
 		out, _ := exec.Command(program, "explain", "first", "--server", fmt.Sprintf("http://127.0.0.1:%d", ports[0])).Output()
 		said, _, _ = strings.Cut(string(out), "\n")
 		return strings.Contains(said, "two (127.0.0.1) joined")
-	}, time.Minute, 100*time.Millisecond, "it has to say why the group rebalanced: %s", said)
+	}, time.Minute, 100*time.Millisecond, "the sidecar must explain why the group rebalanced: %s", said)
 	took("kraftside explain first: " + said)
 }
 
@@ -65,7 +65,7 @@ func (s *scene) onlyPod(p *controlPlane, namespace string) *corev1.Pod {
 	require.Eventually(s.t, func() bool {
 		pods = p.pods(s.t, namespace)
 		return len(pods) == 1 && pods[0].Spec.NodeName != ""
-	}, time.Minute, 50*time.Millisecond, "the chart makes one pod, and it gets a node")
+	}, time.Minute, 50*time.Millisecond, "the chart must create one pod, which must be scheduled")
 	return &pods[0]
 }
 

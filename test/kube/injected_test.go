@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write golden files anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate the golden files")
 
 // repository is an image repository that the test nodes can pull from.
 const repository = "registry.example.com/kraftside"
@@ -61,7 +61,7 @@ func enabled(t *testing.T, flavour string) string {
 func injected(t *testing.T, p *corev1.Pod) (sidecar, broker *corev1.Container) {
 	t.Helper()
 	at := slices.IndexFunc(p.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == "kraftside" })
-	require.GreaterOrEqual(t, at, 0, "the container is not there")
+	require.GreaterOrEqual(t, at, 0, "the container is missing")
 	return &p.Spec.InitContainers[at], &p.Spec.Containers[0]
 }
 
@@ -139,16 +139,16 @@ func TestLeftAlone(t *testing.T) {
 		t.Run(flavour, func(t *testing.T) {
 			policy := newPolicy(t, read(t, "values", flavour+".yaml"))
 			once := policy.admit(t, brokerPod(t, flavour))
-			require.Equal(t, once, policy.admit(t, once.DeepCopy()), "a pod that has it")
+			require.Equal(t, once, policy.admit(t, once.DeepCopy()), "a pod that already has the sidecar")
 			out := brokerPod(t, flavour)
 			out.Annotations = map[string]string{"kraftside.io/inject": "false"}
-			require.Equal(t, out, policy.admit(t, out.DeepCopy()), "a pod that was opted out")
+			require.Equal(t, out, policy.admit(t, out.DeepCopy()), "a pod that opted out")
 			other := brokerPod(t, flavour)
 			other.Labels = map[string]string{"app": "another"}
-			require.Equal(t, other, policy.admit(t, other.DeepCopy()), "a pod of something else")
+			require.Equal(t, other, policy.admit(t, other.DeepCopy()), "an unrelated pod")
 			bare := brokerPod(t, flavour)
 			bare.Spec.Containers[0].Name = "another"
-			require.Equal(t, bare, policy.admit(t, bare.DeepCopy()), "a pod without a broker")
+			require.Equal(t, bare, policy.admit(t, bare.DeepCopy()), "a pod without a broker container")
 		})
 	}
 }
@@ -181,7 +181,7 @@ func TestUser(t *testing.T) {
 		require.Equal(t, want, *got, flavour)
 	}
 	c, _ := injected(t, newPolicy(t, "{cluster: prod, runAsUser: 0}").admit(t, brokerPod(t, "strimzi")))
-	require.Nil(t, c.SecurityContext.RunAsUser, "where the namespace's range decides")
+	require.Nil(t, c.SecurityContext.RunAsUser, "the namespace's UID range applies")
 	require.True(t, *c.SecurityContext.RunAsNonRoot)
 }
 
@@ -206,7 +206,7 @@ func TestRootUser(t *testing.T) {
 	other := brokerPod(t, "koperator")
 	other.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsNonRoot: new(true)}
 	c, _ = injected(t, policy.admit(t, other))
-	require.True(t, *c.SecurityContext.RunAsNonRoot, "another image, in a namespace that may refuse root")
+	require.True(t, *c.SecurityContext.RunAsNonRoot, "a different image, in a namespace that may forbid root")
 	require.Nil(t, c.SecurityContext.RunAsUser)
 }
 

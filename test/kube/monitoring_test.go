@@ -121,7 +121,7 @@ func TestDisruptionBudget(t *testing.T) {
 	objects, err = render(t, `{cluster: prod, podDisruptionBudget: {enabled: true}}`)
 	require.NoError(t, err)
 	for _, o := range objects {
-		require.NotEqual(t, "PodDisruptionBudget", o.kind(), "of brokers it is their operator's matter")
+		require.NotEqual(t, "PodDisruptionBudget", o.kind(), "disruption budgets for brokers are left to their operator")
 	}
 }
 
@@ -133,7 +133,7 @@ func TestServiceMonitorOnOlderKubernetes(t *testing.T) {
 	_, err := r.files(parseValues(t, `{cluster: prod, monitoring: {serviceMonitor: {enabled: true}}}`))
 	require.ErrorContains(t, err, "use monitoring.podMonitor")
 	_, err = r.files(parseValues(t, `{`+alone+`, `+beside+`, monitoring: {serviceMonitor: {enabled: true}}}`))
-	require.NoError(t, err, "standalone is no native sidecar")
+	require.NoError(t, err, "the standalone pod does not use a native sidecar")
 	r.cluster.Version = "v1.33.0-eks-1"
 	_, err = r.files(parseValues(t, `{cluster: prod, monitoring: {serviceMonitor: {enabled: true}}}`))
 	require.NoError(t, err)

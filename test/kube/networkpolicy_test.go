@@ -123,13 +123,13 @@ func (n network) holds(t *testing.T, flows ...flow) {
 func TestNetworkOfBrokers(t *testing.T) {
 	n := newNetwork(t, `{cluster: prod, networkPolicy: {enabled: true, adminFrom: [{podSelector: {matchLabels: {app: kafka-ui}}}]}}`)
 	require.Len(t, n, 1)
-	require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, n[0].Spec.PolicyTypes, "what brokers reach is not ours")
+	require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, n[0].Spec.PolicyTypes, "the chart must not restrict broker egress")
 	n.holds(t,
 		flow{prometheus, broker, 9464, true}, flow{broker, broker, 9464, true}, flow{ui, broker, 9192, true},
 		flow{client, broker, 9464, false}, flow{ui, broker, 9464, false}, flow{prometheus, broker, 9192, false},
 		flow{foreign, broker, 9464, false}, flow{prometheus, broker, 9092, false})
 	selected, _ := n.into(controller, 9464, prometheus)
-	require.False(t, selected, "a pod that is a controller alone has no sidecar")
+	require.False(t, selected, "a controller-only pod has no sidecar")
 }
 
 // When kraftside reads from the controller quorum, the chart adds the rules that Strimzi's own policies lack.
@@ -144,7 +144,7 @@ func TestNetworkOfStrimzi(t *testing.T) {
 	alone := newNetwork(t, `{cluster: prod, injection: {mode: none}, standalone: {enabled: true}, kafka: {bootstrap: ["b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true}}`)
 	alone.holds(t, flow{standalone, controller, 9090, true}, flow{standalone, broker, 9091, true}, flow{broker, controller, 9090, false})
 	require.Len(t, newNetwork(t, `{cluster: prod, injection: {mode: none}, standalone: {enabled: true}, kafka: {bootstrap: ["b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true, brokersIsolated: false}}`),
-		1, "brokers that nothing isolates are left alone")
+		1, "brokers without a network policy are left unrestricted")
 }
 
 // A standalone pod can reach only brokers, controllers, DNS and OTLP receivers. It accepts the same clients as the

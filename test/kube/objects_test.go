@@ -77,7 +77,7 @@ func (p *controlPlane) admit(t *testing.T, pod *corev1.Pod) *corev1.Pod {
 	require.Eventually(t, func() bool { // a new policy takes a moment to take effect
 		got, err = p.client.CoreV1().Pods(pod.Namespace).Create(t.Context(), pod, strict(true))
 		return err != nil || got.Annotations["kraftside.io/injected"] != ""
-	}, 30*time.Second, 200*time.Millisecond, "the pod is not changed")
+	}, 30*time.Second, 200*time.Millisecond, "the pod was not mutated")
 	require.NoError(t, err)
 	return got
 }
@@ -102,5 +102,5 @@ func (p *controlPlane) leaves(t *testing.T, namespace string) {
 	require.Eventually(t, func() bool {
 		got, err := p.client.CoreV1().Pods(namespace).Create(t.Context(), pod, strict(true))
 		return err == nil && len(got.Spec.InitContainers) == 0
-	}, 30*time.Second, 200*time.Millisecond, "pods are still changed")
+	}, 30*time.Second, 200*time.Millisecond, "pods are still being mutated")
 }

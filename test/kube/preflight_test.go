@@ -71,7 +71,7 @@ func (p *controlPlane) startBroker(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	got, err := p.client.CoreV1().Pods(pod.Namespace).Create(t.Context(), pod, strict(false))
 	require.NoError(t, err)
-	require.Len(t, got.Spec.InitContainers, len(pod.Spec.InitContainers), "a policy that is not enabled has changed a pod")
+	require.Len(t, got.Spec.InitContainers, len(pod.Spec.InitContainers), "a disabled policy mutated a pod")
 	p.awaitPod(t, pod.Namespace, pod.Name, func(got *corev1.Pod) bool { ok, _ := ready(got.Status); return ok })
 }
 
@@ -170,7 +170,7 @@ func (p *controlPlane) quota(t *testing.T, namespace, limit string) {
 		got, err := quotas.Get(t.Context(), "memory", metav1.GetOptions{})
 		used := got.Status.Used["requests.memory"]
 		return err == nil && !used.IsZero()
-	}, time.Minute, 100*time.Millisecond, "the quota is not counted")
+	}, time.Minute, 100*time.Millisecond, "the quota usage was not updated")
 }
 
 // restrict makes namespace enforce the restricted Pod Security Standard.

@@ -25,7 +25,7 @@ func promtool(t *testing.T) string {
 	}
 	dir, err := jvm.Cached("promtool", func(dir string) error {
 		if err := run(dir, "apt-get", "download", "prometheus"); err != nil {
-			return fmt.Errorf("promtool is not installed, and could not be taken from Debian's package prometheus: %w", err)
+			return fmt.Errorf("promtool is not installed, and could not be extracted from Debian's prometheus package: %w", err)
 		}
 		packages, err := filepath.Glob(filepath.Join(dir, "*.deb"))
 		if err != nil {

@@ -41,7 +41,7 @@ var binary = sync.OnceValues(func() (string, error) {
 	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,beside,detectors", "-o", path, "./cmd/kraftside")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the program: %w\n%s", err, out)
+		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
 	}
 	return path, nil
 })
@@ -118,7 +118,7 @@ func (s *scene) start() {
 
 // stop terminates the container, and fails the test if the container has already exited.
 func (s *scene) stop() {
-	require.NoError(s.t, s.cmd.Process.Signal(syscall.SIGTERM), "it has ended by itself")
+	require.NoError(s.t, s.cmd.Process.Signal(syscall.SIGTERM), "the container exited unexpectedly")
 	require.NoError(s.t, s.cmd.Wait(), s.log.String())
 	if s.t.Failed() {
 		s.t.Log(s.log.String())
@@ -154,7 +154,7 @@ func (s *scene) await(path string, status int, contains string) {
 		code, body = s.get(path)
 		return code == status && strings.Contains(body, contains)
 	}, time.Minute, 100*time.Millisecond) {
-		require.FailNow(s.t, "it says something else", "%s has to say %d and %q; it says %d %s", path, status, contains, code, body)
+		require.FailNow(s.t, "unexpected response", "%s: want status %d and %q, got %d %s", path, status, contains, code, body)
 	}
 	s.t.Logf("%s after %v: %d %s", path, time.Since(begin).Round(100*time.Millisecond), code, body)
 }
@@ -163,7 +163,7 @@ func (s *scene) await(path string, status int, contains string) {
 func (s *scene) awaitLog(contains string) {
 	s.t.Helper()
 	require.Eventually(s.t, func() bool { return strings.Contains(s.log.String(), contains) }, time.Minute, 100*time.Millisecond,
-		"the log has to say %q", contains)
+		"the log must contain %q", contains)
 	for line := range strings.Lines(s.log.String()) {
 		if strings.Contains(line, contains) {
 			s.t.Logf("log: %s", strings.TrimSpace(line))
@@ -292,7 +292,7 @@ func TestWrong(t *testing.T) {
 
 // If the sidecar's UID differs from the broker's, the sidecar reports the file that it cannot read, the file's owner,
 // and its own UID.
-func TestRunsAsAnother(t *testing.T) {
+func TestRunsWithDifferentUID(t *testing.T) {
 	cluster := startKafka(t)
 	n := 0
 	require.Eventually(t, func() bool {
@@ -301,7 +301,7 @@ func TestRunsAsAnother(t *testing.T) {
 		require.NoError(t, err)
 		_, err = os.Stat(filepath.Join(cluster.MetadataDir(1), "00000000000000000000.log"))
 		return errors.Is(err, fs.ErrNotExist)
-	}, 3*time.Minute, 500*time.Millisecond, "the broker has its metadata log from the start")
+	}, 3*time.Minute, 500*time.Millisecond, "the broker still has the first segment of its metadata log")
 	s := newScene(t, cluster, "dir")
 	s.pod.Spec.Containers[0].SecurityContext.RunAsUser = new(int64(1001))
 	s.start()

@@ -96,7 +96,7 @@ func TestRenderedWithoutHelm(t *testing.T) {
 }
 
 // The snippet defines the same container that the policy injects.
-func TestSnippetIsThePolicys(t *testing.T) {
+func TestSnippetMatchesPolicy(t *testing.T) {
 	for _, flavour := range []string{"bitnami", "cfk", "custom", "koperator"} {
 		t.Run(flavour, func(t *testing.T) {
 			pod := newPolicy(t, in(t, "policy", flavour)).admit(t, brokerPod(t, flavour))

@@ -178,6 +178,6 @@ func (p *controlPlane) withSidecar(t *testing.T, namespace string, broker *corev
 		var err error
 		made, err = pods.Create(t.Context(), pod, strict(false))
 		return err == nil
-	}, 30*time.Second, 200*time.Millisecond, "the broker's name is not free")
+	}, 30*time.Second, 200*time.Millisecond, "the broker pod's name is still in use")
 	return made
 }

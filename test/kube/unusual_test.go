@@ -19,7 +19,7 @@ func unusual(t *testing.T, values map[string]any, change func(*corev1.Pod)) (*co
 }
 
 // Only CPU and memory determine whether the kubelet treats a pod as Guaranteed, and init containers count too.
-func TestGuaranteedByProcessorAndMemory(t *testing.T) {
+func TestGuaranteedDependsOnCPUAndMemory(t *testing.T) {
 	limits := corev1.ResourceList{"cpu": amount("500m"), "memory": amount("384Mi")}
 	_, c := unusual(t, nil, func(p *corev1.Pod) {
 		r := &p.Spec.Containers[0].Resources
@@ -30,7 +30,7 @@ func TestGuaranteedByProcessorAndMemory(t *testing.T) {
 	_, c = unusual(t, nil, func(p *corev1.Pod) {
 		p.Spec.InitContainers = []corev1.Container{{Name: "first", Image: "x", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{"cpu": amount("1")}}}}
 	})
-	require.Equal(t, amount("160Mi"), c.Resources.Requests["memory"], "the pod is Burstable already")
+	require.Equal(t, amount("160Mi"), c.Resources.Requests["memory"], "the pod is already Burstable")
 }
 
 // The kubelet evicts a pod that exceeds the sum of its containers' ephemeral storage limits, regardless of which
@@ -55,7 +55,7 @@ func TestRoomForTheStore(t *testing.T) {
 }
 
 // The sidecar mounts the broker's volumes with the same subPath, and uses the same SELinux options.
-func TestFilesAsTheBrokerHasThem(t *testing.T) {
+func TestMountsMatchBroker(t *testing.T) {
 	label := &corev1.SELinuxOptions{Level: "s0:c1,c2"}
 	_, c := unusual(t, nil, func(p *corev1.Pod) {
 		p.Spec.Containers[0].VolumeMounts[0].SubPath = "kafka"

@@ -85,7 +85,7 @@ func TestValuesUsed(t *testing.T) {
 		return false
 	}
 	unused := slices.DeleteFunc(leaves("", defaultValues(t), schemaLeaves(t)), matters)
-	require.Empty(t, unused, "they change nothing in any case of ci/: no template uses them, or a case is missing")
+	require.Empty(t, unused, "these values have no effect with any file in ci/: either no template uses them, or a test case is missing")
 }
 
 func equal(a, b map[string]string) bool {

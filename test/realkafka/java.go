@@ -40,7 +40,7 @@ func newJava(ctx context.Context, version string) (java, error) {
 	j := java{classPath: classPath, options: append(slices.Clone(fastStartOptions), logging)}
 	classes, err := classArchive(ctx, version, j)
 	if err != nil {
-		return java{}, fmt.Errorf("class data archive of Kafka %s: %w", version, err)
+		return java{}, fmt.Errorf("create the class data archive for Kafka %s: %w", version, err)
 	}
 	j.options = append(j.options, "-XX:SharedArchiveFile="+classes)
 	return j, nil

@@ -55,7 +55,7 @@ func TestNodeThatEndsIsAnErrorWithItsLog(t *testing.T) {
 	ctx := await.Context(t)
 	require.NoError(t, n.start(script("echo 12:00 ERROR disk is full; i=0; while [ $((i += 1)) -le 100 ]; do echo line $i; done; exit 3")))
 	err := n.await(ctx, "start", n.started)
-	require.ErrorContains(t, err, "broker-1 ended before it could start: exit status 3")
+	require.ErrorContains(t, err, "broker-1 exited before it could start: exit status 3")
 	require.ErrorContains(t, err, "ERROR disk is full\nline 76\n")
 	require.ErrorContains(t, err, "line 100")
 }
@@ -97,6 +97,6 @@ func TestFreePorts(t *testing.T) {
 		require.Equal(t, ports[0]+i, p)
 		require.GreaterOrEqual(t, p, lowestPort)
 		require.Less(t, p, highestPort)
-		require.False(t, claim(p), "nothing listens there yet, but it is given away")
+		require.False(t, claim(p), "the port is reserved even though nothing is listening yet")
 	}
 }

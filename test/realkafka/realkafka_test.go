@@ -145,7 +145,7 @@ func testSecurity(t *testing.T, protocol string) {
 	require.NoError(t, err)
 	for _, seeds := range endpoints {
 		for _, m := range mechanisms {
-			await.Until(t, "the quorum is described", func() error { return describe(seeds, m) })
+			await.Until(t, "DescribeQuorum succeeds", func() error { return describe(seeds, m) })
 		}
 	}
 	if protocol != "SSL" {

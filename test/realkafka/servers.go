@@ -121,7 +121,7 @@ func (c *Cluster) ActiveController(ctx context.Context) (int32, error) {
 		return 0, fmt.Errorf("describe quorum: %w", err)
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return 0, errors.New("describe quorum: no partition in the answer")
+		return 0, errors.New("describe quorum: no partition in the response")
 	}
 	p := resp.Topics[0].Partitions[0]
 	return p.LeaderID, kerr.ErrorForCode(p.ErrorCode)
@@ -241,7 +241,7 @@ func (n *node) await(ctx context.Context, what string, ok func() (bool, error)) 
 		select {
 		case <-time.After(pollInterval):
 		case <-n.process.done:
-			return fmt.Errorf("%s ended before it could %s: %w\n%s", n.name(), what, n.process.err, n.tail())
+			return fmt.Errorf("%s exited before it could %s: %w\n%s", n.name(), what, n.process.err, n.tail())
 		case <-ctx.Done():
 			return fmt.Errorf("wait for %s to %s: %w\n%s", n.name(), what, ctx.Err(), n.tail())
 		}

@@ -62,7 +62,7 @@ func testStreamsMember(t *testing.T, version string) {
 	var stored []int64
 	await.Until(t, "the hash is stored", func() error {
 		if stored = storedHashes(t, c, "app"); len(stored) == 0 || stored[len(stored)-1] != want {
-			return fmt.Errorf("want %d at the end of %d", want, stored)
+			return fmt.Errorf("want %d as the last element of %d", want, stored)
 		}
 		return nil
 	})

@@ -67,7 +67,7 @@ func (r *recorder) metadataEnd(ctx context.Context) (kafka.Offset, error) {
 		return 0, fmt.Errorf("describe quorum: %w", err)
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 || resp.Topics[0].Partitions[0].ErrorCode != 0 {
-		return 0, fmt.Errorf("describe quorum: unexpected answer %+v", resp)
+		return 0, fmt.Errorf("describe quorum: unexpected response %+v", resp)
 	}
 	return kafka.Offset(resp.Topics[0].Partitions[0].HighWatermark), nil
 }
@@ -79,7 +79,7 @@ func copyLog(from, to string, end kafka.Offset) error {
 		return err
 	}
 	if len(segments) != 1 || filepath.Base(segments[0]) != segment {
-		return fmt.Errorf("%s has the segments %v, not the one from offset 0", from, segments)
+		return fmt.Errorf("%s has segments %v, want a single segment starting at offset 0", from, segments)
 	}
 	log, err := os.ReadFile(segments[0])
 	if err != nil {

@@ -32,7 +32,7 @@ func storedHashes(ctx context.Context, version, dir string) (all []demo.StoredHa
 			if match := dumpLine.FindStringSubmatch(line); match != nil {
 				h, err := parseHash(match)
 				if err != nil {
-					return nil, fmt.Errorf("%w in what the dump tool prints of %s: %s", err, file, line)
+					return nil, fmt.Errorf("%w in the dump tool's output for %s: %s", err, file, line)
 				}
 				h.Partition = p
 				all = append(all, h)

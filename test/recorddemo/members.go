@@ -70,7 +70,7 @@ func (r *recorder) startStreams(ctx context.Context) error {
 		state, err = m.State()
 		return err != nil || state == "RUNNING"
 	}); poll != nil {
-		return fmt.Errorf("%w: it is %s", poll, state)
+		return fmt.Errorf("%w: the state is %s", poll, state)
 	}
 	return err
 }

@@ -35,7 +35,7 @@ func pack(file, logs string, m *demo.Manifest) error {
 		return err
 	}
 	if b.Len() > maxSize {
-		return fmt.Errorf("the recording has %d bytes, more than %d", b.Len(), maxSize)
+		return fmt.Errorf("the recording is %d bytes, which exceeds the limit of %d", b.Len(), maxSize)
 	}
 	fmt.Printf("%s: %d bytes, %s\n", file, b.Len(), total(m.Hashes))
 	return os.WriteFile(file, b.Bytes(), 0o644)

@@ -86,7 +86,7 @@ func (r *recorder) effect(ctx context.Context, do func() error, want ...string) 
 		return errors.Join(fmt.Errorf("%w; stored hashes: %v", err, r.watcher.snapshot()), r.watcher.err())
 	}
 	if moved := moved(before, r.watcher.snapshot()); !slices.Equal(moved, want) {
-		return fmt.Errorf("the hashes of %v moved, not those of %v", moved, want)
+		return fmt.Errorf("the hashes of %v changed, want %v", moved, want)
 	}
 	return nil
 }

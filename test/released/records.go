@@ -49,7 +49,7 @@ func parse(line string) (*kgo.Record, error) {
 	number, fields, _ := strings.Cut(line, " ")
 	k, known := newKind(number)
 	if !known {
-		return nil, fmt.Errorf("there is no record type %q", number)
+		return nil, fmt.Errorf("unknown record type %q", number)
 	}
 	in := json.NewDecoder(strings.NewReader(fields))
 	in.DisallowUnknownFields()

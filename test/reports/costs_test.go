@@ -177,12 +177,12 @@ func (r *readers) acknowledge(m *kgo.Record, _ error) {
 // rebalance episode.
 func (r *readers) told() (c *api.Cost) {
 	second := time.Tick(time.Second)
-	await.Until(r.t, "explain says that the group has caught up", func() error {
+	await.Until(r.t, "explain reports that the group has caught up", func() error {
 		<-second
 		var said struct{ Episodes []api.Episode }
 		r.must(json.Unmarshal([]byte(r.explain("--server", r.server, "-o", "json")), &said))
 		if c = said.Episodes[0].Cost; c.Recovery != nil && c.Recovery.At == nil {
-			return errors.New("it is catching up")
+			return errors.New("the group is still catching up")
 		}
 		return nil
 	})
@@ -208,7 +208,7 @@ func (r *readers) compare() string {
 	assert.Equal(t, m.partitions, c.Partitions, "partitions")
 	assert.InDelta(t, m.pause, c.LongestMs, float64(r.within), "the longest pause")
 	assert.InDelta(t, m.messages, grew, float64(int64(m.partitions)*r.within/writeEvery.Milliseconds()), "messages")
-	assert.InDelta(t, m.caughtUp-m.resumed, after, byCommits, "caught up after")
+	assert.InDelta(t, m.caughtUp-m.resumed, after, byCommits, "time to catch up")
 	s := func(ms int64) float64 { return float64(ms) / 1000 }
 	return fmt.Sprintf("| %s | %s | %d / %d | %.1f / %.1f | %.1f | %d / %d | %.1f / %.1f |\n", r.name, r.client,
 		m.partitions, c.Partitions, s(m.pause), s(c.LongestMs), s(m.gap), m.messages, grew, s(m.caughtUp-m.resumed), s(after))

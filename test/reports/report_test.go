@@ -20,8 +20,8 @@ import (
 )
 
 var (
-	reportFile = flag.String("report", "", "a `file` for a table of what was expected and what came")
-	logsFile   = flag.String("logs", "", "a zip `file` for the logs, and how long they were when explain was asked")
+	reportFile = flag.String("report", "", "`file` to write a table of expected and actual results to")
+	logsFile   = flag.String("logs", "", "zip `file` to write the logs to, with their sizes at the time of each explain call")
 )
 
 // report is a scenario that reproduces a problem reported by a Kafka user.

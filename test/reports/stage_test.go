@@ -202,7 +202,7 @@ func (s *scene) settle(members int) {
 			since = time.Now()
 		}
 		if time.Since(since) < 2*time.Second {
-			return errors.New("since a moment")
+			return errors.New("not stable for long enough yet")
 		}
 		return nil
 	})
@@ -215,7 +215,7 @@ func (s *scene) reach(epoch int32) {
 		time.Sleep(300 * time.Millisecond)
 		g, err := s.now()
 		if err == nil && g.Epoch < epoch {
-			err = fmt.Errorf("it is at %d", g.Epoch)
+			err = fmt.Errorf("the epoch is %d", g.Epoch)
 		}
 		return err
 	})
@@ -224,7 +224,7 @@ func (s *scene) reach(epoch int32) {
 // tasks waits until count tasks of connector are assigned, and every worker has at least one of them.
 func (s *scene) tasks(connector string, count int) {
 	s.t.Helper()
-	await.Until(s.t, "the tasks have workers", func() error {
+	await.Until(s.t, "the tasks are assigned to workers", func() error {
 		left := count
 		time.Sleep(300 * time.Millisecond)
 		g, err := s.now()
@@ -233,12 +233,12 @@ func (s *scene) tasks(connector string, count int) {
 		}
 		for i := range g.Members {
 			if len(g.Members[i].Assigned[connector]) == 0 {
-				return errors.New("a worker has none")
+				return errors.New("a worker has no task")
 			}
 			left -= len(g.Members[i].Assigned[connector])
 		}
 		if left != 0 {
-			return fmt.Errorf("%d have none", left)
+			return fmt.Errorf("%d tasks are unassigned", left)
 		}
 		return nil
 	})

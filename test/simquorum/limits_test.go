@@ -210,8 +210,8 @@ func (s *failureRun) run(early bool) {
 	cancel()
 	<-ended
 	p := s.sink.progress()
-	require.Nil(s.t, p.Problem, "%s: still a problem after it is over", s.failure.name)
-	require.LessOrEqual(s.t, p.Lag(), int64(2), "%s: not caught up after it is over", s.failure.name)
+	require.Nil(s.t, p.Problem, "%s: a problem is still reported after the failure ended", s.failure.name)
+	require.LessOrEqual(s.t, p.Lag(), int64(2), "%s: not caught up after the failure ended", s.failure.name)
 	require.Positive(s.t, p.Delivered.Offset)
 }
 

@@ -40,7 +40,7 @@ func factsOf(text string) (facts, error) {
 		return facts{}, err
 	}
 	if s.Health == nil || s.Health.MetadataVersion.Finalized == nil {
-		return facts{}, errors.New("it has no image yet")
+		return facts{}, errors.New("the sidecar has no metadata image yet")
 	}
 	h, down := s.Health, []string{}
 	for _, b := range h.BrokersDown {

@@ -17,7 +17,7 @@ func TestLogs(t *testing.T) {
 	s.do("TopicCommand", "--create --topic orders --replica-assignment 1:2,2:1")
 	// A sidecar also reports "no lag" between two fetches, and this log will be gone before the copied store could
 	// catch up.
-	s.eventually("the sidecar has read of the topic", func() error {
+	s.eventually("the sidecar has seen the topic", func() error {
 		if text := s.ask(s.sources[0], "history", "--since", "2h"); len(lacking("history", text, []string{`topic orders was created`})) > 0 {
 			return errors.New(text)
 		}
@@ -57,7 +57,7 @@ func TestLogs(t *testing.T) {
 			reproduce: func() error {
 				old := s.observer("controllers, with an old store", s.before)
 				s.sources = append(s.sources, old)
-				s.eventually("it has the history of both logs", func() error {
+				s.eventually("the sidecar has the history of both logs", func() error {
 					text := s.ask(old, "history", "--since", "2h")
 					if len(lacking("history", text, []string{`topic orders was created`, `a new metadata log began`, `topic new was created`})) > 0 {
 						return errors.New(text)

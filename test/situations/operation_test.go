@@ -112,7 +112,7 @@ func (s *stage) outages() []situation {
 func (s *stage) says(ok func(facts) bool) error {
 	f, err := s.tools.facts(strings.Join(s.Bootstrap(), ","))
 	if err == nil && !ok(f) {
-		err = fmt.Errorf("they say: %s", f)
+		err = fmt.Errorf("Kafka's tools report: %s", f)
 	}
 	return err
 }

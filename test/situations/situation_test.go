@@ -111,7 +111,7 @@ func (s *stage) one(t *testing.T, one *situation) {
 		if err == nil && one.kafka(f) && time.Since(since) > 3*time.Second {
 			break
 		}
-		require.Less(t, time.Since(begin), 5*time.Minute, "Kafka's tools say: %s; error %v", f, err)
+		require.Less(t, time.Since(begin), 5*time.Minute, "Kafka's tools report: %s; error %v", f, err)
 		time.Sleep(300 * time.Millisecond)
 	}
 	s.stuck = false

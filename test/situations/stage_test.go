@@ -23,7 +23,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-var report = flag.String("report", "", "a `file` for what was told of each situation")
+var report = flag.String("report", "", "`file` to write the output for each situation to")
 
 // stage is a cluster that kraftside reads through every kind of source.
 type stage struct {
@@ -95,10 +95,10 @@ func (s *stage) reopened() situation {
 	return situation{name: "a store from before all this is opened", kafka: func(facts) bool { return true }, reproduce: func() error {
 		old := s.observer("controllers, with an old store", s.before)
 		s.sources = append(s.sources, old)
-		s.eventually("both tell the same history", func() error {
+		s.eventually("both sidecars report the same history", func() error {
 			was, is := s.ask(s.sources[0], "history", "--since", "2h", "-o", "wide"), s.ask(old, "history", "--since", "2h", "-o", "wide")
 			if is != was {
-				return fmt.Errorf("one that was there all the time:\n%s\nwith the old store:\n%s", was, is)
+				return fmt.Errorf("sidecar that ran throughout:\n%s\nsidecar with the old store:\n%s", was, is)
 			}
 			return nil
 		})
@@ -127,7 +127,7 @@ func (s *stage) sidecar(name, dir string, args ...string) *source {
 	s.t.Cleanup(func() {
 		if s.t.Failed() {
 			text, err := os.ReadFile(log.Name())
-			s.t.Logf("log of the sidecar %s, %v:\n%s", name, err, text)
+			s.t.Logf("log of sidecar %s, %v:\n%s", name, err, text)
 		}
 	})
 	return w
@@ -138,7 +138,7 @@ func (w *source) stop(t *testing.T) {
 	if w.command == nil {
 		return
 	}
-	require.NoError(t, w.command.Process.Signal(syscall.SIGTERM), "%s ended by itself", w.name)
+	require.NoError(t, w.command.Process.Signal(syscall.SIGTERM), "%s exited unexpectedly", w.name)
 	require.NoError(t, <-w.ended, w.name)
 	w.command = nil
 }

@@ -52,7 +52,7 @@ func TestWhatIsNotKnownIsNull(t *testing.T) {
 	require.Nil(t, timeOf(0))
 	require.Nil(t, text(""))
 	require.Equal(t, kafka.Offset(0), *Offset(0))
-	require.Equal(t, kafka.NodeID(0), *Node(0), "0 is a broker")
+	require.Equal(t, kafka.NodeID(0), *Node(0), "0 is a valid broker ID")
 }
 
 // Every verdict except "match" and "none" counts as needing attention.

@@ -34,12 +34,12 @@ func TestTraceID(t *testing.T) {
 	id.ClusterID = "c"
 	require.Regexp(t, "^[0-9a-f]{32}$", *traceID(id))
 	id.TopicID = kafka.TopicID{}
-	require.Nil(t, traceID(id), "copied files need not tell which topic they are of")
+	require.Nil(t, traceID(id), "copied files may not record their topic ID")
 }
 
 // A rebalance's duration is unknown if the coordinator moved to a host whose clock is behind.
 func TestDuration(t *testing.T) {
 	require.Equal(t, int64(5), *duration(10, 15))
-	require.Nil(t, duration(10, 0), "it is not over")
+	require.Nil(t, duration(10, 0), "the rebalance has not ended")
 	require.Nil(t, duration(10, 5))
 }

@@ -27,7 +27,7 @@ func TestMeanings(t *testing.T) {
 		means := sentence.ExplainVerdict(string(v), *cmp.Or(reason, new("")), "orders").Meaning
 		require.NotEmpty(t, means)
 		if reason != nil && *reason != "aLaterOne" {
-			require.NotContains(t, means, *reason, "package sentence does not know the reason")
+			require.NotContains(t, means, *reason, "package sentence has no text for this reason")
 		}
 		require.False(t, seen[means], "%s %v: %s", v, reason, means)
 		seen[means] = true
@@ -60,7 +60,7 @@ func TestConclusions(t *testing.T) {
 		require.Equal(t, want, v.conclusion(display.NewText(&display.Output{})))
 	}
 	v := NewVerify([]api.Group{group("stale")}, counts{"drift": 1}, Scope{})
-	require.False(t, v.Has([]topichash.Verdict{"drift"}), "the groups count, not what the other answer said")
+	require.False(t, v.Has([]topichash.Verdict{"drift"}), "the result depends on the groups, not on the counts from the other response")
 	require.True(t, v.Has([]topichash.Verdict{"drift", "stale"}))
 	require.False(t, v.Has(nil))
 }
@@ -113,7 +113,7 @@ func troubled() *Status {
 	}, false)
 }
 
-func TestStatusInABadWay(t *testing.T) {
+func TestStatusOfUnhealthyCluster(t *testing.T) {
 	s := troubled()
 	text := display.NewText(&display.Output{})
 	text.Now = time.UnixMilli(252_000)
@@ -176,7 +176,7 @@ func watchFor(t *testing.T, out *display.Output, answers int) error {
 			cancel()
 		}
 		if asked == 2 {
-			return nil, errors.New("nobody is there")
+			return nil, errors.New("no server responded")
 		}
 		return troubled(), nil
 	})
@@ -190,19 +190,19 @@ func TestWatch(t *testing.T) {
 		require.NoError(t, watchFor(t, out, 3))
 		require.Equal(t, 6*time.Second, time.Since(start))
 		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("00:00:00.000 UTC\ncluster c")))
-		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("\n\n00:00:04.000 UTC\ncluster c")), "a blank line between two answers")
+		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("\n\n00:00:04.000 UTC\ncluster c")), "consecutive results are separated by a blank line")
 		require.Equal(t, 2, bytes.Count(stdout.Bytes(), []byte("cluster c")))
 		require.NotContains(t, stdout.String(), "\x1b", "no escape codes in a pipe")
-		require.Equal(t, "kraftside: incomplete: broker 3: e\nkraftside: nobody is there\nkraftside: incomplete: broker 3: e\n", stderr.String())
+		require.Equal(t, "kraftside: incomplete: broker 3: e\nkraftside: no server responded\nkraftside: incomplete: broker 3: e\n", stderr.String())
 
 		stdout.Reset()
 		stderr.Reset()
 		out.Terminal = true
 		require.NoError(t, watchFor(t, out, 3))
-		require.Empty(t, stderr.String(), "all of it is on the screen")
+		require.Empty(t, stderr.String(), "all output goes to the screen")
 		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte(clearScreen)))
 		require.Equal(t, 3, bytes.Count(stdout.Bytes(), []byte(home)))
-		require.Contains(t, stdout.String(), home+"kraftside: nobody is there"+clearLine+"\n"+clearRest)
+		require.Contains(t, stdout.String(), home+"kraftside: no server responded"+clearLine+"\n"+clearRest)
 
 		stdout.Reset()
 		out.Format = display.JSONFormat
@@ -213,9 +213,9 @@ func TestWatch(t *testing.T) {
 }
 
 func TestWatchNobody(t *testing.T) {
-	nobody := errors.New("nobody is there")
-	err := Watch(t.Context(), &display.Output{}, time.Second, func(context.Context) (Answer, error) { return nil, nobody })
-	require.ErrorIs(t, err, nobody)
+	unreachable := errors.New("no server responded")
+	err := Watch(t.Context(), &display.Output{}, time.Second, func(context.Context) (Answer, error) { return nil, unreachable })
+	require.ErrorIs(t, err, unreachable)
 	broken := &display.Output{Out: brokenPipe{}, Now: time.Now, Terminal: true, Format: display.TextFormat}
 	require.ErrorIs(t, watchFor(t, broken, 1), errBroken)
 }
@@ -231,7 +231,7 @@ func TestWatchChanges(t *testing.T) {
 				e := &Explanation{Group: "g", Rebalances: []api.Rebalance{{Group: "g", Epoch: 3, StartedAt: begun}}, Scope: NewScope(new(api.Completeness), false)}
 				switch asked++; asked {
 				case 4, 5:
-					return nil, errors.New("nobody is there")
+					return nil, errors.New("no server responded")
 				case 7:
 					e.Missing = []api.Missing{{Broker: 2, Error: "e"}}
 				case 8, 9:
@@ -245,9 +245,9 @@ func TestWatchChanges(t *testing.T) {
 		var stdout, stderr bytes.Buffer
 		out := &display.Output{Out: &stdout, Err: &stderr, Format: display.TextFormat, Now: time.Now}
 		watched(out)
-		require.Equal(t, 4, bytes.Count(stdout.Bytes(), []byte("g   the group no longer exists")), "at first, when somebody was there again, with less, and superseded")
+		require.Equal(t, 4, bytes.Count(stdout.Bytes(), []byte("g   the group no longer exists")), "printed initially, after reconnecting, with less data, and when superseded")
 		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("superseded by epoch 4")))
-		require.Equal(t, "kraftside: nobody is there\nkraftside: incomplete: broker 2: e\n", stderr.String())
+		require.Equal(t, "kraftside: no server responded\nkraftside: incomplete: broker 2: e\n", stderr.String())
 
 		stdout.Reset()
 		out.Format = display.JSONFormat

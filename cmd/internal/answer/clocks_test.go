@@ -40,7 +40,7 @@ a default is assumed
 
 	text.Reset()
 	r := &api.Rebalance{Type: "consumer", Epoch: 2, StartedAt: 2 * hour, CompletedAt: new(api.Time(hour))}
-	require.Empty(t, outcome(text, r), "it ended before it began, by two clocks")
+	require.Empty(t, outcome(text, r), "with skewed clocks, the end precedes the start")
 	r.CompletedAt = nil
 	require.Equal(t, "in progress", outcome(text, r))
 }

@@ -211,7 +211,7 @@ func TestTLS(t *testing.T) {
 	_, err := newClient(t, Config{CAFile: ca}, s).Groups(t.Context(), Query{})
 	require.NoError(t, err)
 	_, err = newClient(t, Config{CAFile: ca, ServerName: "example.com"}, s).Groups(t.Context(), Query{})
-	require.NoError(t, err, "httptest's certificate is for that name, too")
+	require.NoError(t, err, "httptest's certificate is also valid for that name")
 
 	// Otherwise the system trust store is loaded during the handshake, which can time out on a busy machine.
 	_, err = x509.SystemCertPool()

@@ -70,13 +70,13 @@ func TestSeveralServers(t *testing.T) {
 	groups, err := c.Groups(t.Context(), Query{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"a", "b", "c"}, ids(groups.Groups))
-	require.EqualValues(t, 2, groups.Groups[0].Epoch, "what was read further")
+	require.EqualValues(t, 2, groups.Groups[0].Epoch, "the more recent version wins")
 	uncovered := "none of the queried sidecars returned data for 1 partition of __consumer_offsets "
 	require.Equal(t, []api.Missing{
 		{Broker: 3, Error: "x"},
 		{Broker: kafka.NoNode, Error: uncovered + "(4)"},
 		{Broker: 4, Error: uncovered + "(3)"},
-	}, groups.Missing, "1 and 2 were reached, and 4 does not answer for what it leads")
+	}, groups.Missing, "brokers 1 and 2 were reached, and broker 4 does not cover the partition that it leads")
 	require.Equal(t, []api.Loading{{Partition: 0, Percent: 5, Broker: new(kafka.NodeID(1))}}, groups.Loading)
 
 	g, err := c.Group(t.Context(), "a")
@@ -93,7 +93,7 @@ func TestSeveralServers(t *testing.T) {
 	predicted, err := c.Whatif(t.Context(), []whatif.Change{{Kind: whatif.DeleteTopic, Topic: "t"}})
 	require.NoError(t, err)
 	require.Len(t, predicted.Groups, 2)
-	require.Equal(t, whatif.Certain, predicted.Groups[0].Bump, "what was read further")
+	require.Equal(t, whatif.Certain, predicted.Groups[0].Bump, "the more recent version wins")
 	require.Equal(t, []api.Examined{{OffsetsPartition: 0, Groups: 4}, {OffsetsPartition: 1, Groups: 2}},
 		predicted.Examined)
 
@@ -130,7 +130,7 @@ func TestAllRebalances(t *testing.T) {
 	}
 	require.Equal(t, []string{"i4", "i3", "i2", "i1"}, got)
 	require.True(t, l.Rebalances[1].Settled)
-	require.Empty(t, l.Missing, "each was reached by one of them")
+	require.Empty(t, l.Missing, "each sidecar was reached by at least one server")
 
 	l, err = newClient(t, Config{}, one).AllRebalances(t.Context(),
 		time.Date(2026, 1, 31, 11, 0, 3, 5e8, time.FixedZone("CET", 3600)))
@@ -167,10 +167,10 @@ func TestSomeServersFail(t *testing.T) {
 	require.Equal(t, bad.Listener.Addr().String(), groups.Missing[0].Host)
 
 	_, err = c.Group(t.Context(), "a")
-	require.NoError(t, err, "it was found")
+	require.NoError(t, err, "one of the servers found it")
 	topic, err := newClient(t, Config{}, without, good).Topic(t.Context(), "t")
 	require.NoError(t, err)
-	require.Empty(t, topic.Missing, "who does not have it yet is not missing")
+	require.Empty(t, topic.Missing, "a sidecar that does not have the topic yet is not reported as missing")
 	status, err := c.Status(t.Context())
 	require.NoError(t, err)
 	require.Len(t, status.Missing, 1)
@@ -211,7 +211,7 @@ type roundTrips func(*http.Request) *http.Response
 
 func (f roundTrips) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
-func TestBusySidecarsAreAskedAgain(t *testing.T) {
+func TestBusySidecarsAreRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0
 		busy := 2

@@ -183,7 +183,7 @@ func TestSnapshotsAgainstTheLog(t *testing.T) {
 	log.DeleteBelow(3)
 	l = run(t, log.Dir).Logs[0]
 	require.Equal(t, kafka.Offset(3), l.StartOffset)
-	require.Equal(t, 4, l.SnapshotsEqual, "those at 4, 7, 9 and 12; the wrong one is believed")
+	require.Equal(t, 4, l.SnapshotsEqual, "the snapshots at 4, 7, 9 and 12; the incorrect snapshot becomes the new baseline")
 	require.NotContains(t, summaries(l)[0], "does not match the log")
 }
 

@@ -36,7 +36,7 @@ func TestExitCode(t *testing.T) {
 		require.Equal(t, c.want, ExitCode(c.err), name)
 	}
 	require.Equal(t, []Code{0, 1, 2, 3, 4, 5, 6}, []Code{OK, Failed, BadUsage, Found, NotFound, Corrupt, Incomplete},
-		"the numbers are a contract")
+		"exit codes are a public contract")
 }
 
 func TestReport(t *testing.T) {

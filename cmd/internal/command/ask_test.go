@@ -251,8 +251,8 @@ func rebalancing(t *testing.T, d *datadriven.TestData, now time.Time) map[string
 	return map[string]*pipeline.Rebalancing{group: r}
 }
 
-// TestNoSecretIsAnswered runs every query against metadata full of secrets, and checks that none leaks.
-func TestNoSecretIsAnswered(t *testing.T) {
+// TestNoSecretInResponses runs every query against metadata full of secrets, and checks that none leaks.
+func TestNoSecretInResponses(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeSecrets(t)
 	for _, format := range display.Formats() {

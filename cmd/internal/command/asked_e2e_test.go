@@ -156,7 +156,7 @@ func awaitVerdicts(t *testing.T, server string, want topichash.Verdict) map[stri
 // command-line flags for reading the copies. Offline commands use the newest record's timestamp as the current time,
 // which lags slightly.
 func awaitSame(t *testing.T, cluster *realkafka.Cluster, live map[string]hash) (copies string) {
-	await.Until(t, "the files say the same", func() error {
+	await.Until(t, "the log files give the same hashes", func() error {
 		copies = copyLogs(t, cluster)
 		if got := hashesOf(t, askGroups(t, copies)); !maps.Equal(live, got) {
 			return fmt.Errorf("live: %v\nfrom the files: %v", live, got)

@@ -79,7 +79,7 @@ func TestDemoServes(t *testing.T) {
 	for _, command := range commands {
 		o := runLine(command[1] + " --utc")
 		require.Contains(t, []cli.Code{cli.OK, cli.Found}, o.code, command[1])
-		require.Greater(t, strings.Count(o.stdout, "\n"), 4, "%s shows little: %s", command[1], o.stdout)
+		require.Greater(t, strings.Count(o.stdout, "\n"), 4, "%s prints too little: %s", command[1], o.stdout)
 	}
 
 	var groups struct{ Groups []api.Group }

@@ -24,7 +24,7 @@ func TestInstallation(t *testing.T) {
 	doc, err := os.ReadFile("../../../docs/install.md")
 	require.NoError(t, err)
 	_, block, found := strings.Cut(string(doc), "```yaml\n")
-	require.True(t, found, "docs/install.md has a configuration")
+	require.True(t, found, "docs/install.md contains a configuration example")
 	block, _, _ = strings.Cut(block, "```")
 	packaged, err := os.ReadFile("../../../dist/package/kraftside.yaml")
 	require.NoError(t, err)
@@ -38,16 +38,16 @@ func TestInstallation(t *testing.T) {
 		c, err := loader.Load(unit["Environment"])
 		require.NoError(t, err)
 		state := "/var/lib/" + unit["StateDirectory"][0]
-		require.Equal(t, state, filepath.Dir(c.Store.Dir), "the only directory that the unit may write")
+		require.Equal(t, state, filepath.Dir(c.Store.Dir), "the only directory that the unit may write to")
 	}
 
 	memory := strings.TrimSuffix(unit["MemoryMax"][0], "M")
 	require.Contains(t, unit["Environment"], "GOMEMLIMIT=320MiB")
-	require.Equal(t, "384", memory, "five sixths of which are GOMEMLIMIT")
+	require.Equal(t, "384", memory, "GOMEMLIMIT must be five sixths of the memory limit")
 	require.Contains(t, string(doc), "`MemoryMax="+memory+"M`")
 	require.Equal(t, []string{"on-failure"}, unit["Restart"])
 	for _, name := range []string{"Requires", "BindsTo", "PartOf", "Before", "RequiredBy"} {
-		require.NotContains(t, unit, name, "nothing may tie the broker to it")
+		require.NotContains(t, unit, name, "the broker must not depend on this unit")
 	}
 }
 

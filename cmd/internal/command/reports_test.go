@@ -44,7 +44,7 @@ func TestReports(t *testing.T) {
 		first, _, _ := strings.Cut(o.stdout, "\n")
 		return first + "\n"
 	})
-	require.Empty(t, unexplained, "testdata/reports has nothing about them")
+	require.Empty(t, unexplained, "not covered by testdata/reports")
 }
 
 // unzip extracts the first size bytes of a log file.

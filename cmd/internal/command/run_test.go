@@ -265,7 +265,7 @@ func TestEndAnyway(t *testing.T) {
 		note := func(code int) { codes = append(codes, code) }
 		ctx, stop := context.WithCancel(t.Context())
 		defer forceExitAfterLimit(ctx, note)()
-		cancel := forceExitAfterLimit(ctx, func(int) { t.Error("it had stopped") })
+		cancel := forceExitAfterLimit(ctx, func(int) { t.Error("forced to exit after a clean stop") })
 		time.Sleep(time.Hour)
 		require.Empty(t, codes)
 		stop()

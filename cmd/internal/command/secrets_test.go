@@ -14,7 +14,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// secrets lists the secret values planted in the log that TestNoSecretGetsOut reads. Each is stored in a different way.
+// secrets lists the secret values planted in the log that TestNoSecretInOfflineOutput reads. Each is stored in a different way.
 var secrets = map[string]string{
 	"salt":            "salt-8c1f",
 	"stored key":      "stored-key-77aa",
@@ -96,9 +96,9 @@ func writeSecrets(t *testing.T) {
 		[]recordbatch.Record{{Key: []byte(secrets["later scram"]), Value: nil}})
 }
 
-// TestNoSecretGetsOut runs every offline command in every output format on logs full of secrets, and checks that none
+// TestNoSecretInOfflineOutput runs every offline command in every output format on logs full of secrets, and checks that none
 // is printed.
-func TestNoSecretGetsOut(t *testing.T) {
+func TestNoSecretInOfflineOutput(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeSecrets(t)
 	for _, command := range offlineCommands {
@@ -120,7 +120,7 @@ func TestNoSecretGetsOut(t *testing.T) {
 		for _, form := range forms(secret) {
 			found = found || strings.Contains(shown, form)
 		}
-		require.Equal(t, what != "unknown tag", found, "%s, which only an unknown field holds, is not printed at all",
+		require.Equal(t, what != "unknown tag", found, "%s is stored only in an unknown field, so it is never printed",
 			what)
 	}
 }

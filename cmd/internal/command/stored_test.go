@@ -38,7 +38,7 @@ const released = "../../../test/released"
 
 // releasing is the flag that records the responses of a kraftside release. It is separate from -rewrite, because those
 // responses must never change.
-var releasing = flag.Bool("releasing", false, "write the answers of the program at hand; ../../../test/released/add does, in the tree of a released one")
+var releasing = flag.Bool("releasing", false, "record this version's responses; used by ../../../test/released/add in the source tree of a release")
 
 // corrected lists the recorded responses of kraftside releases that were wrong, and may therefore differ now. Each key
 // is the difference as TestStored reports it, up to the first colon after the JSON path. Each value is the reason.
@@ -78,11 +78,11 @@ var corrected = map[string]string{
 }
 
 const (
-	onlyTheEnd      = "a classic group's log has only the end of a rebalance, which was told as one that took no time"
-	leadsAgain      = "a broker that comes back leads again what it is the preferred leader of, and so it coordinates stale groups"
-	applicationEnds = "an application of Kafka Streams ends when its source is deleted, which was told as rebalances"
-	namesAnother    = "the offset was that of the last record in the batch, which names another topic"
-	leaderWatches   = "the leader of a classic group watches its topics, and joins again: the group rebalances"
+	onlyTheEnd      = "a classic group logs only the end of a rebalance, which was reported as taking no time"
+	leadsAgain      = "a returning broker regains its preferred leaderships, so it coordinates the stale groups"
+	applicationEnds = "a Kafka Streams application stops when its source topic is deleted, which was reported as rebalances"
+	namesAnother    = "the offset pointed to the last record in the batch, which refers to another topic"
+	leaderWatches   = "a classic group's leader watches its topics and rejoins, so the group rebalances"
 )
 
 // TestStored opens each release's store, repeats the queries recorded for that release, and fails if anything is

@@ -54,7 +54,7 @@ func TestClassicGroup(t *testing.T) {
 		d.appendClassic(nil, all[0], 3), "two members")
 	for _, v := range append(all[1:], classicGroups(t, "connect")...) {
 		want := v.AppendJSON(nil, 3)
-		require.Equal(t, string(want), string(d.appendClassic(nil, v, 3)), "Kafka's tool leaves these as they are")
+		require.Equal(t, string(want), string(d.appendClassic(nil, v, 3)), "Kafka's tool does not decode these")
 	}
 
 	// An undecodable subscription is printed as raw bytes.

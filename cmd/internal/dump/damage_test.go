@@ -46,7 +46,7 @@ func flip(t testing.TB, path string, at int64) {
 
 func lines(s string) int { return strings.Count(s, "\n") }
 
-func TestDamageEndsAFileAndNotTheDump(t *testing.T) {
+func TestDumpContinuesAfterCorruptFile(t *testing.T) {
 	log := metadataLog(t)
 	topics(t, log, 3)
 	log.Roll()
@@ -60,7 +60,7 @@ func TestDamageEndsAFileAndNotTheDump(t *testing.T) {
 	require.ErrorContains(t, err, log.Path(0)+" at byte "+itoa(2*one)+", offset 2: ")
 	require.ErrorContains(t, err, "the records before it were printed")
 	require.Empty(t, notes)
-	require.Equal(t, 2+2, lines(out), "the sound part of the first segment, and the second one")
+	require.Equal(t, 2+2, lines(out), "the intact part of the first segment, plus the second segment")
 }
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }

@@ -134,13 +134,13 @@ func requireSameRecord(t *testing.T, want *kafkaRecord, got *dumped) {
 	vectors.RequireSameJSON(t, want.JSON, got.Payload.Data, want.Name)
 }
 
-// TestFormsHaveTheSameRecords checks that the output formats have the same content, and that the YAML decodes to the
+// TestFormatsHaveTheSameRecords checks that the output formats have the same content, and that the YAML decodes to the
 // JSON.
-func TestFormsHaveTheSameRecords(t *testing.T) {
+func TestFormatsHaveTheSameRecords(t *testing.T) {
 	path := loaderLog + "00000000000000000000.log"
 	text, _, err := print(t, display.TextFormat, everything, path)
 	require.NoError(t, err)
-	require.Equal(t, 1+166, bytes.Count([]byte(text), []byte("\n")), "a heading and a line a record")
+	require.Equal(t, 1+166, bytes.Count([]byte(text), []byte("\n")), "a header line plus one line per record")
 	yaml, _, err := print(t, display.YAMLFormat, everything, path)
 	require.NoError(t, err)
 	require.Equal(t, 166, bytes.Count([]byte(yaml), []byte("---\n")))

@@ -97,7 +97,7 @@ func TestLoadAtEveryOffset(t *testing.T) {
 	require.False(t, load(t, log.Dir+"@13").Committed)
 	log.DeleteBelow(13)
 	check(12)
-	require.Equal(t, kafka.Offset(6), level(load(t, log.Dir+"@6")), "a snapshot stands for its offset")
+	require.Equal(t, kafka.Offset(6), level(load(t, log.Dir+"@6")), "a snapshot represents the state at its offset")
 	for offset, problem := range map[int]string{
 		3: "starts at offset 12, which is past the next offset to read, 0; specify an offset covered by a snapshot and " +
 			"the segments that follow it",
@@ -134,7 +134,7 @@ func TestLoadSnapshotFile(t *testing.T) {
 	replayed := load(t, filepath.Dir(recorded)+"@165")
 	require.True(t, s.Image.Equal(replayed.Image))
 	require.Empty(t, Compare(s, replayed).Changes)
-	require.True(t, load(t, dir).Image.Equal(s.Image), "a directory with nothing but a snapshot")
+	require.True(t, load(t, dir).Image.Equal(s.Image), "a directory that contains only a snapshot")
 
 	bootstrap := filepath.Join(dir, "00000000000000000000-0000000000.checkpoint")
 	require.NoError(t, os.WriteFile(bootstrap, snapshotOf(t, feature(t, 1)), 0o600))
@@ -178,7 +178,7 @@ func TestLoadErrors(t *testing.T) {
 	require.NoError(t, err)
 	content[70] ^= 1
 	require.NoError(t, os.WriteFile(damaged.Path(1), content, 0o600))
-	require.Equal(t, kafka.Offset(5), level(load(t, damaged.Dir+"@5")), "what lies before the damage can be asked for")
+	require.Equal(t, kafka.Offset(5), level(load(t, damaged.Dir+"@5")), "offsets before the corruption can still be loaded")
 	_, err = Load(&display.Output{}, damaged.Dir+"@6")
 	require.Equal(t, cli.Corrupt, cli.ExitCode(err))
 	require.ErrorContains(t, err, damaged.Path(1)+" at byte 0, offset 6: corrupt record batch")

@@ -141,7 +141,7 @@ func (s *apiServer) answer(r *http.Request, sent object) (object, int) {
 		return s.patch(r.URL.Path, sent, r.URL.Query().Get("dryRun") != "")
 	case resource == "secrets":
 		require.Contains(s.t, r.Header.Get("Accept"), "as=PartialObjectMetadata",
-			"the content of a Secret was asked for")
+			"the contents of a Secret were requested")
 		return object{"apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata",
 			"metadata": s.objects[r.URL.Path]["metadata"]}, http.StatusOK
 	}
@@ -158,7 +158,7 @@ func refusal(status int, reason, message string) (object, int) {
 func (s *apiServer) startPull(under string, pod object) object {
 	meta, spec := pod["metadata"].(object), pod["spec"].(object)
 	require.Equal(s.t, "kraftside-pull-", meta["generateName"])
-	require.Equal(s.t, object{"app.kubernetes.io/name": "kraftside-pull"}, meta["labels"], "no label of a broker's")
+	require.Equal(s.t, object{"app.kubernetes.io/name": "kraftside-pull"}, meta["labels"], "the pull pod must not have broker labels")
 	node := spec["nodeName"].(string)
 	meta["name"], meta["namespace"], meta["uid"] = "kraftside-pull-"+node, "kafka", "pull"
 	pod["status"] = s.pulls[node]

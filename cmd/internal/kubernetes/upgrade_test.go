@@ -183,12 +183,12 @@ func TestUpgradeCrashes(t *testing.T) {
 		require.NoError(t, err)
 		done, err := w.look(p, now.Add(time.Duration(i)*4*time.Second), 5*time.Second)
 		require.NoError(t, err)
-		require.False(t, done, "another container each time")
+		require.False(t, done, "the container is different on every poll")
 	}
 }
 
 // Pods that are not eligible for an in-place upgrade are skipped, and this is reported as a finding.
-func TestUpgradePassesOver(t *testing.T) {
+func TestUpgradeSkipsIneligiblePods(t *testing.T) {
 	s := newServer(t)
 	s.patched = kubelet
 	c := s.connect()

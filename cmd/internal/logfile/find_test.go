@@ -125,7 +125,7 @@ func TestFind(t *testing.T) {
 	require.Equal(t, "x", (&Partition{Dir: "x", Number: Unknown}).Name())
 }
 
-func TestTheContentTellsTheMetadataLog(t *testing.T) {
+func TestMetadataLogIsDetectedByContent(t *testing.T) {
 	for name, c := range map[string]struct {
 		records []recordbatch.Record
 		control recordbatch.Attributes
@@ -178,7 +178,7 @@ func TestReader(t *testing.T) {
 	}
 	_, err = r.Next()
 	require.ErrorIs(t, err, io.EOF)
-	require.NoError(t, r.Unfinished(), "zeros are the end")
+	require.NoError(t, r.Unfinished(), "trailing zeros mark the end of the segment")
 	r.Close()
 
 	log = logdirtest.New(t, t.TempDir(), 0)

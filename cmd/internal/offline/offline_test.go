@@ -90,9 +90,9 @@ func groupsOf(t *testing.T, f *Files) []api.Group {
 	return answer.Groups
 }
 
-// TestAnswersAreThoseOfASidecar checks that reading the files gives the same results as a pipeline fed the same
+// TestResultsMatchSidecar checks that reading the files gives the same results as a pipeline fed the same
 // records.
-func TestAnswersAreThoseOfASidecar(t *testing.T) {
+func TestResultsMatchSidecar(t *testing.T) {
 	d := newDisk(t)
 	f := open(t, both(d.dir))
 	require.NoError(t, f.Damage)
@@ -323,7 +323,7 @@ func TestProgressAndInterruption(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, shown.String(), "% __consumer_offsets-1")
 	require.Contains(t, shown.String(), "100% __cluster_metadata")
-	require.True(t, bytes.HasSuffix(shown.Bytes(), []byte("\r\x1b[K")), "it is taken away at the end")
+	require.True(t, bytes.HasSuffix(shown.Bytes(), []byte("\r\x1b[K")), "the progress line is cleared at the end")
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

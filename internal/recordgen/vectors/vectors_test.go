@@ -25,5 +25,5 @@ func TestReleasesAreKnown(t *testing.T) {
 		require.Subset(t, []string{"4.0.0", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}, append(v.Also, v.Kafka), v.String())
 		pairs += 1 + len(v.Also)
 	}
-	require.Equal(t, 2737, pairs, "encodings, counted once per release")
+	require.Equal(t, 2737, pairs, "encodings, counted once per Kafka version")
 }

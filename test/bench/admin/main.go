@@ -27,11 +27,11 @@ import (
 )
 
 var (
-	topics     = flag.Int("topics", 5000, "topics of the cluster")
-	partitions = flag.Int("partitions", 50, "partitions of each")
-	groups     = flag.Int("groups", 10_000, "consumer groups")
-	runs       = flag.Int("runs", 300, "how often to ask each")
-	warmUp     = flag.Duration("warm-up", 15*time.Second, "how long to ask each before that")
+	topics     = flag.Int("topics", 5000, "number of topics in the cluster")
+	partitions = flag.Int("partitions", 50, "number of partitions per topic")
+	groups     = flag.Int("groups", 10_000, "number of consumer groups")
+	runs       = flag.Int("runs", 300, "number of times to send each request")
+	warmUp     = flag.Duration("warm-up", 15*time.Second, "warm-up period for each request")
 )
 
 func main() {

@@ -101,7 +101,7 @@ func registerBrokers(ctx context.Context, cluster *realkafka.Cluster) error {
 			return err
 		}
 		if err := kerr.ErrorForCode(got.(*kmsg.BrokerHeartbeatResponse).ErrorCode); err != nil {
-			return fmt.Errorf("heartbeat of broker %d: %w", q.BrokerID, err)
+			return fmt.Errorf("send heartbeat for broker %d: %w", q.BrokerID, err)
 		}
 	}
 	return nil

@@ -12,12 +12,12 @@ import (
 )
 
 var (
-	size      = flag.String("size", "100000,10,300", "topics, partitions of each, brokers")
-	processes = flag.Int("cold", 5, "how many processes of each side measure each file")
-	runs      = flag.Int("runs", 3, "how often a process repeats a warm load, an outage and the hashes")
-	grow      = flag.String("grow", "1000,10000,100000,1000000", "numbers of topics for the plots, ascending; empty for no plots")
-	wide      = flag.Int("wide", 10_000, "partitions of a large topic")
-	plots     = flag.String("plots", "docs/images", "the directory of the plots")
+	size      = flag.String("size", "100000,10,300", "number of topics, partitions per topic, and brokers")
+	processes = flag.Int("cold", 5, "number of processes per implementation that measure each file")
+	runs      = flag.Int("runs", 3, "number of times that each process repeats the warm load, outage and hash measurements")
+	grow      = flag.String("grow", "1000,10000,100000,1000000", "topic counts for the plots, in ascending order; empty disables plots")
+	wide      = flag.Int("wide", 10_000, "number of partitions in a large topic")
+	plots     = flag.String("plots", "docs/images", "output directory for the plots")
 )
 
 func main() {

@@ -135,7 +135,7 @@ func (p programs) measureOwn(ctx context.Context, f *file, dir, hashes string) e
 		return err
 	}
 	if !f.brief && (reported["hashXor"] != hashes || reported["stormRecords"] != f.jvm.median("storm-changes")) {
-		return fmt.Errorf("%s: the JVM has the hashes %s and a storm of %v changes, kraftside %s", f.title, hashes, f.jvm["storm-changes"], out)
+		return fmt.Errorf("%s: the JVM computed hashes %s and an outage of %v changes, but kraftside got %s", f.title, hashes, f.jvm["storm-changes"], out)
 	}
 	for name, v := range reported {
 		if number, ok := v.(float64); ok {

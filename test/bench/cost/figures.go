@@ -209,7 +209,7 @@ func (s *subject) awaitFull(ctx context.Context, before *counters, n int, f *fig
 			return nil
 		}
 		if time.Now().After(late) {
-			return fmt.Errorf("%.0f of %d rebalances are explained after %s", after.rebalances-before.rebalances, n, fillTimeout)
+			return fmt.Errorf("only %.0f of %d rebalances were explained after %s", after.rebalances-before.rebalances, n, fillTimeout)
 		}
 	}
 }

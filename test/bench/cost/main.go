@@ -38,13 +38,13 @@ import (
 )
 
 var (
-	counts         = flag.String("groups", "100,1000,10000", "how many groups there are, one measurement each")
-	programs       = flag.String("programs", "", "the programs to measure, instead of one that is built from here")
-	members        = flag.Int("members", 3, "members of each group")
-	commitEvery    = flag.Duration("commit-every", 5*time.Second, "how often a group commits its offsets, as consumers do by default")
-	rebalanceEvery = flag.Duration("rebalance-every", 30*time.Minute, "how often a member of a group leaves and joins again: two rebalances")
-	warmUp         = flag.Duration("warm-up", 20*time.Second, "how long that goes on before it is measured")
-	duration       = flag.Duration("for", 90*time.Second, "how long it is measured")
+	counts         = flag.String("groups", "100,1000,10000", "group counts to measure, one run each")
+	programs       = flag.String("programs", "", "binaries to measure, instead of building one from this tree")
+	members        = flag.Int("members", 3, "number of members per group")
+	commitEvery    = flag.Duration("commit-every", 5*time.Second, "interval between each group's offset commits; the default matches Kafka consumers")
+	rebalanceEvery = flag.Duration("rebalance-every", 30*time.Minute, "interval at which a member of each group leaves and rejoins, causing two rebalances")
+	warmUp         = flag.Duration("warm-up", 20*time.Second, "warm-up period before measuring")
+	duration       = flag.Duration("for", 90*time.Second, "duration of the measurement")
 )
 
 func main() {
@@ -73,7 +73,7 @@ func measureAll(ctx context.Context) error {
 	for _, count := range strings.Split(*counts, ",") {
 		n, err := strconv.Atoi(count)
 		if err != nil || n < 1 {
-			return fmt.Errorf("-groups: %q is no number of groups", count)
+			return fmt.Errorf("-groups: %q is not a valid group count", count)
 		}
 		below := filepath.Join(dir, count)
 		f, err := measureGroups(ctx, below, n)

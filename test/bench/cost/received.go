@@ -29,7 +29,7 @@ func received(ctx context.Context, pid int, from []string) (total int64, err err
 			if value, found := strings.CutPrefix(f, "bytes_received:"); found {
 				n, err := strconv.ParseInt(value, 10, 64)
 				if err != nil {
-					return 0, fmt.Errorf("ss says %q: %w", f, err)
+					return 0, fmt.Errorf("parse ss output %q: %w", f, err)
 				}
 				total += n
 			}

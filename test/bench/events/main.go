@@ -22,9 +22,9 @@ import (
 )
 
 var (
-	bumps   = flag.Int("bumps", 300, "how many rebalances to bring about")
-	every   = flag.Duration("every", 100*time.Millisecond, "the time between two of them")
-	commits = flag.Int("commits", 1000, "offset commits a second beside them")
+	bumps   = flag.Int("bumps", 300, "number of rebalances to trigger")
+	every   = flag.Duration("every", 100*time.Millisecond, "interval between rebalances")
+	commits = flag.Int("commits", 1000, "background offset commits per second")
 )
 
 func main() {
@@ -106,11 +106,11 @@ func load(ctx context.Context, group *traffic.Group, c *committing, arrivals <-c
 		select {
 		case a, more := <-arrivals:
 			if !more {
-				return errors.New("the stream of events has ended")
+				return errors.New("the event stream has ended")
 			}
 			took = append(took, a.took)
 		case <-late.C:
-			return fmt.Errorf("%d of %d rebalances have arrived", len(took), *bumps)
+			return fmt.Errorf("only %d of %d rebalances arrived", len(took), *bumps)
 		}
 	}
 	rate := float64(c.done.Load()) / time.Since(start).Seconds()

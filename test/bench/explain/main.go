@@ -33,8 +33,8 @@ import (
 )
 
 func main() {
-	records := flag.Int("records", 1_000_000, "how many records of __consumer_offsets are replayed")
-	runs := flag.Int("runs", 5, "how often each mix is replayed with, and without, explaining")
+	records := flag.Int("records", 1_000_000, "number of __consumer_offsets records to replay")
+	runs := flag.Int("runs", 5, "number of times to replay each workload, with and without explanations")
 	flag.Parse()
 	runtime.GOMAXPROCS(1) // otherwise GC work on idle cores inflates the CPU time
 	for _, m := range mixes(*records) {

@@ -65,7 +65,7 @@ func (w *way) walk(ctx context.Context, r *root, tools string) error {
 	first, _, _ := strings.Cut(said, "\n")
 	fmt.Printf("%6.1f min in all, and then it says: %s\n", time.Since(begin).Minutes(), first)
 	if !strings.Contains(first, "joined") {
-		return fmt.Errorf("it does not explain that a consumer joined:\n%s", said)
+		return fmt.Errorf("the output does not report that a consumer joined:\n%s", said)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func newRoot(ctx context.Context, dir, data string) (*root, error) {
 	}
 	goRoot, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
-		return nil, fmt.Errorf("ask for Go's directory: %w", err)
+		return nil, fmt.Errorf("find the Go directory: %w", err)
 	}
 	source, err := os.Getwd()
 	return &root{dir: filepath.Join(dir, "root"), binds: [][2]string{

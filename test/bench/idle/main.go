@@ -16,7 +16,7 @@ import (
 )
 
 func main() {
-	wait := flag.Duration("for", 5*time.Minute, "how long the cluster is idle")
+	wait := flag.Duration("for", 5*time.Minute, "how long to leave the cluster idle")
 	flag.Parse()
 	if err := measure(context.Background(), *wait); err != nil {
 		fmt.Fprintln(os.Stderr, "idle:", err)

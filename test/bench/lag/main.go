@@ -21,7 +21,7 @@ import (
 )
 
 func main() {
-	phase := flag.Duration("phase", time.Minute, "how long the groups do each thing")
+	phase := flag.Duration("phase", time.Minute, "duration of each phase")
 	flag.Parse()
 	if err := measure(*phase); err != nil {
 		fmt.Fprintln(os.Stderr, "lag:", err)

@@ -93,9 +93,9 @@ func (s *Sidecar) Await(ctx context.Context, timeout, every time.Duration, paths
 		}
 		select {
 		case <-s.ended:
-			return errors.New("the sidecar has ended")
+			return errors.New("the sidecar has exited")
 		case <-ctx.Done():
-			return fmt.Errorf("the sidecar does not answer 200 after %s: %w", timeout, err)
+			return fmt.Errorf("the sidecar did not return 200 within %s: %w", timeout, err)
 		case <-tick.C:
 		}
 	}

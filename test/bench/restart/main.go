@@ -22,8 +22,8 @@ import (
 )
 
 func main() {
-	topics := flag.Int("topics", 100_000, "how many topics the store holds, of ten partitions each")
-	runs := flag.Int("runs", 5, "how often a restart is measured")
+	topics := flag.Int("topics", 100_000, "number of topics in the store, with ten partitions each")
+	runs := flag.Int("runs", 5, "number of restarts to measure")
 	flag.Parse()
 	if err := measure(context.Background(), max(1, *topics), max(1, *runs)); err != nil {
 		fmt.Fprintln(os.Stderr, "restart:", err)

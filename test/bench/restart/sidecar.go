@@ -53,7 +53,7 @@ func holds(ctx context.Context, s *process.Sidecar, want int) error {
 		topics, after = topics+len(page.Topics), page.Next
 	}
 	if topics != want || partitions != want*partitionsOfTopic {
-		return fmt.Errorf("it has %d topics with %d partitions, of %d topics with %d each", topics, partitions, want, partitionsOfTopic)
+		return fmt.Errorf("got %d topics with %d partitions in total, want %d topics with %d partitions each", topics, partitions, want, partitionsOfTopic)
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func (g *Group) Settle(ctx context.Context) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s has not settled after %d heartbeats of each member", g.id, settleRounds)
+	return fmt.Errorf("%s has not settled after %d heartbeats per member", g.id, settleRounds)
 }
 
 // heartbeat sends a heartbeat with the partitions that m owns, and applies the response to m.
@@ -114,7 +114,7 @@ func (g *Group) heartbeat(ctx context.Context, m *member) (changed bool, err err
 			return m.take(r), nil
 		}
 		if !kerr.IsRetriable(err) || time.Now().After(late) {
-			return false, fmt.Errorf("heartbeat of %s in %s: %w", m.id, g.id, err)
+			return false, fmt.Errorf("send heartbeat for %s in %s: %w", m.id, g.id, err)
 		}
 		time.Sleep(retryPause)
 	}
@@ -162,7 +162,7 @@ func (g *Group) Commit(ctx context.Context, offset int64) error {
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
-				return fmt.Errorf("commit an offset of %s: %w", g.id, err)
+				return fmt.Errorf("commit an offset for %s: %w", g.id, err)
 			}
 		}
 	}

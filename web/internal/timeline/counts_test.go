@@ -38,7 +38,7 @@ func TestStorm(t *testing.T) {
 	lane := New(c.View(), c.Tallies, always).Lanes[0]
 	require.Equal(t, 120, lane.Total)
 	require.Len(t, lane.Rebalances, 50)
-	require.Len(t, lane.Counts, 2, "70 s lie in two minutes")
+	require.Len(t, lane.Counts, 2, "70 s spans two one-minute intervals")
 	require.Equal(t, "memberJoined", lane.Counts[1].Cause)
 
 	for range 2 { // the disk may be busy the first time

@@ -224,7 +224,8 @@ func TestCoordinatorOfAnotherImage(t *testing.T) {
 	require.True(t, setRow(t, fs, row{[]byte("Tcoordinator/1"), c.append(nil)}))
 	st, _ := openStore(t, fs)
 	_, lost := New(Options{Scope: All, NodeID: kafka.NoNode, Store: st})
-	require.ErrorContains(t, lost, "restore the coordinator of partition 1: the store has broker 3 in epoch 9, but the image has broker 2 in epoch 0; the store was set aside")
+	require.ErrorContains(t, lost,
+		"restore the coordinator of partition 1: the store has broker 3 in epoch 9, but the image has broker 2 in epoch 0; the store was set aside")
 	require.NoError(t, st.Close())
 }
 

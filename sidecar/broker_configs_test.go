@@ -99,7 +99,8 @@ func TestPollBrokerConfigs(t *testing.T) {
 		require.Zero(t, pass(time.Minute), "no broker is registered")
 		c.Metadata(`RegisterBrokerRecord {"brokerId":0,"brokerEpoch":1,"fenced":false}`, `RegisterBrokerRecord {"brokerId":7,"brokerEpoch":2,"fenced":false}`)
 		s.awaitConfigs(ctx)
-		require.ErrorContains(t, s.View().Untold, "fetch the configuration of broker 0: CLUSTER_AUTHORIZATION_FAILED; grant the principal DESCRIBE_CONFIGS on the cluster")
+		require.ErrorContains(t, s.View().Untold,
+			"fetch the configuration of broker 0: CLUSTER_AUTHORIZATION_FAILED; grant the principal DESCRIBE_CONFIGS on the cluster")
 		require.LessOrEqual(t, pass(time.Hour), int32(10))
 		require.LessOrEqual(t, pass(time.Hour), int32(3))
 

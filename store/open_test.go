@@ -35,7 +35,8 @@ func TestAnotherCluster(t *testing.T) {
 	fs, w := played(t)
 	_, _, err := Open("dir", ofCluster(fs, "cluster-b", Fail))
 	require.ErrorIs(t, err, ErrMismatch)
-	require.EqualError(t, err, "the store in dir belongs to cluster cluster-a, not to cluster-b: use a different --store.dir, or pass --store.on-mismatch set-aside to start with an empty store")
+	require.EqualError(t, err,
+		"the store in dir belongs to cluster cluster-a, not to cluster-b: use a different --store.dir, or pass --store.on-mismatch set-aside to start with an empty store")
 
 	s, warning, err := Open("dir", ofCluster(fs, "cluster-b", SetAside))
 	require.NoError(t, err)
@@ -110,7 +111,8 @@ func TestNewerFormat(t *testing.T) {
 	require.NoError(t, writeSynced(fs, "dir/db/FORMAT", "2\n"))
 	before := readFile(t, fs, "dir/db/FORMAT")
 	_, _, err := Open("dir", ofCluster(fs, "cluster-a", Fail))
-	require.EqualError(t, err, "the store in dir has format 2, but this version of kraftside only supports formats up to 1: upgrade kraftside, use a different --store.dir, or pass --store.on-mismatch set-aside to start with an empty store")
+	require.EqualError(t, err,
+		"the store in dir has format 2, but this version of kraftside only supports formats up to 1: upgrade kraftside, use a different --store.dir, or pass --store.on-mismatch set-aside to start with an empty store")
 	require.Equal(t, before, readFile(t, fs, "dir/db/FORMAT"), "an older version leaves the store unchanged")
 
 	s, warning, err := Open("dir", memOptions(fs))

@@ -59,7 +59,8 @@ func command(t *testing.T, c *webtest.Cluster, d *datadriven.TestData) string {
 		requireSound(t, spans)
 		require.Equal(t, spans, testConverter.spans(item))
 		if !item.Completion {
-			require.Equal(t, spans[0].context.TraceID().String(), *api.NewRebalance(c.View(), item.Rebalance).TraceID, "the trace ID in the JSON response must match the exported trace")
+			require.Equal(t, spans[0].context.TraceID().String(), *api.NewRebalance(c.View(), item.Rebalance).TraceID,
+				"the trace ID in the JSON response must match the exported trace")
 		}
 		return spansText(spans)
 	case "log":

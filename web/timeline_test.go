@@ -58,7 +58,8 @@ func TestTimelineOfReplicas(t *testing.T) {
 		s.sidecars[2].faulty = http.NotFoundHandler()
 		require.Equal(t, []string{"b2", "a1"}, lanes(""))
 		require.Equal(t, []kafka.NodeID{2}, missingOf(t, s.sidecars[1].get("/v1/timeline")))
-		require.Contains(t, decode[api.Explanation](t, s.sidecars[1].get("/v1/explanation?group=a")).Words.Sentence, "The group's current state is not known")
+		require.Contains(t, decode[api.Explanation](t, s.sidecars[1].get("/v1/explanation?group=a")).Words.Sentence,
+			"The group's current state is not known")
 	})
 }
 

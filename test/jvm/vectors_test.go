@@ -64,7 +64,8 @@ func TestVectors(t *testing.T) {
 		}
 		have, err := os.ReadFile(file)
 		require.NoError(t, err)
-		require.True(t, bytes.Equal(unpacked(t, name, made), unpacked(t, name, have)), "%s differs from Kafka's output; regenerate it with -rewrite", file)
+		require.True(t, bytes.Equal(unpacked(t, name, made), unpacked(t, name, have)),
+			"%s differs from Kafka's output; regenerate it with -rewrite", file)
 	}
 }
 

@@ -54,7 +54,8 @@ func (p *controlPlane) newContainer(t *testing.T, pod *corev1.Pod, c *corev1.Con
 		Root: filepath.Join(dir, "root"), Args: append([]string{"/kraftside"}, c.Args...), UID: uid(t, pod, c),
 		ReadOnlyRoot: *c.SecurityContext.ReadOnlyRootFilesystem, program: program, file: filepath.Join(dir, "container.json"),
 	}
-	require.False(t, *c.SecurityContext.RunAsNonRoot && out.UID == 0, "the kubelet would not start the container: runAsNonRoot is set and the UID is 0")
+	require.False(t, *c.SecurityContext.RunAsNonRoot && out.UID == 0,
+		"the kubelet would not start the container: runAsNonRoot is set and the UID is 0")
 	for _, e := range c.Env {
 		out.Env = append(out.Env, e.Name+"="+value(t, pod, e))
 	}

@@ -29,7 +29,7 @@ func TestFirstHour(t *testing.T) {
 	p := server(t)
 	ports, err := realkafka.FreePorts(1)
 	require.NoError(t, err)
-	s := &scene{t: t, cluster: cluster, httpPort: ports[0]}
+	s := &sidecarRun{t: t, cluster: cluster, httpPort: ports[0]}
 	begin := time.Now()
 	took := func(what string) { t.Logf("%5.1f s  %s", time.Since(begin).Seconds(), what) }
 
@@ -60,7 +60,7 @@ func TestFirstHour(t *testing.T) {
 	took("kraftside explain first: " + said)
 }
 
-func (s *scene) onlyPod(p *controlPlane, namespace string) *corev1.Pod {
+func (s *sidecarRun) onlyPod(p *controlPlane, namespace string) *corev1.Pod {
 	var pods []corev1.Pod
 	require.Eventually(s.t, func() bool {
 		pods = p.pods(s.t, namespace)
@@ -70,7 +70,7 @@ func (s *scene) onlyPod(p *controlPlane, namespace string) *corev1.Pod {
 }
 
 // runPod runs the only container of pod until the test ends.
-func (s *scene) runPod(p *controlPlane, pod *corev1.Pod, program string) {
+func (s *sidecarRun) runPod(p *controlPlane, pod *corev1.Pod, program string) {
 	var err error
 	s.cmd, err = p.newContainer(s.t, pod, &pod.Spec.Containers[0], program, nil).command()
 	require.NoError(s.t, err)

@@ -46,9 +46,9 @@ var binary = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
-// scene is a test fixture with a sidecar that runs against a real broker. The sidecar is started from the container
-// spec that the API server injected into the broker's pod.
-type scene struct {
+// sidecarRun is a test fixture with a sidecar that runs against a real broker. The sidecar is started from the
+// container spec that the API server injected into the broker's pod.
+type sidecarRun struct {
 	t         *testing.T
 	cluster   *realkafka.Cluster
 	values    map[string]any
@@ -78,11 +78,11 @@ func (l *lockedBuffer) String() string {
 	return l.b.String()
 }
 
-// newScene returns a scene whose broker pod uses the log directory of broker 1 as its data volume.
-func newScene(t *testing.T, cluster *realkafka.Cluster, source string) *scene {
+// newSidecarRun returns a sidecarRun whose broker pod uses the log directory of broker 1 as its data volume.
+func newSidecarRun(t *testing.T, cluster *realkafka.Cluster, source string) *sidecarRun {
 	ports, err := realkafka.FreePorts(2)
 	require.NoError(t, err)
-	s := &scene{t: t, cluster: cluster, httpPort: ports[0], adminPort: ports[1]}
+	s := &sidecarRun{t: t, cluster: cluster, httpPort: ports[0], adminPort: ports[1]}
 	s.values = map[string]any{
 		"flavour": "custom", "source": source, "injection": map[string]any{"enabled": true}, "image": map[string]any{"repository": repository},
 		"custom": map[string]any{"labels": map[string]any{"app": "kafka"}, "container": "broker", "dataPrefix": "/data"},
@@ -97,7 +97,7 @@ func newScene(t *testing.T, cluster *realkafka.Cluster, source string) *scene {
 }
 
 // start runs the container that the API server injects into the pod.
-func (s *scene) start() {
+func (s *sidecarRun) start() {
 	s.t.Helper()
 	p := server(s.t)
 	ns := p.namespace(s.t, nil)
@@ -117,7 +117,7 @@ func (s *scene) start() {
 }
 
 // stop terminates the container, and fails the test if the container has already exited.
-func (s *scene) stop() {
+func (s *sidecarRun) stop() {
 	require.NoError(s.t, s.cmd.Process.Signal(syscall.SIGTERM), "the container exited unexpectedly")
 	require.NoError(s.t, s.cmd.Wait(), s.log.String())
 	if s.t.Failed() {
@@ -127,7 +127,7 @@ func (s *scene) stop() {
 
 // get requests path from the sidecar, and returns the HTTP status and the body, compacted if it is JSON. On failure it
 // returns 0 and the error text.
-func (s *scene) get(path string) (status int, body string) {
+func (s *sidecarRun) get(path string) (status int, body string) {
 	r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d%s", s.httpPort, path))
 	if err != nil {
 		return 0, err.Error()
@@ -145,7 +145,7 @@ func (s *scene) get(path string) (status int, body string) {
 }
 
 // await polls path until the response has the given status and its body contains the given text.
-func (s *scene) await(path string, status int, contains string) {
+func (s *sidecarRun) await(path string, status int, contains string) {
 	s.t.Helper()
 	begin := time.Now()
 	var code int
@@ -160,7 +160,7 @@ func (s *scene) await(path string, status int, contains string) {
 }
 
 // awaitLog waits until the sidecar logs the given text.
-func (s *scene) awaitLog(contains string) {
+func (s *sidecarRun) awaitLog(contains string) {
 	s.t.Helper()
 	require.Eventually(s.t, func() bool { return strings.Contains(s.log.String(), contains) }, time.Minute, 100*time.Millisecond,
 		"the log must contain %q", contains)
@@ -172,8 +172,8 @@ func (s *scene) awaitLog(contains string) {
 	}
 }
 
-// kafka returns a small cluster that all scenes share. The cluster is configured to snapshot its metadata early and to
-// delete the log before the snapshot. Kafka checks for deletable segments once a minute.
+// kafka returns a small cluster that all sidecar runs share. The cluster is configured to snapshot its metadata early
+// and to delete the log before the snapshot. Kafka checks for deletable segments once a minute.
 var kafka = sync.OnceValues(func() (*realkafka.Cluster, error) {
 	dir, err := os.MkdirTemp("", "kraftside-kafka-")
 	if err != nil {
@@ -204,7 +204,7 @@ func TestRuns(t *testing.T) {
 	cluster := startKafka(t)
 	for _, source := range []string{"dir", "quorum"} {
 		t.Run(source, func(t *testing.T) {
-			s := newScene(t, cluster, source)
+			s := newSidecarRun(t, cluster, source)
 			if source == "quorum" {
 				s.pod.Spec.Containers[0].SecurityContext = nil
 			}
@@ -228,7 +228,7 @@ func TestRuns(t *testing.T) {
 // node ID afterwards.
 func TestRunsBeforeItsBroker(t *testing.T) {
 	cluster := startKafka(t)
-	s := newScene(t, cluster, "dir")
+	s := newSidecarRun(t, cluster, "dir")
 	disk := t.TempDir()
 	s.volumes["logs"] = disk
 	s.start()
@@ -244,7 +244,7 @@ func TestRunsBeforeItsBroker(t *testing.T) {
 func TestWrong(t *testing.T) {
 	cluster := startKafka(t)
 	t.Run("configuration", func(t *testing.T) {
-		s := newScene(t, cluster, "dir")
+		s := newSidecarRun(t, cluster, "dir")
 		s.values["config"] = map[string]any{"store": map[string]any{"max-bites": "1GiB"}}
 		s.start()
 		s.awaitLog("max-bites")
@@ -252,7 +252,7 @@ func TestWrong(t *testing.T) {
 		s.await("/healthz", http.StatusOK, "true")
 	})
 	t.Run("no Kafka", func(t *testing.T) {
-		s := newScene(t, cluster, "quorum")
+		s := newSidecarRun(t, cluster, "quorum")
 		ports, err := realkafka.FreePorts(1)
 		require.NoError(t, err)
 		away := []string{fmt.Sprintf("127.0.0.1:%d", ports[0])}
@@ -262,7 +262,7 @@ func TestWrong(t *testing.T) {
 		s.await("/healthz", http.StatusOK, "true")
 	})
 	t.Run("volume", func(t *testing.T) {
-		s := newScene(t, cluster, "quorum")
+		s := newSidecarRun(t, cluster, "quorum")
 		s.pod.Spec.Containers[0].SecurityContext.RunAsUser = new(int64(1001))
 		state := t.TempDir() // writable only by the current user
 		require.NoError(t, os.Chmod(state, 0o755))
@@ -271,7 +271,7 @@ func TestWrong(t *testing.T) {
 		s.await("/readyz", http.StatusServiceUnavailable, "permission denied: /var/lib/kraftside has mode 0755 and is not writable for UID 1001")
 	})
 	t.Run("port", func(t *testing.T) {
-		s := newScene(t, cluster, "quorum")
+		s := newSidecarRun(t, cluster, "quorum")
 		taken, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", s.adminPort))
 		require.NoError(t, err)
 		s.start()
@@ -280,7 +280,7 @@ func TestWrong(t *testing.T) {
 		s.await("/readyz", http.StatusOK, `"ready":true`)
 	})
 	t.Run("port of HTTP", func(t *testing.T) {
-		s := newScene(t, cluster, "quorum")
+		s := newSidecarRun(t, cluster, "quorum")
 		taken, err := net.Listen("tcp", fmt.Sprintf(":%d", s.httpPort))
 		require.NoError(t, err)
 		s.start()
@@ -302,7 +302,7 @@ func TestRunsWithDifferentUID(t *testing.T) {
 		_, err = os.Stat(filepath.Join(cluster.MetadataDir(1), "00000000000000000000.log"))
 		return errors.Is(err, fs.ErrNotExist)
 	}, 3*time.Minute, 500*time.Millisecond, "the broker still has the first segment of its metadata log")
-	s := newScene(t, cluster, "dir")
+	s := newSidecarRun(t, cluster, "dir")
 	s.pod.Spec.Containers[0].SecurityContext.RunAsUser = new(int64(1001))
 	s.start()
 	s.await("/readyz", http.StatusServiceUnavailable, fmt.Sprintf("permission denied: it belongs to UID %d with mode 0400; run kraftside as that UID (it is 1001)", os.Getuid()))

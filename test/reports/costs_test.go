@@ -39,7 +39,7 @@ const (
 // trial is a rebalance scenario in which the group members measure the actual cost.
 type trial struct {
 	name, client string
-	start        func(s *scene, client string) *member
+	start        func(s *reproduction, client string) *member
 	play         func(*readers)
 	within       int64
 	remedy       string // the setting that `kraftside advise` must recommend
@@ -49,13 +49,13 @@ func trials() []trial {
 	classic := func(settings ...string) []string { // restores the defaults, which TestReports shortens
 		return append(settings, "session.timeout.ms", "45000", "heartbeat.interval.ms", "3000")
 	}
-	java := func(settings []string) func(*scene, string) *member {
-		return func(s *scene, c string) *member { return s.java(c, settings...).set("max.poll.records", "5") }
+	java := func(settings []string) func(*reproduction, string) *member {
+		return func(s *reproduction, c string) *member { return s.java(c, settings...).set("max.poll.records", "5") }
 	}
-	librdkafka := func(settings []string) func(*scene, string) *member {
-		return func(s *scene, c string) *member { return s.librdkafka(c, settings...) }
+	librdkafka := func(settings []string) func(*reproduction, string) *member {
+		return func(s *reproduction, c string) *member { return s.librdkafka(c, settings...) }
 	}
-	franzGo := func(s *scene, c string) *member { return s.franzGo(c).do("defaults") }
+	franzGo := func(s *reproduction, c string) *member { return s.franzGo(c).do("defaults") }
 	const assignor, poll = "partition.assignment.strategy", "max.poll.interval.ms"
 	return []trial{
 		{"joins", "Java, consumer", java(newProtocol()), (*readers).joins, byRecord, ""},
@@ -73,7 +73,7 @@ func trials() []trial {
 
 // readers drives the group members of a running trial.
 type readers struct {
-	*scene
+	*reproduction
 	*trial
 	orders, dir  string
 	began        int64    // start of the measurement, in Unix milliseconds
@@ -124,7 +124,7 @@ func (r *readers) grows() {
 }
 
 func (r *readers) reader(name string) *member {
-	return r.trial.start(r.scene, r.group+"-"+name).do("journal", filepath.Join(r.dir, name), workMs).do("start", r.orders)
+	return r.trial.start(r.reproduction, r.group+"-"+name).do("journal", filepath.Join(r.dir, name), workMs).do("start", r.orders)
 }
 
 // begin starts the named members and lets them consume until the group is steady. It then starts the measurement and
@@ -217,13 +217,13 @@ func (r *readers) compare() string {
 // TestCosts checks the rebalance cost that `kraftside explain` reports against the members' journals. Heartbeat,
 // session and commit intervals keep their defaults, because the accuracy depends on them.
 func TestCosts(t *testing.T) {
-	s := newStage(t, map[string]string{"group.consumer.heartbeat.interval.ms": "5000", "group.consumer.session.timeout.ms": "45000"})
+	s := newTestCluster(t, map[string]string{"group.consumer.heartbeat.interval.ms": "5000", "group.consumer.session.timeout.ms": "45000"})
 	rows := make([]string, len(trials()))
 	t.Run("all", func(t *testing.T) {
 		for i, one := range trials() {
 			t.Run(one.name, func(t *testing.T) {
 				t.Parallel()
-				r := &readers{scene: &scene{stage: s, t: t, group: one.name}, trial: &one, dir: t.TempDir()}
+				r := &readers{reproduction: &reproduction{testCluster: s, t: t, group: one.name}, trial: &one, dir: t.TempDir()}
 				r.orders = r.topic("orders", costPartitions)
 				r.write()
 				one.play(r)

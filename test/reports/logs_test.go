@@ -18,7 +18,7 @@ const witness = 1
 
 // logs returns the current size in bytes of the first segment of the metadata log and of each offsets topic partition,
 // keyed by relative path.
-func (s *stage) logs(t *testing.T) map[string]int64 {
+func (s *testCluster) logs(t *testing.T) map[string]int64 {
 	files := make(map[string]int64)
 	for _, pattern := range []string{"__cluster_metadata-0", "__consumer_offsets-*"} {
 		found, err := filepath.Glob(filepath.Join(s.LogDir(witness), pattern, "00000000000000000000.log"))
@@ -36,7 +36,7 @@ func (s *stage) logs(t *testing.T) map[string]int64 {
 
 // save writes the log segments to the zip file named by -logs. It adds asked.json, which records the segment sizes at
 // the time each report was explained.
-func (s *stage) save(t *testing.T, outcomes []outcome) {
+func (s *testCluster) save(t *testing.T, outcomes []outcome) {
 	if *logsFile == "" {
 		return
 	}

@@ -33,7 +33,7 @@ type report struct {
 	// says, text and not are regular expressions. The says patterns must match the first line of explain's output, the
 	// text patterns must match anywhere in the output, and the not patterns must not match.
 	says, text, not []string
-	play            func(*scene)
+	play            func(*reproduction)
 }
 
 // outcome is the output of `kraftside explain` for a report.
@@ -47,7 +47,7 @@ type outcome struct {
 
 // TestReports reproduces all reports, most of them in parallel.
 func TestReports(t *testing.T) {
-	s := newStage(t, map[string]string{})
+	s := newTestCluster(t, map[string]string{})
 	var mu sync.Mutex
 	var outcomes []outcome
 	t.Run("all", func(t *testing.T) {
@@ -69,8 +69,8 @@ func TestReports(t *testing.T) {
 	s.save(t, outcomes)
 }
 
-func (s *stage) bring(t *testing.T, r *report) outcome {
-	sc := &scene{stage: s, t: t, group: r.name}
+func (s *testCluster) bring(t *testing.T, r *report) outcome {
+	sc := &reproduction{testCluster: s, t: t, group: r.name}
 	r.play(sc)
 	logs := s.logs(t)
 	said := sc.explain("--server", s.server)
@@ -84,9 +84,9 @@ func (s *stage) bring(t *testing.T, r *report) outcome {
 	return o
 }
 
-// explain runs `kraftside explain` for the scene's group with the given extra flags. It returns the output, or the
-// error if there is no output.
-func (s *scene) explain(source ...string) string {
+// explain runs `kraftside explain` for the reproduction's group with the given extra flags. It returns the output, or
+// the error if there is no output.
+func (s *reproduction) explain(source ...string) string {
 	cmd := exec.CommandContext(s.t.Context(), s.program, append([]string{"explain", s.group, "--utc"}, source...)...)
 	var out, failed bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &failed

@@ -17,8 +17,8 @@ func all() []report {
 // slow returns the problem reports about members that are too slow to poll, heartbeat or revoke partitions.
 func slow() []report {
 	// A member processes for 12 s, although max.poll.interval.ms is only about 5 s.
-	tooLong := func(join func(s *scene, client string) *member) func(*scene) {
-		return func(s *scene) {
+	tooLong := func(join func(s *reproduction, client string) *member) func(*reproduction) {
+		return func(s *reproduction) {
 			topic := s.topic("orders", 4)
 			join(s, "fast").do("start", topic)
 			s.settle(1)
@@ -35,7 +35,7 @@ func slow() []report {
 	classic := []string{`^slow-\S+ .*(is stable again|has completed)`, `slow \(127\.0\.0\.1\)`, `out of the group for`, `max\.poll\.interval\.ms \(5 s|restarted`, `probably`}
 	return []report{
 		{
-			name: "slow-java", client: "Java consumer, new protocol", play: tooLong(func(s *scene, c string) *member { return s.java(c, newProtocol(limit, "5000")...) }),
+			name: "slow-java", client: "Java consumer, new protocol", play: tooLong(func(s *reproduction, c string) *member { return s.java(c, newProtocol(limit, "5000")...) }),
 			asked:    "why does my consumer leave and join all the time? It runs without an error",
 			source:   "netdata.cloud/guides/kafka/kafka-consumer-rebalance-storm",
 			expected: "slow (127.0.0.1) was out of the group for 7 s: it processed for longer than its max.poll.interval.ms (5 s), or its heartbeats did not arrive (likely)",
@@ -43,7 +43,7 @@ func slow() []report {
 			text:     []string{`fix .*max\.poll\.interval\.ms`},
 		},
 		{
-			name: "slow-java-classic", client: "Java consumer, classic protocol", play: tooLong(func(s *scene, c string) *member { return s.java(c, limit, "5000") }),
+			name: "slow-java-classic", client: "Java consumer, classic protocol", play: tooLong(func(s *reproduction, c string) *member { return s.java(c, limit, "5000") }),
 			asked:    "consumer poll timeout has expired; what does it do to the others?",
 			source:   "confluentinc/confluent-kafka-dotnet#1220",
 			expected: "slow (127.0.0.1) was out of the group for 7 s: it was started again, or processed for longer than its max.poll.interval.ms (5 s) (likely)",
@@ -51,7 +51,7 @@ func slow() []report {
 		},
 		{
 			name: "slow-librdkafka", client: "librdkafka, classic protocol",
-			play: tooLong(func(s *scene, c string) *member {
+			play: tooLong(func(s *reproduction, c string) *member {
 				return s.librdkafka(c, limit, "6000") // must be at least the session timeout
 			}),
 			asked:    "Application maximum poll interval exceeded: leaving group",
@@ -60,7 +60,7 @@ func slow() []report {
 			says:     []string{`slow \(127\.0\.0\.1\)`, `out of the group for`, `max\.poll\.interval\.ms \(6 s|restarted`, `probably`},
 		},
 		{
-			name: "slow-librdkafka-new", client: "librdkafka, new protocol", play: tooLong(func(s *scene, c string) *member { return s.librdkafka(c, newProtocol(limit, "5000")...) }),
+			name: "slow-librdkafka-new", client: "librdkafka, new protocol", play: tooLong(func(s *reproduction, c string) *member { return s.librdkafka(c, newProtocol(limit, "5000")...) }),
 			asked:    "a consumer of the new protocol gets and loses its partitions",
 			source:   "thomhurst/Dekaf#1693",
 			expected: "slow (127.0.0.1) was out of the group for 7 s: it processed for longer than its max.poll.interval.ms (5 s), or its heartbeats did not arrive (likely)",
@@ -72,7 +72,7 @@ func slow() []report {
 			source:   "netdata.cloud/guides/kafka/kafka-consumer-rebalance-storm",
 			expected: "3 members of storm left and came back between 14:02 and 14:03: 6 rebalances: they processed records for longer than their max.poll.interval.ms (5 s), or were started again (likely)",
 			says:     []string{`3 members left and rejoined`, `storm rebalanced \d+ times`, `max\.poll\.interval\.ms \(5 s`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic, members := s.topic("orders", 6), []*member{}
 				for i := range 3 {
 					members = append(members, s.java(fmt.Sprintf("storm-%d", i), limit, "5000").do("start", topic))
@@ -93,7 +93,7 @@ func slow() []report {
 			expected: "waits-for-poll rebalances since 14:02 and stands still: it waits for busy (127.0.0.1), which has until its max.poll.interval.ms (1 min) to poll; new (127.0.0.1) wants to join",
 			says:     []string{`(is|has been) rebalancing`, `waiting for busy \(127\.0\.0\.1\)`, `1 min .*max\.poll\.interval\.ms`},
 			not:      []string{`is stable again`, `has completed`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				busy := s.java("busy", limit, "60000").do("start", topic)
 				s.settle(1)
@@ -109,7 +109,7 @@ func slow() []report {
 			source:   "confluentinc/parallel-consumer#646",
 			expected: "one (127.0.0.1) and two (127.0.0.1) left or were removed, as they did not join again within their max.poll.interval.ms (8 s) (likely)",
 			says:     []string{`pod-1 \(127\.0\.0\.1\) and pod-2`, `left|removed`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				pod := func(client, instance string) *member {
 					return s.java(client, limit, "8000", "group.instance.id", instance, "session.timeout.ms", "25000")
@@ -128,7 +128,7 @@ func slow() []report {
 			source:   "fixwikihub.com/articles/kafka-consumer-group-rebalancing-causing-processing-pause",
 			expected: "paused-b (127.0.0.1) was out of the group for 9 s: it was started again, or no heartbeat came within its session timeout (6 s) (likely)",
 			says:     []string{`paused-b \(127\.0\.0\.1\)`, `out of the group for`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.java("paused-a").do("start", topic)
 				b := s.java("paused-b").do("start", topic)
@@ -143,7 +143,7 @@ func slow() []report {
 			source:   "apache/kafka#19723",
 			expected: "holds-partitions stood still for 8 s because holds-b (127.0.0.1) joined, and holds-a (127.0.0.1) took 8 s to give up its partitions",
 			says:     []string{`paused for (up to )?(8|9|1\d)(\.\d)? s`, `holds-b \(127\.0\.0\.1\) joined`, `holds-a \(127\.0\.0\.1\)`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.java("holds-a", newProtocol()...).do("start", topic).do("revoking", "8000")
 				s.settle(1)
@@ -157,7 +157,7 @@ func slow() []report {
 			source:   "apache/kafka#19723 (KAFKA-19233)",
 			expected: "long-a (127.0.0.1) was out of the group: it did not give up its partitions within its max.poll.interval.ms (5 s) (likely)",
 			says:     []string{`long-a \(127\.0\.0\.1\)`, `did not revoke its partitions within max\.poll\.interval\.ms \(5 s\)`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				a := s.java("long-a", newProtocol(limit, "5000")...).do("start", topic).do("revoking", "9000")
 				s.settle(1)
@@ -177,7 +177,7 @@ func slow() []report {
 			source:   "fixwikihub.com/articles/kafka-consumer-group-rebalancing-causing-processing-pause",
 			expected: "slow-to-revoke stood still for 8 s because revoke-b (127.0.0.1) joined (likely)",
 			says:     []string{`paused (\(the longest )?for (at least |up to )?(6|7|8|9|1\d)(\.\d)? s`, `revoke-b \(127\.0\.0\.1\) joined`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.java("revoke-a").do("start", topic).do("revoking", "8000")
 				s.settle(1)
@@ -190,8 +190,8 @@ func slow() []report {
 
 // gone returns the problem reports about members that leave the group, and in some cases rejoin.
 func gone() []report {
-	killed := func(join func(s *scene, client string) *member) func(*scene) {
-		return func(s *scene) {
+	killed := func(join func(s *reproduction, client string) *member) func(*reproduction) {
+		return func(s *reproduction) {
 			topic := s.topic("orders", 4)
 			join(s, s.group+"-a").do("start", topic)
 			b := join(s, s.group+"-b").do("start", topic)
@@ -205,22 +205,22 @@ func gone() []report {
 	}
 	return []report{
 		{
-			name: "killed-java", client: "Java consumer, new protocol", play: killed(func(s *scene, c string) *member { return s.java(c, newProtocol()...) }),
+			name: "killed-java", client: "Java consumer, new protocol", play: killed(func(s *reproduction, c string) *member { return s.java(c, newProtocol()...) }),
 			asked: "which application left?", source: "SOHU-Co/kafka-node#1429",
 			expected: "killed-java-b (127.0.0.1) left or timed out (likely)", says: names("killed-java"),
 		},
 		{
-			name: "killed-java-classic", client: "Java consumer, classic protocol", play: killed(func(s *scene, c string) *member { return s.java(c) }),
+			name: "killed-java-classic", client: "Java consumer, classic protocol", play: killed(func(s *reproduction, c string) *member { return s.java(c) }),
 			asked: "removing member on heartbeat expiration", source: "confluentinc/librdkafka#2722",
 			expected: "killed-java-classic-b (127.0.0.1) left or timed out (likely)", says: names("killed-java-classic"),
 		},
 		{
-			name: "killed-librdkafka", client: "librdkafka, classic protocol", play: killed(func(s *scene, c string) *member { return s.librdkafka(c) }),
+			name: "killed-librdkafka", client: "librdkafka, classic protocol", play: killed(func(s *reproduction, c string) *member { return s.librdkafka(c) }),
 			asked: "one of three consumers was killed", source: "confluentinc/librdkafka#1019",
 			expected: "killed-librdkafka-b (127.0.0.1) left or timed out (likely)", says: names("killed-librdkafka"),
 		},
 		{
-			name: "killed-franz-go", client: "franz-go, classic protocol", play: killed(func(s *scene, c string) *member { return s.franzGo(c) }),
+			name: "killed-franz-go", client: "franz-go, classic protocol", play: killed(func(s *reproduction, c string) *member { return s.franzGo(c) }),
 			asked: "one of two consumers was killed", source: "confluentinc/librdkafka#1019",
 			expected: "killed-franz-go-b (127.0.0.1) left or timed out (likely)", says: names("killed-franz-go"),
 		},
@@ -231,7 +231,7 @@ func gone() []report {
 			expected: "3 members of deployment restarted between 14:02 and 14:03: 6 rebalances, and that is over",
 			says:     []string{`3 members restarted`, `rebalanced \d times`, `has completed|is stable again`},
 			text:     []string{`fix .*group\.instance\.id`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic, pods := s.topic("orders", 6), []*member{}
 				for i := range 3 {
 					pods = append(pods, s.java(fmt.Sprintf("pod-%d", i)).do("start", topic))
@@ -252,7 +252,7 @@ func gone() []report {
 			expected: "3 members of deployment-franz-go restarted between 14:02 and 14:03: 6 rebalances, and that is over",
 			says:     []string{`3 members restarted`, `rebalanced \d times`, `has completed|is stable again`},
 			text:     []string{`fix .*InstanceID`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic, pods := s.topic("orders", 6), []*member{}
 				for i := range 3 {
 					pods = append(pods, s.franzGo(fmt.Sprintf("go-%d", i)).do("start", topic))
@@ -272,7 +272,7 @@ func gone() []report {
 			source:   "codemia.io, consumer group keeps moving to PreparingRebalance",
 			expected: "crashing (127.0.0.1) came and went 3 times between 14:02 and 14:03: 6 rebalances",
 			says:     []string{`crashing \(127\.0\.0\.1\)`, `times`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.java("steady", newProtocol()...).do("start", topic)
 				crashing := s.java("crashing", newProtocol()...)
@@ -290,7 +290,7 @@ func gone() []report {
 			source:   "codemia.io, consumer group stuck in rebalancing though there are no consumers",
 			expected: "nobody-left has no member since 14:02: last (127.0.0.1) left or timed out (likely)",
 			says:     []string{`is now empty`, `last \(127\.0\.0\.1\)`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				m := s.java("last", newProtocol()...).do("start", s.topic("orders", 2))
 				s.settle(1)
 				m.do("stop")
@@ -311,7 +311,7 @@ func static() []report {
 			expected: "processes took the place of static member pod-0 from each other 8 times between 14:02 and 14:03: two of them have group.instance.id=pod-0",
 			says:     []string{`pod-0`, `\d times`},
 			text:     []string{`group\.instance\.id=pod-0`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				old, other := s.java("old", instance, "pod-0").do("start", topic), s.java("other", instance, "pod-0")
 				s.settle(1)
@@ -330,7 +330,7 @@ func static() []report {
 			expected: "late-0 (127.0.0.1) was out of the group for 8 s: it was started again, and that took longer than the session timeout",
 			says:     []string{`late-0 \(127\.0\.0\.1\)`, `out of the group for`},
 			text:     []string{`fix .*consumer\.session\.timeout\.ms`}, not: []string{`session timeout of 45 s\b[^(]*$`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				m := s.java("late", newProtocol(instance, "late-0")...).do("start", topic)
 				s.java("there", newProtocol(instance, "late-1")...).do("start", topic)
@@ -348,7 +348,7 @@ func static() []report {
 			expected: "slow-0 (127.0.0.1) was out of the group for 8 s: it was started again, and that took longer than its session timeout (6 s)",
 			says:     []string{`slow-0 \(127\.0\.0\.1\)`, `out of the group for`},
 			text:     []string{`fix .*session\.timeout\.ms`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				m := s.java("slow-pod", instance, "slow-0").do("start", topic)
 				s.java("there-pod", instance, "slow-1").do("start", topic)
@@ -365,7 +365,7 @@ func static() []report {
 			source:   "lukastymo.com/posts/028-stateful-kafka-stream-processors",
 			expected: "static-in-time rebalanced at 14:02 and works again: quick-1 (127.0.0.1) joined; the restart of quick-0 needed none",
 			says:     []string{`is stable again`, `quick-1 \(127\.0\.0\.1\) joined|2 members joined`}, not: []string{`restarted`, `out of the group`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				m := s.java("quick", newProtocol(instance, "quick-0")...).do("start", topic)
 				s.settle(1)
@@ -389,7 +389,7 @@ func started() []report {
 			source:   "apache/kafka#12869",
 			expected: "cooperative stood still for 1 s at 14:02 because coop-b (127.0.0.1) joined (likely); 2 of 4 partitions were not read",
 			says:     []string{`2 of 4 partitions were paused`, `coop-b \(127\.0\.0\.1\) joined`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic, sticky := s.topic("orders", 4), "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
 				s.java("coop-a", assignor, sticky).do("start", topic)
 				s.settle(1)
@@ -403,7 +403,7 @@ func started() []report {
 			source:   "viacheslavchernyshov.github.io, can you have more consumers than partitions",
 			expected: "1 member of more-than-partitions has nothing to read: there are 3 members and 2 partitions",
 			says:     []string{`1 member is idle`, `3 members for 2 partitions`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 2)
 				for i := range 3 {
 					s.java(fmt.Sprintf("many-%d", i), newProtocol()...).do("start", topic)
@@ -417,7 +417,7 @@ func started() []report {
 			source:   "confluentinc/confluent-kafka-dotnet#1945",
 			expected: "billing (127.0.0.1) joined (likely); members of two-applications subscribe to different topics: are they one application?",
 			says:     []string{`billing \(127\.0\.0\.1\) joined`, `different topics`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				orders, bills := s.topic("orders", 4), s.topic("bills", 4)
 				s.java("shipping").do("start", orders)
 				s.settle(1)
@@ -431,7 +431,7 @@ func started() []report {
 			source:   "line/decaton#240",
 			expected: "2 members of to-the-new-protocol restarted: 4 rebalances",
 			says:     []string{`2 members restarted|new protocol|consumer protocol`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				a, b := s.java("proto-a").do("start", topic), s.java("proto-b").do("start", topic)
 				s.settle(2)
@@ -448,8 +448,8 @@ func started() []report {
 
 // unread returns the problem reports about partitions that are not consumed even though no error occurs.
 func unread() []report {
-	missing := func(settings func(...string) []string) func(*scene) {
-		return func(s *scene) {
+	missing := func(settings func(...string) []string) func(*reproduction) {
+		return func(s *reproduction) {
 			s.topic("orders", 4)
 			s.java(s.group+"-a", settings()...).do("start", s.group+"-ordres")
 			s.settle(1)
@@ -474,7 +474,7 @@ func unread() []report {
 			expected: "nobody reads grown-unseen-orders 4-5 yet: the group's leader looks for new partitions every metadata.max.age.ms (Kafka's default: 5 min)",
 			says:     []string{`No member .*is assigned grown-unseen-orders 4-5`},
 			text:     []string{`metadata\.max\.age\.ms`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.java("unseen", "metadata.max.age.ms", "300000").do("start", topic)
 				s.settle(1)
@@ -489,7 +489,7 @@ func unread() []report {
 			source:   "IBMStreams/streamsx.kafka#144",
 			expected: "topic deleted-topic-orders was deleted, and it does not exist now",
 			says:     []string{`topic deleted-topic-orders was deleted`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.java("left-alone", newProtocol()...).do("start", topic)
 				s.settle(1)
@@ -503,8 +503,8 @@ func unread() []report {
 
 // changed returns the problem reports about changes to topics and subscriptions.
 func changed() []report {
-	grown := func(settings func(...string) []string) func(*scene) {
-		return func(s *scene) {
+	grown := func(settings func(...string) []string) func(*reproduction) {
+		return func(s *reproduction) {
 			topic := s.topic("orders", 4)
 			s.java(s.group+"-a", settings()...).do("start", topic)
 			s.settle(1)
@@ -531,7 +531,7 @@ func changed() []report {
 			source:   "apache/kafka#5408",
 			expected: "topic pattern-returns was created, and matches the pattern of pattern-a (likely)",
 			says:     []string{`topic pattern-returns was created`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				s.topic("orders", 4)
 				s.java("pattern-a").do("match", "pattern-(orders|returns)") // must not match the topics of pattern-new
 				s.settle(1)
@@ -546,7 +546,7 @@ func changed() []report {
 			source:   "apache/kafka#5408",
 			expected: "topic pattern-new-returns was created, and the pattern of matching-a takes it in (likely)",
 			says:     []string{`topic pattern-new-returns was created`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				s.topic("orders", 4)
 				s.java("matching-a", newProtocol()...).do("match", "pattern-new-.*")
 				s.settle(1)
@@ -561,7 +561,7 @@ func changed() []report {
 			source:   "confluentinc/librdkafka#1224",
 			expected: "more-a (127.0.0.1) changed the topics that it subscribes to",
 			says:     []string{`more-a \(127\.0\.0\.1\) changed its topic subscription`}, not: []string{`probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				orders, returns := s.topic("orders", 4), s.topic("returns", 4)
 				m := s.java("more-a", newProtocol()...).do("start", orders)
 				s.settle(1)
@@ -576,7 +576,7 @@ func changed() []report {
 			source:   "eclipse-hono/hono#3559",
 			expected: "a member asked for it: the members and their topics are what they were (likely)",
 			says:     []string{`a member requested a rebalance`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				m := s.java("asks", "metadata.max.age.ms", "300000").do("start", s.topic("orders", 4))
 				s.settle(1)
 				m.do("rebalance", "test")
@@ -590,7 +590,7 @@ func changed() []report {
 			source:   "a cluster with a balancer that moves partitions all day",
 			expected: "topic moved-before-orders has 13 partitions, not 12",
 			says:     []string{`moved-before-orders grew from 12 to 13 partitions`}, not: []string{`unknown`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				orders, returns := s.topic("orders", 12), s.topic("returns", 12)
 				s.turn(orders, returns)
 				s.java("moved-a", newProtocol()...).do("start", orders, returns)
@@ -608,8 +608,8 @@ func changed() []report {
 // programs returns the problem reports about Kafka Connect, Kafka Streams and share groups.
 func programs() []report {
 	const delay = "scheduled.rebalance.max.delay.ms"
-	stateful := func(protocol string) func(*scene) {
-		return func(s *scene) {
+	stateful := func(protocol string) func(*reproduction) {
+		return func(s *reproduction) {
 			in, out := s.topic("in", 2), s.topic("out", 2)
 			s.streams(s.group+"-a", "group.protocol", protocol, "session.timeout.ms", "6000").do("start", string(realkafka.Count), out, in)
 			s.settle(1)
@@ -630,7 +630,7 @@ func programs() []report {
 			says:     []string{`worker-2 \(127\.0\.0\.1\)`, `tasks were held`, `scheduled\.rebalance\.max\.delay\.ms`},
 			text:     []string{`unassigned for \d+(\.\d)? s`},
 			not:      []string{`has completed`, `is stable again`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				one := s.worker("worker-1", delay, "20000").do("start")
 				s.settle(1)
 				two := s.worker("worker-2", delay, "20000").do("start")
@@ -647,7 +647,7 @@ func programs() []report {
 			source:   "apache/kafka#6958",
 			expected: "connector tock was created, with 3 tasks (likely)",
 			says:     []string{`connector tasks tock-0`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				w := s.worker("creator", delay, "20000").do("start")
 				s.settle(1)
 				w.do("connector", "tick", "2")
@@ -663,7 +663,7 @@ func programs() []report {
 			source:   "apache/kafka#9319",
 			expected: "2 tasks of worker-joins stood still for 1 s: joins-2 (127.0.0.1) joined (likely)",
 			says:     []string{`tasks were paused|worker-joins rebalanced`, `joins-2 \(127\.0\.0\.1\) joined`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				w := s.worker("joins-1", delay, "20000").do("start")
 				s.settle(1)
 				w.do("connector", "tick", "4")
@@ -680,7 +680,7 @@ func programs() []report {
 			expected: "stopped-b (127.0.0.1) left or timed out (likely); Kafka Streams does not leave when it is closed, so nobody read its partitions for the session timeout (6 s)",
 			says:     []string{`stopped-b`, `left|timed out|removed`, `probably`},
 			text:     []string{`session timeout|session\.timeout\.ms`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				in, out := s.topic("in", 4), s.topic("out", 4)
 				classic := []string{"group.protocol", "classic", "session.timeout.ms", "6000"}
 				s.streams("stopped-a", classic...).do("start", string(realkafka.Pass), out, in)
@@ -717,7 +717,7 @@ func programs() []report {
 			source:   "KIP-932",
 			expected: "share-member rebalanced at 14:02 and works again: shares-b (127.0.0.1) left or timed out (likely)",
 			says:     []string{`shares-b \(127\.0\.0\.1\)`, `left|timed out`, `probably`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				s.sharer("shares-a").do("share", topic)
 				b := s.sharer("shares-b").do("share", topic)
@@ -732,7 +732,7 @@ func programs() []report {
 			source:   "KIP-932",
 			expected: "share-typo reads nothing: topic share-typo-ordres does not exist; there is share-typo-orders",
 			says:     []string{`share-typo-ordres does not exist`, `share-typo-orders`},
-			play: func(s *scene) {
+			play: func(s *reproduction) {
 				s.topic("orders", 4)
 				s.sharer("typist").do("share", s.group+"-ordres")
 				s.settle(1)
@@ -749,7 +749,7 @@ func alone() []report {
 		source:   "KIP-1101",
 		expected: "broker 2 came back in rack other, and not in rack-2",
 		says:     []string{`[Bb]roker 2`, `rack`}, not: []string{`reassigned`},
-		play: func(s *scene) {
+		play: func(s *reproduction) {
 			topic := s.topic("orders", 4)
 			s.java("racks-a", newProtocol()...).do("start", topic)
 			s.settle(1)

@@ -15,7 +15,7 @@ import (
 
 // warmUp adds a Kafka Streams instance to a stateful application. The new instance is assigned a warm-up task, and a
 // minute later the active task.
-func warmUp(s *scene) {
+func warmUp(s *reproduction) {
 	in, out := s.topic("in", 2), s.topic("out", 2)
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...), kgo.DefaultProduceTopic(in), kgo.ConsumeTopics(out))
 	s.must(err)

@@ -13,7 +13,7 @@ import (
 
 // TestLogs replaces the metadata log that kraftside has been following.
 func TestLogs(t *testing.T) {
-	s := newStage(t, realkafka.Config{Controllers: 1, Brokers: 2})
+	s := newTestCluster(t, realkafka.Config{Controllers: 1, Brokers: 2})
 	s.do("TopicCommand", "--create --topic orders --replica-assignment 1:2,2:1")
 	// A sidecar also reports "no lag" between two fetches, and this log will be gone before the copied store could
 	// catch up.
@@ -76,11 +76,11 @@ func TestLogs(t *testing.T) {
 }
 
 // offline stops all servers, calls do, and restarts them.
-func (s *stage) offline(do func() error) error {
+func (s *testCluster) offline(do func() error) error {
 	return errors.Join(s.StopBroker(1), s.StopBroker(2), s.StopController(3001), do(), s.StartController(3001), s.StartBroker(1), s.StartBroker(2))
 }
 
 // forgetMetadata deletes the brokers' copies of the metadata log, so that they refetch it from the controller.
-func (s *stage) forgetMetadata() error {
+func (s *testCluster) forgetMetadata() error {
 	return errors.Join(os.RemoveAll(s.MetadataDir(1)), os.RemoveAll(s.MetadataDir(2)))
 }

@@ -20,8 +20,8 @@ func healthy(f facts) bool { return f.leaderless+f.underReplicated+f.underMinISR
 const noLeader = `(is|are) offline \(no leader\)`
 
 // operated starts a cluster with two log directories per broker, a dynamic quorum and eligible leader replicas.
-func operated(t *testing.T) *stage {
-	s := newStage(t, realkafka.Config{LogDirs: 2, Properties: map[string]string{
+func operated(t *testing.T) *testCluster {
+	s := newTestCluster(t, realkafka.Config{LogDirs: 2, Properties: map[string]string{
 		"auto.leader.rebalance.enable":                  "false",
 		"authorizer.class.name":                         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"allow.everyone.if.no.acl.found":                "true",
@@ -50,7 +50,7 @@ func TestChanges(t *testing.T) {
 }
 
 // outages returns the situations in which a broker or a disk fails.
-func (s *stage) outages() []situation {
+func (s *testCluster) outages() []situation {
 	disk := s.LogDirs(3)[1]
 	return []situation{
 		{name: "nothing happens", reproduce: func() error { return nil }, kafka: healthy, status: []string{"do not restart broker 3 now: single-0"},
@@ -109,7 +109,7 @@ func (s *stage) outages() []situation {
 }
 
 // says returns an error unless the facts that Kafka's tools currently report satisfy ok.
-func (s *stage) says(ok func(facts) bool) error {
+func (s *testCluster) says(ok func(facts) bool) error {
 	f, err := s.tools.facts(strings.Join(s.Bootstrap(), ","))
 	if err == nil && !ok(f) {
 		err = fmt.Errorf("Kafka's tools report: %s", f)
@@ -118,7 +118,7 @@ func (s *stage) says(ok func(facts) bool) error {
 }
 
 // quorum returns the situations in which a controller fails.
-func (s *stage) quorum() []situation {
+func (s *testCluster) quorum() []situation {
 	var old int32
 	return []situation{
 		{
@@ -158,7 +158,7 @@ func (s *stage) quorum() []situation {
 }
 
 // replaceController gives a controller an empty disk and replaces its old directory with the new one in the voter set.
-func (s *stage) replaceController(id int32) error {
+func (s *testCluster) replaceController(id int32) error {
 	directory, err := realkafka.DirectoryID(s.LogDir(id))
 	if err := errors.Join(err, s.StopController(id)); err != nil {
 		return err
@@ -174,7 +174,7 @@ func (s *stage) replaceController(id int32) error {
 	return nil
 }
 
-func (s *stage) addController(id int32) error {
+func (s *testCluster) addController(id int32) error {
 	others := strings.Join(s.ControllerBootstrap()[:2], ",")
 	text, err := s.tools.raw(fmt.Sprintf("MetadataQuorumCommand --bootstrap-controller %s --command-config %s add-controller", others, s.ConfigFile(id)))
 	if err != nil {
@@ -184,7 +184,7 @@ func (s *stage) addController(id int32) error {
 }
 
 // changes returns the situations that involve deliberate administrative changes.
-func (s *stage) changes() []situation {
+func (s *testCluster) changes() []situation {
 	return []situation{
 		{
 			name: "min.insync.replicas is raised",
@@ -233,7 +233,7 @@ func (s *stage) changes() []situation {
 }
 
 // replacements returns the situations in which a broker is replaced.
-func (s *stage) replacements() []situation {
+func (s *testCluster) replacements() []situation {
 	return []situation{
 		{
 			name:      "a broker gets an empty disk",

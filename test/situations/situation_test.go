@@ -33,7 +33,7 @@ const patience = time.Minute
 
 // play reproduces situations in order. Each builds on the previous ones, so play stops after one that could not be
 // reproduced, which has already failed the test.
-func (s *stage) play(situations []situation) {
+func (s *testCluster) play(situations []situation) {
 	for _, one := range situations {
 		if s.stuck {
 			return
@@ -87,7 +87,7 @@ func follow(wait *sync.WaitGroup, done chan struct{}, ask func() (facts, error))
 	return d
 }
 
-func (s *stage) one(t *testing.T, one *situation) {
+func (s *testCluster) one(t *testing.T, one *situation) {
 	var wait sync.WaitGroup
 	done := make(chan struct{})
 	begin := time.Now().Truncate(time.Millisecond)
@@ -125,7 +125,7 @@ func (s *stage) one(t *testing.T, one *situation) {
 
 // checkSource waits until kraftside's output for one source meets the situation's expectations, and adds it to the
 // report.
-func (s *stage) checkSource(t *testing.T, one *situation, w *source, observed, kafka *observation, begin time.Time) {
+func (s *testCluster) checkSource(t *testing.T, one *situation, w *source, observed, kafka *observation, begin time.Time) {
 	var status, history string
 	var lacks []string
 	for end := time.Now().Add(patience); ; time.Sleep(300 * time.Millisecond) {
@@ -157,7 +157,7 @@ func lacking(what, text string, patterns []string) (lacks []string) {
 }
 
 // differing compares the facts from a source, and from its Admin API endpoint, with the facts from Kafka.
-func (s *stage) differing(one *situation, w *source, observed, kafka *observation) (differences []string) {
+func (s *testCluster) differing(one *situation, w *source, observed, kafka *observation) (differences []string) {
 	if one.kafka == nil {
 		return nil
 	}
@@ -179,4 +179,4 @@ func (s *stage) differing(one *situation, w *source, observed, kafka *observatio
 	return differences
 }
 
-func (s *stage) write(format string, args ...any) { fmt.Fprintf(&s.report, format, args...) }
+func (s *testCluster) write(format string, args ...any) { fmt.Fprintf(&s.report, format, args...) }

@@ -16,7 +16,7 @@ const before = "4.2.1"
 
 // TestUpgrade is a rolling upgrade of a cluster with a static quorum and without eligible leader replicas.
 func TestUpgrade(t *testing.T) {
-	s := newStage(t, realkafka.Config{
+	s := newTestCluster(t, realkafka.Config{
 		Version: before, StaticQuorum: true, FormatOptions: []string{"--feature", "eligible.leader.replicas.version=0"},
 		Properties: map[string]string{"auto.leader.rebalance.enable": "false"},
 	})
@@ -60,7 +60,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 // upgrade performs a rolling restart of the given servers onto the newest Kafka version.
-func (s *stage) upgrade(ids ...int32) error {
+func (s *testCluster) upgrade(ids ...int32) error {
 	for _, id := range ids {
 		stop, start := s.StopBroker, func() error { return s.StartBroker(id) }
 		if id >= 3000 {

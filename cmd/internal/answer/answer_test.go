@@ -190,7 +190,8 @@ func TestWatch(t *testing.T) {
 		require.NoError(t, watchFor(t, out, 3))
 		require.Equal(t, 6*time.Second, time.Since(start))
 		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("00:00:00.000 UTC\ncluster c")))
-		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("\n\n00:00:04.000 UTC\ncluster c")), "consecutive results are separated by a blank line")
+		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("\n\n00:00:04.000 UTC\ncluster c")),
+			"consecutive results are separated by a blank line")
 		require.Equal(t, 2, bytes.Count(stdout.Bytes(), []byte("cluster c")))
 		require.NotContains(t, stdout.String(), "\x1b", "no escape codes in a pipe")
 		require.Equal(t, "kraftside: incomplete: broker 3: e\nkraftside: no server responded\nkraftside: incomplete: broker 3: e\n", stderr.String())
@@ -245,7 +246,8 @@ func TestWatchChanges(t *testing.T) {
 		var stdout, stderr bytes.Buffer
 		out := &display.Output{Out: &stdout, Err: &stderr, Format: display.TextFormat, Now: time.Now}
 		watched(out)
-		require.Equal(t, 4, bytes.Count(stdout.Bytes(), []byte("g   the group no longer exists")), "printed initially, after reconnecting, with less data, and when superseded")
+		require.Equal(t, 4, bytes.Count(stdout.Bytes(), []byte("g   the group no longer exists")),
+			"printed initially, after reconnecting, with less data, and when superseded")
 		require.Equal(t, 1, bytes.Count(stdout.Bytes(), []byte("superseded by epoch 4")))
 		require.Equal(t, "kraftside: no server responded\nkraftside: incomplete: broker 2: e\n", stderr.String())
 

@@ -25,8 +25,8 @@ import (
 
 var report = flag.String("report", "", "`file` to write the output for each situation to")
 
-// stage is a cluster that kraftside reads through every kind of source.
-type stage struct {
+// testCluster is a cluster that kraftside reads through every kind of source.
+type testCluster struct {
 	*realkafka.Cluster
 	t       *testing.T
 	program string
@@ -50,8 +50,8 @@ type source struct {
 // localBroker is the broker whose disk a sidecar reads.
 const localBroker = 1
 
-func newStage(t *testing.T, config realkafka.Config) *stage {
-	s := &stage{t: t, program: filepath.Join(t.TempDir(), "kraftside")}
+func newTestCluster(t *testing.T, config realkafka.Config) *testCluster {
+	s := &testCluster{t: t, program: filepath.Join(t.TempDir(), "kraftside")}
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,detectors", "-o", s.program, "../../cmd/kraftside").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	s.Cluster = realkafka.Start(t, config)
@@ -61,7 +61,7 @@ func newStage(t *testing.T, config realkafka.Config) *stage {
 	return s
 }
 
-func (s *stage) startAll() {
+func (s *testCluster) startAll() {
 	s.sources = []*source{
 		s.observer("controllers", filepath.Join(s.t.TempDir(), "store")),
 		s.sidecar("disk", s.t.TempDir(), "--metadata.source", "dir", "--metadata.dir", s.LogDir(localBroker)),
@@ -70,12 +70,12 @@ func (s *stage) startAll() {
 }
 
 // observer starts a sidecar that reads from the controllers.
-func (s *stage) observer(name, dir string) *source {
+func (s *testCluster) observer(name, dir string) *source {
 	return s.sidecar(name, dir, "--metadata.source", "quorum", "--metadata.controllers", strings.Join(s.ControllerBootstrap(), ","))
 }
 
 // keepStore saves a copy of the current store for the situation that the reopened method returns.
-func (s *stage) keepStore() {
+func (s *testCluster) keepStore() {
 	w := s.sources[0]
 	s.eventually("the sidecar has caught up", func() error {
 		if text := s.ask(w, "status"); !strings.Contains(text, "no lag") {
@@ -91,7 +91,7 @@ func (s *stage) keepStore() {
 
 // reopened returns a situation in which a sidecar starts from the store that keepStore saved. It must show the same
 // history as a sidecar that ran throughout.
-func (s *stage) reopened() situation {
+func (s *testCluster) reopened() situation {
 	return situation{name: "a store from before all this is opened", kafka: func(facts) bool { return true }, reproduce: func() error {
 		old := s.observer("controllers, with an old store", s.before)
 		s.sources = append(s.sources, old)
@@ -107,7 +107,7 @@ func (s *stage) reopened() situation {
 }
 
 // sidecar starts a sidecar with its store in dir. It must keep running until the test stops it.
-func (s *stage) sidecar(name, dir string, args ...string) *source {
+func (s *testCluster) sidecar(name, dir string, args ...string) *source {
 	ports, err := realkafka.FreePorts(2)
 	require.NoError(s.t, err)
 	http, admin := fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
@@ -143,14 +143,14 @@ func (w *source) stop(t *testing.T) {
 	w.command = nil
 }
 
-func (s *stage) end() {
+func (s *testCluster) end() {
 	for _, w := range s.sources {
 		w.stop(s.t)
 	}
 }
 
 // save appends the buffered text to the report file.
-func (s *stage) save() {
+func (s *testCluster) save() {
 	if *report == "" {
 		return
 	}
@@ -163,7 +163,7 @@ func (s *stage) save() {
 }
 
 // ask runs a kraftside command against a source and returns its output.
-func (s *stage) ask(w *source, args ...string) string {
+func (s *testCluster) ask(w *source, args ...string) string {
 	flags := w.flags
 	if w.endpoint == "" {
 		flags = []string{"--metadata-dir", s.newestFiles()}
@@ -178,7 +178,7 @@ func (s *stage) ask(w *source, args ...string) string {
 }
 
 // newestFiles returns the most recently written metadata log directory, which belongs to a running server.
-func (s *stage) newestFiles() (newest string) {
+func (s *testCluster) newestFiles() (newest string) {
 	var written time.Time
 	for _, id := range append(s.ControllerIDs(), s.BrokerIDs()...) {
 		segments, err := filepath.Glob(filepath.Join(s.MetadataDir(id), "*.log"))
@@ -193,7 +193,7 @@ func (s *stage) newestFiles() (newest string) {
 }
 
 // run makes a change with one of Kafka's tools, as an operator would.
-func (s *stage) run(tool, args string) error {
+func (s *testCluster) run(tool, args string) error {
 	text, err := s.tools.ask(tool, strings.Join(s.Bootstrap(), ","), args)
 	if err == nil && strings.Contains(text, "Error") {
 		err = fmt.Errorf("%s %s: %s", tool, args, text)
@@ -202,10 +202,10 @@ func (s *stage) run(tool, args string) error {
 }
 
 // do is like run, but fails the test on error.
-func (s *stage) do(tool, args string) { require.NoError(s.t, s.run(tool, args)) }
+func (s *testCluster) do(tool, args string) { require.NoError(s.t, s.run(tool, args)) }
 
 // eventually polls until check returns nil. It polls slowly, to leave the CPU to Kafka.
-func (s *stage) eventually(what string, check func() error) {
+func (s *testCluster) eventually(what string, check func() error) {
 	s.t.Helper()
 	await.Until(s.t, what, func() error {
 		err := check()

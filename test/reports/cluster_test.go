@@ -26,16 +26,16 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// stage is a Kafka cluster with a sidecar that reads its metadata from the controller quorum.
-type stage struct {
+// testCluster is a Kafka cluster with a sidecar that reads its metadata from the controller quorum.
+type testCluster struct {
 	*realkafka.Cluster
 	program string
 	server  string
 	mu      sync.Mutex // Cluster's methods are not safe for concurrent use
 }
 
-func newStage(t *testing.T, properties map[string]string) *stage {
-	s := &stage{program: filepath.Join(t.TempDir(), "kraftside")}
+func newTestCluster(t *testing.T, properties map[string]string) *testCluster {
+	s := &testCluster{program: filepath.Join(t.TempDir(), "kraftside")}
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,detectors", "-o", s.program, "../../cmd/kraftside").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	properties["metadata.log.max.record.bytes.between.snapshots"] = "100000000" // keep the whole log, which is read again at the end
@@ -45,7 +45,7 @@ func newStage(t *testing.T, properties map[string]string) *stage {
 	return s
 }
 
-func (s *stage) runSidecar(t *testing.T) {
+func (s *testCluster) runSidecar(t *testing.T) {
 	ports, err := realkafka.FreePorts(1)
 	require.NoError(t, err)
 	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
@@ -65,23 +65,23 @@ func (s *stage) runSidecar(t *testing.T) {
 	})
 }
 
-// scene is the environment in which one report is reproduced. The report's name is the group ID and the prefix of the
-// topic names.
-type scene struct {
-	*stage
+// reproduction is the environment in which one report is reproduced. The report's name is the group ID and the prefix
+// of the topic names.
+type reproduction struct {
+	*testCluster
 	t     *testing.T
 	group string
 }
 
 // topic creates a topic that is replicated to both brokers, and returns its full name.
-func (s *scene) topic(name string, partitions int) string {
+func (s *reproduction) topic(name string, partitions int) string {
 	name = s.group + "-" + name
 	_, err := s.Admin().CreateTopic(s.t.Context(), int32(partitions), 2, nil, name)
 	require.NoError(s.t, err)
 	return name
 }
 
-func (s *scene) grow(topic string, partitions int) {
+func (s *reproduction) grow(topic string, partitions int) {
 	r, err := s.Admin().UpdatePartitions(s.t.Context(), partitions, topic)
 	require.NoError(s.t, err)
 	require.NoError(s.t, r.Error())
@@ -113,7 +113,7 @@ func (m *member) pause(d time.Duration) {
 const session = 6 * time.Second
 
 // java starts a member that uses the Java consumer. settings are key-value pairs.
-func (s *scene) java(client string, settings ...string) *member {
+func (s *reproduction) java(client string, settings ...string) *member {
 	m := s.start("GroupMember", client)
 	m.do("set", "metadata.max.age.ms", "1000")
 	if !slices.Contains(settings, "consumer") { // with KIP-848, these are broker settings
@@ -123,7 +123,7 @@ func (s *scene) java(client string, settings ...string) *member {
 }
 
 // sharer starts a share group member. Unlike the java method, it applies no consumer settings.
-func (s *scene) sharer(client string) *member { return s.start("GroupMember", client) }
+func (s *reproduction) sharer(client string) *member { return s.start("GroupMember", client) }
 
 func (m *member) set(settings ...string) *member {
 	for pair := range slices.Chunk(settings, 2) {
@@ -135,8 +135,8 @@ func (m *member) set(settings ...string) *member {
 // newProtocol appends the setting that selects the consumer protocol (KIP-848).
 func newProtocol(settings ...string) []string { return append(settings, "group.protocol", "consumer") }
 
-// start runs the named Java program as a member of the scene's group.
-func (s *scene) start(program, client string, others ...string) *member {
+// start runs the named Java program as a member of the reproduction's group.
+func (s *reproduction) start(program, client string, others ...string) *member {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p, err := s.StartMember(s.t.Context(), program, s.group, client, others...)
@@ -144,25 +144,25 @@ func (s *scene) start(program, client string, others ...string) *member {
 	return s.member(p)
 }
 
-func (s *scene) member(p *jvm.Process) *member {
+func (s *reproduction) member(p *jvm.Process) *member {
 	s.t.Cleanup(func() { require.NoError(s.t, p.Kill()) })
 	return &member{Process: p, t: s.t}
 }
 
 // streams starts a Kafka Streams instance.
-func (s *scene) streams(client string, settings ...string) *member {
+func (s *reproduction) streams(client string, settings ...string) *member {
 	return s.start("StreamsMember", client, s.t.TempDir()).set(settings...)
 }
 
 // worker starts a Kafka Connect worker.
-func (s *scene) worker(client string, settings ...string) *member {
+func (s *reproduction) worker(client string, settings ...string) *member {
 	ports, err := realkafka.FreePorts(1)
 	require.NoError(s.t, err)
 	return s.start("ConnectWorker", client, fmt.Sprint(ports[0])).
 		set("session.timeout.ms", fmt.Sprint(session.Milliseconds()), "heartbeat.interval.ms", "1000").set(settings...)
 }
 
-func (s *scene) librdkafka(client string, settings ...string) *member {
+func (s *reproduction) librdkafka(client string, settings ...string) *member {
 	s.mu.Lock()
 	p, err := s.StartLibrdkafka(s.t.Context(), s.group, client)
 	s.mu.Unlock()
@@ -174,7 +174,7 @@ func (s *scene) librdkafka(client string, settings ...string) *member {
 	return m.set(settings...)
 }
 
-func (s *scene) franzGo(client string) *member {
+func (s *reproduction) franzGo(client string) *member {
 	program, err := os.Executable()
 	require.NoError(s.t, err)
 	cmd := exec.Command(program)
@@ -186,7 +186,7 @@ func (s *scene) franzGo(client string) *member {
 }
 
 // settle waits until the group has been stable with the given number of members for two seconds.
-func (s *scene) settle(members int) {
+func (s *reproduction) settle(members int) {
 	s.t.Helper()
 	var since time.Time
 	await.Until(s.t, fmt.Sprintf("group %s is stable with %d members", s.group, members), func() error {
@@ -209,7 +209,7 @@ func (s *scene) settle(members int) {
 }
 
 // reach waits until the group epoch is at least epoch.
-func (s *scene) reach(epoch int32) {
+func (s *reproduction) reach(epoch int32) {
 	s.t.Helper()
 	await.Until(s.t, fmt.Sprintf("group %s is at epoch %d", s.group, epoch), func() error {
 		time.Sleep(300 * time.Millisecond)
@@ -222,7 +222,7 @@ func (s *scene) reach(epoch int32) {
 }
 
 // tasks waits until count tasks of connector are assigned, and every worker has at least one of them.
-func (s *scene) tasks(connector string, count int) {
+func (s *reproduction) tasks(connector string, count int) {
 	s.t.Helper()
 	await.Until(s.t, "the tasks are assigned to workers", func() error {
 		left := count
@@ -245,7 +245,7 @@ func (s *scene) tasks(connector string, count int) {
 }
 
 // now returns the group's current state, as reported by the sidecar.
-func (s *scene) now() (g api.Group, err error) {
+func (s *reproduction) now() (g api.Group, err error) {
 	r, err := http.Get(s.server + "/v1/groups/" + s.group)
 	if err != nil {
 		return g, err
@@ -254,10 +254,10 @@ func (s *scene) now() (g api.Group, err error) {
 	return g, json.NewDecoder(r.Body).Decode(&g)
 }
 
-func (s *scene) must(err error) { require.NoError(s.t, err) }
+func (s *reproduction) must(err error) { require.NoError(s.t, err) }
 
 // turn reverses the replica order of every partition in the given topics.
-func (s *scene) turn(topics ...string) {
+func (s *reproduction) turn(topics ...string) {
 	described, err := s.Admin().ListTopics(s.t.Context(), topics...)
 	s.must(err)
 	var req kadm.AlterPartitionAssignmentsReq

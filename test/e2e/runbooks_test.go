@@ -219,8 +219,9 @@ func stale(p *runbook) {
 
 	p.kraftside(p.take("kraftside topics TOPIC", "TOPIC", "orders"))
 	file := filepath.Join(p.t.TempDir(), "plan.json")
-	require.NoError(p.t, os.WriteFile(file, []byte(examplePlan.FindString(p.text)), 0o600))
-	p.files = map[string]string{"plan.json": examplePlan.FindString(p.text)}
+	plan := strings.NewReplacer("TOPIC", "orders", "PARTITION", "1", "BROKER_IDS", "2").Replace(examplePlan.FindString(p.text))
+	require.NoError(p.t, os.WriteFile(file, []byte(plan), 0o600))
+	p.files = map[string]string{"plan.json": plan}
 	p.kraftside(p.take("kraftside whatif --reassign plan.json"), `2 of \d+ groups will rebalance`)
 	p.tool(p.take("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json --bootstrap-server HOST:PORT", "plan.json", file))
 	for _, id := range []string{restarted, other} {
@@ -235,5 +236,5 @@ func stale(p *runbook) {
 	p.awaitGauge(p.t, verdicts, label, 0, false)
 }
 
-// examplePlan matches the reassignment plan in the runbook.
+// examplePlan matches the reassignment plan template in the runbook.
 var examplePlan = regexp.MustCompile(`\{"version":1,.*\}`)

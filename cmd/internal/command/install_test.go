@@ -44,7 +44,9 @@ func TestInstallation(t *testing.T) {
 	memory := strings.TrimSuffix(unit["MemoryMax"][0], "M")
 	require.Contains(t, unit["Environment"], "GOMEMLIMIT=320MiB")
 	require.Equal(t, "384", memory, "GOMEMLIMIT must be five sixths of the memory limit")
-	require.Contains(t, string(doc), "`MemoryMax="+memory+"M`")
+	sizing, err := os.ReadFile("../../../docs/cost.md")
+	require.NoError(t, err)
+	require.Regexp(t, `(?m)^\| .*and systemd.*, `+memory+`Mi \| \d+ MiB \|$`, string(sizing), "the documented memory limit")
 	require.Equal(t, []string{"on-failure"}, unit["Restart"])
 	for _, name := range []string{"Requires", "BindsTo", "PartOf", "Before", "RequiredBy"} {
 		require.NotContains(t, unit, name, "the broker must not depend on this unit")

@@ -44,7 +44,7 @@ func compare(ctx context.Context) error {
 }
 
 func (p programs) bothFiles(ctx context.Context) error {
-	files := []*file{{title: "plain", size: *size, shape: "plain"}, {title: "lived-in", size: *size, shape: "lived-in"}}
+	files := []*file{{title: "new", size: *size, shape: "plain"}, {title: "aged", size: *size, shape: "lived-in"}}
 	if err := p.measure(ctx, files); err != nil {
 		return err
 	}

@@ -118,9 +118,15 @@ func packByName(in []record.ProtocolTopicPartitions) []TopicPartitions {
 		return nil
 	}
 	var p packer
-	out := make([]TopicPartitions, len(in))
+	var out []TopicPartitions
 	for i := range in {
-		out[i].Topic, out[i].Partitions = in[i].Topic, p.copy(in[i].Partitions)
+		if len(in[i].Partitions) == 0 { // kafka-python lists every subscribed topic
+			continue
+		}
+		if out == nil {
+			out = make([]TopicPartitions, 0, len(in)-i)
+		}
+		out = append(out, TopicPartitions{Topic: in[i].Topic, Partitions: p.copy(in[i].Partitions)})
 	}
 	return sortPartitions(out)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/wire"
 )
 
 // classicGroup is the state of a classic group. Each GroupMetadata record (type 2) is a full snapshot that replaces the
@@ -102,10 +103,10 @@ func packSent(in []record.MemberMetadata) []ClassicMember {
 	return out
 }
 
-// parseConsumer parses a member's consumer protocol data. As in Kafka (ClassicGroup.computeSubscribedTopics),
-// unparsable data is not an error.
+// parseConsumer parses a member's consumer protocol data. As in Kafka, unparsable data is not an error, and a
+// subscription only needs the fields of version 0 (ClassicGroup.computeSubscribedTopics).
 func (s *Shard) parseConsumer(c *classicGroup, m *Member, in *record.MemberMetadata) {
-	if _, err := s.subscription.Parse(in.Subscription); err == nil {
+	if parseSubscription(&s.subscription, in.Subscription) {
 		m.SubscribedTopics = s.names(s.subscription.Topics)
 		m.RackID = orEmpty(s.subscription.RackID)
 		m.Classic.Owned = packByName(s.subscription.OwnedPartitions)
@@ -116,6 +117,18 @@ func (s *Shard) parseConsumer(c *classicGroup, m *Member, in *record.MemberMetad
 	if c.Protocol == streamsAssignor {
 		m.Classic.Streams = parseStreams(s.subscription.UserData, s.assignment.UserData)
 	}
+}
+
+// parseSubscription decodes b into m, and reports whether it succeeded. If b lacks fields of the version that it
+// declares, it is decoded as version 0. For example, kafka-go declares version 1 but sends version 0.
+func parseSubscription(m *record.ConsumerProtocolSubscription, b []byte) bool {
+	if _, err := m.Parse(b); err == nil {
+		return true
+	}
+	r := wire.NewReader(b)
+	r.Int16()
+	m.Decode(&r, 0)
+	return r.Err() == nil
 }
 
 // topics returns the union of the members' subscribed topics.

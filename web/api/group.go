@@ -98,6 +98,9 @@ type Member struct {
 	Streams *StreamsMember `json:"streams,omitempty"`
 	// Classic is set only for Kafka Connect workers and for Kafka Streams clients that use the classic protocol.
 	Classic *ClassicClient `json:"classic,omitempty"`
+	// Unparsable lists the protocol data of a classic consumer that cannot be parsed: subscription, assignment or both.
+	// [Member.SubscribedTopics] or [Member.Assigned] is then empty because it is unknown.
+	Unparsable []string `json:"unparsable,omitempty"`
 }
 
 // Assignment maps topics to partition numbers. The key is the topic name, or the topic ID if the topic is not in the
@@ -207,7 +210,7 @@ func NewGroup(v *pipeline.View, g *pipeline.Group) *Group {
 	}
 	n := names{v.Image.Topics()}
 	for i, m := range g.Members {
-		out.Members[i] = n.member(g.Type, m)
+		out.Members[i] = n.member(g.Group, m)
 	}
 	for _, r := range g.Regexes {
 		out.Regexes = append(out.Regexes, Regex{

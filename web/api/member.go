@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/consumerprotocol"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -31,7 +32,7 @@ func (n names) assignment(partitions []groups.TopicPartitions) Assignment {
 	return a
 }
 
-func (n names) member(kind groups.Type, m *groups.Member) Member {
+func (n names) member(g *groups.Group, m *groups.Member) Member {
 	out := Member{
 		MemberID:         m.ID,
 		InstanceID:       text(m.InstanceID),
@@ -43,8 +44,11 @@ func (n names) member(kind groups.Type, m *groups.Member) Member {
 		MemberEpoch:      m.Epoch,
 		Assigned:         n.assignment(m.Assigned),
 	}
-	if kind == groups.Classic {
+	if g.Type == groups.Classic {
 		out.Classic = classicClient(m.Classic)
+		if g.Classic != nil && g.Classic.ProtocolType == "consumer" && m.Classic != nil {
+			out.Unparsable = consumerprotocol.Unparsable(m.Classic.Subscription, m.Classic.Assignment)
+		}
 		return out
 	}
 	out.State, out.Target = new(m.State.String()), new(n.assignment(m.Target))

@@ -389,6 +389,7 @@ export interface Member {
   target: Record<string, Array<number>> | null;
   streams?: StreamsMember;
   classic?: ClassicClient;
+  unparsable?: Array<string>;
 }
 
 export interface MetadataHash {

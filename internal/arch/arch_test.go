@@ -53,6 +53,9 @@ var layers = map[string]layer{
 	"internal/consumerprotocol": {
 		why:     "inspects the encoding of classic consumers' subscriptions and assignments",
 		imports: []string{"internal/wire"}, pure: true},
+	"internal/clients": {
+		why:     "recognizes client libraries, and describes their settings and features",
+		imports: []string{"internal/consumerprotocol"}, pure: true},
 	"internal/arch": {why: "this test", testing: true},
 
 	"metadatalog/record": {why: "metadata record types and control records (generated)", imports: []string{"internal/wire"}, pure: true},
@@ -129,7 +132,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
-		imports: []string{"internal/consumerprotocol", "internal/nearest", "brokerconfig", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/clients", "internal/consumerprotocol", "internal/nearest", "brokerconfig", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
 		imports: []string{"web/api", "history", "pipeline", "rebalance"}},

@@ -1,6 +1,7 @@
 package sentence
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/kraftside/kraftside/internal/human"
@@ -25,11 +26,14 @@ type Rejoin struct {
 type PollLimit struct {
 	Ms             int32
 	IsPollInterval bool
+	// Setting is the client's name for max.poll.interval.ms, if it has a different one. If IsPollInterval is false, the
+	// client has such a setting, but does not send its value.
+	Setting string
 }
 
 func (l PollLimit) String() string {
 	if l.IsPollInterval {
-		return "max.poll.interval.ms (" + human.Millis(l.Ms) + ")"
+		return cmp.Or(l.Setting, "max.poll.interval.ms") + " (" + human.Millis(l.Ms) + ")"
 	}
 	return "the rebalance timeout (" + human.Millis(l.Ms) + ")"
 }

@@ -26,6 +26,13 @@ type Group struct {
 	OffsetsPartition int32 `json:"offsetsPartition"`
 	// Assignor is the name of the group's assignor, or null if it is unknown.
 	Assignor *string `json:"assignor"`
+	// ClientLibraries lists the client libraries that are consistent with the members' records: Java, librdkafka,
+	// franz-go, sarama, kafka-go, KafkaJS, kafka-python or aiokafka. It is an inference, and is absent if the records
+	// reveal nothing.
+	ClientLibraries []string `json:"clientLibraries,omitempty"`
+	// MigrationBlockers lists the known reasons why Kafka would refuse to convert this classic group to the consumer
+	// protocol (KIP-848) while it has members: assignmentUserData, malformedProtocolData or migrationPolicy.
+	MigrationBlockers []string `json:"migrationBlockers,omitempty"`
 	// Members lists the group's members.
 	Members []Member `json:"members"`
 	// SubscribedTopics lists the topics that members subscribe to by name or by regular expression, whether or not the
@@ -98,6 +105,8 @@ type Member struct {
 	Streams *StreamsMember `json:"streams,omitempty"`
 	// Classic is set only for Kafka Connect workers and for Kafka Streams clients that use the classic protocol.
 	Classic *ClassicClient `json:"classic,omitempty"`
+	// ClassicProtocol is set for a member of a consumer group that still uses the classic protocol.
+	ClassicProtocol bool `json:"classicProtocol,omitempty"`
 	// Unparsable lists the protocol data of a classic consumer that cannot be parsed: subscription, assignment or both.
 	// [Member.SubscribedTopics] or [Member.Assigned] is then empty because it is unknown.
 	Unparsable []string `json:"unparsable,omitempty"`
@@ -218,6 +227,7 @@ func NewGroup(v *pipeline.View, g *pipeline.Group) *Group {
 			MetadataOffset: Offset(kafka.Offset(r.Version)), Timestamp: timeOf(r.Timestamp),
 		})
 	}
+	describeClients(out, v, g)
 	n.ofType(out, g, partition.ClockBehind)
 	return out
 }

@@ -51,6 +51,7 @@ func (n names) member(g *groups.Group, m *groups.Member) Member {
 		}
 		return out
 	}
+	out.ClassicProtocol = m.ClassicProtocol
 	out.State, out.Target = new(m.State.String()), new(n.assignment(m.Target))
 	if len(m.PendingRevocation) > 0 {
 		out.PendingRevocation = n.assignment(m.PendingRevocation)

@@ -2,6 +2,7 @@ package answer
 
 import (
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -13,4 +14,33 @@ func unparsable(g *api.Group) (lines []string) {
 		}
 	}
 	return human.Limit(lines, human.MaxListed)
+}
+
+// library returns the line that names the group's client library, if its records reveal anything about it.
+func library(g *api.Group) []string {
+	if len(g.ClientLibraries) == 0 {
+		return nil
+	}
+	return []string{human.Escape(sentence.ClientLibrary(g.ClientLibraries))}
+}
+
+// migration returns the lines that describe the group's migration to the consumer protocol (KIP-848).
+func migration(g *api.Group) (lines []string) {
+	var classic []sentence.GroupMember
+	for i := range g.Members {
+		if m := &g.Members[i]; m.ClassicProtocol {
+			member := sentence.GroupMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
+			if m.InstanceID != nil {
+				member.InstanceID = *m.InstanceID
+			}
+			classic = append(classic, member)
+		}
+	}
+	if len(classic) > 0 {
+		lines = append(lines, sentence.StillClassic(classic, len(g.Members)))
+	}
+	for _, reason := range g.MigrationBlockers {
+		lines = append(lines, sentence.MigrationBlocked(reason))
+	}
+	return lines
 }

@@ -57,6 +57,8 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 		add("assignment", fmt.Sprintf("from epoch %d; the assignment for epoch %d is pending", g.AssignmentEpoch, g.Epoch))
 	}
 	add("assignor", assignor(g)...)
+	add("library", library(g)...)
+	add("migration", migration(g)...)
 	add("unparsable", unparsable(g)...)
 	if label, line := ofType(g); label != "" {
 		add(label, line)

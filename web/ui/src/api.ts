@@ -194,6 +194,8 @@ export interface Group {
   coordinator: number | null;
   offsetsPartition: number;
   assignor: string | null;
+  clientLibraries?: Array<string>;
+  migrationBlockers?: Array<string>;
   members: Array<Member>;
   subscribedTopics: Array<string>;
   regexes?: Array<Regex>;
@@ -389,6 +391,7 @@ export interface Member {
   target: Record<string, Array<number>> | null;
   streams?: StreamsMember;
   classic?: ClassicClient;
+  classicProtocol?: boolean;
   unparsable?: Array<string>;
 }
 

@@ -1,0 +1,100 @@
+package sentence
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/human"
+)
+
+// This file holds text that depends on the client library.
+
+// SettingName is the name that some client libraries give to a setting.
+type SettingName struct {
+	Name      string
+	Libraries []string
+}
+
+// ClientSetting formats the name of a client setting. Unless all candidate libraries use the same name, it lists the
+// name for each library, and the libraries that lack the setting. It returns "" if there are no names.
+func ClientSetting(names []SettingName, lacking []string) string {
+	switch {
+	case len(names) == 0:
+		return ""
+	case len(names) == 1 && len(lacking) == 0:
+		return names[0].Name
+	}
+	notes := []string{"in " + human.And(names[0].Libraries)}
+	for _, n := range names[1:] {
+		notes = append(notes, n.Name+" in "+human.And(n.Libraries))
+	}
+	if len(lacking) > 0 {
+		notes = append(notes, "not available in "+human.Or(lacking))
+	}
+	return names[0].Name + " (" + strings.Join(notes, "; ") + ")"
+}
+
+// Discovery describes how the candidate libraries of a classic group discover new partitions.
+type Discovery struct {
+	// Library refreshes its metadata periodically, as configured by Setting. Both are empty if no candidate does.
+	// Several is set if other candidates do too. DefaultMs is the longest default period of any candidate.
+	Library, Setting string
+	Several          bool
+	DefaultMs        int64
+	// OptInLibrary discovers new partitions only if OptInSetting is enabled. Both are empty if it is not a candidate.
+	OptInLibrary, OptInSetting string
+}
+
+// PartitionDiscovery returns a clause that says when a classic group discovers new partitions.
+func PartitionDiscovery(d Discovery) string {
+	const refreshes = " discovers new partitions when it refreshes its metadata, "
+	optIn := "only if " + d.OptInSetting + " is enabled, or at the next rebalance"
+	var text string
+	switch {
+	case d.Library == "":
+		return d.OptInLibrary + " discovers new partitions " + optIn
+	case d.Several:
+		text = "the client" + refreshes + "by default within " + human.Millis(d.DefaultMs) +
+			" (" + d.Setting + " in " + d.Library + ")"
+	default:
+		text = "the " + d.Library + " client" + refreshes + "every " + d.Setting +
+			" (" + human.Millis(d.DefaultMs) + " by default)"
+	}
+	if d.OptInLibrary != "" {
+		text += "; " + d.OptInLibrary + " does so " + optIn
+	}
+	return text
+}
+
+// ClientLibrary describes a group's client library, given the names of the candidates.
+func ClientLibrary(candidates []string) string {
+	if len(candidates) == 1 {
+		return candidates[0] + " (likely)"
+	}
+	return "unknown; consistent with " + human.Or(candidates)
+}
+
+// StillClassic returns a message stating which of a consumer group's members still use the classic protocol.
+func StillClassic(classic []GroupMember, total int) string {
+	verb := " still use"
+	if len(classic) == 1 {
+		verb += "s"
+	}
+	return strconv.Itoa(len(classic)) + " of " + human.Count(total, "member") + verb + " the classic protocol: " +
+		human.And(human.Limit(MembersInBrief(classic...), human.MaxListed))
+}
+
+// MigrationBlocked returns a message stating that Kafka would refuse to convert a classic group to a consumer group.
+// reason is a value of the API's migrationBlockers field.
+func MigrationBlocked(reason string) string {
+	const refused = "members with group.protocol=consumer cannot join while classic members are running, because "
+	switch reason {
+	case "assignmentUserData":
+		return refused + "the assignments carry user data; switch to the range assignor or stop all members first"
+	case "malformedProtocolData":
+		return refused + "Kafka cannot fully parse a member's protocol data; stop all members first"
+	case "migrationPolicy":
+		return refused + "group.consumer.migration.policy does not allow upgrades"
+	}
+	return refused + "of " + human.Name(reason)
+}

@@ -1,0 +1,28 @@
+package sentence
+
+import "testing"
+
+func TestClientGolden(t *testing.T) {
+	java := SettingName{Name: "group.instance.id", Libraries: []string{"Java", "librdkafka"}}
+	franz := SettingName{Name: "kgo.InstanceID", Libraries: []string{"franz-go"}}
+	requireGolden(t, "client", samples{
+		"ClientSetting": {
+			ClientSetting([]SettingName{java}, nil),
+			ClientSetting([]SettingName{java, franz}, []string{"kafka-go", "KafkaJS"}),
+		},
+		"PartitionDiscovery": {
+			PartitionDiscovery(Discovery{Library: "Java", Setting: "metadata.max.age.ms", DefaultMs: 300_000}),
+			PartitionDiscovery(Discovery{OptInLibrary: "kafka-go", OptInSetting: "WatchPartitionChanges"}),
+			PartitionDiscovery(Discovery{
+				Library: "Java", Setting: "metadata.max.age.ms", DefaultMs: 600_000, Several: true,
+				OptInLibrary: "kafka-go", OptInSetting: "WatchPartitionChanges",
+			}),
+		},
+		"ClientLibrary": {ClientLibrary([]string{"sarama"}), ClientLibrary([]string{"Java", "franz-go"})},
+		"StillClassic":  {StillClassic([]GroupMember{sampleMember}, 3), StillClassic(sampleTwins, 3)},
+		"MigrationBlocked": {
+			MigrationBlocked("assignmentUserData"), MigrationBlocked("malformedProtocolData"),
+			MigrationBlocked("migrationPolicy"), MigrationBlocked("futureReason"),
+		},
+	})
+}

@@ -69,7 +69,7 @@ func (w *window) next(now time.Time) time.Time {
 
 func (w *window) add(now time.Time) { w.at = append(w.at, now) }
 
-// refund removes the most recent event.
+// refund stops counting the most recent request or connection against the rate limit.
 func (w *window) refund() { w.at = w.at[:len(w.at)-1] }
 
 // pace rate-limits requests. Every request goes through it, so that a bug elsewhere cannot overload a controller with a

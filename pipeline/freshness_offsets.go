@@ -50,8 +50,8 @@ func (v *View) notStarted(number int32) Partition {
 	}
 }
 
-// problemObstacle converts a problem in reading __consumer_offsets to an Obstacle. The grace period applies only to
-// problems that a leader election or a broker restart can cause.
+// problemObstacle converts an error reading __consumer_offsets to an Obstacle. Most errors make the data outdated
+// immediately. An error that a leader election or a broker restart can cause does so only after gracePeriod.
 func problemObstacle(p *offsetslog.Problem, now time.Time) Obstacle {
 	o := Obstacle{
 		Effect: Outdated, Since: p.Began(), What: withoutAdvice(p, p.Advice), Do: cmp.Or(p.Advice, retryAdvice),

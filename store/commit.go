@@ -33,8 +33,8 @@ func (s *Store) newPending() pending {
 	return pending{batch: s.newBatch(), partitions: map[int32]struct{}{}}
 }
 
-// due returns the time until the next commit must start, or false if there is nothing to commit. Commits that change
-// only log offsets are made at a longer interval, which is measured from the time in the progress argument.
+// due returns the time until the next commit must start, or false if there is nothing to commit. A commit that would
+// change only log positions is due progressEvery after progress, the time at which the positions were last committed.
 func (p *pending) due(now, progress time.Time) (time.Duration, bool) {
 	switch n := p.batch.Count(); {
 	case n > 0 && p.since.IsZero():

@@ -20,6 +20,9 @@ type CommittedOffset struct {
 	LeaderEpoch     int32 // -1 if none
 	Metadata        string
 	CommitTimestamp int64 // Unix milliseconds
+	// UnchangedSince is the timestamp, in Unix milliseconds, of the earliest known record since which the partition has
+	// had this offset. Many clients commit the same offset repeatedly.
+	UnchangedSince int64
 	// TopicID is zero if Kafka did not record it, which is the case before Kafka 4.1 and in transactions.
 	TopicID kafka.TopicID
 	// RecordOffset is the offset of the record in __consumer_offsets.
@@ -33,6 +36,7 @@ type committed struct {
 	offset          int64
 	recordOffset    kafka.Offset // -1 if the partition has no offset
 	commitTimestamp int64
+	since           int64         // see CommittedOffset.UnchangedSince; stored as the timestamp of the row
 	detail          *offsetDetail // nil if there is no metadata and no topic ID
 	leaderEpoch     int32
 }
@@ -100,20 +104,22 @@ func (t *topicOffsets) absorb() {
 	t.sparse = nil
 }
 
-func (t *topicOffsets) remove(partition int32) bool {
-	if _, ok := t.get(partition); !ok {
-		return false
-	}
+func (t *topicOffsets) has(partition int32) bool {
+	_, ok := t.get(partition)
+	return ok
+}
+
+// remove removes the offset of a partition, which must have one.
+func (t *topicOffsets) remove(partition int32) {
 	t.size--
 	if uint32(partition) >= uint32(len(t.dense)) {
 		delete(t.sparse, partition)
-		return true
+		return
 	}
 	t.dense[partition] = committed{recordOffset: kafka.UnknownOffset}
 	for n := len(t.dense); n > 0 && t.dense[n-1].recordOffset < 0; n-- {
 		t.dense = t.dense[:n-1]
 	}
-	return true
 }
 
 // all yields the offsets in unspecified order.
@@ -254,8 +260,9 @@ func (s *Shard) replayOffset() {
 	if t == nil {
 		t = g.topic(k.topic)
 	}
-	t.put(k.partition, s.committed(t, old.detail, v))
+	c := s.replaceOffset(g, t, k.partition, s.committed(t, old.detail, v))
 	s.putOffset(k)
+	s.out.Effects[len(s.out.Effects)-1].Timestamp = c.since
 }
 
 // groupOf and topicOf look up the group and topic of a key. They cache the last result, because a client commits all of
@@ -279,7 +286,7 @@ func (s *Shard) topicOf(g *group, k offsetKey) *topicOffsets {
 
 func (s *Shard) committed(t *topicOffsets, old *offsetDetail, v *record.OffsetCommitValue) committed {
 	return committed{
-		offset: v.Offset, recordOffset: s.cur.Offset, commitTimestamp: v.CommitTimestamp,
+		offset: v.Offset, recordOffset: s.cur.Offset, commitTimestamp: v.CommitTimestamp, since: s.cur.Timestamp,
 		leaderEpoch: v.LeaderEpoch, detail: t.detailOf(old, v),
 	}
 }
@@ -308,7 +315,11 @@ func (s *Shard) offsetCommitKey(group, topic string, partition int32) []byte {
 
 // offsetTombstone removes a partition's committed offset and its pending offsets in all open transactions.
 func (s *Shard) offsetTombstone(g *group, k offsetKey) {
-	if t := g.offsets[string(k.topic)]; t != nil && t.remove(k.partition) {
+	if t := g.offsets[string(k.topic)]; t != nil && t.has(k.partition) {
+		old, _ := t.get(k.partition)
+		t.remove(k.partition)
+		removal := committed{offset: -1, recordOffset: s.cur.Offset, since: s.cur.Timestamp}
+		s.recordOffsetEvent(g, OffsetsRemoved, t, k.partition, old.offset, removal)
 		s.out.Change |= OffsetsChanged
 		s.dropRecord(s.offsetKey(k))
 		if t.size == 0 {
@@ -395,6 +406,7 @@ func (c *committed) export(topic string, partition int32, producerID int64) Comm
 	o := CommittedOffset{
 		Topic: topic, Partition: partition, Offset: c.offset, LeaderEpoch: c.leaderEpoch,
 		CommitTimestamp: c.commitTimestamp, RecordOffset: c.recordOffset, ProducerID: producerID,
+		UnchangedSince: c.since,
 	}
 	if c.detail != nil {
 		o.Metadata, o.TopicID = c.detail.metadata, c.detail.topicID

@@ -41,8 +41,10 @@ func (s *Shard) restore(row *Row) error {
 		s.cur.Value = nil
 	}
 	switch {
-	case row.Kind > RowShard:
+	case row.Kind > rowOffsetEvents:
 		return nil // written by a newer version
+	case row.Kind == rowOffsetEvents:
+		return s.restoreOffsetEvents(string(row.Key), row.Value)
 	case row.Kind == RowShard:
 		return s.restoreAnomalies(row.Value)
 	case row.Kind == RowGroup:

@@ -24,7 +24,8 @@ type Row struct {
 	Kind       RowKind
 	ProducerID int64 // -1 unless Kind is RowPending
 	Key, Value []byte
-	// Offset and Timestamp (in Unix milliseconds) come from the record that wrote the row.
+	// Offset and Timestamp (in Unix milliseconds) come from the record that wrote the row. For a committed offset,
+	// Timestamp is CommittedOffset.UnchangedSince.
 	Offset    kafka.Offset
 	Timestamp int64
 }

@@ -211,6 +211,8 @@ func rowText(t *testing.T, row *Row) string {
 	switch row.Kind {
 	case RowShard:
 		return "anomalies"
+	case rowOffsetEvents:
+		return "offset events " + string(row.Key)
 	case RowGroup:
 		return "group " + string(row.Key)
 	}

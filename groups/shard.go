@@ -36,6 +36,7 @@ type Shard struct {
 	topics        map[string]*topicGroups
 	transactions  map[int64]transaction
 	anomalies     Anomalies
+	offsetEvents  map[string][]OffsetEvent // by group ID, oldest first
 
 	// The remaining fields are scratch state for the current call.
 	cur       Record
@@ -68,6 +69,7 @@ func NewShard(partition int32, o Options) *Shard {
 		groups:        make(map[string]*group),
 		topics:        make(map[string]*topicGroups),
 		transactions:  make(map[int64]transaction),
+		offsetEvents:  make(map[string][]OffsetEvent),
 	}
 }
 

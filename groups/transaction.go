@@ -14,18 +14,13 @@ import (
 // its records. A hanging transaction costs only the memory for its own offsets, and does not hide other records.
 
 // transaction holds a producer's pending offsets.
-type transaction map[pendingKey]pendingOffset
+type transaction map[pendingKey]committed
 
 // pendingKey identifies a pending offset within a transaction. It contains no strings, so that it is cheap to hash.
 type pendingKey struct {
 	group     *group
 	topic     unique.Handle[string]
 	partition int32
-}
-
-type pendingOffset struct {
-	committed
-	timestamp int64 // record timestamp
 }
 
 // addPending holds an offset until its transaction ends, replacing the producer's earlier offset for that partition. t
@@ -37,11 +32,9 @@ func (s *Shard) addPending(g *group, t *topicOffsets, k offsetKey, v *record.Off
 		s.transactions[s.cur.ProducerID] = tx
 	}
 	key := pendingKey{group: g, partition: k.partition}
-	c := pendingOffset{
-		committed: committed{
-			offset: v.Offset, recordOffset: s.cur.Offset, commitTimestamp: v.CommitTimestamp, leaderEpoch: v.LeaderEpoch,
-		},
-		timestamp: s.cur.Timestamp,
+	c := committed{
+		offset: v.Offset, recordOffset: s.cur.Offset, commitTimestamp: v.CommitTimestamp, since: s.cur.Timestamp,
+		leaderEpoch: v.LeaderEpoch,
 	}
 	// Do not add a new topic to the group yet, because an aborted transaction must leave no state behind.
 	if t != nil {
@@ -106,15 +99,15 @@ func (s *Shard) newTransaction() (tx transaction) {
 }
 
 // install commits a pending offset, unless the existing committed offset comes from a later record.
-func (s *Shard) install(k pendingKey, c pendingOffset, rowKey []byte) {
+func (s *Shard) install(k pendingKey, c committed, rowKey []byte) {
 	t := k.group.topic([]byte(k.topic.Value()))
 	if old, ok := t.get(k.partition); ok && old.recordOffset >= c.recordOffset {
 		return
 	}
-	t.put(k.partition, c.committed)
+	c = s.replaceOffset(k.group, t, k.partition, c)
 	s.out.Effects = append(s.out.Effects, Effect{Row: Row{
-		Kind: RowRecord, ProducerID: noProducer, Key: rowKey, Value: s.offsetRow(&c.committed),
-		Offset: c.recordOffset, Timestamp: c.timestamp,
+		Kind: RowRecord, ProducerID: noProducer, Key: rowKey, Value: s.offsetRow(&c),
+		Offset: c.recordOffset, Timestamp: c.since,
 	}})
 }
 

@@ -31,3 +31,14 @@ func (p *Pipeline) AppendOffsets(
 	}
 	return list
 }
+
+// Commits returns a group's committed offsets, as Offsets does, together with their recent irregular changes
+// (groups.Shard.OffsetEvents).
+func (p *Pipeline) Commits(g *Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l := p.state.followed.logs[g.Partition]; l != nil {
+		return l.Offsets(g.ID), l.OffsetEvents(g.ID)
+	}
+	return nil, nil
+}

@@ -29,7 +29,7 @@ func AddAsLater(dir string) (err error) {
 		}
 	}
 	for _, key := range []string{
-		"Mz", "Oz", "I\x00\x00\x00\x01z", "G\x00\x00\x00\x01\x05key", "Tlater/x", "R\x00\x00\x00\x01z",
+		"Mz", "Oz", "I\x00\x00\x00\x01z", "G\x00\x00\x00\x01\x7fkey", "Tlater/x", "R\x00\x00\x00\x01z",
 		"R\xff\xff\xff\xffz", "Zz",
 	} {
 		if err := b.Set([]byte(key), []byte("later"), nil); err != nil {

@@ -1,0 +1,192 @@
+package groups
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/wire"
+)
+
+// OffsetEventKind classifies an OffsetEvent.
+type OffsetEventKind uint8
+
+// These are the possible values of OffsetEvent.Kind. They are stored, so they must not be renumbered.
+const (
+	// OffsetsRewound means that a commit was lower than the offset that it replaced.
+	OffsetsRewound OffsetEventKind = iota + 1
+	// OffsetsAdvancedWhileEmpty means that the first commit after the last member had left was higher than the offset
+	// that it replaced. This is the trace that a forward offset reset leaves.
+	OffsetsAdvancedWhileEmpty
+	// OffsetsRemoved means that committed offsets expired or were deleted. Kafka writes the same records for both.
+	OffsetsRemoved
+)
+
+// OffsetEvent is an irregular change of a group's committed offsets. It covers all changes of one kind that happen in
+// the same epoch, each within five minutes of the previous change.
+type OffsetEvent struct {
+	Kind OffsetEventKind
+	// First and Last are the timestamps of the first and last record, in Unix milliseconds.
+	First, Last int64
+	// RecordOffset is the offset of the first record in __consumer_offsets.
+	RecordOffset kafka.Offset
+	// Epoch is the group's epoch or generation, and HadMembers is whether it had members.
+	Epoch      int32
+	HadMembers bool
+	// Topic, Partition, From and To describe the first change. To is -1 for a removal.
+	Topic     string
+	Partition int32
+	From, To  int64
+	// Changes counts all changes, and Repeats counts the changes of the first partition. Distance is the sum of the
+	// distances that offsets moved, and is 0 for removals.
+	Changes, Repeats, Distance int64
+}
+
+const (
+	// offsetEventGap is the longest time, in milliseconds, between two changes of the same event. Members commit their
+	// partitions at different times, and only once they have consumed something.
+	offsetEventGap = 5 * 60_000
+	// maxOffsetEvents is the number of events kept per group ID.
+	maxOffsetEvents = 4
+	// maxRemovedGroups is the number of removed groups per shard whose events are kept. Events outlive their group,
+	// because the expiry of its offsets is what explains the behavior of the next group with that ID.
+	maxRemovedGroups = 256
+	// evictEvery is the number of group IDs with events that are added between two evictions. Evicting in batches keeps
+	// the cost low when thousands of groups expire.
+	evictEvery = 64
+)
+
+// rowOffsetEvents stores the events of a group ID, which is the row's key.
+const rowOffsetEvents = RowShard + 1
+
+// OffsetEvents returns a copy of the latest events of a group ID, oldest first. They include the events of earlier groups
+// with that ID.
+func (s *Shard) OffsetEvents(id string) []OffsetEvent { return slices.Clone(s.offsetEvents[id]) }
+
+// replaceOffset stores the committed offset c of a partition, and records an event if the change is irregular. It
+// returns the stored value.
+func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c committed) committed {
+	old, existed := t.get(partition)
+	switch {
+	case !existed || old.offset < 0 || c.offset < 0 || !sameTopicID(old.detail, c.detail): // -1 means no offset
+	case c.offset == old.offset:
+		c.since = old.since
+	case c.offset < old.offset:
+		s.recordOffsetEvent(g, OffsetsRewound, t, partition, old.offset, c)
+	case old.commitTimestamp <= g.emptySince():
+		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old.offset, c)
+	}
+	t.put(partition, c)
+	return c
+}
+
+// sameTopicID reports whether two commits may belong to the same topic, rather than to a topic and its re-created
+// successor.
+func sameTopicID(a, b *offsetDetail) bool {
+	return a == b || a == nil || b == nil || a.topicID.IsZero() || b.topicID.IsZero() || a.topicID == b.topicID
+}
+
+// emptySince returns when the group's last member left, in Unix milliseconds. It returns -1 if the group has members,
+// never had any, or the time is unknown.
+func (g *group) emptySince() int64 {
+	switch {
+	case g.hasMembers() || g.simple():
+		return -1
+	case g.classic != nil:
+		return g.classic.StateTimestamp
+	case g.modern != nil && g.modern.hash != nil:
+		return g.modern.hash.Timestamp
+	}
+	return -1
+}
+
+func (g *group) hasMembers() bool {
+	return g.classic != nil && len(g.classic.members) > 0 || g.modern != nil && len(g.modern.members) > 0
+}
+
+// recordOffsetEvent records that a partition's offset changed from the given value to c.
+func (s *Shard) recordOffsetEvent(
+	g *group, kind OffsetEventKind, t *topicOffsets, partition int32, from int64, c committed,
+) {
+	e := OffsetEvent{
+		Kind: kind, First: c.since, RecordOffset: c.recordOffset, HadMembers: g.hasMembers(),
+		Topic: t.name.Value(), Partition: partition, From: from, To: c.offset,
+	}
+	if g.classic != nil {
+		e.Epoch = g.classic.generation
+	} else if g.modern != nil && g.modern.hash != nil {
+		e.Epoch = g.modern.hash.Epoch
+	}
+	events := s.offsetEvents[g.id]
+	if n := len(events); n == 0 || !events[n-1].covers(&e) {
+		events = append(events[max(0, n+1-maxOffsetEvents):], e)
+	}
+	last := &events[len(events)-1]
+	last.Last = max(last.Last, c.since)
+	last.Changes++
+	if last.Topic == e.Topic && last.Partition == partition {
+		last.Repeats++
+	}
+	if kind != OffsetsRemoved {
+		last.Distance += max(from-c.offset, c.offset-from)
+	}
+	s.setOffsetEvents(g.id, events)
+}
+
+// covers reports whether the change that starts event next belongs to event e instead.
+func (e *OffsetEvent) covers(next *OffsetEvent) bool {
+	return e.Kind == next.Kind && e.Epoch == next.Epoch && e.HadMembers == next.HadMembers &&
+		next.First-e.Last <= offsetEventGap
+}
+
+// setOffsetEvents replaces the events of a group ID, and emits the Effect that stores them.
+func (s *Shard) setOffsetEvents(id string, events []OffsetEvent) {
+	if s.offsetEvents[id] == nil && len(s.offsetEvents) > maxRemovedGroups && len(s.offsetEvents)%evictEvery == 0 {
+		s.evictOffsetEvents()
+	}
+	s.offsetEvents[id] = events
+	start := len(s.keys)
+	s.keys = wire.AppendUvarint(append(s.keys, rowFormat), uint32(len(events)))
+	for i := range events {
+		e := &events[i]
+		s.keys = appendText(wire.AppendBool(append(s.keys, byte(e.Kind)), e.HadMembers), e.Topic)
+		for _, n := range [...]int64{
+			e.First, e.Last, int64(e.RecordOffset), int64(e.Epoch), int64(e.Partition), e.From, e.To,
+			e.Changes, e.Repeats, e.Distance,
+		} {
+			s.keys = wire.AppendVarlong(s.keys, n)
+		}
+	}
+	value := s.keys[start:len(s.keys):len(s.keys)]
+	s.putOwn(rowOffsetEvents, s.idKey(id), value)
+}
+
+// evictOffsetEvents drops the events of the oldest removed groups beyond maxRemovedGroups.
+func (s *Shard) evictOffsetEvents() {
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(s.offsetEvents)), func(id string) bool { return s.groups[id] != nil })
+	newest := func(id string) int64 { return s.offsetEvents[id][len(s.offsetEvents[id])-1].Last }
+	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(newest(a), newest(b)) })
+	for _, id := range ids[:max(0, len(ids)-maxRemovedGroups)] {
+		delete(s.offsetEvents, id)
+		s.drop(rowOffsetEvents, noProducer, s.idKey(id))
+	}
+}
+
+func (s *Shard) restoreOffsetEvents(id string, value []byte) error {
+	r := wire.NewReader(value)
+	readFormat(&r)
+	var events []OffsetEvent
+	for n := r.Uvarint(); n > 0 && r.OK(); n-- {
+		events = append(events, OffsetEvent{
+			Kind: OffsetEventKind(r.Int8()), HadMembers: r.Bool(), Topic: readText(&r),
+			First: r.Varlong(), Last: r.Varlong(), RecordOffset: kafka.Offset(r.Varlong()),
+			Epoch: int32(r.Varlong()), Partition: int32(r.Varlong()), From: r.Varlong(), To: r.Varlong(),
+			Changes: r.Varlong(), Repeats: r.Varlong(), Distance: r.Varlong(),
+		})
+	}
+	if len(events) > 0 && r.OK() {
+		s.offsetEvents[id] = events
+	}
+	return r.Err()
+}

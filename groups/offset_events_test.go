@@ -1,0 +1,107 @@
+package groups
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	classicWithMember = `2 g {"protocolType":"consumer","generation":1,"members":[{"memberId":"m"}]}`
+	classicEmptied    = `2 g {"protocolType":"consumer","generation":2,"currentStateTimestamp":2000}`
+)
+
+// replayAll replays lines, and checks that the offsets and events of group g survive a restore.
+func replayAll(t *testing.T, lines ...string) *replica {
+	r, reader := newReplica(Options{}), &lineReader{}
+	for _, line := range lines {
+		e := reader.read(t, line)
+		r.step(&e)
+	}
+	restored := r.restored(t, true)
+	require.Equal(t, r.OffsetEvents("g"), restored.OffsetEvents("g"))
+	require.Equal(t, r.Offsets("g"), restored.Offsets("g"))
+	return r
+}
+
+// commitLine returns a commit of group g to topic orders, whose record and commit timestamps are both at.
+func commitLine(at int64, partition int, offset int64) string {
+	return fmt.Sprintf(`ts=%d 1/4 g orders %d {"offset":%d,"commitTimestamp":%[1]d}`, at, partition, offset)
+}
+
+func TestOffsetEvents(t *testing.T) {
+	const otherID = `1/4 g orders 0 {"offset":%d,"topicId":"%s"}`
+	for name, c := range map[string]struct {
+		lines []string
+		want  []string
+	}{
+		"progress":                 {[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, 5), commitLine(3, 0, 9)}, nil},
+		"no offset":                {[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, -1), commitLine(3, 0, 9)}, nil},
+		"progress without members": {[]string{commitLine(1, 0, 5), commitLine(2, 0, 900)}, nil},
+		"re-created topic": {
+			[]string{fmt.Sprintf(otherID, 9, "AAAAAAAAAAAAAAAAAAAAAg"), fmt.Sprintf(otherID, 1, "AAAAAAAAAAAAAAAAAAAAAw")}, nil,
+		},
+		"aborted rewind": {[]string{commitLine(1, 0, 9), "pid=7 " + commitLine(2, 0, 1), "abort 7"}, nil},
+		"committed rewind": {
+			[]string{commitLine(1, 0, 9), "pid=7 " + commitLine(2, 0, 1), "commit 7"},
+			[]string{"kind 1, members false: 9 to 1, changes 1, repeats 1, distance 8"},
+		},
+		"rewind of two partitions": {
+			[]string{classicWithMember, commitLine(1, 0, 9), commitLine(1, 1, 7), commitLine(2, 0, 1), commitLine(3, 1, 2)},
+			[]string{"kind 1, members true: 9 to 1, changes 2, repeats 1, distance 13"},
+		},
+		"two writers": {
+			[]string{commitLine(1, 0, 9), commitLine(2, 0, 1), commitLine(3, 0, 10), commitLine(4, 0, 2)},
+			[]string{"kind 1, members false: 9 to 1, changes 2, repeats 2, distance 16"},
+		},
+		"distant rewinds": {
+			[]string{commitLine(1, 0, 9), commitLine(2, 0, 5), commitLine(3+offsetEventGap, 0, 4)},
+			[]string{
+				"kind 1, members false: 9 to 5, changes 1, repeats 1, distance 4",
+				"kind 1, members false: 5 to 4, changes 1, repeats 1, distance 1",
+			},
+		},
+		"only the first commit in an empty group is a jump": {
+			[]string{classicWithMember, commitLine(1500, 0, 5), classicEmptied, commitLine(3000, 0, 50), commitLine(4000, 0, 60)},
+			[]string{"kind 2, members false: 5 to 50, changes 1, repeats 1, distance 45"},
+		},
+		"expiry outlives the group": {
+			[]string{classicWithMember, commitLine(1500, 0, 5), classicEmptied, "1 g orders 0 null", "2 g null"},
+			[]string{"kind 3, members false: 5 to -1, changes 1, repeats 1, distance 0"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, e := range replayAll(t, c.lines...).OffsetEvents("g") {
+				got = append(got, fmt.Sprintf("kind %d, members %t: %d to %d, changes %d, repeats %d, distance %d",
+					e.Kind, e.HadMembers, e.From, e.To, e.Changes, e.Repeats, e.Distance))
+			}
+			require.Equal(t, c.want, got)
+		})
+	}
+}
+
+func TestUnchangedSinceIgnoresRepeatedCommits(t *testing.T) {
+	r := replayAll(t, commitLine(1, 0, 4), commitLine(2, 0, 5), commitLine(3, 0, 5), "pid=7 "+commitLine(4, 0, 5), "commit 7")
+	require.Equal(t, int64(2), r.Offsets("g")[0].UnchangedSince)
+	require.Equal(t, int64(4), r.Offsets("g")[0].CommitTimestamp)
+}
+
+func TestOffsetEventsAreBounded(t *testing.T) {
+	var lines []string
+	for i := range int64(10) {
+		lines = append(lines, commitLine(i*2*offsetEventGap, 0, 100-i))
+	}
+	for i := range 1000 {
+		lines = append(lines, fmt.Sprintf(`1/4 g%d orders 0 {"offset":1}`, i), fmt.Sprintf("1 g%d orders 0 null", i),
+			fmt.Sprintf("2 g%d null", i))
+	}
+	r := replayAll(t, lines...)
+	require.Len(t, r.OffsetEvents("g"), maxOffsetEvents, "an existing group keeps its latest events")
+	require.Equal(t, int64(91), r.OffsetEvents("g")[maxOffsetEvents-1].To)
+	require.LessOrEqual(t, len(r.offsetEvents), maxRemovedGroups+evictEvery+1)
+	require.Empty(t, r.OffsetEvents("g0"))
+	require.NotEmpty(t, r.OffsetEvents("g999"))
+	require.Len(t, r.restored(t, false).offsetEvents, len(r.offsetEvents))
+}

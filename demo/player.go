@@ -115,6 +115,11 @@ func (p *Player) View() *pipeline.View { return p.pipeline.View() }
 // Offsets returns a group's committed offsets.
 func (p *Player) Offsets(group string) []groups.CommittedOffset { return p.pipeline.Offsets(group) }
 
+// Commits returns a group's committed offsets and their recent irregular changes.
+func (p *Player) Commits(g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
+	return p.pipeline.Commits(g)
+}
+
 // Now returns the current playback position as a time on the recording's clock.
 func (p *Player) Now() time.Time { return time.UnixMilli(p.shown.Load()) }
 

@@ -117,7 +117,7 @@ var errNoConfigs = errors.New("the response contains no configuration")
 func describeBroker(ctx context.Context, client *kgo.Client, id kafka.NodeID) (configs []brokerconfig.Config, err error) {
 	ctx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance)
+	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance, "offsets.retention.minutes")
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms = true
 	req.Resources = []kmsg.DescribeConfigsRequestResource{

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"net"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -44,7 +45,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	}
 	o.TraceURL = h.TraceURL
 	o.Tallies = func(since, until int64) iter.Seq2[*rebalance.Tally, error] { return s.pipeline.Tallies(since, until) } // the pipeline is opened later
-	o.Lag, o.Ends = s.Lag, s.queryLeader
+	o.Lag, o.Ends, o.Commits = s.Lag, s.queryLeader, s.commits
 	o.Metrics, o.Reasons = s.meter.Handler(), s.reasons
 	if s.config.Store.Dir != "" {
 		o.Store = s.storeStatus
@@ -70,6 +71,7 @@ func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 		Guard:         s.guard,
 		Ready:         func() bool { return s.server.handler.Ready() },
 		Lag:           s.Lag,
+		Commits:       s.commits,
 		LagSeries:     s.lagSeries(),
 		SlowAfter:     s.config.Telemetry.SlowAfter,
 		Exporter:      func() *telemetry.Exporter { return s.exporter },
@@ -108,4 +110,9 @@ func (s *Sidecar) storeStatus() store.Status {
 		status.Persisting, status.Reason = false, err.Error()
 	}
 	return status
+}
+
+// commits implements findings.Commits. It is a method of the sidecar, because the pipeline is opened after the server.
+func (s *Sidecar) commits(g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
+	return s.pipeline.Commits(g)
 }

@@ -23,6 +23,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	sdk "go.opentelemetry.io/otel/sdk/metric"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -56,6 +57,8 @@ type Options struct {
 	// Lag returns the consumer lag tracker. Both the function and its result may be nil.
 	Lag       func() *lag.Tracker
 	LagSeries LagSeries
+	// Commits returns a group's committed offsets. If it is nil, findings that depend on commits are not counted.
+	Commits findings.Commits
 	// Exporter returns the rebalance exporter, or nil if export is disabled. The function itself may be nil.
 	Exporter func() *Exporter
 	// AdminConnections returns the number of Kafka clients connected to the Admin API endpoint. It is nil if the

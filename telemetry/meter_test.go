@@ -251,7 +251,20 @@ func TestSeriesAreBounded(t *testing.T) {
 	}
 }
 
+// series returns the number of series, except those of kraftside_findings. That metric has a series only while a group
+// has a finding, and TestFindingsAreCounted checks its bound.
 func series(t *testing.T, m *Meter) (n int) {
 	text, _ := scrape(t, m, "")
-	return strings.Count(ours(text), "\n")
+	return strings.Count(ours(text), "\n") - strings.Count(ours(text), "\nkraftside_findings{")
+}
+
+// Groups with the same finding share one series.
+func TestFindingsAreCounted(t *testing.T) {
+	m, c := newMeter(t, nil)
+	for _, id := range []string{"b", "d", "f", "h"} {
+		c.Groups(0, `5 {"groupId":"`+id+`","memberId":"m"} {"subscribedTopicNames":["no-such-topic"]}`)
+	}
+	text, _ := scrape(t, m, "")
+	require.Regexp(t, `\nkraftside_findings\{.*kind="topicMissing",severity="critical"\} 4\n`, text)
+	require.Equal(t, 1, strings.Count(text, `kind="topicMissing"`))
 }

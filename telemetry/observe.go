@@ -7,11 +7,13 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/topichash"
@@ -65,9 +67,12 @@ func (m *Meter) observe(r *reading) {
 	r.partitions(v, fresh)
 	ofGroups.rebalances(v)
 	ofGroups.takeovers(v)
+	var tracker *lag.Tracker
 	if m.o.Lag != nil {
-		ofGroups.lag(v, fresh, m.o.Lag())
+		tracker = m.o.Lag()
 	}
+	ofGroups.lag(v, fresh, tracker)
+	ofGroups.findings(v, findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker))
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

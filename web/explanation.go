@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -76,10 +75,14 @@ func describe(t *display.Text, r *api.Rebalance, g *api.Group) api.Words {
 	for _, line := range rebalance.Waiting {
 		rebalance.Members = append(rebalance.Members, "waiting "+line)
 	}
+	var remarks []string
+	for _, l := range group.Findings {
+		remarks = append(remarks, l.Label+": "+l.Line)
+	}
 	return api.Words{
 		Cost: unindented(rebalance.Cost), Members: unindented(rebalance.Members),
 		Verdict: unindented(group.Verdict), Lag: unindented(group.Lag),
-		Remarks: unindented(slices.Concat(group.MissingTopics, group.Takeovers, group.Unassigned, group.Uneven)),
+		Remarks: unindented(remarks),
 	}
 }
 

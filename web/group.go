@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -20,6 +21,11 @@ func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
+// checker returns a findings.Checker for the groups in v, for use within one request.
+func (s *Server) checker(v *pipeline.View) *findings.Checker {
+	return findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag())
+}
+
 // groupPath returns the URL path of a group.
 func groupPath(id string) string { return "/v1/groups/" + api.PathElement(id) }
 
@@ -32,6 +38,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 		one := api.NewSingleGroup(v, g)
 		one.SetNotCurrent(reasons)
 		one.SetLag(s.o.Lag().Group(id))
+		one.Diagnosis = api.NewDiagnosis(s.checker(v).Check(g))
 		return json.Marshal(one)
 	}
 	home := groupPartition(v, id)

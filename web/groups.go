@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -23,13 +24,26 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	diagnose := s.diagnoser()
 	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !filter.Selects(g) {
 			return nil, api.ReadAt{}
 		}
 		one := api.NewSummary(v, g, s.o.Lag().Group(g.ID))
+		one.Problem = diagnose(v, g).Problem()
 		return one, one.ReadAt
 	})
+}
+
+// diagnoser returns a function that diagnoses the groups of one page, which all come from the same view.
+func (s *Server) diagnoser() func(*pipeline.View, *pipeline.Group) *api.Diagnosis {
+	var checker *findings.Checker
+	return func(v *pipeline.View, g *pipeline.Group) *api.Diagnosis {
+		if checker == nil {
+			checker = s.checker(v)
+		}
+		return api.NewDiagnosis(checker.Check(g))
+	}
 }
 
 func parseFilter(r *http.Request) (url.Values, *api.Filter, error) {
@@ -64,12 +78,13 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
+	diagnose := s.diagnoser()
 	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !filter.Selects(g) {
 			return nil, api.ReadAt{}
 		}
 		one := api.NewGroup(v, g)
-		one.Lag = api.NewGroupLag(s.o.Lag().Group(g.ID))
+		one.Lag, one.Diagnosis = api.NewGroupLag(s.o.Lag().Group(g.ID)), diagnose(v, g)
 		return one, one.ReadAt
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -52,6 +53,8 @@ type Options struct {
 	Reasons func() []api.Reason
 	// Lag returns the consumer lag tracker. Both the function and its result may be nil.
 	Lag func() *lag.Tracker
+	// Commits returns a group's committed offsets. If it is nil, diagnoses report commits as unchecked.
+	Commits findings.Commits
 	// Ends serves peers' requests about the partitions that the local broker leads. It may be nil.
 	Ends lag.Source
 	// Tallies is pipeline.Pipeline.Tallies. If it is nil, timelines omit the rebalances that are retained only as

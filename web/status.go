@@ -41,6 +41,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		Peers:          []api.PeerStatus{},
 		OpenRebalances: api.NewOpenRebalances(v),
 		Busiest:        api.NewBusiest(v, now),
+		Attention:      api.NewAttention(v, s.checker(v)),
 		Lag:            api.NewLagStatus(v, s.o.Lag()),
 		RecentChanges:  api.NewRecentChanges(v),
 		Version:        s.o.Version,

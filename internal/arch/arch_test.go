@@ -122,6 +122,9 @@ var layers = map[string]layer{
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
 		imports: []string{"internal/refusal", "internal/recordbatch", "internal/logdir", "lag"}},
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
+	"findings": {
+		why:     "diagnoses a group from its state, commits, lag and metadata",
+		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image"}},
@@ -132,18 +135,18 @@ var layers = map[string]layer{
 		imports: []string{"internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
-		imports: []string{"internal/clients", "internal/consumerprotocol", "internal/nearest", "brokerconfig", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/clients", "internal/consumerprotocol", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
 		imports: []string{"web/api", "history", "pipeline", "rebalance"}},
 	"web/ui": {why: "embeds and serves the web UI"},
 	"web": {
 		why:     "HTTP server: health, metrics, and the JSON API for one sidecar or, through its peers, for all",
-		imports: []string{"internal/loopback", "health", "lag", "internal/reload", "web/api", "internal/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/loopback", "findings", "health", "lag", "internal/reload", "web/api", "internal/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/display"}},
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
-		imports: []string{"health", "lag", "internal/pause", "metadatalog", "groups/offsetslog", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
+		imports: []string{"findings", "health", "lag", "internal/pause", "metadatalog", "groups/offsetslog", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},

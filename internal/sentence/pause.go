@@ -62,8 +62,12 @@ func Movable(n int, protocolType string) string {
 
 // GroupLines holds the text that describes a group's current state. Each field is a list of lines, and may be empty.
 type GroupLines struct {
-	Lag, Verdict, MissingTopics, Takeovers, Unassigned, Uneven []string
+	Findings     []LabeledLine
+	Lag, Verdict []string
 }
+
+// LabeledLine is a line of text with the label that commands print next to it.
+type LabeledLine struct{ Label, Line string }
 
 // RebalanceLines holds the text that describes one rebalance. Each field is a list of lines, and may be empty.
 type RebalanceLines struct {

@@ -402,7 +402,7 @@ func started() []report {
 			asked:    "one of my consumers gets no messages",
 			source:   "viacheslavchernyshov.github.io, can you have more consumers than partitions",
 			expected: "1 member of more-than-partitions has nothing to read: there are 3 members and 2 partitions",
-			says:     []string{`1 member is idle`, `3 members for 2 partitions`},
+			says:     []string{`1 of 3 members of \S+ is idle`, `only 2 partitions`},
 			play: func(s *reproduction) {
 				topic := s.topic("orders", 2)
 				for i := range 3 {

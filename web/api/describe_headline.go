@@ -25,11 +25,11 @@ func Headline(clock human.Clock, group string, episode *Episode, now *Group, unk
 	h := headline{clock: clock, group: human.Name(group), Episode: episode}
 	problem, remark := "", ""
 	if unknown = unknown || now != nil && len(now.NotCurrent) > 0; !unknown && now != nil {
-		problem, remark = currentProblem(clock, now), remarkOn(now)
+		problem, remark = leadingFindings(now, episode != nil)
 	}
 	switch {
 	case episode == nil:
-		return joinSentences(problem)
+		return joinSentences(cmp.Or(problem, remark))
 	case problem != "" && h.CompletedAt == nil:
 		return firstThatFits(joinSentences(problem, h.event(), inProgress), joinSentences(problem, inProgress))
 	case problem != "":
@@ -38,16 +38,12 @@ func Headline(clock human.Clock, group string, episode *Episode, now *Group, unk
 			joinSentences(problem))
 	}
 	event, impact, state := h.event(), h.impact(), h.state(now, unknown)
-	withRemark := state
-	switch {
-	case remark != "" && state == "":
-		withRemark = "In addition, " + remark
-	case remark != "":
-		withRemark += ", but " + remark
+	if h.CompletedAt == nil {
+		remark = "" // that the rebalance is in progress matters more
 	}
 	// Without a state, the impact says whether the group has caught up, so it cannot be dropped.
 	return firstThatFits(
-		joinSentences(event, impact, withRemark), joinSentences(event, impact, state),
+		joinSentences(event, impact, cmp.Or(remark, state)), joinSentences(event, cmp.Or(remark, state, impact)),
 		joinSentences(event, cmp.Or(state, impact)))
 }
 

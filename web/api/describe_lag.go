@@ -89,19 +89,12 @@ func lagTrend(l *GroupLag) string {
 	case l.State == lag.Stalled.String():
 		return text + ": no new offset committed for " + human.Seconds(int64(l.AsOf-committed))
 	case consumed > 0 && !keepsUp:
-		text += ": consuming " + rateText(consumed) + " messages per second while producers write " + rateText(produced)
+		text += ": consuming " + sentence.Rate(consumed) + " messages per second while producers write " + sentence.Rate(produced)
 	}
 	if l.CatchUpInMs != nil {
 		text += "; expected to catch up " + sentence.FromNow(*l.CatchUpInMs)
 	}
 	return text
-}
-
-func rateText(perSecond float64) string {
-	if perSecond >= 10 {
-		return fmt.Sprintf("%.0f", perSecond)
-	}
-	return fmt.Sprintf("%.2g", perSecond)
 }
 
 // noteLines returns one line per lag note, with the partitions that the note applies to.

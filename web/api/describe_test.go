@@ -36,7 +36,8 @@ func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {
 	group := &Group{Group: "g", Members: make([]Member, 1)}
 	require.Contains(t, Headline(human.Clock{}, "g", episode, group, false), "have not caught up yet")
 
-	episode.CompletedAt, group.Unread = nil, Assignment{"orders": {0}}
+	episode.CompletedAt = nil
+	group.Diagnosis = &Diagnosis{Findings: []Finding{{Severity: "warning", Summary: "No member of g is assigned orders 0"}}}
 	require.Equal(t, "No member of g is assigned orders 0. The rebalance is still in progress.",
 		Headline(human.Clock{}, "g", episode, group, false))
 }

@@ -56,6 +56,8 @@ type Group struct {
 	TopicHashes []GroupTopicHash `json:"topicHashes,omitempty"`
 	// ReadAt is the position in both logs that the entry reflects.
 	ReadAt ReadAt `json:"readAt"`
+	// Diagnosis lists what is wrong with the group now. Sidecars of earlier releases omit it.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Lag is absent if the group has no committed offsets, or if the sidecar does not report lag.
 	Lag *GroupLag `json:"lag,omitempty"`
 

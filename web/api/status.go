@@ -41,6 +41,8 @@ type Status struct {
 	OpenRebalances []OpenRebalance `json:"openRebalances"`
 	// Busiest lists up to 10 groups with more than one epoch bump in the last 15 minutes, most bumps first.
 	Busiest []BusyGroup `json:"busiest"`
+	// Attention summarizes the groups that have a critical finding or a warning. It is absent if there are none.
+	Attention *Attention `json:"attention,omitempty"`
 	// Lag summarizes consumer lag. It is absent if no sidecar reports lag.
 	Lag *LagStatus `json:"lag,omitempty"`
 	// RecentChanges lists the last 5 metadata changes, newest first.
@@ -232,6 +234,7 @@ func (s *Status) join(other *Status, counts func(a, b int) int) {
 	s.OpenRebalances = JoinOpen(s.OpenRebalances, other.OpenRebalances)
 	s.NotCurrent = JoinNotCurrent(s.NotCurrent, other.NotCurrent)
 	s.Quarantined = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Quarantined, other.Quarantined))))
+	s.Attention = joinAttention(s.Attention, other.Attention, counts)
 	s.Lag = joinLag(s.Lag, other.Lag, counts)
 	s.Busiest = JoinBusiest(s.Busiest, other.Busiest)
 	s.RecentChanges = joinRecentChanges(s.RecentChanges, other.RecentChanges, counts)

@@ -27,6 +27,8 @@ type Summary struct {
 	Verdict topichash.Verdict `json:"verdict"`
 	// OutdatedTopics is the same as [Group.OutdatedTopics].
 	OutdatedTopics []string `json:"outdatedTopics,omitempty"`
+	// Problem is the group's most severe finding. It is absent if the group has no critical finding or warning.
+	Problem *Finding `json:"problem,omitempty"`
 	// Lag is the group's total consumer lag. It is absent if the group has no committed offsets, or if the sidecar does
 	// not report lag.
 	Lag *GroupLag `json:"lag,omitempty"`

@@ -2,10 +2,9 @@ package api
 
 import (
 	"iter"
-	"slices"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/nearest"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -35,78 +34,14 @@ func (g *Group) SetNotCurrent(reasons []NotCurrent) {
 	}
 }
 
-// unread fills in the subscribed topics and partitions that no member consumes. They are easy to miss, because they
-// cause neither a rebalance nor a client error.
+// unread fills in the subscribed topics and partitions that no member consumes.
 func (n names) unread(out *Group, g *groups.Group) {
-	read := make(map[string]map[int32]bool)
-	for _, m := range out.Members {
-		n.mark(read, m.Assigned)
-		if m.Target != nil {
-			n.mark(read, *m.Target)
-		}
-	}
-	n.mark(read, ownedAtJoin(g))
 	for _, name := range g.SubscribedTopics {
-		topic, exists := n.topics.ByName(name)
-		if !exists {
+		if _, exists := n.topics.ByName(name); !exists {
 			out.MissingTopics = append(out.MissingTopics, MissingTopic{name, text(nearest.Of(name, n.all()))})
-			continue
-		}
-		if left := withoutReader(topic, read[name]); len(left) > 0 && hasPartitionAssignment(g) {
-			if out.Unread == nil {
-				out.Unread = make(Assignment)
-			}
-			out.Unread[name] = left
 		}
 	}
-}
-
-// ownedAtJoin returns the partitions that the members of a classic group owned when they joined. With cooperative
-// rebalancing (KIP-429), a partition that moves has no owner until the next generation, which follows immediately.
-func ownedAtJoin(g *groups.Group) Assignment {
-	owned := make(Assignment)
-	for _, m := range g.Members {
-		if m.Classic == nil {
-			continue
-		}
-		for _, t := range m.Classic.Owned {
-			owned[t.Topic] = append(owned[t.Topic], t.Partitions...)
-		}
-	}
-	return owned
-}
-
-// hasPartitionAssignment reports whether the members' assignments show which partitions are consumed: an assignment has
-// been computed, and it consists of partitions rather than tasks.
-func hasPartitionAssignment(g *groups.Group) bool {
-	switch {
-	case len(g.Members) == 0 || g.Type == groups.Streams:
-		return false
-	case g.Type == groups.Classic:
-		return g.Classic != nil && g.Classic.ProtocolType == "consumer"
-	}
-	return g.AssignmentEpoch == g.Epoch
-}
-
-func (n names) mark(read map[string]map[int32]bool, a Assignment) {
-	for topic, partitions := range a {
-		if read[topic] == nil {
-			read[topic] = make(map[int32]bool)
-		}
-		for _, p := range partitions {
-			read[topic][p] = true
-		}
-	}
-}
-
-func withoutReader(topic image.Topic, read map[int32]bool) (left []int32) {
-	for number := range topic.Partitions() {
-		if !read[number] {
-			left = append(left, number)
-		}
-	}
-	slices.Sort(left)
-	return left
+	out.Unread = findings.Unassigned(g, n.topics)
 }
 
 func (n names) all() iter.Seq[string] {

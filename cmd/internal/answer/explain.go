@@ -3,7 +3,6 @@ package answer
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
@@ -19,6 +18,8 @@ type Explanation struct {
 	Episodes   []api.Episode   `json:"episodes"`   // the episodes of the rebalances, newest first
 	Gaps       []api.Gap       `json:"gaps"`
 	Scope
+	// Diagnosis lists what is wrong with the group now. It is absent if the group no longer exists.
+	Diagnosis *api.Diagnosis `json:"diagnosis,omitempty"`
 	// Now is the current state of the group, or nil if the group no longer exists.
 	Now *api.Group `json:"-"`
 	// Unanswered means that Now is nil only because no sidecar reported the group.
@@ -36,8 +37,8 @@ func (e *Explanation) Text(t *display.Text) {
 	}
 	if e.Now != nil {
 		head(t, e.Now)
-		if lines := e.Now.Describe(t).Takeovers; len(lines) > 0 {
-			t.Printf("\n%s\n", strings.Join(lines, "\n"))
+		if found := findingRows(e.Now.Describe(t).Findings); len(found) > 0 {
+			t.Fit("  ", found)
 		}
 	} else if e.Unanswered {
 		t.Printf("%s   current state not known\n", t.Bold(human.Name(e.Group)))

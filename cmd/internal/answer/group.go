@@ -30,9 +30,9 @@ func (a *Groups) details(t *display.Text, g *api.Group) {
 
 // facts returns the table rows that describe g, which are printed between its heading and its members.
 func (a *Groups) facts(t *display.Text, g *api.Group) rows {
-	var out rows
-	add := out.add
 	lines := g.Describe(t)
+	out := findingRows(lines.Findings)
+	add := out.add
 	add("lag", lines.Lag...)
 	add("hash", hashLines(g)...)
 	if a.Scheme == topichash.KIP && g.MetadataHash.KIP != nil {
@@ -42,12 +42,6 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 	if len(g.SubscribedTopics) > 0 && len(g.TopicHashes) == 0 {
 		add("topics", names(g.SubscribedTopics))
 	}
-	for _, line := range lines.MissingTopics {
-		add("missing", line)
-	}
-	add("static", lines.Takeovers...)
-	add("unassigned", lines.Unassigned...)
-	add("uneven", lines.Uneven...)
 	for i := range g.Regexes {
 		r := &g.Regexes[i]
 		add("regex", fmt.Sprintf("%s  ->  %s   resolved at metadata offset %s", human.Name(r.Expression),

@@ -35,6 +35,7 @@ func (a *Groups) Text(t *display.Text) {
 	if slices.ContainsFunc(a.Groups, func(g api.Group) bool { return g.Lag != nil }) {
 		a.addLag(t, rows)
 	}
+	a.addProblems(t, rows)
 	t.Fit("", rows)
 }
 

@@ -72,6 +72,7 @@ func (a *Status) unread() bool {
 func (a *Status) Text(t *display.Text) {
 	a.cluster(t)
 	a.problems(t)
+	a.attention(t)
 	a.open(t)
 	a.lagging(t)
 	a.busiest(t)

@@ -167,6 +167,7 @@ func serveDemo(ctx context.Context, recording *demo.Recording, player *demo.Play
 		MetadataSource: func() string { return source },
 		GroupsSource:   source,
 		Store:          player.StoreStatus,
+		Commits:        player.Commits,
 		Now:            player.Now,
 	})
 	if err != nil {

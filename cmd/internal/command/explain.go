@@ -133,6 +133,9 @@ func (f *explainFlags) explain(
 			return nil, err
 		}
 	}
+	if e.Now != nil {
+		e.Diagnosis = e.Now.Diagnosis
+	}
 	e.Unanswered = e.Now == nil && len(e.NotCurrent) > 0
 	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch {
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",

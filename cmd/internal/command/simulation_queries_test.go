@@ -35,7 +35,7 @@ var simRoutes = []string{
 	"/v1/explanation?group=GROUP", "/v1/summaries", "/v1/timeline?last=48h", "/v1/brokers", "/v1/rebalances?limit=20",
 	"/v1/advice",
 	"/v1/changes?limit=20", "/v1/topics", "/v1/topics/TOPIC", "/v1/subscriptions?first=a&last=z", "/v1/verify",
-	"/v1/events", "/v1/ends {}",
+	"/v1/events", "/v1/ends {}", "/v1/openapi.json",
 	`/v1/whatif [{"kind":"rack","broker":BROKER,"rack":"elsewhere"}]`,
 }
 
@@ -104,7 +104,7 @@ func (c *simChecker) querySidecar(s *simSidecar) {
 	clusterID := func() string { return "" }
 	meter, err := telemetry.NewMeter(telemetry.Options{
 		View: s.View, Stats: s.Stats, Store: storeStatus, ClusterID: clusterID, Ready: func() bool { return true },
-		Now: s.clock,
+		Now: s.clock, Commits: s.Commits,
 	})
 	require.NoError(c.t, err)
 	defer func() { require.NoError(c.t, meter.Shutdown(c.t.Context())) }()
@@ -113,6 +113,7 @@ func (c *simChecker) querySidecar(s *simSidecar) {
 			return "quorum"
 		},
 		GroupsSource: "kafka", Access: web.Access{AllowAnonymous: true}, Now: s.clock, Metrics: meter.Handler(),
+		Commits: s.Commits,
 	})
 	require.NoError(c.t, err)
 	for _, route := range simRoutes {

@@ -62,6 +62,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		MetadataSource: func() string { return "dir" },
 		GroupsSource:   "dir",
 		Access:         web.Access{AllowAnonymous: true},
+		Commits:        r.Commits,
 		Now:            r.now,
 	})
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -101,7 +102,9 @@ func TestResultsMatchSidecar(t *testing.T) {
 	v := d.View()
 	var want []*api.Group
 	for g := range v.GroupsFrom("") {
-		want = append(want, api.NewGroup(v, g))
+		one := api.NewGroup(v, g)
+		one.Diagnosis = api.NewDiagnosis(findings.NewChecker(v, d.Now(), d.Commits, nil).Check(g))
+		want = append(want, one)
 	}
 	require.Len(t, want, 2)
 	got := groupsOf(t, f)

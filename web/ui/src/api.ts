@@ -13,6 +13,11 @@ export interface Anomaly {
   reason: string;
 }
 
+export interface Attention {
+  count: number;
+  groups: Array<GroupFinding>;
+}
+
 export interface Broker {
   broker: number;
   rack: string | null;
@@ -130,6 +135,11 @@ export interface Counts {
   verdicts: Record<string, number>;
 }
 
+export interface Diagnosis {
+  findings: Array<Finding>;
+  unchecked: Array<string>;
+}
+
 export interface Episode {
   startedAt: string;
   completedAt: string | null;
@@ -185,6 +195,18 @@ export interface Explanation {
   notCurrent?: Array<NotCurrent>;
 }
 
+export interface Finding {
+  kind: string;
+  severity: string;
+  confidence: string;
+  partitions?: Record<string, Array<number>>;
+  members?: Array<string>;
+  since: string | null;
+  summary: string;
+  evidence?: string;
+  remedy?: string;
+}
+
 export interface Group {
   group: string;
   type: string;
@@ -205,6 +227,7 @@ export interface Group {
   outdatedTopics?: Array<string>;
   topicHashes?: Array<GroupTopicHash>;
   readAt: ReadAt;
+  diagnosis?: Diagnosis;
   lag?: GroupLag;
   classic?: Classic;
   share?: Share;
@@ -212,6 +235,19 @@ export interface Group {
   anomalies?: Anomalies;
   takeovers?: Array<Takeovers>;
   notCurrent?: Array<NotCurrent>;
+}
+
+export interface GroupFinding {
+  group: string;
+  kind: string;
+  severity: string;
+  confidence: string;
+  partitions?: Record<string, Array<number>>;
+  members?: Array<string>;
+  since: string | null;
+  summary: string;
+  evidence?: string;
+  remedy?: string;
 }
 
 export interface GroupLag {
@@ -710,6 +746,7 @@ export interface Status {
   peers: Array<PeerStatus>;
   openRebalances: Array<OpenRebalance>;
   busiest: Array<BusyGroup>;
+  attention?: Attention;
   lag?: LagStatus;
   recentChanges: Array<RecentChange>;
   missing: Array<Missing>;
@@ -767,6 +804,7 @@ export interface Summary {
   coordinator: number | null;
   verdict: string;
   outdatedTopics?: Array<string>;
+  problem?: Finding;
   lag?: GroupLag;
   topicLags?: Record<string, Lag>;
   readAt: ReadAt;

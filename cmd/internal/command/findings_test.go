@@ -1,0 +1,59 @@
+package command
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// TestRecordedFindings diagnoses groups from logs that real clients produced on Kafka 4.4.0.
+func TestRecordedFindings(t *testing.T) {
+	archive, err := zip.OpenReader("testdata/findings.zip")
+	require.NoError(t, err)
+	defer archive.Close()
+	root := t.TempDir()
+	require.NoError(t, os.CopyFS(root, archive))
+
+	for _, c := range []struct {
+		recording, group string
+		kinds            []string
+		summary          string // part of the first finding's summary
+	}{
+		// A KafkaJS handler throws on one message, while the other partitions advance.
+		{"crash-loop-on-one-message", "mailer", []string{"crashLoop", "rebalanceStorm"}, "6 times without getting past mailer-in 1 at offset 25"},
+		// A kafka-go reader fetches messages, but never commits.
+		{"never-commits", "indexer", []string{"neverCommitted"}, "has not committed any offsets"},
+		// A kafka-python consumer returns after offsets.retention.minutes, and starts from the beginning.
+		{"offsets-expired", "ledger", []string{"offsetsRemoved"}, "expired or were deleted"},
+		// An aiokafka application seeks to the start on every assignment. Commits drop from 666 to 130 and 150.
+		{"rewound-at-rebalance", "replayer", []string{"offsetsRewound"}, "at least 1052 messages after a rebalance"},
+		// A job assigns itself partitions, and commits every minute.
+		{"commits-without-members", "flink-job", []string{"commitsWithoutMembers"}, "has no members, but is in use"},
+		// The range assignor gives six single-partition topics to the first of three kafka-python members.
+		{"range-leaves-members-idle", "tenants", []string{"unevenAssignment"}, "2 of 3 members of tenants are idle"},
+	} {
+		t.Run(c.recording, func(t *testing.T) {
+			dir := filepath.Join(root, c.recording)
+			args := []string{"explain", c.group, "--metadata-dir", dir, "--offsets-dir", dir}
+			var got struct{ Diagnosis api.Diagnosis }
+			require.NoError(t, json.Unmarshal([]byte(runArgs(append(args, "-o", "json")).stdout), &got))
+			var kinds []string
+			for _, f := range got.Diagnosis.Findings {
+				kinds = append(kinds, f.Kind)
+			}
+			require.Equal(t, c.kinds, kinds)
+			require.Contains(t, got.Diagnosis.Findings[0].Summary, c.summary)
+			require.NotEmpty(t, got.Diagnosis.Unchecked, "log files have no log end offsets")
+			if got.Diagnosis.Problem() != nil {
+				require.True(t, strings.HasPrefix(runArgs(args).stdout, got.Diagnosis.Findings[0].Summary))
+			}
+		})
+	}
+}

@@ -1,0 +1,76 @@
+package findings
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+func (d *diagnosis) checkCoordinator() {
+	if d.Coordinator == kafka.NoNode {
+		d.add(Finding{Kind: coordinatorUnavailable, Severity: d.ifActive(Critical)},
+			sentence.CoordinatorUnavailable(d.ID, d.Partition))
+	}
+}
+
+// ifActive returns the given severity for a group with members, and Info for a group without.
+func (d *diagnosis) ifActive(severity Severity) Severity {
+	if len(d.Members) == 0 {
+		return Info
+	}
+	return severity
+}
+
+// checkAvailability checks that brokers can deliver the messages in the group's partitions.
+func (d *diagnosis) checkAvailability() {
+	var offline, belowMinISR partitions
+	minISRUnknown := false
+	for _, name := range d.consumedTopics() {
+		topic, exists := d.topics.ByName(name)
+		if !exists {
+			continue
+		}
+		for number, p := range topic.Partitions() {
+			if p.Leader == kafka.NoNode {
+				offline.add(name, number)
+			} else if len(p.Isr) < len(p.Replicas) {
+				needed, known := d.minISR.Needed(name, p)
+				if minISRUnknown = minISRUnknown || !known; len(p.Isr) < needed {
+					belowMinISR.add(name, number)
+				}
+			}
+		}
+	}
+	if offline != nil {
+		d.add(Finding{Kind: partitionsOffline, Severity: d.ifActive(Critical), Partitions: offline.sorted()},
+			sentence.PartitionsOffline(d.ID, offline))
+	}
+	if belowMinISR != nil {
+		d.add(Finding{Kind: underMinISR, Severity: d.ifActive(Warning), Partitions: belowMinISR.sorted()},
+			sentence.UnderMinISR(d.ID, belowMinISR))
+	}
+	if minISRUnknown {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedMinISR)
+	}
+	// No record holds a consumer's isolation level, so a transaction is blamed only if the group has also stopped.
+	if s := d.stalled(func(p *lag.PartitionLag) bool { return p.Note == lag.OpenTransaction }); s.partitions != nil {
+		d.add(Finding{
+			Kind: openTransaction, Severity: d.ifActive(s.severity()), Confidence: rebalance.Likely,
+			Partitions: s.partitions, Since: s.since,
+		}, sentence.BlockedByTransaction(d.ID, s.partitions, s.lasted))
+	}
+}
+
+// consumedTopics returns the topics that the group subscribes to or, if it has no subscription, has committed to.
+func (d *diagnosis) consumedTopics() (topics []string) {
+	if len(d.SubscribedTopics) > 0 {
+		return d.SubscribedTopics
+	}
+	for i := range d.offsets {
+		topics = append(topics, d.offsets[i].Topic)
+	}
+	return slices.Compact(topics)
+}

@@ -1,0 +1,181 @@
+package findings
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+const (
+	second = 1000
+	minute = 60 * second
+	hour   = 60 * minute
+	never  = math.MaxInt64
+)
+
+// Commits returns a group's committed offsets and their recent irregular changes, as pipeline.Pipeline.Commits does.
+type Commits func(*pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent)
+
+// Checker diagnoses the groups of one view at one time. It is not safe for concurrent use.
+type Checker struct {
+	view      *pipeline.View
+	now       int64
+	freshness pipeline.Freshness
+	configs   brokerconfig.Configs
+	minISR    *brokerconfig.MinISR
+	commits   Commits
+	lag       *lag.Tracker
+}
+
+// NewChecker returns a Checker for the groups in v. If commits or tracker is nil, the conditions that depend on it are
+// reported as unchecked.
+func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.Tracker) *Checker {
+	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
+	return &Checker{
+		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, minISR: configs.MinISR(),
+		commits: commits, lag: tracker,
+	}
+}
+
+// Check diagnoses group g, which must belong to the Checker's view.
+func (c *Checker) Check(g *pipeline.Group) Report {
+	d := diagnosis{
+		Group: g, now: c.now, topics: c.view.Image.Topics(), minISR: c.minISR, rebalances: c.view.Rebalances(g.ID),
+	}
+	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
+	// exception: the metadata proves it, and it is the reason why the group's partition cannot be read.
+	if c.freshness.Metadata() == pipeline.Current {
+		d.checkCoordinator()
+	}
+	if fresh := c.freshness.OfPartition(g.Partition); max(fresh.Metadata(), fresh.Offsets()) != pipeline.Current {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedNotCurrent)
+		return d.Report
+	}
+	if d.knowsCommits = c.commits != nil; d.knowsCommits {
+		d.offsets, d.events = c.commits(g)
+	}
+	d.lag, d.tracksLag = c.lag.Group(g.ID), c.lag != nil
+	if text, known := c.configs.Broker(g.Coordinator, "offsets.retention.minutes"); known {
+		minutes, _ := strconv.ParseInt(text, 10, 32) // 0 means unknown
+		d.offsetsRetention = minutes * minute
+	}
+	d.run()
+	return d.Report
+}
+
+// diagnosis holds the facts about one group, and the report that the checks build from them.
+type diagnosis struct {
+	*pipeline.Group
+	now        int64
+	topics     *image.TopicsImage
+	minISR     *brokerconfig.MinISR
+	rebalances []*rebalance.Rebalance // newest first
+
+	knowsCommits     bool
+	offsets          []groups.CommittedOffset // sorted by topic and partition
+	events           []groups.OffsetEvent     // oldest first
+	offsetsRetention int64                    // the coordinator's offsets.retention.minutes, or 0 if unknown
+
+	tracksLag bool
+	lag       *lag.Group // nil if lag is not tracked, or the group has no committed offsets
+
+	Report
+}
+
+// run performs the checks in the order of the chain of conditions. A later check omits a symptom whose cause an earlier
+// check has reported.
+func (d *diagnosis) run() {
+	d.offsets = slices.DeleteFunc(d.offsets, func(o groups.CommittedOffset) bool {
+		return o.ProducerID >= 0 || o.Offset < 0 // in an open transaction, or a placeholder for no offset
+	})
+	d.checkAvailability()
+	d.checkOwnership()
+	d.checkStability()
+	d.checkProgress()
+	d.checkContinuity()
+	d.sort()
+}
+
+// partitions maps topic names to partition numbers.
+type partitions map[string][]int32
+
+func (p *partitions) add(topic string, numbers ...int32) {
+	if len(numbers) == 0 {
+		return
+	}
+	if *p == nil {
+		*p = make(partitions)
+	}
+	(*p)[topic] = append((*p)[topic], numbers...)
+}
+
+func (p partitions) contains(topic string, number int32) bool {
+	return slices.Contains(p[topic], number)
+}
+
+// sorted sorts and deduplicates each topic's partition numbers in place, and returns p.
+func (p partitions) sorted() partitions {
+	for topic, numbers := range p {
+		slices.Sort(numbers)
+		p[topic] = slices.Compact(numbers)
+	}
+	return p
+}
+
+// topicName returns the name of the topic in an assignment, or "" if its ID is not in the metadata.
+func topicName(topics *image.TopicsImage, t *groups.TopicPartitions) string {
+	if t.Topic != "" || t.TopicID == (kafka.TopicID{}) {
+		return t.Topic
+	}
+	if topic, exists := topics.ByID(t.TopicID); exists {
+		return topic.Name()
+	}
+	return ""
+}
+
+// owners returns the members that are assigned any of the given partitions.
+func (d *diagnosis) owners(p partitions) (owners []*groups.Member) {
+	for _, m := range d.Members {
+		if slices.ContainsFunc(m.Assigned, func(t groups.TopicPartitions) bool {
+			topic := topicName(d.topics, &t)
+			return slices.ContainsFunc(t.Partitions, func(n int32) bool { return p.contains(topic, n) })
+		}) {
+			owners = append(owners, m)
+		}
+	}
+	return owners
+}
+
+// subscribes reports whether the group consumes a topic. A group without members is assumed to consume every topic that
+// it has committed to.
+func (d *diagnosis) subscribes(topic string) bool {
+	_, found := slices.BinarySearch(d.SubscribedTopics, topic)
+	return found || len(d.SubscribedTopics) == 0
+}
+
+// isConsumerGroup reports whether each partition is assigned to one member, which commits its offsets.
+func isConsumerGroup(g *groups.Group) bool {
+	return g.Type == groups.Consumer || g.Classic != nil && g.Classic.ProtocolType == "consumer"
+}
+
+func identity(m *groups.Member) sentence.GroupMember {
+	return sentence.GroupMember{ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+}
+
+// describeMembers returns the IDs of the members, and their identities for use in sentences.
+func describeMembers(members []*groups.Member) (ids []string, identities []sentence.GroupMember) {
+	for _, m := range members {
+		ids, identities = append(ids, m.ID), append(identities, identity(m))
+	}
+	return ids, identities
+}

@@ -1,0 +1,153 @@
+package findings
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+const (
+	// eventWindow is how long an irregular change of offsets remains a finding after it has taken effect.
+	eventWindow = hour
+	// oscillations is the number of rewinds of one partition in one epoch that indicates two writers.
+	oscillations = 3
+	// forecastHorizon is how far ahead a loss of messages or offsets is reported.
+	forecastHorizon = 24 * hour
+	// defaultOffsetsRetention is Kafka's default for offsets.retention.minutes.
+	defaultOffsetsRetention = 7 * 24 * hour
+)
+
+// checkContinuity checks that the group neither repeats nor misses messages, now or in the near future.
+func (d *diagnosis) checkContinuity() {
+	for _, e := range slices.Backward(d.events) {
+		d.checkEvent(&e)
+	}
+	expiresIn := d.checkExpiry()
+	var lost, ahead, atRisk partitions
+	for p := range d.lagging {
+		if p.Lost > 0 {
+			lost.add(p.Topic, p.Number)
+		}
+		if p.Ahead > 0 {
+			ahead.add(p.Topic, p.Number)
+		}
+		if p.LossIn != lag.None && p.LossIn < min(forecastHorizon, expiresIn) && p.Lost == 0 {
+			atRisk.add(p.Topic, p.Number)
+		}
+	}
+	if lost != nil {
+		d.add(Finding{Kind: messagesLost, Severity: d.unlessDormant(Critical), Partitions: lost},
+			sentence.MessagesLost(d.ID, d.lag.Lost, lost))
+	}
+	if ahead != nil {
+		d.add(Finding{Kind: aheadOfLog, Severity: d.unlessDormant(Warning), Partitions: ahead},
+			sentence.AheadOfLog(d.ID, d.lag.Ahead, ahead))
+	}
+	if atRisk != nil {
+		d.add(Finding{Kind: retentionRisk, Severity: d.unlessDormant(Warning), Confidence: rebalance.Likely, Partitions: atRisk},
+			sentence.RetentionRisk(d.ID, atRisk, d.lag.LossIn))
+	}
+}
+
+// unlessDormant returns the given severity, or Info for a group that appears to be abandoned.
+func (d *diagnosis) unlessDormant(severity Severity) Severity {
+	if d.lag != nil && d.lag.Dormant {
+		return Info
+	}
+	return severity
+}
+
+// checkEvent reports an irregular change of offsets, if it is recent and no newer event of its kind has been reported.
+func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
+	if _, exists := d.topics.ByName(e.Topic); !exists || !d.subscribes(e.Topic) || d.now-d.tookEffect(e) > eventWindow {
+		return
+	}
+	f := Finding{Severity: Warning, Since: e.First}
+	if e.Changes == e.Repeats { // otherwise, the other partitions are not recorded
+		f.Partitions = partitions{e.Topic: {e.Partition}}
+	}
+	change := sentence.OffsetChange{
+		From: sentence.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
+		Changes: e.Changes, Distance: e.Distance, RecordOffset: int64(e.RecordOffset),
+	}
+	var text sentence.Diagnosis
+	switch {
+	case e.Kind == groups.OffsetsRewound && e.Repeats >= oscillations:
+		f.Kind, f.Confidence, text = offsetsOscillate, rebalance.Likely, sentence.OffsetsOscillate(d.ID, change, e.Repeats)
+	case e.Kind == groups.OffsetsRewound:
+		f.Kind, text = offsetsRewound, sentence.OffsetsRewound(d.ID, change, e.HadMembers, d.followsRebalance(e))
+	case e.Kind == groups.OffsetsAdvancedWhileEmpty && !d.advancedAgain(e):
+		f.Kind, f.Confidence, text = offsetsSkipped, rebalance.Likely, sentence.OffsetsSkipped(d.ID, change)
+	// A group that has members keeps the offsets of its topics, unless a topic is deleted.
+	case e.Kind == groups.OffsetsRemoved && !e.HadMembers && len(d.Members) > 0:
+		f.Kind, text = offsetsRemoved, sentence.OffsetsRemoved(d.ID, change)
+	}
+	if f.Kind != "" && !d.has(f.Kind) {
+		d.add(f, text)
+	}
+}
+
+// tookEffect returns when an event began to affect consumers. For an event in an empty group, that is when the next
+// member joined.
+func (d *diagnosis) tookEffect(e *groups.OffsetEvent) int64 {
+	if e.HadMembers {
+		return e.Last
+	}
+	for i, r := range d.rebalances {
+		if r.StartedAt < e.Last {
+			break
+		}
+		// Unless the next older rebalance precedes the event, r counts only if it is the group's first.
+		isOldest := i+1 == len(d.rebalances)
+		if isOldest && r.PreviousEpoch <= 1 || !isOldest && d.rebalances[i+1].StartedAt < e.Last {
+			return r.StartedAt
+		}
+	}
+	return e.Last
+}
+
+// followsRebalance reports whether an event began within a minute after the rebalance that produced its epoch.
+func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
+	return slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
+		return r.Epoch == e.Epoch && r.StartedAt <= e.First && e.First-r.StartedAt <= minute
+	})
+}
+
+// advancedAgain reports whether the event's partition has advanced further while the group stayed empty. The commits
+// then come from a consumer that assigns partitions manually, and not from an offset reset.
+func (d *diagnosis) advancedAgain(e *groups.OffsetEvent) bool {
+	joined := len(d.Members) > 0 || len(d.rebalances) > 0 && d.rebalances[0].StartedAt > e.Last
+	return !joined && slices.ContainsFunc(d.offsets, func(o groups.CommittedOffset) bool {
+		return o.Topic == e.Topic && o.Partition == e.Partition && o.Offset != e.To
+	})
+}
+
+// checkExpiry reports offsets that the coordinator will soon remove because the group has no members. It returns the
+// time until they expire, or forecastHorizon if they do not expire before then.
+func (d *diagnosis) checkExpiry() (expiresIn int64) {
+	if len(d.Members) > 0 || len(d.offsets) == 0 {
+		return forecastHorizon
+	}
+	// Retention counts from when a classic group became empty, and otherwise from each partition's last commit
+	// (ClassicGroup.offsetExpirationCondition). A running job's idle partitions are not worth a warning.
+	since := d.lastCommit()
+	if !d.isSimple() && d.Classic != nil && d.Classic.StateTimestamp > 0 {
+		since = d.Classic.StateTimestamp
+	}
+	retention := cmp.Or(d.offsetsRetention, defaultOffsetsRetention)
+	expiresIn = since + retention - d.now
+	// The coordinator removes expired offsets within minutes, so long overdue offsets disprove the assumed retention.
+	if expiresIn > min(forecastHorizon, retention/2) || expiresIn < -hour {
+		return forecastHorizon
+	}
+	f := Finding{Kind: offsetsExpiring, Severity: Warning, Since: since}
+	if d.offsetsRetention == 0 {
+		f.Confidence = rebalance.Likely
+	}
+	d.add(f, sentence.OffsetsExpiring(d.ID, max(0, expiresIn), retention, d.offsetsRetention > 0))
+	return expiresIn
+}

@@ -1,0 +1,191 @@
+package findings
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// checkOwnership checks that every subscribed partition is assigned to a member that wants it, and that the members
+// share the work.
+func (d *diagnosis) checkOwnership() {
+	if len(d.Members) == 0 {
+		return
+	}
+	missing := slices.DeleteFunc(slices.Clone(d.SubscribedTopics), func(name string) bool {
+		_, exists := d.topics.ByName(name)
+		return exists
+	})
+	switch all := len(missing) == len(d.SubscribedTopics); {
+	case len(missing) > 0 && all:
+		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
+	case len(missing) > 0:
+		d.add(Finding{Kind: topicMissing, Severity: Warning}, sentence.TopicMissing(d.ID, missing, false))
+	case d.Streams != nil && d.State == groups.NotReady && d.Streams.ValidatedTopologyEpoch < 0:
+		d.add(Finding{Kind: topologyInvalid, Severity: Critical}, sentence.TopologyInvalid(d.ID))
+	}
+	if unassigned := Unassigned(d.Group.Group, d.topics); unassigned != nil {
+		d.add(Finding{Kind: partitionsUnassigned, Severity: Warning, Partitions: unassigned},
+			sentence.PartitionsUnassigned(d.ID, unassigned, d.Type == groups.Classic && d.areNew(unassigned)))
+	}
+	if isConsumerGroup(d.Group.Group) {
+		d.checkAssignedTopics()
+		d.checkBalance()
+	}
+	if d.Type != groups.Streams && !d.has(notSubscribed) {
+		d.checkSubscriptions()
+	}
+}
+
+// Unassigned returns the partitions of a group's subscribed topics that are in no member's current or target assignment,
+// by topic name. They are easy to miss, because they cause neither a rebalance nor a client error. The result is nil if
+// there are none, or if the group's assignment does not consist of partitions or has not been computed yet.
+func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
+	if len(g.Members) == 0 || g.AssignmentEpoch != g.Epoch || !isConsumerGroup(g) && g.Type != groups.Share {
+		return nil
+	}
+	var assigned, unassigned partitions
+	for _, m := range g.Members {
+		lists := [][]groups.TopicPartitions{m.Assigned, m.Target}
+		if m.Classic != nil {
+			// With cooperative rebalancing (KIP-429), a partition that moves has no owner until the next generation,
+			// which follows immediately.
+			lists = append(lists, m.Classic.Owned)
+		}
+		for _, list := range lists {
+			for i := range list {
+				assigned.add(topicName(topics, &list[i]), list[i].Partitions...)
+			}
+		}
+	}
+	assigned.sorted()
+	for _, name := range g.SubscribedTopics {
+		if topic, exists := topics.ByName(name); exists {
+			for number := range topic.Partitions() {
+				if _, found := slices.BinarySearch(assigned[name], number); !found {
+					unassigned.add(name, number)
+				}
+			}
+		}
+	}
+	return unassigned.sorted()
+}
+
+// areNew reports whether all unassigned partitions have higher numbers than the assigned partitions of their topics. If
+// so, they were created after the assignment, or at least the group leader had not seen them.
+func (d *diagnosis) areNew(unassigned partitions) bool {
+	highest := make(map[string]int32)
+	for _, m := range d.Members {
+		for _, t := range m.Assigned {
+			if len(t.Partitions) > 0 {
+				highest[t.Topic] = max(highest[t.Topic], slices.Max(t.Partitions))
+			}
+		}
+	}
+	for topic, numbers := range unassigned {
+		if last, isAssigned := highest[topic]; !isAssigned || numbers[0] < last {
+			return false
+		}
+	}
+	return true
+}
+
+// checkAssignedTopics checks that members are assigned only existing topics that they subscribe to.
+func (d *diagnosis) checkAssignedTopics() {
+	var unwanted partitions
+	var nonSubscribers, outdated []*groups.Member
+	for _, m := range d.Members {
+		for i := range m.Assigned {
+			switch t := &m.Assigned[i]; {
+			case topicName(d.topics, t) == "":
+				outdated = append(outdated, m)
+			// Only a classic group's leader can make this mistake. A Kafka Streams assignment is not listed by topic.
+			case m.Classic != nil && m.Classic.Streams == nil && len(m.SubscribedTopics) > 0 && len(t.Partitions) > 0 &&
+				!slices.Contains(m.SubscribedTopics, t.Topic):
+				unwanted.add(t.Topic, t.Partitions...)
+				nonSubscribers = append(nonSubscribers, m)
+			}
+		}
+	}
+	if unwanted != nil {
+		ids, members := describeMembers(slices.Compact(nonSubscribers))
+		d.add(Finding{Kind: notSubscribed, Severity: Critical, Partitions: unwanted.sorted(), Members: ids},
+			sentence.AssignedToNonSubscriber(d.ID, unwanted, members))
+	}
+	// The next heartbeat normally replaces the assignment. The topic may also be newer than the metadata read so far.
+	if outdated != nil && d.Hash != nil && d.now-d.Hash.Timestamp > minute && d.now-d.Answer.Since > minute {
+		ids, members := describeMembers(slices.Compact(outdated))
+		d.add(Finding{Kind: topicDeleted, Severity: Warning, Confidence: rebalance.Likely, Members: ids},
+			sentence.AssignedTopicDeleted(d.ID, members))
+	}
+}
+
+// checkBalance reports members that have nothing to consume while the group is stable.
+func (d *diagnosis) checkBalance() {
+	var idle []*groups.Member
+	total, most := 0, 0
+	for _, m := range d.Members {
+		if m.Classic != nil && m.Classic.Streams != nil {
+			return // Kafka Streams assigns tasks, and keeps threads idle as standbys
+		}
+		count := countPartitions(m.Assigned)
+		if count == 0 && countPartitions(m.Target) == 0 {
+			idle = append(idle, m)
+		}
+		total, most = total+count, max(most, count)
+	}
+	if len(idle) == 0 || total == 0 || d.CurrentState() != groups.Stable || d.has(partitionsUnassigned) ||
+		len(d.rebalances) > 0 && d.rebalances[0].Unfinished {
+		return
+	}
+	ids, _ := describeMembers(idle)
+	switch {
+	case most > 1 && len(bySubscription(d.Members)) == 1:
+		d.add(Finding{Kind: unevenAssignment, Severity: Info, Members: ids},
+			sentence.UnevenAssignment(d.ID, len(idle), len(d.Members), most, d.Assignor))
+	case len(d.Members) > total:
+		d.add(Finding{Kind: idleMembers, Severity: Info, Members: ids},
+			sentence.IdleMembers(d.ID, len(idle), len(d.Members), total))
+	}
+}
+
+func countPartitions(list []groups.TopicPartitions) (n int) {
+	for i := range list {
+		n += len(list[i].Partitions)
+	}
+	return n
+}
+
+// checkSubscriptions reports members with different subscriptions. They mean that two applications share a group.id, or
+// that two versions of one application are running during a deployment.
+func (d *diagnosis) checkSubscriptions() {
+	differs := func(m *groups.Member) bool {
+		return m.SubscribedRegex != d.Members[0].SubscribedRegex ||
+			!slices.Equal(m.SubscribedTopics, d.Members[0].SubscribedTopics)
+	}
+	if !slices.ContainsFunc(d.Members, differs) {
+		return
+	}
+	if all := bySubscription(d.Members); len(all) > 1 {
+		d.add(Finding{Kind: subscriptionsDiffer, Severity: Info}, sentence.SubscriptionsDiffer(d.ID, all))
+	}
+}
+
+// bySubscription lists members by the description of their subscription. It omits members whose subscription is unknown.
+func bySubscription(members []*groups.Member) map[string][]sentence.GroupMember {
+	all := make(map[string][]sentence.GroupMember)
+	for _, m := range members {
+		var regex *string
+		if m.SubscribedRegex != "" {
+			regex = &m.SubscribedRegex
+		}
+		if regex != nil || len(m.SubscribedTopics) > 0 {
+			topics := sentence.Subscription(m.SubscribedTopics, regex)
+			all[topics] = append(all[topics], identity(m))
+		}
+	}
+	return all
+}

@@ -1,0 +1,243 @@
+package sentence
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/human"
+)
+
+// This file holds the findings about availability, ownership and stability. Each function takes the group ID first.
+
+// CoordinatorUnavailable describes a group whose __consumer_offsets partition has no leader.
+func CoordinatorUnavailable(group string, partition int32) Diagnosis {
+	return Diagnosis{
+		Summary:  human.Name(group) + " has no coordinator, so members cannot join or commit offsets",
+		Evidence: fmt.Sprintf("Partition %d of __consumer_offsets has no leader.", partition),
+		Remedy:   "Bring one of that partition's replicas back online. kraftside status names the brokers that are down.",
+	}
+}
+
+// PartitionsOffline describes consumed partitions that have no leader.
+func PartitionsOffline(group string, partitions map[string][]int32) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " cannot consume " + somePartitions(partitions) + ", because there is no leader",
+		Remedy:  "Bring an in-sync replica back online. kraftside status names the brokers that are down.",
+	}
+}
+
+// UnderMinISR describes consumed partitions that are below min.insync.replicas.
+func UnderMinISR(group string, partitions map[string][]int32) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " receives no new messages from " + somePartitions(partitions) +
+			", because too few replicas are in sync",
+		Evidence: "The high watermark does not advance while the ISR is smaller than min.insync.replicas.",
+		Remedy:   "Bring the missing replicas back into the ISR.",
+	}
+}
+
+// BlockedByTransaction describes partitions that have been stalled at an open transaction for lastedMs.
+func BlockedByTransaction(group string, partitions map[string][]int32, lastedMs int64) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
+		Evidence: "The group has waited at the last stable offset for " + human.Seconds(lastedMs) +
+			", as consumers with isolation.level=read_committed do.",
+		Remedy: "Find the producer with kafka-transactions.sh describe-producers. If its transaction is hanging, abort it.",
+	}
+}
+
+// TopicMissing describes subscribed topics that do not exist. all is set if the group has no other topics.
+func TopicMissing(group string, topics []string, all bool) Diagnosis {
+	d := Diagnosis{
+		Summary: human.Name(group) + " subscribes to topic " + human.Name(topics[0]) + ", which does not exist",
+		Remedy:  "Create the topic, or correct its name in the application.",
+	}
+	if all {
+		d.Summary = human.Name(group) + " is not consuming because topic " + human.Name(topics[0]) + " does not exist"
+	}
+	if len(topics) > 1 {
+		d.Evidence = "The missing topics are " + human.And(human.Limit(human.Names(topics), human.MaxListed)) + "."
+	}
+	return d
+}
+
+// TopologyInvalid describes a streams group whose topics do not match its topology.
+func TopologyInvalid(group string) Diagnosis {
+	return Diagnosis{
+		Summary:  human.Name(group) + " is not running because its topics do not match its topology",
+		Evidence: "The coordinator has not validated the topology, so it assigns no tasks.",
+	}
+}
+
+// PartitionsUnassigned describes subscribed partitions without an owner. undiscovered is set if the leader of a classic
+// group has probably not seen them yet.
+func PartitionsUnassigned(group string, partitions map[string][]int32, undiscovered bool) Diagnosis {
+	d := Diagnosis{Summary: "No member of " + human.Name(group) + " is assigned " + somePartitions(partitions)}
+	if undiscovered {
+		d.Summary += ". The group leader only discovers new partitions every metadata.max.age.ms (5 min by default)"
+		d.Remedy = "To assign them now, restart a member."
+	}
+	return d
+}
+
+// AssignedToNonSubscriber describes partitions whose owners do not subscribe to their topics.
+func AssignedToNonSubscriber(group string, partitions map[string][]int32, owners []GroupMember) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " does not consume " + somePartitions(partitions) +
+			", because the assigned member does not subscribe to the topic",
+		Evidence: "The group leader assigned these partitions to " + someMembers(owners) + ".",
+		Remedy:   "If two applications share this group.id, give each its own.",
+	}
+}
+
+// AssignedTopicDeleted describes members whose assignment refers to a topic ID that no longer exists.
+func AssignedTopicDeleted(group string, members []GroupMember) Diagnosis {
+	return Diagnosis{
+		Summary:  "The assignment of " + human.Name(group) + " still refers to a topic that was deleted or re-created",
+		Evidence: "The topic ID assigned to " + someMembers(members) + " is not in the cluster metadata.",
+		Remedy:   "Restart the affected members.",
+	}
+}
+
+// UnevenAssignment describes idle members in a group where another member owns up to most partitions.
+func UnevenAssignment(group string, idle, members, most int, assignor string) Diagnosis {
+	d := Diagnosis{Summary: fmt.Sprintf("%d of %d members of %s %s idle, while one member owns %d partitions",
+		idle, members, human.Name(group), isOrAre(idle), most)}
+	if assignor == "range" {
+		d.Evidence = "The range assignor divides each topic separately, so the first members get the partitions of small topics."
+		d.Remedy = "Use an assignor that balances across topics, such as round-robin, sticky or uniform."
+	}
+	return d
+}
+
+// IdleMembers describes a group that has more members than partitions.
+func IdleMembers(group string, idle, members, partitions int) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("%d of %d members of %s %s idle, because the group has only %s",
+			idle, members, human.Name(group), isOrAre(idle), human.Count(partitions, "partition")),
+		Remedy: "To increase throughput, add partitions rather than members.",
+	}
+}
+
+func isOrAre(n int) string {
+	if n == 1 {
+		return "is"
+	}
+	return "are"
+}
+
+// SubscriptionsDiffer describes members with different subscriptions, given the members by the result of Subscription.
+func SubscriptionsDiffer(group string, bySubscription map[string][]GroupMember) Diagnosis {
+	var lists []string
+	for _, topics := range slices.Sorted(maps.Keys(bySubscription))[:min(len(bySubscription), human.MaxListed)] {
+		lists = append(lists, topics+" by "+someMembers(bySubscription[topics]))
+	}
+	return Diagnosis{
+		Summary:  "The members of " + human.Name(group) + " subscribe to different topics",
+		Evidence: "The subscriptions are " + strings.Join(lists, "; ") + ".",
+		Remedy:   "Unless a deployment is in progress, check whether two applications share this group.id.",
+	}
+}
+
+// InstanceIDConflict describes a static member that other processes replaced count times within withinMs. first holds
+// the member as the group recorded it, if it is still in the group.
+func InstanceIDConflict(instanceID string, count, withinMs int64, first []GroupMember) Diagnosis {
+	d := Diagnosis{
+		Summary: fmt.Sprintf("Static member %s was replaced %d times within %s. Either two processes share "+
+			"group.instance.id=%[1]s, or one is in a crash loop", human.Name(instanceID), count, human.Seconds(withinMs)),
+		Remedy: "Search your deployments for this group.instance.id, and give each process its own.",
+	}
+	if len(first) > 0 {
+		d.Evidence = "The first process was client " + human.Name(first[0].ClientID) + " on " + human.Host(first[0].Host) +
+			". Kafka does not record the others."
+	}
+	return d
+}
+
+// ClassicWait is the state of a classic group's rebalance in progress.
+type ClassicWait struct {
+	ElapsedMs int64
+	// ForAssignment is set if all members have joined, and the group leader has yet to assign partitions.
+	ForAssignment bool
+	// Joining lists the new members. WaitedFor lists the members of the last generation, of which at least one has not
+	// rejoined. TimeoutMs is their longest rebalance timeout, or 0 if it is unknown.
+	Joining, WaitedFor []GroupMember
+	TimeoutMs          int32
+}
+
+// ClassicRebalanceWaiting describes a classic group's rebalance in progress.
+func ClassicRebalanceWaiting(group string, w ClassicWait) Diagnosis {
+	text := human.Name(group) + " has been rebalancing for " + human.Seconds(max(0, w.ElapsedMs))
+	if w.ForAssignment {
+		return Diagnosis{Summary: text + ", and the group leader has not assigned partitions yet"}
+	}
+	switch n := len(w.Joining); {
+	case n == 1:
+		text += " while " + MemberInBrief(w.Joining[0]) + " waits to join"
+	case n > 1:
+		text += fmt.Sprintf(" while %s and %s wait to join", MemberInBrief(w.Joining[0]), human.Count(n-1, "other"))
+	}
+	if len(w.WaitedFor) == 0 {
+		return Diagnosis{Summary: text}
+	}
+	who := MemberInBrief(w.WaitedFor[0])
+	if n := len(w.WaitedFor); n > 1 {
+		who = fmt.Sprintf("one or more of %d members, such as %s,", n, who)
+	}
+	text += ". It is waiting for " + who + " to rejoin"
+	if w.TimeoutMs > 0 {
+		text += ", for at most " + human.Millis(w.TimeoutMs) + " (max.poll.interval.ms in Java and librdkafka)"
+	}
+	return Diagnosis{Summary: text, Remedy: "Check whether a member is stuck processing a message."}
+}
+
+// RevocationPending describes a rebalance that has waited elapsedMs for members to revoke partitions.
+func RevocationPending(group string, elapsedMs int64, members []GroupMember, timeoutMs int32) Diagnosis {
+	d := Diagnosis{
+		Summary: human.Name(group) + " has been rebalancing for " + human.Seconds(elapsedMs) + ", waiting for " +
+			someMembers(members) + " to revoke partitions",
+		Remedy: "Check whether the member is stuck processing a message, and restart it if so.",
+	}
+	if timeoutMs > 0 {
+		d.Evidence = "The coordinator removes the member after its rebalance timeout of " + human.Millis(timeoutMs) + "."
+	}
+	return d
+}
+
+// RebalanceStorm describes a group that rebalanced count times within withinMs.
+func RebalanceStorm(group string, count int, withinMs int64) Diagnosis {
+	return Diagnosis{
+		Summary:  fmt.Sprintf("%s is in a rebalance storm: %d rebalances in %s", human.Name(group), count, human.Seconds(withinMs)),
+		Evidence: "That is more than restarting every member would cause.",
+		Remedy:   "Run kraftside advise for the group to see which setting would help.",
+	}
+}
+
+// Loop describes partitions whose owners keep leaving without committing a new offset.
+type Loop struct {
+	At         []Position
+	Departures int
+	// HasBacklog is set if messages are known to be waiting in the partitions.
+	HasBacklog bool
+}
+
+// CrashLoop describes a group whose members keep leaving without getting past the same offsets.
+func CrashLoop(group string, l Loop) Diagnosis {
+	d := Diagnosis{
+		Summary: fmt.Sprintf("%s is probably in a crash loop: its members left %d times without getting past %s",
+			human.Name(group), l.Departures, positions(l.At)),
+		Evidence: "Other partitions advanced in the meantime. The log end offset is not known, so the partition may instead be idle.",
+		Remedy: "Look for a poison pill at that offset in the application's log. Fix the handler, or stop the group and " +
+			"skip the message with kafka-consumer-groups.sh --reset-offsets --shift-by 1.",
+	}
+	if l.HasBacklog {
+		d.Evidence = "Messages are waiting there, and the committed offset has not changed since the first departure."
+	}
+	if len(l.At) > 1 {
+		d.Remedy = "Check the application's log for the failure. If a poison pill causes it, the message is at or shortly " +
+			"after one of these offsets."
+	}
+	return d
+}

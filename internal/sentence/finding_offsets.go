@@ -1,0 +1,241 @@
+package sentence
+
+import (
+	"fmt"
+
+	"github.com/kraftside/kraftside/internal/human"
+)
+
+// This file holds the findings about commits and consumer lag. Each function takes the group ID first.
+
+// CommitsWithoutMembers describes a group that has never had members, and whose last commit is ageMs old.
+func CommitsWithoutMembers(group string, ageMs int64) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " has no members, but is in use: its last offset commit is " + human.Seconds(ageMs) + " old",
+		Evidence: "This is normal for Flink, Spark and consumers that call assign(), which commit without joining the " +
+			"group. A one-time offset reset looks the same.",
+	}
+}
+
+// NeverCommitted describes a group whose members have owned partitions for ownedMs without any committed offset.
+func NeverCommitted(group string, ownedMs int64) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " has not committed any offsets in the " + human.Seconds(ownedMs) + " since its last rebalance",
+		Evidence: "Without a committed offset, auto.offset.reset decides where each restart begins. Some clients commit " +
+			"nothing until they receive a message.",
+		Remedy: "If the topic has traffic, commit after processing, unless the application stores its offsets elsewhere.",
+	}
+}
+
+// CommitsOneShort describes a group whose lag stays at exactly one message in all of its partitions.
+func CommitsOneShort(group string, partitions int) Diagnosis {
+	return Diagnosis{
+		Summary:  human.Name(group) + " probably commits one offset short, so it repeats a message after every rebalance",
+		Evidence: fmt.Sprintf("The lag stays at exactly 1 in all %d partitions.", partitions),
+		Remedy:   "Commit the offset of the next message, which is the processed offset plus 1.",
+	}
+}
+
+// Stall describes partitions in which messages have waited for LastedMs without a new commit.
+type Stall struct {
+	At                 []Position
+	Messages, LastedMs int64
+	Owners             []GroupMember
+	Share              bool // members acknowledge records instead of committing offsets
+}
+
+// Stuck describes a group that has members but makes no progress in some partitions.
+func Stuck(group string, s Stall) Diagnosis {
+	d := Diagnosis{
+		Summary: fmt.Sprintf("%s has not advanced past %s for %s, with %s waiting",
+			human.Name(group), positions(s.At), human.Seconds(s.LastedMs), human.Count(s.Messages, "message")),
+		Remedy: "Check the consumer's log for a poison pill, or take a thread dump to find a hung handler.",
+	}
+	if len(s.Owners) > 0 {
+		d.Evidence = "Assigned to " + someMembers(s.Owners) + ", still in the group."
+	}
+	if s.Share {
+		d.Remedy = "Check that the members acknowledge records, and that none is holding a record that it cannot process."
+	}
+	return d
+}
+
+// NoConsumers describes a group without members in which messages have waited for lastedMs. neverHadMembers is set if
+// its consumers commit without joining.
+func NoConsumers(group string, messages, lastedMs int64, neverHadMembers bool) Diagnosis {
+	state := " has no members"
+	if neverHadMembers {
+		state = " has not committed a new offset"
+	}
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", human.Name(group), state,
+			human.Plural(messages, "message is", "messages are"), human.Seconds(lastedMs)),
+		Remedy: "Check that the application is running. If it has been retired, delete the group.",
+	}
+}
+
+// Rates describes partitions whose lag is growing. The rates are in messages per second, and AgeMs is the time lag.
+type Rates struct {
+	Consumed, Produced float64
+	AgeMs              int64
+}
+
+func (r Rates) evidence() string {
+	return "It consumes " + Rate(r.Consumed) + " messages per second there, while producers write " + Rate(r.Produced) + "."
+}
+
+// Rate formats a number of messages per second.
+func Rate(perSecond float64) string {
+	if perSecond >= 10 {
+		return fmt.Sprintf("%.0f", perSecond)
+	}
+	return fmt.Sprintf("%.2g", perSecond)
+}
+
+// FallingBehind describes a group that consumes more slowly than producers write. canScale is set if more members would
+// be assigned partitions.
+func FallingBehind(group string, partitions map[string][]int32, r Rates, canScale bool) Diagnosis {
+	d := Diagnosis{
+		Summary:  human.Name(group) + " is falling behind in " + somePartitions(partitions) + ", with a lag of " + human.Seconds(r.AgeMs),
+		Evidence: r.evidence(),
+		Remedy:   "Speed up processing, or add partitions. More members alone will not help, because each partition has its own already.",
+	}
+	if canScale {
+		d.Remedy = "Add members, or speed up processing."
+	}
+	return d
+}
+
+// Behind describes a group whose lag is constant or, if catchingUp is set, shrinking.
+func Behind(group string, partitions map[string][]int32, r Rates, catchingUp bool) Diagnosis {
+	d := Diagnosis{Summary: human.Name(group) + " is " + human.Seconds(r.AgeMs) + " behind in " + somePartitions(partitions)}
+	if r.Consumed > 0 {
+		d.Evidence = r.evidence()
+	}
+	if catchingUp {
+		d.Summary += ", and is catching up"
+	} else if r.Consumed > 0 {
+		d.Remedy = "To work off the backlog, add members or speed up processing."
+	}
+	return d
+}
+
+// HotPartition describes a group that falls behind only in one partition, which has much more traffic than the others.
+func HotPartition(group string, partition map[string][]int32, r Rates) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " is falling behind only in the hot partition " + somePartitions(partition) +
+			", with a lag of " + human.Seconds(r.AgeMs),
+		Evidence: r.evidence() + " No other partition of the topic receives more than half as many.",
+		Remedy:   "Spread the message keys more evenly, or speed up processing. More members cannot share one partition.",
+	}
+}
+
+// MessagesLost describes messages that retention deleted before the group committed them.
+func MessagesLost(group string, messages int64, partitions map[string][]int32) Diagnosis {
+	return Diagnosis{
+		Summary: "Kafka deleted " + human.Count(messages, "message") + " in " + somePartitions(partitions) + " before " +
+			human.Name(group) + " committed past them",
+		Evidence: "The log start offset passed the committed offset.",
+		Remedy:   "Increase the topic's retention to stop further loss, and recover the messages from their source.",
+	}
+}
+
+// AheadOfLog describes committed offsets that exceed the log end offsets by a total of ahead.
+func AheadOfLog(group string, ahead int64, partitions map[string][]int32) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("The committed offsets of %s exceed the log end offsets of %s by %d",
+			human.Name(group), somePartitions(partitions), ahead),
+		Evidence: "The offsets come from another cluster, or the log was truncated.",
+		Remedy:   "Stop the group and reset its offsets with kafka-consumer-groups.sh. Otherwise auto.offset.reset applies.",
+	}
+}
+
+// RetentionRisk describes partitions in which retention may delete unconsumed messages in inMs.
+func RetentionRisk(group string, partitions map[string][]int32, inMs int64) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " may lose messages in " + somePartitions(partitions) + " to retention " + FromNow(inMs),
+		Remedy:  "Increase the topic's retention.ms or retention.bytes until the group has caught up.",
+	}
+}
+
+// OffsetsExpiring describes an empty group whose offsets expire in inMs. known is set if a broker reported retentionMs.
+func OffsetsExpiring(group string, inMs, retentionMs int64, known bool) Diagnosis {
+	verb, source := " will expire ", "offsets.retention.minutes"
+	if !known {
+		verb, source = " will probably expire ", "Kafka's default offsets.retention.minutes"
+	}
+	return Diagnosis{
+		Summary:  "The committed offsets of " + human.Name(group) + verb + FromNow(inMs),
+		Evidence: "The coordinator keeps an empty group's offsets for " + human.Millis(retentionMs) + " (" + source + ").",
+		Remedy:   "To keep the offsets, start a member before then. Otherwise auto.offset.reset applies on the next start.",
+	}
+}
+
+// OffsetChange describes an irregular change of committed offsets. From and To describe the first affected partition,
+// Changes counts all changes, and Distance is the sum of the distances that the offsets moved.
+type OffsetChange struct {
+	From              Position
+	To                int64
+	Changes, Distance int64
+	RecordOffset      int64 // the first record in __consumer_offsets
+}
+
+func (c OffsetChange) evidence() string {
+	text := fmt.Sprintf("%s went from %d to %d", c.From.partition(), c.From.Offset, c.To)
+	if c.To < 0 {
+		text = fmt.Sprintf("%s was at offset %d", c.From.partition(), c.From.Offset)
+	}
+	if c.Changes > 1 {
+		text += fmt.Sprintf(", the first of %d such changes", c.Changes)
+	}
+	return fmt.Sprintf("%s (record %d in the group's __consumer_offsets partition).", text, c.RecordOffset)
+}
+
+// OffsetsRewound describes committed offsets that went backward.
+func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance bool) Diagnosis {
+	d := Diagnosis{
+		Summary:  fmt.Sprintf("The offsets of %s were rewound by at least %s", human.Name(group), human.Count(c.Distance, "message")),
+		Evidence: c.evidence(),
+	}
+	switch {
+	case !hadMembers:
+		d.Summary += " while the group had no members, as an offset reset does"
+	case afterRebalance:
+		d.Summary += " after a rebalance, so those messages are read again"
+		d.Remedy = "Check whether the application seeks when it is assigned partitions."
+	default:
+		d.Summary += " by a member, so those messages are read again"
+		d.Remedy = "Check whether the application seeks backward, or commits out of order."
+	}
+	return d
+}
+
+// OffsetsOscillate describes a partition whose committed offset went backward repeatedly within one epoch.
+func OffsetsOscillate(group string, c OffsetChange, rewinds int64) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("The offset of %s in %s went backward %d times, probably because two consumers commit to it",
+			human.Name(group), c.From.partition(), rewinds),
+		Evidence: c.evidence(),
+		Remedy:   "Look for a second job that uses this group.id, or for an application that commits out of order.",
+	}
+}
+
+// OffsetsSkipped describes committed offsets that jumped forward while the group was empty.
+func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s probably skipped %s, because its offsets jumped forward while it had no members",
+			human.Name(group), human.Count(c.Distance, "message")),
+		Evidence: c.evidence(),
+		Remedy:   "If this offset reset was unintended, stop the group and reset it to the previous offsets.",
+	}
+}
+
+// OffsetsRemoved describes a group that restarted after its committed offsets had been removed.
+func OffsetsRemoved(group string, c OffsetChange) Diagnosis {
+	return Diagnosis{
+		Summary: "The offsets of " + human.Name(group) + " expired or were deleted while it had no members, so it " +
+			"restarted from auto.offset.reset",
+		Evidence: c.evidence(),
+		Remedy:   "If the group stays idle for longer than offsets.retention.minutes, raise that broker setting.",
+	}
+}

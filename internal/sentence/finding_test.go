@@ -1,0 +1,86 @@
+package sentence
+
+import "testing"
+
+var (
+	findingPartitions = map[string][]int32{"orders": {0, 1}}
+	findingMembers    = []GroupMember{{ID: "m1", ClientID: "payments-2", Host: "/10.0.0.2"}}
+	findingPositions  = []Position{{"orders", 0, 25}, {"orders", 1, 7}, {"returns", 0, 3}}
+)
+
+func TestFindingGolden(t *testing.T) {
+	requireGolden(t, "finding", samples{
+		"UncheckedNotCurrent":     {UncheckedNotCurrent},
+		"UncheckedMinISR":         {UncheckedMinISR},
+		"UncheckedCommits":        {UncheckedCommits},
+		"UncheckedDroppedRecords": {UncheckedDroppedRecords},
+		"LagNotTracked":           {LagNotTracked},
+		"LagNoOffsets":            {LagNoOffsets},
+		"UncheckedLag":            {UncheckedLag(LagNotTracked)},
+		"UncheckedUncommitted":    {UncheckedUncommitted(map[string][]int32{"a": {0}, "b": {0, 1, 2}, "c": {1}, "d": {1}})},
+	})
+}
+
+func TestFindingMembershipGolden(t *testing.T) {
+	const g = "payments"
+	p, m := findingPartitions, findingMembers
+	three := []GroupMember{m[0], {ID: "m2", InstanceID: "pod-0"}, {ID: "m3"}}
+	requireGolden(t, "finding_membership", samples{
+		"CoordinatorUnavailable":  {CoordinatorUnavailable(g, 7)},
+		"PartitionsOffline":       {PartitionsOffline(g, p)},
+		"UnderMinISR":             {UnderMinISR(g, p)},
+		"BlockedByTransaction":    {BlockedByTransaction(g, p, 200_000)},
+		"TopicMissing":            {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
+		"TopologyInvalid":         {TopologyInvalid(g)},
+		"PartitionsUnassigned":    {PartitionsUnassigned(g, p, false), PartitionsUnassigned(g, p, true)},
+		"AssignedToNonSubscriber": {AssignedToNonSubscriber(g, p, three)},
+		"AssignedTopicDeleted":    {AssignedTopicDeleted(g, m)},
+		"UnevenAssignment":        {UnevenAssignment(g, 2, 3, 6, "range"), UnevenAssignment(g, 1, 3, 2, "custom")},
+		"IdleMembers":             {IdleMembers(g, 1, 3, 2)},
+		"SubscriptionsDiffer":     {SubscriptionsDiffer(g, map[string][]GroupMember{"orders": m, "returns": three[1:2]})},
+		"InstanceIDConflict":      {InstanceIDConflict("pod-0", 8, 13_000, m)},
+		"ClassicRebalanceWaiting": {
+			ClassicRebalanceWaiting(g, ClassicWait{ElapsedMs: 20_000, ForAssignment: true}),
+			ClassicRebalanceWaiting(g, ClassicWait{ElapsedMs: 20_000, Joining: m, WaitedFor: three[1:], TimeoutMs: 300_000}),
+		},
+		"RevocationPending": {RevocationPending(g, 40_000, m, 300_000)},
+		"RebalanceStorm":    {RebalanceStorm(g, 12, 149_000)},
+		"CrashLoop": {
+			CrashLoop(g, Loop{At: findingPositions[:1], Departures: 6}),
+			CrashLoop(g, Loop{At: findingPositions, Departures: 3, HasBacklog: true}),
+		},
+	})
+}
+
+func TestFindingOffsetsGolden(t *testing.T) {
+	const g = "payments"
+	p, rates := findingPartitions, Rates{Consumed: 50, Produced: 100, AgeMs: 122_000}
+	change := func(to int64) OffsetChange {
+		return OffsetChange{From: Position{"orders", 1, 666}, To: to, Changes: 2, Distance: 1052, RecordOffset: 31}
+	}
+	requireGolden(t, "finding_offsets", samples{
+		"CommitsWithoutMembers": {CommitsWithoutMembers(g, 41_000)},
+		"NeverCommitted":        {NeverCommitted(g, 56_000)},
+		"CommitsOneShort":       {CommitsOneShort(g, 3)},
+		"Stuck": {
+			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 120_000, Owners: findingMembers}),
+			Stuck(g, Stall{At: findingPositions, Messages: 1, LastedMs: 120_000, Share: true}),
+		},
+		"NoConsumers":     {NoConsumers(g, 90, 120_000, false), NoConsumers(g, 1, 700_000, true)},
+		"Rate":            {Rate(0.25), Rate(1234.5)},
+		"FallingBehind":   {FallingBehind(g, p, rates, true), FallingBehind(g, p, rates, false)},
+		"Behind":          {Behind(g, p, Rates{100, 100, 600_000}, false), Behind(g, p, Rates{200, 100, 60_000}, true)},
+		"HotPartition":    {HotPartition(g, map[string][]int32{"orders": {3}}, rates)},
+		"MessagesLost":    {MessagesLost(g, 1200, p)},
+		"AheadOfLog":      {AheadOfLog(g, 975, p)},
+		"RetentionRisk":   {RetentionRisk(g, p, 3_600_000)},
+		"OffsetsExpiring": {OffsetsExpiring(g, 3_600_000, 86_400_000, true), OffsetsExpiring(g, 0, 604_800_000, false)},
+		"OffsetsRewound": {
+			OffsetsRewound(g, change(130), false, false), OffsetsRewound(g, change(130), true, true),
+			OffsetsRewound(g, change(130), true, false),
+		},
+		"OffsetsOscillate": {OffsetsOscillate(g, change(130), 5)},
+		"OffsetsSkipped":   {OffsetsSkipped(g, change(1200))},
+		"OffsetsRemoved":   {OffsetsRemoved(g, change(-1))},
+	})
+}

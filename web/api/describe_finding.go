@@ -1,0 +1,77 @@
+package api
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+)
+
+// unevenKinds are the informational findings about how a group divides its work. They share one label.
+var unevenKinds = []string{"unevenAssignment", "idleMembers", "subscriptionsDiffer"}
+
+// findingLines returns the labeled lines for a group's findings, followed by its health or the unchecked conditions.
+func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
+	d := g.Diagnosis
+	if d == nil {
+		return []sentence.LabeledLine{{Label: "not checked", Line: "the sidecar is too old to diagnose groups"}}
+	}
+	add := func(label, line string) {
+		if line != "" {
+			all = append(all, sentence.LabeledLine{Label: label, Line: line})
+		}
+	}
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		severity := findings.Severity(f.Severity)
+		summary := t.Severity(summaryOf(g, f), severity == findings.Critical, severity == findings.Warning)
+		if f.Since != nil {
+			summary += " (since " + t.Format(int64(*f.Since)) + ")"
+		}
+		label := human.Name(f.Severity)
+		if slices.Contains(unevenKinds, f.Kind) {
+			label = "uneven"
+		}
+		add(label, summary)
+		add("  evidence", human.Escape(f.Evidence))
+		add("  fix", human.Escape(f.Remedy))
+	}
+	switch {
+	case len(d.Unchecked) > 0:
+		add("not checked", human.Escape(strings.Join(d.Unchecked, "; ")))
+	case d.Problem() == nil && !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.Partitions != nil }):
+		add("healthy", "all checks passed")
+	}
+	return all
+}
+
+// summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses
+// about a single group contain.
+func summaryOf(g *Group, f *Finding) string {
+	text := human.Escape(f.Summary)
+	if f.Kind == "topicMissing" && len(g.MissingTopics) > 0 && g.MissingTopics[0].Nearest != nil {
+		text += " (did you mean " + human.Name(*g.MissingTopics[0].Nearest) + "?)"
+	}
+	return text
+}
+
+// leadingFindings returns the summary of the group's most severe problem, or else of its first informational finding.
+// It skips a rebalance storm if the headline describes an episode, which says the same and adds the cause.
+func leadingFindings(g *Group, hasEpisode bool) (problem, remark string) {
+	if g.Diagnosis == nil {
+		return "", ""
+	}
+	for i := range g.Diagnosis.Findings {
+		switch f := &g.Diagnosis.Findings[i]; {
+		case f.Kind == "rebalanceStorm" && hasEpisode:
+		case f.Severity == string(findings.Info):
+			return "", summaryOf(g, f)
+		default:
+			return summaryOf(g, f), ""
+		}
+	}
+	return "", ""
+}

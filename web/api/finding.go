@@ -1,0 +1,114 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// Diagnosis is the result of checking a group. The group is healthy only if Unchecked is empty and every finding has the
+// severity "info".
+type Diagnosis struct {
+	// Findings lists the group's problems and notable facts, most severe first.
+	Findings []Finding `json:"findings"`
+	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
+	Unchecked []string `json:"unchecked"`
+}
+
+// Finding is one problem with a group, or one notable fact about it.
+type Finding struct {
+	// Kind identifies the failed condition, such as "crashLoop". Later releases may add kinds.
+	Kind string `json:"kind"`
+	// Severity is "critical", "warning" or "info".
+	Severity string `json:"severity"`
+	// Confidence is "certain" or "likely".
+	Confidence string `json:"confidence"`
+	// Partitions lists the affected partitions, if the finding concerns particular partitions.
+	Partitions Assignment `json:"partitions,omitempty"`
+	// Members lists the IDs of the members that the finding concerns.
+	Members []string `json:"members,omitempty"`
+	// Since is when the condition began, or null if that is unknown.
+	Since *Time `json:"since"`
+	// Summary states the finding, without a final period. Its wording may change.
+	Summary string `json:"summary"`
+	// Evidence says what the finding is based on. Its wording may change.
+	Evidence string `json:"evidence,omitempty"`
+	// Remedy says what to do, if a remedy is known. Its wording may change.
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// NewDiagnosis converts a report to its API form.
+func NewDiagnosis(r findings.Report) *Diagnosis {
+	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked)}
+	for i := range r.Findings {
+		d.Findings[i] = newFinding(&r.Findings[i])
+	}
+	return d
+}
+
+func newFinding(f *findings.Finding) Finding {
+	return Finding{
+		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
+		Members: f.Members, Since: timeOf(f.Since), Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy,
+	}
+}
+
+// Problem returns the most severe finding, or nil if there is none above the severity "info". d may be nil.
+func (d *Diagnosis) Problem() *Finding {
+	if d == nil || len(d.Findings) == 0 || d.Findings[0].Severity == string(findings.Info) {
+		return nil
+	}
+	return &d.Findings[0]
+}
+
+// Attention summarizes the groups that have a critical finding or a warning.
+type Attention struct {
+	// Count is the number of such groups.
+	Count int `json:"count"`
+	// Groups lists up to 10 of them, most severe first.
+	Groups []GroupFinding `json:"groups"`
+}
+
+// GroupFinding is a group with its most severe finding.
+type GroupFinding struct {
+	// Group is the group ID.
+	Group string `json:"group"`
+	Finding
+}
+
+const maxAttention = 10
+
+// NewAttention checks the groups that v is responsible for. It returns nil if none needs attention.
+func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
+	var all []GroupFinding
+	for g := range v.GroupsFrom("") {
+		if !v.Answers(g) {
+			continue
+		}
+		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != findings.Info {
+			all = append(all, GroupFinding{g.ID, newFinding(&found[0])})
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return &Attention{Count: len(all), Groups: mostSevere(all)}
+}
+
+func mostSevere(all []GroupFinding) []GroupFinding {
+	slices.SortFunc(all, func(a, b GroupFinding) int {
+		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)), cmp.Compare(a.Group, b.Group))
+	})
+	all = dedupeGroups(all, func(g GroupFinding) string { return g.Group })
+	return all[:min(len(all), maxAttention)]
+}
+
+// joinAttention merges the summaries of two sidecars, either of which may be nil. counts combines two group counts.
+func joinAttention(a, b *Attention, counts func(a, b int) int) *Attention {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	return &Attention{Count: counts(a.Count, b.Count), Groups: mostSevere(slices.Concat(a.Groups, b.Groups))}
+}

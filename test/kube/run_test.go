@@ -268,7 +268,7 @@ func TestWrong(t *testing.T) {
 		require.NoError(t, os.Chmod(state, 0o755))
 		s.volumes["kraftside-state"] = state
 		s.start()
-		s.await("/readyz", http.StatusServiceUnavailable, "permission denied: /var/lib/kraftside has mode 0755 and is not writable for UID 1001")
+		s.await("/readyz", http.StatusServiceUnavailable, "permission denied: /var/lib/kraftside has mode 0755 and is not writable by kraftside, which runs as UID 1001")
 	})
 	t.Run("port", func(t *testing.T) {
 		s := newSidecarRun(t, cluster, "quorum")
@@ -305,5 +305,5 @@ func TestRunsWithDifferentUID(t *testing.T) {
 	s := newSidecarRun(t, cluster, "dir")
 	s.pod.Spec.Containers[0].SecurityContext.RunAsUser = new(int64(1001))
 	s.start()
-	s.await("/readyz", http.StatusServiceUnavailable, fmt.Sprintf("permission denied: it belongs to UID %d with mode 0400; run kraftside as that UID (it is 1001)", os.Getuid()))
+	s.await("/readyz", http.StatusServiceUnavailable, fmt.Sprintf("permission denied: it is owned by UID %d with mode 0400; run kraftside as that UID instead of 1001", os.Getuid()))
 }

@@ -91,6 +91,18 @@ func TestTroubled(t *testing.T) {
 	play(t, "troubled", url, func() { c.Groups(0, joins("late")[:4]...) })
 }
 
+// TestFindings shows two groups with problems next to a group without any.
+func TestFindings(t *testing.T) {
+	c := newCluster(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
+	c.Groups(0, joins("billing")...)
+	c.Groups(0, `5 {"groupId":"typo","memberId":"m"} {"subscribedTopicNames":["ordres"]}`)
+	for _, offset := range []int{900, 100} {
+		c.Groups(0, fmt.Sprintf(`1 {"group":"replay","topic":"orders","partition":0} {"offset":%d,"commitTimestamp":%d}`,
+			offset, c.Now().UnixMilli()))
+	}
+	play(t, "findings", behindProxy(t, c, web.Options{Access: web.Access{AllowAnonymous: true}}), nil)
+}
+
 // TestFreshness opens the web UI during the initial replay of the metadata log, and then takes the whole cluster down.
 func TestFreshness(t *testing.T) {
 	c := newCluster(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})

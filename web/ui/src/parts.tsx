@@ -10,6 +10,7 @@ import { count, dated, lagState, named, number, second, shown, span } from "./wo
 export type Tone = "good" | "warn" | "bad" | "plain";
 
 export const Badge = (p: { tone?: Tone; children: ComponentChildren }) => <span class={`badge ${p.tone ?? "plain"}`}>{p.children}</span>;
+export const severityTone = (severity?: string): Tone => (severity === "critical" ? "bad" : severity === "warning" ? "warn" : "plain");
 export const GroupLink = ({ id }: { id: string }) => <a href={href("group", { id })}>{named(id)}</a>;
 export const TopicLink = ({ name }: { name: string }) => <a href={href("topic", { name })}>{named(name)}</a>;
 export const Lines = ({ of }: { of: string[] }) => (

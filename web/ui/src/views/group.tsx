@@ -1,7 +1,7 @@
 import { href, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, Card, Lag, Lines, State, Table, Title, TopicLink, withoutMetadata } from "../parts";
+import { Answered, Badge, Card, Lag, Lines, State, severityTone, Table, Title, TopicLink, withoutMetadata } from "../parts";
 import { ask, explain } from "../server";
 import { Timeline } from "../timeline/timeline";
 import { callers, dated, host, named, number, partitions, shown, spaced, span } from "../words";
@@ -23,7 +23,7 @@ export function Group() {
               </p>
             )}
             {words.remarks.length > 0 && (
-              <div class="notice warn">
+              <div class={`notice ${severityTone(g?.diagnosis?.findings[0]?.severity)}`}>
                 <Lines of={words.remarks} />
               </div>
             )}

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { href } from "../address";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
-import { Card, GroupLink, Lag, lacks, Title } from "../parts";
+import { Badge, Card, GroupLink, Lag, lacks, severityTone, Title } from "../parts";
 import { ask } from "../server";
 import { choosing } from "../timeline/lanes";
 import { type Change, mostFirst } from "../timeline/marks";
@@ -27,10 +27,11 @@ export function Start({ status }: { status: Answer<api.Status> }) {
         ))}
         {status.value && <Waiting {...status.value} />}
       </Title>
+      {status.value?.attention && <Attention {...status.value.attention} />}
       <Timeline>
         {(timeline, changes) => (
           <div class="cards">
-            <SetOffMost changes={changes} partial={lacks(timeline)} />
+            <TopTriggers changes={changes} partial={lacks(timeline)} />
             <AboutTo />
             <Longest {...timeline} />
             {behind.length > 0 && (
@@ -47,6 +48,23 @@ export function Start({ status }: { status: Answer<api.Status> }) {
     </>
   );
 }
+
+/** Lists the groups that have a critical finding or a warning, most severe first. */
+const Attention = (a: api.Attention) => (
+  <Card title={`${count(a.count, "group")} ${a.count === 1 ? "needs" : "need"} attention`}>
+    <ol class="ranking">
+      {a.groups.map((f) => (
+        <li key={f.group}>
+          <div>
+            <Badge tone={severityTone(f.severity)}>{shown(f.severity)}</Badge> <GroupLink id={f.group} />
+          </div>
+          <small>{shown(f.summary)}</small>
+        </li>
+      ))}
+    </ol>
+    {a.count > a.groups.length && <p class="dim">and {a.count - a.groups.length} more</p>}
+  </Card>
+);
 
 /** Counts classic groups that are rebalancing. The log records their rebalances only on completion, so no lane shows them yet. */
 function Waiting({ groups, peers }: api.Status) {
@@ -82,7 +100,7 @@ function Ranking<T>(p: { title: string; rows: T[]; first: Part<T>; second: Part<
   );
 }
 
-const SetOffMost = ({ changes, partial }: { changes: Change[]; partial: boolean }) => (
+const TopTriggers = ({ changes, partial }: { changes: Change[]; partial: boolean }) => (
   <Ranking
     title="Changes that triggered the most rebalances"
     rows={mostFirst(changes).filter((c) => c.setOff.length)}

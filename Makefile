@@ -197,7 +197,7 @@ image: ## build the container image in IMAGE_DIR without Docker, as an OCI layou
 # -count 1 disables the test cache, which does not notice changes to sources
 # outside the test's module.
 image-test: ## build the container image twice and inspect it (1 minute; 4 minutes on the first run)
-	$(GO) test -C dist/image -count 1 ./...
+	$(GO) test -C dist/image -count 1 -timeout 40m ./...
 
 # Releases are not numbered yet, so the commit time determines which package is newer.
 dist: export VERSION ?= $(shell awk '$$1 == "appVersion:" { gsub(/"/, "", $$2); print $$2 }' charts/kraftside/Chart.yaml)$(shell git log -1 --format=+%cd.%h --date=format:%Y%m%d%H%M%S 2>/dev/null)

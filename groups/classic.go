@@ -161,6 +161,8 @@ func (g *Group) WatchesRacks() bool {
 // EachWatches reports whether every member of a classic group, not only the group leader, rejoins when its topics
 // change. librdkafka clients behave this way. They can be recognized because they send empty user data, whereas other
 // clients send null.
+//
+// Deprecated: KafkaJS, kafka-python and aiokafka also send empty user data, so the result is wrong for them.
 func (g *Group) EachWatches() bool {
 	return g != nil && slices.ContainsFunc(g.Members, func(m *Member) bool {
 		var sent record.ConsumerProtocolSubscription

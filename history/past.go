@@ -21,7 +21,8 @@ type Past struct {
 	image   *image.MetadataImage // the newest image
 	// clock is the latest append time of any record.
 	clock int64
-	// images holds the retained images, oldest first. No hash or member timeout changes between two consecutive ones.
+	// images holds the retained images, oldest first. No hash, member timeout or fencing of a broker with a rack
+	// changes between two consecutive ones.
 	images    []*image.MetadataImage
 	topics    map[string]*topicRecords
 	racks     []RackMove
@@ -95,7 +96,7 @@ func (p *Past) Follow(d *delta.Delta) {
 	at := p.image.Provenance()
 	p.clock = max(p.clock, at.AppendTime)
 	p.rows.begin(at)
-	moved := configsChanged(d)
+	moved := configsChanged(d) || len(fencingChanges(d.Base(), d.Image())) > 0
 	if p.note(d) || moved {
 		p.rows.point(d)
 		p.addImage()

@@ -115,6 +115,20 @@ func (p *Past) noteRack(d *delta.Delta, r Record, broker kafka.NodeID) bool {
 	return true
 }
 
+// fencingChanges returns the brokers with a rack that are fenced in only one of two images. Clients do not see the rack
+// of a fenced broker, which can make a classic group rebalance.
+func fencingChanges(base, next *image.MetadataImage) (changed []kafka.NodeID) {
+	if base.Cluster() == next.Cluster() {
+		return nil
+	}
+	for b := range next.Cluster().Brokers() {
+		if was, ok := base.Cluster().Broker(b.ID); ok && b.Rack != nil && was.Fenced != b.Fenced {
+			changed = append(changed, b.ID)
+		}
+	}
+	return changed
+}
+
 func rackOf(m *image.MetadataImage, id kafka.NodeID) *string {
 	if b, ok := m.Cluster().Broker(id); ok {
 		return b.Rack

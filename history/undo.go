@@ -11,14 +11,19 @@ import (
 )
 
 // undo returns synthetic framed records that revert the later image, next, to the earlier image, base. The records
-// revert only the metadata that rebalance explanations use: topic names, IDs, partitions and replicas, broker racks,
-// and member timeouts. c describes the records between the two images, and timeouts yields the configs to revert.
+// revert only the metadata that rebalance explanations use: topic names, IDs, partitions and replicas, broker racks
+// and fencing, and member timeouts. c describes the records between the two images, and timeouts yields the configs to revert.
 func undo(base, next *image.MetadataImage, c *pastChange, timeouts iter.Seq[image.Config]) [][]byte {
 	u := undoing{base: base, next: next}
 	named := make(map[kafka.NodeID]bool)
 	for i := range c.Brokers {
 		if id := c.Brokers[i].Broker; !named[id] {
 			named[id] = true
+			u.broker(id)
+		}
+	}
+	for _, id := range fencingChanges(base, next) {
+		if !named[id] {
 			u.broker(id)
 		}
 	}
@@ -41,7 +46,7 @@ func (u *undoing) add(m record.Message) {
 
 func (u *undoing) broker(id kafka.NodeID) {
 	if b, ok := u.base.Cluster().Broker(id); ok {
-		u.add(&record.RegisterBrokerRecord{BrokerID: int32(id), BrokerEpoch: b.Epoch, Rack: b.Rack})
+		u.add(&record.RegisterBrokerRecord{BrokerID: int32(id), BrokerEpoch: b.Epoch, Rack: b.Rack, Fenced: b.Fenced})
 	} else if b, ok := u.next.Cluster().Broker(id); ok {
 		u.add(&record.UnregisterBrokerRecord{BrokerID: int32(id), BrokerEpoch: b.Epoch})
 	}

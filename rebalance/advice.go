@@ -2,20 +2,26 @@ package rebalance
 
 import (
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// adviseReturn returns advice on how to keep a rejoined member from being removed again, or "" if there is none. awayMs
-// is how long the member was out of the group.
-func adviseReturn(kind groups.Type, m *groups.Member, awayMs int64) string {
+// adviseReturn returns advice on how to keep a rejoined member from being removed again, or "" if there is none. was is
+// the member's departure, and awayMs is how long the member was out of the group.
+func adviseReturn(kind groups.Type, m *groups.Member, libraries clients.Set, was gone, awayMs int64) string {
 	switch {
-	case m.InstanceID != "" && kind == groups.Consumer:
-		return sentence.AdviseLongerSession(sentence.DurationRoundedUp(awayMs))
-	case m.InstanceID != "" && kind == groups.Classic:
-		return sentence.AdviseLongerClassicSession(sentence.DurationRoundedUp(awayMs))
-	case m.InstanceID == "" && kind == groups.Consumer && m.RebalanceTimeoutMs > 0 && !isFranz(m.ID):
+	case kind != groups.Consumer && kind != groups.Classic:
+	case m.InstanceID != "" && m.ClassicProtocol:
+		session := sentence.Session{GroupType: "classic", ClientSetting: libraries.Describe(clients.SessionTimeout)}
+		return sentence.AdviseLongerSession(session, int64(m.SessionTimeoutMs), awayMs)
+	case m.InstanceID != "" && was.Unreleased && was.Member != m.ID:
+		// After a crash, KIP-848 rejects the new process until the old session expires (UNRELEASED_INSTANCE_ID), so a
+		// longer session timeout would prolong the outage.
+	case m.InstanceID != "":
+		return sentence.AdviseLongerSession(sentence.Session{GroupType: "consumer"}, 0, awayMs)
+	case kind == groups.Consumer && m.RebalanceTimeoutMs > 0 && libraries.Any(clients.SendsPollInterval) && !was.Polled:
 		// The member left when the poll interval expired.
-		return sentence.AdviseLongerPolls(sentence.DurationRoundedUp(int64(m.RebalanceTimeoutMs) + awayMs))
+		return sentence.AdviseLongerPolls(libraries.PollSettings(), int64(m.RebalanceTimeoutMs)+awayMs)
 	}
 	return ""
 }

@@ -33,6 +33,7 @@ type facts struct {
 	Broken     string       `cbor:"Broken"`
 	Recorded   []Cause      `cbor:"Recorded"` // causes that the operation itself proves
 	Departures []departure  `cbor:"Departures"`
+	Silent     []departure  `cbor:"Silent"` // members of a classic group that may have timed out
 	Regexes    []regexStep  `cbor:"Regexes"`
 	Hash       *hashStep    `cbor:"Hash"`
 	Legacy     []legacyStep `cbor:"Legacy"`
@@ -235,6 +236,7 @@ func (x *extractor) extract() {
 	switch x.op.after.Type {
 	case groups.Consumer:
 		x.assignor()
+		x.memberRacks()
 	case groups.Share:
 		x.shareState()
 	case groups.Streams:
@@ -372,6 +374,7 @@ func (s *settlement) run() {
 	s.causes = append(s.causes, s.b.Recorded...)
 	s.patterns()
 	s.departures()
+	s.silentMembers()
 	s.regexes()
 	s.legacy()
 	s.hash()

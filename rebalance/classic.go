@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
@@ -21,8 +22,11 @@ type classicStep struct {
 	Ended bool `cbor:"Ended"`
 	// Late lists subscribed topics that were not assigned to any member in the previous generation.
 	Late []string `cbor:"Late"`
-	// Rack is set if the group leader has a client.rack. Other leaders ignore replica racks.
+	// Rack is set if the group leader has a client.rack, and a library that may rejoin for racks. Other
+	// leaders ignore replica racks.
 	Rack bool `cbor:"Rack"`
+	// RackSets is set if the clients compare only the set of racks, and so ignore a broker whose rack has another replica.
+	RackSets bool `cbor:"RackSets"`
 }
 
 // generationAt returns the start time of the classic group's previous generation in Unix milliseconds, or 0 if it is
@@ -46,6 +50,7 @@ func (x *extractor) classic() {
 		add(x.joined(m))
 	}
 	for _, m := range x.diff.left {
+		x.noteSilent(m, since)
 		add(Cause{
 			Kind: MemberLeft, Member: m.ID,
 			Summary: sentence.ClassicMemberLeft(memberName(m), classicDeparture(m, after)),
@@ -71,8 +76,9 @@ func (x *extractor) classic() {
 		x.planned(add)
 	}
 	step := classicStep{
-		Topics: after.SubscribedTopics, Since: since, Time: x.op.timestamp, Proof: x.proof, Rack: before.WatchesRacks(),
+		Topics: after.SubscribedTopics, Since: since, Time: x.op.timestamp, Proof: x.proof, Rack: rejoinsOnRacks(before),
 	}
+	step.RackSets = step.Rack && !clientsOf(before, before.Members...).Identify().MayBe(clients.Java)
 	switch {
 	case len(x.b.Recorded) == 0:
 		step.Late = givenLate(before, after)
@@ -129,6 +135,9 @@ func (s *settlement) classic() {
 		}
 	}
 	s.causes = append(s.causes[:first], slices.DeleteFunc(s.causes[first:], step.ignores)...)
+	if len(s.causes) == first && step.Rack && step.Since > 0 && !step.Ended && len(step.Late) == 0 {
+		s.brokerAvailability(step)
+	}
 	for i := first; i < len(s.causes); i++ {
 		c := &s.causes[i]
 		c.Confidence, c.Reason, c.Trigger = Likely, sentence.ClassicTopicChanged, nil

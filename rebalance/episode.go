@@ -3,6 +3,7 @@ package rebalance
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
@@ -31,7 +32,7 @@ type Episode struct {
 func Episodes(list []*Rebalance) (all []Episode) {
 	past := slices.Clone(list)
 	slices.Reverse(past)
-	for _, found := range slices.Backward(splitEpisodes(past)) {
+	for _, found := range slices.Backward(splitEpisodes(past, clients.Unknown)) {
 		e := Episode{
 			Rebalances: slices.Clip(past[found.First:found.End]), Why: found.Why, Advice: found.Advice, Idle: found.Idle,
 			Restarted: found.Restarted, Joined: found.Joined, Left: found.Left, MayHaveRun: found.MayHaveRun,
@@ -48,17 +49,33 @@ func Episodes(list []*Rebalance) (all []Episode) {
 }
 
 // splitEpisodes returns the episodes of the given rebalances. Both the input and the result are ordered oldest first.
-func splitEpisodes(past []*Rebalance) []episode.Episode {
+// libraries holds the client libraries that the group may use.
+func splitEpisodes(past []*Rebalance, libraries clients.Set) []episode.Episode {
+	timeouts := make(map[departureKey]*Pause)
+	for _, r := range past {
+		for i := range r.Pauses {
+			if p := &r.Pauses[i]; p.Timeout > 0 {
+				timeouts[departureKey{p.Member, p.Epoch}] = p
+			}
+		}
+	}
 	steps := make([]episode.Step, len(past))
 	var previous *Rebalance
 	for i, r := range past {
-		steps[i], previous = r.step(previous), r
+		steps[i], previous = r.step(previous, libraries, timeouts), r
 	}
 	return episode.Split(steps)
 }
 
-// step returns the facts that determine the rebalance's episode. previous is the preceding rebalance, or nil.
-func (r *Rebalance) step(previous *Rebalance) episode.Step {
+// departureKey identifies a member's departure by the member ID and the epoch that removed it.
+type departureKey struct {
+	member string
+	epoch  int32
+}
+
+// step returns the facts that determine the rebalance's episode. previous is the preceding rebalance, or nil. timeouts
+// holds the pauses of the members that timed out.
+func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts map[departureKey]*Pause) episode.Step {
 	s := episode.Step{
 		Type: r.Type, ProtocolType: r.ProtocolType, StartedAt: r.StartedAt, CompletedAt: r.CompletedAt,
 		FollowsUp: previous != nil && r.followsUp(previous), MembershipOnly: r.isMembershipOnly(),
@@ -67,19 +84,35 @@ func (r *Rebalance) step(previous *Rebalance) episode.Step {
 	for i := range r.Members {
 		m := &r.Members[i]
 		if m.Left {
-			failed := previous != nil && r.removedForNotRevoking(m, previous)
-			s.Left = append(s.Left, episode.Leaver{Member: m.withTimeouts(), FailedToRevoke: failed})
+			l := episode.Leaver{
+				Member: r.withTimeouts(m, libraries), FailedToRevoke: previous != nil && r.removedForNotRevoking(m, previous),
+			}
+			if p := timeouts[departureKey{m.MemberID, r.Epoch}]; p != nil && p.Reason == PauseSilent {
+				l.ExpiredSessionMs = p.Timeout
+			} else {
+				l.PollExpired = p != nil
+			}
+			for i := range r.Causes {
+				if c := &r.Causes[i]; c.Member == m.MemberID && c.coordinatorChange() != "" {
+					l.CoordinatorChange = c.coordinatorChange()
+				}
+			}
+			s.Left = append(s.Left, l)
 		}
 		if m.Joined {
-			s.Joined = append(s.Joined, m.withTimeouts())
+			s.Joined = append(s.Joined, r.withTimeouts(m, libraries))
 		}
 	}
 	return s
 }
 
-func (m *Member) withTimeouts() turnover.Member {
+// withTimeouts describes a member of the rebalance for package turnover. group holds the client libraries that the
+// group as a whole may use.
+func (r *Rebalance) withTimeouts(m *Member, group clients.Set) turnover.Member {
+	libraries := r.librariesOf(m).Narrow(group)
 	return turnover.Member{
-		GroupMember: m.identity(), Poll: pollLimit(m.MemberID, m.RebalanceTimeoutMs), SessionMs: m.SessionTimeoutMs,
+		GroupMember: m.identity(), Libraries: libraries, Poll: libraries.PollLimit(m.RebalanceTimeoutMs),
+		SessionMs: m.SessionTimeoutMs,
 	}
 }
 

@@ -41,6 +41,10 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 		return sentence.BriefWorkerLeft(member)
 	case c.Kind == MemberLeft && classic: // for other group types, only the summary says if a timeout is ruled out
 		return sentence.MemberLeftOrTimedOut(member)
+	case c.coordinatorChange() != "":
+		return sentence.MemberTimedOutAfter(member, c.coordinatorChange())
+	case c.Kind == memberRackChanged:
+		return sentence.MemberChangedRack(member)
 	case c.Kind == MemberTimedOut:
 		return sentence.MemberTimedOut(member)
 	case c.Kind == SubscriptionChanged && c.citesMetadata(): // see settlement.patterns

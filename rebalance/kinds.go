@@ -27,6 +27,21 @@ func (x *extractor) assignor() {
 	}
 }
 
+// memberRacks detects a change of a member's rack. Kafka 4.4.0 records such a change without bumping the epoch, and later
+// releases are expected to bump it (KAFKA-20909), so this cause is reported only if there is no other.
+func (x *extractor) memberRacks() {
+	for _, c := range x.diff.changed {
+		if was, is := c[0], c[1]; was.RackID != is.RackID {
+			x.b.Residual = append(x.b.Residual, Cause{
+				Kind: memberRackChanged, Member: is.ID, Before: nonEmpty(was.RackID), After: nonEmpty(is.RackID),
+				Summary: sentence.MemberChangedRack(memberName(is)), Partition: -1,
+				Confidence: Likely, Reason: sentence.MemberRackAssumed,
+				Evidence: x.proofOf(record.TypeConsumerGroupMemberMetadata, false, is.ID),
+			})
+		}
+	}
+}
+
 // shareState detects epoch bumps caused by share state initialization. A share group's partitions are assigned once
 // their state is initialized, which a separate coordinator operation records before the bump. The coordinator bumps the
 // epoch if an initialized partition is unassigned. Up to Kafka 4.2, the coordinator also makes this check right after a

@@ -108,6 +108,8 @@ const (
 	ConnectorsChanged          Kind = "connectorsChanged" // Kafka Connect connectors or their tasks changed
 	ProbingRebalance           Kind = "probingRebalance"  // Kafka Streams checked on its warm-up tasks
 	Unknown                    Kind = "unknown"
+
+	memberRackChanged Kind = "memberRackChanged" // a member of a consumer group changed its client.rack
 )
 
 // Field identifies the topic property that changed.

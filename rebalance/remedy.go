@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/advice"
 )
@@ -36,7 +37,7 @@ func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy
 	past := slices.DeleteFunc(slices.Clone(list), func(r *Rebalance) bool { return r.Type != g.Type || !r.Settled })
 	slices.Reverse(past)
 	h := currentSettings(g, past, session)
-	h.Episodes = splitEpisodes(past)
+	h.Episodes = splitEpisodes(past, h.Libraries)
 	pauses := pauseIndex{past: past}
 	for _, r := range past {
 		h.Rebalances = append(h.Rebalances, r.adviceFacts(g, &pauses))
@@ -59,14 +60,19 @@ func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy
 // currentSettings returns an advice.History that holds only the group's current settings. If the group is empty, they
 // are taken from the members of its last rebalance in past, which is ordered oldest first.
 func currentSettings(g *groups.Group, past []*Rebalance, defaultSessionMs int64) advice.History {
-	h := advice.History{Group: g, Static: true}
+	h := advice.History{Group: g, Static: true, Classic: true, Libraries: clientsOf(g, g.Members...).Identify()}
 	members := membersOf(nil, g)
 	if len(members) == 0 && len(past) > 0 {
-		members = past[len(past)-1].Members
+		last := past[len(past)-1]
+		members, h.Libraries = last.Members, clients.Set(0)
+		for i := range members {
+			h.Libraries |= last.librariesOf(&members[i])
+		}
 	}
 	var sessionMs int64
 	for i := range members {
 		m := &members[i]
+		h.Classic = h.Classic && m.SessionTimeoutMs > 0
 		sessionMs = max(sessionMs, cmp.Or(int64(m.SessionTimeoutMs), defaultSessionMs))
 		h.PollMs, h.Static = max(h.PollMs, m.RebalanceTimeoutMs), h.Static && m.InstanceID != ""
 	}
@@ -83,6 +89,14 @@ func (r *Rebalance) adviceFacts(g *groups.Group, index *pauseIndex) advice.Rebal
 	}
 	if i := slices.IndexFunc(r.Causes, func(c Cause) bool { return c.endsConnectDelay() }); i >= 0 {
 		facts.ConnectDelay = r.Causes[i].Advice
+	}
+	for i := range r.Causes {
+		c := &r.Causes[i]
+		// See adviseReturn, which omits the advice in this case.
+		if m := r.member(c.Member); c.Kind == MemberJoined && c.Advice == "" && m.InstanceID != "" &&
+			r.Type == groups.Consumer && !r.isClassic(m) {
+			facts.Unreleased = append(facts.Unreleased, m.InstanceID)
+		}
 	}
 	if g.Type == groups.Classic && slices.Contains(eagerAssignors, g.Assignor) {
 		facts.EagerPauses = index.add(r.eagerPauses())
@@ -115,8 +129,9 @@ type pauseIndex struct {
 // add assigns IDs to the pauses, and returns them in the form that package advice uses.
 func (x *pauseIndex) add(pauses []Pause) (added []advice.Pause) {
 	for _, p := range pauses {
+		owner := x.owner(&p)
 		added = append(added, advice.Pause{
-			ID: len(x.byID), Owner: x.owner(&p), TimeoutMs: p.Timeout,
+			ID: len(x.byID), Owner: owner.identity(), OwnerIsClassic: owner.SessionTimeoutMs > 0, TimeoutMs: p.Timeout,
 			PollTimedOut: p.Reason == PauseSlow, SessionTimedOut: p.Reason == PauseSilent,
 		})
 		x.byID = append(x.byID, p)
@@ -125,16 +140,16 @@ func (x *pauseIndex) add(pauses []Pause) (added []advice.Pause) {
 }
 
 // owner returns the member whose departure started a pause, or the zero value if that rebalance is not retained.
-func (x *pauseIndex) owner(p *Pause) sentence.GroupMember {
+func (x *pauseIndex) owner(p *Pause) *Member {
 	for _, r := range x.past {
 		if r.Epoch != p.Epoch {
 			continue
 		}
 		if i, found := slices.BinarySearchFunc(r.Members, p.Member, byMemberID); found {
-			return r.Members[i].identity()
+			return &r.Members[i]
 		}
 	}
-	return sentence.GroupMember{}
+	return new(Member)
 }
 
 // pick returns the elements of list at the given indexes.

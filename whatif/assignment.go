@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/assignor"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -44,6 +45,9 @@ func (w *walk) moves() *Moves {
 	if w.losesTopic() != "" || w.overlooked() != "" || w.racksOpen() || w.topicsOpen() || w.assignsAsIn41() {
 		return nil
 	}
+	if w.g.Type == groups.Classic && w.g.Assignor != "range" && !w.libraries().MayBe(clients.Java|clients.Librdkafka) {
+		return nil // other libraries use the same assignor names for their own algorithms
+	}
 	g := w.atEnd()
 	next, err := w.p.assignor().Assign(g)
 	// For a share group, an inexact assignment does not even determine the number of moves.
@@ -81,7 +85,7 @@ func (w *walk) racksOpen() bool {
 		!slices.ContainsFunc(w.g.Members, func(m *groups.Member) bool { return m.RackID != "" }) {
 		return false
 	}
-	return w.g.EachWatches() || slices.ContainsFunc(w.p.steps, func(s step) bool { return s.unfences || s.rolls }) ||
+	return w.everyMemberWatches() || slices.ContainsFunc(w.p.steps, func(s step) bool { return s.unfences || s.rolls }) ||
 		slices.ContainsFunc(w.topics(), func(name string) bool { _, open := w.p.open[name]; return open })
 }
 

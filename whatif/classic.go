@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -35,10 +36,23 @@ func (w *walk) classic() (*Prediction, bool) {
 
 // concludeClassic records in out whether the group leader is certain to rejoin and, if not, what rejoining depends on.
 func (w *walk) concludeClassic(out *Prediction, leader *watcher) {
-	most := unchanged
+	most, libraries := unchanged, w.libraries()
+	var needed clients.Feature // set if a change is certain to be visible, but some candidate libraries ignore it
 	for _, name := range w.topics() {
-		if !w.mayOverlook(name) {
-			most = max(most, w.p.leaderView(name, leader).end)
+		if w.mayOverlook(name) {
+			continue
+		}
+		end := w.p.leaderView(name, leader).end
+		if f := w.featureToNotice(name); end == changedForAll && !libraries.All(f) {
+			needed = f
+		} else {
+			most = max(most, end)
+		}
+	}
+	if needed != 0 && most != changedForAll {
+		out.Why = add(out.Why, sentence.PlanClientMayNotRejoin(libraries.Without(needed), !libraries.Any(needed)))
+		if needed == clients.RejoinsOnGrowth {
+			out.Why = add(out.Why, libraries.PartitionDiscovery())
 		}
 	}
 	if name := w.overlooked(); name != "" {
@@ -47,7 +61,7 @@ func (w *walk) concludeClassic(out *Prediction, leader *watcher) {
 	switch most {
 	case changedForAll:
 		out.Bump, out.Min = Certain, 1
-		out.Why = add(out.Why, sentence.PlanLeaderRejoins)
+		out.Why = add(out.Why, sentence.PlanClientRejoins(libraries.Describe(clients.MetadataRefresh)))
 	case changedForSome:
 		out.Why = add(out.Why, sentence.PlanLeaderMayRejoin)
 	case changedBack:
@@ -58,7 +72,7 @@ func (w *walk) concludeClassic(out *Prediction, leader *watcher) {
 // joinMore raises the maximum number of rebalances in prediction out to account for members that rejoin one at a time.
 func (w *walk) joinMore(out *Prediction) {
 	members := len(w.g.Members)
-	if w.g.EachWatches() && members > 1 {
+	if w.everyMemberWatches() && members > 1 {
 		out.Max *= members
 		out.Why = add(out.Why, sentence.PlanEachClientRejoins)
 	}
@@ -74,7 +88,7 @@ func (w *walk) joinMore(out *Prediction) {
 // removed the clients by then, in which case their partitions temporarily move to other members.
 func (w *walk) losesTopic() string {
 	// Kafka Streams does not use auto-commit.
-	if w.g.Type != groups.Classic || w.g.EachWatches() || w.g.IsClassicStreams() {
+	if w.g.Type != groups.Classic || !w.libraries().MayBe(clients.Java) || w.g.IsClassicStreams() {
 		return ""
 	}
 	for _, name := range w.topics() {

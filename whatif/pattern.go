@@ -53,7 +53,7 @@ func (w *walk) matchedBy(out *Prediction, stepIndex int) (moments int) {
 			out.Why = addAll(out.Why, []string{sentence.PlanTopicCreated(name), why})
 		}
 	}
-	if w.g.EachWatches() {
+	if w.everyMemberWatches() {
 		return moments // joinMore multiplies by the member count
 	}
 	return moments * len(w.g.Members)
@@ -66,7 +66,7 @@ func (w *walk) mayWant(name string) string {
 	case w.g.Classic == nil || w.g.Classic.ProtocolType != "consumer" || slices.Contains(w.g.SubscribedTopics, name):
 	case w.mayMatch(name):
 		return sentence.PlanPatternSuspected
-	case w.g.EachWatches():
+	case w.everyMemberWatches():
 		return sentence.PlanSubscriptionHidden
 	}
 	return ""

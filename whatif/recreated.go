@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -32,7 +33,8 @@ func (c Cluster) deletedTopics() map[string]bool {
 // remembers reports whether a classic group's leader may have cached partition leader epochs from a deleted topic that
 // had the same name as the given topic.
 func (w *walk) remembers(topic string) bool {
-	return w.g.Type == groups.Classic && w.p.deleted()[topic] && !w.g.EachWatches() && w.p.partitions(topic, 0) > 0
+	return w.g.Type == groups.Classic && w.p.deleted()[topic] && w.libraries().MayBe(clients.Java) &&
+		w.p.partitions(topic, 0) > 0
 }
 
 // mayOverlook reports whether a classic group's leader may miss some of the partitions that a re-created topic has

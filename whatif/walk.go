@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/topichash"
 )
@@ -17,6 +18,8 @@ import (
 // range of epoch bump counts that lead to that state. Interleavings that reach the same state are merged, which keeps
 // the set small.
 type walk struct {
+	candidates clients.Set // cached result of libraries, or 0
+
 	p *Plan
 	g Group
 	// plain is set if the coordinator runs Kafka 4.0.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/internal/clients"
 )
 
 // watcher models the leader of a classic group. The leader detects topic changes by comparing its current metadata with
@@ -22,7 +23,7 @@ type watcher struct {
 const metadataMaxAge = 300_000
 
 func (w *walk) watcher() *watcher {
-	if !w.g.WatchesRacks() {
+	if !w.g.WatchesRacks() || !w.libraries().Any(clients.RejoinsOnRacks) {
 		return &watcher{}
 	}
 	var seen []nodeID

@@ -99,7 +99,7 @@ var layers = map[string]layer{
 		imports: []string{"groups", "rebalance/internal/turnover"}, pure: true},
 	"rebalance/internal/advice": {
 		why:     "finds the settings that would have avoided rebalances or shortened their pauses",
-		imports: []string{"groups", "rebalance/internal/episode"}, pure: true},
+		imports: []string{"groups", "rebalance/internal/episode", "rebalance/internal/turnover"}, pure: true},
 	"rebalance": {
 		why: "explains group epoch bumps from the records in both logs",
 		imports: []string{"brokerconfig", "groups", "groups/record", "topichash", "history", "image", "delta", "internal/rowvalue",
@@ -135,7 +135,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
-		imports: []string{"internal/clients", "internal/consumerprotocol", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/consumerprotocol", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
 		imports: []string{"web/api", "history", "pipeline", "rebalance"}},
@@ -216,7 +216,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/kafka", "internal/fault", "internal/human", "internal/sentence"}
+var everywhere = []string{"internal/clients", "internal/kafka", "internal/fault", "internal/human", "internal/sentence"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

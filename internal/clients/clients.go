@@ -190,6 +190,16 @@ func (s Set) With(f Feature) (with Set, ok bool) {
 	return with, with != 0
 }
 
+// Without returns the names of the libraries in s that lack feature f.
+func (s Set) Without(f Feature) (names []string) {
+	for _, p := range s.all() {
+		if p.features&f == 0 {
+			names = append(names, p.name)
+		}
+	}
+	return names
+}
+
 // Any reports whether any library in s has feature f.
 func (s Set) Any(f Feature) bool {
 	_, ok := s.With(f)
@@ -238,6 +248,20 @@ func (s Set) PollLimit(rebalanceTimeoutMs int32) sentence.PollLimit {
 		l.Setting = s.Describe(PollInterval)
 	}
 	return l
+}
+
+// PollSettings returns the names of the settings that limit the time between polls, for the libraries in s.
+func (s Set) PollSettings() sentence.PollSettings {
+	names := sentence.PollSettings{Interval: s.Describe(PollInterval)}
+	for one, p := range s.all() {
+		if names.Records = p.settings[PollRecords]; names.Records != "" {
+			if one != s {
+				names.RecordsLibrary = p.name
+			}
+			break
+		}
+	}
+	return names
 }
 
 // PartitionDiscovery returns a clause, without a final period, that says how a classic group that uses the libraries in

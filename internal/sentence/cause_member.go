@@ -18,6 +18,7 @@ type Rejoin struct {
 	AwayMs int64
 	Held   bool // it was removed because it did not revoke its partitions in time
 	SameID bool // it has its old member ID, so it kept running
+	Polled bool // the timing rules out that it exceeded its poll interval
 	Limit  PollLimit
 }
 
@@ -47,7 +48,7 @@ func MemberRejoined(who string, r Rejoin) string {
 		return text + "; it had not revoked its partitions within " + r.Limit.String()
 	case !r.SameID:
 		return text
-	case r.Limit.Ms > 0 && r.Limit.IsPollInterval:
+	case r.Limit.Ms > 0 && r.Limit.IsPollInterval && !r.Polled:
 		return text + keptRunning + "exceeded " + r.Limit.String() + " or missed heartbeats"
 	}
 	return text + keptRunning + "missed heartbeats"
@@ -58,6 +59,15 @@ func MemberLeft(who string) string { return who + " left" }
 
 // MemberTimedOut returns a message stating that the coordinator removed a member.
 func MemberTimedOut(who string) string { return who + " timed out" }
+
+// MemberTimedOutAfter returns a message stating that a member timed out after an event, which is given as a clause.
+func MemberTimedOutAfter(who, event string) string { return MemberTimedOut(who) + " after " + event }
+
+// MemberChangedRack returns a message stating that a member's client.rack changed.
+func MemberChangedRack(who string) string { return who + " changed its rack" }
+
+// MemberRackAssumed is the message that explains why the cause reported by MemberChangedRack is uncertain.
+const MemberRackAssumed = "the records show no other change, but only some Kafka releases bump the epoch for this one"
 
 // MemberLeftOrTimedOut returns a message stating that a member left or timed out, for when the records do not show
 // which happened.

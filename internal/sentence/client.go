@@ -1,10 +1,12 @@
 package sentence
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // This file holds text that depends on the client library.
@@ -97,4 +99,31 @@ func MigrationBlocked(reason string) string {
 		return refused + "group.consumer.migration.policy does not allow upgrades"
 	}
 	return refused + "of " + human.Name(reason)
+}
+
+// BrokerChangedVisibleRacks returns a message stating that a broker went down or came back, and that clients with a
+// rack rejoined because of it.
+func BrokerChangedVisibleRacks(broker kafka.NodeID, down bool, topic string) string {
+	event := "came back"
+	if down {
+		event = "went down"
+	}
+	return fmt.Sprintf("broker %d %s, which changed the replica racks of topic %s for clients that set client.rack",
+		broker, event, human.Name(topic))
+}
+
+// PlanClientRejoins returns a clause stating that a classic group rebalances at its next metadata refresh. setting is
+// the client's name for the refresh interval.
+func PlanClientRejoins(setting string) string {
+	return "the group leader rejoins when it sees the change, within " + setting
+}
+
+// PlanClientMayNotRejoin returns a clause stating that the given libraries may ignore a change. known is set if the
+// group certainly uses one of them.
+func PlanClientMayNotRejoin(libraries []string, known bool) string {
+	if known {
+		return "the group appears to use " + human.Or(libraries) + ", which may not rejoin for this change"
+	}
+	return "whether the group rebalances depends on its client library, which is unknown: " + human.And(libraries) +
+		" may not rejoin for this change"
 }

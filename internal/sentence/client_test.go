@@ -18,6 +18,11 @@ func TestClientGolden(t *testing.T) {
 				OptInLibrary: "kafka-go", OptInSetting: "WatchPartitionChanges",
 			}),
 		},
+		"BrokerChangedVisibleRacks": {BrokerChangedVisibleRacks(2, true, "orders"), BrokerChangedVisibleRacks(2, false, "orders")},
+		"PlanClientRejoins":         {PlanClientRejoins("metadata.max.age.ms")},
+		"PlanClientMayNotRejoin": {
+			PlanClientMayNotRejoin([]string{"kafka-go"}, true), PlanClientMayNotRejoin([]string{"franz-go", "sarama"}, false),
+		},
 		"ClientLibrary": {ClientLibrary([]string{"sarama"}), ClientLibrary([]string{"Java", "franz-go"})},
 		"StillClassic":  {StillClassic([]GroupMember{sampleMember}, 3), StillClassic(sampleTwins, 3)},
 		"MigrationBlocked": {

@@ -48,10 +48,19 @@ type AbsenceReasons struct {
 	Restarted bool
 	Slow      bool // it did not poll within Limit
 	Silent    bool // its heartbeats did not arrive within SessionMs, which is 0 if unknown
+	Late      bool // it did not rejoin within Limit, and its client has no poll interval that equals Limit
 	Limit     PollLimit
-	SessionMs int32
+	// CoordinatorChange is the clause that describes the coordinator change after which the member timed out, if any. It
+	// excludes the other reasons.
+	CoordinatorChange string
+	SessionMs         int32
 	// AnyClient is set if the client may be one that has no max.poll.interval.ms.
 	AnyClient bool
+}
+
+// MayHaveRun reports whether any reason other than a restart is possible.
+func (r AbsenceReasons) MayHaveRun() bool {
+	return r.Held || r.Slow || r.Silent || r.Late || r.CoordinatorChange != ""
 }
 
 // predicate formats the reasons as alternatives, in a phrase that follows the subject of a sentence. possessive is
@@ -60,11 +69,19 @@ func (r AbsenceReasons) predicate(possessive string) string {
 	if r.Held {
 		return "did not revoke " + possessive + " partitions within " + r.Limit.String()
 	}
+	if r.CoordinatorChange != "" {
+		return "timed out when " + r.CoordinatorChange
+	}
 	var reasons []string
 	if r.Restarted {
 		reasons = append(reasons, "restarted")
 	}
-	if r.Slow && r.AnyClient {
+	if r.Late {
+		reasons = append(reasons, "did not rejoin within "+r.Limit.String())
+	}
+	if r.Slow && !r.Limit.IsPollInterval {
+		reasons = append(reasons, "exceeded "+r.Limit.Setting)
+	} else if r.Slow && r.AnyClient {
 		reasons = append(reasons, "exceeded max.poll.interval.ms ("+human.Millis(r.Limit.Ms)+" in Java and librdkafka)")
 	} else if r.Slow {
 		reasons = append(reasons, "exceeded "+r.Limit.String())
@@ -98,9 +115,11 @@ func MemberWasAbsent(who string, a Absence) string {
 		absence = fmt.Sprintf("was out of the group %d times (for up to %s)", a.Returns, longest)
 	}
 	switch r := a.Reasons; {
-	case !r.Held && !r.Slow && !r.Silent && r.Restarted:
+	case r.CoordinatorChange != "":
+		return who + " " + absence + " after it " + r.predicate("its")
+	case !r.MayHaveRun() && r.Restarted:
 		return who + " restarted and " + absence
-	case !r.Held && !r.Slow && !r.Silent:
+	case !r.MayHaveRun():
 		return who + " " + absence
 	case r.Held || r.Restarted:
 		return who + " " + absence + " after it " + r.predicate("its")

@@ -27,6 +27,9 @@ func TestEpisodesGolden(t *testing.T) {
 			}}),
 		},
 		"MembersWereAbsent": {
+			MembersWereAbsent(AbsenceReasons{CoordinatorChange: CoordinatorElected(2, 1)}),
+			MembersWereAbsent(AbsenceReasons{Restarted: true, Late: true, Limit: PollLimit{Ms: 60_000}}),
+			MembersWereAbsent(AbsenceReasons{Slow: true, Silent: true, Limit: PollLimit{Ms: 10_000, Setting: "max_poll_interval_ms"}}),
 			MembersWereAbsent(AbsenceReasons{Held: true, Limit: samplePoll}),
 			MembersWereAbsent(AbsenceReasons{Restarted: true, Silent: true, SessionMs: 45_000}),
 		},

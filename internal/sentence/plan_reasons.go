@@ -11,8 +11,6 @@ import (
 const (
 	PlanNoMembersToRejoin = "the group has no members, so it does not rebalance"
 
-	PlanLeaderRejoins = "the group leader rejoins when it sees the change, within metadata.max.age.ms (5 minutes)"
-
 	PlanLeaderMayRejoin = "whether the group leader rejoins depends on its client: since Kafka 4.4, " +
 		"the Java client ignores brokers that are down, have no rack, or were down at the last assignment"
 

@@ -47,7 +47,6 @@ func TestPlanReasons(t *testing.T) {
 		"PlanInternalTopicMismatch":   {PlanInternalTopicMismatch("app-counts-changelog", 3, 6)},
 		"PlanSourceOutgrows":          {PlanSourceOutgrows("app-counts-changelog", 3, "orders", 6)},
 		"PlanNoMembersToRejoin":       {PlanNoMembersToRejoin},
-		"PlanLeaderRejoins":           {PlanLeaderRejoins},
 		"PlanLeaderMayRejoin":         {PlanLeaderMayRejoin},
 		"PlanLeaderRejoinsOnRefresh":  {PlanLeaderRejoinsOnRefresh},
 		"PlanEachClientRejoins":       {PlanEachClientRejoins},

@@ -7,8 +7,8 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// This file holds advice on rebalances. Advice and trade-offs are complete sentences. The Advise functions take a
-// duration formatted by DurationRoundedUp.
+// This file holds advice on rebalances. Advice and trade-offs are complete sentences. The names of client settings are
+// formatted by ClientSetting.
 
 // DurationRoundedUp formats a duration in milliseconds, rounding up. It is used for a duration that a setting must
 // exceed, where a rounded-down value would be too low.
@@ -23,24 +23,86 @@ func DurationRoundedUp(ms int64) string {
 	return human.Duration((d + unit - 1).Truncate(unit))
 }
 
-// AdviseLongerPolls returns the advice for a member that may have exceeded its poll interval. needed is the formatted
-// duration that the interval must exceed.
-func AdviseLongerPolls(needed string) string {
-	return "If slow processing was the cause, raise max.poll.interval.ms in the client above " + needed +
-		", or process fewer records per poll (max.poll.records in Java)."
+// PollSettings holds a client's names for max.poll.interval.ms and max.poll.records. Records is empty if the client has
+// no such setting. RecordsLibrary is the library that Records applies to, or empty if the client's library is known.
+type PollSettings struct{ Interval, Records, RecordsLibrary string }
+
+// AdviseLongerPolls returns the advice for a member that may have exceeded its poll interval. neededMs is the duration
+// that the interval must exceed.
+func AdviseLongerPolls(s PollSettings, neededMs int64) string {
+	text := "If slow processing was the cause, raise the client's " + s.Interval + " above " +
+		DurationRoundedUp(neededMs) + ", or process fewer records per poll"
+	switch {
+	case s.RecordsLibrary != "":
+		text += " (" + s.Records + " in " + s.RecordsLibrary + ")"
+	case s.Records != "":
+		text += " (" + s.Records + ")"
+	}
+	return text + "."
 }
 
-// AdviseLongerSession returns the advice for a static member of a consumer group that rejoined too late. late is the
-// formatted duration by which it missed the session timeout.
-func AdviseLongerSession(late string) string {
-	return "If restarts take this long, raise the group's consumer.session.timeout.ms by more than " + late +
-		" with kafka-configs.sh --entity-type groups. Brokers allow up to group.consumer.max.session.timeout.ms."
+// Session says where a member's session timeout is configured. GroupType is "classic" for any member that uses the
+// classic protocol, and ClientSetting is then the client's name for the timeout.
+type Session struct{ GroupType, ClientSetting string }
+
+// change returns the instruction to change the session timeout, such as "raise ... by more than 8 s".
+func (s Session) change(verb, amount string) string {
+	if s.GroupType == "classic" {
+		return verb + " the client's " + s.ClientSetting + amount + "."
+	}
+	return verb + " the group's " + SessionSetting(s.GroupType) + amount + " with kafka-configs.sh --entity-type groups."
 }
 
-// AdviseLongerClassicSession is like AdviseLongerSession, for a static member of a classic group.
-func AdviseLongerClassicSession(late string) string {
-	return "If restarts take this long, raise session.timeout.ms in the client (SessionTimeout in franz-go) " +
-		"by more than " + late + ". Brokers allow up to group.max.session.timeout.ms."
+// bound returns the name of the broker setting that is the "min" or "max" bound of the session timeout, and its default
+// in milliseconds (GroupCoordinatorConfig).
+func (s Session) bound(which string) (name string, defaultMs int64) {
+	defaults := map[string]int64{"min": 45_000, "max": 60_000}
+	if s.GroupType == "classic" {
+		defaults = map[string]int64{"min": 6000, "max": 1_800_000}
+	}
+	return SessionBoundSetting(s.GroupType, which), defaults[which]
+}
+
+// upperBound returns a sentence about the longest session timeout that brokers allow. neededMs is the duration that the
+// timeout must exceed.
+func (s Session) upperBound(neededMs int64) string {
+	name, ms := s.bound("max")
+	text := " Brokers reject values above " + name + " (" + human.Millis(ms) + " by default)"
+	if neededMs >= ms {
+		text += ", so raise that broker setting first unless it is already high enough"
+	}
+	return text + "."
+}
+
+// lowerBound returns a sentence about the shortest session timeout that brokers allow. currentMs is the current timeout.
+func (s Session) lowerBound(currentMs int64) string {
+	name, ms := s.bound("min")
+	text := " Brokers reject values below " + name + " (" + human.Millis(ms) + " by default)"
+	if currentMs <= ms {
+		text += ", so reduce that broker setting first unless it is already low enough"
+	}
+	return text + "."
+}
+
+// SessionBoundSetting returns the name of the broker setting that is the "min" or "max" bound of a group type's session
+// timeout.
+func SessionBoundSetting(groupType, which string) string {
+	if groupType == "classic" {
+		return "group." + which + ".session.timeout.ms"
+	}
+	return "group." + groupType + "." + which + ".session.timeout.ms"
+}
+
+// SessionBounds returns a sentence that states the range of session timeouts that a group's coordinator allows.
+func SessionBounds(minMs, maxMs int64) string {
+	return "This group's coordinator allows " + human.Millis(minMs) + " to " + human.Millis(maxMs) + "."
+}
+
+// AdviseLongerSession returns the advice for a static member that rejoined lateMs after its session had expired.
+// sessionMs is 0 if the session timeout is unknown.
+func AdviseLongerSession(s Session, sessionMs, lateMs int64) string {
+	return "If restarts take this long, " + s.change("raise", " by more than "+DurationRoundedUp(lateMs)) +
+		s.upperBound(sessionMs+lateMs)
 }
 
 // AdviseShorterDelay returns the advice for Kafka Connect tasks that waited for a departed worker. delay is the
@@ -50,11 +112,11 @@ func AdviseShorterDelay(delay string) string {
 		delay + ". With 0, tasks move immediately, even when a worker is only restarting."
 }
 
-// AdviseStaticMembership returns the advice for members that restart. longest is the formatted duration of the longest
-// restart.
-func AdviseStaticMembership(longest string) string {
-	return "Use static membership: give each process its own group.instance.id (InstanceID in franz-go). " +
-		"A restart within the session timeout then causes no rebalance. The longest restart took " + longest + "."
+// AdviseStaticMembership returns the advice for members that restart. setting is the client's name for
+// group.instance.id, and longestMs is the duration of the longest restart.
+func AdviseStaticMembership(setting string, longestMs int64) string {
+	return "Use static membership: give each process its own " + setting + ". A restart within the session timeout " +
+		"then causes no rebalance. The longest restart took " + DurationRoundedUp(longestMs) + "."
 }
 
 // AdviseStreamsReset is the advice for a stateful Kafka Streams application whose source topic grew.
@@ -67,17 +129,6 @@ func SessionSetting(groupType string) string {
 		return "session.timeout.ms"
 	}
 	return groupType + ".session.timeout.ms"
-}
-
-// whereToSetSession returns advice text that completes a sentence by saying where to set the session timeout (see
-// SessionSetting), followed by a sentence about the setting's limits.
-func whereToSetSession(groupType string) string {
-	where, prefix := "with kafka-configs.sh --entity-type groups", "group."+groupType
-	if groupType == "classic" {
-		where, prefix = "in the client (SessionTimeout in franz-go)", "group"
-	}
-	return fmt.Sprintf("%s. Brokers allow values from %s.min.session.timeout.ms to %[2]s.max.session.timeout.ms.",
-		where, prefix)
 }
 
 // Remedy describes a setting that would have helped with a group's rebalances. Finding is the observed problem, worded
@@ -95,16 +146,17 @@ type Restarts struct {
 	Members           int
 	WithinMs          int64
 	LongestMs         int64
-	GroupType         string
+	InstanceSetting   string // the client's name for group.instance.id
+	Where             Session
 	Session           SessionTimeout
 	LongerThanSession bool
 }
 
 // RemedyForRestarts recommends static membership.
 func RemedyForRestarts(r Restarts) Remedy {
-	do := AdviseStaticMembership(DurationRoundedUp(r.LongestMs))
+	do := AdviseStaticMembership(r.InstanceSetting, r.LongestMs)
 	if r.LongerThanSession {
-		do += " Also raise " + SessionSetting(r.GroupType) + " above that duration " + whereToSetSession(r.GroupType)
+		do += r.Where.change(" Also raise", " above that duration") + r.Where.upperBound(r.LongestMs)
 	}
 	return Remedy{
 		Finding: human.Count(r.Members, "member") + " without group.instance.id restarted within " + human.Millis(r.WithinMs),
@@ -115,49 +167,69 @@ func RemedyForRestarts(r Restarts) Remedy {
 }
 
 // RemedyForSlowMembers recommends a longer poll interval.
-func RemedyForSlowMembers(members []GroupMember, pollMs int32, neededMs int64) Remedy {
+func RemedyForSlowMembers(members []GroupMember, limit PollLimit, s PollSettings, neededMs int64) Remedy {
 	return Remedy{
-		Finding: namesOrCount(MembersInBrief(members...)) + " exceeded max.poll.interval.ms (" + human.Millis(pollMs) +
-			"), dropped out of the group and rejoined",
-		Do:       AdviseLongerPolls(DurationRoundedUp(neededMs)),
-		TradeOff: "A hung member keeps its partitions until the new max.poll.interval.ms expires, and can delay a rebalance for just as long.",
+		Finding: namesOrCount(MembersInBrief(members...)) + " exceeded " + limit.String() +
+			", dropped out of the group and rejoined",
+		Do: AdviseLongerPolls(s, neededMs),
+		TradeOff: "A hung member keeps its partitions until the new poll interval expires, and can delay a rebalance " +
+			"for just as long.",
+	}
+}
+
+// RemedyForSlowHandlers recommends more frequent heartbeats or a longer session timeout, for a library that sends no
+// heartbeats while a message handler runs.
+func RemedyForSlowHandlers(members []GroupMember, where Session, session SessionTimeout, neededMs int64) Remedy {
+	return Remedy{
+		Finding: namesOrCount(MembersInBrief(members...)) + " sent no heartbeat for the session timeout of " +
+			session.String() + ", dropped out of the group and rejoined",
+		Do: "The client sends no heartbeats while a message handler runs. If a slow handler was the cause, call " +
+			"heartbeat() from the handler, or " +
+			where.change("raise", " and rebalance timeout above "+DurationRoundedUp(neededMs)) + where.upperBound(neededMs),
+		TradeOff: "With a longer session timeout, the partitions of a crashed member stay paused for longer.",
 	}
 }
 
 // RemedyForLateStaticMembers recommends a longer session timeout.
-func RemedyForLateStaticMembers(members []GroupMember, lateMs int64, groupType string, session SessionTimeout) Remedy {
+func RemedyForLateStaticMembers(members []GroupMember, lateMs int64, where Session, session SessionTimeout) Remedy {
 	return Remedy{
 		Finding: namesOrCount(MembersInBrief(members...)) + ", using static membership, rejoined up to " +
 			human.Millis(lateMs) + " after the session timeout of " + session.String(),
-		Do: "Raise " + SessionSetting(groupType) + " by more than " + DurationRoundedUp(lateMs) + " " +
-			whereToSetSession(groupType),
+		Do:       where.change("Raise", " by more than "+DurationRoundedUp(lateMs)) + where.upperBound(session.Ms+lateMs),
 		TradeOff: "When a member is down or stops permanently, its partitions are not consumed until it returns or the new session timeout expires.",
 	}
 }
 
-// RemedyForDeadMembers recommends leaving the group on shutdown, and a shorter session timeout.
-func RemedyForDeadMembers(members []GroupMember, groupType string, session SessionTimeout) Remedy {
-	return Remedy{
+// RemedyForDeadMembers recommends leaving the group on shutdown and, if shorten is set, a shorter session timeout.
+func RemedyForDeadMembers(members []GroupMember, where Session, session SessionTimeout, shorten bool) Remedy {
+	r := Remedy{
 		Finding: namesOrCount(MembersInBrief(members...)) + " stopped without leaving the group, which was only " +
 			"detected after the session timeout of " + session.String(),
-		Do: "Make members leave the group when they shut down. To detect crashes sooner, lower " +
-			SessionSetting(groupType) + " " + whereToSetSession(groupType),
-		TradeOff: "A member whose process or network stalls for longer than the timeout is removed, " +
-			"which costs two rebalances.",
+		Do:       "Make members leave the group when they shut down.",
+		TradeOff: "This does not help after a crash, which is still detected only after the session timeout.",
 	}
+	if shorten {
+		r.Do += " To detect crashes sooner, " + where.change("lower", "") + where.lowerBound(session.Ms)
+		r.TradeOff = "A member whose process or network stalls for longer than the timeout is removed, " +
+			"which costs two rebalances."
+	}
+	return r
 }
 
-// RemedyForEagerAssignor recommends cooperative rebalancing.
-func RemedyForEagerAssignor(assignor string) Remedy {
-	return Remedy{
+// RemedyForEagerAssignor recommends cooperative rebalancing. setting selects the client's cooperative assignor, and
+// librdkafka is set if the client may be librdkafka.
+func RemedyForEagerAssignor(assignor, setting string, librdkafka bool) Remedy {
+	r := Remedy{
 		Finding: "the eager " + human.Name(assignor) + " assignor made members revoke partitions that they then got back",
-		Do: "Use cooperative rebalancing: set partition.assignment.strategy to CooperativeStickyAssignor " +
-			"(cooperative-sticky in librdkafka, CooperativeStickyBalancer in franz-go). " +
+		Do: "Use cooperative rebalancing: configure " + setting + ". " +
 			"Members then continue to consume the partitions that they keep.",
 		TradeOff: "Moving a partition takes two rebalances, and partitions with the same number in different topics may " +
-			"go to different members. To migrate, perform two rolling restarts, the first with both assignors " +
-			"configured. With librdkafka, stop all members first.",
+			"go to different members. To migrate, perform two rolling restarts, the first with both assignors configured.",
 	}
+	if librdkafka {
+		r.TradeOff += " With librdkafka, stop all members instead."
+	}
+	return r
 }
 
 // RemedyForRacks recommends turning off rack awareness in the clients of a classic group.

@@ -3,6 +3,8 @@ package sentence
 import "testing"
 
 func TestRemediesGolden(t *testing.T) {
+	classic, consumer := Session{GroupType: "classic", ClientSetting: "session.timeout.ms"}, Session{GroupType: "consumer"}
+	polls := PollSettings{Interval: "max.poll.interval.ms", Records: "max.poll.records", RecordsLibrary: "Java"}
 	requireGolden(t, "remedy", samples{
 		"DurationRoundedUp": {
 			DurationRoundedUp(1),
@@ -11,26 +13,41 @@ func TestRemediesGolden(t *testing.T) {
 			DurationRoundedUp(3_600_001),
 			DurationRoundedUp(86_400_001),
 		},
-		"AdviseLongerPolls":          {AdviseLongerPolls("5 min 8 s")},
-		"AdviseLongerSession":        {AdviseLongerSession("8 s")},
-		"AdviseLongerClassicSession": {AdviseLongerClassicSession("8 s")},
-		"AdviseShorterDelay":         {AdviseShorterDelay("5 min")},
-		"AdviseStaticMembership":     {AdviseStaticMembership("8 s")},
-		"AdviseStreamsReset":         {AdviseStreamsReset},
-		"SessionSetting":             {SessionSetting("classic"), SessionSetting("consumer")},
-		"RemedyEvidence":             {RemedyEvidence("payments", 2, 5, RemedyForRacks().Finding)},
+		"AdviseLongerPolls": {
+			AdviseLongerPolls(polls, 308_000),
+			AdviseLongerPolls(PollSettings{Interval: "max_poll_interval_ms", Records: "max_poll_records"}, 308_000),
+		},
+		"AdviseLongerSession": {
+			AdviseLongerSession(consumer, 45_000, 8000), AdviseLongerSession(consumer, 45_000, 20_000),
+			AdviseLongerSession(classic, 45_000, 20_000),
+		},
+		"SessionBoundSetting":    {SessionBoundSetting("classic", "min"), SessionBoundSetting("consumer", "max")},
+		"SessionBounds":          {SessionBounds(45_000, 60_000)},
+		"AdviseShorterDelay":     {AdviseShorterDelay("5 min")},
+		"AdviseStaticMembership": {AdviseStaticMembership("group.instance.id", 8000)},
+		"AdviseStreamsReset":     {AdviseStreamsReset},
+		"SessionSetting":         {SessionSetting("classic"), SessionSetting("consumer")},
+		"RemedyEvidence":         {RemedyEvidence("payments", 2, 5, RemedyForRacks().Finding)},
 		"RemedyForRestarts": {
-			RemedyForRestarts(Restarts{Members: 3, WithinMs: 90_000, LongestMs: 8000, GroupType: "consumer", Session: sampleSession}),
 			RemedyForRestarts(Restarts{
-				Members: 1, WithinMs: 50_000, LongestMs: 50_000, GroupType: "classic", Session: sampleSession, LongerThanSession: true,
+				Members: 3, WithinMs: 90_000, LongestMs: 8000, InstanceSetting: "kgo.InstanceID", Where: consumer, Session: sampleSession,
+			}),
+			RemedyForRestarts(Restarts{
+				Members: 1, WithinMs: 50_000, LongestMs: 50_000, InstanceSetting: "group.instance.id", Where: classic,
+				Session: sampleSession, LongerThanSession: true,
 			}),
 		},
-		"RemedyForSlowMembers": {RemedyForSlowMembers([]GroupMember{sampleMember}, 300_000, 308_000)},
-		"RemedyForLateStaticMembers": {
-			RemedyForLateStaticMembers([]GroupMember{sampleStatic}, 7500, "consumer", sampleSession),
+		"RemedyForSlowMembers": {RemedyForSlowMembers([]GroupMember{sampleMember}, samplePoll, polls, 308_000)},
+		"RemedyForSlowHandlers": {
+			RemedyForSlowHandlers(sampleTwins, Session{GroupType: "classic", ClientSetting: "sessionTimeout"}, sampleSession, 70_000),
 		},
-		"RemedyForDeadMembers":   {RemedyForDeadMembers(sampleTwins, "classic", sampleSession)},
-		"RemedyForEagerAssignor": {RemedyForEagerAssignor("range")},
+		"RemedyForLateStaticMembers": {RemedyForLateStaticMembers([]GroupMember{sampleStatic}, 7500, consumer, sampleSession)},
+		"RemedyForDeadMembers": {
+			RemedyForDeadMembers(sampleTwins, classic, sampleSession, true),
+			RemedyForDeadMembers(sampleTwins, consumer, sampleSession, true),
+			RemedyForDeadMembers(sampleTwins, classic, sampleSession, false),
+		},
+		"RemedyForEagerAssignor": {RemedyForEagerAssignor("range", "partition.assignment.strategy=cooperative-sticky", true)},
 		"RemedyForRacks":         {RemedyForRacks()},
 		"RemedyForConnectDelay":  {RemedyForConnectDelay(AdviseShorterDelay("5 min"))},
 	})

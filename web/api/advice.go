@@ -2,8 +2,10 @@ package api
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -62,10 +64,29 @@ func NewGroupAdvice(v *pipeline.View, g *pipeline.Group, since int64) *GroupAdvi
 			Do: r.Do, Price: r.Price,
 			Cost: newUnread(r.Cost, last), LastAt: Time(last.StartedAt),
 		}
+		if bounds := sessionBounds(configs, g, r.Setting); bounds != "" {
+			one.Do += " " + bounds
+		}
 		for _, of := range r.Rebalances {
 			one.Epochs = append(one.Epochs, of.Epoch)
 		}
 		out.Remedies = append(out.Remedies, one)
 	}
 	return out
+}
+
+// sessionBounds returns a sentence that states which session timeouts the group's coordinator allows. It returns "" if
+// setting is not a session timeout, or if the coordinator has not reported its configuration.
+func sessionBounds(configs brokerconfig.Configs, g *pipeline.Group, setting string) string {
+	for _, groupType := range []string{"classic", g.Type.String()} {
+		bound := func(which string) int64 {
+			value, _ := configs.Broker(g.Coordinator, sentence.SessionBoundSetting(groupType, which))
+			ms, _ := strconv.ParseInt(value, 10, 64) // 0 if unknown
+			return ms
+		}
+		if least, most := bound("min"), bound("max"); setting == sentence.SessionSetting(groupType) && least > 0 && most > 0 {
+			return sentence.SessionBounds(least, most)
+		}
+	}
+	return ""
 }

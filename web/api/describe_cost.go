@@ -101,7 +101,7 @@ var pauseReasons = map[string]string{
 	"rejoined":       "revoked while the member rejoined",
 	"left":           "the member had left",
 	"sessionTimeout": "the member's session timed out (likely)",
-	"pollTimeout":    "the member exceeded max.poll.interval.ms (likely)",
+	"pollTimeout":    "the member exceeded its poll interval or rebalance timeout (likely)",
 }
 
 func pauseText(t *display.Text, r *Rebalance, p *Pause) string {

@@ -40,9 +40,14 @@ const released = "../../../test/released"
 // responses must never change.
 var releasing = flag.Bool("releasing", false, "record this version's responses; used by ../../../test/released/add in the source tree of a release")
 
+const dependsOnClient = "the classic group may use franz-go, which does not rejoin when a topic is deleted, " +
+	"so its rebalance is not certain"
+
 // corrected lists the recorded responses of kraftside releases that were wrong, and may therefore differ now. Each key
 // is the difference as TestStored reports it, up to the first colon after the JSON path. Each value is the reason.
 var corrected = map[string]string{
+	"0fa273b whatif --delete-topic orders .groups[3].bump":                                         dependsOnClient,
+	"0fa273b whatif --delete-topic orders .groups[3].bumps.min":                                    dependsOnClient,
 	"932d7f5 exports [1].rebalance.durationMs":                                                     onlyTheEnd,
 	"932d7f5 GET /v1/rebalances .rebalances[1].durationMs":                                         onlyTheEnd,
 	"932d7f5 explain --all --since 2020-01-01T00:00:00Z .others[1].rebalances[0].durationMs":       onlyTheEnd,
@@ -67,7 +72,6 @@ var corrected = map[string]string{
 	`932d7f5 POST /v1/whatif [{"kind":"rack","broker":2,"rack":"rack-7"}] .groups[5].steps`:        leadsAgain,
 	"932d7f5 whatif --delete-topic orders .groups[3].bump":                                         leaderWatches,
 	"932d7f5 whatif --delete-topic orders .groups[3].bumps.max":                                    leaderWatches,
-	"932d7f5 whatif --delete-topic orders .groups[3].bumps.min":                                    leaderWatches,
 	"932d7f5 whatif --delete-topic orders .groups[3].final.reason":                                 leaderWatches,
 	"932d7f5 whatif --delete-topic orders .groups[3].steps":                                        leaderWatches,
 	"932d7f5 whatif --delete-topic orders .groups[6].bumps.max":                                    applicationEnds,

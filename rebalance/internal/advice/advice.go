@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 )
@@ -15,6 +16,10 @@ import (
 // History is a group's current configuration and its past rebalances.
 type History struct {
 	Group *groups.Group
+	// Libraries holds the client libraries that the group may use.
+	Libraries clients.Set
+	// Classic is set if all members use the classic protocol, and so configure the session timeout in the client.
+	Classic bool
 	// Session and PollMs are the longest session timeout and rebalance timeout of any member. Static is set if all
 	// members are static.
 	Session sentence.SessionTimeout
@@ -33,6 +38,9 @@ type Rebalance struct {
 	// EagerPauses lists the parts of Pauses that only an eager assignor causes: a member revoked the partitions in order
 	// to rejoin, and was then assigned them again. It is empty unless the group currently uses an eager assignor.
 	EagerPauses []Pause
+	// Unreleased lists the instance IDs of KIP-848 static members that rejoined, but that a longer session timeout would
+	// not have helped.
+	Unreleased []string
 	// RacksOnly is set if replica rack changes are the only cause.
 	RacksOnly bool
 	// ConnectDelay is the advice stored with a rebalance that ended Kafka Connect's scheduled delay, and empty otherwise.
@@ -45,6 +53,8 @@ type Pause struct {
 	ID int
 	// Owner is the member whose departure started the pause, or the zero value if that member is unknown.
 	Owner sentence.GroupMember
+	// OwnerIsClassic is set if the owner used the classic protocol.
+	OwnerIsClassic bool
 	// PollTimedOut and SessionTimedOut say which timeout removed the owner, if any. TimeoutMs is its value.
 	PollTimedOut, SessionTimedOut bool
 	TimeoutMs                     int64
@@ -59,15 +69,25 @@ type Remedy struct {
 	// Rebalances holds the indexes of the rebalances that the remedy addresses, in ascending order. Pauses holds the IDs
 	// of the pauses that it would have avoided.
 	Rebalances, Pauses []int
+
+	raisesSession bool
 }
 
 // Remedies returns the remedies that address at least one rebalance.
 func (h *History) Remedies() []Remedy {
-	all := []Remedy{
-		h.restarts(), h.slowMembers(), h.lateStaticMembers(), h.deadMembers(), h.eagerAssignor(), h.racks(),
-		h.connectDelay(),
-	}
+	all := []Remedy{h.restarts(), h.slowMembers(), h.slowHandlers(), h.lateStaticMembers()}
+	// Advice must not both raise and lower the session timeout.
+	raised := slices.ContainsFunc(all, func(r Remedy) bool { return r.raisesSession && len(r.Rebalances) > 0 })
+	all = append(all, h.deadMembers(raised), h.eagerAssignor(), h.racks(), h.connectDelay())
 	return slices.DeleteFunc(all, func(r Remedy) bool { return len(r.Rebalances) == 0 })
+}
+
+// session says where the session timeout of a member is configured. classic is set if it uses the classic protocol.
+func (h *History) session(classic bool) sentence.Session {
+	if classic || h.Group.Type == groups.Classic {
+		return sentence.Session{GroupType: "classic", ClientSetting: h.Libraries.Describe(clients.SessionTimeout)}
+	}
+	return sentence.Session{GroupType: h.Group.Type.String()}
 }
 
 // add records that the remedy would have avoided the given pauses of a rebalance.

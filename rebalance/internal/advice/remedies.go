@@ -1,12 +1,20 @@
 package advice
 
 import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance/internal/episode"
+	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
 // restarts recommends static membership for rebalances caused by member restarts.
 func (h *History) restarts() Remedy {
 	r := Remedy{Kind: "restarts", Setting: "group.instance.id"}
+	if !h.Libraries.Supports(clients.InstanceID) {
+		return r
+	}
 	var members int
 	var away, took int64
 	for i := range h.Episodes {
@@ -18,9 +26,10 @@ func (h *History) restarts() Remedy {
 			took = max(took, h.Rebalances[e.End-1].StartedAt-h.Rebalances[e.First].StartedAt)
 		}
 	}
+	r.raisesSession = away >= h.Session.Ms
 	r.Text = sentence.RemedyForRestarts(sentence.Restarts{
-		Members: members, WithinMs: took, LongestMs: away,
-		GroupType: h.Group.Type.String(), Session: h.Session, LongerThanSession: away >= h.Session.Ms,
+		Members: members, WithinMs: took, LongestMs: away, InstanceSetting: h.Libraries.Describe(clients.InstanceID),
+		Where: h.session(h.Classic), Session: h.Session, LongerThanSession: r.raisesSession,
 	})
 	return r
 }
@@ -29,6 +38,9 @@ func (h *History) restarts() Remedy {
 // rejoins may be hung, and a longer interval would make that worse.
 func (h *History) slowMembers() Remedy {
 	r := Remedy{Kind: "slowMembers", Setting: "max.poll.interval.ms"}
+	if !h.Libraries.Any(clients.SendsPollInterval) {
+		return r
+	}
 	var slow affectedMembers
 	for i := range h.Episodes {
 		e, found := &h.Episodes[i], false
@@ -36,7 +48,8 @@ func (h *History) slowMembers() Remedy {
 			history := &e.Members[n]
 			m := &history.Member
 			timedOut := h.hasPause(e, func(p Pause) bool { return p.PollTimedOut && p.Owner.Key() == m.Key() })
-			if history.Returns > 0 && (timedOut || history.Held) && m.Poll.Ms >= h.PollMs && m.Poll.IsPollInterval {
+			if history.Returns > 0 && (timedOut || history.Held) && m.Poll.Ms >= h.PollMs && m.Poll.IsPollInterval &&
+				!e.CoordinatorChanged {
 				slow.add(m.GroupMember, int64(m.Poll.Ms)+history.LongestAway)
 				found = true
 			}
@@ -45,14 +58,39 @@ func (h *History) slowMembers() Remedy {
 			h.addEpisode(&r, e)
 		}
 	}
-	r.Text = sentence.RemedyForSlowMembers(slow.members, h.PollMs, slow.longest)
+	r.Text = sentence.RemedyForSlowMembers(
+		slow.members, h.Libraries.PollLimit(h.PollMs), h.Libraries.PollSettings(), slow.longest)
+	return r
+}
+
+// slowHandlers is the counterpart of slowMembers for libraries that send no heartbeats while a message handler runs.
+func (h *History) slowHandlers() Remedy {
+	r := Remedy{Kind: "slowMembers", Setting: sentence.SessionSetting("classic"), raisesSession: true}
+	if !h.Libraries.All(clients.HeartbeatsBetweenMessages) {
+		return r
+	}
+	var slow affectedMembers
+	for i := range h.Episodes {
+		e, found := &h.Episodes[i], false
+		for n := range e.Members {
+			history := &e.Members[n]
+			timedOut := func(p Pause) bool { return h.isCurrentSessionTimeout(p) && p.Owner.Key() == history.Member.Key() }
+			if !e.CoordinatorChanged && history.MayHaveStalled() && h.hasPause(e, timedOut) {
+				slow.add(history.Member.GroupMember, h.Session.Ms+history.LongestAway)
+				found = true
+			}
+		}
+		if found {
+			h.addEpisode(&r, e)
+		}
+	}
+	r.Text = sentence.RemedyForSlowHandlers(slow.members, h.session(true), h.Session, slow.longest)
 	return r
 }
 
 // lateStaticMembers recommends a longer session timeout for static members that returned after it had expired.
 func (h *History) lateStaticMembers() Remedy {
-	groupType := h.Group.Type.String()
-	r := Remedy{Kind: "lateStaticMembers", Setting: sentence.SessionSetting(groupType)}
+	r, where := Remedy{Kind: "lateStaticMembers", raisesSession: true}, h.session(h.Classic)
 	var late affectedMembers
 	for i := range h.Episodes {
 		e, found := &h.Episodes[i], false
@@ -60,7 +98,10 @@ func (h *History) lateStaticMembers() Remedy {
 			history := &e.Members[n]
 			instance := history.Member.InstanceID
 			timedOut := func(p Pause) bool { return h.isCurrentSessionTimeout(p) && p.Owner.InstanceID == instance }
-			if history.Returns > 0 && instance != "" && !history.Held && h.hasPause(e, timedOut) {
+			unreleased := func(r Rebalance) bool { return slices.Contains(r.Unreleased, instance) }
+			if history.Returns > 0 && instance != "" && !history.Held && !e.CoordinatorChanged && h.hasPause(e, timedOut) &&
+				!slices.ContainsFunc(h.Rebalances[e.First:e.End], unreleased) {
+				where = h.session(history.Member.SessionMs > 0)
 				late.add(history.Member.GroupMember, history.LongestAway)
 				found = true
 			}
@@ -69,7 +110,8 @@ func (h *History) lateStaticMembers() Remedy {
 			h.addEpisode(&r, e)
 		}
 	}
-	r.Text = sentence.RemedyForLateStaticMembers(late.members, late.longest, groupType, h.Session)
+	r.Setting = sentence.SessionSetting(where.GroupType)
+	r.Text = sentence.RemedyForLateStaticMembers(late.members, late.longest, where, h.Session)
 	return r
 }
 
@@ -81,35 +123,52 @@ func (h *History) isCurrentSessionTimeout(p Pause) bool {
 // minSessionMs is the default minimum session timeout of classic groups. No remedy recommends a lower value.
 const minSessionMs = 6000
 
-// deadMembers recommends a shorter session timeout for members that stopped without leaving the group.
-func (h *History) deadMembers() Remedy {
+// deadMembers recommends a shorter session timeout for members that stopped without leaving the group. raised is set if
+// another remedy recommends a longer one.
+func (h *History) deadMembers(raised bool) Remedy {
 	if h.Static || h.Session.Ms <= minSessionMs {
 		return Remedy{} // waiting for static members is intentional
 	}
-	groupType := h.Group.Type.String()
-	r := Remedy{Kind: "deadMembers", Setting: sentence.SessionSetting(groupType)}
+	r, where := Remedy{Kind: "deadMembers"}, h.session(h.Classic)
 	var dead affectedMembers
-	for i := range h.Rebalances {
-		var pauses []Pause
-		for _, p := range h.Rebalances[i].Pauses {
-			if h.isCurrentSessionTimeout(p) && p.Owner.ID != "" && p.Owner.InstanceID == "" {
-				dead.add(p.Owner, 0)
-				pauses = append(pauses, p)
+	for n := range h.Episodes {
+		e := &h.Episodes[n]
+		for i := e.First; i < e.End && !e.CoordinatorChanged; i++ {
+			var pauses []Pause
+			for _, p := range h.Rebalances[i].Pauses {
+				if h.isCurrentSessionTimeout(p) && p.Owner.ID != "" && p.Owner.InstanceID == "" && !cameBack(e, p.Owner) {
+					dead.add(p.Owner, 0)
+					pauses, where = append(pauses, p), h.session(p.OwnerIsClassic)
+				}
+			}
+			if len(pauses) > 0 {
+				r.add(i, pauses)
 			}
 		}
-		if len(pauses) > 0 {
-			r.add(i, pauses)
-		}
 	}
-	r.Text = sentence.RemedyForDeadMembers(dead.members, groupType, h.Session)
+	shorten := !raised && !h.Libraries.All(clients.HeartbeatsBetweenMessages)
+	r.Setting = sentence.SessionSetting(where.GroupType)
+	r.Text = sentence.RemedyForDeadMembers(dead.members, where, h.Session, shorten)
 	return r
+}
+
+// cameBack reports whether a member that timed out rejoined during episode e, and may not have stopped at all. A shorter
+// session timeout would remove such a member more often.
+func cameBack(e *episode.Episode, m sentence.GroupMember) bool {
+	return slices.ContainsFunc(e.Members, func(h turnover.History) bool {
+		return h.Member.Key() == m.Key() && h.MayHaveStalled()
+	})
 }
 
 // eagerAssignor recommends cooperative rebalancing for partitions that were paused although they kept their owner.
 func (h *History) eagerAssignor() Remedy {
+	if !h.Libraries.Supports(clients.CooperativeAssignor) {
+		return Remedy{}
+	}
 	r := Remedy{
 		Kind: "eagerAssignor", Setting: "partition.assignment.strategy", Certain: true,
-		Text: sentence.RemedyForEagerAssignor(h.Group.Assignor),
+		Text: sentence.RemedyForEagerAssignor(
+			h.Group.Assignor, h.Libraries.Describe(clients.CooperativeAssignor), h.Libraries.MayBe(clients.Librdkafka)),
 	}
 	for i := range h.Rebalances {
 		if pauses := h.Rebalances[i].EagerPauses; len(pauses) > 0 {
@@ -122,7 +181,7 @@ func (h *History) eagerAssignor() Remedy {
 // racks recommends removing client.rack for rebalances caused only by replica rack changes. The remedy applies only to
 // classic groups. For other group types, no setting removes racks from the metadata hash.
 func (h *History) racks() Remedy {
-	if !h.Group.WatchesRacks() {
+	if !h.Group.WatchesRacks() || !h.Libraries.Any(clients.RejoinsOnRacks) {
 		return Remedy{}
 	}
 	r := Remedy{Kind: "racks", Setting: "client.rack", Text: sentence.RemedyForRacks()}

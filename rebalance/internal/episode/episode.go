@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
@@ -34,6 +35,10 @@ type Leaver struct {
 	turnover.Member
 	// FailedToRevoke is set if the member blocked the preceding rebalance for its entire rebalance timeout.
 	FailedToRevoke bool
+	// ExpiredSessionMs, PollExpired and CoordinatorChange say which timeout removed the member; see turnover.Departure.
+	ExpiredSessionMs  int64
+	PollExpired       bool
+	CoordinatorChange string
 }
 
 // Episode is a run of consecutive steps that a user would regard as a single event.
@@ -52,6 +57,8 @@ type Episode struct {
 	// StaticMembershipHelps is set if static membership would have made the restarts cheaper. Advice then recommends it.
 	StaticMembershipHelps bool
 	Advice                string
+	// CoordinatorChanged is set if a member timed out after a coordinator change, which client settings do not prevent.
+	CoordinatorChanged bool
 	// Idle is how long the group was empty during the episode.
 	Idle int64
 
@@ -126,6 +133,8 @@ func (e *Episode) trackMembers(preceding []Step, s *Step) {
 	}
 	for _, m := range s.Left {
 		d.Held = n >= 1 && m.FailedToRevoke
+		d.SessionMs, d.PollExpired, d.CoordinatorChange = m.ExpiredSessionMs, m.PollExpired, m.CoordinatorChange
+		e.CoordinatorChanged = e.CoordinatorChanged || m.CoordinatorChange != ""
 		e.Members.Leave(m.Member, d)
 	}
 	for _, m := range s.Joined {
@@ -141,7 +150,7 @@ func (e *Episode) summarize() {
 		}
 	}
 	if e.StaticMembershipHelps = e.needsStaticMembership(); e.StaticMembershipHelps {
-		e.Advice = sentence.AdviseStaticMembership(sentence.DurationRoundedUp(e.Members.LongestRestart()))
+		e.Advice = sentence.AdviseStaticMembership(e.Members.Libraries().Describe(clients.InstanceID), e.Members.LongestRestart())
 	}
 	e.Members.PairReplacements()
 	e.Restarted, e.Joined, e.Left = e.Members.Count()
@@ -155,7 +164,7 @@ func (e *Episode) summarize() {
 		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), h.Absence(classic))
 	case mayHaveRun:
 		e.Why = sentence.MembersWereAbsent(outages)
-	case len(e.steps) == 1 && e.steps[0].MembershipOnly && e.Joined+e.Left > 1:
+	case len(e.steps) == 1 && e.steps[0].MembershipOnly && e.Joined+e.Left > 1 && !e.CoordinatorChanged:
 		e.Why = sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
 	}
 }
@@ -167,5 +176,9 @@ func (e *Episode) needsStaticMembership() bool {
 	if s := &e.steps[0]; s.Type != groups.Consumer && (s.ProtocolType != "consumer" || len(e.Members) == 1) {
 		return false
 	}
-	return e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning()
+	if e.steps[0].Type == groups.Consumer && e.Members.AnySessionExpired() {
+		return false // KIP-848 rejects the successor of a crashed static member until the old session expires
+	}
+	return e.Members.Libraries().Supports(clients.InstanceID) && !e.CoordinatorChanged &&
+		e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning()
 }

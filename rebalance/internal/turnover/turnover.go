@@ -8,14 +8,16 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // Member is a group member with its timeouts.
 type Member struct {
 	sentence.GroupMember
+	Libraries clients.Set // the client libraries that the member may use
 	Poll      sentence.PollLimit
-	SessionMs int32 // set only in classic groups
+	SessionMs int32 // set only for members that use the classic protocol
 }
 
 // Unbounded is the value of a duration's upper bound when no bound is known.
@@ -29,6 +31,12 @@ type Departure struct {
 	// MaxSilence is an upper bound on the time since the member's last heartbeat, and MaxPollGap on the time since its
 	// last poll. Either may be Unbounded.
 	MaxSilence, MaxPollGap int64
+	// SessionMs is the session timeout if its expiry best explains the time of the removal, and 0 otherwise. PollExpired
+	// is set if the rebalance timeout does.
+	SessionMs   int64
+	PollExpired bool
+	// CoordinatorChange describes the coordinator change after which the member timed out, or is empty.
+	CoordinatorChange string
 }
 
 // History tracks one logical member across restarts, which change its member ID.
@@ -45,6 +53,11 @@ type History struct {
 	mixed   bool  // alive was true for some returns and false for others
 	// maxSilence and maxPollGap are the minimum of the corresponding Departure fields over all departures.
 	maxSilence, maxPollGap int64
+	last                   Departure // the most recent departure
+	// longestRestart is like LongestAway, but includes the session timeout that passed before a removal.
+	longestRestart int64
+	expired        bool // the session expired in some departure
+	notSlow        bool // the session expired in every departure
 }
 
 // Members holds the history of every member that joined or left. The zero value is empty.
@@ -59,6 +72,7 @@ func (t *Members) Leave(m Member, d Departure) {
 	}
 	h := &(*t)[i]
 	h.Member, h.present, h.since = m, false, d.At
+	h.last, h.expired, h.notSlow = d, h.expired || d.SessionMs > 0, (h.notSlow || h.Returns == 0) && d.SessionMs > 0
 	h.Held = (h.Held || h.Returns == 0) && d.Held
 	h.maxSilence, h.maxPollGap = min(h.maxSilence, d.MaxSilence), min(h.maxPollGap, d.MaxPollGap)
 }
@@ -78,6 +92,9 @@ func (t *Members) Join(m Member, at int64) {
 			h.maxSilence, h.maxPollGap = 0, 0 // a process that was merely slow would still be on the same host
 		}
 		h.Member, h.present, h.Returns, h.LongestAway = m, true, h.Returns+1, max(h.LongestAway, at-h.since)
+		if at > h.since { // otherwise the new process joined before the old one was removed, at an unknown time
+			h.longestRestart = max(h.longestRestart, at-h.since+h.last.SessionMs)
+		}
 		return
 	}
 	*t = append(*t, History{Member: m, new: true, present: true, maxSilence: Unbounded, maxPollGap: Unbounded})
@@ -157,12 +174,31 @@ func (t Members) AnyKeptRunning() bool {
 	return slices.ContainsFunc(t, func(h History) bool { return h.alive })
 }
 
+// AnySessionExpired reports whether any member rejoined after its session had expired.
+func (t Members) AnySessionExpired() bool {
+	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 0 && h.expired })
+}
+
+// Libraries returns the client libraries that any of the members may use.
+func (t Members) Libraries() (s clients.Set) {
+	for i := range t {
+		s |= t[i].Member.Libraries
+	}
+	return s
+}
+
+// MayHaveStalled reports whether the member rejoined, and may have kept running while it sent no heartbeats. A
+// member that joins with a new ID before its old ID is removed is a new process.
+func (h *History) MayHaveStalled() bool {
+	return h.Returns > 0 && (h.alive || h.mixed || h.LongestAway > 0 && h.reasons(h.Member.SessionMs > 0).Silent)
+}
+
 // LongestRestart returns the duration in milliseconds of the longest restart of a non-static member, or 0 if there was
 // none.
 func (t Members) LongestRestart() (away int64) {
 	for i := range t {
 		if h := &t[i]; h.Returns > 0 && !h.alive && h.Member.InstanceID == "" {
-			away = max(away, h.LongestAway)
+			away = max(away, h.longestRestart)
 		}
 	}
 	return away
@@ -177,11 +213,11 @@ func (t Members) Outages(classic bool) (r sentence.AbsenceReasons, mayHaveRun bo
 		if h.Returns == 0 {
 			continue
 		}
-		if r = h.reasons(classic); !h.alive && !r.Slow && !r.Silent {
+		if r = h.reasons(classic); !h.alive && (r.Held || !r.MayHaveRun()) {
 			return sentence.AbsenceReasons{}, false
 		}
 	}
-	return r, r.Held || r.Slow || r.Silent
+	return r, r.MayHaveRun()
 }
 
 // Absence summarizes the member's absences from the group. classic indicates whether the group uses the classic
@@ -197,13 +233,24 @@ func (h *History) Absence(classic bool) sentence.Absence {
 // reasons returns the possible reasons for the member's absence. In a classic group, a member gets a new ID both when
 // it restarts and when it rejoins after being removed.
 func (h *History) reasons(classic bool) sentence.AbsenceReasons {
-	r := sentence.AbsenceReasons{Held: h.Held, Limit: h.Member.Poll, SessionMs: h.Member.SessionMs, AnyClient: classic}
+	m := &h.Member
+	r := sentence.AbsenceReasons{
+		Held: h.Held, Limit: m.Poll, SessionMs: m.SessionMs, AnyClient: !m.Libraries.All(clients.SendsPollInterval),
+	}
 	if h.Held {
+		return r
+	}
+	if h.Returns == 1 && h.last.CoordinatorChange != "" {
+		r.CoordinatorChange = h.last.CoordinatorChange
 		return r
 	}
 	r.Restarted = !h.alive
 	if h.alive || classic {
-		r.Slow = r.Limit.Ms > 0 && r.Limit.IsPollInterval && h.maxPollGap >= int64(r.Limit.Ms)
+		mayBeSlow := !h.notSlow && r.Limit.Ms > 0
+		expired := mayBeSlow && h.maxPollGap >= int64(r.Limit.Ms)
+		unsent := !r.Limit.IsPollInterval && r.Limit.Setting != "" // the client has a poll interval of unknown length
+		r.Slow = expired && r.Limit.IsPollInterval || mayBeSlow && unsent && h.maxPollGap > 0
+		r.Late = expired && !r.Limit.IsPollInterval && classic && h.last.PollExpired
 		r.Silent = h.maxSilence >= int64(r.SessionMs) && (h.alive || r.SessionMs > 0)
 	}
 	return r

@@ -28,8 +28,12 @@ func (d *diagnosis) checkOwnership() {
 		d.add(Finding{Kind: topologyInvalid, Severity: Critical}, sentence.TopologyInvalid(d.ID))
 	}
 	if unassigned := Unassigned(d.Group.Group, d.topics); unassigned != nil {
-		d.add(Finding{Kind: partitionsUnassigned, Severity: Warning, Partitions: unassigned},
-			sentence.PartitionsUnassigned(d.ID, unassigned, d.Type == groups.Classic && d.areNew(unassigned)))
+		text := sentence.PartitionsUnassigned(d.ID, unassigned)
+		if d.Type == groups.Classic && d.areNew(unassigned) {
+			libraries := d.Clients(d.Members...).Identify()
+			text = sentence.PartitionsUndiscovered(d.ID, unassigned, libraries.PartitionDiscovery(), libraries.Name() != "")
+		}
+		d.add(Finding{Kind: partitionsUnassigned, Severity: Warning, Partitions: unassigned}, text)
 	}
 	if isConsumerGroup(d.Group.Group) {
 		d.checkAssignedTopics()

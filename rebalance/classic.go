@@ -78,7 +78,7 @@ func (x *extractor) classic() {
 	step := classicStep{
 		Topics: after.SubscribedTopics, Since: since, Time: x.op.timestamp, Proof: x.proof, Rack: rejoinsOnRacks(before),
 	}
-	step.RackSets = step.Rack && !clientsOf(before, before.Members...).Identify().MayBe(clients.Java)
+	step.RackSets = step.Rack && !before.Clients(before.Members...).Identify().MayBe(clients.Java)
 	switch {
 	case len(x.b.Recorded) == 0:
 		step.Late = givenLate(before, after)

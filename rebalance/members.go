@@ -62,7 +62,7 @@ func (x *extractor) joined(m *groups.Member) Cause {
 		return c
 	}
 	away := x.op.timestamp - was.At
-	libraries := clientsOf(x.op.after, m).Identify()
+	libraries := x.op.after.Clients(m).Identify()
 	c.Advice = adviseReturn(x.op.after.Type, m, libraries, was, away)
 	c.Summary = sentence.MemberRejoined(memberName(m), sentence.Rejoin{
 		AwayMs: away, Held: was.Held, SameID: m.InstanceID == "", Polled: was.Polled,

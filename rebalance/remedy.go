@@ -60,7 +60,7 @@ func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy
 // currentSettings returns an advice.History that holds only the group's current settings. If the group is empty, they
 // are taken from the members of its last rebalance in past, which is ordered oldest first.
 func currentSettings(g *groups.Group, past []*Rebalance, defaultSessionMs int64) advice.History {
-	h := advice.History{Group: g, Static: true, Classic: true, Libraries: clientsOf(g, g.Members...).Identify()}
+	h := advice.History{Group: g, Static: true, Classic: true, Libraries: g.Clients(g.Members...).Identify()}
 	members := membersOf(nil, g)
 	if len(members) == 0 && len(past) > 0 {
 		last := past[len(past)-1]

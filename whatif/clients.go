@@ -6,21 +6,9 @@ import (
 
 // libraries returns the client libraries that the members of a classic group may use.
 func (w *walk) libraries() clients.Set {
-	if w.candidates != 0 {
-		return w.candidates
+	if w.candidates == 0 {
+		w.candidates = w.g.Clients(w.g.Members...).Identify()
 	}
-	g := w.g
-	c := clients.Group{ID: g.ID, Type: g.Type.String(), Members: make([]clients.Member, len(g.Members))}
-	if g.Classic != nil {
-		c.ProtocolType, c.Assignor, c.Leader = g.Classic.ProtocolType, g.Assignor, g.Classic.Leader
-	}
-	for i, m := range g.Members {
-		c.Members[i] = clients.Member{ID: m.ID, ClientID: m.ClientID, Classic: m.ClassicProtocol}
-		if m.Classic != nil {
-			c.Members[i].Subscription, c.Members[i].Assignment = m.Classic.Subscription, m.Classic.Assignment
-		}
-	}
-	w.candidates = c.Identify()
 	return w.candidates
 }
 

@@ -71,13 +71,21 @@ func TopologyInvalid(group string) Diagnosis {
 	}
 }
 
-// PartitionsUnassigned describes subscribed partitions without an owner. undiscovered is set if the leader of a classic
-// group has probably not seen them yet.
-func PartitionsUnassigned(group string, partitions map[string][]int32, undiscovered bool) Diagnosis {
-	d := Diagnosis{Summary: "No member of " + human.Name(group) + " is assigned " + somePartitions(partitions)}
-	if undiscovered {
-		d.Summary += ". The group leader only discovers new partitions every metadata.max.age.ms (5 min by default)"
-		d.Remedy = "To assign them now, restart a member."
+// PartitionsUnassigned describes subscribed partitions without an owner.
+func PartitionsUnassigned(group string, partitions map[string][]int32) Diagnosis {
+	return Diagnosis{Summary: "No member of " + human.Name(group) + " is assigned " + somePartitions(partitions)}
+}
+
+// PartitionsUndiscovered describes new partitions that the leader of a classic group has not assigned yet. discovery is
+// the result of PartitionDiscovery. It is part of the summary if the client library is known, and is then short.
+func PartitionsUndiscovered(group string, partitions map[string][]int32, discovery string, knownLibrary bool) Diagnosis {
+	d := PartitionsUnassigned(group, partitions)
+	d.Remedy = "To assign them now, restart a member."
+	if knownLibrary {
+		d.Summary += "; " + discovery
+	} else {
+		d.Summary += ", probably because the group leader has not discovered the new partitions yet"
+		d.Evidence = "The client library is not known, but " + discovery + "."
 	}
 	return d
 }

@@ -26,13 +26,17 @@ func TestFindingMembershipGolden(t *testing.T) {
 	p, m := findingPartitions, findingMembers
 	three := []GroupMember{m[0], {ID: "m2", InstanceID: "pod-0"}, {ID: "m3"}}
 	requireGolden(t, "finding_membership", samples{
-		"CoordinatorUnavailable":  {CoordinatorUnavailable(g, 7)},
-		"PartitionsOffline":       {PartitionsOffline(g, p)},
-		"UnderMinISR":             {UnderMinISR(g, p)},
-		"BlockedByTransaction":    {BlockedByTransaction(g, p, 200_000)},
-		"TopicMissing":            {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
-		"TopologyInvalid":         {TopologyInvalid(g)},
-		"PartitionsUnassigned":    {PartitionsUnassigned(g, p, false), PartitionsUnassigned(g, p, true)},
+		"CoordinatorUnavailable": {CoordinatorUnavailable(g, 7)},
+		"PartitionsOffline":      {PartitionsOffline(g, p)},
+		"UnderMinISR":            {UnderMinISR(g, p)},
+		"BlockedByTransaction":   {BlockedByTransaction(g, p, 200_000)},
+		"TopicMissing":           {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
+		"TopologyInvalid":        {TopologyInvalid(g)},
+		"PartitionsUnassigned":   {PartitionsUnassigned(g, p)},
+		"PartitionsUndiscovered": {
+			PartitionsUndiscovered(g, p, "kafka-go discovers new partitions only if WatchPartitionChanges is enabled", true),
+			PartitionsUndiscovered(g, p, "the client discovers new partitions when it refreshes its metadata", false),
+		},
 		"AssignedToNonSubscriber": {AssignedToNonSubscriber(g, p, three)},
 		"AssignedTopicDeleted":    {AssignedTopicDeleted(g, m)},
 		"UnevenAssignment":        {UnevenAssignment(g, 2, 3, 6, "range"), UnevenAssignment(g, 1, 3, 2, "custom")},

@@ -36,6 +36,8 @@ func TestRecordedFindings(t *testing.T) {
 		{"rewound-at-rebalance", "replayer", []string{"offsetsRewound"}, "at least 1052 messages after a rebalance"},
 		// A job assigns itself partitions, and commits every minute.
 		{"commits-without-members", "flink-job", []string{"commitsWithoutMembers"}, "has no members, but is in use"},
+		// A kafka-go reader, which declares a subscription version that it does not send, misses two new partitions.
+		{"kafka-go-new-partitions", "search", []string{"partitionsUnassigned"}, "search-in 2-3; kafka-go discovers new partitions only if"},
 		// The range assignor gives six single-partition topics to the first of three kafka-python members.
 		{"range-leaves-members-idle", "tenants", []string{"unevenAssignment"}, "2 of 3 members of tenants are idle"},
 	} {

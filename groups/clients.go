@@ -1,0 +1,19 @@
+package groups
+
+import "github.com/kraftside/kraftside/internal/clients"
+
+// Clients returns the properties of the group and of the given members that reveal their client library. The result has
+// an internal type, and is meant only for kraftside's own packages.
+func (g *Group) Clients(members ...*Member) *clients.Group {
+	c := &clients.Group{ID: g.ID, Type: g.Type.String(), Members: make([]clients.Member, len(members))}
+	if g.Classic != nil {
+		c.ProtocolType, c.Assignor, c.Leader = g.Classic.ProtocolType, g.Assignor, g.Classic.Leader
+	}
+	for i, m := range members {
+		c.Members[i] = clients.Member{ID: m.ID, ClientID: m.ClientID, Classic: m.ClassicProtocol}
+		if m.Classic != nil {
+			c.Members[i].Subscription, c.Members[i].Assignment = m.Classic.Subscription, m.Classic.Assignment
+		}
+	}
+	return c
+}

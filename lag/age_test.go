@@ -203,7 +203,8 @@ func TestTransactions(t *testing.T) {
 			r.GoTo(5)
 			w.Run(10 * time.Minute)
 			p := w.lag()
-			require.Equal(t, []any{note, lag.KeepsUp, int64(1), int64(0)}, []any{p.Note, p.State, p.Messages, p.Age.Likely})
+			state := map[lag.Note]lag.State{lag.Markers: lag.KeepsUp, lag.MayBeMarker: lag.Unknown}[note]
+			require.Equal(t, []any{note, state, int64(1), int64(0)}, []any{p.Note, p.State, p.Messages, p.Age.Likely})
 
 			orders.Begin()
 			orders.Write(3)
@@ -212,7 +213,7 @@ func TestTransactions(t *testing.T) {
 			require.Equal(t, lag.OpenTransaction, w.lag().Note)
 			orders.Commit()
 			w.Run(time.Minute)
-			require.Empty(t, w.lag().Note)
+			require.Equal(t, lag.MayBeAborted, w.lag().Note, "brokers do not report how the transaction ended")
 		})
 	}
 }
@@ -252,5 +253,33 @@ func TestShareGroup(t *testing.T) {
 		w.requireAge(orders, 100, time.Second)
 		report(-1)
 		require.EqualValues(t, 33, w.lag().Messages, "Kafka 4.1 reports only the start offset")
+	})
+}
+
+// Kafka reports start offset -1 both before the first acknowledgement and when the share coordinator fails.
+func TestShareGroupWithoutStartOffset(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		w.Topic("unused", 0)
+		w.Groups(0, `11 {"groupId":"g"} {"epoch":1}`)
+		report := func(start, count int64) *lag.Group {
+			at := time.Now().UnixMilli()
+			w.Shares = map[string][]lag.ShareOffset{"g": {
+				{Partition: lag.Partition{Topic: "orders"}, At: at, Start: start, Lag: count},
+				{Partition: lag.Partition{Topic: "unused"}, At: at, Start: -1, Lag: -1},
+			}}
+			w.Run(40 * time.Second)
+			return w.Tracker.Group("g")
+		}
+		orders.Write(100)
+		orders.Start = 50
+		for range 2 {
+			g := report(-1, -1)
+			require.Equal(t, []any{lag.Unknown, 1, int64(0)}, []any{g.State, g.Unknown, g.Lost})
+			require.Contains(t, g.Problem, "no start offset")
+			g = report(70, 30)
+			require.Equal(t, []any{lag.Stalled, int64(30), false}, []any{g.State, g.Messages, g.Incomplete()})
+		}
+		require.Greater(t, time.Since(time.UnixMilli(w.lag().CommittedAt)), 100*time.Second, "the error is not progress")
 	})
 }

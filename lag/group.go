@@ -23,6 +23,8 @@ type group struct {
 	// partitions manually.
 	empty   bool
 	problem string // why the group's offsets are unknown
+	// activeAt is the last time at which the group is known to have had a member or committed, even an unchanged offset.
+	activeAt int64
 
 	round    int   // last round that included the group
 	at       int64 // time of that round
@@ -34,7 +36,8 @@ type commit struct {
 	Partition
 	id kafka.TopicID // zero if Kafka did not record the topic ID
 	mark
-	share *ShareOffset
+	recordedAt int64 // commit timestamp, or 0 for a share group
+	share      *ShareOffset
 }
 
 func (g *group) subscribes(topic string) bool {
@@ -47,6 +50,19 @@ func (g *group) follow(of *groups.Group) {
 	g.topics, g.members = of.SubscribedTopics, len(of.Members)
 	simple := of.Type == groups.Classic && (of.Classic == nil || of.Classic.ProtocolType == "")
 	g.empty = g.members == 0 && !simple
+	if g.members > 0 {
+		g.activeAt = g.at
+	}
+}
+
+// lastRebalance returns the time of a group's last known rebalance, or 0. It dates the group's activity from before the
+// Tracker started, which share groups have no commit timestamps for.
+func lastRebalance(v *pipeline.View, of *groups.Group) int64 {
+	at := of.AssignmentTimestamp
+	for _, r := range v.Rebalances(of.ID) {
+		at = max(at, r.StartedAt)
+	}
+	return at
 }
 
 // commits appends a group's committed offsets to list, sorted by topic and partition. If the offsets are unknown, it
@@ -65,7 +81,7 @@ func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, no
 		if o := &t.offsets[i]; o.ProducerID < 0 && o.Offset >= 0 {
 			at := min(now, o.CommitTimestamp+home.ClockBehind.Milliseconds())
 			list = append(list, commit{
-				Partition: Partition{o.Topic, o.Partition}, id: o.TopicID, mark: mark{at, o.Offset},
+				Partition: Partition{o.Topic, o.Partition}, id: o.TopicID, mark: mark{at, o.Offset}, recordedAt: at,
 			})
 		}
 	}
@@ -82,7 +98,7 @@ func (t *Tracker) shareCommits(list []commit, id string, now int64) (_ []commit,
 	}
 	for i := range offsets {
 		c := commit{Partition: offsets[i].Partition, mark: mark{now, offsets[i].Start}}
-		if offsets[i].Lag >= 0 {
+		if offsets[i].Lag >= 0 || offsets[i].Start < 0 {
 			c.share = &offsets[i]
 		}
 		list = append(list, c)
@@ -109,7 +125,7 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 		r := &merged[len(merged)-1]
 		// A changed offset was committed after the previous round, regardless of the coordinator's clock.
 		r.commit(mark{max(c.at, since-tolerance, r.movedAt), c.offset}, g.empty)
-		r.share, r.log.readAt = c.share, g.at
+		r.share, r.log.readAt, g.activeAt = c.share, g.at, max(g.activeAt, c.recordedAt)
 	}
 	g.readStates, t.merged = append(g.readStates[:0], merged...), merged
 }
@@ -119,14 +135,14 @@ func (g *group) describe(id string, out *Group) {
 	list := out.Partitions[:0]
 	if g.problem == "" {
 		for i := range g.readStates {
-			list = append(list, g.readStates[i].describe(g))
+			if r := &g.readStates[i]; !r.unused() {
+				list = append(list, r.describe(g))
+			}
 		}
 	}
 	*out = Group{ID: id, At: g.at, Lag: Sum(list), Partitions: list}
 	out.Problem = cmp.Or(g.problem, out.Problem)
-	out.Dormant = g.members == 0 && len(list) > 0 && !slices.ContainsFunc(list, func(p PartitionLag) bool {
-		return g.at-p.CommittedAt < dormantAfter
-	})
+	out.Dormant = len(list) > 0 && g.at-g.activeAt >= dormantAfter
 }
 
 // reads reports whether the group has any lag to report. Kafka Connect workers, for example, commit no offsets.

@@ -17,6 +17,7 @@
 //	timeline.go    a partition's end offsets over time
 //	group.go       a group and its commits
 //	read_state.go  one group's progress in one partition
+//	doubt.go       a backlog that may hold no messages
 //	trend.go       whether a group is catching up
 //	retention.go   messages lost to retention
 //	lookup.go      choosing which timestamps to look up
@@ -96,11 +97,14 @@ type Note string
 
 // These are the possible values of Note.
 const (
-	// Markers means that only transaction markers remain. Clients never deliver them to the application.
+	// Markers means that only transaction markers and aborted records remain. Clients never deliver markers to the
+	// application, and deliver aborted records only with isolation.level=read_uncommitted.
 	Markers Note = "markers"
-	// MayBeMarker means that one offset remains and the leader does not report whether it is a transaction marker. It
-	// is treated as a marker while the group has members.
+	// MayBeMarker means that one offset remains and the leader does not report whether it is a transaction marker. The
+	// State is Unknown instead of Stalled, unless the group has no active consumer.
 	MayBeMarker Note = "mayBeMarker"
+	// MayBeAborted is like MayBeMarker, for several offsets that may all belong to aborted transactions.
+	MayBeAborted Note = "mayBeAborted"
 	// OpenTransaction means that an open transaction blocks consumers with isolation.level=read_committed.
 	OpenTransaction Note = "openTransaction"
 	// Compacted means that compaction may have removed some of the messages, so the true lag may be lower.
@@ -113,7 +117,7 @@ const (
 type PartitionLag struct {
 	Partition
 	Lag
-	// Committed is the committed offset, or the start offset for a share group. End is the end offset, or -1 if
+	// Committed is the committed offset, or the start offset for a share group. End is the end offset. Either is -1 if
 	// unknown.
 	Committed, End int64
 	// CommittedAt is when the committed offset last changed, and AgeAtCommit is the value of Age.Likely at that time.
@@ -175,7 +179,7 @@ type Group struct {
 	ID string
 	At int64 // time of the measurement
 	Lag
-	// Dormant reports that the group has no members and has not committed for hours, so it may be abandoned.
+	// Dormant reports that the group has had no members and has not committed for hours, so it may be abandoned.
 	Dormant    bool
 	Partitions []PartitionLag // sorted by topic and partition
 }

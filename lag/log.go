@@ -24,6 +24,8 @@ type log struct {
 	leader    kafka.NodeID
 	gone      bool // the partition is no longer in the image, or the topic was re-created
 	retention brokerconfig.Retention
+	// transactions reports that the cluster has had a transactional producer. Otherwise no log holds a transaction.
+	transactions bool
 
 	start   int64
 	ends    timeline

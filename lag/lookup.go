@@ -52,14 +52,17 @@ type groupReadState struct {
 // stuck reports whether the group's committed offset has been unchanged for so long that the group may be blocked.
 func (r *readState) stuck(now int64) bool { return now-r.movedAt > tolerance }
 
+// mayBeHeld reports whether a transaction may be the reason that the group's committed offset is not advancing.
+func (r *readState) mayBeHeld(now int64) bool { return r.log.transactions && r.stuck(now) }
+
 // wantsLookup reports whether a timestamp lookup could improve the estimated age of the oldest uncommitted message.
 // Nearly all groups keep up and therefore need no lookups.
 func (r *readState) wantsLookup(now int64) bool {
-	if r.first >= r.end || r.log.problem != "" {
+	if r.first >= r.end || r.log.problem != "" || r.lacksStart() {
 		return false
 	}
 	if s := r.stamp; s != nil && s.offset == r.first {
-		return s.unfinished || r.stuck(now) && !s.stuck ||
+		return s.unfinished || r.mayBeHeld(now) && !s.stuck ||
 			now-s.lookedAt >= lookupRetryInterval && (s.note == OpenTransaction || !s.known())
 	}
 	age := now - r.seen.likely
@@ -112,13 +115,13 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 	}
 	switch e := all[l]; {
 	case e != nil && e.Offset == r.first:
-		e.readStates, e.Stuck = append(e.readStates, r), e.Stuck || r.stuck(now)
+		e.readStates, e.Stuck = append(e.readStates, r), e.Stuck || r.mayBeHeld(now)
 	case e == nil || lookedAt < e.lookedAt:
 		at, _ := r.written()
 		all[l] = &pendingLookup{
 			Lookup{
 				Partition: l.Partition, Offset: r.first, End: r.end, Guess: at.likely - l.skew.likely,
-				Stuck: r.stuck(now),
+				Stuck: r.mayBeHeld(now),
 			},
 			l, []groupReadState{r}, lookedAt,
 		}
@@ -167,6 +170,9 @@ func (e *pendingLookup) done(f *Found, now int64) {
 		if r.stamp = nil; f.Offset < e.End {
 			r.stamp = &stamp{at, f.Offset, f.Note, now, e.Stuck, f.Unfinished}
 			r.stamp.fallBackOn(old)
+		}
+		if e.Stuck && !f.Unfinished {
+			r.weigh(f)
 		}
 		r.refresh(r.group)
 	}

@@ -24,11 +24,12 @@ type readState struct {
 	seen span
 	pace
 	state State
+	doubt
 
 	stamp *stamp
 	loss  *loss
 	ahead *mark        // the first commit beyond the end offset, and when it was seen
-	share *ShareOffset // set if the share coordinator reports the lag
+	share *ShareOffset // set if the share coordinator reports the lag, or no start offset
 }
 
 // mark is an offset and the time at which it was observed, in Unix milliseconds.
@@ -41,14 +42,16 @@ func newReadState(l *log, c mark) readState {
 // commit records the group's current committed offset. empty indicates whether the group has no members.
 func (r *readState) commit(c mark, empty bool) {
 	switch {
-	case c.offset == r.committed: // most clients recommit unchanged offsets
+	case c.offset == r.committed || c.offset < 0: // most clients recommit unchanged offsets
 		return
+	case r.committed < 0: // a share group's first start offset
+		*r = newReadState(r.log, c)
 	case c.offset < r.committed: // the offset was reset
 		r.pace, r.stamp = pace{movedAt: c.at}, nil
 	default:
 		r.advance(c, c.at-max(r.movedAt, cmp.Or(r.seen.likely, c.at)), r.state == Stalled || empty || r.jumps(c))
 	}
-	r.committed, r.next = c.offset, c.offset
+	r.committed, r.next, r.doubt = c.offset, c.offset, doubt{}
 	r.moveTo(c.offset)
 }
 
@@ -75,18 +78,21 @@ func (r *readState) refresh(g *group) {
 	}
 	last := l.ends.last()
 	if last.end < r.end && last.end <= r.first { // the log was truncated, which invalidates earlier lookups
-		r.next, r.first, r.seen, r.stamp = r.committed, r.committed, span{}, nil
+		r.next, r.first, r.seen, r.stamp, r.doubt = r.committed, r.committed, span{}, nil, doubt{}
 	}
-	r.end = last.end
+	if last.end > r.end {
+		r.logGrew(g)
+	}
+	if r.end = last.end; r.lacksStart() {
+		r.state = Unknown
+		return
+	}
 	if s := r.share; s != nil {
 		// Records are acknowledged almost in order, because a record lock expires within seconds.
 		r.next = max(r.next, l.ends.reached(s.At)-s.Lag)
 	}
 	r.watchStart(g.at)
 	r.moveTo(max(r.first, r.next, l.start))
-	if s := r.stamp; s != nil && s.note == MayBeMarker && s.offset == r.first && r.first+1 < r.end && g.members > 0 {
-		r.skipTo(r.first + 1) // otherwise the next message would inherit the marker's age
-	}
 	if r.first < r.end && !r.seen.known() {
 		r.seen = l.ends.when(r.first)
 	}
@@ -96,22 +102,27 @@ func (r *readState) refresh(g *group) {
 	} else if r.ahead == nil || r.ahead.offset <= r.end {
 		r.ahead = &mark{g.at, r.committed}
 	}
-	r.state = r.classify(g)
+	if r.state = r.classify(g); r.state == Stalled && r.inDoubt() && !g.empty || r.deletedInDoubt() {
+		r.state = Unknown
+	}
+}
+
+// lacksStart reports whether the coordinator returned no start offset for a share group. Kafka returns -1 without an
+// error code if it fails to read the group's state, so -1 does not prove that the group has not started
+// (GroupCoordinatorService.computeShareGroupLagAndBuildResponse).
+func (r *readState) lacksStart() bool { return r.share != nil && r.share.Start < 0 }
+
+// unused reports whether a share group has never had a start offset in a partition that holds no messages.
+func (r *readState) unused() bool {
+	return r.committed < 0 && r.lacksStart() && r.share.Problem == "" && r.end == r.log.start
 }
 
 // hasBacklog reports whether there is a message that the group has not committed.
-func (r *readState) hasBacklog(g *group) bool {
-	if r.share != nil && r.share.Lag == 0 {
-		return false
-	}
-	return r.first < r.end && (r.noteOfStamp() != MayBeMarker || g.members == 0)
-}
+func (r *readState) hasBacklog() bool { return r.first < r.end && (r.share == nil || r.share.Lag != 0) }
 
-func (r *readState) noteOfStamp() Note {
-	if s := r.stamp; s != nil && s.offset == r.first && (s.note != MayBeMarker || r.first+1 == r.end) {
-		return s.note
-	}
-	return ""
+// blocked reports whether the last lookup found an open transaction at the oldest uncommitted message.
+func (r *readState) blocked() bool {
+	return r.stamp != nil && r.stamp.offset == r.first && r.stamp.note == OpenTransaction
 }
 
 // written returns when the oldest uncommitted message was written. byTimestamp reports whether the estimate relies on a
@@ -150,18 +161,23 @@ func (r *readState) describe(g *group) PartitionLag {
 		Note: r.note(g),
 	}
 	if r.state == Unknown {
-		p.Unknown, p.Problem = 1, cmp.Or(l.problem, sentence.LagNoRecentEnd)
+		p.Unknown = 1
+		switch {
+		case r.lacksStart():
+			p.Problem = cmp.Or(r.share.Problem, sentence.LagNoShareStart)
+		case r.inDoubt() || r.deletedInDoubt():
+			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, sentence.LagMayBeNoMessage)
+		default:
+			p.Problem = cmp.Or(l.problem, sentence.LagNoRecentEnd)
+		}
 		return p
 	}
-	p.State, p.Messages, p.Lost = r.state, max(0, r.end-r.committed), r.loss.count()
-	if r.share != nil {
-		p.Messages = r.share.Lag
-	}
+	p.State, p.Messages, p.Lost = r.state, r.messages(), r.loss.count()
 	if r.ahead != nil && l.ends.last().at > r.ahead.at {
 		p.Ahead = r.committed - r.end
 	}
 	p.ReadRate, p.WriteRate = r.readRate(g.at), l.rate
-	if !r.hasBacklog(g) {
+	if !r.hasBacklog() {
 		p.Age.Most = max(0, g.at-l.ends.last().at) // a message may have arrived since the sample
 		return p
 	}
@@ -178,14 +194,26 @@ func (r *readState) describe(g *group) PartitionLag {
 	return p
 }
 
+// messages returns the lag in offsets.
+func (r *readState) messages() int64 {
+	if r.share != nil {
+		return r.share.Lag
+	}
+	return max(0, r.end-r.committed)
+}
+
 func (r *readState) note(g *group) Note {
 	switch {
 	case !g.subscribes(r.log.Topic):
 		return Unsubscribed
-	case r.committed >= r.end:
+	case r.committed >= r.end || r.lacksStart():
 		return ""
-	case r.noteOfStamp() != "":
-		return r.noteOfStamp()
+	case r.blocked():
+		return OpenTransaction
+	case r.inDoubt() && r.first+1 == r.end:
+		return MayBeMarker
+	case r.inDoubt() && (r.state == Unknown || r.state == Stalled) || r.deletedInDoubt():
+		return MayBeAborted
 	case r.log.retention.Compact:
 		return Compacted
 	case r.next >= r.end && r.share == nil:

@@ -197,7 +197,8 @@ func (a *backlog) follow(r *readState, g *group) {
 			return
 		}
 	}
-	if at := max(r.movedAt, a.resumed); ends.last().at >= at && !r.hasBacklog(g) {
+	drained := !r.hasBacklog() || r.note(g) == MayBeMarker && !g.empty
+	if at := max(r.movedAt, a.resumed); ends.last().at >= at && drained {
 		a.clearedAt = at // nothing is left to read, so there may be no further commit
 	}
 }

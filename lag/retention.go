@@ -53,7 +53,10 @@ func (r *readState) watchStart(now int64) {
 		}
 	case l.suspect.at == 0 || l.suspect.offset != r.committed:
 		l.suspect = mark{now, r.committed}
-	case now-l.suspect.at >= lossGrace:
+	case now-l.suspect.at < lossGrace:
+	case start == r.end && r.log.transactions && !r.confirmed:
+		l.until = mark{now, start} // these offsets may have held an aborted transaction, and are never counted
+	case !r.inDoubt():
 		l.add(r.next, start, now)
 	}
 }

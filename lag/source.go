@@ -85,14 +85,15 @@ type Lookup struct {
 // Found is the result of a Lookup.
 type Found struct {
 	Partition
-	// Offset is the offset of the message. It exceeds the requested offset if transaction markers or a compaction gap
-	// come first. It is [Lookup.End] if there is no message.
+	// Offset is the offset of the message. It exceeds the requested offset if transaction markers, aborted records or a
+	// compaction gap come first. It is [Lookup.End] if there is no message.
 	Offset int64 `json:"offset"`
 	// Earliest is the lower bound of the message's timestamp in Unix milliseconds, or 0 if it is unknown.
 	Earliest int64 `json:"earliest"`
 	// Latest is the upper bound of the message's timestamp in Unix milliseconds, or 0 if it is unknown.
 	Latest int64 `json:"latest"`
-	// Note is set if the offset may be a transaction marker, or if an open transaction holds the consumer.
+	// Note is set if the offset range may hold only transaction markers and aborted records, or if an open transaction
+	// holds the consumer.
 	Note Note `json:"note,omitempty"`
 	// Bytes is the size of the log, if it was requested.
 	Bytes int64 `json:"bytes,omitempty"`
@@ -105,8 +106,11 @@ type ShareOffset struct {
 	Partition
 	At int64 // when the coordinator was queried
 	// Start is the start offset; all earlier records have been processed. The most recently acknowledged records may be
-	// at or after Start, because Kafka persists a new start offset only with the next acknowledgement.
+	// at or after Start, because Kafka persists a new start offset only with the next acknowledgement. Start is -1
+	// if it is unknown.
 	Start int64
 	// Lag is the number of unprocessed records from Start onward, or -1 before Kafka 4.2.
 	Lag int64
+	// Problem, if set, is the coordinator's error for this partition. Start is then -1.
+	Problem string
 }

@@ -158,9 +158,11 @@ func (t *Tracker) placeLogs(v *pipeline.View) questions {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
+	_, transactions := v.Image.Topics().ByName(kafka.TransactionsTopic)
 	var p image.Partition
 	for _, l := range t.logs {
 		before := l.leader
+		l.transactions = transactions
 		if l.place(v.Image, &p); l.gone || t.roundAt-l.readAt > forgetAfter {
 			l.gone, dropped[l.key()] = true, nil
 			delete(t.logs, l.Partition)
@@ -241,7 +243,7 @@ func (t *Tracker) takeGroup(
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	g := t.group(of.Group)
+	g := t.group(v, of.Group)
 	if g.problem, g.outdated = problem, since-outdatedAfter; problem == "" {
 		t.take(g, v, commits, since)
 		t.refresh(of.ID, g, v.Answers(of), wanted)
@@ -250,10 +252,10 @@ func (t *Tracker) takeGroup(
 }
 
 // group returns the state of a group, creating it if necessary, and marks it as seen in this round.
-func (t *Tracker) group(of *groups.Group) *group {
+func (t *Tracker) group(v *pipeline.View, of *groups.Group) *group {
 	g := t.groups[of.ID]
 	if g == nil {
-		g = new(group)
+		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of))}
 		t.groups[of.ID] = g
 	}
 	g.round, g.at = t.round, t.roundAt

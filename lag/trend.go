@@ -50,9 +50,9 @@ func (r *readState) classify(g *group) State {
 	switch {
 	case r.loss.count() > 0 && r.overtaken():
 		return Stalled
-	case !r.hasBacklog(g) && r.log.ends.last().at < g.outdated:
+	case !r.hasBacklog() && r.log.ends.last().at < g.outdated:
 		return Unknown // any number of messages may have arrived
-	case !r.hasBacklog(g):
+	case !r.hasBacklog():
 		return KeepsUp
 	}
 	at, _ := r.written()

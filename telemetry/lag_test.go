@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/lagtest"
@@ -59,4 +60,43 @@ func TestLagSeriesAreBounded(t *testing.T) {
 	require.Equal(t, maxSelected, strings.Count(text, "kraftside_group_topic_lag_seconds{"))
 	require.Contains(t, text, `kraftside_group_lag_seconds{group="down"}`)
 	require.Contains(t, text, fmt.Sprintf(`kraftside_lag_groups{state="stalled"} %d`, maxSelected+11))
+}
+
+// An abandoned group does not page for lost messages, unlike a group that shows any sign of life.
+func TestAbandonedGroupDoesNotPage(t *testing.T) {
+	m := lagMeter(t, "", LagSeries{}, func(w *lagtest.World) {
+		<-time.After(time.Until(w.Now())) // align the clock with the timestamps of the group records
+		orders := w.Topic("orders", 1, "retention.ms", "3600000")
+		w.Reader("abandoned", "orders", 0).Leave()
+		w.Groups(0, `11 {"groupId":"abandoned-share"} {"epoch":1}`)
+		w.Shares = map[string][]lag.ShareOffset{"abandoned-share": {{Partition: lag.Partition{Topic: "orders"}, Lag: -1}}}
+		crashing, memberless := w.Reader("crashing", "orders", 0), w.Reader("memberless", "orders", 0)
+		memberless.Leave()
+		w.Run(20 * time.Second)
+		<-time.After(7 * time.Hour)
+		w.Start()
+		orders.Start = 10
+		w.Run(10 * time.Second)
+		crashing.Leave()
+		memberless.GoTo(0)
+		w.Run(30 * time.Second)
+	})
+	text, _ := scrape(t, m, "")
+	require.Equal(t, []string{`lost_messages{group="crashing"} 10`, `lost_messages{group="memberless"} 10`},
+		regexp.MustCompile(`lost_messages\{.*`).FindAllString(text, -1))
+	require.Contains(t, text, `kraftside_group_until_loss_seconds{group="abandoned"} 0`, "the ticket remains")
+}
+
+// An autoscaler keeps its message lag series while the last offset may be a transaction marker.
+func TestMessageLagOfPossibleMarker(t *testing.T) {
+	all := regexp.MustCompile(".")
+	text, _ := scrape(t, lagMeter(t, "", LagSeries{Groups: all, Topics: all}, func(w *lagtest.World) {
+		orders := w.Topic("orders", 0)
+		orders.Denied = []kmsg.Key{kmsg.DescribeProducers}
+		orders.Commit()
+		w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+	}), "")
+	require.Equal(t, []string{`lag_messages{group="g"} 1`, `lag_messages{group="g",topic="orders"} 1`},
+		regexp.MustCompile(`lag_\w+\{group.*`).FindAllString(text, -1))
 }

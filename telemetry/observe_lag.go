@@ -76,7 +76,8 @@ func (all *lagTally) add(g *lag.Group) {
 	if g.Incomplete() {
 		all.incomplete++
 	}
-	if g.Lost > 0 {
+	// This metric pages. A dormant group would page until its offsets expire, and still has its until_loss series.
+	if g.Lost > 0 && !g.Dormant {
 		all.lost = append(all.lost, groupValue{g.ID, float64(g.Lost)})
 	}
 	if g.LossIn != lag.None && g.LossIn < lossHorizon.Milliseconds() {
@@ -101,7 +102,7 @@ func worseFirst(a, b lag.Group) int {
 func (r *reading) selectSeries(g *lag.Group, all *lagTally) {
 	series := &r.meter.o.LagSeries
 	switch {
-	case g.State == lag.Unknown:
+	case !hasMessageLag(&g.Lag):
 		return
 	case series.Groups != nil && all.groups < maxSelected && series.Groups.MatchString(g.ID):
 		all.groups++
@@ -113,18 +114,26 @@ func (r *reading) selectSeries(g *lag.Group, all *lagTally) {
 		return
 	}
 	for topic, l := range g.Topics {
-		if l.State != lag.Unknown && all.topics < maxSelected && series.Topics.MatchString(topic) {
+		if hasMessageLag(&l) && all.topics < maxSelected && series.Topics.MatchString(topic) {
 			all.topics++
 			labels := []string{"group", human.Escape(g.ID), "topic", human.Escape(topic)}
-			r.set("kraftside.group.topic.lag", inSeconds(l.Age.Likely), labels...)
+			if l.State != lag.Unknown {
+				r.set("kraftside.group.topic.lag", inSeconds(l.Age.Likely), labels...)
+			}
 			r.set("kraftside.group.topic.lag.messages", float64(l.Messages), labels...)
 		}
 	}
 }
 
+// hasMessageLag reports whether the lag in offsets is known. It is known even if the state is not, when the remaining
+// offsets may be transaction markers or aborted records.
+func hasMessageLag(l *lag.Lag) bool { return l.State != lag.Unknown || l.Messages > 0 }
+
 func (r *reading) groupLag(g *lag.Group) {
 	id := human.Escape(g.ID)
-	r.set("kraftside.group.lag", inSeconds(g.Age.Likely), "group", id)
+	if g.State != lag.Unknown {
+		r.set("kraftside.group.lag", inSeconds(g.Age.Likely), "group", id)
+	}
 	r.set("kraftside.group.lag.messages", float64(g.Messages), "group", id)
 	if g.CatchUpIn != lag.None {
 		r.set("kraftside.group.until_caught_up", inSeconds(g.CatchUpIn), "group", id)

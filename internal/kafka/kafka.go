@@ -41,6 +41,9 @@ const MetadataTopic = "__cluster_metadata"
 // OffsetsTopic is the name of the group coordinator's internal topic.
 const OffsetsTopic = "__consumer_offsets"
 
+// TransactionsTopic holds the state of transactions. Kafka creates it for the first transactional producer.
+const TransactionsTopic = "__transaction_state"
+
 // MetadataTopicID is the fixed topic ID of the KRaft metadata log (Uuid.METADATA_TOPIC_ID).
 var MetadataTopicID = UUID{15: 1}
 

@@ -8,5 +8,7 @@ func TestLagProblems(t *testing.T) {
 		"LagShareOffsetsUnavailable": {LagShareOffsetsUnavailable},
 		"LagNoLeader":                {LagNoLeader},
 		"LagNoRecentEnd":             {LagNoRecentEnd},
+		"LagMayBeNoMessage":          {LagMayBeNoMessage},
+		"LagNoShareStart":            {LagNoShareStart},
 	})
 }

@@ -19,6 +19,10 @@ type Log struct {
 	Start int64
 	// Denied lists the APIs that fail authorization for this topic.
 	Denied []kmsg.Key
+	// Stateless means that the broker has no producer state, because the producer is not idempotent or has expired.
+	Stateless bool
+
+	onTransaction func() // may be nil
 
 	records []entry
 	open    int64   // first offset of the open transaction, or -1
@@ -48,10 +52,16 @@ func (l *Log) Write(messages int) {
 }
 
 // Begin begins a transaction.
-func (l *Log) Begin() { l.open = l.End() }
+func (l *Log) Begin() {
+	if l.open = l.End(); l.onTransaction != nil {
+		l.onTransaction()
+	}
+}
 
-// Commit ends the transaction by appending a marker.
+// Commit ends the transaction by appending a marker. It also stands for an abort, which looks the same in the responses
+// that Broker serves.
 func (l *Log) Commit() {
+	l.Begin()
 	l.records, l.open = append(l.records, entry{time.Now(), time.Now().UnixMilli(), true}), -1
 }
 
@@ -133,11 +143,14 @@ func (l *Log) producers() (p kmsg.DescribeProducersResponseTopicPartition) {
 		p.ErrorCode = kerr.TopicAuthorizationFailed.Code
 		return p
 	}
+	if l.Stateless {
+		return p
+	}
 	last := l.records[len(l.records)-1]
 	p.ActiveProducers = []kmsg.DescribeProducersResponseTopicPartitionActiveProducer{
 		{LastTimestamp: last.timestamp, CoordinatorEpoch: -1, CurrentTxnStartOffset: l.open},
 	}
-	if last.marker {
+	if slices.ContainsFunc(l.records, func(e entry) bool { return e.marker }) {
 		p.ActiveProducers[0].CoordinatorEpoch = 0
 	}
 	return p

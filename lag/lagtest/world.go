@@ -85,7 +85,7 @@ func (w *World) Topic(name string, rate float64, configs ...string) *Log {
 	for _, used := range w.ids {
 		id = max(id, used+1)
 	}
-	w.ids[name], w.Logs[name] = id, &Log{Rate: rate, open: -1}
+	w.ids[name], w.Logs[name] = id, &Log{Rate: rate, open: -1, onTransaction: w.useTransactions}
 	w.Metadata(
 		fmt.Sprintf(`TopicRecord {"name":%q,"topicId":"$%d"}`, name, id),
 		fmt.Sprintf(`PartitionRecord {"topicId":"$%d","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`, id),
@@ -95,6 +95,13 @@ func (w *World) Topic(name string, rate float64, configs ...string) *Log {
 			name, configs[i], configs[i+1]))
 	}
 	return w.Logs[name]
+}
+
+// useTransactions creates the transaction state topic, as Kafka does for the first transactional producer.
+func (w *World) useTransactions() {
+	if _, exists := w.ids[kafka.TransactionsTopic]; !exists {
+		w.Topic(kafka.TransactionsTopic, 0)
+	}
 }
 
 // Reader adds a consumer group member that reads a topic from the beginning.

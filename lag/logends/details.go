@@ -3,6 +3,7 @@ package logends
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,6 +17,17 @@ import (
 // maxMarkers is the maximum number of trailing offsets that may all be transaction markers. There is one marker for
 // each producer whose transaction ended after the last message.
 const maxMarkers = 16
+
+// producersKept is how long a broker is assumed to remember an idle producer. producer.id.expiration.ms defaults to a
+// day, but operators lower it to save memory.
+const producersKept = time.Hour
+
+const (
+	// maxTransaction is the default of transaction.max.timeout.ms.
+	maxTransaction = 15 * time.Minute
+	// spreadSteps is the number of later writes, each maxTransaction apart, after which a backlog counts as messages.
+	spreadSteps = 5
+)
 
 func index(lookups []lag.Lookup, topic string, partition int32) int {
 	return slices.IndexFunc(lookups, func(l lag.Lookup) bool { return l.Topic == topic && l.Number == partition })
@@ -51,31 +63,75 @@ func (b *Broker) findOpen(ctx context.Context, lookups []lag.Lookup, found []lag
 	return min(1, len(req.Topics))
 }
 
-// findMarkers detects the partitions in which a stalled consumer has only transaction markers left to read, and updates
-// their results in found. It returns the number of requests sent. ListOffsets does not distinguish markers from
-// messages, and Fetch would return user data that kraftside must not read, so findMarkers uses DescribeProducers, which
-// reports when each producer ended its last transaction.
+// findMarkers detects the partitions in which a stalled consumer has, or may have, no message left to read, and updates
+// their results in found. It returns the number of requests sent. ListOffsets does not distinguish markers and aborted
+// records from messages, and Fetch would return user data that kraftside must not read, so findMarkers uses
+// DescribeProducers. That reports when each producer ended its last transaction, but not whether it was aborted.
 func (b *Broker) findMarkers(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
 	req := kmsg.NewPtrDescribeProducersRequest()
-	near := func(i int) bool {
-		return lookups[i].Stuck && found[i].Note == "" && lookups[i].End-lookups[i].Offset <= maxMarkers
-	}
-	for topic, partitions := range byTopic(lookups, near) {
+	unexplained := func(i int) bool { return lookups[i].Stuck && found[i].Note == "" }
+	for topic, partitions := range byTopic(lookups, unexplained) {
 		if b.denied.of(kmsg.DescribeProducers, topic) == nil {
 			req.Topics = append(req.Topics, kmsg.DescribeProducersRequestTopic{Topic: topic, Partitions: partitions})
 		}
 	}
 	producers := b.producers(ctx, req)
 	for i, l := range lookups {
-		switch list := producers[l.Partition]; {
-		case !near(i):
-		case markers(list, &found[i]) >= l.End-l.Offset:
+		list, described := producers[l.Partition]
+		switch left := l.End - l.Offset; {
+		case !unexplained(i):
+		case left <= min(maxMarkers, markers(list, &found[i])):
 			found[i] = lag.Found{Partition: l.Partition, Offset: l.End}
-		case len(list) == 0 && l.End-l.Offset == 1: // brokers also expire producers after producer.id.expiration.ms
+		case described && provesMessage(list, &found[i], left):
+		case left == 1:
 			found[i].Note = lag.MayBeMarker
+		default:
+			found[i].Note = lag.MayBeAborted
 		}
 	}
 	return min(1, len(req.Topics))
+}
+
+// provesMessage reports whether a partition's producers show that its last left offsets hold a message, given that they
+// are not all markers. f is the lookup result for the first of those offsets.
+func provesMessage(producers []producer, f *lag.Found, left int64) bool {
+	if len(producers) == 0 { // the producer is not idempotent, or it has expired
+		return time.Since(time.UnixMilli(f.Earliest)) < producersKept
+	}
+	// An aborted transaction takes at least two offsets. Only a marker sets a producer's coordinator epoch.
+	return left == 1 && f.Earliest > 0 ||
+		!slices.ContainsFunc(producers, func(p producer) bool { return p.CoordinatorEpoch >= 0 })
+}
+
+// findSpread clears the note lag.MayBeAborted from the results whose backlog was written over too long a time to be a
+// few aborted transactions. It returns the number of requests sent. Each request steps at least maxTransaction ahead.
+func (b *Broker) findSpread(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
+	reached := make([]int64, len(lookups)) // timestamp of the last step, or 0 once the backlog has ended
+	for i := range found {
+		if found[i].Note == lag.MayBeAborted {
+			reached[i] = found[i].Latest
+		}
+	}
+	for range spreadSteps {
+		req := newListOffsets(readUncommitted)
+		for i, at := range reached {
+			if reached[i] = 0; at > 0 && at < unbounded/2 {
+				addTo(req, lookups[i].Partition, at+maxTransaction.Milliseconds())
+			}
+		}
+		cost += min(1, len(req.Topics))
+		_ = b.list(ctx, req, func(p lag.Partition, o Offset, timestamp int64) { // on error, the notes remain
+			if i := index(lookups, p.Topic, p.Number); i >= 0 && o.Err == nil && o.Offset > lookups[i].Offset {
+				reached[i] = timestamp
+			}
+		})
+	}
+	for i, at := range reached {
+		if at > 0 {
+			found[i].Note = ""
+		}
+	}
+	return cost
 }
 
 type producer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
@@ -94,7 +150,9 @@ func (b *Broker) producers(ctx context.Context, req *kmsg.DescribeProducersReque
 			if p.ErrorCode == kerr.TopicAuthorizationFailed.Code {
 				_ = b.denied.add(kmsg.DescribeProducers, t.Topic, kerr.TopicAuthorizationFailed) // the error is never shown
 			}
-			all[lag.Partition{Topic: t.Topic, Number: p.Partition}] = p.ActiveProducers
+			if p.ErrorCode == 0 {
+				all[lag.Partition{Topic: t.Topic, Number: p.Partition}] = p.ActiveProducers
+			}
 		}
 	}
 	return all

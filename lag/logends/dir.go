@@ -20,6 +20,7 @@ import (
 type Dir struct {
 	mu    sync.Mutex
 	disks []disk
+	scans scans
 }
 
 // disk is a log directory and the high watermarks last read from it.
@@ -131,68 +132,44 @@ func (d *Dir) Starts(_ context.Context, partitions []lag.Partition) (map[lag.Par
 		if start, ok := checkpointed[p]; ok {
 			starts[p] = Offset{Offset: start, At: at}
 		} else if on := now.of(p); on != nil {
-			start, err := logdir.Start(on.dir(p))
+			start, err := uncheckpointedStart(on.dir(p))
 			starts[p] = Offset{int64(start), at, err}
 		}
 	}
 	return starts, nil
 }
 
-// look implements Reader by running timestamp lookups on disk. For rate limiting, four lookups count as one request.
+// uncheckpointedStart returns a lower bound on the log start offset of a partition that the start offset checkpoint
+// does not list. That is the base offset of the first segment, except in a new replica of a tiered partition. Such a
+// replica restores the leader epochs of the remote segments before it fetches (TierStateMachine), so its first epoch
+// starts at or before the log start offset.
+func uncheckpointedStart(dir string) (kafka.Offset, error) {
+	start, err := logdir.Start(dir)
+	if err != nil || start == 0 {
+		return start, err
+	}
+	epochs, err := logdir.EpochStarts(dir)
+	if err != nil {
+		return kafka.UnknownOffset, err
+	}
+	if len(epochs) > 0 {
+		start = min(start, epochs[0].Start)
+	}
+	return start, nil
+}
+
+// look implements Reader by running timestamp lookups on disk. For rate limiting, four header scans (passes) count
+// as one request. A lookup takes one pass, unless it has to cross a long transaction.
 func (d *Dir) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
-	now := d.read()
+	now, passes := d.read(), 0
 	for i := range lookups {
 		if on := now.of(lookups[i].Partition); on != nil && ctx.Err() == nil {
-			found = append(found, lookIn(on.dir(lookups[i].Partition), &lookups[i]))
+			w := walk{Lookup: &lookups[i], scans: &d.scans}
+			found = append(found, w.run(on.dir(w.Partition)))
+			passes += max(1, w.passes)
 		}
 	}
-	return found, 1 + len(found)/4
-}
-
-// lookIn runs one lookup in a partition directory. It finds nothing if the files are missing or unreadable.
-func lookIn(dir string, l *lag.Lookup) lag.Found {
-	f := lag.Found{Partition: l.Partition, Offset: l.Offset}
-	files, err := logdir.List(dir)
-	if err != nil {
-		return f
-	}
-	if l.Size {
-		f.Bytes = size(&files)
-	}
-	w := walk{Lookup: l}
-	switch err := files.Headers(kafka.Offset(l.Offset), w.take); {
-	case w.first != nil:
-		f.Offset = max(l.Offset, int64(w.first.BaseOffset))
-		f.Earliest, f.Latest = timestamps(w.first, f.Offset)
-		if w.open && err == nil {
-			f.Note = lag.OpenTransaction
-		}
-	case err == nil:
-		f.Offset = l.End
-	}
-	return f
-}
-
-// walk holds the state of a log scan that finds the first batch containing messages, and then continues to the end of
-// that batch's transaction.
-type walk struct {
-	*lag.Lookup
-	first *recordbatch.Header
-	open  bool
-}
-
-func (w *walk) take(h *recordbatch.Header) (more bool) {
-	switch {
-	case int64(h.BaseOffset) >= w.End:
-		return false
-	case w.first != nil:
-		w.open = !h.IsControl() || h.ProducerID != w.first.ProducerID
-	case h.IsControl() || h.Count == 0:
-		return true
-	default:
-		w.first, w.open = new(*h), w.Stuck && h.IsTransactional()
-	}
-	return w.open
+	return found, 1 + passes/4
 }
 
 // timestamps returns bounds on the timestamp of the message at offset in a batch.

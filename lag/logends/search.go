@@ -82,7 +82,8 @@ func (b *Broker) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Fo
 		}
 	}
 	found = results(lookups, searches, true)
-	cost += b.findOpen(ctx, lookups, found) + b.findMarkers(ctx, lookups, found) + b.findSizes(ctx, lookups, found)
+	cost += b.findOpen(ctx, lookups, found) + b.findMarkers(ctx, lookups, found)
+	cost += b.findSpread(ctx, lookups, found) + b.findSizes(ctx, lookups, found)
 	if ctx.Err() != nil {
 		return results(lookups, searches, false), cost
 	}

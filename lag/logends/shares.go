@@ -95,18 +95,16 @@ func (s *Shares) read(g *kmsg.DescribeShareGroupOffsetsResponseGroup, version in
 	}
 	for _, t := range g.Topics {
 		for _, p := range t.Partitions {
-			if err := refusal.ForCode(p.ErrorCode); err != nil {
-				return failedShareOffsets(err)
+			one := lag.ShareOffset{
+				Partition: lag.Partition{Topic: t.Topic, Number: p.Partition}, At: at, Start: p.StartOffset, Lag: p.Lag,
 			}
 			if version == 0 {
-				p.Lag = -1
+				one.Lag = -1
 			}
-			if p.StartOffset >= 0 { // otherwise no member has fetched yet
-				o.list = append(o.list, lag.ShareOffset{
-					Partition: lag.Partition{Topic: t.Topic, Number: p.Partition}, At: at, Start: p.StartOffset,
-					Lag: p.Lag,
-				})
+			if err := refusal.ForCode(p.ErrorCode); err != nil {
+				one.Start, one.Lag, one.Problem = -1, -1, failedShareOffsets(err).err.Error()
 			}
+			o.list = append(o.list, one)
 		}
 	}
 	slices.SortFunc(o.list, func(a, b lag.ShareOffset) int { return a.Compare(b.Partition) })

@@ -43,7 +43,7 @@ func TestLag(t *testing.T) {
 	s := newLagStage(t)
 	// Most cases just need time to pass, so start them all before checking the first.
 	var checks []func(*testing.T)
-	for _, begin := range []func(*testing.T) func(*testing.T){s.oldMessages, s.wrongClock, s.appendTime, s.transactions, s.bySize, s.shareGroup, s.permissions, s.losses} {
+	for _, begin := range []func(*testing.T) func(*testing.T){s.oldMessages, s.wrongClock, s.appendTime, s.transactions, s.tails, s.bySize, s.shareGroup, s.permissions, s.losses} {
 		checks = append(checks, begin(t))
 	}
 	for _, check := range append(checks, s.withoutPeer) {
@@ -207,6 +207,32 @@ func (s *lagStage) transactions(t *testing.T) func(*testing.T) {
 			return p.Note == string(lag.Markers) && *p.Messages == 1 && *p.AgeMs == 0
 		})
 		s.both(t, "open", "the transaction", func(p *api.PartitionLag) bool { return p.Note == string(lag.OpenTransaction) })
+	}
+}
+
+// tails covers two logs that end in offsets that a consumer has not committed: an aborted transaction, and a message
+// from a producer that is not idempotent.
+func (s *lagStage) tails(t *testing.T) func(*testing.T) {
+	s.newTopic(t, "aborted", nil)
+	s.newTopic(t, "plain", nil)
+	producer := s.newClient(t, kgo.TransactionalID("aborting"))
+	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
+		require.NoError(t, producer.BeginTransaction())
+		write(t, producer, "aborted", 0)
+		write(t, producer, "aborted", 0)
+		require.NoError(t, producer.EndTransaction(within(t), end))
+	}
+	write(t, s.newClient(t, kgo.DisableIdempotentWrite()), "plain", 0)
+	s.commit(t, "aborted", 2)
+	s.commit(t, "plain", 0)
+	return func(t *testing.T) {
+		awaitLag(t, s.disks[1], "aborted", "nothing to read", func(p *api.PartitionLag) bool {
+			return p.State == "keepsUp" && p.Note == string(lag.Markers) && *p.Messages == 4
+		})
+		awaitLag(t, s.all, "aborted", "that the records may be aborted", func(p *api.PartitionLag) bool {
+			return p.State == "unknown" && p.Note == string(lag.MayBeAborted)
+		})
+		s.both(t, "plain", "the stall", func(p *api.PartitionLag) bool { return p.State == "stalled" && p.Note == "" })
 	}
 }
 

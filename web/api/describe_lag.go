@@ -14,8 +14,9 @@ import (
 )
 
 var lagNotes = map[lag.Note]string{
-	lag.Markers:         "nothing left to consume; the remaining offsets are transaction markers",
+	lag.Markers:         "nothing left to consume; the remaining offsets are transaction markers or aborted records",
 	lag.MayBeMarker:     "the last offset may be a transaction marker rather than a message",
+	lag.MayBeAborted:    "the remaining offsets may belong to an aborted transaction",
 	lag.OpenTransaction: "an open transaction blocks consumers with isolation.level=read_committed",
 	lag.Compacted:       "the topic is compacted, so the actual lag may be lower",
 	lag.Unsubscribed:    "not counted, because no member subscribes to the topic",

@@ -54,7 +54,7 @@ type GroupLag struct {
 	AsOf Time `json:"asOf"`
 	// UnknownPartitions is the number of partitions whose lag is unknown.
 	UnknownPartitions int `json:"unknownPartitions,omitempty"`
-	// Dormant is true if the group has no members and has not committed for 6 hours.
+	// Dormant is true if the group has had no members and has not committed for 6 hours.
 	Dormant bool `json:"dormant,omitempty"`
 	// Partitions holds the lag per partition, sorted by topic and partition number. List responses omit it.
 	Partitions []PartitionLag `json:"partitions,omitempty"`
@@ -68,7 +68,7 @@ type PartitionLag struct {
 	Partition int32 `json:"partition"`
 	// Members lists the IDs of the members that own the partition. Only a share group can have more than one.
 	Members []string `json:"members"`
-	// CommittedOffset is the group's committed offset.
+	// CommittedOffset is the group's committed offset, or -1 if a share group's start offset is unknown.
 	CommittedOffset int64 `json:"committedOffset"`
 	// EndOffset is the partition's high watermark, or null if it is unknown.
 	EndOffset *int64 `json:"endOffset"`
@@ -78,8 +78,9 @@ type PartitionLag struct {
 	// AgeAtCommitMs is the age of the oldest uncommitted message at that time, or null if it is unknown.
 	AgeAtCommitMs *int64 `json:"ageAtCommitMs"`
 	// Note qualifies the lag:
-	//   - markers: only transaction markers remain.
+	//   - markers: only transaction markers and aborted records remain.
 	//   - mayBeMarker: one offset remains, which may be a transaction marker.
+	//   - mayBeAborted: the remaining offsets may belong to an aborted transaction.
 	//   - openTransaction: an open transaction blocks read_committed consumers.
 	//   - compacted: compaction may have removed messages, so the true lag may be lower.
 	//   - unsubscribed: no member subscribes to the topic, so totals exclude the partition.

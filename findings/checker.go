@@ -88,6 +88,7 @@ type diagnosis struct {
 
 	tracksLag bool
 	lag       *lag.Group // nil if lag is not tracked, or the group has no committed offsets
+	starved   partitions // see findStarved
 
 	Report
 }

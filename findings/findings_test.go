@@ -82,7 +82,8 @@ func (d *diagnosis) subscribe(topic string) {
 // stall makes messages wait in a partition for the given time without a commit.
 func (d *diagnosis) stall(partition int, messages, lasted int64) *lag.PartitionLag {
 	p := &d.lag.Partitions[partition]
-	p.State, p.Messages, p.CommittedAt, p.Age.Least = lag.Stalled, messages, now-lasted, lasted
+	p.State, p.Messages, p.CommittedAt, p.ReadRate = lag.Stalled, messages, now-lasted, 0
+	p.Age.Least, p.Age.Likely = lasted, lasted
 	d.offsets[partition].UnchangedSince = now - lasted
 	return p
 }
@@ -90,6 +91,22 @@ func (d *diagnosis) stall(partition int, messages, lasted int64) *lag.PartitionL
 func (d *diagnosis) fallBehind(partition int, writeRate float64, age int64) {
 	p := &d.lag.Partitions[partition]
 	p.State, p.WriteRate, p.AgeAtCommit = lag.FallingBehind, writeRate, age
+}
+
+// starve assigns both partitions to member a, which has spent ten minutes on partition 1 while partition 0 waited.
+func (d *diagnosis) starve(state lag.State, readRate float64) {
+	d.Members = d.Members[:1]
+	d.Members[0].Assigned = orders(0, 1)
+	d.stall(0, 900, 10*minute)
+	d.lag.Partitions[1].State, d.lag.Partitions[1].ReadRate = state, readRate
+}
+
+// awaitValidation turns the group into a streams group with a repartition topic, whose topology is not validated yet.
+func (d *diagnosis) awaitValidation(waited int64) {
+	internal := []groups.InternalTopic{{Name: "repartition"}}
+	topology := &groups.Topology{Subtopologies: []groups.Subtopology{{RepartitionSources: internal}}}
+	d.Type, d.Classic, d.State = groups.Streams, nil, groups.NotReady
+	d.Streams, d.rebalances[0].StartedAt = &groups.StreamsGroup{ValidatedTopologyEpoch: -1, Topology: topology}, now-waited
 }
 
 // empty removes all members, the given time ago.
@@ -143,6 +160,16 @@ var cases = map[string]struct {
 	"invalid topology": {func(d *diagnosis) {
 		d.Type, d.Classic, d.State, d.Streams = groups.Streams, nil, groups.NotReady, &groups.StreamsGroup{ValidatedTopologyEpoch: -1}
 	}, []string{"critical topologyInvalid"}},
+	"internal topics are being created": {func(d *diagnosis) { d.awaitValidation(5 * second) }, nil},
+	"internal topic does not exist yet": {func(d *diagnosis) {
+		d.awaitValidation(5 * second)
+		d.SubscribedTopics = []string{"orders", "repartition"}
+	}, nil},
+	"source topic of a new application is missing": {func(d *diagnosis) {
+		d.awaitValidation(5 * second)
+		d.SubscribedTopics = []string{"orders", "repartition", "typo"}
+	}, []string{"warning topicMissing"}},
+	"internal topics never match": {func(d *diagnosis) { d.awaitValidation(2 * minute) }, []string{"critical topologyInvalid"}},
 	"unassigned partition explains the stall": {
 		func(d *diagnosis) { d.Members[1].Assigned = nil; d.stall(1, 9, hour) }, []string{"warning partitionsUnassigned"},
 	},
@@ -170,6 +197,9 @@ var cases = map[string]struct {
 		d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - minute}
 		d.stall(0, 9, hour)
 	}, []string{"critical rebalanceWaiting"}},
+	"ordinary classic rebalance": {func(d *diagnosis) {
+		d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - 3*second}
+	}, []string{"info rebalanceWaiting"}},
 	"slow revocation": {func(d *diagnosis) {
 		d.rebalances[0].CompletedAt, d.Members[0].State = 0, groups.MemberUnrevokedPartitions
 	}, []string{"warning rebalanceWaiting"}},
@@ -204,6 +234,23 @@ var cases = map[string]struct {
 	},
 	"constant backlog": {func(d *diagnosis) { d.fallBehind(0, 10, hour); d.lag.Partitions[0].State = lag.Behind }, []string{"warning behind"}},
 	"catching up":      {func(d *diagnosis) { d.fallBehind(0, 5, hour); d.lag.Partitions[0].State = lag.CatchingUp }, []string{"info behind"}},
+
+	"slow member drains one partition":          {func(d *diagnosis) { d.starve(lag.FallingBehind, 5) }, []string{"warning fallingBehind"}},
+	"member gains in only one partition":        {func(d *diagnosis) { d.starve(lag.CatchingUp, 15) }, []string{"warning fallingBehind"}},
+	"member gains overall":                      {func(d *diagnosis) { d.starve(lag.CatchingUp, 50) }, []string{"info behind"}},
+	"member has time for the stalled partition": {func(d *diagnosis) { d.starve(lag.KeepsUp, 10) }, []string{"critical stuck"}},
+	"another member is slow": {
+		func(d *diagnosis) { d.stall(0, 9, hour); d.fallBehind(1, 15, hour) }, []string{"critical stuck", "warning fallingBehind"},
+	},
+	"stopped before an aborted transaction": {func(d *diagnosis) { d.empty(hour); d.stall(0, 4, hour).Note = lag.MayBeAborted }, nil},
+	"job between commits": {
+		func(d *diagnosis) { d.empty(0); d.Classic = nil; d.stall(0, 9, 2*minute) }, []string{"info noConsumers", "info commitsWithoutMembers"},
+	},
+	"deleted messages are not waiting": {func(d *diagnosis) {
+		d.empty(hour)
+		p := d.stall(0, 9, hour)
+		p.Lost, p.Age = 9, lag.Age{}
+	}, []string{"critical messagesLost"}},
 
 	"rewind":      {func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true) }, []string{"warning offsetsRewound"}},
 	"old rewind":  {func(d *diagnosis) { d.event(groups.OffsetsRewound, 90*minute, 1, true) }, nil},
@@ -262,10 +309,12 @@ func TestUncheckedConditionsAreNamed(t *testing.T) {
 	c := newCluster(t)
 	for want, change := range map[string]func(*diagnosis){
 		"[]": func(*diagnosis) {},
-		"[consumer lag (log end offsets are not available)]":  (*diagnosis).withoutLag,
-		"[consumer lag (the group has no committed offsets)]": func(d *diagnosis) { d.offsets, d.lag = nil, nil },
-		"[consumer lag (denied)]":                             func(d *diagnosis) { d.lag.Unknown, d.lag.Problem = 1, "denied" },
-		"[consumer lag in thin 0 (no committed offset)]":      func(d *diagnosis) { d.subscribe("thin") },
+		"[consumer lag (log end offsets are not available)]":                         (*diagnosis).withoutLag,
+		"[consumer lag (the group has no committed offsets)]":                        func(d *diagnosis) { d.offsets, d.lag = nil, nil },
+		"[the topology (the coordinator may still be creating its internal topics)]": func(d *diagnosis) { d.awaitValidation(0) },
+
+		"[consumer lag (denied)]":                        func(d *diagnosis) { d.lag.Unknown, d.lag.Problem = 1, "denied" },
+		"[consumer lag in thin 0 (no committed offset)]": func(d *diagnosis) { d.subscribe("thin") },
 	} {
 		d := healthy(c)
 		change(d)

@@ -15,15 +15,18 @@ func (d *diagnosis) checkOwnership() {
 	if len(d.Members) == 0 {
 		return
 	}
+	pending := d.pendingTopics()
 	missing := slices.DeleteFunc(slices.Clone(d.SubscribedTopics), func(name string) bool {
 		_, exists := d.topics.ByName(name)
-		return exists
+		return exists || slices.Contains(pending, name)
 	})
 	switch all := len(missing) == len(d.SubscribedTopics); {
 	case len(missing) > 0 && all:
 		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
 	case len(missing) > 0:
 		d.add(Finding{Kind: topicMissing, Severity: Warning}, sentence.TopicMissing(d.ID, missing, false))
+	case pending != nil:
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedTopology)
 	case d.Streams != nil && d.State == groups.NotReady && d.Streams.ValidatedTopologyEpoch < 0:
 		d.add(Finding{Kind: topologyInvalid, Severity: Critical}, sentence.TopologyInvalid(d.ID))
 	}
@@ -42,6 +45,23 @@ func (d *diagnosis) checkOwnership() {
 	if d.Type != groups.Streams && !d.has(notSubscribed) {
 		d.checkSubscriptions()
 	}
+}
+
+// pendingTopics returns the internal topics of a streams group that may still be waiting for them. Every new application
+// with internal topics starts that way, until a heartbeat after the coordinator has created them.
+func (d *diagnosis) pendingTopics() (names []string) {
+	if d.Streams == nil || d.Streams.Topology == nil || d.State != groups.NotReady {
+		return nil
+	}
+	isRecent := len(d.rebalances) > 0 && d.now-d.rebalances[0].StartedAt <= minute ||
+		d.Hash != nil && d.now-d.Hash.Timestamp <= minute
+	if !isRecent {
+		return nil
+	}
+	for _, s := range d.Streams.Topology.Subtopologies {
+		names = append(names, groups.TopicNames(slices.Concat(s.RepartitionSources, s.Changelogs))...)
+	}
+	return names
 }
 
 // Unassigned returns the partitions of a group's subscribed topics that are in no member's current or target assignment,

@@ -2,6 +2,7 @@ package findings
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
@@ -25,6 +26,8 @@ const (
 	behindWarning = minute
 	// backlogWarning is the time lag above which a constant lag is a warning.
 	backlogWarning = 5 * minute
+	// sameRate is the largest relative difference at which two rates count as equal, as in package lag.
+	sameRate = 0.05
 )
 
 // checkProgress checks that the group commits, and that its commits advance as fast as producers write.
@@ -45,6 +48,7 @@ func (d *diagnosis) checkProgress() {
 	if d.Type == groups.Share {
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedDroppedRecords)
 	}
+	d.findStarved()
 	if !d.checkOneShort() {
 		d.checkStall()
 	}
@@ -63,17 +67,32 @@ func (d *diagnosis) lagging(yield func(*lag.PartitionLag) bool) {
 	}
 }
 
-// uncommitted returns the assigned partitions that have no committed offset, and therefore no known lag.
-func (d *diagnosis) uncommitted() (found partitions) {
-	for _, m := range d.Members {
+// assignedTo yields each partition that a member owns, with its lag. The lag is nil if there is no committed offset.
+func (d *diagnosis) assignedTo(m *groups.Member) iter.Seq2[lag.Partition, *lag.PartitionLag] {
+	return func(yield func(lag.Partition, *lag.PartitionLag) bool) {
 		for i := range m.Assigned {
 			topic := topicName(d.topics, &m.Assigned[i])
 			for _, number := range m.Assigned[i].Partitions {
-				_, isCommitted := slices.BinarySearchFunc(d.lag.Partitions, lag.Partition{Topic: topic, Number: number},
-					func(p lag.PartitionLag, wanted lag.Partition) int { return p.Compare(wanted) })
-				if !isCommitted && topic != "" {
-					found.add(topic, number)
+				partition := lag.Partition{Topic: topic, Number: number}
+				var found *lag.PartitionLag
+				if at, isCommitted := slices.BinarySearchFunc(d.lag.Partitions, partition,
+					func(p lag.PartitionLag, wanted lag.Partition) int { return p.Compare(wanted) }); isCommitted {
+					found = &d.lag.Partitions[at]
 				}
+				if topic != "" && !yield(partition, found) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// uncommitted returns the assigned partitions that have no committed offset, and therefore no known lag.
+func (d *diagnosis) uncommitted() (found partitions) {
+	for _, m := range d.Members {
+		for partition, p := range d.assignedTo(m) {
+			if p == nil {
+				found.add(partition.Topic, partition.Number)
 			}
 		}
 	}
@@ -126,10 +145,10 @@ type stall struct {
 	since, lasted int64
 }
 
-// stalled returns the stalled partitions that match.
+// stalled returns the stalled partitions that match. It omits a partition whose whole backlog has been deleted.
 func (d *diagnosis) stalled(matches func(*lag.PartitionLag) bool) (s stall) {
 	for p := range d.lagging {
-		if p.State == lag.Stalled && matches(p) {
+		if p.State == lag.Stalled && (p.Lost == 0 || p.Age.Likely > 0) && matches(p) {
 			s.partitions.add(p.Topic, p.Number)
 			s.at = append(s.at, sentence.Position{Topic: p.Topic, Partition: p.Number, Offset: p.Committed})
 			s.messages += p.Messages
@@ -156,16 +175,75 @@ func (d *diagnosis) checkOneShort() bool {
 	return true
 }
 
+// isUnexplained reports whether no finding so far accounts for a stall in partition p.
+func (d *diagnosis) isUnexplained(p *lag.PartitionLag) bool {
+	return !slices.ContainsFunc(d.Findings, func(f Finding) bool {
+		return f.Kind != underMinISR && partitions(f.Partitions).contains(p.Topic, p.Number)
+	})
+}
+
+// findStarved finds the stalled partitions whose owner is working through a backlog in another partition. Clients
+// process everything that they have fetched from one partition before the next, which takes a slow consumer minutes.
+// Such a member is not stuck, so all of its backlogged partitions are given the state of their combined rates.
+func (d *diagnosis) findStarved() {
+	if d.Type == groups.Share || d.stalled(d.isUnexplained).partitions == nil {
+		return
+	}
+	revised := *d.lag
+	revised.Partitions = slices.Clone(revised.Partitions)
+	d.lag = &revised
+	for _, m := range d.Members {
+		var backlogged []*lag.PartitionLag
+		var consumed, produced float64
+		stalled := 0
+		for _, p := range d.assignedTo(m) {
+			if p == nil || p.State <= lag.KeepsUp || p.State == lag.Stalled && !d.isUnexplained(p) {
+				continue
+			}
+			backlogged, consumed, produced = append(backlogged, p), consumed+p.ReadRate, produced+p.WriteRate
+			if p.State == lag.Stalled {
+				stalled++
+			}
+		}
+		if stalled == 0 || stalled == len(backlogged) {
+			continue
+		}
+		for _, p := range backlogged {
+			if p.State == lag.Stalled {
+				d.starved.add(p.Topic, p.Number)
+				p.AgeAtCommit = p.Age.Likely
+			}
+			p.State = trend(consumed, produced)
+		}
+	}
+}
+
+// trend returns the state of a backlog that is consumed and produced at the given rates. A consumption rate of 0 means
+// that it is not known yet.
+func trend(consumed, produced float64) lag.State {
+	switch {
+	case consumed > produced*(1+sameRate):
+		return lag.CatchingUp
+	case consumed > 0 && consumed < produced*(1-sameRate):
+		return lag.FallingBehind
+	}
+	return lag.Behind
+}
+
 // checkStall reports the stalled partitions that no earlier finding accounts for.
 func (d *diagnosis) checkStall() {
 	if d.has(coordinatorUnavailable) || d.Rebalancing != nil {
 		return
 	}
+	mayBeEmpty := false
 	s := d.stalled(func(p *lag.PartitionLag) bool {
-		return !slices.ContainsFunc(d.Findings, func(f Finding) bool {
-			return f.Kind != underMinISR && partitions(f.Partitions).contains(p.Topic, p.Number)
-		})
+		inDoubt := p.Note == lag.MayBeMarker || p.Note == lag.MayBeAborted
+		mayBeEmpty = mayBeEmpty || inDoubt
+		return !inDoubt && d.isUnexplained(p)
 	})
+	if mayBeEmpty && d.lag.Problem == "" {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagMayBeNoMessage))
+	}
 	if s.partitions == nil {
 		return
 	}
@@ -175,6 +253,7 @@ func (d *diagnosis) checkStall() {
 		f.Members = ids
 		d.add(f, sentence.Stuck(d.ID, sentence.Stall{
 			At: s.at, Messages: s.messages, LastedMs: s.lasted, Owners: owners, Share: d.Type == groups.Share,
+			Brief: f.Severity == Info,
 		}))
 		return
 	}
@@ -182,6 +261,10 @@ func (d *diagnosis) checkStall() {
 	f.Kind, f.Severity = noConsumers, Warning
 	if d.lag.Dormant || s.lasted < stallWarning || d.commitsWithoutMembers() && s.lasted < activeCommits {
 		f.Severity = Info
+	}
+	if d.commitsWithoutMembers() && f.Severity == Info {
+		d.add(f, sentence.BetweenCommits(d.ID, s.messages, s.lasted))
+		return
 	}
 	d.add(f, sentence.NoConsumers(d.ID, s.messages, s.lasted, d.isSimple()))
 }
@@ -240,6 +323,9 @@ func (d *diagnosis) inState(state lag.State) (found partitions, rates sentence.R
 		if p.State == state {
 			count++
 			found.add(p.Topic, p.Number)
+			if d.starved.contains(p.Topic, p.Number) {
+				(*partitions)(&rates.Starved).add(p.Topic, p.Number)
+			}
 			rates.Consumed, rates.Produced = rates.Consumed+p.ReadRate, rates.Produced+p.WriteRate
 			// For a group that commits rarely, the current age mostly measures the commit interval.
 			rates.AgeMs = max(rates.AgeMs, cmp.Or(p.AgeAtCommit, p.Age.Likely))

@@ -13,6 +13,8 @@ const (
 	// slowRebalance is how long a rebalance may take before it is a finding. Members learn of a rebalance with their
 	// next heartbeat, which is a few seconds away.
 	slowRebalance = 30 * second
+	// normalRebalance is how long a classic rebalance may take before it is a warning: a few default heartbeat intervals.
+	normalRebalance = 10 * second
 	// A storm is at least stormRebalances rebalances within stormWindow. It ends after stormEnd without a rebalance.
 	stormRebalances = 10
 	stormWindow     = 15 * minute
@@ -54,7 +56,8 @@ func (d *diagnosis) checkOpenRebalance() {
 			waitedFor, wait.WaitedFor = append(waitedFor, m.MemberID), append(wait.WaitedFor, member)
 			wait.TimeoutMs = max(wait.TimeoutMs, d.Members[i].RebalanceTimeoutMs)
 		}
-		d.add(Finding{Kind: rebalanceWaiting, Severity: byDuration(wait.ElapsedMs, 0, slowRebalance), Members: waitedFor, Since: r.Since},
+		severity := byDuration(wait.ElapsedMs, normalRebalance, slowRebalance)
+		d.add(Finding{Kind: rebalanceWaiting, Severity: severity, Members: waitedFor, Since: r.Since},
 			sentence.ClassicRebalanceWaiting(d.ID, wait))
 		return
 	}

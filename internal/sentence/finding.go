@@ -56,6 +56,7 @@ func someMembers(members []GroupMember) string {
 const (
 	UncheckedNotCurrent     = "most conditions (the sidecar's data is not current)"
 	UncheckedMinISR         = "min.insync.replicas (no broker has reported its value)"
+	UncheckedTopology       = "the topology (the coordinator may still be creating its internal topics)"
 	UncheckedCommits        = "offset commits (not available to this server)"
 	UncheckedDroppedRecords = "records dropped after the delivery limit (kraftside does not read share state)"
 	LagNotTracked           = "log end offsets are not available"

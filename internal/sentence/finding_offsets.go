@@ -2,6 +2,7 @@ package sentence
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/human"
 )
@@ -31,7 +32,7 @@ func NeverCommitted(group string, ownedMs int64) Diagnosis {
 func CommitsOneShort(group string, partitions int) Diagnosis {
 	return Diagnosis{
 		Summary:  human.Name(group) + " probably commits one offset short, so it repeats a message after every rebalance",
-		Evidence: fmt.Sprintf("The lag stays at exactly 1 in all %d partitions.", partitions),
+		Evidence: fmt.Sprintf("The lag stays at exactly 1 in each of its %d partitions.", partitions),
 		Remedy:   "Commit the offset of the next message, which is the processed offset plus 1.",
 	}
 }
@@ -42,7 +43,10 @@ type Stall struct {
 	Messages, LastedMs int64
 	Owners             []GroupMember
 	Share              bool // members acknowledge records instead of committing offsets
+	Brief              bool // the stall is short enough to be the group's commit interval
 }
+
+const mayCommitRarely = "This is normal if the application commits rarely."
 
 // Stuck describes a group that has members but makes no progress in some partitions.
 func Stuck(group string, s Stall) Diagnosis {
@@ -54,8 +58,12 @@ func Stuck(group string, s Stall) Diagnosis {
 	if len(s.Owners) > 0 {
 		d.Evidence = "Assigned to " + someMembers(s.Owners) + ", still in the group."
 	}
-	if s.Share {
+	switch {
+	case s.Share:
 		d.Remedy = "Check that the members acknowledge records, and that none is holding a record that it cannot process."
+	case s.Brief:
+		d.Summary = fmt.Sprintf("%s has not committed past %s for %s", human.Name(group), positions(s.At), human.Seconds(s.LastedMs))
+		d.Evidence, d.Remedy = strings.TrimSpace(d.Evidence+" "+mayCommitRarely), ""
 	}
 	return d
 }
@@ -74,14 +82,37 @@ func NoConsumers(group string, messages, lastedMs int64, neverHadMembers bool) D
 	}
 }
 
+// BetweenCommits describes a job that commits without joining the group, and has not committed a new offset for lastedMs.
+func BetweenCommits(group string, messages, lastedMs int64) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s has not committed a new offset for %s, and has a lag of %s",
+			human.Name(group), human.Seconds(lastedMs), human.Count(messages, "message")),
+		Evidence: mayCommitRarely,
+	}
+}
+
 // Rates describes partitions whose lag is growing. The rates are in messages per second, and AgeMs is the time lag.
 type Rates struct {
 	Consumed, Produced float64
 	AgeMs              int64
+	// Starved lists the partitions that do not advance while their owners work through a backlog in other partitions.
+	Starved map[string][]int32
 }
 
 func (r Rates) evidence() string {
-	return "It consumes " + Rate(r.Consumed) + " messages per second there, while producers write " + Rate(r.Produced) + "."
+	var sentences []string
+	if consumed, unit := Rate(r.Consumed), " messages"; r.Consumed > 0 {
+		if consumed == "1" {
+			unit = " message"
+		}
+		sentences = append(sentences,
+			"It consumes "+consumed+unit+" per second there, while producers write "+Rate(r.Produced)+".")
+	}
+	if r.Starved != nil {
+		sentences = append(sentences, "It is not advancing in "+somePartitions(r.Starved)+
+			", probably because the same member is working through another partition's backlog.")
+	}
+	return strings.Join(sentences, " ")
 }
 
 // Rate formats a number of messages per second.
@@ -109,9 +140,7 @@ func FallingBehind(group string, partitions map[string][]int32, r Rates, canScal
 // Behind describes a group whose lag is constant or, if catchingUp is set, shrinking.
 func Behind(group string, partitions map[string][]int32, r Rates, catchingUp bool) Diagnosis {
 	d := Diagnosis{Summary: human.Name(group) + " is " + human.Seconds(r.AgeMs) + " behind in " + somePartitions(partitions)}
-	if r.Consumed > 0 {
-		d.Evidence = r.evidence()
-	}
+	d.Evidence = r.evidence()
 	if catchingUp {
 		d.Summary += ", and is catching up"
 	} else if r.Consumed > 0 {
@@ -136,7 +165,7 @@ func MessagesLost(group string, messages int64, partitions map[string][]int32) D
 		Summary: "Kafka deleted " + human.Count(messages, "message") + " in " + somePartitions(partitions) + " before " +
 			human.Name(group) + " committed past them",
 		Evidence: "The log start offset passed the committed offset.",
-		Remedy:   "Increase the topic's retention to stop further loss, and recover the messages from their source.",
+		Remedy:   "Recover the messages from their source. If retention deleted them, increase it to stop further loss.",
 	}
 }
 

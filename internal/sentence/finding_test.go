@@ -12,6 +12,7 @@ func TestFindingGolden(t *testing.T) {
 	requireGolden(t, "finding", samples{
 		"UncheckedNotCurrent":     {UncheckedNotCurrent},
 		"UncheckedMinISR":         {UncheckedMinISR},
+		"UncheckedTopology":       {UncheckedTopology},
 		"UncheckedCommits":        {UncheckedCommits},
 		"UncheckedDroppedRecords": {UncheckedDroppedRecords},
 		"LagNotTracked":           {LagNotTracked},
@@ -69,11 +70,16 @@ func TestFindingOffsetsGolden(t *testing.T) {
 		"Stuck": {
 			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 120_000, Owners: findingMembers}),
 			Stuck(g, Stall{At: findingPositions, Messages: 1, LastedMs: 120_000, Share: true}),
+			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 55_000, Owners: findingMembers, Brief: true}),
 		},
-		"NoConsumers":     {NoConsumers(g, 90, 120_000, false), NoConsumers(g, 1, 700_000, true)},
-		"Rate":            {Rate(0.25), Rate(1234.5)},
-		"FallingBehind":   {FallingBehind(g, p, rates, true), FallingBehind(g, p, rates, false)},
-		"Behind":          {Behind(g, p, Rates{100, 100, 600_000}, false), Behind(g, p, Rates{200, 100, 60_000}, true)},
+		"BetweenCommits": {BetweenCommits(g, 222, 112_000)},
+		"NoConsumers":    {NoConsumers(g, 90, 120_000, false), NoConsumers(g, 1, 700_000, true)},
+		"Rate":           {Rate(0.25), Rate(1234.5)},
+		"FallingBehind": {
+			FallingBehind(g, p, rates, true), FallingBehind(g, p, rates, false),
+			FallingBehind(g, p, Rates{1, 2, 90_000, map[string][]int32{"orders": {0}}}, true),
+		},
+		"Behind":          {Behind(g, p, Rates{100, 100, 600_000, nil}, false), Behind(g, p, Rates{200, 100, 60_000, nil}, true)},
 		"HotPartition":    {HotPartition(g, map[string][]int32{"orders": {3}}, rates)},
 		"MessagesLost":    {MessagesLost(g, 1200, p)},
 		"AheadOfLog":      {AheadOfLog(g, 975, p)},

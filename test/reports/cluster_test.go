@@ -35,12 +35,16 @@ type testCluster struct {
 }
 
 func newTestCluster(t *testing.T, properties map[string]string) *testCluster {
+	return newTestClusterOf(t, 2, properties)
+}
+
+func newTestClusterOf(t *testing.T, brokers int, properties map[string]string) *testCluster {
 	s := &testCluster{program: filepath.Join(t.TempDir(), "kraftside")}
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,detectors", "-o", s.program, "../../cmd/kraftside").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	properties["metadata.log.max.record.bytes.between.snapshots"] = "100000000" // keep the whole log, which is read again at the end
 	properties["auto.create.topics.enable"] = "false"
-	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 2, Properties: properties})
+	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: brokers, Properties: properties})
 	s.runSidecar(t)
 	return s
 }

@@ -1,4 +1,4 @@
 // Package reports reproduces publicly reported group problems with real clients on a real Kafka cluster, and compares
 // the headline of `kraftside explain` with the expected headline. The tests take minutes, so they are run explicitly,
-// with `make reports`.
+// with `make reports`. `make costs` and `make findings` use the same clients to check rebalance costs and findings.
 package reports

@@ -44,6 +44,15 @@ func beMember(bootstrap, group, client string) {
 			opts = append(opts, kgo.InstanceID(words[1]))
 		case "defaults":
 			opts = append(opts, kgo.SessionTimeout(45*time.Second), kgo.HeartbeatInterval(3*time.Second))
+		case "commit-interval":
+			interval, err := time.ParseDuration(words[1])
+			if err != nil {
+				fmt.Println("error", err)
+				continue
+			}
+			opts = append(opts, kgo.AutoCommitInterval(interval))
+		case "read-committed":
+			opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 		case "journal":
 			if err := j.open(words[1], words[2]); err != nil {
 				fmt.Println("error", err)

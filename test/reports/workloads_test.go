@@ -1,0 +1,325 @@
+//go:build e2e && unix
+
+package reports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// These topics have two partitions each. The workloads share them, which keeps the traffic low.
+const (
+	steady        = "steady"        // one message per second and partition
+	bursty        = "bursty"        // 30 messages per partition every 45 s
+	idle          = "idle"          // three messages per partition, at the start
+	transactional = "transactional" // see produceTransactions
+)
+
+// hangingTimeout is the timeout of a transaction that stays open for the whole test.
+const hangingTimeout = 24 * time.Hour
+
+func healthyWorkloads() (all []workload) {
+	for i, pattern := range []string{steady, bursty, idle, transactional, "rare"} {
+		topic, interval := pattern, 5*time.Second
+		if pattern == "rare" {
+			topic, interval = steady, time.Minute
+		}
+		settings := []string{"auto.commit.interval.ms", fmt.Sprint(interval.Milliseconds()), "isolation.level", "read_committed"}
+		protocols := []string{"classic", "consumer"}
+		all = append(all,
+			workload{name: pattern + "-java", start: func(s *reproduction) {
+				s.defaultJava(protocols[i%2], settings...).do("start", topic)
+			}},
+			workload{name: pattern + "-librdkafka", start: func(s *reproduction) {
+				s.defaultLibrdkafka("a", protocols[(i+1)%2], settings...).do("start", topic)
+			}},
+			// franz-go commits the offset after its last message, which stays in front of an aborted transaction.
+			workload{name: pattern + "-franz-go", unknownLag: topic == transactional, start: func(s *reproduction) {
+				s.franzGo(s.group).do("defaults").do("commit-interval", interval.String()).do("read-committed").do("start", topic)
+			}})
+	}
+	return append(all,
+		workload{name: "streams-count", start: func(s *reproduction) {
+			s.streams(s.group, "commit.interval.ms", "30000", "metadata.max.age.ms", "30000").
+				do("start", string(realkafka.Count), s.createTopic(s.group+"-out", 1, 3, nil), steady)
+		}},
+		workload{name: "streams-exactly-once", start: func(s *reproduction) {
+			s.streams(s.group, "group.protocol", "classic", "processing.guarantee", "exactly_once_v2",
+				"commit.interval.ms", "3000", "transaction.timeout.ms", "60000", "metadata.max.age.ms", "30000").
+				do("start", string(realkafka.Pass), s.createTopic(s.group+"-out", 1, 3, nil), transactional)
+		}},
+		workload{name: "assign", start: func(s *reproduction) { s.assignJob(10*time.Second, 100) }},
+		workload{name: "assign-rare", start: func(s *reproduction) { s.assignJob(2*time.Minute, 1000) }},
+	)
+}
+
+func troubledWorkloads() []workload {
+	return []workload{
+		{name: "hung-handler", want: "warning stuck", also: []string{"stuck"}, start: func(s *reproduction) {
+			forever := fmt.Sprint(hangingTimeout.Milliseconds())
+			m := s.defaultJava("consumer", "max.poll.interval.ms", forever).do("start", steady)
+			s.awaitCommits(2)
+			m.do("busy", forever)
+		}},
+		{name: "poison-pill", want: "critical crashLoop", also: []string{"rebalanceStorm", "rebalanceWaiting"}, start: crashRepeatedly},
+		{name: "open-transaction", want: "warning openTransaction", also: []string{"openTransaction"}, start: func(s *reproduction) {
+			topic := s.createTopic(s.group, 1, 3, nil)
+			s.produceEvery(2*time.Second, topic, 1)
+			s.defaultLibrdkafka("a", "classic").do("start", topic)
+			s.awaitCommits(1)
+			producer := s.newClient(kgo.TransactionalID(s.group), kgo.TransactionTimeout(hangingTimeout))
+			s.must(producer.BeginTransaction())
+			s.must(produce(s.t.Context(), producer, topic, 1))
+		}},
+		{name: "one-short", want: "warning commitsOneShort", start: func(s *reproduction) {
+			client := s.newClient(kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(idle), kgo.DisableAutoCommit())
+			s.every(time.Second, func(ctx context.Context) {
+				for _, r := range client.PollFetches(ctx).Records() {
+					r.Offset-- // CommitRecords adds 1
+					assert.NoError(s.t, client.CommitRecords(ctx, r))
+				}
+			})
+		}},
+		{name: "stopped", want: "warning noConsumers", start: func(s *reproduction) { s.consumeAndStop(steady) }},
+		{name: "slow-java", want: "warning fallingBehind", start: func(s *reproduction) {
+			s.defaultJava("classic", "max.poll.records", "5").do("journal", os.DevNull, "2000").do("start", steady)
+		}},
+		{name: "slow-librdkafka", want: "warning fallingBehind", start: func(s *reproduction) {
+			s.defaultLibrdkafka("a", "classic").do("journal", os.DevNull, "2000").do("start", steady)
+		}},
+		{name: "slow-franz-go", want: "warning fallingBehind", start: func(s *reproduction) {
+			s.franzGo(s.group).do("defaults").do("journal", os.DevNull, "2000").do("start", steady)
+		}},
+		{name: "hot-partition", want: "warning hotPartition", start: func(s *reproduction) {
+			topic := s.createTopic(s.group, 2, 3, nil)
+			for _, client := range []string{"a", "b"} {
+				s.defaultLibrdkafka(client, "classic").do("journal", os.DevNull, "1000").do("start", topic)
+			}
+			s.settle(2)
+			s.produceEvery(3*time.Second, topic, 12, 1)
+		}},
+		{name: "reset-backward", want: "warning offsetsRewound", start: func(s *reproduction) {
+			m := s.consumeAndStop(steady)
+			s.resetOffsets(s.Admin().ListStartOffsets(s.t.Context(), steady))
+			m.do("start", steady)
+		}},
+		{name: "reset-forward", want: "warning offsetsSkipped", start: func(s *reproduction) {
+			topic := s.topicWithMessages(3, nil)
+			m := s.consumeAndStop(topic)
+			s.must(produce(s.t.Context(), s.newClient(), topic, 10, 10))
+			s.resetOffsets(s.Admin().ListEndOffsets(s.t.Context(), topic))
+			m.do("start", topic)
+		}},
+		// The first two rewinds are not an oscillation yet.
+		{name: "two-writers", want: "warning offsetsOscillate", also: []string{"offsetsRewound"}, start: func(s *reproduction) {
+			s.assignJob(5*time.Second, 100)
+			s.assignJob(7*time.Second, 4)
+		}},
+		{name: "shared-group-id", want: "critical assignedToNonSubscriber", also: []string{"partitionsUnassigned"}, start: func(s *reproduction) {
+			for _, topic := range []string{steady, bursty} {
+				client := s.newClient(kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
+					kgo.Balancers(oneSubscription{kgo.RoundRobinBalancer()}))
+				s.every(time.Second, func(ctx context.Context) { client.PollFetches(ctx) })
+			}
+		}},
+		{name: "deleted-records", want: "critical messagesLost", start: deleteBacklog},
+		{name: "one-replica", duringRestart: "partitionsOffline", start: func(s *reproduction) {
+			s.franzGo(s.group).do("defaults").do("start", s.topicWithMessages(1, nil))
+		}},
+		{name: "min-isr-3", duringRestart: "underMinIsr", start: func(s *reproduction) {
+			s.franzGo(s.group).do("defaults").do("start", s.topicWithMessages(3, map[string]*string{"min.insync.replicas": new("3")}))
+		}},
+	}
+}
+
+// crashRepeatedly commits once, and then keeps starting a member that crashes before it has processed a message.
+func crashRepeatedly(s *reproduction) {
+	s.consumeAndStop(steady)
+	s.every(20*time.Second, func(ctx context.Context) {
+		m := s.franzGo(s.group).do("journal", os.DevNull, "3600000").do("start", steady)
+		select {
+		case <-time.After(8 * time.Second):
+		case <-ctx.Done():
+		}
+		m.kill()
+	})
+}
+
+// deleteBacklog deletes the messages that are waiting for a stopped group. It first gives the sidecar time to look at
+// them, because deleted offsets could otherwise have been aborted records.
+func deleteBacklog(s *reproduction) {
+	topic := s.topicWithMessages(3, nil)
+	s.consumeAndStop(topic)
+	s.must(produce(s.t.Context(), s.newClient(), topic, 10, 10))
+	await.True(s.t, "the backlog has been waiting for 15 s", func() bool {
+		time.Sleep(time.Second)
+		g, err := s.now()
+		return err == nil && g.Diagnosis != nil && slices.ContainsFunc(g.Diagnosis.Findings, func(f api.Finding) bool {
+			return f.Kind == "noConsumers" && time.Since(time.UnixMilli(int64(*f.Since))) > 15*time.Second
+		})
+	})
+	ends, err := s.Admin().ListEndOffsets(s.t.Context(), topic)
+	s.must(errors.Join(err, ends.Error()))
+	await.Until(s.t, "the records are deleted", func() error {
+		deleted, err := s.Admin().DeleteRecords(s.t.Context(), ends.Offsets())
+		return errors.Join(err, deleted.Error())
+	})
+}
+
+// oneSubscription is an assignor that assumes that all members have the same subscription, as KafkaJS does.
+type oneSubscription struct{ kgo.GroupBalancer }
+
+func (b oneSubscription) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
+	members = slices.Clone(members)
+	for i := range members {
+		members[i].ProtocolMetadata = members[0].ProtocolMetadata
+	}
+	return b.GroupBalancer.MemberBalancer(members)
+}
+
+// defaultJava starts a Java consumer with the default timeouts, which begins at the log start offset.
+func (s *reproduction) defaultJava(protocol string, settings ...string) *member {
+	return s.start("GroupMember", s.group).set("group.protocol", protocol, "auto.offset.reset", "earliest").set(settings...)
+}
+
+// defaultLibrdkafka is like defaultJava for librdkafka. client must be unique in the group.
+func (s *reproduction) defaultLibrdkafka(client, protocol string, settings ...string) *member {
+	m := s.librdkafka(s.group+"-"+client, "group.protocol", protocol, "auto.offset.reset", "earliest",
+		"topic.metadata.refresh.interval.ms", "30000")
+	if protocol == "classic" {
+		m.set("session.timeout.ms", "45000", "heartbeat.interval.ms", "3000")
+	}
+	return m.set(settings...)
+}
+
+// consumeAndStop runs a member until it has committed both partitions of a topic.
+func (s *reproduction) consumeAndStop(topic string) *member {
+	m := s.defaultLibrdkafka("first", "classic").do("start", topic)
+	s.awaitCommits(2)
+	return m.do("stop")
+}
+
+func (s *reproduction) awaitCommits(partitions int) {
+	await.Until(s.t, "the group has committed", func() error {
+		time.Sleep(time.Second)
+		offsets, err := s.Admin().FetchOffsets(s.t.Context(), s.group)
+		committed := slices.DeleteFunc(offsets.Sorted(), func(o kadm.OffsetResponse) bool { return o.At <= 0 })
+		if err == nil && len(committed) < partitions {
+			err = fmt.Errorf("%d partitions have an offset", len(committed))
+		}
+		return err
+	})
+}
+
+// resetOffsets commits offsets from outside the group, as kafka-consumer-groups.sh --reset-offsets does.
+func (s *reproduction) resetOffsets(to kadm.ListedOffsets, err error) {
+	s.must(errors.Join(err, to.Error()))
+	await.Until(s.t, "the offsets are reset", func() error {
+		return s.Admin().CommitAllOffsets(s.t.Context(), s.group, to.Offsets())
+	})
+}
+
+// assignJob consumes the steady topic without joining the group. At every interval, it commits up to limit more messages.
+func (s *reproduction) assignJob(interval time.Duration, limit int) {
+	client := s.newClient(kgo.ConsumeTopics(steady))
+	offsets := make(kadm.Offsets)
+	s.every(interval, func(ctx context.Context) {
+		// The first poll returns only what was fetched right after the previous commit.
+		batch, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		for left := limit; left > 0 && batch.Err() == nil; {
+			for _, r := range client.PollRecords(batch, left).Records() {
+				offsets.AddOffset(r.Topic, r.Partition, r.Offset+1, -1)
+				left--
+			}
+		}
+		if err := kadm.NewClient(client).CommitAllOffsets(ctx, s.group, offsets); err != nil && ctx.Err() == nil {
+			s.t.Log("commit:", err)
+		}
+	})
+}
+
+// newClient returns a franz-go client that is closed when the test ends.
+func (s *reproduction) newClient(opts ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Bootstrap()...), kgo.WithContext(s.t.Context()),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))...)
+	s.must(err)
+	s.t.Cleanup(client.Close)
+	return client
+}
+
+// every calls f now and then at every interval, until the test ends.
+func (s *reproduction) every(interval time.Duration, f func(context.Context)) {
+	s.t.Cleanup(repeat(s.t.Context(), interval, f))
+}
+
+func (s *reproduction) createTopic(name string, partitions int32, replicas int16, configs map[string]*string) string {
+	_, err := s.Admin().CreateTopic(s.t.Context(), partitions, replicas, configs, name)
+	s.must(err)
+	return name
+}
+
+// topicWithMessages creates a topic for the group, with three messages in each of two partitions.
+func (s *reproduction) topicWithMessages(replicas int16, configs map[string]*string) string {
+	topic := s.createTopic(s.group, 2, replicas, configs)
+	s.must(produce(s.t.Context(), s.newClient(), topic, 3, 3))
+	return topic
+}
+
+// produce writes counts[p] messages to each partition p of a topic.
+func produce(ctx context.Context, client *kgo.Client, topic string, counts ...int) error {
+	var records []*kgo.Record
+	for p, count := range counts {
+		for i := range count {
+			records = append(records, &kgo.Record{Topic: topic, Partition: int32(p), Value: fmt.Append(nil, p, i)})
+		}
+	}
+	return client.ProduceSync(ctx, records...).FirstErr()
+}
+
+func (s *reproduction) produceEvery(interval time.Duration, topic string, counts ...int) {
+	client := s.newClient()
+	s.every(interval, func(ctx context.Context) {
+		if err := produce(ctx, client, topic, counts...); ctx.Err() == nil {
+			assert.NoError(s.t, err)
+		}
+	})
+}
+
+func (s *reproduction) produceSharedTopics() {
+	for _, topic := range []string{steady, bursty, idle, transactional} {
+		s.createTopic(topic, 2, 3, nil)
+	}
+	s.must(produce(s.t.Context(), s.newClient(), idle, 3, 3))
+	s.produceEvery(time.Second, steady, 1, 1)
+	s.produceEvery(45*time.Second, bursty, 30, 30)
+	s.produceTransactions()
+}
+
+// produceTransactions writes 12 transactions every three minutes, and aborts every third. The log therefore ends in an
+// aborted transaction for longer than it takes a stall to become a warning.
+func (s *reproduction) produceTransactions() {
+	client := s.newClient(kgo.TransactionalID(transactional))
+	s.every(3*time.Minute, func(ctx context.Context) {
+		for i := 1; i <= 12 && ctx.Err() == nil; i++ {
+			err := errors.Join(client.BeginTransaction(), produce(ctx, client, transactional, 2, 2))
+			if err = errors.Join(err, client.EndTransaction(ctx, err == nil && i%3 != 0)); err != nil && ctx.Err() == nil {
+				s.t.Log("transaction:", err)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}

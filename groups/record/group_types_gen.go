@@ -13,7 +13,7 @@ import (
 // Type is the numeric ID of a record type.
 type Type int16
 
-// The record types.
+// These are the record types.
 const (
 	TypeLegacyOffsetCommit                    Type = 0
 	TypeOffsetCommit                          Type = 1
@@ -40,7 +40,7 @@ const (
 	TypeStreamsGroupTopology                  Type = 23
 )
 
-// types has a row per record type.
+// types describes each record type, indexed by its numeric ID.
 var types = [...]struct {
 	name, enum string
 	highest    int16
@@ -70,7 +70,7 @@ var types = [...]struct {
 	TypeStreamsGroupTopology:                  {"StreamsGroupTopology", "STREAMS_GROUP_TOPOLOGY", 0},
 }
 
-// Known reports whether the type is one of the constants.
+// Known reports whether t is one of the defined record types.
 func (t Type) Known() bool { return t >= 0 && int(t) < len(types) && types[t].name != "" }
 
 // String returns Kafka's name for the type, as its dump tool prints it.
@@ -98,11 +98,10 @@ func (t Type) HighestVersion() int16 {
 	return types[t].highest
 }
 
-// ErrUnknownType means that Kafka 4.0 to 4.4 do not have the record type.
+// ErrUnknownType means that the record type does not exist in Kafka 4.0 to 4.4.
 var ErrUnknownType = errors.New("record type is not known")
 
-// ErrUnknownVersion means that Kafka 4.0 to 4.4 do not have the version of
-// the record type.
+// ErrUnknownVersion means that the record version does not exist in Kafka 4.0 to 4.4.
 var ErrUnknownVersion = errors.New("record version is not known")
 
 // unknownVersion returns the error that Append reports for an unknown version.

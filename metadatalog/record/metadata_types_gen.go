@@ -9,7 +9,7 @@ import (
 // Type is the numeric ID of a record type.
 type Type int16
 
-// The record types.
+// These are the record types.
 const (
 	TypeRegisterBrokerRecord            Type = 0
 	TypeUnregisterBrokerRecord          Type = 1
@@ -40,7 +40,7 @@ const (
 	TypeUnregisterControllerRecord      Type = 29
 )
 
-// types has a row per record type.
+// types describes each record type, indexed by its numeric ID.
 var types = [...]struct {
 	name, enum string
 	highest    int16
@@ -74,7 +74,7 @@ var types = [...]struct {
 	TypeUnregisterControllerRecord:      {"UnregisterControllerRecord", "UNREGISTER_CONTROLLER_RECORD", 0},
 }
 
-// Known reports whether the type is one of the constants.
+// Known reports whether t is one of the defined record types.
 func (t Type) Known() bool { return t >= 0 && int(t) < len(types) && types[t].name != "" }
 
 // String returns Kafka's name for the type, as its dump tool prints it.

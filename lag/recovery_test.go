@@ -60,7 +60,7 @@ func (r *handoff) read(seconds int, rate int64) {
 // crash leaves the partition unconsumed for a 30 s session timeout, and then reassigns it.
 func (r *handoff) crash() {
 	for range 29 {
-		r.Wait(time.Second)
+		r.Metadata(`NoOpRecord {}`) // a timeout is explained only once the metadata log covers the session
 		r.tracker.Round(r.t.Context())
 	}
 	r.handOver()

@@ -149,7 +149,8 @@ func (s *testCluster) checkSource(t *testing.T, one *situation, w *source, obser
 
 func lacking(what, text string, patterns []string) (lacks []string) {
 	for _, p := range patterns {
-		if !regexp.MustCompile(p).MatchString(text) {
+		// A long line may be wrapped at any space.
+		if !regexp.MustCompile(strings.ReplaceAll(p, " ", `(?: |\n +)`)).MatchString(text) {
 			lacks = append(lacks, what+" does not say: "+p)
 		}
 	}

@@ -35,7 +35,7 @@ func TestUpgrade(t *testing.T) {
 		{name: "it is back", reproduce: func() error { return s.StartBroker(3) }, kafka: healthy},
 		{
 			name: "the first broker has the new release", reproduce: func() error { return s.upgrade(1) }, kafka: version("4.2-IV1"),
-			status: []string{`metadata.version cannot be raised above 4.2-IV1, .*broker 2 and broker 3`}, history: []string{`broker 1 restarted`},
+			status: []string{`metadata.version cannot be raised above 4.2-IV1, which is the highest version that broker 2, broker 3, `}, history: []string{`broker 1 restarted`},
 		},
 		{
 			name:      "one broker is forgotten, and dead",

@@ -23,9 +23,9 @@ test("no view makes claims without current data", async ({ page }) => {
     "": "None known",
     groups: "not known",
     "group?id=billing": "coordinator not known yet",
-    topics: "needs the cluster metadata",
+    topics: "requires the cluster metadata",
     "topic?name=orders": "records behind",
-    [whatif]: "needs the cluster metadata",
+    [whatif]: "requires the cluster metadata",
     sidecars: "Brokers not known yet",
   });
   await next();

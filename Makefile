@@ -57,7 +57,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: bench-smoke e2e-live race-concurrent record-scenarios test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: bench-smoke e2e-live race-concurrent record-scenarios test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -108,6 +108,11 @@ reports: ## reproduce 48 reported problems with real clients on real Kafka, and 
 
 costs: ## check the cost that explain reports for ten rebalances against the members' own measurements, on real Kafka (6 minutes)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 5 -v -run TestCosts ./test/reports
+
+members-check: ## type-check the Python and JavaScript group members of test/reports
+	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0
+	PYTHONPATH=bin/mypy python3 -m mypy --strict --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py
+	cd test/reports/members && npm ci --ignore-scripts --no-audit --no-fund && npx tsc
 
 findings: ## check the findings of healthy and troubled groups on real Kafka, through a rolling restart (DURATION=20m; REPORT=file for every response)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestFindings ./test/reports $(if $(DURATION),-duration $(DURATION)) $(if $(REPORT),-report $(abspath $(REPORT)))
@@ -166,6 +171,8 @@ lint: ## run gofmt, go vet and staticcheck, with every build tag
 	$(GO) vet -tags $(TAGS),e2e,detectors ./...
 	$(STATICCHECK) -tags $(TAGS),e2e,detectors ./...
 	$(GO) vet -C test/kube $(KUBE_FLAGS) -tags kube .
+	$(GO) vet -C test/reports/members .
+	cd test/reports/members && $(STATICCHECK) .
 	@echo "Checking the other build tags, for files and helpers that the tags above exclude:"
 	$(GO) vet -tags $(BESIDE_TAGS) ./image/loader ./cmd/internal/command
 	$(STATICCHECK) -tags $(BESIDE_TAGS) ./image/loader ./cmd/internal/command

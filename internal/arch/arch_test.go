@@ -201,6 +201,7 @@ var layers = map[string]layer{
 	"test/simquorum":                    {why: "a simulated quorum, in simulated time or in real time", imports: []string{"*"}, testing: true},
 	"test/e2e":                          {why: "runs scenarios on real Kafka (build tag e2e), and replays recordings of them", imports: []string{"*"}, testing: true},
 	"test/reports":                      {why: "reproduces user-reported group problems with real clients, and checks what explain reports", imports: []string{"*"}, testing: true},
+	"test/reports/members":              {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
 	"test/browser":                      {why: "drives the web UI in Chromium against the demo, synthetic clusters and real Kafka", imports: []string{"*"}, testing: true},
 	"test/jaeger":                       {why: "starts a real Jaeger on loopback and queries it for rebalance traces", imports: []string{"*"}, testing: true},

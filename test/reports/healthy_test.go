@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
+// healthyWorkloads returns groups of all eight client libraries that must not get a warning.
 func healthyWorkloads() (all []workload) {
 	for i, pattern := range []string{steady, bursty, idle, transactional, "rare"} {
 		topic, interval := pattern, 5*time.Second
@@ -28,6 +29,17 @@ func healthyWorkloads() (all []workload) {
 			workload{name: pattern + "-franz-go", unknownLag: topic == transactional, start: func(s *reproduction) {
 				s.franzGo(s.group).do("defaults").do("commit-interval", interval.String()).do("read-committed").do("start", topic)
 			}})
+		for _, library := range []string{sarama, kafkaGo, kafkaJS, kafkaPython, aiokafka} {
+			// Like franz-go, sarama and KafkaJS do not commit past an aborted transaction.
+			unknownLag := topic == transactional && (library == sarama || library == kafkaJS)
+			all = append(all, workload{name: pattern + "-" + library, unknownLag: unknownLag, start: func(s *reproduction) {
+				m := s.library(library, s.group, "auto.offset.reset", "earliest", "isolation.level", "read_committed")
+				if pattern == "rare" { // otherwise, the library commits as it does by default
+					m.set("auto.commit.interval.ms", fmt.Sprint(interval.Milliseconds()))
+				}
+				m.do("start", topic)
+			}})
+		}
 	}
 	return append(all,
 		workload{name: "streams-count", start: func(s *reproduction) {

@@ -219,6 +219,7 @@ func (s *reproduction) assignJob(interval time.Duration, limit int) {
 // newClient returns a franz-go client that is closed when the test ends.
 func (s *reproduction) newClient(opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Bootstrap()...), kgo.WithContext(s.t.Context()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), // KafkaJS and the Python libraries have no built-in Snappy codec
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))...)
 	s.must(err)
 	s.t.Cleanup(client.Close)

@@ -1,0 +1,92 @@
+// Command members runs a sarama or kafka-go group member. README.md describes its commands.
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// member holds the configuration of a group member. It does not change while the member is running.
+type member struct {
+	brokers       []string
+	group, client string
+	settings      map[string]string
+	commit        string // "next", "same", or empty if the handler does not commit
+	work          time.Duration
+	special       map[string]string // what the handler does instead of work, by "PARTITION OFFSET"
+}
+
+// A library validates the member's settings, and returns a function that consumes until its context is done.
+type library func(m *member, topics []string) (consume func(context.Context), err error)
+
+func main() {
+	newConsumer := map[string]library{"sarama": newSarama, "kafka-go": newKafkaGo}[os.Args[1]]
+	m := &member{
+		brokers: strings.Split(os.Args[2], ","), group: os.Args[3], client: os.Args[4],
+		settings: make(map[string]string), special: make(map[string]string),
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	var running sync.WaitGroup
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		var err error
+		switch words := strings.Fields(lines.Text()); words[0] {
+		case "set":
+			m.settings[words[1]] = words[2]
+		case "commit":
+			m.commit = words[1]
+		case "work":
+			m.work, err = time.ParseDuration(words[1] + "ms")
+		case "at":
+			m.special[words[1]+" "+words[2]] = words[3]
+		case "start":
+			var consume func(context.Context)
+			if consume, err = newConsumer(m, words[1:]); err == nil {
+				running.Go(func() { consume(ctx) })
+			}
+		case "stop":
+			stop()
+			running.Wait()
+		default:
+			err = errors.New("unknown command")
+		}
+		if err != nil {
+			fmt.Println("error", err)
+		} else {
+			fmt.Println("ok")
+		}
+	}
+	os.Exit(0) // without leaving the group
+}
+
+// handle processes a message, and returns the offset to commit for it.
+func (m *member) handle(partition int, offset int64) (int64, error) {
+	work := m.work
+	if action, ok := m.special[fmt.Sprint(partition, offset)]; ok {
+		if action == "fail" {
+			return 0, fmt.Errorf("cannot process offset %d of partition %d", offset, partition)
+		}
+		work = milliseconds(action)
+	}
+	time.Sleep(work)
+	if m.commit == "same" {
+		return offset, nil
+	}
+	return offset + 1, nil
+}
+
+func milliseconds(value string) time.Duration {
+	ms, err := strconv.Atoi(value)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return time.Duration(ms) * time.Millisecond
+}

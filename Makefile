@@ -57,7 +57,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: bench-smoke e2e-live race-concurrent record-scenarios test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: bench-smoke e2e-live race-concurrent record-scenarios test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -108,6 +108,9 @@ reports: ## reproduce 48 reported problems with real clients on real Kafka, and 
 
 costs: ## check the cost that explain reports for ten rebalances against the members' own measurements, on real Kafka (6 minutes)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 5 -v -run TestCosts ./test/reports
+
+trial: ## reproduce reported problems of eight client libraries on real Kafka, and check the diagnosis of explain (4 minutes; REPORT=file for the results, LOGS=zip file for the logs)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 50 -v -run TestTrial ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
 
 members-check: ## type-check the Python and JavaScript group members of test/reports
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0

@@ -5,17 +5,23 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
@@ -34,6 +40,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  *   revoking MS        from now on the application needs so long to give up partitions
  *   rebalance REASON   asks for a rebalance
  *   journal FILE MS    each message takes so long; FILE gets "NOW PARTITION TIMESTAMP" of it, and with 0 of a new partition
+ *   commit             commits the processed messages after each poll, as Spring Kafka does
+ *   retry PARTITION OFFSET  processing this message always fails, and the member seeks back to it
  *   stop               leaves the group
  *
  * When the input ends the program ends at once, as if it crashed.
@@ -46,6 +54,8 @@ public class GroupMember {
     private PrintStream journal;
     private long work;
     private volatile boolean idle;
+    private boolean commits;
+    private List<String> failing = List.of();
     private Thread poller;
     private Consumer<String, String> consumer;
 
@@ -87,6 +97,8 @@ public class GroupMember {
                 journal = new PrintStream(words.get(0));
                 work = Long.parseLong(words.get(1));
             }
+            case "commit" -> commits = true;
+            case "retry" -> failing = words;
             case "stop" -> {
                 ended = true;
                 poller.join();
@@ -99,10 +111,27 @@ public class GroupMember {
         KafkaConsumer<String, String> started = new KafkaConsumer<>(properties);
         consumer = started;
         subscribe.accept(started);
-        poll(() -> started.poll(pollTimeout()).forEach(message -> {
-            note(message.partition(), message.timestamp());
-            sleep(work);
-        }), started);
+        poll(() -> process(started.poll(pollTimeout())), started);
+    }
+
+    private void process(ConsumerRecords<String, String> messages) {
+        Map<TopicPartition, OffsetAndMetadata> processed = new HashMap<>();
+        for (TopicPartition partition : messages.partitions()) {
+            for (var message : messages.records(partition)) {
+                note(message.partition(), message.timestamp());
+                sleep(work);
+                if (failing.equals(List.of("" + message.partition(), "" + message.offset()))) {
+                    consumer.seek(partition, message.offset());
+                    break;
+                }
+                processed.put(partition, new OffsetAndMetadata(message.offset() + 1));
+            }
+        }
+        try {
+            if (commits && !processed.isEmpty()) consumer.commitSync(processed);
+        } catch (CommitFailedException | RebalanceInProgressException e) {
+            e.printStackTrace(); // the next poll rejoins the group
+        }
     }
 
     private void note(int partition, long timestamp) {

@@ -4,6 +4,8 @@
 
     set KEY VALUE    a setting of the next start
     start TOPIC...   joins the group
+    assign N         the next start assigns N partitions of each topic to the client, without joining the group
+    commit MS        commits each message MS later, while the client continues to poll
     busy MS          a message takes so long: the client does not poll meanwhile
     journal FILE MS  each message takes so long; FILE gets "NOW PARTITION TIMESTAMP" of it, and with 0 of a new partition
     stop             leaves the group
@@ -16,13 +18,15 @@ import sys
 import threading
 import time
 
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, TopicPartition
 
 bootstrap, group, client = sys.argv[1:4]
 settings = {"bootstrap.servers": bootstrap, "group.id": group, "client.id": client, "topic.metadata.refresh.interval.ms": 1000}
 busy = queue.Queue()
 ended = threading.Event()
 journal, work = None, 0
+manual_partitions: int = 0
+commit_delay: float | None = None
 
 
 def note(partition, timestamp):
@@ -36,12 +40,19 @@ def assigned(_, partitions):
 
 def poll(topics):
     consumer = Consumer(settings)
-    consumer.subscribe(topics, **({"on_assign": assigned} if journal else {}))
+    if manual_partitions:
+        consumer.assign([TopicPartition(t, p) for t in topics for p in range(manual_partitions)])
+    else:
+        consumer.subscribe(topics, **({"on_assign": assigned} if journal else {}))
     while not ended.is_set():
         if not busy.empty():
             time.sleep(busy.get() / 1000)
         message = consumer.poll(0.1)
-        if journal and message is not None and not message.error():
+        if message is None or message.error():
+            continue
+        if commit_delay is not None:
+            threading.Timer(commit_delay, consumer.commit, kwargs={"message": message}).start()
+        if journal:
             note(message.partition(), message.timestamp()[1])
             time.sleep(work)
     consumer.close()
@@ -56,6 +67,10 @@ for line in sys.stdin:
         ended.clear()
         poller = threading.Thread(target=poll, args=(words,), daemon=True)
         poller.start()
+    elif request == "assign":
+        manual_partitions = int(words[0])
+    elif request == "commit":
+        commit_delay = int(words[0]) / 1000
     elif request == "busy":
         busy.put(int(words[0]))
     elif request == "journal":

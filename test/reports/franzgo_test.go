@@ -53,6 +53,8 @@ func beMember(bootstrap, group, client string) {
 			opts = append(opts, kgo.AutoCommitInterval(interval))
 		case "read-committed":
 			opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		case "block-rebalances": // the member never calls AllowRebalance
+			opts = append(opts, kgo.BlockRebalanceOnPoll())
 		case "journal":
 			if err := j.open(words[1], words[2]); err != nil {
 				fmt.Println("error", err)

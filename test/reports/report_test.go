@@ -48,10 +48,15 @@ type outcome struct {
 // TestReports reproduces all reports, most of them in parallel.
 func TestReports(t *testing.T) {
 	s := newTestCluster(t, map[string]string{})
+	s.reproduce(t, all(), alone())
+}
+
+// reproduce runs the concurrent reports in parallel and then the others one at a time, and writes the outcomes.
+func (s *testCluster) reproduce(t *testing.T, concurrent, sequential []report) {
 	var mu sync.Mutex
 	var outcomes []outcome
 	t.Run("all", func(t *testing.T) {
-		for _, r := range all() {
+		for _, r := range concurrent {
 			t.Run(r.name, func(t *testing.T) {
 				t.Parallel()
 				o := s.bring(t, &r)
@@ -61,7 +66,7 @@ func TestReports(t *testing.T) {
 			})
 		}
 	})
-	for _, r := range alone() {
+	for _, r := range sequential {
 		t.Run(r.name, func(t *testing.T) { outcomes = append(outcomes, s.bring(t, &r)) })
 	}
 	slices.SortFunc(outcomes, func(a, b outcome) int { return strings.Compare(a.name, b.name) })
@@ -79,6 +84,7 @@ func (s *testCluster) bring(t *testing.T, r *report) outcome {
 		said = sc.explain("--server", s.server)
 	}
 	o := outcome{report: r, said: said, whole: sc.explain("--server", s.server, "--last", "9"), logs: logs}
+	t.Logf("Kafka reports:\n%s\nexplain reports:\n%s", sc.describe(), said)
 	o.lacks = r.lacking(o.said)
 	assert.Empty(t, o.lacks, "%s\nexpected: %s\n%s", r.asked, r.expected, o.said)
 	return o

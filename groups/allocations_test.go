@@ -43,3 +43,20 @@ func TestTransactionAllocatesNothing(t *testing.T) {
 		s.EndTransaction(producer, true)
 	}))
 }
+
+// Neither a group whose offsets oscillate nor a manually assigned consumer in an empty group may cost allocations.
+func TestIrregularCommitsAllocateNothing(t *testing.T) {
+	for _, lines := range [][]string{
+		{classicWithMember, commitLine(1, 0, 9), commitLine(2, 0, 1)},
+		{classicEmptied, commitLine(3000, 0, 1), commitLine(4000, 0, 9)},
+	} {
+		s, reader := NewShard(0, Options{}), &lineReader{}
+		group, first, second := reader.read(t, lines[0]), reader.read(t, lines[1]), reader.read(t, lines[2])
+		s.Replay(&group.Record)
+		require.Zero(t, testing.AllocsPerRun(100, func() {
+			s.Replay(&first.Record)
+			s.Replay(&second.Record)
+		}))
+		require.Len(t, s.OffsetEvents("g"), 1)
+	}
+}

@@ -17,7 +17,8 @@ const (
 	// OffsetsRewound means that a commit was lower than the offset that it replaced.
 	OffsetsRewound OffsetEventKind = iota + 1
 	// OffsetsAdvancedWhileEmpty means that the first commit after the last member had left was higher than the offset
-	// that it replaced. This is the trace that a forward offset reset leaves.
+	// that it replaced. This is the trace that a forward offset reset leaves. The event is retracted if offsets keep
+	// advancing in the empty group.
 	OffsetsAdvancedWhileEmpty
 	// OffsetsRemoved means that committed offsets expired or were deleted. Kafka writes the same records for both.
 	OffsetsRemoved
@@ -57,12 +58,28 @@ const (
 	evictEvery = 64
 )
 
+// Oscillates reports whether one partition was rewound so often that two consumers probably commit to it. Distance is
+// then not a number of messages that are read again.
+func (e *OffsetEvent) Oscillates() bool { return e.Kind == OffsetsRewound && e.Repeats >= 3 }
+
 // rowOffsetEvents stores the events of a group ID, which is the row's key.
 const rowOffsetEvents = RowShard + 1
 
 // OffsetEvents returns a copy of the latest events of a group ID, oldest first. They include the events of earlier groups
 // with that ID.
 func (s *Shard) OffsetEvents(id string) []OffsetEvent { return slices.Clone(s.offsetEvents[id]) }
+
+// FreezeOffsetEvents returns an immutable snapshot of the events of all group IDs, including removed groups. It is
+// copied only if an event has changed since the previous call.
+func (s *Shard) FreezeOffsetEvents() map[string][]OffsetEvent {
+	if s.frozenEvents == nil && len(s.offsetEvents) > 0 {
+		s.frozenEvents = make(map[string][]OffsetEvent, len(s.offsetEvents))
+		for id := range s.offsetEvents {
+			s.frozenEvents[id] = s.OffsetEvents(id)
+		}
+	}
+	return s.frozenEvents
+}
 
 // replaceOffset stores the committed offset c of a partition, and records an event if the change is irregular. It
 // returns the stored value.
@@ -76,9 +93,25 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 		s.recordOffsetEvent(g, OffsetsRewound, t, partition, old.offset, c)
 	case old.commitTimestamp <= g.emptySince():
 		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old.offset, c)
+	case g.emptySince() >= 0:
+		s.retractJump(g)
 	}
 	t.put(partition, c)
 	return c
+}
+
+// retractJump removes the forward jump that was recorded since g became empty, if that is its latest event. It is
+// called when an offset advances again, which shows that the commits come from a consumer that assigns partitions
+// manually, and not from an offset reset.
+func (s *Shard) retractJump(g *group) {
+	events := s.offsetEvents[g.id]
+	switch n := len(events) - 1; {
+	case n < 0 || events[n].Kind != OffsetsAdvancedWhileEmpty || events[n].First < g.emptySince():
+	case n == 0:
+		s.dropOffsetEvents(g.id)
+	default:
+		s.setOffsetEvents(g.id, events[:n])
+	}
 }
 
 // sameTopicID reports whether two commits may belong to the same topic, rather than to a topic and its re-created
@@ -145,7 +178,7 @@ func (s *Shard) setOffsetEvents(id string, events []OffsetEvent) {
 	if s.offsetEvents[id] == nil && len(s.offsetEvents) > maxRemovedGroups && len(s.offsetEvents)%evictEvery == 0 {
 		s.evictOffsetEvents()
 	}
-	s.offsetEvents[id] = events
+	s.offsetEvents[id], s.frozenEvents = events, nil
 	start := len(s.keys)
 	s.keys = wire.AppendUvarint(append(s.keys, rowFormat), uint32(len(events)))
 	for i := range events {
@@ -168,9 +201,14 @@ func (s *Shard) evictOffsetEvents() {
 	newest := func(id string) int64 { return s.offsetEvents[id][len(s.offsetEvents[id])-1].Last }
 	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(newest(a), newest(b)) })
 	for _, id := range ids[:max(0, len(ids)-maxRemovedGroups)] {
-		delete(s.offsetEvents, id)
-		s.drop(rowOffsetEvents, noProducer, s.idKey(id))
+		s.dropOffsetEvents(id)
 	}
+}
+
+func (s *Shard) dropOffsetEvents(id string) {
+	delete(s.offsetEvents, id)
+	s.frozenEvents = nil
+	s.drop(rowOffsetEvents, noProducer, s.idKey(id))
 }
 
 func (s *Shard) restoreOffsetEvents(id string, value []byte) error {
@@ -186,7 +224,7 @@ func (s *Shard) restoreOffsetEvents(id string, value []byte) error {
 		})
 	}
 	if len(events) > 0 && r.OK() {
-		s.offsetEvents[id] = events
+		s.offsetEvents[id], s.frozenEvents = events, nil
 	}
 	return r.Err()
 }

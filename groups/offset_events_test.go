@@ -18,6 +18,7 @@ func replayAll(t *testing.T, lines ...string) *replica {
 	for _, line := range lines {
 		e := reader.read(t, line)
 		r.step(&e)
+		require.Equal(t, r.OffsetEvents("g"), r.FreezeOffsetEvents()["g"])
 	}
 	restored := r.restored(t, true)
 	require.Equal(t, r.OffsetEvents("g"), restored.OffsetEvents("g"))
@@ -62,9 +63,23 @@ func TestOffsetEvents(t *testing.T) {
 				"kind 1, members false: 5 to 4, changes 1, repeats 1, distance 1",
 			},
 		},
-		"only the first commit in an empty group is a jump": {
-			[]string{classicWithMember, commitLine(1500, 0, 5), classicEmptied, commitLine(3000, 0, 50), commitLine(4000, 0, 60)},
+		"a reset survives the progress of the next member": {
+			[]string{
+				classicWithMember, commitLine(1500, 0, 5), classicEmptied, commitLine(3000, 0, 50), commitLine(3500, 0, 50),
+				classicWithMember, commitLine(4000, 0, 60),
+			},
 			[]string{"kind 2, members false: 5 to 50, changes 1, repeats 1, distance 45"},
+		},
+		"advancing commits in an empty group are not a jump": {
+			[]string{classicWithMember, commitLine(1500, 0, 5), classicEmptied, commitLine(3000, 0, 50), commitLine(4000, 0, 60)},
+			nil,
+		},
+		"a retraction keeps earlier events": {
+			[]string{
+				classicWithMember, commitLine(1400, 0, 9), commitLine(1500, 0, 5), classicEmptied, commitLine(3000, 0, 50),
+				commitLine(4000, 0, 60), commitLine(5000, 0, 70),
+			},
+			[]string{"kind 1, members true: 9 to 5, changes 1, repeats 1, distance 4"},
 		},
 		"expiry outlives the group": {
 			[]string{classicWithMember, commitLine(1500, 0, 5), classicEmptied, "1 g orders 0 null", "2 g null"},
@@ -80,6 +95,14 @@ func TestOffsetEvents(t *testing.T) {
 			require.Equal(t, c.want, got)
 		})
 	}
+}
+
+func TestFrozenOffsetEventsDoNotChange(t *testing.T) {
+	r := replayAll(t, commitLine(1, 0, 9), commitLine(2, 0, 5))
+	frozen, next := r.FreezeOffsetEvents(), new(lineReader).read(t, commitLine(3, 0, 1))
+	r.step(&next)
+	require.Equal(t, int64(4), frozen["g"][0].Distance)
+	require.Equal(t, int64(8), r.FreezeOffsetEvents()["g"][0].Distance)
 }
 
 func TestUnchangedSinceIgnoresRepeatedCommits(t *testing.T) {

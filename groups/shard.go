@@ -37,6 +37,7 @@ type Shard struct {
 	transactions  map[int64]transaction
 	anomalies     Anomalies
 	offsetEvents  map[string][]OffsetEvent // by group ID, oldest first
+	frozenEvents  map[string][]OffsetEvent // cached result of FreezeOffsetEvents, or nil
 
 	// The remaining fields are scratch state for the current call.
 	cur       Record

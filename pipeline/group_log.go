@@ -28,6 +28,8 @@ type groupLog struct {
 	// have already been passed to bumps.
 	checked, explained kafka.Offset
 
+	shownEvents map[string][]groups.OffsetEvent // the last result of offsetEvents
+
 	behind  time.Duration // see Partition.ClockBehind
 	release int16         // the coordinator's release when last checked; see verdicts.supports
 }
@@ -84,7 +86,19 @@ func (l *groupLog) replace(old *groupLog, now time.Time) {
 	l.phase = old.phase.replaced()
 	l.checked = max(old.checked, old.at.Offset)
 	l.explained = max(old.explained, l.checked)
-	l.known = old.asOf(now)
+	l.known, l.shownEvents = old.asOf(now), old.shownEvents
+}
+
+// offsetEvents returns the offset events that readers see, which follow the same phases as the groups.
+func (l *groupLog) offsetEvents() map[string][]groups.OffsetEvent {
+	switch l.phase {
+	case loadingFresh:
+		l.shownEvents = nil
+	case loadingResumed, loaded:
+		l.shownEvents = l.FreezeOffsetEvents()
+	case reloading:
+	}
+	return l.shownEvents
 }
 
 // start records that a log source has started to read the partition at the given offset.

@@ -46,6 +46,7 @@ type View struct {
 	Assignment offsetslog.Assignment
 	Partitions []Partition
 	tables
+	offsetEvents map[int32]map[string][]groups.OffsetEvent // only partitions that have events
 }
 
 // Group is a group together with the verdict on its metadata hash. It is shared and must not be modified.
@@ -102,12 +103,17 @@ func (s *state) newView() *View {
 		NodeID:     s.NodeID,
 		Assignment: s.followed.assignment,
 		tables:     s.viewBuilder.copy(),
+
+		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),
 	}
 	v.Partitions = slices.Grow(v.Partitions, len(s.followed.logs))
 	for _, number := range slices.Sorted(maps.Keys(s.followed.logs)) {
 		p := s.followed.logs[number].status()
 		p.Answers, p.Coordinator = s.answers(number), s.verdicts.leader(number)
 		v.Partitions = append(v.Partitions, p)
+		if events := s.followed.logs[number].offsetEvents(); events != nil {
+			v.offsetEvents[number] = events
+		}
 	}
 	s.quarantine.show(v)
 	return v
@@ -169,6 +175,12 @@ func (v *View) AllRebalances() iter.Seq[*rebalance.Rebalance] {
 			return true
 		})
 	}
+}
+
+// OffsetEvents returns the latest irregular offset changes in a __consumer_offsets partition, by group ID and oldest
+// first, even for groups that no longer exist. The result is shared and must not be modified.
+func (v *View) OffsetEvents(partition int32) map[string][]groups.OffsetEvent {
+	return v.offsetEvents[partition]
 }
 
 // Changes yields the retained, durable metadata changes, newest first, starting at the entry at or before the given

@@ -124,7 +124,7 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	_, exists := v.Group(id)
 	out := api.Rebalances{Group: id, Exists: exists, Completeness: api.NewCompleteness(v, s.o.Now())}
 	out.NotCurrent = api.GroupNotCurrent(v, id, s.o.Now())
-	lists, episodes := [][]api.Rebalance{own}, [][]api.Episode{api.NewEpisodes(v.Rebalances(id))}
+	lists, episodes := [][]api.Rebalance{own}, [][]api.Episode{api.NewGroupEpisodes(v, id)}
 	missing := asked.parsed(func(a answer) error {
 		var part api.Rebalances
 		if err := json.Unmarshal(a.body, &part); err != nil {

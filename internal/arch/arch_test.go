@@ -138,7 +138,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/consumerprotocol", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
-		imports: []string{"web/api", "history", "pipeline", "rebalance"}},
+		imports: []string{"web/api", "groups", "history", "pipeline", "rebalance"}},
 	"web/ui": {why: "embeds and serves the web UI"},
 	"web": {
 		why:     "HTTP server: health, metrics, and the JSON API for one sidecar or, through its peers, for all",

@@ -50,6 +50,7 @@ var routes = []struct {
 		"/v1/groups/payments/rebalances?since=2026-11-29T22:48:57Z", "/v1/groups/loyalty/rebalances", "/v1/groups/reports/rebalances",
 	}},
 	{"GET /v1/rebalances", api.RebalanceList{}, []string{"/v1/rebalances", "/v1/rebalances?since=2026-11-29T22:48:57Z", "/v1/rebalances?limit=3"}},
+	{"GET /v1/offset-events", api.OffsetEventList{}, []string{"/v1/offset-events", "/v1/offset-events?group=payments&topic=orders&since=2026-11-29T22:48:57Z"}},
 	{"GET /v1/advice", api.Groups[api.GroupAdvice]{}, []string{"/v1/advice", "/v1/advice?group=payments", "/v1/advice?since=2026-11-29T22:48:57Z", "/v1/advice?limit=2"}},
 	{"GET /v1/changes", api.ChangeList{}, []string{
 		"/v1/changes", "/v1/changes?since=2026-11-29T22:48:57Z", "/v1/changes?topic=returns", "/v1/changes?limit=3",

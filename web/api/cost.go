@@ -1,8 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -26,7 +29,8 @@ func newUnread(c rebalance.Cost, of *rebalance.Rebalance) Unread {
 	}
 }
 
-// Cost summarizes the consumption pauses that ended during a rebalance, or during an Episode of related rebalances.
+// Cost summarizes the consumption pauses that ended during a rebalance, or during an Episode of related rebalances, and
+// the messages that were read again or skipped afterward.
 type Cost struct {
 	Unread
 	// Assigned is the number of partitions assigned to the group.
@@ -36,6 +40,12 @@ type Cost struct {
 	// Recovery describes the effect on consumer lag. It is absent if no messages were produced during the pauses, or if
 	// no sidecar observed them. A change to it sends no event.
 	Recovery *Recovery `json:"recovery,omitempty"`
+	// RereadMessages is a lower bound on the messages that had to be read again, because offsets were rewound within a
+	// minute after the rebalance. It is absent if no retained offset event shows a rewind. A change to it sends no event.
+	RereadMessages int64 `json:"rereadMessages,omitempty"`
+	// SkippedMessages is the number of messages that were probably skipped, because offsets jumped forward within a
+	// minute after the rebalance left the group empty. It is absent if no retained offset event shows a jump.
+	SkippedMessages int64 `json:"skippedMessages,omitempty"`
 }
 
 // Recovery describes the effect of pauses on consumer lag.
@@ -101,6 +111,19 @@ func newCost(list ...*rebalance.Rebalance) *Cost {
 	return c
 }
 
+// addOffsetEvents adds the rewinds and skips that followed rebalance r. It does nothing if c is nil.
+func (c *Cost) addOffsetEvents(v *pipeline.View, r *rebalance.Rebalance) {
+	for _, e := range v.OffsetEvents(r.ID.Partition)[r.Group] {
+		switch charged := chargedRebalance(v.Rebalances(r.Group), &e); {
+		case c == nil || charged == nil || charged.ID != r.ID:
+		case e.Kind == groups.OffsetsRewound:
+			c.RereadMessages += e.Distance
+		default:
+			c.SkippedMessages += e.Distance
+		}
+	}
+}
+
 func assigned(r *rebalance.Rebalance) (n int) {
 	for i := range r.Members {
 		for _, t := range r.Members[i].After {
@@ -131,8 +154,16 @@ func newRecovery(list []*rebalance.Rebalance, resumed int64) *Recovery {
 	return out
 }
 
-// detail returns a score for choosing among different sidecars' reports of the same cost; higher is more informative.
-// The reports can differ because only one sidecar may have tracked the consumer lag.
+// compare orders two sidecars' reports of the same cost. It returns a positive number if c is more informative than o.
+// Either may be nil.
+func (c *Cost) compare(o *Cost) int {
+	if c == nil || o == nil {
+		return c.detail() - o.detail()
+	}
+	return cmp.Or(c.detail()-o.detail(), cmp.Compare(c.RereadMessages+c.SkippedMessages, o.RereadMessages+o.SkippedMessages))
+}
+
+// detail scores how much a report knows about consumer lag, which only one sidecar may have tracked.
 func (c *Cost) detail() int {
 	switch {
 	case c == nil:

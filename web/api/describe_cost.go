@@ -12,16 +12,28 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// Describe summarizes the cost in one line, whose wording may change. It returns "" if c is nil or nothing was paused.
+// Describe summarizes the cost in one line, whose wording may change. It returns "" if c is nil, or if nothing was
+// paused, read again or skipped.
 func (c *Cost) Describe() string {
 	if c == nil || c.Partitions == 0 {
-		return ""
+		return c.redelivery()
 	}
 	text := sentence.PausedFor(c.paused())
 	if c.LongestMs > 0 && c.Recovery != nil {
 		text += ", fell " + human.Count(c.Recovery.Messages, "message") + " behind, and " + c.recovery()
 	}
+	if redelivery := c.redelivery(); redelivery != "" {
+		text += "; " + redelivery
+	}
 	return text
+}
+
+// redelivery returns the clause on messages that were read again or skipped, or "" if there were none or c is nil.
+func (c *Cost) redelivery() string {
+	if c == nil {
+		return ""
+	}
+	return sentence.Redelivery(c.RereadMessages, c.SkippedMessages)
 }
 
 func (c *Cost) paused() sentence.Paused {
@@ -53,7 +65,7 @@ const maxPauses = 3
 
 // costLines returns the lines that describe the cost of a rebalance and its longest pauses.
 func costLines(t *display.Text, r *Rebalance) (lines []string) {
-	if r.Cost != nil && len(r.Pauses) == 0 && r.CompletedAt != nil && keepsTopics(r) {
+	if r.Cost != nil && len(r.Pauses) == 0 && r.Cost.redelivery() == "" && r.CompletedAt != nil && keepsTopics(r) {
 		return []string{"none: nothing was paused"}
 	}
 	indent := ""

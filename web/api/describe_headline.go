@@ -127,9 +127,21 @@ func (h *headline) turnover() string {
 	return human.And(parts)
 }
 
-// impact returns the sentence on how long partitions were paused. If no record shows a pause, it reports another
-// duration of the episode instead, or returns "".
+// impact returns the sentence on the episode's cost, or "".
 func (h *headline) impact() string {
+	delay, redelivery := h.delay(), h.Cost.redelivery()
+	switch {
+	case redelivery == "":
+		return delay
+	case delay == "":
+		return "Afterward, " + redelivery
+	}
+	return delay + "; " + redelivery
+}
+
+// delay returns the sentence on how long partitions were paused. If no record shows a pause, it reports another
+// duration of the episode instead, or returns "".
+func (h *headline) delay() string {
 	switch c := h.Cost; {
 	case c != nil && c.LongestMs > 0:
 		text := sentence.PausedFor(c.paused())

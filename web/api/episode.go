@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -60,11 +61,25 @@ type Step struct {
 	Confidence *string `json:"confidence"`
 }
 
-// NewEpisodes groups the rebalances of one group into episodes. Both the input and the result are newest first.
+// NewEpisodes groups the rebalances of one group into episodes. Both the input and the result are newest first. The
+// costs omit re-read and skipped messages, which NewGroupEpisodes includes.
 func NewEpisodes(list []*rebalance.Rebalance) []Episode {
 	all := []Episode{}
 	for _, e := range rebalance.Episodes(list) {
 		all = append(all, newEpisode(&e))
+	}
+	return all
+}
+
+// NewGroupEpisodes returns the episodes of a group in v, newest first.
+func NewGroupEpisodes(v *pipeline.View, group string) []Episode {
+	all := []Episode{}
+	for _, e := range rebalance.Episodes(v.Rebalances(group)) {
+		one := newEpisode(&e)
+		for _, r := range e.Rebalances {
+			one.Cost.addOffsetEvents(v, r)
+		}
+		all = append(all, one)
 	}
 	return all
 }
@@ -114,7 +129,7 @@ func EpisodesOf(rebalances []Rebalance, lists ...[]Episode) []Episode {
 		var best *Episode
 		for _, list := range lists {
 			at := slices.IndexFunc(list, func(e Episode) bool { return e.Has(id) })
-			if at >= 0 && (best == nil || cmp.Or(len(list[at].Steps)-len(best.Steps), list[at].Cost.detail()-best.Cost.detail()) > 0) {
+			if at >= 0 && (best == nil || cmp.Or(len(list[at].Steps)-len(best.Steps), list[at].Cost.compare(best.Cost)) > 0) {
 				best = &list[at]
 			}
 		}

@@ -157,6 +157,18 @@ func routes(s *schemas) []route {
 			failures:   map[int]string{404: "`notFound`: the group does not exist."},
 		},
 		{
+			pattern: "GET /v1/offset-events", id: "listOffsetEvents", tag: "Groups", response: OffsetEventList{},
+			summary: "List rewinds, skips and removals of committed offsets",
+			description: "Merges the events of every sidecar that follows a group's partition of `__consumer_offsets`. " +
+				"A sidecar keeps the last four events of each group, even after the group has been removed.",
+			parameters: paged(
+				timeParameter("since", "Include only events whose latest change is at or after this time."),
+				stringParameter("group", "Include only this group."),
+				stringParameter("topic", "Include only events whose first change is in this topic."),
+			),
+			failures: invalid,
+		},
+		{
 			pattern: "GET /v1/groups/{group}/rebalances", id: "listGroupRebalances", tag: "Rebalances",
 			response: Rebalances{},
 			summary:  "List a group's rebalances and their causes",
@@ -190,8 +202,9 @@ func routes(s *schemas) []route {
 		},
 		{
 			pattern: "GET /v1/timeline", id: "getTimeline", tag: "Rebalances", response: Timeline{},
-			summary:     "Summarize the metadata changes and rebalances in a period",
-			description: "The response is not paginated. `moreLanes` and `moreChanges` count what did not fit.",
+			summary: "Summarize the metadata changes, rebalances and offset events in a period",
+			description: "The response is not paginated. `moreLanes`, `moreChanges` and `moreOffsetEvents` count what " +
+				"did not fit.",
 			parameters: parameters{
 				queryParameter("last", openapi3.NewStringSchema().WithDefault("1h"),
 					"The length of the period, such as 90s, 6h or 7d. It is ignored if `since` is set."),

@@ -224,6 +224,7 @@ func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
 		Members: []RebalanceMember{}, Moved: r.Moved, Cost: newCost(r), Pauses: n.pauses(r), TraceID: traceID(r.ID),
 		ReplacedLog: r.Replaced,
 	}
+	out.Cost.addOffsetEvents(v, r)
 	if r.SupersededBy > 0 {
 		out.SupersededBy = new(r.SupersededBy)
 	}
@@ -331,7 +332,7 @@ func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 	byID := make(map[string]Rebalance)
 	for _, l := range lists {
 		for _, r := range l {
-			if old, ok := byID[r.ID]; !ok || cmp.Or(r.detail()-old.detail(), r.Cost.detail()-old.Cost.detail()) > 0 {
+			if old, ok := byID[r.ID]; !ok || cmp.Or(r.detail()-old.detail(), r.Cost.compare(old.Cost)) > 0 {
 				byID[r.ID] = r
 			}
 		}

@@ -18,6 +18,11 @@ type Timeline struct {
 	// Lanes lists the groups that rebalanced: groups with an open rebalance first, then by pause duration and by number
 	// of rebalances.
 	Lanes []Lane `json:"lanes"`
+	// OffsetEvents lists the rewinds, skips and removals of committed offsets in the period, newest first. Their groups
+	// need not have a lane.
+	OffsetEvents []OffsetEvent `json:"offsetEvents,omitempty"`
+	// MoreOffsetEvents is the approximate number of older offset events omitted because of the size limit.
+	MoreOffsetEvents int `json:"moreOffsetEvents,omitempty"`
 	// MoreChanges is the approximate number of changes omitted because of the size limit.
 	MoreChanges int `json:"moreChanges,omitempty"`
 	// MoreLanes is the approximate number of lanes omitted because of the size limit.

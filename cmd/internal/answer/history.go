@@ -11,10 +11,13 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// History lists metadata changes and rebalances in chronological order.
+// History lists metadata changes, rebalances and offset events in chronological order.
 type History struct {
 	Events []Event   `json:"events"` // oldest first
 	Gaps   []api.Gap `json:"gaps"`   // only set for the history of one group
+	// OffsetEvents is ordered oldest first. It is separate from Events, because scripts may rely on every element of
+	// Events being a change or a rebalance.
+	OffsetEvents []api.OffsetEvent `json:"offsetEvents,omitempty"`
 	Scope
 	// Period names the time range, as the end of a sentence.
 	Period string `json:"-"`
@@ -25,6 +28,8 @@ type Event struct {
 	At        api.Time       `json:"at"`
 	Change    *api.Change    `json:"change,omitempty"`
 	Rebalance *api.Rebalance `json:"rebalance,omitempty"`
+
+	offsets *api.OffsetEvent // set only in the result of History.interleaved
 }
 
 // NewHistory merges metadata changes and rebalances into a History in chronological order.
@@ -38,6 +43,19 @@ func NewHistory(changes []api.Change, rebalances []api.Rebalance, period string,
 	}
 	slices.SortFunc(h.Events, compareEvents)
 	return h
+}
+
+// IsEmpty reports whether h has no events of any kind.
+func (h *History) IsEmpty() bool { return len(h.Events)+len(h.OffsetEvents) == 0 }
+
+// interleaved returns the events of all kinds, oldest first. On a tie, offset events come last.
+func (h *History) interleaved() []Event {
+	all := slices.Clone(h.Events)
+	for i := range h.OffsetEvents {
+		all = append(all, Event{At: h.OffsetEvents[i].At, offsets: &h.OffsetEvents[i]})
+	}
+	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
+	return all
 }
 
 // compareEvents orders events by time. The two logs use different clocks, so on a tie a metadata change comes before
@@ -65,7 +83,7 @@ const (
 
 // Text prints one line per event with its details beneath it, oldest first.
 func (h *History) Text(t *display.Text) {
-	if len(h.Events) == 0 {
+	if h.IsEmpty() {
 		if h.Partial() {
 			t.Printf("no events are known %s\n", h.Period)
 			return
@@ -73,10 +91,10 @@ func (h *History) Text(t *display.Text) {
 		t.Printf("no events %s\n", h.Period)
 		return
 	}
-	shown := h.Events
-	if most := maxEvents; !t.Wide && len(shown) > most {
-		shown = shown[len(shown)-most:]
-		t.Printf("%s\n", t.Dim(fmt.Sprintf("%s (use -o wide to show all)", human.Count(len(h.Events)-most, "earlier event"))))
+	shown := h.interleaved()
+	if earlier := len(shown) - maxEvents; !t.Wide && earlier > 0 {
+		shown = shown[earlier:]
+		t.Printf("%s\n", t.Dim(fmt.Sprintf("%s (use -o wide to show all)", human.Count(earlier, "earlier event"))))
 	}
 	if slices.ContainsFunc(shown, func(e Event) bool {
 		return e.Change != nil && e.Change.ReplacedLog > 0 || e.Rebalance != nil && e.Rebalance.ReplacedLog
@@ -91,9 +109,13 @@ func (h *History) Text(t *display.Text) {
 
 func (h *History) lines(t *display.Text, events []Event) {
 	for i := range events {
-		if e := &events[i]; e.Change != nil {
+		switch e := &events[i]; {
+		case e.Change != nil:
 			changeLines(t, e.Change)
-		} else {
+		case e.offsets != nil:
+			line(t, e.At, recordText(e.offsets.ID), t.Yellow(human.Escape(e.offsets.Summary)))
+			beneath(t, e.At, human.Escape(e.offsets.Detail))
+		default:
 			rebalanceLine(t, e.Rebalance)
 		}
 	}
@@ -188,15 +210,20 @@ func rebalanceLine(t *display.Text, r *api.Rebalance) {
 
 // whereText returns the log position of a rebalance's epoch bump record, taken from the end of the rebalance ID.
 func whereText(r *api.Rebalance) string {
-	parts := strings.Split(r.ID, "/")
-	if len(parts) < 2 {
-		return ""
-	}
-	where := human.Escape("offsets-" + strings.Join(parts[len(parts)-2:], " "))
-	if r.ReplacedLog {
+	where := recordText(r.ID)
+	if where != "" && r.ReplacedLog {
 		where += "*"
 	}
 	return where
+}
+
+// recordText returns the position in __consumer_offsets that a rebalance ID or offset event ID ends with.
+func recordText(id string) string {
+	parts := strings.Split(id, "/")
+	if len(parts) < 2 {
+		return ""
+	}
+	return human.Escape("offsets-" + strings.Join(parts[len(parts)-2:], " "))
 }
 
 // Followed remembers which history events have been reported, so that --follow prints only the new events from each
@@ -204,7 +231,8 @@ func whereText(r *api.Rebalance) string {
 type Followed struct{ seen map[string]bool }
 
 // New returns the events that were not reported before. A rebalance is reported when its causes are known, again when
-// it completes, and again when its partitions have caught up.
+// it completes, and again when its partitions have caught up. An offset event is reported again only if its kind
+// changes.
 func (f *Followed) New(h *History) *History {
 	now, fresh := make(map[string]bool), *h
 	fresh.Events, fresh.Gaps = []Event{}, []api.Gap{}
@@ -215,6 +243,10 @@ func (f *Followed) New(h *History) *History {
 			fresh.Events = append(fresh.Events, e)
 		}
 	}
+	fresh.OffsetEvents = slices.DeleteFunc(slices.Clone(h.OffsetEvents), func(e api.OffsetEvent) bool {
+		now[e.Kind+e.ID] = true
+		return f.seen[e.Kind+e.ID]
+	})
 	f.seen = now
 	return &fresh
 }
@@ -235,9 +267,9 @@ func eventKey(e *Event) string {
 // Show prints the events of h that have not been printed before, if any.
 func (f *Followed) Show(out *display.Output, h *History) error {
 	fresh := f.New(h)
-	if len(fresh.Events) == 0 {
+	if fresh.IsEmpty() {
 		return nil
 	}
 	out.Clock.Now = out.Now()
-	return out.Print(fresh, func(t *display.Text) { fresh.lines(t, fresh.Events) })
+	return out.Print(fresh, func(t *display.Text) { fresh.lines(t, fresh.interleaved()) })
 }

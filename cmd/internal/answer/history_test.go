@@ -98,3 +98,16 @@ func TestFollowed(t *testing.T) {
 	require.Contains(t, shown(first, caused("g", 1, api.Cause{Summary: "m joined"})), "took 1 s")
 	require.Contains(t, shown(append(first, changed(2, 2*minute, "second"))), "second")
 }
+
+// Followed prints an offset event once, however many changes are added to it.
+func TestFollowedOffsetEvents(t *testing.T) {
+	var followed Followed
+	h := NewHistory(nil, nil, "", Scope{})
+	require.True(t, followed.New(h).IsEmpty())
+	h.OffsetEvents = []api.OffsetEvent{{ID: "3/44", Kind: "rewound", At: minute, Summary: "back\x1b", Detail: "9 to 1"}}
+	require.Equal(t, `1970-01-01 00:01:00.000 UTC  offsets-3 44      back\u001B
+                                                 9 to 1
+`, historyText(followed.New(h), false))
+	h.OffsetEvents[0].Changes++
+	require.True(t, followed.New(h).IsEmpty())
+}

@@ -12,12 +12,13 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// page is one page of a list of groups, topics, rebalances or changes.
+// page is one page of a list of groups, topics, rebalances, changes or offset events.
 type page[E any] struct {
-	Groups     []E `json:"groups"`
-	Topics     []E `json:"topics"`
-	Rebalances []E `json:"rebalances"`
-	Changes    []E `json:"changes"`
+	Groups       []E `json:"groups"`
+	Topics       []E `json:"topics"`
+	Rebalances   []E `json:"rebalances"`
+	Changes      []E `json:"changes"`
+	OffsetEvents []E `json:"offsetEvents"`
 	// Examined and Harm are set only for predictions, and are the same on every page.
 	Examined []api.Examined `json:"examined"`
 	api.Harm
@@ -61,7 +62,7 @@ func pages[E any](
 		if err != nil {
 			return nil, err
 		}
-		items := slices.Concat(p.Groups, p.Topics, p.Rebalances, p.Changes)
+		items := slices.Concat(p.Groups, p.Topics, p.Rebalances, p.Changes, p.OffsetEvents)
 		total += size
 		// Without these checks, a server that repeats a page would cause an infinite loop.
 		if !isAscending(all.items, items, o) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"os/signal"
 	"slices"
@@ -29,10 +30,11 @@ func historyCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "history",
 		GroupID: live,
-		Short:   "Show a timeline of metadata changes and rebalances",
+		Short:   "Show a timeline of metadata changes, rebalances and offset jumps",
 		Long: `history shows a timeline of rebalances and cluster changes, oldest first. Each rebalance comes with its cause
 and cost. Each change to a broker, disk, topic or configuration comes with its record and the groups that it rebalanced.
-Text output shows the last 100 events; -o wide shows all of them.
+Rewinds, skips and expiries of committed offsets appear too, up to the last four of each group. JSON output lists them
+under offsetEvents. Text output shows the last 100 events; -o wide shows all of them.
 
 With --group, the changes behind the group's rebalances are shown even if they are older than --since. With --follow, a
 rebalance is printed when its cause is known, when it completes, and when its partitions have caught up.
@@ -45,9 +47,10 @@ rebalance is printed when its cause is known, when it completes, and when its pa
 		RunE: func(c *cobra.Command, _ []string) error { return flags.run(c, out, &s) },
 	}
 	f := c.Flags()
-	f.StringVar(&flags.group, "group", "", "show only the rebalances of `GROUP` and the changes that triggered them")
+	f.StringVar(&flags.group, "group", "",
+		"show only the rebalances and offset events of `GROUP`, and the changes that triggered them")
 	f.StringVar(&flags.topic, "topic", "",
-		"show only changes to `TOPIC` or its brokers, and the rebalances that the topic caused")
+		"show only changes to `TOPIC` or its brokers, its offset events, and the rebalances that it caused")
 	flags.addFlag(c, "events", "default: "+lastHour+", or everything when reading files")
 	f.BoolVarP(&flags.follow, "follow", "f", false, "keep printing new events until interrupted")
 	c.MarkFlagsMutuallyExclusive("group", "topic")
@@ -72,7 +75,7 @@ func (f *historyFlags) run(c *cobra.Command, out *display.Output, s *source) err
 	h, err := queryPeriod(a, out, &f.period, func(since time.Time) (*answer.History, error) {
 		return f.history(c.Context(), out, a, since)
 	})
-	if err == nil && f.topic != "" && len(h.Events) == 0 {
+	if err == nil && f.topic != "" && h.IsEmpty() {
 		err = a.checkTopic(c.Context(), f.topic)
 	}
 	if err != nil {
@@ -86,8 +89,28 @@ func (f *historyFlags) run(c *cobra.Command, out *display.Output, s *source) err
 	return a.print(out, h, h.Text)
 }
 
-// history returns the changes and rebalances since the given time.
+// history returns the changes, rebalances and offset events since the given time.
 func (f *historyFlags) history(
+	ctx context.Context, out *display.Output, a *openSource, since time.Time,
+) (*answer.History, error) {
+	h, err := f.changesAndRebalances(ctx, out, a, since)
+	if err != nil && (f.group == "" || cli.ExitCode(err) != cli.NotFound) {
+		return nil, err
+	}
+	got, eventsErr := a.OffsetEvents(ctx, since, f.group, f.topic)
+	switch {
+	case eventsErr != nil || err != nil && len(got.OffsetEvents) == 0:
+		return nil, cmp.Or(err, eventsErr)
+	case err != nil: // only the offset events remain of a removed group
+		h = answer.NewHistory(nil, nil, f.text(out), a.scope(&got.Completeness))
+	}
+	h.OffsetEvents = got.OffsetEvents
+	slices.Reverse(h.OffsetEvents)
+	return h, nil
+}
+
+// changesAndRebalances returns the changes and rebalances since the given time.
+func (f *historyFlags) changesAndRebalances(
 	ctx context.Context, out *display.Output, a *openSource, since time.Time,
 ) (*answer.History, error) {
 	if f.group != "" {

@@ -34,6 +34,7 @@ type querier interface {
 	Rebalances(ctx context.Context, group string, which ask.Rebalances) (*api.Rebalances, error)
 	AllRebalances(ctx context.Context, since time.Time) (*api.RebalanceList, error)
 	Changes(ctx context.Context, since time.Time, topic string) (*api.ChangeList, error)
+	OffsetEvents(ctx context.Context, since time.Time, group, topic string) (*api.OffsetEventList, error)
 	Advice(ctx context.Context, since time.Time, group string) (*api.Groups[api.GroupAdvice], error)
 	Verify(ctx context.Context) (*api.Groups[api.Group], error)
 	Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error)

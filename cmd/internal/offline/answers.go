@@ -140,6 +140,19 @@ func (f *Files) Changes(ctx context.Context, since time.Time, topic string) (*ap
 	return answer, err
 }
 
+// OffsetEvents returns the offset events since the given time. A non-empty group or topic selects only its events. The
+// result for one group is complete if the group's partition was read.
+func (f *Files) OffsetEvents(ctx context.Context, since time.Time, group, topic string) (*api.OffsetEventList, error) {
+	answer, err := f.client.OffsetEvents(ctx, since, group, topic)
+	if err != nil {
+		return nil, err
+	}
+	if answer.Missing = f.missing; group != "" && f.notFoundError(group, nil) == nil {
+		answer.Missing = nil
+	}
+	return answer, nil
+}
+
 // unreadPartitions returns the __consumer_offsets partitions that were not read, grouped by leader.
 func unreadPartitions(v *pipeline.View) []api.Missing {
 	topic, ok := v.Image.Topics().ByName(kafka.OffsetsTopic)

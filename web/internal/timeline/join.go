@@ -15,6 +15,7 @@ const (
 	countBytes     = 128
 	linkBytes      = 64
 	changeBytes    = 96
+	eventBytes     = 320
 )
 
 // Join merges the sidecars' parts into one timeline of roughly the given size in bytes. The caller sets the period.
@@ -24,7 +25,9 @@ const (
 func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 	out := new(api.Timeline)
 	lanes, changes := make(map[string]api.Lane), make(map[api.ChangeID]api.TimelineChange)
+	var events []api.OffsetEvent
 	for _, p := range parts {
+		events = append(events, p.OffsetEvents...)
 		for _, l := range p.Lanes {
 			if old, ok := lanes[l.Group]; !ok || moreComplete(&l, &old) {
 				lanes[l.Group] = l
@@ -35,17 +38,21 @@ func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 		}
 		joinRest(out, p)
 	}
+	events = api.WithoutFragments(api.JoinOffsetEvents(events))
+	out.OffsetEvents = truncateToSize(events, bytes/8, eventSize)
+	out.MoreOffsetEvents = max(out.MoreOffsetEvents, len(events)-len(out.OffsetEvents))
 	out.Lanes = truncateToSize(slices.SortedFunc(maps.Values(lanes), worstFirst), bytes-bytes/8, laneSize)
 	out.Changes = chooseChanges(changes, out.Lanes, bytes/8)
 	out.MoreLanes, out.MoreChanges = max(out.MoreLanes, len(lanes)-len(out.Lanes)), max(out.MoreChanges, len(changes)-len(out.Changes))
 	return out
 }
 
-// joinRest merges every field of p except the lanes and changes into dst.
+// joinRest merges every field of p except the lanes, changes and offset events into dst.
 func joinRest(dst, p *api.Timeline) {
 	dst.Add(p.Completeness)
 	dst.FirstAt = earlier(dst.FirstAt, p.FirstAt)
 	dst.MoreLanes, dst.MoreChanges = max(dst.MoreLanes, p.MoreLanes), max(dst.MoreChanges, p.MoreChanges)
+	dst.MoreOffsetEvents = max(dst.MoreOffsetEvents, p.MoreOffsetEvents)
 	if at := p.CountedSince; at != nil && (dst.CountedSince == nil || *at > *dst.CountedSince) {
 		dst.CountedSince = at
 	}
@@ -85,6 +92,10 @@ func laneSize(l *api.Lane) int {
 		size += rebalanceBytes + len(l.Rebalances[i].ID)
 	}
 	return size
+}
+
+func eventSize(e *api.OffsetEvent) int {
+	return eventBytes + len(e.Group) + len(e.Topic) + len(e.Summary) + len(e.Detail)
 }
 
 // chooseChanges selects the metadata changes that fit in the given number of bytes. It prefers changes that triggered

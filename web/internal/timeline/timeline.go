@@ -1,5 +1,5 @@
-// Package timeline summarizes a period in one response of bounded size: the metadata changes, and a lane of rebalances
-// for each group.
+// Package timeline summarizes a period in one response of bounded size: the metadata changes, a lane of rebalances for
+// each group, and the offset events.
 package timeline
 
 import (
@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -37,6 +38,9 @@ func New(v *pipeline.View, tallies Tallies, q Question) *api.Timeline {
 		b.addRebalances(v.Rebalances(newest.Group))
 	}
 	b.addChanges(v)
+	b.OffsetEvents = api.NewOffsetEvents(v, func(group string, e *groups.OffsetEvent) bool {
+		return q.Since <= e.Last && e.First <= q.Until && q.Selects(group)
+	})
 	if tallies != nil {
 		b.addCounts(tallies)
 	}

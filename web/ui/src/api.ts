@@ -126,6 +126,8 @@ export interface Cost {
   assigned: number;
   beganEarlier?: boolean;
   recovery?: Recovery;
+  rereadMessages?: number;
+  skippedMessages?: number;
 }
 
 export interface Counts {
@@ -501,6 +503,25 @@ export interface NotCurrent {
   partitions?: Array<number>;
 }
 
+export interface OffsetEvent {
+  id: string;
+  group: string;
+  kind: string;
+  summary: string;
+  detail: string;
+  confidence: string;
+  at: string;
+  until: string;
+  epoch: number;
+  rebalanceId: string | null;
+  topic: string;
+  partition: number;
+  from: number;
+  to: number | null;
+  changes: number;
+  messages: number | null;
+}
+
 export interface OffsetsPartition {
   partition: number;
   role: string;
@@ -830,6 +851,8 @@ export interface Timeline {
   firstAt: string | null;
   changes: Array<TimelineChange>;
   lanes: Array<Lane>;
+  offsetEvents?: Array<OffsetEvent>;
+  moreOffsetEvents?: number;
   moreChanges?: number;
   moreLanes?: number;
   countedSince?: string;

@@ -1,4 +1,4 @@
-import { accessible, card, expect, says, test } from "./common";
+import { accessible, card, expect, link, says, test } from "./common";
 
 test("the start page lists the groups that need attention, most severe first", async ({ page }) => {
   await page.goto("");
@@ -11,5 +11,15 @@ test("the start page lists the groups that need attention, most severe first", a
   await attention.getByRole("link", { name: "typo" }).click();
   await says(page, "fix: Create the topic");
   await says(page, "not checked: consumer lag");
+  await accessible(page);
+});
+
+test("a rewind appears in the timeline, although its group never rebalanced", async ({ page }) => {
+  await page.goto("");
+  const mark = link(page, /offsets of replay were rewound by at least 800/);
+  await mark.hover();
+  await expect(page.getByRole("tooltip")).toContainText("rewound by at least 800 messages");
+  await mark.click();
+  await expect(card(page, "Offset events")).toContainText("orders 0 went from 900 to 100");
   await accessible(page);
 });

@@ -7,7 +7,7 @@ import { utc } from "../preferences";
 import { stamp } from "../words";
 import { listen, type Move } from "./gestures";
 import { ChangeLane, Lane, laneHeight, type Scale } from "./lanes";
-import { type Change, type Mark, marksOf } from "./marks";
+import { type Change, lanesOf, type Mark, marksOf } from "./marks";
 import type { Period } from "./period";
 import { pointed } from "./tip";
 
@@ -17,7 +17,7 @@ const spare = 3;
 const scaleOf = ({ period, width }: Scale) => (utc.value ? scaleUtc : scaleTime)([period.from, period.to], [0, width]);
 
 export function Chart(p: { timeline: api.Timeline; changes: Change[]; chosen: Change[]; period: Period; move: Move }) {
-  const { lanes, now } = p.timeline;
+  const lanes = useMemo(() => lanesOf(p.timeline), [p.timeline]);
   const { chart, axis, width, top, height, measure } = useViewport(p.move);
   const scale = { period: p.period, width };
   const [first, end] = [Math.max(0, Math.floor(top / laneHeight) - spare), Math.ceil((top + height) / laneHeight) + spare];
@@ -47,7 +47,15 @@ export function Chart(p: { timeline: api.Timeline; changes: Change[]; chosen: Ch
         </svg>
         <ol aria-label="Groups, most affected first">
           {lanes.slice(first, end).map((lane, i) => (
-            <Lane key={lane.group} {...scale} lane={lane} index={first + i} of={lanes.length} now={now} lit={lit.size ? lit : undefined} />
+            <Lane
+              key={lane.group}
+              {...scale}
+              lane={lane}
+              index={first + i}
+              of={lanes.length}
+              timeline={p.timeline}
+              lit={lit.size ? lit : undefined}
+            />
           ))}
         </ol>
         {!lanes.length && <p class="dim">{lacks(p.timeline) ? "No known rebalances" : "No rebalances"} in this period.</p>}

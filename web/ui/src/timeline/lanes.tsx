@@ -2,9 +2,9 @@ import { useMemo } from "preact/hooks";
 import { here, href } from "../address";
 import type * as api from "../api";
 import { GroupLink, Lines } from "../parts";
-import { clock, count, named, spaced, span } from "../words";
+import { clock, count, minute, named, shown, spaced, span } from "../words";
 import { hueOf } from "./causes";
-import { type Bar, barsOf, byCause, type Change, type Mark, marksOf, mostFirst } from "./marks";
+import { type Bar, barsOf, byCause, type Change, type GroupLane, type Mark, marksOf, mostFirst } from "./marks";
 import { inAddress, type Period, shortest, zoomed } from "./period";
 import { effectOf, pointable, Sentence, summaryOf } from "./tip";
 
@@ -18,58 +18,93 @@ export interface Scale {
 
 const brief = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 0 });
 
-export function Lane(p: Scale & { lane: api.Lane; index: number; of: number; now: string; lit?: Set<string> }) {
-  const { group, total, unreadMs } = p.lane;
-  const bars = useMemo(() => barsOf(p.lane, p.now), [p.lane, p.now]);
+export function Lane(p: Scale & { lane: GroupLane; index: number; of: number; timeline: api.Timeline; lit?: Set<string> }) {
+  const { group, total, unreadMs, events } = p.lane;
+  const bars = useMemo(() => barsOf(p.lane, p.timeline), [p.lane, p.timeline]);
   return (
     <li class="lane" style={{ top: `${p.index * laneHeight}px` }} aria-posinset={p.index + 1} aria-setsize={p.of}>
       <div class="label">
         <GroupLink id={group} />
         <small>
-          {count(total, "rebalance")}
-          {unreadMs > 0 && `, paused ${span(unreadMs)}`}
+          {[
+            total && count(total, "rebalance"),
+            unreadMs && `paused ${span(unreadMs)}`,
+            events.length && count(events.length, "offset event"),
+          ]
+            .filter(Boolean)
+            .join(", ")}
         </small>
       </div>
       <div class="track">
-        {marksOf(bars, p.period, p.width).map((m) => (
-          <Rebalances key={m.from} mark={m} group={group} period={p.period} lit={p.lit} />
-        ))}
+        {marksOf(bars, p.period, p.width).map((m) =>
+          m.items.every((bar) => bar.event) ? (
+            <OffsetEvents key={m.from} mark={m} group={group} />
+          ) : (
+            <Rebalances key={m.from} mark={m} group={group} period={p.period} lit={p.lit} />
+          ),
+        )}
       </div>
     </li>
   );
 }
 
+const eventLines = (mark: Mark<Bar>) => mark.items.flatMap(({ event }) => (event ? `${clock(event.at)} ${shown(event.summary)}` : []));
+
+function OffsetEvents({ mark, group }: { mark: Mark<Bar>; group: string }) {
+  const lines = eventLines(mark);
+  return (
+    <a
+      class="mark"
+      href={href("group", { id: group, ...inAddress({ from: mark.from - 5 * minute, to: mark.to + 5 * minute }) })}
+      style={{ left: `${mark.left}px` }}
+      aria-label={lines.join("; ")}
+      {...pointable(() => <Lines of={lines} />)}
+    >
+      <i class="jump" />
+    </a>
+  );
+}
+
+/** A mark with at least one rebalance. Offset events that are too close for a mark of their own add a badge to it. */
 function Rebalances({ mark, group, period, lit }: { mark: Mark<Bar>; group: string; period: Period; lit?: Set<string> }) {
-  const causes = byCause(mark.items);
+  const [bars, events] = [mark.items.filter((bar) => !bar.event), eventLines(mark)];
+  const [from, to] = [bars[0]?.from ?? mark.from, bars.reduce((last, bar) => Math.max(last, bar.to), 0)];
+  const causes = byCause(bars);
   const total = causes.reduce((sum, [, n]) => sum + n, 0);
-  const one = total === 1 ? mark.items[0].whole : undefined;
+  const one = total === 1 ? bars[0]?.whole : undefined;
   const open = mark.items.some((bar) => bar.whole?.until === null);
-  const lasted = mark.to > mark.from ? `, ${open ? "in progress for" : "took"} ${span(mark.to - mark.from)}` : "";
+  const lasted = to > from ? `, ${open ? "in progress for" : "took"} ${span(to - from)}` : "";
   const what = one ? spaced(one.cause) + lasted : causes.map(([cause, n]) => `${n} × ${spaced(cause)}`).join(", ");
-  const label = `${named(group)} at ${clock(mark.from)}: ${what}`;
+  const label = `${named(group)} at ${clock(from)}: ${what}`;
   const more = mark.items.some((bar) => bar.whole) ? "Click to see the individual rebalances." : "Only the count is retained.";
   const faded = lit && !mark.items.some((bar) => bar.whole && lit.has(bar.whole.id));
   return (
     <a
       class="mark"
-      href={targetOf(mark, group, period)}
+      href={targetOf(bars, mark, group, period)}
       style={{ left: `${mark.left}px` }}
-      aria-label={label}
-      {...pointable(() => (one ? <Sentence group={group} id={one.id} meanwhile={label} /> : <Lines of={[label, more]} />))}
+      aria-label={[label, ...events].join("; ")}
+      {...pointable(() => (
+        <>
+          {one ? <Sentence group={group} id={one.id} meanwhile={label} /> : <Lines of={[label, more]} />}
+          <Lines of={events} />
+        </>
+      ))}
     >
       <span
         class={`bar ${hueOf(causes[0]?.[0] ?? "")}${open ? " open" : ""}${faded ? " faded" : ""}`}
         style={{ width: `${mark.width}px` }}
         data-count={one ? undefined : brief.format(total)}
       />
+      {events.length > 0 && <i class="jump" />}
     </a>
   );
 }
 
 /** Returns a mark's link. A mark with several rebalances zooms in, as long as zooming can separate them. */
-function targetOf({ items, from }: Mark<Bar>, group: string, period: Period): string {
-  const last = items.at(-1) ?? items[0];
-  if (last.whole && (items.length === 1 || period.to - period.from < 2 * shortest)) return href("rebalance", { group, id: last.whole.id });
+function targetOf(bars: Bar[], { items, from }: Mark<Bar>, group: string, period: Period): string {
+  const last = bars.at(-1) ?? items[0];
+  if (last.whole && (bars.length === 1 || period.to - period.from < 2 * shortest)) return href("rebalance", { group, id: last.whole.id });
   return here(inAddress(zoomed({ from, to: last.whole ? last.from : last.to }, 3)));
 }
 

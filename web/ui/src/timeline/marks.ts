@@ -32,25 +32,46 @@ export function marksOf<T extends Period>(items: T[], period: Period, width: num
   return marks;
 }
 
-/** A single rebalance, or several for which only a count is retained. */
+/** A single rebalance, several for which only a count is retained, or an offset event. */
 export interface Bar extends Period {
   cause: string;
   rebalances: number;
   whole?: api.LaneRebalance;
+  event?: api.OffsetEvent;
 }
 
-export function barsOf(lane: api.Lane, now: string): Bar[] {
+/** A group's rebalances and offset events. */
+export interface GroupLane extends api.Lane {
+  events: api.OffsetEvent[];
+}
+
+/** Returns the lanes of the groups that rebalanced, followed by lanes for the groups that have only offset events. */
+export function lanesOf(t: api.Timeline): GroupLane[] {
+  const lanes = new Map<string, GroupLane>(t.lanes.map((l) => [l.group, { ...l, events: [] }]));
+  for (const event of t.offsetEvents ?? []) {
+    const lane = lanes.get(event.group) ?? { group: event.group, total: 0, unreadMs: 0, rebalances: [], counts: [], events: [] };
+    lane.events.push(event);
+    lanes.set(event.group, lane);
+  }
+  return [...lanes.values()];
+}
+
+export function barsOf(lane: GroupLane, { since, now }: Pick<api.Timeline, "since" | "now">): Bar[] {
   const period = (of: { from: string; until: string | null }) => ({ from: Date.parse(of.from), to: Date.parse(of.until ?? now) });
   return [
     ...lane.counts.map((c) => ({ ...period(c), cause: c.cause, rebalances: c.rebalances })),
     ...lane.rebalances.map((r) => ({ ...period(r), cause: r.cause, rebalances: 1, whole: r })),
+    ...lane.events.map((event) => {
+      const at = Math.max(Date.parse(event.at), Date.parse(since)); // it may have begun before the period
+      return { from: at, to: at, cause: "", rebalances: 0, event };
+    }),
   ].sort((a, b) => a.from - b.from);
 }
 
 /** Counts rebalances by cause, most frequent first. */
 export function byCause(bars: Bar[]): [string, number][] {
   const sums = new Map<string, number>();
-  for (const bar of bars) sums.set(bar.cause, (sums.get(bar.cause) ?? 0) + bar.rebalances);
+  for (const bar of bars) if (!bar.event) sums.set(bar.cause, (sums.get(bar.cause) ?? 0) + bar.rebalances);
   return [...sums].sort((a, b) => b[1] - a[1]);
 }
 

@@ -28,7 +28,8 @@ export function inQuestion(): Params {
 /** Returns the period that ends now. By default, it omits the part of the last hour that precedes the first known event. */
 export function following(t: api.Timeline): Period {
   const [since, now] = [Date.parse(t.since), Date.parse(t.now)];
-  const first = param("last") || !t.firstAt ? since : Math.min(Date.parse(t.firstAt), now - minute);
+  const known = [t.firstAt, t.offsetEvents?.at(-1)?.at].flatMap((at) => (at ? Date.parse(at) : []));
+  const first = param("last") || !known.length ? since : Math.min(...known, now - minute);
   const margin = (now - Math.max(since, first)) / 25;
   return { from: Math.max(since, first - margin), to: now + margin };
 }

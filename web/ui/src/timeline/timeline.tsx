@@ -122,14 +122,18 @@ const Legend = () => (
     <span>
       <i class="bar grey open" /> in progress
     </span>
+    <span>
+      <i class="jump" /> offsets rewound, skipped or removed
+    </span>
     <span id="keys">Pan: drag or ← →. Zoom: Ctrl+scroll, pinch or + −</span>
   </p>
 );
 
-function Omitted({ moreLanes, moreChanges, countedSince }: api.Timeline) {
+function Omitted({ moreLanes, moreChanges, moreOffsetEvents, countedSince }: api.Timeline) {
   const all = [
     moreLanes && `at least ${count(moreLanes, "less affected group")}`,
     moreChanges && count(moreChanges, "change"),
+    moreOffsetEvents && count(moreOffsetEvents, "older offset event"),
     countedSince && `rebalance counts before ${dated(countedSince)}`,
   ].filter(Boolean);
   return all.length ? <p class="notice warn">Not shown: {all.join("; ")}. Select a shorter time range, or search for a group.</p> : null;

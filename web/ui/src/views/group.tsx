@@ -29,9 +29,10 @@ export function Group() {
             )}
             {g && <Facts g={g} words={words} />}
             <Timeline group={id}>
-              {({ lanes: [lane] }) => (
+              {({ lanes: [lane], offsetEvents }) => (
                 <>
                   {g && <Members {...g} />}
+                  {offsetEvents && <OffsetEvents events={offsetEvents} />}
                   {lane && <Rebalances {...lane} />}
                 </>
               )}
@@ -161,6 +162,25 @@ function Members({ members, lag }: api.Group) {
     </>
   );
 }
+
+const OffsetEvents = ({ events }: { events: api.OffsetEvent[] }) => (
+  <Card title="Offset events in this period">
+    <Table
+      label="Offset events"
+      rows={events}
+      columns={{
+        Time: (e) => dated(e.at),
+        Event: (e) => (
+          <>
+            {shown(e.summary)} <small>{shown(e.detail)}</small>
+          </>
+        ),
+        Follows: (e) =>
+          e.rebalanceId ? <a href={href("rebalance", { group: e.group, id: e.rebalanceId })}>rebalance to epoch {e.epoch}</a> : "–",
+      }}
+    />
+  </Card>
+);
 
 const Rebalances = ({ group, rebalances }: api.Lane) => (
   <Card title="Rebalances in this period">

@@ -1,0 +1,31 @@
+package sentence
+
+import "github.com/kraftside/kraftside/internal/human"
+
+// OffsetsGone describes the removal of committed offsets, without assuming that the group has restarted since.
+func OffsetsGone(group string, c OffsetChange) Diagnosis {
+	return Diagnosis{
+		Summary: "The offsets of " + human.Name(group) + " in " + human.Count(c.Changes, "partition") +
+			" expired or were deleted",
+		Evidence: c.evidence(),
+	}
+}
+
+// Redelivery states how many messages a group repeats or misses because its offsets moved after a rebalance. It
+// returns "" if both counts are zero.
+func Redelivery(reread, skipped int64) string {
+	var parts []string
+	if reread > 0 {
+		parts = append(parts, "at least "+human.Count(reread, "message")+" had to be read again")
+	}
+	switch {
+	case skipped == 1:
+		parts = append(parts, "1 message was probably skipped")
+	case skipped > 1:
+		parts = append(parts, human.Count(skipped, "message")+" were probably skipped")
+	}
+	if parts == nil {
+		return ""
+	}
+	return human.And(parts)
+}

@@ -26,6 +26,10 @@ type group struct {
 	// activeAt is the last time at which the group is known to have had a member or committed, even an unchanged offset.
 	activeAt int64
 
+	uncommitted []uncommitted // sorted by topic and partition
+	established bool          // the group had members and committed offsets in the previous round
+	history     history
+
 	round    int   // last round that included the group
 	at       int64 // time of that round
 	outdated int64 // end offsets sampled before this time are stale

@@ -17,6 +17,8 @@
 //	timeline.go    a partition's end offsets over time
 //	group.go       a group and its commits
 //	read_state.go  one group's progress in one partition
+//	uncommitted.go partitions without a committed offset
+//	history.go     a group's lag over time
 //	doubt.go       a backlog that may hold no messages
 //	trend.go       whether a group is catching up
 //	retention.go   messages lost to retention
@@ -124,6 +126,10 @@ type PartitionLag struct {
 	// For a group that commits rarely, AgeAtCommit is more informative than Age.
 	CommittedAt, AgeAtCommit int64
 	Note                     Note // empty if there is none
+	// Transaction identifies the open transaction. It is nil unless Note is OpenTransaction and a coordinator reported it.
+	Transaction *Transaction
+	// Dropped describes the records that a share group gave up on. It is nil if that is unknown.
+	Dropped *Dropped
 }
 
 // Sum returns the combined lag of the partitions, excluding those marked Unsubscribed.

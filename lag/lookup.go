@@ -20,12 +20,13 @@ const (
 
 // stamp is the result of a timestamp lookup at one offset.
 type stamp struct {
-	span       // by the clock that set the timestamp
-	offset     int64
-	note       Note
-	lookedAt   int64
-	stuck      bool // the value of Lookup.Stuck in the request
-	unfinished bool
+	span        // by the clock that set the timestamp
+	offset      int64
+	note        Note
+	lookedAt    int64
+	stuck       bool // the value of Lookup.Stuck in the request
+	unfinished  bool
+	transaction *Transaction
 }
 
 // corrected returns the looked-up timestamp converted to the local clock, given the measured clock skew. The skew may
@@ -168,7 +169,7 @@ func (e *pendingLookup) done(f *Found, now int64) {
 		r.skipTo(f.Offset)
 		old := r.stamp
 		if r.stamp = nil; f.Offset < e.End {
-			r.stamp = &stamp{at, f.Offset, f.Note, now, e.Stuck, f.Unfinished}
+			r.stamp = &stamp{at, f.Offset, f.Note, now, e.Stuck, f.Unfinished, f.Transaction}
 			r.stamp.fallBackOn(old)
 		}
 		if e.Stuck && !f.Unfinished {

@@ -160,6 +160,12 @@ func (r *readState) describe(g *group) PartitionLag {
 		Partition: l.Partition, Lag: unknown(l.problem), Committed: r.committed, End: r.end, CommittedAt: r.movedAt,
 		Note: r.note(g),
 	}
+	if p.Note == OpenTransaction {
+		p.Transaction = r.stamp.transaction
+	}
+	if r.share != nil {
+		p.Dropped = r.share.Dropped
+	}
 	if r.state == Unknown {
 		p.Unknown = 1
 		switch {

@@ -99,6 +99,18 @@ type Found struct {
 	Bytes int64 `json:"bytes,omitempty"`
 	// Unfinished reports that the lookup ran out of time and is worth retrying.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Transaction is the oldest open transaction in the partition, if one holds the consumer and its ID is known.
+	Transaction *Transaction `json:"transaction,omitempty"`
+}
+
+// Transaction is an open transaction, as its coordinator reports it.
+type Transaction struct {
+	// ID is the producer's transactional.id.
+	ID string `json:"id"`
+	// StartedAt is when the transaction began, in Unix milliseconds.
+	StartedAt int64 `json:"startedAt"`
+	// TimeoutMs is the time after which the coordinator aborts the transaction, in milliseconds.
+	TimeoutMs int32 `json:"timeoutMs"`
 }
 
 // ShareOffset is a share group's progress in one partition (KIP-1226).
@@ -113,4 +125,18 @@ type ShareOffset struct {
 	Lag int64
 	// Problem, if set, is the coordinator's error for this partition. Start is then -1.
 	Problem string
+	// Dropped is nil if the share coordinator's log has not been read.
+	Dropped *Dropped
+}
+
+// Dropped describes the records of a partition that a share group archived after delivering them more than once. Kafka
+// archives a record that reaches the delivery limit, or that a consumer rejects.
+type Dropped struct {
+	// Records is a lower bound on their number since First. It is 0 if there were none in the last hour.
+	Records int64
+	// First and Last are when the first and the last of them were archived.
+	First, Last int64
+	// Offset and Deliveries are the offset and the delivery count of the last record.
+	Offset     int64
+	Deliveries int16
 }

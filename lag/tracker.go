@@ -243,10 +243,15 @@ func (t *Tracker) takeGroup(
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	g := t.group(v, of.Group)
+	g, measured := t.group(v, of.Group), slot{messages: notKnown}
 	if g.problem, g.outdated = problem, since-outdatedAfter; problem == "" {
 		t.take(g, v, commits, since)
 		t.refresh(of.ID, g, v.Answers(of), wanted)
+		t.watchUncommitted(g, v, of.Group)
+		measured = g.measure()
+	}
+	if len(g.readStates) > 0 {
+		g.history.add(g.at, measured)
 	}
 	return commits
 }

@@ -1,0 +1,112 @@
+package lag
+
+import (
+	"math"
+	"slices"
+)
+
+// Sample is a group's peak total lag during the interval that ends at At.
+type Sample struct {
+	At, Messages, Age int64
+	// Known is false if the lag of a partition was unknown during the whole interval. Messages and Age are then 0.
+	Known bool
+}
+
+// A history has up to historySlots slots, which takes 512 bytes per group. Slots start at firstStep milliseconds, and
+// double in length until the history covers about an hour. Longer periods are a job for a metrics backend.
+const (
+	historySlots = 64
+	firstStep    = minute / 8
+	lastStep     = minute
+)
+
+// history is a group's recent lag, in slots of equal length.
+type history struct {
+	start, step int64
+	slots       []slot
+}
+
+// slot holds the peak lag of an interval. The lowest values of messages are sentinels, so that the maximum of two slots
+// is their combination.
+type slot struct{ messages, ageSeconds uint32 }
+
+const (
+	notMeasured = iota
+	notKnown
+	noMessages
+)
+
+func (s slot) merge(o slot) slot {
+	return slot{max(s.messages, o.messages), max(s.ageSeconds, o.ageSeconds)}
+}
+
+// add records a measurement.
+func (h *history) add(at int64, s slot) {
+	if h.step == 0 || at < h.start || at-h.start >= 2*historySlots*lastStep { // the clock may have jumped
+		*h = history{start: at, step: firstStep, slots: h.slots[:0]}
+	}
+	for (at-h.start)/h.step >= historySlots {
+		h.makeRoom()
+	}
+	i := int((at - h.start) / h.step)
+	for len(h.slots) <= i {
+		h.slots = append(h.slots, slot{})
+	}
+	h.slots[i] = h.slots[i].merge(s)
+}
+
+// makeRoom doubles the length of the slots or, once they are long enough, drops the oldest slot.
+func (h *history) makeRoom() {
+	if h.step == lastStep {
+		h.start, h.slots = h.start+h.step, slices.Delete(h.slots, 0, min(1, len(h.slots)))
+		return
+	}
+	for i, s := range h.slots {
+		if i%2 == 1 {
+			s = s.merge(h.slots[i/2])
+		}
+		h.slots[i/2] = s
+	}
+	h.step, h.slots = 2*h.step, h.slots[:(len(h.slots)+1)/2]
+}
+
+// measure returns the group's total lag as of the last polling round.
+func (g *group) measure() slot {
+	var messages, age int64
+	for i := range g.readStates {
+		switch r := &g.readStates[i]; {
+		case !g.subscribes(r.log.Topic) || r.unused():
+		case r.state == Unknown && !r.inDoubt():
+			return slot{messages: notKnown}
+		default:
+			if messages += r.messages(); r.state != Unknown && r.hasBacklog() {
+				at, _ := r.written()
+				age = max(age, g.at-at.likely)
+			}
+		}
+	}
+	return slot{uint32(min(noMessages+messages, math.MaxUint32)), uint32((age + second/2) / second)}
+}
+
+// History returns a group's total lag during about the last hour, oldest first. It begins no earlier than the Tracker
+// did. Ages are rounded to seconds.
+func (t *Tracker) History(id string) (samples []Sample) {
+	if t == nil {
+		return nil
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	g := t.groups[id]
+	if g == nil {
+		return nil
+	}
+	for i, s := range g.history.slots {
+		at := min(g.at, g.history.start+int64(i+1)*g.history.step)
+		if s.messages >= noMessages {
+			samples = append(samples, Sample{at, int64(s.messages - noMessages), int64(s.ageSeconds) * second, true})
+		} else if s.messages == notKnown {
+			samples = append(samples, Sample{At: at})
+		}
+	}
+	return samples
+}

@@ -1,0 +1,184 @@
+package lag
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+const (
+	// maxUncommitted is the number of partitions without a committed offset that are tracked per group.
+	maxUncommitted = 256
+	// resetKept is how long an offset reset is remembered after the partition has received its first commit.
+	resetKept = hour
+)
+
+// Uncommitted is a subscribed partition in which a group has no committed offset, or recently had none. Such a partition
+// has no lag, because its owner starts wherever auto.offset.reset says.
+type Uncommitted struct {
+	Partition
+	// Committed reports that the partition has a committed offset by now, so that only Reset is of interest.
+	Committed bool
+	// Messages is the number of offsets in the log, or -1 if it is unknown.
+	Messages int64
+	// DeliveredAt is a time by which a message had been written while the partition had an owner, which receives such a
+	// message regardless of auto.offset.reset. It is 0 if no such message has been observed.
+	DeliveredAt int64
+	Reset       Reset
+}
+
+// Reset describes the times at which a partition that held messages got a new owner without a committed offset.
+type Reset struct {
+	// Count is the number of times, and At is the last time. Count is 0 if that has not been observed.
+	Count int
+	At    int64
+	// Messages is the number of offsets that were in the log at the last time.
+	Messages int64
+	// First reports that there was no previous owner, because the partition is new to a group that was already running.
+	First bool
+}
+
+// uncommitted is a Tracker's state for an Uncommitted.
+type uncommitted struct {
+	log       *log
+	committed bool
+	owner     string // the last owner's member ID, or empty if there has been none
+	isNew     bool   // the partition appeared after the group had committed to others
+	// ownedEnd is the first end offset that was sampled after the partition had an owner, or -1.
+	ownedAt, ownedEnd, deliveredAt int64
+	// changedAt is the time of an owner change that is waiting for the first sample of the end offset, or 0.
+	changedAt int64
+	first     bool // that change had no previous owner
+	reset     Reset
+}
+
+// watchUncommitted updates the group's partitions that have no committed offset. It runs after take.
+func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group) {
+	if of.Type != groups.Consumer && (of.Classic == nil || of.Classic.ProtocolType != "consumer") {
+		g.uncommitted = nil
+		return
+	}
+	t.findUncommitted(g, v)
+	for i := range g.uncommitted {
+		u := &g.uncommitted[i]
+		if u.committed = g.hasCommitted(u.log.Partition); !u.committed || u.owner == "" {
+			u.own(ownerOf(of, u.log), g.at)
+		}
+		u.log.readAt = g.at
+		u.sample()
+	}
+	g.uncommitted = slices.DeleteFunc(g.uncommitted, func(u uncommitted) bool {
+		return u.log.gone || !g.subscribes(u.log.Topic) || u.committed && g.at-max(u.reset.At, u.changedAt) > resetKept
+	})
+	if g.established = len(g.readStates) > 0 && g.members > 0; len(g.uncommitted) == 0 {
+		g.uncommitted = nil
+	}
+}
+
+// findUncommitted starts tracking the subscribed partitions that have no committed offset.
+func (t *Tracker) findUncommitted(g *group, v *pipeline.View) {
+	for _, name := range g.topics {
+		topic, exists := v.Image.Topics().ByName(name)
+		if !exists {
+			continue
+		}
+		first, _ := g.search(Partition{name, 0})
+		if last := first + topic.NumPartitions() - 1; last >= 0 && last < len(g.readStates) &&
+			g.readStates[last].log.Topic == name {
+			continue // the usual case: every partition has a committed offset
+		}
+		for number := int32(0); int(number) < topic.NumPartitions() && len(g.uncommitted) < maxUncommitted; number++ {
+			p := Partition{name, number}
+			i, isTracked := slices.BinarySearchFunc(g.uncommitted, p,
+				func(u uncommitted, p Partition) int { return u.log.Compare(p) })
+			if isTracked || g.hasCommitted(p) {
+				continue
+			}
+			if l := t.log(v, &commit{Partition: p}); l != nil {
+				g.uncommitted = slices.Insert(g.uncommitted, i, uncommitted{log: l, isNew: g.established, ownedEnd: -1})
+			}
+		}
+	}
+}
+
+// search returns the index of a partition's read state, or the index at which it would be inserted.
+func (g *group) search(p Partition) (int, bool) {
+	return slices.BinarySearchFunc(g.readStates, p, func(r readState, p Partition) int { return r.log.Compare(p) })
+}
+
+func (g *group) hasCommitted(p Partition) bool {
+	_, found := g.search(p)
+	return found
+}
+
+// ownerOf returns the ID of the member that is assigned a partition, or "".
+func ownerOf(g *groups.Group, l *log) string {
+	for _, m := range g.Members {
+		for i := range m.Assigned {
+			if a := &m.Assigned[i]; (a.Topic == l.Topic || a.TopicID == l.id) && slices.Contains(a.Partitions, l.Number) {
+				return m.ID
+			}
+		}
+	}
+	return ""
+}
+
+// own records the partition's current owner, which may be empty.
+func (u *uncommitted) own(owner string, now int64) {
+	switch {
+	case owner == "" || owner == u.owner:
+		return
+	case u.owner != "":
+		u.changedAt, u.first = now, false
+	case u.isNew:
+		u.changedAt, u.first = now, true
+	}
+	if u.owner = owner; u.ownedAt == 0 {
+		u.ownedAt = now
+	}
+}
+
+// sample applies the latest end offset.
+func (u *uncommitted) sample() {
+	if len(u.log.ends) == 0 {
+		return
+	}
+	last := u.log.ends.last()
+	if u.changedAt > 0 {
+		if messages := u.log.ends.endAt(u.changedAt) - u.log.start; messages > 0 {
+			u.reset = Reset{u.reset.Count + 1, u.changedAt, messages, u.first}
+		}
+		u.changedAt = 0
+	}
+	switch {
+	case u.ownedAt == 0 || u.deliveredAt > 0 || last.at <= u.ownedAt:
+	case u.ownedEnd < 0:
+		u.ownedEnd = last.end
+	case last.end > u.ownedEnd:
+		u.deliveredAt = last.at
+	}
+}
+
+// Uncommitted returns up to 256 of a consumer group's partitions that have no committed offset, or had an offset reset
+// within the last hour. They are sorted by topic and partition.
+func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
+	if t == nil {
+		return nil
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	g := t.groups[id]
+	if g == nil || g.problem != "" {
+		return nil
+	}
+	for i := range g.uncommitted {
+		u := &g.uncommitted[i]
+		one := Uncommitted{u.log.Partition, u.committed, -1, u.deliveredAt, u.reset}
+		if ends := u.log.ends; len(ends) > 0 && ends.last().at >= g.outdated {
+			one.Messages = ends.last().end - u.log.start
+		}
+		list = append(list, one)
+	}
+	return list
+}

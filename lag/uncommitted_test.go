@@ -1,0 +1,67 @@
+package lag_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/lag"
+)
+
+// join adds a member that subscribes to topics and owns partition 0 of each. Topic IDs start at $10.
+func (w world) join(member, topics, assigned string) {
+	key := fmt.Sprintf(`{"groupId":"g","memberId":%q}`, member)
+	w.Groups(0, `5 `+key+` {"subscribedTopicNames":[`+topics+`]}`, `8 `+key+` {"assignedPartitions":[`+assigned+`]}`)
+}
+
+const ownsOrders = `{"topicId":"$10","partitions":[0]}`
+
+func TestOwnerChangeWithoutACommit(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		orders.Write(5)
+		w.join("a", `"orders"`, ownsOrders)
+		w.Run(time.Minute)
+		want := lag.Uncommitted{Partition: lag.Partition{Topic: "orders"}, Messages: 5}
+		require.Equal(t, []lag.Uncommitted{want}, w.Tracker.Uncommitted("g"), "the member may have started at the end")
+		require.Nil(t, w.Tracker.Group("g"))
+
+		orders.Write(2)
+		w.Run(time.Minute)
+		require.InDelta(t, time.Now().UnixMilli()-60_000, w.Tracker.Uncommitted("g")[0].DeliveredAt, 4000)
+
+		w.Groups(0, `8 {"groupId":"g","memberId":"a"} null`, `5 {"groupId":"g","memberId":"a"} null`)
+		w.Run(time.Minute)
+		w.join("b", `"orders"`, ownsOrders)
+		w.Run(4 * time.Second)
+		w.Groups(0, `1 {"group":"g","topic":"orders","partition":0} {"offset":7}`)
+		w.Run(time.Minute)
+		got := w.Tracker.Uncommitted("g")[0]
+		require.True(t, got.Committed)
+		require.Equal(t, lag.Reset{Count: 1, At: got.Reset.At, Messages: 7}, got.Reset)
+
+		w.Run(time.Hour)
+		require.Empty(t, w.Tracker.Uncommitted("g"))
+	})
+}
+
+func TestFirstOwnerOfANewPartition(t *testing.T) {
+	for written, resets := range map[int]int{0: 0, 3: 1} {
+		simulate(t, func(t *testing.T, w world) {
+			w.Topic("orders", 1)
+			w.join("a", `"orders","returns"`, ownsOrders)
+			w.Groups(0, `1 {"group":"g","topic":"orders","partition":0} {"offset":0}`)
+			w.Run(time.Minute)
+			require.Empty(t, w.Tracker.Uncommitted("g"))
+			w.Topic("returns", 0).Write(written)
+			w.Run(time.Minute)
+			w.join("a", `"orders","returns"`, ownsOrders+`,{"topicId":"$11","partitions":[0]}`)
+			w.Run(10 * time.Second)
+			got := w.Tracker.Uncommitted("g")[0].Reset
+			require.Equal(t, resets, got.Count)
+			require.Equal(t, resets > 0, got.First)
+		})
+	}
+}

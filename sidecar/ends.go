@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -16,15 +18,35 @@ import (
 
 // ends holds the readers that get log end offsets from the local disk or from brokers, rather than from other sidecars.
 type ends struct {
-	disk    *logends.Dir // nil if brokers are queried instead
-	shares  logends.Shares
+	disk         *logends.Dir // nil if brokers are queried instead
+	shares       logends.Shares
+	transactions logends.Transactions
+
 	mu      sync.Mutex
 	leaders map[kafka.NodeID]*logends.Leader
 }
 
 var errNoLag = errors.New("lag.source is none")
 
-// queryLeader implements lag.Source by querying the log end offsets of the partitions that broker id leads. In sidecar
+// queryWithTransactions implements lag.Source. It is queryLeader, plus the IDs of the transactions that block consumers.
+func (s *Sidecar) queryWithTransactions(ctx context.Context, id kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
+	a, err := s.queryLeader(ctx, id, q)
+	if err == nil && s.clients.brokers != nil {
+		s.ends.transactions.Identify(ctx, a.Found, s.liveBrokers)
+	}
+	return a, err
+}
+
+func (s *Sidecar) liveBrokers() (brokers []kmsg.Requestor) {
+	for b := range s.View().Image.Cluster().Brokers() {
+		if !b.Fenced {
+			brokers = append(brokers, s.clients.brokers.Broker(int(b.ID)))
+		}
+	}
+	return brokers
+}
+
+// queryLeader queries the log end offsets of the partitions that broker id leads. In sidecar
 // mode it forwards the request to that broker's sidecar, so that each broker is queried by only one sidecar. If that
 // sidecar is unreachable, it falls back to the local disk or the broker, so that lag stays available.
 func (s *Sidecar) queryLeader(ctx context.Context, id kafka.NodeID, q *lag.Question) (*lag.Answer, error) {

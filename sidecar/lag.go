@@ -36,7 +36,7 @@ func (s *Sidecar) openLag() {
 		return
 	}
 	s.ends.leaders = make(map[kafka.NodeID]*logends.Leader)
-	o := lag.Options{Pipeline: s.pipeline, Source: s.queryLeader, Guard: s.guard, OnLoss: func(group string, messages int64) {
+	o := lag.Options{Pipeline: s.pipeline, Source: s.queryWithTransactions, Guard: s.guard, OnLoss: func(group string, messages int64) {
 		s.log.Warn("messages were deleted before the group committed them", "group", group, "messages", messages)
 	}}
 	if s.clients.brokers != nil {
@@ -86,6 +86,6 @@ func (s *Sidecar) pollShareOffsets(ctx context.Context) {
 				byCoordinator[g.Coordinator] = append(byCoordinator[g.Coordinator], g.ID)
 			}
 		}
-		s.ends.shares.Ask(ctx, s.clients.brokers, byCoordinator)
+		s.ends.shares.Poll(ctx, s.clients.brokers, byCoordinator, v.Image.Topics())
 	}
 }

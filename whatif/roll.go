@@ -117,17 +117,14 @@ var supportedBy40 = map[string]int16{
 // to downgrade from any higher level, because metadata would be lost (MetadataVersion.checkIfMetadataChanged).
 const lastLowered = 29
 
-// shareStateTopic is the internal topic that Kafka creates along with the first share group.
-const shareStateTopic = "__share_group_state"
-
 // allows40 returns an error unless the cluster's brokers and group coordinators would be able to start on Kafka 4.0.
 func (b *builder) allows40() error {
 	if level := b.image().Features().MetadataVersion(); level > lastLowered {
 		return invalid("%s", sentence.PlanDowngradeImpossible(image.MetadataVersionText(level)))
 	}
 	var first []string
-	if _, used := b.image().Topics().ByName(shareStateTopic); used {
-		first = append(first, sentence.PlanDowngradeShareGroups(shareStateTopic))
+	if _, used := b.image().Topics().ByName(kafka.ShareStateTopic); used {
+		first = append(first, sentence.PlanDowngradeShareGroups(kafka.ShareStateTopic))
 	}
 	if above, options := b.above40(); len(above) > 0 {
 		first = append(first, sentence.PlanDowngradeFeatures(above, options))

@@ -120,7 +120,7 @@ var layers = map[string]layer{
 		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline"}},
 	"lag/logends": {
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
-		imports: []string{"internal/refusal", "internal/recordbatch", "internal/logdir", "lag"}},
+		imports: []string{"internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
 	"findings": {
 		why:     "diagnoses a group from its state, commits, lag and metadata",

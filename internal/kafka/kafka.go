@@ -44,6 +44,9 @@ const OffsetsTopic = "__consumer_offsets"
 // TransactionsTopic holds the state of transactions. Kafka creates it for the first transactional producer.
 const TransactionsTopic = "__transaction_state"
 
+// ShareStateTopic holds the delivery state of share groups. Kafka creates it for the first share group.
+const ShareStateTopic = "__share_group_state"
+
 // MetadataTopicID is the fixed topic ID of the KRaft metadata log (Uuid.METADATA_TOPIC_ID).
 var MetadataTopicID = UUID{15: 1}
 

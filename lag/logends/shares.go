@@ -12,16 +12,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/lag"
 )
 
-// Shares caches the share group offsets that the coordinators last reported. Kafka stores these offsets in
-// __share_group_state, which sidecars do not read. Shares is safe for concurrent use.
+// Shares caches the share group offsets that the coordinators last reported. Offsets is safe for concurrent use, and the
+// other methods must be called from one goroutine.
 type Shares struct {
 	offsets atomic.Pointer[map[string]shareOffsets]
 	denied  denials
+	state   shareState
 }
 
 type shareOffsets struct {
@@ -45,14 +47,33 @@ func (s *Shares) Offsets(group string) ([]lag.ShareOffset, error) {
 }
 
 // Ask queries each coordinator for the offsets of the given share groups, and drops all other groups from the cache.
+//
+// Deprecated: Use Poll, which also finds dropped records.
 func (s *Shares) Ask(ctx context.Context, client *kgo.Client, groups map[kafka.NodeID][]string) {
+	s.offsets.Store(new(s.describe(ctx, client, groups)))
+}
+
+// Poll queries each coordinator for the offsets of the given share groups, and drops all other groups from the cache. It
+// also reads __share_group_state to find the records that the groups have dropped. That needs READ on the topic,
+// without which lag.ShareOffset.Dropped stays nil.
+func (s *Shares) Poll(
+	ctx context.Context, client *kgo.Client, groups map[kafka.NodeID][]string, topics *image.TopicsImage,
+) {
+	offsets := s.describe(ctx, client, groups)
+	s.state.poll(ctx, topics, func(id kafka.NodeID) kmsg.Requestor { return client.Broker(int(id)) }, offsets)
+	s.offsets.Store(&offsets)
+}
+
+func (s *Shares) describe(
+	ctx context.Context, client *kgo.Client, groups map[kafka.NodeID][]string,
+) map[string]shareOffsets {
 	offsets := make(map[string]shareOffsets)
 	for coordinator, ids := range groups {
 		for some := range slices.Chunk(ids, maxShareGroups) {
 			s.ask(ctx, client.Broker(int(coordinator)), some, offsets)
 		}
 	}
-	s.offsets.Store(&offsets)
+	return offsets
 }
 
 func (s *Shares) ask(ctx context.Context, broker kmsg.Requestor, ids []string, offsets map[string]shareOffsets) {

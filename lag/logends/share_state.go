@@ -1,0 +1,261 @@
+package logends
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/sharerecord"
+	"github.com/kraftside/kraftside/lag"
+)
+
+const (
+	// shareStateBytes limits one poll of __share_group_state, across all brokers.
+	shareStateBytes = 1 << 20
+	// maxShareBacklog is the number of unread records at which a partition is skipped to its end.
+	maxShareBacklog = 100_000
+	// dropsKept is how long dropped records are reported, and how long skipping makes their absence unknown.
+	dropsKept = time.Hour
+	// archived is the delivery state of a record that is never delivered again, although it was not accepted.
+	archived = 4
+)
+
+// shareState tails the partitions of __share_group_state that hold the state of the wanted share partitions, to find the
+// records that were dropped. The topic holds offsets and delivery counts, and no user data.
+type shareState struct {
+	topic  kafka.TopicID
+	tails  map[int32]*shareTail
+	wanted map[shareKey]*drops
+	denied denials
+
+	batches recordbatch.Decoder
+	records sharerecord.Decoder
+}
+
+// shareKey identifies a share partition, which is one group's state in one partition.
+type shareKey struct {
+	group     string
+	topic     kafka.TopicID
+	partition int32
+}
+
+// shareTail is the read position in a partition of __share_group_state.
+type shareTail struct {
+	next      int64 // -1 until the log start offset is known
+	caughtUp  bool  // the last poll reached the high watermark
+	skippedAt time.Time
+}
+
+// drops is the state of a wanted share partition.
+type drops struct {
+	lag.Dropped
+	counted int64 // the highest offset that has been counted, or -1
+	home    int32 // the partition of __share_group_state
+	epoch   int32 // the state epoch, which changes when the group's offsets are reset
+	seen    bool  // a record has been read, which confirms home
+}
+
+// poll reads what is new in the log, and sets Dropped in the given offsets where it is known.
+func (s *shareState) poll(
+	ctx context.Context, topics *image.TopicsImage, broker func(kafka.NodeID) kmsg.Requestor, of map[string]shareOffsets,
+) {
+	log, exists := topics.ByName(kafka.ShareStateTopic)
+	if !exists || log.NumPartitions() == 0 || s.denied.of(kmsg.Fetch, "") != nil {
+		return
+	}
+	if s.topic != log.ID() {
+		s.topic, s.tails, s.wanted = log.ID(), make(map[int32]*shareTail), nil
+	}
+	targets := s.want(topics, int32(log.NumPartitions()), of)
+	byLeader := make(map[kafka.NodeID][]int32)
+	var p image.Partition
+	for _, number := range slices.Sorted(maps.Keys(s.tails)) {
+		if s.tails[number].caughtUp = false; log.Partition(number, &p) && p.Leader != kafka.NoNode {
+			byLeader[p.Leader] = append(byLeader[p.Leader], number)
+		}
+	}
+	for leader, numbers := range byLeader {
+		s.fetch(ctx, NewBroker(leader, broker(leader)), numbers, int32(shareStateBytes/len(byLeader)))
+	}
+	for o, d := range targets {
+		if time.Since(time.UnixMilli(d.Last)) > dropsKept {
+			d.Records = 0
+		}
+		if t := s.tails[d.home]; d.Records > 0 || d.seen && t.caughtUp && time.Since(t.skippedAt) > dropsKept {
+			o.Dropped = new(d.Dropped)
+		}
+	}
+}
+
+// want replaces the set of wanted share partitions, and returns the state of each by its offset.
+func (s *shareState) want(topics *image.TopicsImage, homes int32, of map[string]shareOffsets) map[*lag.ShareOffset]*drops {
+	targets, wanted, used := make(map[*lag.ShareOffset]*drops), make(map[shareKey]*drops), make(map[int32]bool)
+	for key, d := range s.wanted {
+		if of[key.group].err != nil { // the coordinator is unavailable for now
+			wanted[key], used[d.home] = d, true
+		}
+	}
+	for group, offsets := range of {
+		for i := range offsets.list {
+			o := &offsets.list[i]
+			topic, exists := topics.ByName(o.Topic)
+			if !exists {
+				continue
+			}
+			key := shareKey{group, topic.ID(), o.Number}
+			d := s.wanted[key]
+			if d == nil {
+				// See SharePartitionKey.asCoordinatorKey. The partition's earlier records may have been read and ignored.
+				d = &drops{home: groups.PartitionFor(fmt.Sprintf("%s:%s:%d", group, key.topic, o.Number), homes)}
+				d.counted, s.tails[d.home] = -1, &shareTail{next: -1}
+			}
+			targets[o], wanted[key], used[d.home] = d, d, true
+		}
+	}
+	s.wanted = wanted
+	maps.DeleteFunc(s.tails, func(number int32, _ *shareTail) bool { return !used[number] })
+	return targets
+}
+
+// fetch reads up to about maxBytes from the given partitions. After a failure, they are not caught up.
+func (s *shareState) fetch(ctx context.Context, b *Broker, numbers []int32, maxBytes int32) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	s.findStarts(ctx, b, numbers)
+	topic := kmsg.FetchRequestTopic{Topic: kafka.ShareStateTopic, TopicID: s.topic}
+	for _, number := range numbers {
+		if next := s.tails[number].next; next >= 0 {
+			p := kmsg.NewFetchRequestTopicPartition()
+			p.Partition, p.FetchOffset, p.PartitionMaxBytes = number, next, maxBytes/int32(len(numbers))
+			topic.Partitions = append(topic.Partitions, p)
+		}
+	}
+	if len(topic.Partitions) == 0 {
+		return
+	}
+	req := kmsg.NewPtrFetchRequest()
+	req.MaxBytes, req.Topics = maxBytes, []kmsg.FetchRequestTopic{topic}
+	resp, err := req.RequestWith(ctx, b.broker)
+	if err != nil {
+		return
+	}
+	for _, t := range resp.Topics {
+		for i := range t.Partitions {
+			if p := &t.Partitions[i]; s.tails[p.Partition] != nil {
+				s.take(s.tails[p.Partition], p)
+			}
+		}
+	}
+}
+
+// findStarts positions the partitions that have no read position at their log start offsets.
+func (s *shareState) findStarts(ctx context.Context, b *Broker, numbers []int32) {
+	var unknown []lag.Partition
+	for _, number := range numbers {
+		if s.tails[number].next < 0 {
+			unknown = append(unknown, lag.Partition{Topic: kafka.ShareStateTopic, Number: number})
+		}
+	}
+	starts, _ := b.Starts(ctx, unknown) // on error, the next poll tries again
+	for _, p := range unknown {
+		if start, ok := starts[p]; ok && start.Err == nil {
+			s.tails[p.Number].next = start.Offset
+		}
+	}
+	if err := b.denied.of(kmsg.ListOffsets, kafka.ShareStateTopic); err != nil {
+		_ = s.denied.add(kmsg.Fetch, "", err) // the error is never shown
+	}
+}
+
+// take applies one partition of a Fetch response.
+func (s *shareState) take(t *shareTail, p *kmsg.FetchResponseTopicPartition) {
+	switch p.ErrorCode {
+	case 0:
+	case kerr.TopicAuthorizationFailed.Code:
+		_ = s.denied.add(kmsg.Fetch, "", kerr.TopicAuthorizationFailed) // the error is never shown
+		return
+	case kerr.OffsetOutOfRange.Code: // the coordinator has pruned unread records
+		t.next, t.skippedAt = -1, time.Now()
+		return
+	default:
+		return
+	}
+	for rest := p.RecordBatches; len(rest) > 0; {
+		batch, after, err := recordbatch.Split(rest)
+		if err != nil { // usually the size limit cut the last batch short
+			break
+		}
+		if !batch.IsControl() && s.replay(&batch) != nil {
+			t.skippedAt = time.Now()
+		}
+		t.next, rest = max(t.next, int64(batch.NextOffset())), after
+	}
+	if p.HighWatermark-t.next > maxShareBacklog {
+		t.next, t.skippedAt = p.HighWatermark, time.Now()
+	}
+	t.caughtUp = t.next >= p.HighWatermark
+}
+
+// replay counts the dropped records that a batch reports.
+func (s *shareState) replay(batch *recordbatch.Batch) error {
+	if err := s.batches.Start(batch); err != nil {
+		return err
+	}
+	for r := (recordbatch.Record{}); s.batches.Next(&r); {
+		key, err := s.records.Key(r.Key)
+		if err != nil {
+			return err
+		}
+		var d *drops
+		switch k := key.(type) {
+		case *sharerecord.ShareSnapshotKey:
+			d = s.wanted[shareKey{k.GroupID, k.TopicID, k.Partition}]
+		case *sharerecord.ShareUpdateKey:
+			d = s.wanted[shareKey{k.GroupID, k.TopicID, k.Partition}]
+		}
+		if d == nil || r.Value == nil {
+			continue
+		}
+		value, _, err := s.records.Value(key.Type(), r.Value)
+		if err != nil {
+			return err
+		}
+		switch v := value.(type) {
+		case *sharerecord.ShareSnapshotValue:
+			if v.StateEpoch > d.epoch {
+				d.epoch, d.counted = v.StateEpoch, -1
+			}
+			if v.StateEpoch == d.epoch {
+				d.count(v.StateBatches, r.Timestamp)
+			}
+		case *sharerecord.ShareUpdateValue:
+			d.count(v.StateBatches, r.Timestamp)
+		}
+	}
+	return s.batches.Err()
+}
+
+// count adds the records that were archived after several deliveries. A record that is archived on its first delivery
+// was rejected on purpose, or is a gap in the log. Snapshots repeat earlier updates, so only higher offsets count.
+func (d *drops) count(states []sharerecord.StateBatch, at int64) {
+	d.seen = true
+	for _, b := range states {
+		if b.DeliveryState != archived || b.DeliveryCount < 2 || b.LastOffset <= d.counted || b.FirstOffset > b.LastOffset {
+			continue
+		}
+		if d.Records == 0 || at-d.Last > dropsKept.Milliseconds() {
+			d.Records, d.First = 0, at
+		}
+		d.Records += b.LastOffset - max(b.FirstOffset-1, d.counted)
+		d.Last, d.Offset, d.counted, d.Deliveries = at, b.LastOffset, b.LastOffset, b.DeliveryCount
+	}
+}

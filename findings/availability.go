@@ -9,6 +9,9 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 )
 
+// clockTolerance is the assumed maximum difference between a broker's clock and the local clock.
+const clockTolerance = 10 * second
+
 func (d *diagnosis) checkCoordinator() {
 	if d.Coordinator == kafka.NoNode {
 		d.add(Finding{Kind: coordinatorUnavailable, Severity: d.ifActive(Critical)},
@@ -60,8 +63,23 @@ func (d *diagnosis) checkAvailability() {
 		d.add(Finding{
 			Kind: openTransaction, Severity: d.ifActive(s.severity()), Confidence: rebalance.Likely,
 			Partitions: s.partitions, Since: s.since,
-		}, sentence.BlockedByTransaction(d.ID, s.partitions, s.lasted))
+		}, sentence.BlockedByTransaction(d.ID, s.partitions, s.lasted, d.blockingTransaction(&s)))
 	}
+}
+
+// blockingTransaction returns the oldest known transaction in the stalled partitions, or nil. A transaction that began
+// after the stall is not its cause, which may then be a hanging transaction that no coordinator knows.
+func (d *diagnosis) blockingTransaction(s *stall) (oldest *sentence.Transaction) {
+	for p := range d.lagging {
+		t := p.Transaction
+		if t == nil || !s.partitions.contains(p.Topic, p.Number) || t.StartedAt > d.lag.At-p.Age.Least+clockTolerance {
+			continue
+		}
+		if age := max(0, d.now-t.StartedAt); oldest == nil || age > oldest.AgeMs {
+			oldest = &sentence.Transaction{ID: t.ID, AgeMs: age, TimeoutMs: t.TimeoutMs}
+		}
+	}
+	return oldest
 }
 
 // consumedTopics returns the topics that the group subscribes to or, if it has no subscription, has committed to.

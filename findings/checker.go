@@ -64,7 +64,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 	if d.knowsCommits = c.commits != nil; d.knowsCommits {
 		d.offsets, d.events = c.commits(g)
 	}
-	d.lag, d.tracksLag = c.lag.Group(g.ID), c.lag != nil
+	d.lag, d.uncommitted, d.tracksLag = c.lag.Group(g.ID), c.lag.Uncommitted(g.ID), c.lag != nil
 	if text, known := c.configs.Broker(g.Coordinator, "offsets.retention.minutes"); known {
 		minutes, _ := strconv.ParseInt(text, 10, 32) // 0 means unknown
 		d.offsetsRetention = minutes * minute
@@ -86,9 +86,10 @@ type diagnosis struct {
 	events           []groups.OffsetEvent     // oldest first
 	offsetsRetention int64                    // the coordinator's offsets.retention.minutes, or 0 if unknown
 
-	tracksLag bool
-	lag       *lag.Group // nil if lag is not tracked, or the group has no committed offsets
-	starved   partitions // see findStarved
+	tracksLag   bool
+	lag         *lag.Group // nil if lag is not tracked, or the group has no committed offsets
+	uncommitted []lag.Uncommitted
+	starved     partitions // see findStarved
 
 	Report
 }

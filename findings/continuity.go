@@ -26,6 +26,8 @@ func (d *diagnosis) checkContinuity() {
 	for _, e := range slices.Backward(d.events) {
 		d.checkEvent(&e)
 	}
+	d.checkResets()
+	d.checkDropped()
 	expiresIn := d.checkExpiry()
 	var lost, ahead, atRisk partitions
 	for p := range d.lagging {
@@ -50,6 +52,34 @@ func (d *diagnosis) checkContinuity() {
 	if atRisk != nil {
 		d.add(Finding{Kind: retentionRisk, Severity: d.unlessDormant(Warning), Confidence: rebalance.Likely, Partitions: atRisk},
 			sentence.RetentionRisk(d.ID, atRisk, d.lag.LossIn))
+	}
+}
+
+// checkDropped reports the records that a share group gave up on.
+func (d *diagnosis) checkDropped() {
+	if d.Type != groups.Share {
+		return
+	}
+	f := Finding{Kind: recordsDropped, Severity: Warning, Since: never}
+	var affected partitions
+	var last *lag.PartitionLag
+	var records int64
+	isKnown := d.lag != nil
+	for p := range d.lagging {
+		if isKnown = isKnown && p.Dropped != nil; p.Dropped == nil || p.Dropped.Records == 0 {
+			continue
+		}
+		affected.add(p.Topic, p.Number)
+		if records, f.Since = records+p.Dropped.Records, min(f.Since, p.Dropped.First); last == nil ||
+			p.Dropped.Last > last.Dropped.Last {
+			last = p
+		}
+	}
+	if f.Partitions = affected; affected != nil {
+		at := sentence.Position{Topic: last.Topic, Partition: last.Number, Offset: last.Dropped.Offset}
+		d.add(f, sentence.RecordsDropped(d.ID, records, affected, at, last.Dropped.Deliveries))
+	} else if !isKnown {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedDroppedRecords)
 	}
 }
 

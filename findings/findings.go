@@ -4,7 +4,8 @@
 //	availability.go  the partition and the coordinator are available
 //	ownership.go     the partition has an owner that subscribes to it
 //	stability.go     the group is stable
-//	progress.go      the owner commits, and its commits advance fast enough
+//	uncommitted.go   the owner commits
+//	progress.go      commits advance fast enough
 //	continuity.go    commits move only forward, without gaps, and will continue to do so
 //
 // A condition that cannot be checked is reported as such, and never counts as holding. The package keeps no state, reads
@@ -40,6 +41,8 @@ const (
 	offsetsRewound         Kind = "offsetsRewound"
 	offsetsSkipped         Kind = "offsetsSkipped"
 	offsetsRemoved         Kind = "offsetsRemoved"
+	offsetResetApplied     Kind = "offsetResetApplied"
+	recordsDropped         Kind = "recordsDropped"
 	aheadOfLog             Kind = "aheadOfLog"
 	commitsOneShort        Kind = "commitsOneShort"
 	stuck                  Kind = "stuck"
@@ -61,13 +64,10 @@ const (
 var kinds = []Kind{
 	coordinatorUnavailable, partitionsOffline, underMinISR, openTransaction, rebalanceWaiting, topicMissing,
 	topologyInvalid, notSubscribed, partitionsUnassigned, topicDeleted, instanceIDConflict, crashLoop, messagesLost,
-	offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog, commitsOneShort, stuck, noConsumers,
-	rebalanceStorm, retentionRisk, offsetsExpiring, hotPartition, fallingBehind, behind, unevenAssignment,
-	subscriptionsDiffer, idleMembers, neverCommitted, commitsWithoutMembers,
+	recordsDropped, offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog, commitsOneShort, stuck,
+	neverCommitted, offsetResetApplied, noConsumers, rebalanceStorm, retentionRisk, offsetsExpiring, hotPartition,
+	fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, commitsWithoutMembers,
 }
-
-// Kinds returns every Kind that this version reports.
-func Kinds() []Kind { return slices.Clone(kinds) }
 
 // Severity says how urgent a finding is.
 type Severity string

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -140,6 +142,13 @@ func (d *diagnosis) event(kind groups.OffsetEventKind, ago, repeats int64, hadMe
 	})
 }
 
+// uncommit replaces the committed offset of the last partition that has one with an empty log.
+func (d *diagnosis) uncommit(partition int32) *lag.Uncommitted {
+	d.offsets, d.lag.Partitions = d.offsets[:len(d.offsets)-1], d.lag.Partitions[:len(d.offsets)-1]
+	d.uncommitted = append(d.uncommitted, lag.Uncommitted{Partition: lag.Partition{Topic: "orders", Number: partition}})
+	return &d.uncommitted[len(d.uncommitted)-1]
+}
+
 func (d *diagnosis) withoutLag() { d.lag, d.tracksLag = nil, false }
 
 // cases changes a healthy group in one way each. want lists the expected findings as "severity kind".
@@ -217,8 +226,24 @@ var cases = map[string]struct {
 	"deployment without lag":          {func(d *diagnosis) { d.stall(0, 9, minute); d.withoutLag(); d.depart("a", "b", "c") }, nil},
 	"long idle partition without lag": {func(d *diagnosis) { d.stall(0, 9, hour); d.withoutLag(); d.depart("a", "a", "a") }, nil},
 
-	"never committed": {func(d *diagnosis) { d.offsets, d.lag = nil, nil }, []string{"info neverCommitted"}},
-	"just started":    {func(d *diagnosis) { d.offsets, d.lag, d.rebalances[0].CompletedAt = nil, nil, now-second }, nil},
+	"never committed":               {func(d *diagnosis) { d.offsets, d.lag = nil, nil }, []string{"info neverCommitted"}},
+	"just started":                  {func(d *diagnosis) { d.offsets, d.lag, d.rebalances[0].CompletedAt = nil, nil, now-second }, nil},
+	"empty topic":                   {func(d *diagnosis) { d.uncommit(0); d.uncommit(1); d.offsets, d.lag = nil, nil }, []string{"info neverCommitted"}},
+	"one empty partition":           {func(d *diagnosis) { d.uncommit(1) }, nil},
+	"old messages without a commit": {func(d *diagnosis) { d.uncommit(1).Messages = 9 }, []string{"info neverCommitted"}},
+	"new messages without a commit": {func(d *diagnosis) {
+		u := d.uncommit(1)
+		u.Messages, u.DeliveredAt = 9, now-2*minute
+	}, []string{"warning neverCommitted"}},
+	"owner left before its first commit": {func(d *diagnosis) {
+		d.uncommitted = []lag.Uncommitted{{Committed: true, DeliveredAt: now - 2*minute, Reset: lag.Reset{Count: 1, At: now - minute}}}
+	}, []string{"warning offsetResetApplied"}},
+	"members started together": {func(d *diagnosis) {
+		d.uncommitted = []lag.Uncommitted{{Committed: true, Reset: lag.Reset{Count: 3, At: now - minute}}}
+	}, []string{"info offsetResetApplied"}},
+	"dropped share records": {func(d *diagnosis) {
+		d.Type, d.lag.Partitions[0].Dropped = groups.Share, &lag.Dropped{Records: 1, Deliveries: 5}
+	}, []string{"warning recordsDropped"}},
 	"Flink job":       {func(d *diagnosis) { d.empty(0); d.Classic = nil }, []string{"info commitsWithoutMembers"}},
 	"one short":       {func(d *diagnosis) { d.stall(0, 1, hour); d.stall(1, 1, hour) }, []string{"warning commitsOneShort"}},
 	"last message":    {func(d *diagnosis) { d.stall(0, 1, hour) }, []string{"critical stuck"}},
@@ -323,6 +348,17 @@ func TestUncheckedConditionsAreNamed(t *testing.T) {
 	}
 }
 
+func TestOnlyAnEarlierTransactionIsNamed(t *testing.T) {
+	c := newCluster(t)
+	for age, isNamed := range map[int64]bool{5 * minute: true, minute: false} {
+		d := healthy(c)
+		p := d.stall(0, 9, 5*minute)
+		p.Note, p.Transaction = lag.OpenTransaction, &lag.Transaction{ID: "billing-1", StartedAt: now - age}
+		d.run()
+		require.Equal(t, isNamed, strings.Contains(d.Findings[0].Summary, "billing-1, open for"), d.Findings[0].Summary)
+	}
+}
+
 // TestPage checks that docs/findings.md documents exactly the existing kinds.
 func TestPage(t *testing.T) {
 	page, err := os.ReadFile("../docs/findings.md")
@@ -331,7 +367,7 @@ func TestPage(t *testing.T) {
 	for _, m := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllSubmatch(page, -1) {
 		documented = append(documented, Kind(m[1]))
 	}
-	require.ElementsMatch(t, append(Kinds(), Kind(Critical), Kind(Warning), Kind(Info)), documented)
+	require.ElementsMatch(t, append(slices.Clone(kinds), Kind(Critical), Kind(Warning), Kind(Info)), documented)
 }
 
 // BenchmarkCheck measures one pass over 10,000 healthy groups, as a scrape or a status request makes.

@@ -2,8 +2,8 @@ package findings
 
 import (
 	"cmp"
-	"iter"
 	"slices"
+	"sort"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// firstCommitAfter is how long members may own partitions without any commit before that is reported. Most clients
-	// commit every 5 s.
-	firstCommitAfter = 30 * second
 	// activeCommits is how recently a group without members must have committed to count as running. Flink and Spark
 	// commit only at checkpoints.
 	activeCommits = 10 * minute
@@ -36,17 +33,14 @@ func (d *diagnosis) checkProgress() {
 	switch {
 	case !d.tracksLag:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagNotTracked))
-	case d.lag == nil:
+	case d.lag == nil && len(d.uncommitted) == 0:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagNoOffsets))
-	case d.lag.Incomplete() || d.lag.Problem != "":
+	case d.lag != nil && (d.lag.Incomplete() || d.lag.Problem != ""):
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(d.lag.Problem))
 	default:
-		if uncommitted := d.uncommitted(); uncommitted != nil {
-			d.Unchecked = append(d.Unchecked, sentence.UncheckedUncommitted(uncommitted))
+		if unmeasured := d.unmeasured(); unmeasured != nil {
+			d.Unchecked = append(d.Unchecked, sentence.UncheckedUncommitted(unmeasured))
 		}
-	}
-	if d.Type == groups.Share {
-		d.Unchecked = append(d.Unchecked, sentence.UncheckedDroppedRecords)
 	}
 	d.findStarved()
 	if !d.checkOneShort() {
@@ -67,36 +61,27 @@ func (d *diagnosis) lagging(yield func(*lag.PartitionLag) bool) {
 	}
 }
 
-// assignedTo yields each partition that a member owns, with its lag. The lag is nil if there is no committed offset.
-func (d *diagnosis) assignedTo(m *groups.Member) iter.Seq2[lag.Partition, *lag.PartitionLag] {
-	return func(yield func(lag.Partition, *lag.PartitionLag) bool) {
-		for i := range m.Assigned {
-			topic := topicName(d.topics, &m.Assigned[i])
-			for _, number := range m.Assigned[i].Partitions {
-				partition := lag.Partition{Topic: topic, Number: number}
-				var found *lag.PartitionLag
-				if at, isCommitted := slices.BinarySearchFunc(d.lag.Partitions, partition,
-					func(p lag.PartitionLag, wanted lag.Partition) int { return p.Compare(wanted) }); isCommitted {
-					found = &d.lag.Partitions[at]
-				}
-				if topic != "" && !yield(partition, found) {
-					return
-				}
+// eachAssigned calls f with each partition that a member owns, and its lag. The lag is nil if there is no committed offset.
+func (d *diagnosis) eachAssigned(m *groups.Member, f func(lag.Partition, *lag.PartitionLag)) {
+	var measured []lag.PartitionLag
+	if d.lag != nil {
+		measured = d.lag.Partitions
+	}
+	for i := range m.Assigned {
+		topic := topicName(d.topics, &m.Assigned[i])
+		if topic == "" {
+			continue
+		}
+		for _, number := range m.Assigned[i].Partitions {
+			partition := lag.Partition{Topic: topic, Number: number}
+			at := sort.Search(len(measured), func(i int) bool { return measured[i].Compare(partition) >= 0 })
+			if at < len(measured) && measured[at].Partition == partition {
+				f(partition, &measured[at])
+			} else {
+				f(partition, nil)
 			}
 		}
 	}
-}
-
-// uncommitted returns the assigned partitions that have no committed offset, and therefore no known lag.
-func (d *diagnosis) uncommitted() (found partitions) {
-	for _, m := range d.Members {
-		for partition, p := range d.assignedTo(m) {
-			if p == nil {
-				found.add(partition.Topic, partition.Number)
-			}
-		}
-	}
-	return found.sorted()
 }
 
 // checkCommits reports members that do not commit, and commits that do not come from members.
@@ -108,13 +93,8 @@ func (d *diagnosis) checkCommits() {
 		if last := d.lastCommit(); d.commitsWithoutMembers() {
 			d.add(Finding{Kind: commitsWithoutMembers, Severity: Info}, sentence.CommitsWithoutMembers(d.ID, max(0, d.now-last)))
 		}
-	// Only Info, because some clients commit nothing until they have received a message.
-	case len(d.offsets) == 0 && isConsumerGroup(d.Group.Group) && len(d.rebalances) > 0:
-		since := d.rebalances[0].CompletedAt
-		hasPartitions := slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 })
-		if since > 0 && d.now-since >= firstCommitAfter && hasPartitions {
-			d.add(Finding{Kind: neverCommitted, Severity: Info, Since: since}, sentence.NeverCommitted(d.ID, d.now-since))
-		}
+	default:
+		d.checkFirstCommit()
 	}
 }
 
@@ -196,15 +176,15 @@ func (d *diagnosis) findStarved() {
 		var backlogged []*lag.PartitionLag
 		var consumed, produced float64
 		stalled := 0
-		for _, p := range d.assignedTo(m) {
+		d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
 			if p == nil || p.State <= lag.KeepsUp || p.State == lag.Stalled && !d.isUnexplained(p) {
-				continue
+				return
 			}
 			backlogged, consumed, produced = append(backlogged, p), consumed+p.ReadRate, produced+p.WriteRate
 			if p.State == lag.Stalled {
 				stalled++
 			}
-		}
+		})
 		if stalled == 0 || stalled == len(backlogged) {
 			continue
 		}

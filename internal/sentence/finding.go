@@ -58,7 +58,7 @@ const (
 	UncheckedMinISR         = "min.insync.replicas (no broker has reported its value)"
 	UncheckedTopology       = "the topology (the coordinator may still be creating its internal topics)"
 	UncheckedCommits        = "offset commits (not available to this server)"
-	UncheckedDroppedRecords = "records dropped after the delivery limit (kraftside does not read share state)"
+	UncheckedDroppedRecords = "records dropped after the delivery limit (needs READ on __share_group_state)"
 	LagNotTracked           = "log end offsets are not available"
 	LagNoOffsets            = "the group has no committed offsets"
 )

@@ -38,14 +38,28 @@ func UnderMinISR(group string, partitions map[string][]int32) Diagnosis {
 	}
 }
 
-// BlockedByTransaction describes partitions that have been stalled at an open transaction for lastedMs.
-func BlockedByTransaction(group string, partitions map[string][]int32, lastedMs int64) Diagnosis {
-	return Diagnosis{
+// Transaction is an open transaction.
+type Transaction struct {
+	ID        string // the producer's transactional.id
+	AgeMs     int64
+	TimeoutMs int32
+}
+
+// BlockedByTransaction describes partitions that have been stalled for lastedMs at an open transaction, which is nil if
+// it has not been identified.
+func BlockedByTransaction(group string, partitions map[string][]int32, lastedMs int64, open *Transaction) Diagnosis {
+	d := Diagnosis{
 		Summary: human.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
 		Evidence: "The group has waited at the last stable offset for " + human.Seconds(lastedMs) +
 			", as consumers with isolation.level=read_committed do.",
 		Remedy: "Find the producer with kafka-transactions.sh describe-producers. If its transaction is hanging, abort it.",
 	}
+	if open != nil {
+		d.Summary += " (transactional.id " + human.Name(open.ID) + ", open for " + human.Seconds(open.AgeMs) + ")"
+		d.Remedy = "Make that producer commit or abort, or restart it. Otherwise the coordinator aborts the transaction " +
+			"when it is " + human.Millis(open.TimeoutMs) + " old (transaction.timeout.ms)."
+	}
+	return d
 }
 
 // TopicMissing describes subscribed topics that do not exist. all is set if the group has no other topics.

@@ -28,6 +28,84 @@ func NeverCommitted(group string, ownedMs int64) Diagnosis {
 	}
 }
 
+// NothingToConsume describes a group that has no committed offsets, and whose assigned partitions are all empty.
+func NothingToConsume(group string, topics []string) Diagnosis {
+	return Diagnosis{
+		Summary: human.Name(group) + " has nothing to consume, because its assigned partitions are empty",
+		Remedy: "If you expect messages, check that producers write to " +
+			human.And(human.Limit(human.Names(topics), maxInSummary)) + " in this cluster, and the topic's retention.",
+	}
+}
+
+// BacklogWithoutCommit describes partitions that hold messages, and have been assigned for ownedMs without a commit.
+func BacklogWithoutCommit(group string, partitions map[string][]int32, messages, ownedMs int64) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s has no committed offset in %s after %s, although the log holds %s",
+			human.Name(group), somePartitions(partitions), human.Seconds(ownedMs), human.Count(messages, "message")),
+		Evidence: "Without a committed offset, a consumer starts where auto.offset.reset says. With latest, the default " +
+			"of most clients, it skips the existing messages.",
+		Remedy: "To consume the existing messages, start at the earliest offset. If the consumer already does, check " +
+			"that it gets through its first batch and commits.",
+	}
+}
+
+// ReceivedWithoutCommit describes partitions that have no committed offset, although their owners were sent a message at
+// least agoMs ago. commitsElsewhere is set if the group has committed offsets in other partitions.
+func ReceivedWithoutCommit(
+	group string, partitions map[string][]int32, agoMs int64, owners []GroupMember, commitsElsewhere bool,
+) Diagnosis {
+	d := Diagnosis{
+		Summary: human.Name(group) + " has never committed an offset in " + somePartitions(partitions) +
+			", although messages have been arriving for at least " + human.Seconds(agoMs),
+		Evidence: "Assigned to " + someMembers(owners) + ". Every restart or rebalance falls back to auto.offset.reset, " +
+			"which repeats or skips messages.",
+		Remedy: "Check that the application commits, and that it is not stuck on its first batch. This is harmless if it " +
+			"stores its offsets elsewhere.",
+	}
+	if commitsElsewhere {
+		d.Remedy = "The group commits in other partitions, so look for a poison pill or a hung handler near the start " +
+			"of these."
+	}
+	return d
+}
+
+// OffsetResetApplied describes partitions that got a new owner count times while they held messages and had no committed
+// offset. first is set if they had no previous owner.
+func OffsetResetApplied(group string, partitions map[string][]int32, count int, messages int64, first bool) Diagnosis {
+	if first {
+		return Diagnosis{
+			Summary: fmt.Sprintf("%s was first assigned %s after producers had written %s there, so auto.offset.reset "+
+				"applied", human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
+			Evidence: "The group had no committed offset there. With latest, the default of most clients, it skipped " +
+				"those messages.",
+			Remedy: "Start at the earliest offset, so that new partitions are consumed from the beginning.",
+		}
+	}
+	times := ""
+	if count > 1 {
+		times = fmt.Sprintf(" %d times", count)
+	}
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s had no committed offset in %s when ownership changed%s, so auto.offset.reset applied",
+			human.Name(group), somePartitions(partitions), times),
+		Evidence: "The log held " + human.Count(messages, "message") + ". With latest, the new owner skipped any that " +
+			"were unprocessed. With earliest, it started over.",
+		Remedy: "Check why the previous owner did not commit. It may have failed on its first batch.",
+	}
+}
+
+// RecordsDropped describes records that a share group archived after several deliveries. last is the most recent one.
+func RecordsDropped(group string, records int64, partitions map[string][]int32, last Position, deliveries int16) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s dropped at least %s in %s after repeated deliveries",
+			human.Name(group), human.Count(records, "record"), somePartitions(partitions)),
+		Evidence: fmt.Sprintf("The record in %s was archived after %d deliveries. Kafka archives a record that reaches "+
+			"group.share.delivery.count.limit, or that a consumer rejects.", positions([]Position{last}), deliveries),
+		Remedy: "Check the application's log for the failure. If processing outlasts the record lock, increase " +
+			"share.record.lock.duration.ms.",
+	}
+}
+
 // CommitsOneShort describes a group whose lag stays at exactly one message in all of its partitions.
 func CommitsOneShort(group string, partitions int) Diagnosis {
 	return Diagnosis{

@@ -30,10 +30,13 @@ func TestFindingMembershipGolden(t *testing.T) {
 		"CoordinatorUnavailable": {CoordinatorUnavailable(g, 7)},
 		"PartitionsOffline":      {PartitionsOffline(g, p)},
 		"UnderMinISR":            {UnderMinISR(g, p)},
-		"BlockedByTransaction":   {BlockedByTransaction(g, p, 200_000)},
-		"TopicMissing":           {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
-		"TopologyInvalid":        {TopologyInvalid(g)},
-		"PartitionsUnassigned":   {PartitionsUnassigned(g, p)},
+		"BlockedByTransaction": {
+			BlockedByTransaction(g, p, 200_000, nil),
+			BlockedByTransaction(g, p, 200_000, &Transaction{"billing-1", 204_000, 900_000}),
+		},
+		"TopicMissing":         {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
+		"TopologyInvalid":      {TopologyInvalid(g)},
+		"PartitionsUnassigned": {PartitionsUnassigned(g, p)},
 		"PartitionsUndiscovered": {
 			PartitionsUndiscovered(g, p, "kafka-go discovers new partitions only if WatchPartitionChanges is enabled", true),
 			PartitionsUndiscovered(g, p, "the client discovers new partitions when it refreshes its metadata", false),
@@ -66,7 +69,14 @@ func TestFindingOffsetsGolden(t *testing.T) {
 	requireGolden(t, "finding_offsets", samples{
 		"CommitsWithoutMembers": {CommitsWithoutMembers(g, 41_000)},
 		"NeverCommitted":        {NeverCommitted(g, 56_000)},
-		"CommitsOneShort":       {CommitsOneShort(g, 3)},
+		"NothingToConsume":      {NothingToConsume(g, []string{"orders"})},
+		"BacklogWithoutCommit":  {BacklogWithoutCommit(g, p, 40, 45_000)},
+		"ReceivedWithoutCommit": {
+			ReceivedWithoutCommit(g, p, 95_000, findingMembers, false), ReceivedWithoutCommit(g, p, 95_000, findingMembers, true),
+		},
+		"OffsetResetApplied": {OffsetResetApplied(g, p, 3, 40, false), OffsetResetApplied(g, p, 1, 40, true)},
+		"RecordsDropped":     {RecordsDropped(g, 2, p, findingPositions[0], 5)},
+		"CommitsOneShort":    {CommitsOneShort(g, 3)},
 		"Stuck": {
 			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 120_000, Owners: findingMembers}),
 			Stuck(g, Stall{At: findingPositions, Messages: 1, LastedMs: 120_000, Share: true}),

@@ -10,9 +10,6 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// unevenKinds are the informational findings about how a group divides its work. They share one label.
-var unevenKinds = []string{"unevenAssignment", "idleMembers", "subscriptionsDiffer"}
-
 // findingLines returns the labeled lines for a group's findings, followed by its health or the unchecked conditions.
 func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 	d := g.Diagnosis
@@ -31,11 +28,7 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		if f.Since != nil {
 			summary += " (since " + t.Format(int64(*f.Since)) + ")"
 		}
-		label := human.Name(f.Severity)
-		if slices.Contains(unevenKinds, f.Kind) {
-			label = "uneven"
-		}
-		add(label, summary)
+		add(human.Name(f.Severity), summary)
 		add("  evidence", human.Escape(f.Evidence))
 		add("  fix", human.Escape(f.Remedy))
 	}

@@ -1,0 +1,116 @@
+package findings
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// firstCommitAfter is how long members may own partitions without any commit before that is reported. Most clients commit
+// every 5 s.
+const firstCommitAfter = 30 * second
+
+// uncommittedState returns what the lag tracker knows about a partition without a committed offset, or nil.
+func (d *diagnosis) uncommittedState(p lag.Partition) *lag.Uncommitted {
+	i, found := slices.BinarySearchFunc(d.uncommitted, p, func(u lag.Uncommitted, p lag.Partition) int { return u.Compare(p) })
+	if !found {
+		return nil
+	}
+	return &d.uncommitted[i]
+}
+
+// unmeasured returns the assigned partitions whose lag is unknown because they have no committed offset. An empty
+// partition has no lag.
+func (d *diagnosis) unmeasured() (found partitions) {
+	for _, m := range d.Members {
+		d.eachAssigned(m, func(partition lag.Partition, p *lag.PartitionLag) {
+			if p != nil {
+				return
+			}
+			if u := d.uncommittedState(partition); u == nil || u.Messages != 0 {
+				found.add(partition.Topic, partition.Number)
+			}
+		})
+	}
+	return found.sorted()
+}
+
+// checkFirstCommit reports assigned partitions that still have no committed offset. That is a warning only if their owners
+// have certainly been sent a message, because some clients commit nothing until then.
+func (d *diagnosis) checkFirstCommit() {
+	if !isConsumerGroup(d.Group.Group) || len(d.offsets) > 0 && len(d.uncommitted) == 0 {
+		return
+	}
+	var delivered, backlogged partitions
+	var deliveredAt, messages int64
+	inDoubt := false
+	for _, m := range d.Members {
+		d.eachAssigned(m, func(partition lag.Partition, _ *lag.PartitionLag) {
+			switch u := d.uncommittedState(partition); {
+			case u == nil || u.Messages < 0:
+				inDoubt = true
+			case u.Committed || u.Messages == 0:
+			case u.DeliveredAt > 0 && d.now-u.DeliveredAt >= stallWarning:
+				delivered.add(u.Topic, u.Number)
+				deliveredAt = max(deliveredAt, u.DeliveredAt)
+			default:
+				backlogged.add(u.Topic, u.Number)
+				messages += u.Messages
+			}
+		})
+	}
+	if delivered != nil {
+		ids, owners := describeMembers(d.owners(delivered))
+		d.add(Finding{Kind: neverCommitted, Severity: Warning, Partitions: delivered.sorted(), Members: ids, Since: deliveredAt},
+			sentence.ReceivedWithoutCommit(d.ID, delivered, d.now-deliveredAt, owners, len(d.offsets) > 0))
+		return
+	}
+	since := d.stableSince()
+	switch {
+	case since == 0 || d.now-since < firstCommitAfter:
+	case backlogged != nil:
+		d.add(Finding{Kind: neverCommitted, Severity: Info, Partitions: backlogged.sorted(), Since: since},
+			sentence.BacklogWithoutCommit(d.ID, backlogged, messages, d.now-since))
+	case len(d.offsets) > 0:
+	case inDoubt:
+		d.add(Finding{Kind: neverCommitted, Severity: Info, Since: since}, sentence.NeverCommitted(d.ID, d.now-since))
+	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):
+		d.add(Finding{Kind: neverCommitted, Severity: Info, Since: since}, sentence.NothingToConsume(d.ID, d.SubscribedTopics))
+	}
+}
+
+// stableSince returns when the group's last rebalance completed, or 0 if that is unknown or it has not completed.
+func (d *diagnosis) stableSince() int64 {
+	if len(d.rebalances) == 0 {
+		return 0
+	}
+	return d.rebalances[0].CompletedAt
+}
+
+// checkResets reports partitions whose new owner found no committed offset, and therefore applied auto.offset.reset.
+func (d *diagnosis) checkResets() {
+	for _, first := range []bool{false, true} {
+		f := Finding{Kind: offsetResetApplied, Severity: Info}
+		var affected partitions
+		var total lag.Reset
+		for i := range d.uncommitted {
+			u := &d.uncommitted[i]
+			r := &u.Reset
+			if r.Count == 0 || r.First != first || d.now-r.At > eventWindow {
+				continue
+			}
+			affected.add(u.Topic, u.Number)
+			total.Count, total.Messages, f.Since = max(total.Count, r.Count), total.Messages+r.Messages, max(f.Since, r.At)
+			// Members that start together often pass a partition on before its first commit, with nothing at stake.
+			if u.DeliveredAt > 0 && r.At-u.DeliveredAt >= normalRebalance || r.Count >= crashLoopDepartures && !u.Committed {
+				f.Severity = Warning
+			}
+		}
+		if f.Partitions = affected; affected != nil {
+			d.add(f, sentence.OffsetResetApplied(d.ID, affected, total.Count, total.Messages, first))
+			return
+		}
+	}
+}

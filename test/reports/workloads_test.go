@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -218,11 +219,13 @@ func (s *reproduction) assignJob(interval time.Duration, limit int) {
 
 // newClient returns a franz-go client that is closed when the test ends.
 func (s *reproduction) newClient(opts ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Bootstrap()...), kgo.WithContext(s.t.Context()),
+	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Bootstrap()...),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), // KafkaJS and the Python libraries have no built-in Snappy codec
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))...)
 	s.must(err)
-	s.t.Cleanup(client.Close)
+	closeClient := sync.OnceFunc(client.Close)
+	context.AfterFunc(s.t.Context(), closeClient) // fails buffered records, which other cleanups may be waiting for
+	s.t.Cleanup(closeClient)
 	return client
 }
 

@@ -48,7 +48,14 @@ async function start(topics) {
   const logCreator = () => (entry) => console.error(entry.log.timestamp, entry.log.message);
   consumer = new Kafka({ clientId, brokers: bootstrap.split(","), logLevel: logLevel.INFO, logCreator }).consumer(config);
   await consumer.connect();
-  await consumer.subscribe({ topics, fromBeginning });
+  for (let attempts = 30; ; await sleep(1000)) {
+    try {
+      await consumer.subscribe({ topics, fromBeginning });
+      break;
+    } catch (error) {
+      if (--attempts === 0) throw error; // a new topic takes a moment to reach every broker
+    }
+  }
   if (commitInterval) {
     // KafkaJS commits after every batch despite autoCommitInterval, so an application that commits rarely needs a timer.
     run.autoCommit = false;

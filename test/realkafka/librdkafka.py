@@ -6,6 +6,7 @@
     start TOPIC...   joins the group
     assign N         the next start assigns N partitions of each topic to the client, without joining the group
     commit MS        commits each message MS later, while the client continues to poll
+    fail PARTITION OFFSET  processing this message fails, and the member leaves the group
     busy MS          a message takes so long: the client does not poll meanwhile
     journal FILE MS  each message takes so long; FILE gets "NOW PARTITION TIMESTAMP" of it, and with 0 of a new partition
     stop             leaves the group
@@ -17,8 +18,9 @@ import queue
 import sys
 import threading
 import time
+from collections import deque
 
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer, Message, TopicPartition
 
 bootstrap, group, client = sys.argv[1:4]
 settings = {"bootstrap.servers": bootstrap, "group.id": group, "client.id": client, "topic.metadata.refresh.interval.ms": 1000}
@@ -27,6 +29,7 @@ ended = threading.Event()
 journal, work = None, 0
 manual_partitions: int = 0
 commit_delay: float | None = None
+failing: tuple[int, int] | None = None
 
 
 def note(partition, timestamp):
@@ -44,14 +47,19 @@ def poll(topics):
         consumer.assign([TopicPartition(t, p) for t in topics for p in range(manual_partitions)])
     else:
         consumer.subscribe(topics, **({"on_assign": assigned} if journal else {}))
+    due: deque[tuple[float, Message]] = deque()
     while not ended.is_set():
         if not busy.empty():
             time.sleep(busy.get() / 1000)
+        while due and due[0][0] <= time.monotonic():
+            consumer.commit(message=due.popleft()[1])
         message = consumer.poll(0.1)
         if message is None or message.error():
             continue
+        if (message.partition(), message.offset()) == failing:
+            break
         if commit_delay is not None:
-            threading.Timer(commit_delay, consumer.commit, kwargs={"message": message}).start()
+            due.append((time.monotonic() + commit_delay, message))
         if journal:
             note(message.partition(), message.timestamp()[1])
             time.sleep(work)
@@ -71,6 +79,8 @@ for line in sys.stdin:
         manual_partitions = int(words[0])
     elif request == "commit":
         commit_delay = int(words[0]) / 1000
+    elif request == "fail":
+        failing = int(words[0]), int(words[1])
     elif request == "busy":
         busy.put(int(words[0]))
     elif request == "journal":

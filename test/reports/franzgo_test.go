@@ -55,6 +55,10 @@ func beMember(bootstrap, group, client string) {
 			opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 		case "block-rebalances": // the member never calls AllowRebalance
 			opts = append(opts, kgo.BlockRebalanceOnPoll())
+		case "no-commits":
+			opts = append(opts, kgo.DisableAutoCommit())
+		case "consumer-protocol":
+			opts = append(opts, kgo.ServerSideBalancer())
 		case "journal":
 			if err := j.open(words[1], words[2]); err != nil {
 				fmt.Println("error", err)

@@ -26,7 +26,7 @@ const (
 // can detect.
 func TestTrial(t *testing.T) {
 	s := newTrialCluster(t)
-	s.reproduce(t, firstTrial(), nil)
+	s.reproduce(t, slices.Concat(firstTrial(), secondTrial()), nil)
 }
 
 func newTrialCluster(t *testing.T) *testCluster {
@@ -82,4 +82,17 @@ func (s *reproduction) describe() string {
 			p.Topic, p.Partition, p.Start.Offset, p.Commit.At, p.End.Offset, owner)
 	}
 	return b.String()
+}
+
+// extend adds partitions on the witness to a topic.
+func (s *reproduction) extend(topic string, from, to int) {
+	request := kmsg.NewPtrCreatePartitionsRequest()
+	request.Topics = []kmsg.CreatePartitionsRequestTopic{{
+		Topic: topic, Count: int32(to),
+		Assignment: slices.Repeat([]kmsg.CreatePartitionsRequestTopicAssignment{{Replicas: []int32{witness}}}, to-from),
+	}}
+	response, err := request.RequestWith(s.t.Context(), s.newClient())
+	s.must(err)
+	s.must(kerr.ErrorForCode(response.Topics[0].ErrorCode))
+	time.Sleep(2 * time.Second) // a producer rejects partitions that its metadata lacks
 }

@@ -37,7 +37,9 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 	if g, ok := v.Group(id); ok && v.Answers(g) {
 		one := api.NewSingleGroup(v, g)
 		one.SetNotCurrent(reasons)
-		one.SetLag(s.o.Lag().Group(id))
+		if one.SetLag(s.o.Lag().Group(id)); one.Lag != nil {
+			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
+		}
 		one.Diagnosis = api.NewDiagnosis(s.checker(v).Check(g))
 		return json.Marshal(one)
 	}

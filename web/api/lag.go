@@ -58,6 +58,32 @@ type GroupLag struct {
 	Dormant bool `json:"dormant,omitempty"`
 	// Partitions holds the lag per partition, sorted by topic and partition number. List responses omit it.
 	Partitions []PartitionLag `json:"partitions,omitempty"`
+	// History holds the total lag during about the last hour, oldest first. List responses omit it. It is kept in
+	// memory, so it begins again when the sidecar restarts.
+	History []LagSample `json:"history,omitempty"`
+}
+
+// LagSample is a group's peak total lag during an interval of up to a minute. An interval in which lag was not polled
+// has no sample.
+type LagSample struct {
+	// At is the end of the interval.
+	At Time `json:"at"`
+	// Messages is the peak number of uncommitted messages. It is null if the lag of any partition was unknown.
+	Messages *int64 `json:"messages"`
+	// AgeMs is the peak estimated age of the oldest uncommitted message. It is null if [LagSample.Messages] is.
+	AgeMs *int64 `json:"ageMs"`
+}
+
+// NewLagHistory converts the result of lag.Tracker.History.
+func NewLagHistory(samples []lag.Sample) (history []LagSample) {
+	for _, s := range samples {
+		one := LagSample{At: Time(s.At)}
+		if s.Known {
+			one.Messages, one.AgeMs = &s.Messages, &s.Age
+		}
+		history = append(history, one)
+	}
+	return history
 }
 
 // PartitionLag is the lag of a group in a partition.

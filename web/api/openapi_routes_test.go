@@ -152,7 +152,7 @@ func routes(s *schemas) []route {
 		},
 		{
 			pattern: "GET /v1/groups/{group}", id: "getGroup", tag: "Groups", response: Group{},
-			summary:    "Get a group, with its topic hashes and consumer lag per partition",
+			summary:    "Get a group, with its topic hashes, lag per partition and lag history",
 			parameters: parameters{groupParameter, localParameter},
 			failures:   map[int]string{404: "`notFound`: the group does not exist."},
 		},

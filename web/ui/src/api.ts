@@ -270,6 +270,7 @@ export interface GroupLag {
   unknownPartitions?: number;
   dormant?: boolean;
   partitions?: Array<PartitionLag>;
+  history?: Array<LagSample>;
 }
 
 export interface GroupTopicHash {
@@ -352,6 +353,12 @@ export interface Lag {
   problem?: string;
 }
 
+export interface LagSample {
+  at: string;
+  messages: number | null;
+  ageMs: number | null;
+}
+
 export interface LagStatus {
   states: Record<string, number>;
   incomplete: number;
@@ -378,6 +385,7 @@ export interface LaggingGroup {
   unknownPartitions?: number;
   dormant?: boolean;
   partitions?: Array<PartitionLag>;
+  history?: Array<LagSample>;
 }
 
 export interface Lane {

@@ -6,8 +6,9 @@ import { lacks } from "../parts";
 import { utc } from "../preferences";
 import { stamp } from "../words";
 import { listen, type Move } from "./gestures";
+import { LagPlots } from "./lag";
 import { ChangeLane, Lane, laneHeight, type Scale } from "./lanes";
-import { type Change, lanesOf, type Mark, marksOf } from "./marks";
+import { barsOf, type Change, lanesOf, type Mark, marksOf } from "./marks";
 import type { Period } from "./period";
 import { pointed } from "./tip";
 
@@ -16,7 +17,15 @@ const spare = 3;
 
 const scaleOf = ({ period, width }: Scale) => (utc.value ? scaleUtc : scaleTime)([period.from, period.to], [0, width]);
 
-export function Chart(p: { timeline: api.Timeline; changes: Change[]; chosen: Change[]; period: Period; move: Move }) {
+export interface Content {
+  timeline: api.Timeline;
+  changes: Change[];
+  chosen: Change[];
+  /** The lag history of the only group in the timeline. */
+  lag?: api.LagSample[];
+}
+
+export function Chart(p: Content & { period: Period; move: Move }) {
   const lanes = useMemo(() => lanesOf(p.timeline), [p.timeline]);
   const { chart, axis, width, top, height, measure } = useViewport(p.move);
   const scale = { period: p.period, width };
@@ -60,6 +69,7 @@ export function Chart(p: { timeline: api.Timeline; changes: Change[]; chosen: Ch
         </ol>
         {!lanes.length && <p class="dim">{lacks(p.timeline) ? "No known rebalances" : "No rebalances"} in this period.</p>}
       </div>
+      {p.lag && <LagPlots {...scale} history={p.lag} bars={lanes.flatMap((lane) => barsOf(lane, p.timeline))} now={p.timeline.now} />}
     </section>
   );
 }
@@ -92,9 +102,10 @@ function Ticks(scale: Scale) {
   const [x, ticks] = [scaleOf(scale), ticksOf(scale)];
   const digits = ticks.some((t) => t.getMilliseconds()) ? 23 : ticks.some((t) => t.getSeconds()) ? 19 : 16;
   const label = (time: string) => (time.endsWith("00:00:00.000") ? time.slice(0, 10) : time.slice(11, digits));
+  const fits = (t: Date) => x(t) + 3.5 * label(stamp(+t)).length < scale.width; // a character is about 7 pixels wide
   return (
     <>
-      {ticks.map((t) => (
+      {ticks.filter(fits).map((t) => (
         <span key={+t} style={{ left: `${x(t)}px` }}>
           {label(stamp(+t))}
         </span>

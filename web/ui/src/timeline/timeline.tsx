@@ -7,8 +7,9 @@ import { Answered, Card, Search, Table } from "../parts";
 import { ask, containing } from "../server";
 import { count, dated, named, second } from "../words";
 import { families } from "./causes";
-import { Chart } from "./chart";
+import { Chart, type Content } from "./chart";
 import type { Move } from "./gestures";
+import { LagSamples } from "./lag";
 import { type Change, changesOf, mostFirst } from "./marks";
 import { fixed, following, inAddress, inQuestion, moved, type Period, zoomed } from "./period";
 import { effectOf, leave, summaryOf, Tip } from "./tip";
@@ -16,6 +17,8 @@ import { effectOf, leave, summaryOf, Tip } from "./tip";
 interface Props {
   /** The group to show. If absent, the timeline shows all groups. */
   group?: string;
+  /** The group's lag history, which is plotted below its lane. */
+  lag?: api.LagSample[];
   /** Renders the content below the chart. */
   children: (timeline: api.Timeline, changes: Change[]) => ComponentChildren;
 }
@@ -26,14 +29,15 @@ export function Timeline(p: Props) {
   return <Answered answer={answer}>{(timeline) => <Loaded {...p} timeline={timeline} />}</Answered>;
 }
 
-function Loaded({ timeline, group, children }: Props & { timeline: api.Timeline }) {
+function Loaded({ timeline, group, lag, children }: Props & { timeline: api.Timeline }) {
   const changes = useMemo(() => changesOf(timeline), [timeline]);
   const [from = NaN, to = NaN] = param("changes")?.split("-").map(Number) ?? [];
   const chosen = useMemo(() => changes.filter((c) => from <= c.from && c.to <= to), [changes, from, to]);
   return (
     <>
-      <Movable timeline={timeline} changes={changes} chosen={chosen} searches={group === undefined} />
+      <Movable timeline={timeline} changes={changes} chosen={chosen} lag={lag} searches={group === undefined} />
       <Legend />
+      {lag && <LagSamples history={lag} />}
       <Omitted {...timeline} />
       <Tip />
       {chosen.length > 0 && <Chosen changes={chosen} />}
@@ -43,7 +47,7 @@ function Loaded({ timeline, group, children }: Props & { timeline: api.Timeline 
 }
 
 /** Only this component re-renders during a pan or zoom. The URL, and therefore the request, updates when the gesture stops. */
-function Movable({ searches, ...p }: { timeline: api.Timeline; changes: Change[]; chosen: Change[]; searches: boolean }) {
+function Movable({ searches, ...p }: Content & { searches: boolean }) {
   const [moving, setMoving] = useState<Period>();
   const period = moving ?? fixed() ?? following(p.timeline);
   const shown = useRef(period);

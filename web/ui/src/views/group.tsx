@@ -1,10 +1,11 @@
 import { href, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, Card, Lag, Lines, State, severityTone, Table, Title, TopicLink, withoutMetadata } from "../parts";
+import { Answered, Badge, Card, Lines, State, severityTone, Table, Title, TopicLink, withoutMetadata } from "../parts";
 import { ask, explain } from "../server";
 import { Timeline } from "../timeline/timeline";
-import { callers, dated, host, named, number, partitions, shown, spaced, span } from "../words";
+import { callers, dated, host, named, partitions, shown, spaced, span } from "../words";
+import { LagByPartition, memberLagColumn } from "./lag";
 import { epochWord } from "./rebalance";
 
 export function Group() {
@@ -22,16 +23,13 @@ export function Group() {
                 {shown(words.sentence)} {rebalance && <a href={href("rebalance", { group: id, id: rebalance.id })}>Details</a>}
               </p>
             )}
-            {words.remarks.length > 0 && (
-              <div class={`notice ${severityTone(g?.diagnosis?.findings[0]?.severity)}`}>
-                <Lines of={words.remarks} />
-              </div>
-            )}
-            {g && <Facts g={g} words={words} />}
-            <Timeline group={id}>
+            <Remarks lines={words.remarks} />
+            <Timeline group={id} lag={g?.lag?.history}>
               {({ lanes: [lane], offsetEvents }) => (
                 <>
+                  {g && <Facts g={g} words={words} />}
                   {g && <Members {...g} />}
+                  {g?.lag?.partitions && <LagByPartition members={g.members} partitions={g.lag.partitions} />}
                   {offsetEvents && <OffsetEvents events={offsetEvents} />}
                   {lane && <Rebalances {...lane} />}
                 </>
@@ -40,6 +38,31 @@ export function Group() {
           </>
         )}
       </Answered>
+    </>
+  );
+}
+
+/** Shows each finding in a notice of its own. Every line starts with a label, which is a severity for a finding's first line. */
+function Remarks({ lines }: { lines: string[] }) {
+  const blocks: { label: string; first: string; rest: string[] }[] = [];
+  for (const line of lines) {
+    const [label = "", last] = [line.split(":")[0], blocks.at(-1)];
+    if (last && ["evidence", "fix"].includes(label)) last.rest.push(line);
+    else blocks.push({ label, first: line, rest: [] });
+  }
+  return (
+    <>
+      {blocks.map(({ label, first, rest }) => (
+        <div key={first} class={`notice ${severityTone(label)}`}>
+          <p>
+            <strong>{shown(label)}</strong>
+            {shown(first.slice(label.length))}
+          </p>
+          <div class="dim">
+            <Lines of={rest} />
+          </div>
+        </div>
+      ))}
     </>
   );
 }
@@ -115,51 +138,27 @@ function holdings(m: api.Member): string {
   });
 }
 
-function Members({ members, lag }: api.Group) {
-  const call = callers(members);
+function Members(g: api.Group) {
+  const call = callers(g.members);
   return (
-    <>
-      <Card title="Members">
-        <Table
-          label="Members"
-          rows={members}
-          columns={{
-            Member: (m) => (
-              <>
-                {call(m.memberId)} <small>{shown(m.memberId)}</small>
-              </>
-            ),
-            Host: (m) => host(m.clientHost),
-            Rack: (m) => shown(m.rackId ?? "–"),
-            State: (m) => m.state ?? "–",
-            Assignment: holdings,
-          }}
-        />
-      </Card>
-      {lag?.partitions && (
-        <Card title="Lag by partition">
-          <Table
-            label="Lag by partition"
-            rows={lag.partitions}
-            columns={{
-              Partition: (p) => (
-                <>
-                  <TopicLink name={p.topic} /> {p.partition}
-                </>
-              ),
-              Member: (p) => p.members.map(call).join(", ") || "unassigned",
-              "Committed offset": (p) => number(p.committedOffset),
-              "Log end offset": (p) => number(p.endOffset),
-              Lag: (p) => (
-                <>
-                  <Lag of={p} /> <small>{spaced(p.note ?? "")}</small>
-                </>
-              ),
-            }}
-          />
-        </Card>
-      )}
-    </>
+    <Card title="Members">
+      <Table
+        label="Members"
+        rows={g.members}
+        columns={{
+          Member: (m) => (
+            <>
+              {call(m.memberId)} <small>{shown(m.memberId)}</small>
+            </>
+          ),
+          Host: (m) => host(m.clientHost),
+          Rack: (m) => shown(m.rackId ?? "–"),
+          State: (m) => m.state ?? "–",
+          Assignment: holdings,
+          ...memberLagColumn(g),
+        }}
+      />
+    </Card>
   );
 }
 

@@ -1,0 +1,70 @@
+import type { Locator } from "@playwright/test";
+import { accessible, card, expect, link, says, test } from "./common";
+
+const group = "#/group?id=billing";
+
+async function boxOf(element: Locator) {
+  const { left, right } = await element.evaluate((e) => e.getBoundingClientRect().toJSON() as DOMRect);
+  return { left, right };
+}
+
+for (const [colorScheme, width] of [
+  ["light", 1280],
+  ["dark", 360],
+] as const) {
+  test(`the lag chart, ${colorScheme} and ${width} wide`, async ({ page }) => {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    await page.goto(group);
+    await expect(page.getByRole("img", { name: /^Lag over time.*peak 20,\d{3}\./ })).toBeVisible();
+    await expect(page.getByRole("img", { name: /^Lag age over time.*peak 3 min/ })).toBeVisible();
+    await page.getByText("The oldest lag sample is from").press("Enter");
+    await expect(page.getByRole("table", { name: "Lag samples" })).toContainText("not known");
+    await accessible(page);
+  });
+}
+
+test("nothing is drawn where lag is not known", async ({ page }) => {
+  await page.goto(`${group}&last=15m`);
+  const plot = page.getByRole("img", { name: /^Lag over time/ });
+  // Before the first sample, while the broker was unreachable, and while the sidecar did not poll.
+  await expect(plot.locator(".gap")).toHaveCount(3);
+  await expect(plot.locator(".value")).toHaveAttribute("d", /^(M[^M]+){3}$/);
+  const gaps = await Promise.all((await plot.locator(".gap").all()).map(boxOf));
+  for (const step of await Promise.all((await plot.locator("rect").all()).map(boxOf))) {
+    expect(gaps.filter((gap) => gap.left + 1 < step.right && step.left + 1 < gap.right)).toEqual([]);
+  }
+  await page.goto(`${group}&from=1000&to=2000`);
+  await expect(page.getByRole("img", { name: /^Lag over time.*not known/ }).locator(".gap")).toHaveCount(1);
+});
+
+test("rebalances and the rewind are marked, and the rewind is part of the cost", async ({ page }) => {
+  await page.goto(group);
+  const plot = page.getByRole("img", { name: /^Lag over time/ });
+  await expect(plot.locator(".rebalance")).toHaveCount(2);
+  await expect(plot.locator(".event")).toHaveAttribute("d", /^M[^M]+$/);
+  await plot.locator("rect").last().hover();
+  await expect(page.getByRole("tooltip")).toContainText(/Peak from .*1,\d{3} messages, [23] min/);
+  await link(page, /^billing at .*rewound by at least 20000/).click();
+  await expect(card(page, "Cost")).toContainText("at least 20000 messages had to be read again");
+});
+
+test("lag by member and by partition", async ({ page }) => {
+  await page.goto(group);
+  await says(page, "Lag by partition");
+  for (const name of ["Members", "Lag by partition"]) {
+    await expect(page.getByRole("table", { name }).locator("[data-column=Lag]")).toHaveText([
+      /^0 s · 0 messages/,
+      /1,\d{3} messages stalled/,
+    ]);
+  }
+});
+
+test("only the route of a single group has the history", async ({ request }) => {
+  expect(await (await request.get("v1/groups/billing")).text()).toContain('"history"');
+  for (const route of ["groups", "summaries", "status"]) {
+    const body = await (await request.get(`v1/${route}`)).text();
+    expect(body, route).toContain('"ageMs"');
+    expect(body, route).not.toContain('"history"');
+  }
+});

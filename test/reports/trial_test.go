@@ -72,6 +72,12 @@ func (s *reproduction) describe() string {
 	lags, err := s.Admin().Lag(s.t.Context(), s.group)
 	lag := lags[s.group]
 	var b strings.Builder
+	if errors.Is(lag.DescribeErr, kerr.GroupIDNotFound) { // Lag supports only the classic protocol
+		groups, describeErr := s.Admin().DescribeConsumerGroups(s.t.Context(), s.group)
+		offsets, fetchErr := s.Admin().FetchOffsets(s.t.Context(), s.group)
+		return fmt.Sprintln(groups[s.group].State, len(groups[s.group].Members), "members, offsets:", offsets.Sorted(),
+			"error:", errors.Join(describeErr, fetchErr))
+	}
 	fmt.Fprintln(&b, lag.State, len(lag.Members), "members, error:", errors.Join(err, lag.Error()))
 	for _, p := range lag.Lag.Sorted() {
 		owner := "-"

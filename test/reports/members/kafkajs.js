@@ -35,7 +35,8 @@ const settings = {
 async function eachMessage({ topic, partition, message }) {
   const action = special.get(`${partition} ${message.offset}`) ?? work;
   if (action === "fail") throw new Error(`cannot process offset ${message.offset} of partition ${partition}`);
-  await sleep(Number(action));
+  // Block the event loop. Otherwise, fetches from a broker without any of the member's partitions still send heartbeats.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(action));
   const offset = String(Number(message.offset) + (commit === "same" ? 0 : 1));
   if (commit) await consumer?.commitOffsets([{ topic, partition, offset }]);
   else uncommitted.set(`${topic} ${partition}`, { topic, partition, offset });

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -41,20 +43,14 @@ func (s *source) load() (*config.Config, error) {
 }
 
 func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	ports, err := realkafka.FreePorts(1)
 	require.NoError(t, err)
-	defer l.Close()
-	return l.Addr().String()
+	return fmt.Sprintf("127.0.0.1:%d", ports[0])
 }
 
 // reachable returns a valid configuration for a Kafka cluster that is down. It also opens an unrelated listener on this
 // host, as in a pod whose broker has started.
 func reachable(t *testing.T, listen string) *config.Config {
-	// The kernel may hand out the sidecar's port again while it is free, so that port is held meanwhile. This fails
-	// only if a sidecar already listens there.
-	if reserved, err := net.Listen("tcp", listen); err == nil {
-		defer reserved.Close()
-	}
 	other, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, other.Close()) })

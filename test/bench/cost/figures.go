@@ -32,6 +32,9 @@ type figures struct {
 	otlp           float64 // bytes per second
 }
 
+// scrapeEvery is the scrape interval, in seconds.
+const scrapeEvery = 15
+
 // subject is a sidecar under measurement, together with the other sources of its measurements.
 type subject struct {
 	*process.Sidecar
@@ -148,6 +151,11 @@ func (s *subject) measure(ctx context.Context, duration time.Duration) (f figure
 	samples := 0
 	for ; time.Since(before.at) < duration; samples++ {
 		time.Sleep(min(time.Second, duration-time.Since(before.at)))
+		if samples%scrapeEvery == scrapeEvery-1 {
+			if _, err := s.Get(ctx, "/metrics"); err != nil {
+				return f, err
+			}
+		}
 		u, err := s.Usage()
 		if err != nil {
 			return f, err

@@ -7,7 +7,7 @@
 // defaults of run, an empty store and a counting OTLP receiver. The sidecar follows all groups, since there is only one
 // broker. During the measurement, a producer writes to every partition, every group commits its offsets every few
 // seconds, one group in ten falls behind, and a member of each group periodically leaves and rejoins. The only requests
-// to the sidecar are /metrics scrapes at the start and the end.
+// to the sidecar are /metrics scrapes every 15 seconds.
 //
 // The groups then rebalance as fast as they can, until the store reaches its retention limit. Beyond that, the store
 // grows only with the number of groups.

@@ -53,6 +53,8 @@ func (c *Cost) recovery() string {
 	switch r := c.Recovery; {
 	case r.AfterMs == nil:
 		return have + " not caught up yet"
+	case r.State == "caughtUp" && *r.AfterMs == 0:
+		return "caught up immediately"
 	case r.State == "caughtUp":
 		return "caught up " + human.Millis(*r.AfterMs) + " later"
 	default:

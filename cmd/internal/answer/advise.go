@@ -16,6 +16,8 @@ type Advice struct {
 	Rebalances int          `json:"rebalances"`
 	Groups     int          `json:"groups"`
 	Remedies   []api.Remedy `json:"remedies"` // highest cost first
+	// Findings lists current problems: all of them for one group, and otherwise the worst of up to 10 groups.
+	Findings []api.GroupFinding `json:"findings,omitempty"`
 	Scope
 	// Period names the time range, as the end of a sentence.
 	Period string `json:"-"`
@@ -35,8 +37,11 @@ func NewAdvice(groups []api.GroupAdvice, period string, s Scope) *Advice {
 // maxRemedies is the maximum number of remedies listed without -o wide.
 const maxRemedies = 10
 
-// Text prints the remedies, highest cost first.
+// Text prints the current problems, and then the remedies, highest cost first.
 func (a *Advice) Text(t *display.Text) {
+	for i := range a.Findings {
+		findingText(t, &a.Findings[i].Finding)
+	}
 	if a.Rebalances == 0 {
 		t.Printf("%s %s\n", a.none("rebalances", " are known"), a.Period)
 		return

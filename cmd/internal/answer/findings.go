@@ -22,6 +22,20 @@ func bySeverity(t *display.Text, text string, f *api.Finding) string {
 	return t.Severity(text, f.Severity == "critical", f.Severity == "warning")
 }
 
+// findingText prints a finding as a paragraph.
+func findingText(t *display.Text, f *api.Finding) {
+	t.Sentence("", bySeverity(t, human.Name(f.Severity), f)+": "+t.Bold(human.Escape(f.Summary)), 0)
+	var out rows
+	if f.Evidence != "" {
+		out.add("evidence", human.Escape(f.Evidence))
+	}
+	if f.Remedy != "" {
+		out.add("fix", human.Escape(f.Remedy))
+	}
+	t.Table("  ", out)
+	t.Printf("\n")
+}
+
 // addProblems adds a column with each group's most severe finding, if any group has a problem. It comes last, so that
 // the other columns keep their positions for scripts.
 func (a *Groups) addProblems(t *display.Text, rows [][]string) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,9 +18,10 @@ func adviseCommand(out *display.Output) *cobra.Command {
 		Use:     "advise [GROUP]",
 		GroupID: live,
 		Short:   "Recommend settings that would have avoided the costliest rebalances",
-		Long: `advise analyzes the recorded rebalances of one group or of all groups. It lists the causes that a
-configuration change can address, each with the evidence, the setting and its trade-off. Causes that paused partitions
-for the longest time come first. Text output shows 10 settings; -o wide shows all of them.
+		Long: `advise lists the current problems of one group or of all groups, each with its fix. It then analyzes the
+recorded rebalances, and lists the causes that a configuration change can address, each with the evidence, the setting
+and its trade-off. Causes that paused partitions for the longest time come first. Text output shows 10 settings; -o wide
+shows all of them.
 
 ` + sourceHelp,
 		Example: `  kraftside advise
@@ -44,9 +46,10 @@ func advise(c *cobra.Command, out *display.Output, s *source, p *period, args []
 	group := ""
 	if len(args) > 0 {
 		group = args[0]
-		if _, err := a.Group(c.Context(), group); err != nil {
-			return a.failed(err)
-		}
+	}
+	problems, err := currentProblems(c.Context(), a, args)
+	if err != nil {
+		return a.failed(err)
 	}
 	got, err := queryPeriod(a, out, p, func(since time.Time) (*api.Groups[api.GroupAdvice], error) {
 		return a.Advice(c.Context(), since, group)
@@ -55,5 +58,27 @@ func advise(c *cobra.Command, out *display.Output, s *source, p *period, args []
 		return a.failed(err)
 	}
 	advice := answer.NewAdvice(got.Groups, p.text(out), a.scope(&got.Completeness))
+	advice.Findings = problems
 	return a.print(out, advice, advice.Text)
+}
+
+// currentProblems returns the findings that need attention, in the group that args names or else in the whole cluster.
+func currentProblems(ctx context.Context, a querier, args []string) (problems []api.GroupFinding, err error) {
+	if len(args) == 0 {
+		status, err := a.Status(ctx)
+		if err != nil || status.Attention == nil {
+			return nil, err
+		}
+		return status.Attention.Groups, nil
+	}
+	g, err := a.Group(ctx, args[0])
+	if err != nil || g.Diagnosis == nil {
+		return nil, err
+	}
+	for _, f := range g.Diagnosis.Findings {
+		if f.Severity != "info" {
+			problems = append(problems, api.GroupFinding{Group: g.Group, Finding: f})
+		}
+	}
+	return problems, nil
 }

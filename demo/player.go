@@ -115,9 +115,11 @@ func (p *Player) View() *pipeline.View { return p.pipeline.View() }
 // Offsets returns a group's committed offsets.
 func (p *Player) Offsets(group string) []groups.CommittedOffset { return p.pipeline.Offsets(group) }
 
-// Commits returns a group's committed offsets and their recent irregular changes.
-func (p *Player) Commits(g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
-	return p.pipeline.Commits(g)
+// Commits is pipeline.Pipeline.Commits for the recording.
+func (p *Player) Commits(
+	list []groups.CommittedOffset, g *pipeline.Group,
+) ([]groups.CommittedOffset, []groups.OffsetEvent) {
+	return p.pipeline.Commits(list, g)
 }
 
 // Now returns the current playback position as a time on the recording's clock.

@@ -3,6 +3,8 @@ package findings
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -27,25 +29,57 @@ func (d *diagnosis) ifActive(severity Severity) Severity {
 	return severity
 }
 
+// availability caches the unavailable partitions of each topic, because many groups consume the same topics.
+type availability struct {
+	minISR *brokerconfig.MinISR
+	topics map[string]topicAvailability
+}
+
+type topicAvailability struct {
+	offline, belowMinISR []int32
+	minISRUnknown        bool
+}
+
+func newAvailability(configs brokerconfig.Configs) availability {
+	return availability{configs.MinISR(), make(map[string]topicAvailability)}
+}
+
+func (c availability) of(topics *image.TopicsImage, name string) topicAvailability {
+	a, isCached := c.topics[name]
+	if !isCached {
+		a = c.check(topics, name)
+		c.topics[name] = a
+	}
+	return a
+}
+
+func (c availability) check(topics *image.TopicsImage, name string) (a topicAvailability) {
+	topic, exists := topics.ByName(name)
+	if !exists {
+		return a
+	}
+	for number, p := range topic.Partitions() {
+		if p.Leader == kafka.NoNode {
+			a.offline = append(a.offline, number)
+		} else if len(p.Isr) < len(p.Replicas) {
+			needed, known := c.minISR.Needed(name, p)
+			if a.minISRUnknown = a.minISRUnknown || !known; len(p.Isr) < needed {
+				a.belowMinISR = append(a.belowMinISR, number)
+			}
+		}
+	}
+	return a
+}
+
 // checkAvailability checks that brokers can deliver the messages in the group's partitions.
 func (d *diagnosis) checkAvailability() {
 	var offline, belowMinISR partitions
 	minISRUnknown := false
 	for _, name := range d.consumedTopics() {
-		topic, exists := d.topics.ByName(name)
-		if !exists {
-			continue
-		}
-		for number, p := range topic.Partitions() {
-			if p.Leader == kafka.NoNode {
-				offline.add(name, number)
-			} else if len(p.Isr) < len(p.Replicas) {
-				needed, known := d.minISR.Needed(name, p)
-				if minISRUnknown = minISRUnknown || !known; len(p.Isr) < needed {
-					belowMinISR.add(name, number)
-				}
-			}
-		}
+		a := d.availability.of(d.topics, name)
+		offline.add(name, a.offline...)
+		belowMinISR.add(name, a.belowMinISR...)
+		minISRUnknown = minISRUnknown || a.minISRUnknown
 	}
 	if offline != nil {
 		d.add(Finding{Kind: partitionsOffline, Severity: d.ifActive(Critical), Partitions: offline.sorted()},
@@ -75,7 +109,7 @@ func (d *diagnosis) blockingTransaction(s *stall) (oldest *sentence.Transaction)
 		if t == nil || !s.partitions.contains(p.Topic, p.Number) || t.StartedAt > d.lag.At-p.Age.Least+clockTolerance {
 			continue
 		}
-		if age := max(0, d.now-t.StartedAt); oldest == nil || age > oldest.AgeMs {
+		if age := max(0, d.lag.At-t.StartedAt); oldest == nil || age > oldest.AgeMs {
 			oldest = &sentence.Transaction{ID: t.ID, AgeMs: age, TimeoutMs: t.TimeoutMs}
 		}
 	}

@@ -23,8 +23,9 @@ const (
 	never  = math.MaxInt64
 )
 
-// Commits returns a group's committed offsets and their recent irregular changes, as pipeline.Pipeline.Commits does.
-type Commits func(*pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent)
+// Commits appends a group's committed offsets to a list and returns their recent irregular changes, as
+// pipeline.Pipeline.Commits does.
+type Commits func([]groups.CommittedOffset, *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent)
 
 // Checker diagnoses the groups of one view at one time. It is not safe for concurrent use.
 type Checker struct {
@@ -32,9 +33,14 @@ type Checker struct {
 	now       int64
 	freshness pipeline.Freshness
 	configs   brokerconfig.Configs
-	minISR    *brokerconfig.MinISR
 	commits   Commits
 	lag       *lag.Tracker
+
+	// A scrape checks every group, so these are reused or cached between groups.
+	current      diagnosis
+	groupLag     lag.Group
+	availability availability
+	retentions   map[kafka.NodeID]int64 // offsets.retention.minutes by coordinator, in milliseconds
 }
 
 // NewChecker returns a Checker for the groups in v. If commits or tracker is nil, the conditions that depend on it are
@@ -42,15 +48,17 @@ type Checker struct {
 func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.Tracker) *Checker {
 	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
 	return &Checker{
-		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, minISR: configs.MinISR(),
-		commits: commits, lag: tracker,
+		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, commits: commits, lag: tracker,
+		availability: newAvailability(configs), retentions: make(map[kafka.NodeID]int64),
 	}
 }
 
 // Check diagnoses group g, which must belong to the Checker's view.
 func (c *Checker) Check(g *pipeline.Group) Report {
-	d := diagnosis{
-		Group: g, now: c.now, topics: c.view.Image.Topics(), minISR: c.minISR, rebalances: c.view.Rebalances(g.ID),
+	d := &c.current
+	*d = diagnosis{
+		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
+		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0],
 	}
 	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
 	// exception: the metadata proves it, and it is the reason why the group's partition cannot be read.
@@ -62,24 +70,36 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 		return d.Report
 	}
 	if d.knowsCommits = c.commits != nil; d.knowsCommits {
-		d.offsets, d.events = c.commits(g)
+		d.offsets, d.events = c.commits(d.offsets, g)
 	}
-	d.lag, d.uncommitted, d.tracksLag = c.lag.Group(g.ID), c.lag.Uncommitted(g.ID), c.lag != nil
-	if text, known := c.configs.Broker(g.Coordinator, "offsets.retention.minutes"); known {
-		minutes, _ := strconv.ParseInt(text, 10, 32) // 0 means unknown
-		d.offsetsRetention = minutes * minute
+	if c.lag.ReadGroup(g.ID, &c.groupLag) {
+		d.lag = &c.groupLag
 	}
+	d.uncommitted, d.tracksLag, d.offsetsRetention = c.lag.Uncommitted(g.ID), c.lag != nil, c.offsetsRetention(g.Coordinator)
 	d.run()
 	return d.Report
+}
+
+// offsetsRetention returns a coordinator's offsets.retention.minutes in milliseconds, or 0 if it is unknown.
+func (c *Checker) offsetsRetention(coordinator kafka.NodeID) int64 {
+	retention, isCached := c.retentions[coordinator]
+	if !isCached {
+		if text, known := c.configs.Broker(coordinator, "offsets.retention.minutes"); known {
+			minutes, _ := strconv.ParseInt(text, 10, 32) // 0 means unknown
+			retention = minutes * minute
+		}
+		c.retentions[coordinator] = retention
+	}
+	return retention
 }
 
 // diagnosis holds the facts about one group, and the report that the checks build from them.
 type diagnosis struct {
 	*pipeline.Group
-	now        int64
-	topics     *image.TopicsImage
-	minISR     *brokerconfig.MinISR
-	rebalances []*rebalance.Rebalance // newest first
+	now          int64
+	topics       *image.TopicsImage
+	availability availability
+	rebalances   []*rebalance.Rebalance // newest first
 
 	knowsCommits     bool
 	offsets          []groups.CommittedOffset // sorted by topic and partition

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"regexp"
@@ -49,7 +50,7 @@ func healthy(c *webtest.Cluster) *diagnosis {
 	}
 	d := &diagnosis{
 		Group: &pipeline.Group{Group: g, Coordinator: 1}, now: now, topics: c.View().Image.Topics(),
-		minISR:       brokerconfig.Configs{Log: c.View().Image.Configs()}.MinISR(),
+		availability: newAvailability(brokerconfig.Configs{Log: c.View().Image.Configs()}),
 		rebalances:   []*rebalance.Rebalance{{Epoch: 1, StartedAt: now - 2*hour, CompletedAt: now - 2*hour}},
 		knowsCommits: true, tracksLag: true, lag: &lag.Group{At: now, Lag: lag.Lag{State: lag.KeepsUp}},
 	}
@@ -74,7 +75,7 @@ func orders(numbers ...int32) []groups.TopicPartitions {
 
 // subscribe makes the group subscribe to another topic, whose partition 0 is assigned to member a.
 func (d *diagnosis) subscribe(topic string) {
-	d.SubscribedTopics = []string{"orders", topic}
+	d.SubscribedTopics = slices.Sorted(slices.Values([]string{"orders", topic}))
 	for _, m := range d.Members {
 		m.SubscribedTopics = d.SubscribedTopics
 	}
@@ -145,7 +146,7 @@ func (d *diagnosis) event(kind groups.OffsetEventKind, ago, repeats int64, hadMe
 // uncommit replaces the committed offset of the last partition that has one with an empty log.
 func (d *diagnosis) uncommit(partition int32) *lag.Uncommitted {
 	d.offsets, d.lag.Partitions = d.offsets[:len(d.offsets)-1], d.lag.Partitions[:len(d.offsets)-1]
-	d.uncommitted = append(d.uncommitted, lag.Uncommitted{Partition: lag.Partition{Topic: "orders", Number: partition}})
+	d.uncommitted = append(d.uncommitted, lag.Uncommitted{Partition: lag.Partition{Topic: "orders", Number: partition}, At: now})
 	return &d.uncommitted[len(d.uncommitted)-1]
 }
 
@@ -373,19 +374,35 @@ func TestPage(t *testing.T) {
 // BenchmarkCheck measures one pass over 10,000 healthy groups, as a scrape or a status request makes.
 func BenchmarkCheck(b *testing.B) {
 	c := newCluster(b)
+	var records []string
 	for i := range 10_000 {
 		key := fmt.Sprintf(`{"groupId":"g%d","memberId":"m"}`, i)
-		c.Groups(0, `5 `+key+` {"subscribedTopicNames":["orders"]}`,
+		records = append(records, `5 `+key+` {"subscribedTopicNames":["orders"]}`,
 			`8 `+key+` {"assignedPartitions":[{"topicId":"$1","partitions":[0,1]}]}`,
 			fmt.Sprintf(`1 {"group":"g%d","topic":"orders","partition":0} {"offset":1}`, i),
 			fmt.Sprintf(`1 {"group":"g%d","topic":"orders","partition":1} {"offset":1}`, i))
 	}
+	c.Groups(0, records...)
+	tracker := lag.New(lag.Options{
+		Pipeline: c.Pipeline, Now: c.Now,
+		Source: func(_ context.Context, _ kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
+			a := new(lag.Answer)
+			for _, p := range q.Ends {
+				a.Ends = append(a.Ends, lag.End{Partition: p, End: 1})
+			}
+			return a, nil
+		},
+	})
+	tracker.Round(b.Context())
+	tracker.Round(b.Context())
 	v := c.View()
 	b.ReportAllocs()
 	for b.Loop() {
-		checker := NewChecker(v, c.Now(), c.Commits, nil)
+		checker := NewChecker(v, c.Now(), c.Commits, tracker)
 		for g := range v.GroupsFrom("") {
-			checker.Check(g)
+			if r := checker.Check(g); len(r.Findings)+len(r.Unchecked) > 0 {
+				b.Fatal(r)
+			}
 		}
 	}
 }

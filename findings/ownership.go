@@ -16,10 +16,12 @@ func (d *diagnosis) checkOwnership() {
 		return
 	}
 	pending := d.pendingTopics()
-	missing := slices.DeleteFunc(slices.Clone(d.SubscribedTopics), func(name string) bool {
-		_, exists := d.topics.ByName(name)
-		return exists || slices.Contains(pending, name)
-	})
+	var missing []string
+	for _, name := range d.SubscribedTopics {
+		if _, exists := d.topics.ByName(name); !exists && !slices.Contains(pending, name) {
+			missing = append(missing, name)
+		}
+	}
 	switch all := len(missing) == len(d.SubscribedTopics); {
 	case len(missing) > 0 && all:
 		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
@@ -71,31 +73,43 @@ func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
 	if len(g.Members) == 0 || g.AssignmentEpoch != g.Epoch || !isConsumerGroup(g) && g.Type != groups.Share {
 		return nil
 	}
-	var assigned, unassigned partitions
-	for _, m := range g.Members {
-		lists := [][]groups.TopicPartitions{m.Assigned, m.Target}
-		if m.Classic != nil {
-			// With cooperative rebalancing (KIP-429), a partition that moves has no owner until the next generation,
-			// which follows immediately.
-			lists = append(lists, m.Classic.Owned)
-		}
-		for _, list := range lists {
-			for i := range list {
-				assigned.add(topicName(topics, &list[i]), list[i].Partitions...)
-			}
+	// isAssigned has one element per subscribed partition. Topic i begins at first[i].
+	first := make([]int, len(g.SubscribedTopics)+1)
+	for i, name := range g.SubscribedTopics {
+		first[i+1] = first[i]
+		if topic, exists := topics.ByName(name); exists {
+			first[i+1] += topic.NumPartitions()
 		}
 	}
-	assigned.sorted()
-	for _, name := range g.SubscribedTopics {
-		if topic, exists := topics.ByName(name); exists {
-			for number := range topic.Partitions() {
-				if _, found := slices.BinarySearch(assigned[name], number); !found {
-					unassigned.add(name, number)
+	isAssigned := make([]bool, first[len(first)-1])
+	mark := func(list []groups.TopicPartitions) {
+		for t := range list {
+			i, isSubscribed := slices.BinarySearch(g.SubscribedTopics, topicName(topics, &list[t]))
+			for _, number := range list[t].Partitions {
+				if isSubscribed && number >= 0 && int(number) < first[i+1]-first[i] {
+					isAssigned[first[i]+int(number)] = true
 				}
 			}
 		}
 	}
-	return unassigned.sorted()
+	for _, m := range g.Members {
+		mark(m.Assigned)
+		mark(m.Target)
+		// With cooperative rebalancing (KIP-429), a partition that moves has no owner until the next generation, which
+		// follows immediately.
+		if m.Classic != nil {
+			mark(m.Classic.Owned)
+		}
+	}
+	var unassigned partitions
+	for i, name := range g.SubscribedTopics {
+		for number, ok := range isAssigned[first[i]:first[i+1]] {
+			if !ok {
+				unassigned.add(name, int32(number))
+			}
+		}
+	}
+	return unassigned
 }
 
 // areNew reports whether all unassigned partitions have higher numbers than the assigned partitions of their topics. If

@@ -52,7 +52,7 @@ func (d *diagnosis) checkFirstCommit() {
 			case u == nil || u.Messages < 0:
 				inDoubt = true
 			case u.Committed || u.Messages == 0:
-			case u.DeliveredAt > 0 && d.now-u.DeliveredAt >= stallWarning:
+			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning:
 				delivered.add(u.Topic, u.Number)
 				deliveredAt = max(deliveredAt, u.DeliveredAt)
 			default:
@@ -64,7 +64,7 @@ func (d *diagnosis) checkFirstCommit() {
 	if delivered != nil {
 		ids, owners := describeMembers(d.owners(delivered))
 		d.add(Finding{Kind: neverCommitted, Severity: Warning, Partitions: delivered.sorted(), Members: ids, Since: deliveredAt},
-			sentence.ReceivedWithoutCommit(d.ID, delivered, d.now-deliveredAt, owners, len(d.offsets) > 0))
+			sentence.ReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners, len(d.offsets) > 0))
 		return
 	}
 	since := d.stableSince()
@@ -98,7 +98,7 @@ func (d *diagnosis) checkResets() {
 		for i := range d.uncommitted {
 			u := &d.uncommitted[i]
 			r := &u.Reset
-			if r.Count == 0 || r.First != first || d.now-r.At > eventWindow {
+			if r.Count == 0 || r.First != first || u.At-r.At > eventWindow {
 				continue
 			}
 			affected.add(u.Topic, u.Number)

@@ -290,7 +290,7 @@ func (t *Tracker) refresh(id string, g *group, answers bool, wanted lookupPlan) 
 
 // Group returns the lag of a group, or nil if the group has no committed offsets.
 func (t *Tracker) Group(id string) *Group {
-	if out := new(Group); t.describe(id, out) {
+	if out := new(Group); t.ReadGroup(id, out) {
 		return out
 	}
 	return nil
@@ -302,14 +302,15 @@ func (t *Tracker) Groups(v *pipeline.View) iter.Seq[*Group] {
 	return func(yield func(*Group) bool) {
 		var out Group
 		for g := range v.GroupsFrom("") {
-			if v.Answers(g) && t.describe(g.ID, &out) && !yield(&out) {
+			if v.Answers(g) && t.ReadGroup(g.ID, &out) && !yield(&out) {
 				return
 			}
 		}
 	}
 }
 
-func (t *Tracker) describe(id string, out *Group) bool {
+// ReadGroup is like Group, but writes to out and reuses its memory. It reports whether the group has committed offsets.
+func (t *Tracker) ReadGroup(id string, out *Group) bool {
 	if t == nil {
 		return false
 	}

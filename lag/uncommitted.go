@@ -18,6 +18,7 @@ const (
 // has no lag, because its owner starts wherever auto.offset.reset says.
 type Uncommitted struct {
 	Partition
+	At int64 // time of the measurement
 	// Committed reports that the partition has a committed offset by now, so that only Reset is of interest.
 	Committed bool
 	// Messages is the number of offsets in the log, or -1 if it is unknown.
@@ -174,7 +175,7 @@ func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
 	}
 	for i := range g.uncommitted {
 		u := &g.uncommitted[i]
-		one := Uncommitted{u.log.Partition, u.committed, -1, u.deliveredAt, u.reset}
+		one := Uncommitted{u.log.Partition, g.at, u.committed, -1, u.deliveredAt, u.reset}
 		if ends := u.log.ends; len(ends) > 0 && ends.last().at >= g.outdated {
 			one.Messages = ends.last().end - u.log.start
 		}

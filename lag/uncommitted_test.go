@@ -24,7 +24,7 @@ func TestOwnerChangeWithoutACommit(t *testing.T) {
 		orders.Write(5)
 		w.join("a", `"orders"`, ownsOrders)
 		w.Run(time.Minute)
-		want := lag.Uncommitted{Partition: lag.Partition{Topic: "orders"}, Messages: 5}
+		want := lag.Uncommitted{Partition: lag.Partition{Topic: "orders"}, At: time.Now().UnixMilli(), Messages: 5}
 		require.Equal(t, []lag.Uncommitted{want}, w.Tracker.Uncommitted("g"), "the member may have started at the end")
 		require.Nil(t, w.Tracker.Group("g"))
 

@@ -64,7 +64,9 @@ func (c *testCluster) start(node kafka.NodeID, access web.Access) {
 	s.Written = func(partition int32, batch []byte) { c.write(fmt.Sprintf("disk%d", node), partition, batch) }
 	handler, err := web.New(web.Options{
 		View: func() *pipeline.View { return s.View() }, Lag: func() *lag.Tracker { return s.lag },
-		Commits: func(g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) { return s.Commits(g) },
+		Commits: func(list []groups.CommittedOffset, g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
+			return s.Commits(list, g)
+		},
 		Version: "1.2.3", ClusterName: "prod", ClusterID: func() string { return "aaaaaaaaaaaaaaaaaaaaaa" },
 		MetadataSource: func() string { return "quorum" }, GroupsSource: "kafka",
 		Store:  func() store.Status { return store.Status{Persisting: true, Bytes: 3_500_000} },

@@ -99,8 +99,11 @@ func provesMessage(producers []producer, f *lag.Found, left int64) bool {
 		return time.Since(time.UnixMilli(f.Earliest)) < producersKept
 	}
 	// An aborted transaction takes at least two offsets. Only a marker sets a producer's coordinator epoch.
-	return left == 1 && f.Earliest > 0 ||
-		!slices.ContainsFunc(producers, func(p producer) bool { return p.CoordinatorEpoch >= 0 })
+	// A producer that has begun its next transaction is not counted as a marker, although it may have written one here.
+	wroteMarker := func(p producer) bool { return p.CoordinatorEpoch >= 0 }
+	movedOn := func(p producer) bool { return wroteMarker(p) && p.CurrentTxnStartOffset >= 0 }
+	return left == 1 && f.Earliest > 0 && !slices.ContainsFunc(producers, movedOn) ||
+		!slices.ContainsFunc(producers, wroteMarker)
 }
 
 // findSpread clears the note lag.MayBeAborted from the results whose backlog was written over too long a time to be a

@@ -63,7 +63,7 @@ const (
 // kinds orders findings of the same severity, so that a cause precedes its symptoms.
 var kinds = []Kind{
 	coordinatorUnavailable, partitionsOffline, underMinISR, openTransaction, rebalanceWaiting, topicMissing,
-	topologyInvalid, notSubscribed, partitionsUnassigned, topicDeleted, instanceIDConflict, crashLoop, messagesLost,
+	topologyInvalid, notSubscribed, topicDeleted, partitionsUnassigned, instanceIDConflict, crashLoop, messagesLost,
 	recordsDropped, offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog, commitsOneShort, stuck,
 	neverCommitted, offsetResetApplied, noConsumers, rebalanceStorm, retentionRisk, offsetsExpiring, hotPartition,
 	fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, commitsWithoutMembers,

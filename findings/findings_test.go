@@ -179,6 +179,13 @@ var cases = map[string]struct {
 		d.awaitValidation(5 * second)
 		d.SubscribedTopics = []string{"orders", "repartition", "typo"}
 	}, []string{"warning topicMissing"}},
+	"internal topic is never created": {func(d *diagnosis) {
+		d.awaitValidation(2 * minute)
+		d.SubscribedTopics = []string{"orders", "repartition"}
+	}, []string{"critical topologyInvalid"}},
+	"share partitions are being initialized": {func(d *diagnosis) {
+		d.Type, d.Classic, d.Members[1].Assigned, d.rebalances[0].StartedAt = groups.Share, nil, nil, now-second
+	}, nil},
 	"internal topics never match": {func(d *diagnosis) { d.awaitValidation(2 * minute) }, []string{"critical topologyInvalid"}},
 	"unassigned partition explains the stall": {
 		func(d *diagnosis) { d.Members[1].Assigned = nil; d.stall(1, 9, hour) }, []string{"warning partitionsUnassigned"},

@@ -15,31 +15,8 @@ func (d *diagnosis) checkOwnership() {
 	if len(d.Members) == 0 {
 		return
 	}
-	pending := d.pendingTopics()
-	var missing []string
-	for _, name := range d.SubscribedTopics {
-		if _, exists := d.topics.ByName(name); !exists && !slices.Contains(pending, name) {
-			missing = append(missing, name)
-		}
-	}
-	switch all := len(missing) == len(d.SubscribedTopics); {
-	case len(missing) > 0 && all:
-		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
-	case len(missing) > 0:
-		d.add(Finding{Kind: topicMissing, Severity: Warning}, sentence.TopicMissing(d.ID, missing, false))
-	case pending != nil:
-		d.Unchecked = append(d.Unchecked, sentence.UncheckedTopology)
-	case d.Streams != nil && d.State == groups.NotReady && d.Streams.ValidatedTopologyEpoch < 0:
-		d.add(Finding{Kind: topologyInvalid, Severity: Critical}, sentence.TopologyInvalid(d.ID))
-	}
-	if unassigned := Unassigned(d.Group.Group, d.topics); unassigned != nil {
-		text := sentence.PartitionsUnassigned(d.ID, unassigned)
-		if d.Type == groups.Classic && d.areNew(unassigned) {
-			libraries := d.Clients(d.Members...).Identify()
-			text = sentence.PartitionsUndiscovered(d.ID, unassigned, libraries.PartitionDiscovery(), libraries.Name() != "")
-		}
-		d.add(Finding{Kind: partitionsUnassigned, Severity: Warning, Partitions: unassigned}, text)
-	}
+	d.checkTopics()
+	d.checkUnassigned()
 	if isConsumerGroup(d.Group.Group) {
 		d.checkAssignedTopics()
 		d.checkBalance()
@@ -49,21 +26,66 @@ func (d *diagnosis) checkOwnership() {
 	}
 }
 
-// pendingTopics returns the internal topics of a streams group that may still be waiting for them. Every new application
-// with internal topics starts that way, until a heartbeat after the coordinator has created them.
-func (d *diagnosis) pendingTopics() (names []string) {
-	if d.Streams == nil || d.Streams.Topology == nil || d.State != groups.NotReady {
-		return nil
+// checkTopics checks that the subscribed topics exist.
+func (d *diagnosis) checkTopics() {
+	internal := d.internalTopics()
+	var missing, missingInternal []string
+	for _, name := range d.SubscribedTopics {
+		switch _, exists := d.topics.ByName(name); {
+		case exists:
+		case slices.Contains(internal, name):
+			missingInternal = append(missingInternal, name)
+		default:
+			missing = append(missing, name)
+		}
 	}
-	isRecent := len(d.rebalances) > 0 && d.now-d.rebalances[0].StartedAt <= minute ||
-		d.Hash != nil && d.now-d.Hash.Timestamp <= minute
-	if !isRecent {
+	switch all := len(missing) == len(d.SubscribedTopics); {
+	case len(missing) > 0 && all:
+		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
+	case len(missing) > 0:
+		d.add(Finding{Kind: topicMissing, Severity: Warning}, sentence.TopicMissing(d.ID, missing, false))
+	// Every new application with internal topics waits for them, until a heartbeat after their creation.
+	case internal != nil && d.changedWithin(minute):
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedTopology)
+	case missingInternal != nil || d.Streams != nil && d.State == groups.NotReady && d.Streams.ValidatedTopologyEpoch < 0:
+		d.add(Finding{Kind: topologyInvalid, Severity: Critical}, sentence.TopologyInvalid(d.ID, missingInternal))
+	}
+}
+
+// internalTopics returns the topics that the coordinator must create for a streams group that is not ready.
+func (d *diagnosis) internalTopics() (names []string) {
+	if d.Streams == nil || d.Streams.Topology == nil || d.State != groups.NotReady {
 		return nil
 	}
 	for _, s := range d.Streams.Topology.Subtopologies {
 		names = append(names, groups.TopicNames(slices.Concat(s.RepartitionSources, s.Changelogs))...)
 	}
 	return names
+}
+
+// changedWithin reports whether the group's epoch was bumped within the given time.
+func (d *diagnosis) changedWithin(window int64) bool {
+	return len(d.rebalances) > 0 && d.now-d.rebalances[0].StartedAt <= window ||
+		d.Hash != nil && d.now-d.Hash.Timestamp <= window
+}
+
+// checkUnassigned reports subscribed partitions without an owner.
+func (d *diagnosis) checkUnassigned() {
+	unassigned := Unassigned(d.Group.Group, d.topics)
+	if unassigned == nil {
+		return
+	}
+	// A share group's partitions are assigned in a later epoch, once their state has been initialized.
+	if d.Type == groups.Share && d.changedWithin(slowRebalance) {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedShareAssignment)
+		return
+	}
+	text := sentence.PartitionsUnassigned(d.ID, unassigned)
+	if d.Type == groups.Classic && d.areNew(unassigned) {
+		libraries := d.Clients(d.Members...).Identify()
+		text = sentence.PartitionsUndiscovered(d.ID, unassigned, libraries.PartitionDiscovery(), libraries.Name() != "")
+	}
+	d.add(Finding{Kind: partitionsUnassigned, Severity: Warning, Partitions: unassigned}, text)
 }
 
 // Unassigned returns the partitions of a group's subscribed topics that are in no member's current or target assignment,
@@ -82,12 +104,15 @@ func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
 		}
 	}
 	isAssigned := make([]bool, first[len(first)-1])
+	var sparse partitions // assigned partitions with higher numbers, in a topic whose numbers have gaps
 	mark := func(list []groups.TopicPartitions) {
 		for t := range list {
 			i, isSubscribed := slices.BinarySearch(g.SubscribedTopics, topicName(topics, &list[t]))
 			for _, number := range list[t].Partitions {
 				if isSubscribed && number >= 0 && int(number) < first[i+1]-first[i] {
 					isAssigned[first[i]+int(number)] = true
+				} else if isSubscribed {
+					sparse.add(g.SubscribedTopics[i], number)
 				}
 			}
 		}
@@ -103,13 +128,19 @@ func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
 	}
 	var unassigned partitions
 	for i, name := range g.SubscribedTopics {
-		for number, ok := range isAssigned[first[i]:first[i+1]] {
-			if !ok {
-				unassigned.add(name, int32(number))
+		assigned := isAssigned[first[i]:first[i+1]]
+		if !slices.Contains(assigned, false) {
+			continue
+		}
+		topic, _ := topics.ByName(name)
+		for number := range topic.Partitions() {
+			if isDense := number >= 0 && int(number) < len(assigned); !(isDense && assigned[number]) &&
+				!sparse.contains(name, number) {
+				unassigned.add(name, number)
 			}
 		}
 	}
-	return unassigned
+	return unassigned.sorted()
 }
 
 // areNew reports whether all unassigned partitions have higher numbers than the assigned partitions of their topics. If

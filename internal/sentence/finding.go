@@ -54,13 +54,14 @@ func someMembers(members []GroupMember) string {
 
 // These are the descriptions of conditions that could not be checked, and the reasons why consumer lag is unknown.
 const (
-	UncheckedNotCurrent     = "most conditions (the sidecar's data is not current)"
-	UncheckedMinISR         = "min.insync.replicas (no broker has reported its value)"
-	UncheckedTopology       = "the topology (the coordinator may still be creating its internal topics)"
-	UncheckedCommits        = "offset commits (not available to this server)"
-	UncheckedDroppedRecords = "records dropped after the delivery limit (needs READ on __share_group_state)"
-	LagNotTracked           = "log end offsets are not available"
-	LagNoOffsets            = "the group has no committed offsets"
+	UncheckedNotCurrent      = "most conditions (the sidecar's data is not current)"
+	UncheckedMinISR          = "min.insync.replicas (no broker has reported its value)"
+	UncheckedTopology        = "the topology (the coordinator may still be creating its internal topics)"
+	UncheckedShareAssignment = "the assignment (the coordinator may still be initializing share partitions)"
+	UncheckedCommits         = "offset commits (not available to this server)"
+	UncheckedDroppedRecords  = "records dropped after the delivery limit (needs READ on __share_group_state)"
+	LagNotTracked            = "log end offsets are not available"
+	LagNoOffsets             = "the group has no committed offsets"
 )
 
 // UncheckedLag describes the conditions that depend on consumer lag, given the reason why the lag is unknown.

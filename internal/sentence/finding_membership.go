@@ -77,8 +77,17 @@ func TopicMissing(group string, topics []string, all bool) Diagnosis {
 	return d
 }
 
-// TopologyInvalid describes a streams group whose topics do not match its topology.
-func TopologyInvalid(group string) Diagnosis {
+// TopologyInvalid describes a streams group whose topics do not match its topology. missing lists the internal topics
+// that the coordinator has not created.
+func TopologyInvalid(group string, missing []string) Diagnosis {
+	if len(missing) > 0 {
+		return Diagnosis{
+			Summary: human.Name(group) + " is not running because Kafka has not created its internal topic " +
+				human.Name(missing[0]),
+			Remedy: "Check the application's replication.factor and its permission to create topics. The application's " +
+				"log has the coordinator's error.",
+		}
+	}
 	return Diagnosis{
 		Summary:  human.Name(group) + " is not running because its topics do not match its topology",
 		Evidence: "The coordinator has not validated the topology, so it assigns no tasks.",

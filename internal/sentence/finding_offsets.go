@@ -252,7 +252,7 @@ func AheadOfLog(group string, ahead int64, partitions map[string][]int32) Diagno
 	return Diagnosis{
 		Summary: fmt.Sprintf("The committed offsets of %s exceed the log end offsets of %s by %d",
 			human.Name(group), somePartitions(partitions), ahead),
-		Evidence: "The offsets come from another cluster, or the log was truncated.",
+		Evidence: "The topic was re-created, its log was truncated, or the offsets come from another cluster.",
 		Remedy:   "Stop the group and reset its offsets with kafka-consumer-groups.sh. Otherwise auto.offset.reset applies.",
 	}
 }

@@ -10,15 +10,16 @@ var (
 
 func TestFindingGolden(t *testing.T) {
 	requireGolden(t, "finding", samples{
-		"UncheckedNotCurrent":     {UncheckedNotCurrent},
-		"UncheckedMinISR":         {UncheckedMinISR},
-		"UncheckedTopology":       {UncheckedTopology},
-		"UncheckedCommits":        {UncheckedCommits},
-		"UncheckedDroppedRecords": {UncheckedDroppedRecords},
-		"LagNotTracked":           {LagNotTracked},
-		"LagNoOffsets":            {LagNoOffsets},
-		"UncheckedLag":            {UncheckedLag(LagNotTracked)},
-		"UncheckedUncommitted":    {UncheckedUncommitted(map[string][]int32{"a": {0}, "b": {0, 1, 2}, "c": {1}, "d": {1}})},
+		"UncheckedNotCurrent":      {UncheckedNotCurrent},
+		"UncheckedMinISR":          {UncheckedMinISR},
+		"UncheckedTopology":        {UncheckedTopology},
+		"UncheckedShareAssignment": {UncheckedShareAssignment},
+		"UncheckedCommits":         {UncheckedCommits},
+		"UncheckedDroppedRecords":  {UncheckedDroppedRecords},
+		"LagNotTracked":            {LagNotTracked},
+		"LagNoOffsets":             {LagNoOffsets},
+		"UncheckedLag":             {UncheckedLag(LagNotTracked)},
+		"UncheckedUncommitted":     {UncheckedUncommitted(map[string][]int32{"a": {0}, "b": {0, 1, 2}, "c": {1}, "d": {1}})},
 	})
 }
 
@@ -35,7 +36,7 @@ func TestFindingMembershipGolden(t *testing.T) {
 			BlockedByTransaction(g, p, 200_000, &Transaction{"billing-1", 204_000, 900_000}),
 		},
 		"TopicMissing":         {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
-		"TopologyInvalid":      {TopologyInvalid(g)},
+		"TopologyInvalid":      {TopologyInvalid(g, nil), TopologyInvalid(g, []string{"payments-count-changelog"})},
 		"PartitionsUnassigned": {PartitionsUnassigned(g, p)},
 		"PartitionsUndiscovered": {
 			PartitionsUndiscovered(g, p, "kafka-go discovers new partitions only if WatchPartitionChanges is enabled", true),

@@ -4,6 +4,7 @@
 //	availability.go  the partition and the coordinator are available
 //	ownership.go     the partition has an owner that subscribes to it
 //	stability.go     the group is stable
+//	crash_loop.go    members stay long enough to commit
 //	uncommitted.go   the owner commits
 //	progress.go      commits advance fast enough
 //	continuity.go    commits move only forward, without gaps, and will continue to do so

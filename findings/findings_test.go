@@ -227,6 +227,11 @@ var cases = map[string]struct {
 	"poison pill moves between members": {
 		func(d *diagnosis) { d.stall(0, 9, minute); d.depart("a", "b", "c") }, []string{"critical crashLoop"},
 	},
+	"crash loop before the first commit": {func(d *diagnosis) {
+		d.offsets, d.lag = nil, nil
+		d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9}}
+		d.depart("a", "a", "a")
+	}, []string{"warning crashLoop"}},
 	"restarts with an idle partition": {func(d *diagnosis) { d.offsets[0].UnchangedSince = now - minute; d.depart("a", "a", "a") }, nil},
 	"crash loop without lag": {
 		func(d *diagnosis) { d.stall(0, 9, minute); d.withoutLag(); d.depart("a", "a", "a") }, []string{"warning crashLoop"},

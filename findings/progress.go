@@ -156,17 +156,21 @@ func (d *diagnosis) checkOneShort() bool {
 }
 
 // isUnexplained reports whether no finding so far accounts for a stall in partition p.
-func (d *diagnosis) isUnexplained(p *lag.PartitionLag) bool {
+func (d *diagnosis) isUnexplained(p lag.Partition) bool {
 	return !slices.ContainsFunc(d.Findings, func(f Finding) bool {
 		return f.Kind != underMinISR && partitions(f.Partitions).contains(p.Topic, p.Number)
 	})
+}
+
+func (d *diagnosis) hasUnexplainedStall() bool {
+	return d.stalled(func(p *lag.PartitionLag) bool { return d.isUnexplained(p.Partition) }).partitions != nil
 }
 
 // findStarved finds the stalled partitions whose owner is working through a backlog in another partition. Clients
 // process everything that they have fetched from one partition before the next, which takes a slow consumer minutes.
 // Such a member is not stuck, so all of its backlogged partitions are given the state of their combined rates.
 func (d *diagnosis) findStarved() {
-	if d.Type == groups.Share || d.stalled(d.isUnexplained).partitions == nil {
+	if d.Type == groups.Share || !d.hasUnexplainedStall() {
 		return
 	}
 	revised := *d.lag
@@ -177,7 +181,7 @@ func (d *diagnosis) findStarved() {
 		var consumed, produced float64
 		stalled := 0
 		d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
-			if p == nil || p.State <= lag.KeepsUp || p.State == lag.Stalled && !d.isUnexplained(p) {
+			if p == nil || p.State <= lag.KeepsUp || p.State == lag.Stalled && !d.isUnexplained(p.Partition) {
 				return
 			}
 			backlogged, consumed, produced = append(backlogged, p), consumed+p.ReadRate, produced+p.WriteRate
@@ -219,7 +223,7 @@ func (d *diagnosis) checkStall() {
 	s := d.stalled(func(p *lag.PartitionLag) bool {
 		inDoubt := p.Note == lag.MayBeMarker || p.Note == lag.MayBeAborted
 		mayBeEmpty = mayBeEmpty || inDoubt
-		return !inDoubt && d.isUnexplained(p)
+		return !inDoubt && d.isUnexplained(p.Partition)
 	})
 	if mayBeEmpty && d.lag.Problem == "" {
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagMayBeNoMessage))
@@ -229,11 +233,12 @@ func (d *diagnosis) checkStall() {
 	}
 	f := Finding{Kind: stuck, Severity: s.severity(), Partitions: s.partitions, Since: s.since}
 	if len(d.Members) > 0 {
-		ids, owners := describeMembers(d.owners(s.partitions))
+		members := d.owners(s.partitions)
+		ids, owners := describeMembers(members)
 		f.Members = ids
 		d.add(f, sentence.Stuck(d.ID, sentence.Stall{
 			At: s.at, Messages: s.messages, LastedMs: s.lasted, Owners: owners, Share: d.Type == groups.Share,
-			Brief: f.Severity == Info,
+			Brief: f.Severity == Info, Recommits: d.recommits(&s), AdvancesElsewhere: d.advances(members, s.since),
 		}))
 		return
 	}
@@ -247,6 +252,27 @@ func (d *diagnosis) checkStall() {
 		return
 	}
 	d.add(f, sentence.NoConsumers(d.ID, s.messages, s.lasted, d.isSimple()))
+}
+
+// recommits reports whether a stalled partition's unchanged offset was committed again well after the stall began.
+func (d *diagnosis) recommits(s *stall) bool {
+	return slices.ContainsFunc(d.offsets, func(o groups.CommittedOffset) bool {
+		return s.partitions.contains(o.Topic, o.Partition) && o.CommitTimestamp > max(o.UnchangedSince, s.since+s.lasted/2)
+	})
+}
+
+// advances reports whether each of the members has committed a new offset well after the given time.
+func (d *diagnosis) advances(members []*groups.Member, since int64) bool {
+	for _, m := range members {
+		advanced := false
+		d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
+			advanced = advanced || p != nil && p.State != lag.Stalled && p.CommittedAt > (since+d.lag.At)/2
+		})
+		if !advanced {
+			return false
+		}
+	}
+	return len(members) > 0
 }
 
 // checkRate reports partitions whose lag is growing although the group commits.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
-	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -19,10 +18,6 @@ const (
 	stormRebalances = 10
 	stormWindow     = 15 * minute
 	stormEnd        = 2 * minute
-	// A crash loop is at least crashLoopDepartures departures from one partition. It ends after crashLoopEnd without a
-	// departure, which is longer than the longest restart delay of Kubernetes plus the default max.poll.interval.ms.
-	crashLoopDepartures = 3
-	crashLoopEnd        = 11 * minute
 )
 
 // checkStability checks that the group's members stay long enough to make progress.
@@ -98,94 +93,18 @@ func (d *diagnosis) checkStorm() {
 		}
 	}
 	if count >= stormRebalances && count > 3*size {
-		d.add(Finding{Kind: rebalanceStorm, Severity: Warning, Since: since}, sentence.RebalanceStorm(d.ID, count, d.now-since))
+		fix := ""
+		if remedies := d.remediesSince(since); len(remedies) > 0 {
+			fix = remedies[0].Do
+		}
+		d.add(Finding{Kind: rebalanceStorm, Severity: Warning, Since: since},
+			sentence.RebalanceStorm(d.ID, count, d.now-since, fix))
 	}
 }
 
-// checkCrashLoop reports the partitions whose owners keep leaving the group without committing a new offset.
-func (d *diagnosis) checkCrashLoop() {
-	if len(d.rebalances) < crashLoopDepartures || d.now-d.rebalances[0].StartedAt > crashLoopEnd {
-		return
-	}
-	left, states := d.departures(), d.lagStates()
-	var lastProgress int64
-	for i := range d.offsets {
-		lastProgress = max(lastProgress, d.offsets[i].UnchangedSince)
-	}
-	f := Finding{Kind: crashLoop, Severity: Warning, Confidence: rebalance.Likely}
-	var looping partitions
-	var loop sentence.Loop
-	for i := range d.offsets {
-		o := &d.offsets[i]
-		partition := lag.Partition{Topic: o.Topic, Number: o.Partition}
-		since := slices.DeleteFunc(left[partition], func(x departure) bool { return x.at <= o.UnchangedSince })
-		if len(since) < crashLoopDepartures || d.now-since[0].at > crashLoopEnd {
-			continue
-		}
-		state := states[partition]
-		if state != lag.Stalled && (state != lag.Unknown || !looksBlocked(o, since, lastProgress)) {
-			continue
-		}
-		if loop.HasBacklog = loop.HasBacklog || state == lag.Stalled; loop.HasBacklog {
-			f.Severity = Critical
-		}
-		looping.add(o.Topic, o.Partition)
-		loop.At = append(loop.At, sentence.Position{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
-		loop.Departures, f.Since = max(loop.Departures, len(since)), max(f.Since, o.UnchangedSince)
-	}
-	if f.Partitions = looping; looping != nil {
-		d.add(f, sentence.CrashLoop(d.ID, loop))
-	}
-}
-
-// looksBlocked reports whether the log alone suggests that a partition is blocked rather than idle, for use when its log
-// end offset is unknown. That is the case if the partition advanced until shortly before the first departure, one
-// client has left it repeatedly, and other partitions advanced in the meantime. since is ordered newest first.
-func looksBlocked(o *groups.CommittedOffset, since []departure, lastProgress int64) bool {
-	first := &since[len(since)-1]
-	sameClient := 0
-	for i := range since {
-		if since[i].client == since[0].client {
-			sameClient++
-		}
-	}
-	return first.at-o.UnchangedSince <= minute+first.timeout && sameClient >= crashLoopDepartures &&
-		lastProgress > since[1].at
-}
-
-// departure is the removal of a member that owned a partition.
-type departure struct {
-	at      int64
-	client  sentence.GroupMember // stays the same when the process rejoins
-	timeout int64                // the member's rebalance timeout
-}
-
-// departures returns the retained departures of each partition's owners, newest first.
-func (d *diagnosis) departures() map[lag.Partition][]departure {
-	all := make(map[lag.Partition][]departure)
-	for _, r := range d.rebalances {
-		for i := range r.Members {
-			m := &r.Members[i]
-			if !m.Left || r.OfTasks() {
-				continue
-			}
-			client := sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
-			for _, t := range m.Before {
-				for _, number := range t.Partitions {
-					p := lag.Partition{Topic: topicName(d.topics, &t), Number: number}
-					all[p] = append(all[p], departure{r.StartedAt, client.Key(), max(0, int64(m.RebalanceTimeoutMs))})
-				}
-			}
-		}
-	}
-	return all
-}
-
-// lagStates returns the lag state of each partition. A partition that is not in the result has the state lag.Unknown.
-func (d *diagnosis) lagStates() map[lag.Partition]lag.State {
-	states := make(map[lag.Partition]lag.State)
-	for p := range d.lagging {
-		states[p.Partition] = p.State
-	}
-	return states
+// remediesSince returns the settings that would have avoided several rebalances since the given time, costliest first.
+func (d *diagnosis) remediesSince(since int64) []rebalance.Remedy {
+	return slices.DeleteFunc(rebalance.Remedies(d.Group.Group, d.rebalances, 0), func(r rebalance.Remedy) bool {
+		return len(r.Rebalances) < 2 || r.Rebalances[len(r.Rebalances)-2].StartedAt < since
+	})
 }

@@ -51,7 +51,7 @@ func (d *diagnosis) checkFirstCommit() {
 			switch u := d.uncommittedState(partition); {
 			case u == nil || u.Messages < 0:
 				inDoubt = true
-			case u.Committed || u.Messages == 0:
+			case u.Committed || u.Messages == 0 || !d.isUnexplained(partition):
 			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning:
 				delivered.add(u.Topic, u.Number)
 				deliveredAt = max(deliveredAt, u.DeliveredAt)
@@ -73,7 +73,7 @@ func (d *diagnosis) checkFirstCommit() {
 	case backlogged != nil:
 		d.add(Finding{Kind: neverCommitted, Severity: Info, Partitions: backlogged.sorted(), Since: since},
 			sentence.BacklogWithoutCommit(d.ID, backlogged, messages, d.now-since))
-	case len(d.offsets) > 0:
+	case len(d.offsets) > 0 || d.has(crashLoop, partitionsOffline, notSubscribed):
 	case inDoubt:
 		d.add(Finding{Kind: neverCommitted, Severity: Info, Since: since}, sentence.NeverCommitted(d.ID, d.now-since))
 	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):
@@ -104,7 +104,7 @@ func (d *diagnosis) checkResets() {
 			affected.add(u.Topic, u.Number)
 			total.Count, total.Messages, f.Since = max(total.Count, r.Count), total.Messages+r.Messages, max(f.Since, r.At)
 			// Members that start together often pass a partition on before its first commit, with nothing at stake.
-			if u.DeliveredAt > 0 && r.At-u.DeliveredAt >= normalRebalance || r.Count >= crashLoopDepartures && !u.Committed {
+			if u.DeliveredAt > 0 && r.At-u.DeliveredAt >= normalRebalance {
 				f.Severity = Warning
 			}
 		}

@@ -12,7 +12,7 @@ import (
 // sentences, and may be empty.
 type Diagnosis struct{ Summary, Evidence, Remedy string }
 
-// Position is an offset in a partition.
+// Position is an offset in a partition. The offset is -1 if none has been committed.
 type Position struct {
 	Topic     string
 	Partition int32
@@ -28,6 +28,9 @@ func positions(all []Position) string {
 	names := make([]string, len(all))
 	for i, p := range all {
 		names[i] = fmt.Sprintf("%s at offset %d", p.partition(), p.Offset)
+		if p.Offset < 0 {
+			names[i] = "the start of " + p.partition()
+		}
 	}
 	return human.And(human.Limit(names, maxInSummary))
 }

@@ -1,6 +1,7 @@
 package sentence
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -237,12 +238,13 @@ func RevocationPending(group string, elapsedMs int64, members []GroupMember, tim
 	return d
 }
 
-// RebalanceStorm describes a group that rebalanced count times within withinMs.
-func RebalanceStorm(group string, count int, withinMs int64) Diagnosis {
+// RebalanceStorm describes a group that rebalanced count times within withinMs. remedy is empty if no setting is known
+// to help.
+func RebalanceStorm(group string, count int, withinMs int64, remedy string) Diagnosis {
 	return Diagnosis{
 		Summary:  fmt.Sprintf("%s is in a rebalance storm: %d rebalances in %s", human.Name(group), count, human.Seconds(withinMs)),
 		Evidence: "That is more than restarting every member would cause.",
-		Remedy:   "Run kraftside advise for the group to see which setting would help.",
+		Remedy:   cmp.Or(remedy, "Check the clients' logs for the reason why they rejoin."),
 	}
 }
 
@@ -252,10 +254,19 @@ type Loop struct {
 	Departures int
 	// HasBacklog is set if messages are known to be waiting in the partitions.
 	HasBacklog bool
+	// SlowEvidence and SlowRemedy are set if the members leave because they process too slowly.
+	SlowEvidence, SlowRemedy string
 }
 
 // CrashLoop describes a group whose members keep leaving without getting past the same offsets.
 func CrashLoop(group string, l Loop) Diagnosis {
+	if l.SlowRemedy != "" {
+		return Diagnosis{
+			Summary: fmt.Sprintf("%s keeps re-reading from %s, probably because processing outlasts a timeout: its "+
+				"members dropped out %d times without committing", human.Name(group), positions(l.At), l.Departures),
+			Evidence: l.SlowEvidence + ".", Remedy: l.SlowRemedy,
+		}
+	}
 	d := Diagnosis{
 		Summary: fmt.Sprintf("%s is probably in a crash loop: its members left %d times without getting past %s",
 			human.Name(group), l.Departures, positions(l.At)),
@@ -264,11 +275,11 @@ func CrashLoop(group string, l Loop) Diagnosis {
 			"skip the message with kafka-consumer-groups.sh --reset-offsets --shift-by 1.",
 	}
 	if l.HasBacklog {
-		d.Evidence = "Messages are waiting there, and the committed offset has not changed since the first departure."
+		d.Evidence = "Messages are waiting there, and no new offset has been committed since the first departure."
 	}
-	if len(l.At) > 1 {
+	if len(l.At) > 1 || l.At[0].Offset < 0 {
 		d.Remedy = "Check the application's log for the failure. If a poison pill causes it, the message is at or shortly " +
-			"after one of these offsets."
+			"after the position named here."
 	}
 	return d
 }

@@ -122,6 +122,9 @@ type Stall struct {
 	Owners             []GroupMember
 	Share              bool // members acknowledge records instead of committing offsets
 	Brief              bool // the stall is short enough to be the group's commit interval
+	// Recommits is set if the same offset is still being committed. AdvancesElsewhere is set if the owners commit new
+	// offsets in other partitions.
+	Recommits, AdvancesElsewhere bool
 }
 
 const mayCommitRarely = "This is normal if the application commits rarely."
@@ -131,10 +134,22 @@ func Stuck(group string, s Stall) Diagnosis {
 	d := Diagnosis{
 		Summary: fmt.Sprintf("%s has not advanced past %s for %s, with %s waiting",
 			human.Name(group), positions(s.At), human.Seconds(s.LastedMs), human.Count(s.Messages, "message")),
-		Remedy: "Check the consumer's log for a poison pill, or take a thread dump to find a hung handler.",
+		Remedy: "Check the consumer's log for a message that keeps failing (a poison pill), or take a thread dump to " +
+			"find a hung handler. If it is processing messages, it has stopped committing them.",
 	}
 	if len(s.Owners) > 0 {
 		d.Evidence = "Assigned to " + someMembers(s.Owners) + ", still in the group."
+	}
+	switch {
+	case s.AdvancesElsewhere:
+		d.Evidence += " Other partitions of the same member advance, so the problem is specific to the partition."
+		d.Remedy = "Look for a message at that offset that keeps failing (a poison pill) or is never marked as " +
+			"processed, and check that the application has not paused the partition."
+	case s.Recommits:
+		d.Evidence += " The client keeps committing the same offset."
+	}
+	if s.Messages == int64(len(s.At)) {
+		d.Remedy += " A lag of exactly 1 also results from committing the processed offset instead of the next offset."
 	}
 	switch {
 	case s.Share:

@@ -53,9 +53,10 @@ func TestFindingMembershipGolden(t *testing.T) {
 			ClassicRebalanceWaiting(g, ClassicWait{ElapsedMs: 20_000, Joining: m, WaitedFor: three[1:], TimeoutMs: 300_000}),
 		},
 		"RevocationPending": {RevocationPending(g, 40_000, m, 300_000)},
-		"RebalanceStorm":    {RebalanceStorm(g, 12, 149_000)},
+		"RebalanceStorm":    {RebalanceStorm(g, 12, 149_000, "")},
 		"CrashLoop": {
 			CrashLoop(g, Loop{At: findingPositions[:1], Departures: 6}),
+			CrashLoop(g, Loop{At: []Position{{"orders", 0, -1}}, Departures: 3, SlowEvidence: "A member was slow", SlowRemedy: "Poll more often."}),
 			CrashLoop(g, Loop{At: findingPositions, Departures: 3, HasBacklog: true}),
 		},
 	})
@@ -79,6 +80,8 @@ func TestFindingOffsetsGolden(t *testing.T) {
 		"RecordsDropped":     {RecordsDropped(g, 2, p, findingPositions[0], 5)},
 		"CommitsOneShort":    {CommitsOneShort(g, 3)},
 		"Stuck": {
+			Stuck(g, Stall{At: findingPositions[:1], Messages: 1, LastedMs: 95_000, Owners: findingMembers, Recommits: true}),
+			Stuck(g, Stall{At: findingPositions[:1], Messages: 9, LastedMs: 95_000, Owners: findingMembers, AdvancesElsewhere: true}),
 			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 120_000, Owners: findingMembers}),
 			Stuck(g, Stall{At: findingPositions, Messages: 1, LastedMs: 120_000, Share: true}),
 			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 55_000, Owners: findingMembers, Brief: true}),

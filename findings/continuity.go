@@ -13,8 +13,6 @@ import (
 const (
 	// eventWindow is how long an irregular change of offsets remains a finding after it has taken effect.
 	eventWindow = hour
-	// oscillations is the number of rewinds of one partition in one epoch that indicates two writers.
-	oscillations = 3
 	// forecastHorizon is how far ahead a loss of messages or offsets is reported.
 	forecastHorizon = 24 * hour
 	// defaultOffsetsRetention is Kafka's default for offsets.retention.minutes.
@@ -106,11 +104,11 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	}
 	var text sentence.Diagnosis
 	switch {
-	case e.Kind == groups.OffsetsRewound && e.Repeats >= oscillations:
+	case e.Oscillates():
 		f.Kind, f.Confidence, text = offsetsOscillate, rebalance.Likely, sentence.OffsetsOscillate(d.ID, change, e.Repeats)
 	case e.Kind == groups.OffsetsRewound:
 		f.Kind, text = offsetsRewound, sentence.OffsetsRewound(d.ID, change, e.HadMembers, d.followsRebalance(e))
-	case e.Kind == groups.OffsetsAdvancedWhileEmpty && !d.advancedAgain(e):
+	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
 		f.Kind, f.Confidence, text = offsetsSkipped, rebalance.Likely, sentence.OffsetsSkipped(d.ID, change)
 	// A group that has members keeps the offsets of its topics, unless a topic is deleted.
 	case e.Kind == groups.OffsetsRemoved && !e.HadMembers && len(d.Members) > 0:
@@ -144,15 +142,6 @@ func (d *diagnosis) tookEffect(e *groups.OffsetEvent) int64 {
 func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
 	return slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
 		return r.Epoch == e.Epoch && r.StartedAt <= e.First && e.First-r.StartedAt <= minute
-	})
-}
-
-// advancedAgain reports whether the event's partition has advanced further while the group stayed empty. The commits
-// then come from a consumer that assigns partitions manually, and not from an offset reset.
-func (d *diagnosis) advancedAgain(e *groups.OffsetEvent) bool {
-	joined := len(d.Members) > 0 || len(d.rebalances) > 0 && d.rebalances[0].StartedAt > e.Last
-	return !joined && slices.ContainsFunc(d.offsets, func(o groups.CommittedOffset) bool {
-		return o.Topic == e.Topic && o.Partition == e.Partition && o.Offset != e.To
 	})
 }
 

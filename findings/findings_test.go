@@ -296,9 +296,6 @@ var cases = map[string]struct {
 	"forward reset": {
 		func(d *diagnosis) { d.event(groups.OffsetsAdvancedWhileEmpty, minute, 1, false) }, []string{"warning offsetsSkipped"},
 	},
-	"manual assignment after the members left": {
-		func(d *diagnosis) { d.empty(hour); d.event(groups.OffsetsAdvancedWhileEmpty, minute, 1, false) }, nil,
-	},
 	"restart long after expiry": {func(d *diagnosis) {
 		d.event(groups.OffsetsRemoved, 48*hour, 1, false)
 		d.rebalances[0].StartedAt = now - minute

@@ -60,6 +60,8 @@ func leadingFindings(g *Group, hasEpisode bool) (problem, remark string) {
 	for i := range g.Diagnosis.Findings {
 		switch f := &g.Diagnosis.Findings[i]; {
 		case f.Kind == "rebalanceStorm" && hasEpisode:
+		// Harmless with auto.offset.reset=earliest, so it must not displace the impact of the rebalance.
+		case f.Kind == "offsetResetApplied" && f.Severity == string(findings.Info):
 		case f.Severity == string(findings.Info):
 			return "", summaryOf(g, f)
 		default:

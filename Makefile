@@ -200,7 +200,7 @@ bench-smoke: ## run the benchmark on a small cluster, to check that it still wor
 generate: ## regenerate the record codecs from their field tables
 	$(GO) generate ./...
 
-record-demo: ## re-record the demo data on real Kafka (3 minutes)
+record-demo: ## re-record the demo data on real Kafka (6 minutes)
 	$(GO) run ./test/recorddemo -o demo/recording.zip
 	$(GO) test ./demo -rewrite
 

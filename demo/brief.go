@@ -11,8 +11,11 @@ import (
 // This file has the default output, which omits hashes, offsets and member ids.
 
 // briefly prints a rebalance with its primary cause. It prints the rebalance's trigger only if no trigger has been
-// printed yet for the current demo step.
+// printed yet for the current demo step. It skips the rebalances of the step that starts the group, which are routine.
 func (n *narrator) briefly(r *rebalance.Rebalance) {
+	if n.startedIn[r.Group] = cmp.Or(n.startedIn[r.Group], n.steps); n.startedIn[r.Group] == n.steps {
+		return
+	}
 	episode := &rebalance.Episodes([]*rebalance.Rebalance{r})[0]
 	text := n.text.Bold(human.Name(r.Group)) + ": " + human.Escape(cmp.Or(episode.Why, "cause not known"))
 	if episode.Confidence == rebalance.Likely {

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/topichash"
@@ -157,10 +158,10 @@ func TestMismatch(t *testing.T) {
 			last = h
 		}
 	}
-	i := slices.IndexFunc(r.events, func(e event) bool {
-		return e.partition == last.Partition && e.batch.BaseOffset <= last.Offset && last.Offset <= e.batch.LastOffset()
+	i := slices.IndexFunc(r.cluster.Batches, func(b recording.Batch) bool {
+		return b.Partition == last.Partition && b.BaseOffset <= last.Offset && last.Offset <= b.LastOffset()
 	})
-	r.events[i].batch = falsify(t, &r.events[i].batch, last)
+	r.cluster.Batches[i].Batch = falsify(t, &r.cluster.Batches[i].Batch, last)
 	s, text := play(t, r, Options{})
 	require.Equal(t, 1, s.Mismatches)
 	require.Contains(t, text, "mismatch\n")
@@ -171,7 +172,7 @@ func TestMismatch(t *testing.T) {
 // pauses after each line instead.
 func TestPace(t *testing.T) {
 	r := open(t)
-	whole := time.Duration(r.events[len(r.events)-1].at-r.events[0].at) * time.Millisecond
+	whole := time.Duration(r.cluster.Batches[len(r.cluster.Batches)-1].At-r.Steps[0].At) * time.Millisecond
 	_, text := play(t, r, Options{})
 	lines, headings := strings.Count(text, "\n  "), len(r.Steps)
 	for name, c := range map[string]struct {

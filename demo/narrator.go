@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/demo/internal/replay"
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/display"
@@ -30,6 +32,9 @@ type narrator struct {
 	groups map[string]printed
 	// triggerShown is set once the default output has shown a trigger under the current heading.
 	triggerShown bool
+	// steps counts the headings so far. startedIn has the count at each group's first rebalance.
+	steps     int
+	startedIn map[string]int
 
 	// due lists the hash records that have not been printed yet, by partition, and held has the checks of some of them.
 	// A check may wait for the metadata log, and later checks wait so that the output stays in order.
@@ -64,6 +69,7 @@ func newNarrator(r *Recording, out *display.Output) *narrator {
 	n := &narrator{
 		out: out, text: display.NewText(cmp.Or(out, new(display.Output))), groups: make(map[string]printed),
 		due: make(map[int32][]kafka.Offset), held: make(map[position]pipeline.Check), known: make(map[position]bool),
+		startedIn: make(map[string]int),
 	}
 	for _, h := range r.Hashes {
 		n.due[h.Partition] = append(n.due[h.Partition], h.Offset)
@@ -87,13 +93,14 @@ func (n *narrator) begin(r *Recording, at time.Time) {
 	zone := cmp.Or(n.text.Zone, time.UTC)
 	n.text.Printf("This demo replays a real Apache Kafka %s cluster, recorded on %s (times in %s).\n",
 		r.KafkaVersion, at.In(zone).Format("2006-01-02"), at.In(zone).Format("MST"))
-	n.text.Printf("Each heading is a change to the cluster, and under it kraftside explains the rebalances that followed.\n")
+	n.text.Printf("Each heading is a change to the cluster, and under it kraftside explains what followed.\n")
 }
 
 // step prints the heading for a step of the demo.
 func (n *narrator) step(text string) {
 	n.text.Printf("\n%s\n", n.text.Bold(human.Escape(text)))
 	n.lines += 2
+	n.steps++
 	n.triggerShown = false
 }
 
@@ -297,6 +304,17 @@ func (n *narrator) transition(t printed, g *pipeline.Group, now time.Time) print
 		n.group(at, "", g.ID, g.Type, n.text.Red("mismatch"))
 	}
 	return t
+}
+
+// findings prints the most severe finding of each group that needs attention.
+func (n *narrator) findings(r *replay.Replay) {
+	v := r.Pipeline.View()
+	checker := findings.NewChecker(v, r.Now(), r.Pipeline.Commits, r.Lag)
+	for g := range v.GroupsFrom("") {
+		if all := checker.Check(g).Findings; len(all) > 0 && all[0].Severity != findings.Info {
+			n.briefLine(r.Now().UnixMilli(), n.text.Yellow(string(all[0].Severity))+": "+all[0].Summary)
+		}
+	}
 }
 
 // end prints the groups whose metadata hash is still stale, followed by the summary line.

@@ -2,9 +2,9 @@
 // network.
 //
 // A recording holds the segments of the metadata log and of __consumer_offsets that a real Kafka cluster wrote during a
-// scenario, from the first record on, along with a Manifest. test/recorddemo creates it, and it is embedded in the
-// binary. The player feeds the batches to the pipeline in timestamp order, as the sources of a live sidecar would. It
-// uses a store on disk, and the recording's time as the clock.
+// scenario, from the first record on, along with the log end offsets that its brokers reported and a Manifest.
+// test/recorddemo creates it, and it is embedded in the binary. The player feeds the batches to the pipeline in timestamp
+// order, as the sources of a live sidecar would. It uses a store on disk, and the recording's time as the clock.
 package demo
 
 import (
@@ -13,19 +13,16 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/demo/internal/replay"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
@@ -69,23 +66,23 @@ func (s Summary) String() string {
 
 // Player plays a recording once. View, Now and StoreStatus are safe for concurrent use; the other methods are not.
 type Player struct {
+	handle
 	o         Options
 	recording *Recording
 	temporary string // directory that Close removes
 	store     *store.Store
-	pipeline  *pipeline.Pipeline
+	cluster   *replay.Replay
 	narrator  *narrator
 	summary   Summary
-	decoder   recordbatch.Decoder
-
-	now     time.Time
-	shown   atomic.Int64 // a copy of now for other goroutines, in Unix milliseconds
-	started bool         // __consumer_offsets exists
+	now       time.Time
 }
+
+// handle lets the demo command serve the lag tracker and the pipeline.
+type handle = recording.Handle[*replay.Replay]
 
 // New returns a Player for recording r, and opens its store and pipeline.
 func New(r *Recording, o Options) (*Player, error) {
-	p := &Player{o: o, recording: r, now: time.UnixMilli(r.events[0].at)}
+	p := &Player{o: o, recording: r, now: time.UnixMilli(min(r.Steps[0].At, r.cluster.Batches[0].At))}
 	dir := o.StoreDir
 	if dir == "" {
 		var err error
@@ -98,32 +95,26 @@ func New(r *Recording, o Options) (*Player, error) {
 	if p.store, _, err = store.Open(dir, store.Options{ClusterID: r.ClusterID, Now: p.now}); err != nil {
 		return nil, errors.Join(fmt.Errorf("open the store: %w", err), p.removeTemporary())
 	}
-	if p.pipeline, err = pipeline.New(pipeline.Options{
-		NodeID: kafka.NoNode, Scope: pipeline.All, Store: p.store,
-		OnMetadata: p.onMetadata, OnCheck: p.onCheck, OnRebalance: p.onRebalance,
+	if p.cluster, err = replay.New(r.cluster, p.now, pipeline.Options{
+		Store: p.store, OnMetadata: p.onMetadata, OnCheck: p.onCheck, OnRebalance: p.onRebalance,
 	}); err != nil {
 		return nil, errors.Join(fmt.Errorf("read the store: %w", err), p.Close())
 	}
-	p.shown.Store(p.now.UnixMilli())
+	p.handle = recording.NewHandle(p.cluster)
 	p.narrator = newNarrator(r, (*display.Output)(o.Out))
 	return p, nil
 }
 
 // View returns the pipeline's latest view.
-func (p *Player) View() *pipeline.View { return p.pipeline.View() }
+func (p *Player) View() *pipeline.View { return p.cluster.Pipeline.View() }
 
 // Offsets returns a group's committed offsets.
-func (p *Player) Offsets(group string) []groups.CommittedOffset { return p.pipeline.Offsets(group) }
-
-// Commits is pipeline.Pipeline.Commits for the recording.
-func (p *Player) Commits(
-	list []groups.CommittedOffset, g *pipeline.Group,
-) ([]groups.CommittedOffset, []groups.OffsetEvent) {
-	return p.pipeline.Commits(list, g)
+func (p *Player) Offsets(group string) []groups.CommittedOffset {
+	return p.cluster.Pipeline.Offsets(group)
 }
 
 // Now returns the current playback position as a time on the recording's clock.
-func (p *Player) Now() time.Time { return time.UnixMilli(p.shown.Load()) }
+func (p *Player) Now() time.Time { return p.cluster.Now() }
 
 // StoreStatus returns the status of the store.
 func (p *Player) StoreStatus() store.Status { return p.store.Status() }
@@ -144,29 +135,44 @@ func (p *Player) removeTemporary() error {
 // coordinator stored was never compared with a computed hash.
 func (p *Player) Play(ctx context.Context) (Summary, error) {
 	p.narrator.begin(p.recording, p.now)
-	for i := range p.recording.events {
-		e := &p.recording.events[i]
-		if err := p.advance(ctx, time.UnixMilli(e.at)); err != nil {
-			return p.summary, err
+	steps := p.recording.Steps
+	for i := range p.recording.cluster.Batches {
+		b := &p.recording.cluster.Batches[i]
+		for ; len(steps) > 0 && steps[0].At <= b.At; steps = steps[1:] {
+			if err := p.play(ctx, steps[0].At, func() error { p.narrator.step(steps[0].Text); return nil }); err != nil {
+				return p.summary, err
+			}
 		}
-		if err := p.event(e); err != nil {
-			return p.summary, err
-		}
-		// A rebalance is only published once it is durable. Flushing keeps the output independent of disk speed.
-		if err := p.pipeline.Flush(); err != nil {
-			return p.summary, err
-		}
-		if err := p.narrate(ctx); err != nil {
+		if err := p.play(ctx, b.At, func() error { return p.cluster.Append(b) }); err != nil {
 			return p.summary, err
 		}
 	}
 	if n := len(p.recording.Hashes); p.summary.HashesCompared != n {
 		return p.summary, fmt.Errorf("compared %d of the %d stored hashes in the recording", p.summary.HashesCompared, n)
 	}
-	if err := p.finish(); err != nil {
+	if err := p.cluster.Confirm(); err != nil {
+		return p.summary, err
+	}
+	p.narrator.findings(p.cluster)
+	if err := p.narrate(ctx); err != nil {
 		return p.summary, err
 	}
 	return p.summary, p.narrator.end(p.summary)
+}
+
+// play advances the clock to at, in Unix milliseconds, runs event, and narrates its effects.
+func (p *Player) play(ctx context.Context, at int64, event func() error) error {
+	if err := p.advance(ctx, time.UnixMilli(at)); err != nil {
+		return err
+	}
+	if err := event(); err != nil {
+		return err
+	}
+	// A rebalance is only published once it is durable. Flushing keeps the output independent of disk speed.
+	if err := p.cluster.Pipeline.Flush(); err != nil {
+		return err
+	}
+	return p.narrate(ctx)
 }
 
 // tick is the fixed interval at which the player advances the pipeline's clock. The intervals that the pipeline
@@ -186,8 +192,9 @@ func (p *Player) advance(ctx context.Context, to time.Time) error {
 			}
 		}
 		p.now = next
-		p.shown.Store(next.UnixMilli())
-		p.pipeline.Tick(next)
+		if err := p.cluster.Tick(ctx, next); err != nil {
+			return err
+		}
 		if err := p.narrate(ctx); err != nil {
 			return err
 		}
@@ -207,85 +214,6 @@ func (p *Player) narrate(ctx context.Context) error {
 		return err
 	}
 	return pause.For(ctx, time.Duration(lines)*p.o.Pause)
-}
-
-func (p *Player) event(e *event) error {
-	switch e.partition {
-	case none:
-		p.narrator.step(e.step)
-		return nil
-	case metadata:
-		return p.metadata(&e.batch)
-	}
-	return p.groups(e.partition, &e.batch)
-}
-
-// metadata feeds the next committed batch of the metadata log to the pipeline.
-func (p *Player) metadata(b *recordbatch.Batch) error {
-	sink := p.pipeline.MetadataSink()
-	if err := sink.Append(b); err != nil {
-		return err
-	}
-	at := metadatalog.Position{Offset: b.NextOffset(), Epoch: b.LeaderEpoch}
-	err := sink.Progress(metadatalog.Progress{
-		Leader: kafka.NoNode, LeaderEpoch: at.Epoch, HighWatermark: at.Offset, Delivered: at, EndOffset: at.Offset,
-	})
-	if err != nil || p.started {
-		return err
-	}
-	if topic, ok := p.View().Image.Topics().ByName(kafka.OffsetsTopic); ok {
-		p.started = true
-		return p.startGroups(topic.ID())
-	}
-	return nil
-}
-
-// startGroups starts following the partitions of __consumer_offsets once the topic has been created.
-func (p *Player) startGroups(id kafka.TopicID) error {
-	sink, partitions := p.pipeline.GroupsSink(), p.recording.partitions()
-	if err := sink.Assigned(offsetslog.Assignment{Known: true, Partitions: partitions}); err != nil {
-		return err
-	}
-	for _, number := range partitions {
-		sink.Resume(number)
-		err := sink.Start(offsetslog.Start{Partition: number, TopicID: id, Reason: offsetslog.Fresh})
-		if err == nil {
-			err = p.progress(number, 0, kafka.UnknownEpoch)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// groups feeds the next batch of a partition of __consumer_offsets to the pipeline.
-func (p *Player) groups(partition int32, raw *recordbatch.Batch) error {
-	b := offsetslog.NewBatch(partition, raw, &p.decoder)
-	if err := p.pipeline.GroupsSink().Append(b); err != nil {
-		return err
-	}
-	if err := b.Err(); err != nil {
-		return fmt.Errorf("partition %d of %s: %w", partition, kafka.OffsetsTopic, err)
-	}
-	return p.progress(partition, b.Next, b.Epoch)
-}
-
-// progress reports to the pipeline that a partition is caught up.
-func (p *Player) progress(partition int32, next kafka.Offset, epoch kafka.Epoch) error {
-	return p.pipeline.GroupsSink().Progress(offsetslog.Progress{
-		Partition: partition, Leader: kafka.NoNode, LeaderEpoch: epoch, Next: next, Epoch: epoch, End: next,
-	})
-}
-
-// finish reports to the pipeline that all partitions are caught up.
-func (p *Player) finish() error {
-	for _, at := range p.View().Partitions {
-		if err := p.progress(at.Partition, at.Next, at.Epoch); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (p *Player) onMetadata(d *delta.Delta, m loader.Manifest) {

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -40,23 +41,21 @@ func TestEveryRebalance(t *testing.T) {
 // The explanations do not depend on which log is read first.
 func TestInterleavings(t *testing.T) {
 	r := open(t)
-	want := explained(t, r, r.events)
+	want := explained(t, r, r.cluster.Batches)
 	require.NotEmpty(t, want)
-	var metadataLog, offsets []event
-	for _, e := range r.events {
-		switch e.partition {
-		case none:
-		case metadata:
+	var metadataLog, offsets []recording.Batch
+	for _, e := range r.cluster.Batches {
+		if e.Partition == recording.Metadata {
 			metadataLog = append(metadataLog, e)
-		default:
+		} else {
 			offsets = append(offsets, e)
 		}
 	}
-	require.Equal(t, want, explained(t, r, append(append([]event(nil), offsets...), metadataLog...)), "groups first")
-	require.Equal(t, want, explained(t, r, append(append([]event(nil), metadataLog...), offsets...)), "metadata first")
+	require.Equal(t, want, explained(t, r, append(append([]recording.Batch(nil), offsets...), metadataLog...)), "groups first")
+	require.Equal(t, want, explained(t, r, append(append([]recording.Batch(nil), metadataLog...), offsets...)), "metadata first")
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 5 {
-		var mixed []event
+		var mixed []recording.Batch
 		m, o := metadataLog, offsets
 		for len(m)+len(o) > 0 {
 			from := &m
@@ -71,20 +70,18 @@ func TestInterleavings(t *testing.T) {
 }
 
 // explained returns the rebalances of all groups after replaying batches in a given order.
-func explained(t *testing.T, r *Recording, events []event) (all []rebalance.Rebalance) {
+func explained(t *testing.T, r *Recording, events []recording.Batch) (all []rebalance.Rebalance) {
 	p, err := pipeline.New(pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
 	require.NoError(t, err)
-	for _, number := range r.partitions() {
+	for _, number := range r.cluster.Partitions() {
 		require.NoError(t, p.GroupsSink().Start(offsetslog.Start{Partition: number, Reason: offsetslog.Fresh}))
 	}
 	decoder := new(recordbatch.Decoder)
 	for i := range events {
-		switch e := &events[i]; e.partition {
-		case none:
-		case metadata:
-			require.NoError(t, p.MetadataSink().Append(&e.batch))
-		default:
-			b := offsetslog.NewBatch(e.partition, &e.batch, decoder)
+		if e := &events[i]; e.Partition == recording.Metadata {
+			require.NoError(t, p.MetadataSink().Append(&e.Batch))
+		} else {
+			b := offsetslog.NewBatch(e.Partition, &e.Batch, decoder)
 			require.NoError(t, p.GroupsSink().Append(b))
 			require.NoError(t, b.Err())
 		}

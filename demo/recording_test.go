@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/recording"
 )
 
 // The recording is embedded in the binary, so it must stay small.
@@ -18,22 +19,21 @@ func TestSize(t *testing.T) { require.Less(t, len(embedded), 1_000_000) }
 // The recorded logs are complete: each starts at its first record, and no batch is missing.
 func TestRecordingIsWhole(t *testing.T) {
 	r := open(t)
-	next := map[int32]int64{metadata: 0}
-	for _, e := range r.events {
-		if e.partition != none {
-			require.Equal(t, next[e.partition], int64(e.batch.BaseOffset))
-			next[e.partition] = int64(e.batch.NextOffset())
-		}
+	next := make(map[int32]int64)
+	for _, b := range r.cluster.Batches {
+		require.Equal(t, next[b.Partition], int64(b.BaseOffset))
+		next[b.Partition] = int64(b.NextOffset())
 	}
-	require.Equal(t, []int32{0, 1, 2, 3}, r.partitions())
-	require.True(t, slices.IsSortedFunc(r.events, func(a, b event) int { return int(a.at - b.at) }))
+	require.Contains(t, next, recording.Metadata)
+	require.Equal(t, []int32{0, 1, 2, 3}, r.cluster.Partitions())
+	require.True(t, slices.IsSortedFunc(r.cluster.Batches, func(a, b recording.Batch) int { return int(a.At - b.At) }))
 }
 
 func TestDamagedRecording(t *testing.T) {
 	z, err := zip.NewReader(bytes.NewReader(embedded), int64(len(embedded)))
 	require.NoError(t, err)
 	const log = "__cluster_metadata-0/00000000000000000000.log"
-	segment, err := readFile(z, log)
+	segment, err := recording.ReadFile(z, log)
 	require.NoError(t, err)
 	flipped := bytes.Clone(segment)
 	flipped[len(flipped)/2] ^= 1
@@ -46,7 +46,9 @@ func TestDamagedRecording(t *testing.T) {
 		"other folder": {map[string]string{ManifestFile: "{}", "orders-0/0.log": ""}, "orders-0/0.log: neither the metadata log nor"},
 		"cut off":      {map[string]string{ManifestFile: "{}", log: string(segment[:len(segment)-1])}, "truncated record batch"},
 		"flipped bit":  {map[string]string{ManifestFile: "{}", log: string(flipped)}, "corrupt record batch"},
-		"too large":    {map[string]string{ManifestFile: "{}", log: string(make([]byte, maxFile+1))}, "more than 16777216 bytes"},
+		"no responses": {map[string]string{ManifestFile: "{}"}, "responses.jsonl: file does not exist"},
+		"bad response": {map[string]string{ManifestFile: "{}", recording.ResponsesFile: "{}\n["}, "responses.jsonl: unexpected end of JSON input"},
+		"too large":    {map[string]string{ManifestFile: "{}", log: string(make([]byte, 16<<20+1))}, "more than 16777216 bytes"},
 	} {
 		_, err := read(archive(t, c.files))
 		require.ErrorContains(t, err, c.want, name)

@@ -45,6 +45,7 @@ var layers = map[string]layer{
 	"internal/human":             {why: "formats names, counts, lists, durations and times for people, and parses durations and times", pure: true, imports: []string{"internal/wire"}},
 	"internal/sentence":          {why: "renders plain values as human-readable sentences", pure: true},
 	"internal/display":           {why: "lays out output: text with colors and tables, JSON, YAML and progress", imports: []string{"internal/wire"}},
+	"internal/recording":         {why: "reads a recorded cluster: both logs, and the brokers' responses to a sidecar", imports: []string{"internal/recordbatch"}},
 	"internal/cli":               {why: "keeps the released import path of the type of demo.Options.Out", imports: []string{"internal/display"}},
 	"internal/config":            {why: "the configuration of run: each setting is a flag, a file key and an environment variable", imports: []string{"internal/textfile", "internal/nearest"}},
 	"internal/kafkaclient": {
@@ -150,9 +151,12 @@ var layers = map[string]layer{
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+	"demo/internal/replay": {
+		why:     "plays a recorded cluster through a pipeline and a lag tracker",
+		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag"}},
 	"demo": {
 		why:     "a recorded cluster, and a player that replays it through the pipeline and narrates it",
-		imports: []string{"internal/pause", "internal/recordbatch", "metadatalog", "image", "delta", "image/loader", "topichash", "groups", "groups/offsetslog", "rebalance", "store", "pipeline", "internal/display", "internal/cli"}},
+		imports: []string{"internal/pause", "internal/recording", "demo/internal/replay", "image", "delta", "image/loader", "topichash", "groups", "rebalance", "store", "pipeline", "findings", "internal/display", "internal/cli"}},
 	"charts": {why: "embeds the Helm chart for the commands that need it"},
 
 	"cmd/internal/command": {why: "parses the command line, wires up the packages below, and runs the commands", imports: []string{"*"}},
@@ -197,6 +201,7 @@ var layers = map[string]layer{
 	"test/docs":                         {why: "checks the links in the documentation", testing: true},
 	"test/fields":                       {why: "sets every field of a struct, so that a test can name a field that was missed", testing: true},
 	"test/released":                     {why: "has a released binary write a store that later releases must open", imports: []string{"*"}, testing: true},
+	"test/recorder":                     {why: "records a real cluster's logs and its responses to a sidecar", imports: []string{"*"}, testing: true},
 	"test/recorddemo":                   {why: "runs the demo scenario on real Kafka and records it (make record-demo)", imports: []string{"*"}, testing: true},
 	"test/simquorum":                    {why: "a simulated quorum, in simulated time or in real time", imports: []string{"*"}, testing: true},
 	"test/e2e":                          {why: "runs scenarios on real Kafka (build tag e2e), and replays recordings of them", imports: []string{"*"}, testing: true},

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/demo"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/recorder"
 )
 
 // dumpLine matches a group metadata record that stores a hash (type 3, 11 or 17) in the output of Kafka's dump tool.
@@ -23,7 +24,7 @@ var dumpLine = regexp.MustCompile(`^\| offset: (\d+) .*? key: \{"type":"(3|11|17
 // storedHashes runs Kafka's dump tool on the logs in dir and returns every record that stores a hash.
 func storedHashes(ctx context.Context, version, dir string) (all []demo.StoredHash, err error) {
 	for p := range int32(offsetsPartitions) {
-		file := filepath.Join(dir, fmt.Sprintf("%s-%d", kafka.OffsetsTopic, p), segment)
+		file := filepath.Join(dir, fmt.Sprintf("%s-%d", kafka.OffsetsTopic, p), recorder.Segment)
 		lines, err := realkafka.Dump(ctx, version, file)
 		if err != nil {
 			return nil, err

@@ -5,6 +5,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,14 +18,45 @@ import (
 type member struct {
 	client *kgo.Client
 	polled chan struct{} // closed when the poll loop exits
+	// work is the time that the handler takes per message, as a time.Duration.
+	work atomic.Int64
+}
+
+// poll handles messages until the client is closed. The handler never gets past a poison pill, so the committed offset of
+// that partition stays in front of it while the other partitions advance.
+func (m *member) poll() {
+	defer close(m.polled)
+	blocked := make(map[string][]int32)
+	for {
+		fetches := m.client.PollRecords(context.Background(), 1)
+		if fetches.IsClientClosed() {
+			return
+		}
+		for _, r := range fetches.Records() {
+			if string(r.Value) == poisonPill {
+				blocked[r.Topic] = append(blocked[r.Topic], r.Partition)
+				m.client.PauseFetchPartitions(blocked)
+			}
+			if !slices.Contains(blocked[r.Topic], r.Partition) {
+				<-time.After(time.Duration(m.work.Load()))
+				m.client.MarkCommitRecords(r)
+			}
+		}
+	}
 }
 
 // consumer returns the client options for a KIP-848 consumer group member.
 func consumer(group string, topics ...string) []kgo.Opt {
 	return []kgo.Opt{
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(topics...),
-		kgo.ServerSideBalancer(), kgo.Balancers(kgo.StickyBalancer()),
+		kgo.ServerSideBalancer(), kgo.Balancers(kgo.StickyBalancer()), kgo.AutoCommitMarks(),
+		kgo.FetchMaxPartitionBytes(1), // one batch per fetch, so that a slow member advances in all of its partitions
 	}
+}
+
+// classic returns the client options for a classic group member that rebalances eagerly.
+func classic(group string, topics ...string) []kgo.Opt {
+	return []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topics...), kgo.Balancers(kgo.RangeBalancer())}
 }
 
 // metadataAge bounds how long a member takes to see a new topic. A regex subscriber does not join until it sees a
@@ -31,7 +64,7 @@ func consumer(group string, topics ...string) []kgo.Opt {
 const metadataAge = time.Second
 
 // consume starts a member, which polls until it leaves.
-func (r *recorder) consume(client string, opts ...kgo.Opt) error {
+func (r *runner) consume(client string, opts ...kgo.Opt) error {
 	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(r.cluster.Bootstrap()...), kgo.ClientID(client),
 		kgo.MetadataMinAge(metadataAge/2), kgo.MetadataMaxAge(metadataAge))...)
 	if err != nil {
@@ -39,16 +72,31 @@ func (r *recorder) consume(client string, opts ...kgo.Opt) error {
 	}
 	m := &member{client: cl, polled: make(chan struct{})}
 	r.members[client] = m
-	go func() {
-		defer close(m.polled)
-		for !cl.PollFetches(context.Background()).IsClientClosed() {
+	go m.poll()
+	return nil
+}
+
+// consumeWithJava starts a KIP-848 member that uses the Java consumer. Unlike kgo, it follows a re-created topic, and
+// commits offsets for partitions without messages. The member is killed when the cluster is closed.
+func (r *runner) consumeWithJava(ctx context.Context, group, client string, topics ...string) error {
+	p, err := r.cluster.StartMember(ctx, "GroupMember", group, client)
+	if err != nil {
+		return err
+	}
+	r.java[client] = p
+	for _, command := range [][]string{
+		{"set", "group.protocol", "consumer"}, {"set", "auto.offset.reset", "earliest"},
+		{"set", "metadata.max.age.ms", fmt.Sprint(metadataAge.Milliseconds())}, append([]string{"start"}, topics...),
+	} {
+		if _, err := p.Ask(command...); err != nil {
+			return err
 		}
-	}()
+	}
 	return nil
 }
 
 // leaveGroup closes a member, which makes it leave its group.
-func (r *recorder) leaveGroup(client string) {
+func (r *runner) leaveGroup(client string) {
 	m := r.members[client]
 	delete(r.members, client)
 	m.client.Close()
@@ -57,7 +105,7 @@ func (r *recorder) leaveGroup(client string) {
 
 // startStreams starts the Java member of the loyalty group and waits until its topology is set up. The member is killed
 // when the cluster is closed.
-func (r *recorder) startStreams(ctx context.Context) error {
+func (r *runner) startStreams(ctx context.Context) error {
 	m, err := r.cluster.NewStreamsMember(ctx, loyalty, "loyalty-1")
 	if err != nil {
 		return err
@@ -73,15 +121,4 @@ func (r *recorder) startStreams(ctx context.Context) error {
 		return fmt.Errorf("%w: the state is %s", poll, state)
 	}
 	return err
-}
-
-// produce writes a few records to each topic, so that the groups have something to commit.
-func (r *recorder) produce(ctx context.Context, topics ...string) error {
-	var records []*kgo.Record
-	for _, topic := range topics {
-		for i := range 10 {
-			records = append(records, &kgo.Record{Topic: topic, Key: fmt.Append(nil, i), Value: fmt.Appendf(nil, "%s %d", topic, i)})
-		}
-	}
-	return r.client.ProduceSync(ctx, records...).FirstErr()
 }

@@ -26,7 +26,7 @@ type topic struct {
 }
 
 // createTopic creates a topic with an explicit replica assignment, which kadm does not support.
-func (r *recorder) createTopic(ctx context.Context, t topic) error {
+func (r *runner) createTopic(ctx context.Context, t topic) error {
 	rt := kmsg.NewCreateTopicsRequestTopic()
 	rt.Topic, rt.NumPartitions, rt.ReplicationFactor = t.name, -1, -1
 	for i, replicas := range t.replicas {
@@ -56,7 +56,7 @@ func (r *recorder) createTopic(ctx context.Context, t topic) error {
 
 // awaitTopics waits until every broker knows the topics, and then a little longer, because the group coordinator learns
 // of them last. A member that joined earlier would get a hash computed without them.
-func (r *recorder) awaitTopics(ctx context.Context, names ...string) error {
+func (r *runner) awaitTopics(ctx context.Context, names ...string) error {
 	for _, id := range r.cluster.BrokerIDs() {
 		broker, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Address(id)))
 		if err != nil {
@@ -80,7 +80,7 @@ func (r *recorder) awaitTopics(ctx context.Context, names ...string) error {
 }
 
 // createPartition adds one partition to a topic, bringing the total to count.
-func (r *recorder) createPartition(ctx context.Context, name string, count int32, replicas []int32) error {
+func (r *runner) createPartition(ctx context.Context, name string, count int32, replicas []int32) error {
 	a := kmsg.NewCreatePartitionsRequestTopicAssignment()
 	a.Replicas = replicas
 	rt := kmsg.NewCreatePartitionsRequestTopic()
@@ -97,7 +97,7 @@ func (r *recorder) createPartition(ctx context.Context, name string, count int32
 	return nil
 }
 
-func (r *recorder) deleteTopic(ctx context.Context, name string) error {
+func (r *runner) deleteTopic(ctx context.Context, name string) error {
 	deleted, err := kadm.NewClient(r.client).DeleteTopic(ctx, name)
 	if err == nil {
 		err = deleted.Err
@@ -106,7 +106,7 @@ func (r *recorder) deleteTopic(ctx context.Context, name string) error {
 }
 
 // electPreferred runs a preferred leader election for the topics.
-func (r *recorder) electPreferred(ctx context.Context, topics ...string) error {
+func (r *runner) electPreferred(ctx context.Context, topics ...string) error {
 	admin := kadm.NewClient(r.client)
 	details, err := admin.ListTopics(ctx, topics...)
 	if err != nil {
@@ -135,7 +135,7 @@ func (r *recorder) electPreferred(ctx context.Context, topics ...string) error {
 }
 
 // restart restarts a broker with a controlled shutdown.
-func (r *recorder) restart(id int32, options ...realkafka.StartOption) error {
+func (r *runner) restart(id int32, options ...realkafka.StartOption) error {
 	if err := r.cluster.StopBroker(id); err != nil {
 		return err
 	}

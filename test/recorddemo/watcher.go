@@ -33,7 +33,7 @@ type watcher struct {
 	failed error
 }
 
-func (r *recorder) watch() error {
+func (r *runner) watch() error {
 	from := make(map[int32]kgo.Offset)
 	for p := range int32(offsetsPartitions) {
 		from[p] = kgo.NewOffset().AtStart()

@@ -17,6 +17,8 @@ import (
 	"github.com/kraftside/kraftside/demo"
 	compat "github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web"
 )
 
@@ -41,8 +43,9 @@ func demoCommand(out *display.Output) *cobra.Command {
 		GroupID: live,
 		Short:   "Replay a recorded Kafka cluster",
 		Long: `demo replays a built-in recording of a real Kafka cluster. It needs no Kafka, Java or network. It shows which
-groups rebalanced and why, and compares the coordinators' stored hashes with the hashes that kraftside computes. The exit
-code is 1 if any hash does not match. Use -o wide to see every record and hash, or -o json for the totals only.
+groups rebalanced and why, and which groups are stuck or falling behind. It also compares the coordinators' stored hashes
+with the hashes that kraftside computes. The exit code is 1 if any hash does not match. Use -o wide to see every record
+and hash, or -o json for the totals only.
 
 The demo then keeps running as a sidecar until you interrupt it. The web UI and the other commands connect to
 --http.listen, and Kafka's own tools and clients connect to --admin.listen.`,
@@ -101,7 +104,7 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 		return err
 	}
 	defer listeners.close()
-	recording, err := demo.Open()
+	recorded, err := demo.Open()
 	if err != nil {
 		return demoFailed(err)
 	}
@@ -112,11 +115,11 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 	if out.Terminal {
 		o.Pause = readingPause
 	}
-	player, err := demo.New(recording, o)
+	player, err := demo.New(recorded, o)
 	if err != nil {
 		return demoFailed(err)
 	}
-	stop, err := serveDemo(ctx, recording, player, listeners)
+	stop, err := serveDemo(ctx, recorded, player, listeners)
 	if err == nil {
 		err = errors.Join(playDemo(ctx, out, player, listeners), stop())
 	}
@@ -153,12 +156,13 @@ func playDemo(ctx context.Context, out *display.Output, player *demo.Player, l d
 }
 
 // serveDemo serves the part of the recording that has been played. stop shuts the servers down and waits for them.
-func serveDemo(ctx context.Context, recording *demo.Recording, player *demo.Player, l demoListeners) (stop func() error, err error) {
+func serveDemo(ctx context.Context, recorded *demo.Recording, player *demo.Player, l demoListeners) (stop func() error, err error) {
 	if l.http == nil {
 		return func() error { return nil }, nil
 	}
 	const source = "recording"
-	clusterID := func() string { return recording.ClusterID }
+	clusterID := func() string { return recorded.ClusterID }
+	replay := recording.Of(player)
 	server, err := web.New(web.Options{
 		View:           player.View,
 		Version:        programVersion(),
@@ -167,7 +171,8 @@ func serveDemo(ctx context.Context, recording *demo.Recording, player *demo.Play
 		MetadataSource: func() string { return source },
 		GroupsSource:   source,
 		Store:          player.StoreStatus,
-		Commits:        player.Commits,
+		Commits:        replay.Pipeline.Commits,
+		Lag:            func() *lag.Tracker { return replay.Lag },
 		Now:            player.Now,
 	})
 	if err != nil {
@@ -207,7 +212,7 @@ func nextSteps(l demoListeners) string {
 	}
 	text := fmt.Sprintf("\nThe demo is serving the recording on http://%s. Try these in another terminal:\n\n", address)
 	for _, command := range []string{
-		"status", "explain payments", "explain --all", "history", "groups mailer", "topics orders", "verify",
+		"status", "groups", "explain mailer", "explain payments", "advise", "history", "verify",
 		"whatif --add-partitions orders=6",
 	} {
 		text += fmt.Sprintf("  kraftside %s%s\n", command, server)

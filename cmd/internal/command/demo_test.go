@@ -102,16 +102,34 @@ func TestDemoServes(t *testing.T) {
 	require.True(t, strings.HasSuffix(story, " mismatches\n"))
 }
 
+// The demo shows what its scenario was recorded for: a poison pill, a slow consumer and a rolling deployment.
+func TestDemoDiagnoses(t *testing.T) {
+	_, steps := startDemo(t)
+	address := demoURL.FindString(steps)
+	var listed struct{ Groups []api.Group }
+	getJSON(t, address+"/v1/groups", &listed)
+	problems := make(map[string]string)
+	for _, g := range listed.Groups {
+		require.Empty(t, g.Diagnosis.Unchecked, g.Group)
+		if f := g.Diagnosis.Problem(); f != nil {
+			problems[g.Group] = f.Kind
+		}
+	}
+	require.Equal(t, map[string]string{"mailer": "stuck", "archive": "fallingBehind"}, problems)
+	require.Contains(t, runLine("advise --server "+address).stdout, "Use static membership")
+	require.Contains(t, runLine("explain reports --server "+address).stdout, "because 3 members restarted")
+}
+
 // The demo's clock stops where the recording ends, so all commands must measure their periods from that time.
 func TestDemoPeriodsAgree(t *testing.T) {
 	_, steps := startDemo(t)
 	query := func(line string) string { return runLine(line + " --server " + demoURL.FindString(steps)).stdout }
-	require.Regexp(t, `most rebalances in the last 15 minutes of the log\n  payments +consumer +8\n`, query("status"))
-	require.Contains(t, query("explain --all"), "25 rebalances in 6 groups in the last hour of the log")
-	require.Contains(t, query("explain --all --since 8s"), "1 rebalance in 1 group in the last 8s of the log")
-	require.Contains(t, query("advise --since 8s"), "1 rebalance in 1 group in the last 8s of the log")
-	require.Contains(t, query("history --since 8s"), "payments  epoch 9")
-	require.Contains(t, query("explain payments --since 8s"), "before the end of the log)")
+	require.Regexp(t, `most rebalances in the last 15 minutes of the log\n  (payments +consumer|reports +classic) +8\n`, query("status"))
+	require.Contains(t, query("explain --all"), "31 rebalances in 6 groups in the last hour of the log")
+	require.Contains(t, query("explain --all --since 140s"), "1 rebalance in 1 group in the last 140s of the log")
+	require.Contains(t, query("advise --since 140s"), "1 rebalance in 1 group in the last 140s of the log")
+	require.Contains(t, query("history --since 140s"), "reports  generation 8")
+	require.Contains(t, query("explain reports --since 140s"), "before the end of the log)")
 }
 
 func getJSON(t *testing.T, url string, v any) {

@@ -24,7 +24,7 @@ var (
 )
 
 // simArchives lists the glob patterns of the cluster recordings. It omits test/surface/testdata/recording.zip, which is
-// a copy of the demo.
+// an earlier recording of the demo.
 var simArchives = []string{"../../../demo/recording.zip", "testdata/reports.zip", "testdata/recordings/*.zip"}
 
 // TestSimulation replays recordings of real clusters through the whole pipeline, and calls every read-only

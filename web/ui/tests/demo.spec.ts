@@ -49,17 +49,17 @@ test("three questions of a newcomer", async ({ page }) => {
   await says(page, "Metadata change at that time: broker 1 in rack-1 was unregistered");
   await page.goBack();
   await card(page, "Slowest").getByRole("link").first().click();
-  await says(page, "slowest payments-1 finished after 1.7 s because it waited for payments-2 to revoke former returns 0, orders 2");
+  await says(page, "slowest payments-1 finished after 5.3 s because it waited for payments-2 to revoke orders 3");
 });
 
 test("pointing, dragging and zones", async ({ page }) => {
   await page.goto("");
   await says(page, "has a stale hash");
   await says(page, "under-replicated");
-  await link(page, /23:47:47 .*broker 2 moved from rack-2 to rack-9/).hover();
+  await link(page, /16:04:15 .*broker 2 moved from rack-2 to rack-9/).hover();
   await expect(page.locator(".links")).toHaveAttribute("d", /^(M[^M]+){5,}$/);
-  await link(page, /^mailer at 23:47:47/).hover();
-  await expect(page.getByRole("tooltip")).toContainText(/mailer rebalanced .*23:47 UTC\+01:00.*racks of topic customers/);
+  await link(page, /^mailer at 16:04:20/).hover();
+  await expect(page.getByRole("tooltip")).toContainText(/mailer rebalanced .*16:04 UTC\+01:00.*racks of topic customers/);
   await page.mouse.down();
   await page.mouse.move(900, 400, { steps: 5 });
   await page.mouse.up();
@@ -67,8 +67,8 @@ test("pointing, dragging and zones", async ({ page }) => {
   await page.getByRole("button", { name: "UTC" }).click();
   await link(page, "Now").click();
   await says(page, "to now");
-  await link(page, /^mailer at 22:47:47/).click();
-  await says(page, /22:47 UTC.*RegisterBrokerRecord · metadata offset 138/);
+  await link(page, /^mailer at 15:04:20/).click();
+  await says(page, /15:04 UTC.*RegisterBrokerRecord · metadata offset 183/);
 });
 
 test("the keyboard alone", async ({ page }) => {
@@ -81,9 +81,9 @@ test("the keyboard alone", async ({ page }) => {
   await page.goto("");
   await says(page, "has a stale hash");
   await tabTo(/over time/);
-  await page.keyboard.press("-");
+  await page.keyboard.press("+");
   await expect(page).toHaveURL(/from=/);
-  await tabTo(/^payments at 23:48:57/);
+  await tabTo(/^payments at 16:05:59/);
   await expect(page.getByRole("tooltip")).toContainText("was unregistered");
   await page.keyboard.press("Enter");
   await says(page, "Triggered when the coordinator moved");

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/demo"
 	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
@@ -20,44 +21,46 @@ const (
 	pollInterval = 100 * time.Millisecond
 	// effectTimeout bounds the wait for a step's effect.
 	effectTimeout = time.Minute
-	// quiet is how long the stored hashes must stay idle before a step is complete. It spans several heartbeats.
-	quiet = 3 * time.Second
+	// quiet is how long the stored hashes must stay idle before a step is complete. It exceeds the heartbeat interval.
+	quiet = 7 * time.Second
 	// lead is the delay between the start of a step and its action. All records in a metadata batch carry the time at
 	// which the controller opened the batch, which may precede the request.
 	lead = time.Second
 )
 
-// recorder runs the scenario on a cluster.
-type recorder struct {
+// runner runs the scenario on a cluster.
+type runner struct {
 	start   time.Time
 	cluster *realkafka.Cluster
 	client  *kgo.Client
 	members map[string]*member
+	java    map[string]*jvm.Process
+	traffic traffic
 	watcher *watcher
 	steps   []demo.Step
 }
 
-func newRecorder(start time.Time, c *realkafka.Cluster) (*recorder, error) {
+func newRunner(start time.Time, c *realkafka.Cluster) (*runner, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
-	return &recorder{start: start, cluster: c, client: client, members: make(map[string]*member)}, err
+	return &runner{
+		start: start, cluster: c, client: client, members: make(map[string]*member), java: make(map[string]*jvm.Process),
+	}, err
 }
 
-// close closes the clients, which leave their groups, and then stops the servers.
-func (r *recorder) close() error {
+// close closes the clients, which leave their groups.
+func (r *runner) close() {
+	r.traffic.stop()
 	if r.watcher != nil {
 		r.watcher.stop()
 	}
 	for client := range r.members {
 		r.leaveGroup(client)
 	}
-	if r.client != nil {
-		r.client.Close()
-	}
-	return r.cluster.Close()
+	r.client.Close()
 }
 
 // step records the start of a scenario step. The first step is backdated to the cluster's start time.
-func (r *recorder) step(text string) {
+func (r *runner) step(text string) {
 	at := time.Now()
 	if len(r.steps) == 0 {
 		at = r.start
@@ -68,7 +71,7 @@ func (r *recorder) step(text string) {
 
 // effect calls do, then waits until the stored hashes of the groups in want have changed and the cluster is quiet. It
 // returns an error if any other group's hash changed.
-func (r *recorder) effect(ctx context.Context, do func() error, want ...string) error {
+func (r *runner) effect(ctx context.Context, do func() error, want ...string) error {
 	if err := pause.For(ctx, lead); err != nil {
 		return err
 	}
@@ -106,7 +109,7 @@ func moved(before, after map[string]stored) (groups []string) {
 	return groups
 }
 
-func (r *recorder) poll(ctx context.Context, what string, done func() bool) error {
+func (r *runner) poll(ctx context.Context, what string, done func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, effectTimeout)
 	defer cancel()
 	for !done() {

@@ -114,7 +114,7 @@ trial: ## reproduce reported problems of eight client libraries on real Kafka, a
 
 members-check: ## type-check the Python and JavaScript group members of test/reports
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0
-	PYTHONPATH=bin/mypy python3 -m mypy --strict --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py
+	PYTHONPATH=bin/mypy python3 -m mypy --strict --no-namespace-packages --no-site-packages --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py
 	cd test/reports/members && npm ci --ignore-scripts --no-audit --no-fund && npx tsc
 
 findings: ## check the findings of healthy and troubled groups on real Kafka, through a rolling restart (DURATION=20m; REPORT=file for every response)

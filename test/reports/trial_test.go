@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/test/await"
 )
 
 const (
@@ -51,9 +53,19 @@ func (s *reproduction) place(topic string, brokers []int32, configs ...string) s
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, created)
-	response, err := request.RequestWith(s.t.Context(), s.newClient())
+	client := s.newClient()
+	response, err := request.RequestWith(s.t.Context(), client)
 	s.must(err)
 	s.must(kerr.ErrorForCode(response.Topics[0].ErrorCode))
+	// kafka-go never gets an assignment if it asks a broker that does not know the topic yet.
+	metadata := kmsg.NewPtrMetadataRequest()
+	metadata.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	for _, id := range []int{witness, expendable} {
+		await.True(s.t, "the brokers know topic "+topic, func() bool {
+			known, err := metadata.RequestWith(s.t.Context(), client.Broker(id))
+			return err != nil && id == expendable || err == nil && known.Topics[0].ErrorCode == 0
+		})
+	}
 	return topic
 }
 

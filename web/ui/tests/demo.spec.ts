@@ -52,6 +52,13 @@ test("three questions of a newcomer", async ({ page }) => {
   await says(page, "slowest payments-1 finished after 5.3 s because it waited for payments-2 to revoke orders 3");
 });
 
+test("the poison pill shows in the lag chart, and in the lag of one partition", async ({ page }) => {
+  await page.goto("");
+  await card(page, "attention").getByRole("link", { name: "mailer" }).click();
+  await expect(page.getByRole("img", { name: /^Lag age over time.*peak 2 min/ }).locator(".rebalance")).toHaveCount(2);
+  await expect(card(page, "Lag by partition").locator("[data-column=Lag]")).toHaveText([/stalled/, /^0 s · 0 messages/]);
+});
+
 test("pointing, dragging and zones", async ({ page }) => {
   await page.goto("");
   await says(page, "has a stale hash");

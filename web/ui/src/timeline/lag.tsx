@@ -4,7 +4,7 @@ import { Lines, Table } from "../parts";
 import { clock, count, dated, number, span } from "../words";
 import { hueOf } from "./causes";
 import type { Scale } from "./lanes";
-import { type Bar, marksOf } from "./marks";
+import type { Bar } from "./marks";
 import { gapsOf, resolutionOf, roundCount, roundDuration, type Step, stepsOf } from "./samples";
 import { pointable } from "./tip";
 
@@ -25,13 +25,10 @@ export function LagPlots({ history, bars, now, ...scale }: Scale & { history: ap
   // The time since the last poll is a gap only once the next sample is overdue.
   const [last, current] = [Date.parse(history.at(-1)?.at ?? now), Date.parse(now)];
   const gaps = gapsOf(steps, { from: period.from, to: Math.min(period.to, current - last > 2 * resolutionOf(history) ? current : last) });
-  // Rebalances are merged as in the group's lane, so that a rebalance storm does not hide the plot.
-  const rebalances = marksOf(
-    bars.filter((b) => !b.event),
-    period,
-    width,
-  );
-  const events = bars.filter((b) => b.event && period.from <= b.from && b.from <= period.to);
+  const visible = bars.filter((b) => period.from <= b.from && b.from <= period.to);
+  const events = visible.filter((b) => b.event);
+  // At most one line is drawn per 8 pixels, so that a rebalance storm does not hide the plot.
+  const rebalances = [...new Map(visible.filter((b) => !b.event).map((b) => [Math.floor(x(b.from) / 8), b])).values()];
   const tip = (s: Step) => [`Peak from ${clock(s.from)} to ${clock(s.to)}`, `${count(s.messages, "message")}, ${age(s.ageMs)} old`];
   return (
     <>
@@ -58,7 +55,7 @@ export function LagPlots({ history, bars, now, ...scale }: Scale & { history: ap
                 <path class="rule" d={[0, ...ticks].map((t) => `M0,${y(t)}H${width}`).join("")} />
                 <path class="area" d={area.join("")} />
                 {rebalances.map((m) => (
-                  <path key={m.from} class={`rebalance ${hueOf(m.items[0].cause)}`} d={`M${x(m.from)},0V${bottom}`} />
+                  <path key={m.from} class={`rebalance ${hueOf(m.cause)}`} d={`M${x(m.from)},0V${bottom}`} />
                 ))}
                 <path class="event" d={events.map((e) => `M${x(e.from)},0V${bottom}m0,-5l5,5l-5,5l-5,-5Z`).join("")} />
                 <path class="value" d={line.join("")} />

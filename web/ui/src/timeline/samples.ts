@@ -22,7 +22,7 @@ export function stepsOf(history: api.LagSample[]): Step[] {
   return history.flatMap(({ at, messages, ageMs }, i) => {
     const [previous, to] = [Date.parse(history[i - 1]?.at ?? ""), Date.parse(at)];
     const from = to - previous <= 2 * resolution ? previous : to - resolution;
-    return messages === null || ageMs === null ? [] : { from, to, messages, ageMs };
+    return messages === null || ageMs === null || from === to ? [] : { from, to, messages, ageMs };
   });
 }
 

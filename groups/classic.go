@@ -40,6 +40,9 @@ func (s *Shard) classicGroup(id string, v *record.GroupMetadataValue) {
 	if g.kind == noType {
 		s.create(g, Classic)
 	}
+	if len(v.Members) > 0 {
+		s.retractLateCommit(g)
+	}
 	before := g.classic
 	g.classic = s.packClassic(v)
 	s.resubscribe(g, before.topics(s), g.classic.topics(s))

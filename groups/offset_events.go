@@ -93,7 +93,7 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 		s.recordOffsetEvent(g, OffsetsRewound, t, partition, old.offset, c)
 	case old.commitTimestamp <= g.emptySince():
 		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old.offset, c)
-	case g.emptySince() >= 0:
+	case g.emptySince() >= 0: // a second advance, so a consumer assigns partitions manually
 		s.retractJump(g)
 	}
 	t.put(partition, c)
@@ -101,8 +101,7 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 }
 
 // retractJump removes the forward jump that was recorded since g became empty, if that is its latest event. It is
-// called when an offset advances again, which shows that the commits come from a consumer that assigns partitions
-// manually, and not from an offset reset.
+// called when the commits turn out to come from a consumer, and not from an offset reset.
 func (s *Shard) retractJump(g *group) {
 	events := s.offsetEvents[g.id]
 	switch n := len(events) - 1; {
@@ -111,6 +110,25 @@ func (s *Shard) retractJump(g *group) {
 		s.dropOffsetEvents(g.id)
 	default:
 		s.setOffsetEvents(g.id, events[:n])
+	}
+}
+
+// retractLateCommit is called when a classic group is about to get members. It retracts a forward jump that was committed
+// at the moment of joining. Some clients that were evicted commit what they have processed, which Kafka accepts while the
+// group is empty, and then rejoin. No process starts that soon after an offset reset.
+func (s *Shard) retractLateCommit(g *group) {
+	const (
+		joinTime = 250
+		// initialDelay is the default of group.initial.rebalance.delay.ms, which delays the group's record.
+		initialDelay = 3000
+	)
+	events := s.offsetEvents[g.id]
+	if len(events) == 0 || g.emptySince() < 0 {
+		return
+	}
+	gap := s.cur.Timestamp - events[len(events)-1].Last
+	if gap >= 0 && gap <= joinTime || gap >= initialDelay && gap <= initialDelay+joinTime {
+		s.retractJump(g)
 	}
 }
 

@@ -52,6 +52,13 @@ func TestOffsetEvents(t *testing.T) {
 			[]string{classicWithMember, commitLine(1, 0, 9), commitLine(1, 1, 7), commitLine(2, 0, 1), commitLine(3, 1, 2)},
 			[]string{"kind 1, members true: 9 to 1, changes 2, repeats 1, distance 13"},
 		},
+		"evicted member commits and rejoins": {
+			[]string{classicWithMember, commitLine(1, 0, 5), classicEmptied, commitLine(9000, 0, 11), "ts=9005 " + classicWithMember}, nil,
+		},
+		"member starts after a reset": {
+			[]string{classicWithMember, commitLine(1, 0, 5), classicEmptied, commitLine(9000, 0, 11), "ts=11000 " + classicWithMember},
+			[]string{"kind 2, members false: 5 to 11, changes 1, repeats 1, distance 6"},
+		},
 		"two writers": {
 			[]string{commitLine(1, 0, 9), commitLine(2, 0, 1), commitLine(3, 0, 10), commitLine(4, 0, 2)},
 			[]string{"kind 1, members false: 9 to 1, changes 2, repeats 2, distance 16"},

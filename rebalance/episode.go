@@ -3,6 +3,7 @@ package rebalance
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
@@ -80,6 +81,7 @@ func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts ma
 		Type: r.Type, ProtocolType: r.ProtocolType, StartedAt: r.StartedAt, CompletedAt: r.CompletedAt,
 		FollowsUp: previous != nil && r.followsUp(previous), MembershipOnly: r.isMembershipOnly(),
 		EmptiesGroup: r.emptiesGroup(),
+		StartsGroup:  len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Joined }),
 	}
 	for i := range r.Members {
 		m := &r.Members[i]
@@ -87,6 +89,7 @@ func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts ma
 			l := episode.Leaver{
 				Member: r.withTimeouts(m, libraries), FailedToRevoke: previous != nil && r.removedForNotRevoking(m, previous),
 			}
+			l.BlockedJoin = r.waitedOutJoin(m)
 			if p := timeouts[departureKey{m.MemberID, r.Epoch}]; p != nil && p.Reason == PauseSilent {
 				l.ExpiredSessionMs = p.Timeout
 			} else {
@@ -140,6 +143,14 @@ func (r *Rebalance) isMembershipOnly() bool {
 // emptiesGroup reports whether the rebalance removed the group's last members.
 func (r *Rebalance) emptiesGroup() bool {
 	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Left })
+}
+
+// waitedOutJoin reports whether a classic rebalance waited for member m for nearly all of its rebalance timeout. The wait
+// is known only from polling the coordinator. A member that had stopped would have been removed by its session timeout.
+func (r *Rebalance) waitedOutJoin(m *Member) bool {
+	waited, timeout := r.StartedAt-r.SeenAt, int64(m.RebalanceTimeoutMs)
+	return r.Type == groups.Classic && r.SeenAt > 0 && waited > int64(m.SessionTimeoutMs)+longWait &&
+		waited >= timeout-longWait && waited <= timeout+longWait
 }
 
 // removedForNotRevoking reports whether the rebalance removed member m because m blocked the previous rebalance: other

@@ -42,6 +42,17 @@ func JoinedAndLeft(joined, left []GroupMember) string {
 	return arrivals + ", and " + departures
 }
 
+// BlockedJoin names the members that joined a classic group, if any, and the member that was removed because it did not
+// rejoin within its rebalance timeout.
+func BlockedJoin(joined []GroupMember, blocker GroupMember, timeoutMs int32) string {
+	text := MemberInBrief(blocker) + " blocked the rebalance until it was removed after its rebalance timeout (" +
+		human.Millis(timeoutMs) + ")"
+	if len(joined) == 0 {
+		return text
+	}
+	return JoinedAndLeft(joined, nil) + ", and " + text
+}
+
 // AbsenceReasons holds the possible reasons for a member's absence from its group. Any number of them may be set.
 type AbsenceReasons struct {
 	Held      bool // it did not revoke its partitions within Limit; excludes the other reasons

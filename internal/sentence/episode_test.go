@@ -10,6 +10,7 @@ func TestEpisodesGolden(t *testing.T) {
 		"BriefLateTopics":         {BriefLateTopics},
 		"BriefStreamsUpgraded":    {BriefStreamsUpgraded(sampleWho)},
 		"BriefWorkerLeft":         {BriefWorkerLeft(sampleWho)},
+		"BlockedJoin":             {BlockedJoin(findingMembers, GroupMember{InstanceID: "pod-0"}, 60_000), BlockedJoin(nil, findingMembers[0], 60_000)},
 		"JoinedAndLeft": {
 			JoinedAndLeft(sampleTwins, nil),
 			JoinedAndLeft(nil, sampleTwins),

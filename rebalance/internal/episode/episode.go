@@ -26,8 +26,10 @@ type Step struct {
 	MembershipOnly bool
 	// EmptiesGroup is set if the rebalance removed the group's last members.
 	EmptiesGroup bool
-	Joined       []turnover.Member
-	Left         []Leaver
+	// StartsGroup is set if the group had no members before the rebalance.
+	StartsGroup bool
+	Joined      []turnover.Member
+	Left        []Leaver
 }
 
 // Leaver is a member that a rebalance removed from the group.
@@ -35,6 +37,8 @@ type Leaver struct {
 	turnover.Member
 	// FailedToRevoke is set if the member blocked the preceding rebalance for its entire rebalance timeout.
 	FailedToRevoke bool
+	// BlockedJoin is set if a classic rebalance waited for the member until its rebalance timeout expired.
+	BlockedJoin bool
 	// ExpiredSessionMs, PollExpired and CoordinatorChange say which timeout removed the member; see turnover.Departure.
 	ExpiredSessionMs  int64
 	PollExpired       bool
@@ -69,6 +73,9 @@ const (
 	// deploymentWindow is the longest gap between membership changes of the same deployment. Containers take time to
 	// start, and coordinators take time to notice that a member is gone.
 	deploymentWindow = 2 * 60_000
+	// firstJoin bounds how long the first members of a classic group wait for their generation, which is about
+	// group.initial.rebalance.delay.ms.
+	firstJoin = 10_000
 	// fewMembers is the minimum number of joining or leaving members for which a change is described as the group
 	// growing or shrinking, rather than member by member.
 	fewMembers = 3
@@ -131,6 +138,9 @@ func (e *Episode) trackMembers(preceding []Step, s *Step) {
 		// the previous one does.
 		d.MaxPollGap = s.StartedAt - preceding[n-2].StartedAt
 	}
+	if s.Type == groups.Classic && n >= 1 && preceding[n-1].StartsGroup {
+		d.MaxPollGap = min(d.MaxPollGap, s.StartedAt-preceding[n-1].StartedAt+firstJoin)
+	}
 	for _, m := range s.Left {
 		d.Held = n >= 1 && m.FailedToRevoke
 		d.SessionMs, d.PollExpired, d.CoordinatorChange = m.ExpiredSessionMs, m.PollExpired, m.CoordinatorChange
@@ -164,6 +174,10 @@ func (e *Episode) summarize() {
 		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), h.Absence(classic))
 	case mayHaveRun:
 		e.Why = sentence.MembersWereAbsent(outages)
+	case len(e.steps) == 1 && e.steps[0].MembershipOnly && len(e.steps[0].Left) == 1 && e.steps[0].Left[0].BlockedJoin:
+		joined, _ := e.Members.JoinedAndLeft()
+		blocker := &e.steps[0].Left[0]
+		e.Why = sentence.BlockedJoin(joined, blocker.GroupMember, blocker.Poll.Ms)
 	case len(e.steps) == 1 && e.steps[0].MembershipOnly && e.Joined+e.Left > 1 && !e.CoordinatorChanged:
 		e.Why = sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
 	}
@@ -178,6 +192,9 @@ func (e *Episode) needsStaticMembership() bool {
 	}
 	if e.steps[0].Type == groups.Consumer && e.Members.AnySessionExpired() {
 		return false // KIP-848 rejects the successor of a crashed static member until the old session expires
+	}
+	if e.Members.AnyExpiredRepeatedly() {
+		return false // a deployment restarts each member once, so this member is failing
 	}
 	return e.Members.Libraries().Supports(clients.InstanceID) && !e.CoordinatorChanged &&
 		e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning()

@@ -179,6 +179,11 @@ func (t Members) AnySessionExpired() bool {
 	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 0 && h.expired })
 }
 
+// AnyExpiredRepeatedly reports whether any member rejoined several times, at least once after its session had expired.
+func (t Members) AnyExpiredRepeatedly() bool {
+	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 1 && h.expired })
+}
+
 // Libraries returns the client libraries that any of the members may use.
 func (t Members) Libraries() (s clients.Set) {
 	for i := range t {

@@ -59,11 +59,8 @@ func (d *diagnosis) checkCrashLoop() {
 	if f.Partitions = looping.sorted(); looping == nil {
 		return
 	}
-	for _, r := range d.remediesSince(f.Since) {
-		if r.Kind == "slowMembers" {
-			loop.SlowEvidence, loop.SlowRemedy = r.Evidence, r.Do
-		}
-	}
+	slow := d.slowRemedy(f.Since)
+	loop.SlowEvidence, loop.SlowRemedy = slow.Evidence, slow.Do
 	d.add(f, sentence.CrashLoop(d.ID, loop))
 }
 
@@ -102,11 +99,10 @@ func (d *diagnosis) departures() map[lag.Partition][]departure {
 			if !m.Left || r.OfTasks() {
 				continue
 			}
-			client := sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
 			for _, t := range m.Before {
 				for _, number := range t.Partitions {
 					p := lag.Partition{Topic: topicName(d.topics, &t), Number: number}
-					all[p] = append(all[p], departure{r.StartedAt, client.Key(), max(0, int64(m.RebalanceTimeoutMs))})
+					all[p] = append(all[p], departure{r.StartedAt, clientOf(m), max(0, int64(m.RebalanceTimeoutMs))})
 				}
 			}
 		}

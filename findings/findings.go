@@ -5,6 +5,7 @@
 //	ownership.go     the partition has an owner that subscribes to it
 //	stability.go     the group is stable
 //	crash_loop.go    members stay long enough to commit
+//	evictions.go     members do not keep timing out
 //	uncommitted.go   the owner commits
 //	progress.go      commits advance fast enough
 //	continuity.go    commits move only forward, without gaps, and will continue to do so
@@ -48,6 +49,7 @@ const (
 	commitsOneShort        Kind = "commitsOneShort"
 	stuck                  Kind = "stuck"
 	noConsumers            Kind = "noConsumers"
+	memberTimeouts         Kind = "memberTimeouts"
 	rebalanceStorm         Kind = "rebalanceStorm"
 	retentionRisk          Kind = "retentionRisk"
 	offsetsExpiring        Kind = "offsetsExpiring"
@@ -66,8 +68,8 @@ var kinds = []Kind{
 	coordinatorUnavailable, partitionsOffline, underMinISR, openTransaction, rebalanceWaiting, topicMissing,
 	topologyInvalid, notSubscribed, topicDeleted, partitionsUnassigned, instanceIDConflict, crashLoop, messagesLost,
 	recordsDropped, offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog, commitsOneShort, stuck,
-	neverCommitted, offsetResetApplied, noConsumers, rebalanceStorm, retentionRisk, offsetsExpiring, hotPartition,
-	fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, commitsWithoutMembers,
+	neverCommitted, offsetResetApplied, noConsumers, memberTimeouts, rebalanceStorm, retentionRisk, offsetsExpiring,
+	hotPartition, fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, commitsWithoutMembers,
 }
 
 // Severity says how urgent a finding is.

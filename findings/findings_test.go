@@ -227,6 +227,12 @@ var cases = map[string]struct {
 	"poison pill moves between members": {
 		func(d *diagnosis) { d.stall(0, 9, minute); d.depart("a", "b", "c") }, []string{"critical crashLoop"},
 	},
+	"member keeps timing out": {func(d *diagnosis) {
+		d.depart("a", "a", "a")
+		for _, r := range d.rebalances[:2] {
+			r.Pauses = []rebalance.Pause{{Reason: rebalance.PauseSilent, Timeout: 10 * second}}
+		}
+	}, []string{"warning memberTimeouts"}},
 	"crash loop before the first commit": {func(d *diagnosis) {
 		d.offsets, d.lag = nil, nil
 		d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9}}

@@ -85,6 +85,9 @@ func (d *diagnosis) checkUnassigned() {
 		libraries := d.Clients(d.Members...).Identify()
 		text = sentence.PartitionsUndiscovered(d.ID, unassigned, libraries.PartitionDiscovery(), libraries.Name() != "")
 	}
+	if d.Type == groups.Classic && d.has(topicMissing) && text.Evidence == "" {
+		text.Evidence = sentence.UnassignedForMissingTopic
+	}
 	d.add(Finding{Kind: partitionsUnassigned, Severity: Warning, Partitions: unassigned}, text)
 }
 

@@ -36,10 +36,10 @@ func (d *diagnosis) checkProgress() {
 	case d.lag == nil && len(d.uncommitted) == 0:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagNoOffsets))
 	case d.lag != nil && (d.lag.Incomplete() || d.lag.Problem != ""):
-		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(d.lag.Problem))
+		d.Unchecked = append(d.Unchecked, d.uncheckedLag())
 	default:
 		if unmeasured := d.unmeasured(); unmeasured != nil {
-			d.Unchecked = append(d.Unchecked, sentence.UncheckedUncommitted(unmeasured))
+			d.Unchecked = append(d.Unchecked, sentence.UncheckedLagIn(unmeasured, sentence.LagNoOffset))
 		}
 	}
 	d.findStarved()
@@ -47,6 +47,23 @@ func (d *diagnosis) checkProgress() {
 		d.checkStall()
 	}
 	d.checkRate()
+}
+
+// uncheckedLag says why lag is unknown or outdated, and names the partitions unless that applies to all of them.
+func (d *diagnosis) uncheckedLag() string {
+	var affected partitions
+	others := false
+	for p := range d.lagging {
+		if p.Problem != "" {
+			affected.add(p.Topic, p.Number)
+		} else {
+			others = true
+		}
+	}
+	if others && affected != nil {
+		return sentence.UncheckedLagIn(affected, d.lag.Problem)
+	}
+	return sentence.UncheckedLag(d.lag.Problem)
 }
 
 // lagging yields the lag of each partition that the group consumes.

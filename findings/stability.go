@@ -32,6 +32,7 @@ func (d *diagnosis) checkStability() {
 		}
 	}
 	d.checkCrashLoop()
+	d.checkEvictions()
 	d.checkStorm()
 }
 

@@ -103,7 +103,6 @@ func (d *diagnosis) checkResets() {
 			}
 			affected.add(u.Topic, u.Number)
 			total.Count, total.Messages, f.Since = max(total.Count, r.Count), total.Messages+r.Messages, max(f.Since, r.At)
-			// Members that start together often pass a partition on before its first commit, with nothing at stake.
 			if u.DeliveredAt > 0 && r.At-u.DeliveredAt >= normalRebalance {
 				f.Severity = Warning
 			}

@@ -130,6 +130,7 @@ func (u *uncommitted) own(owner string, now int64) {
 	switch {
 	case owner == "" || owner == u.owner:
 		return
+	case u.owner != "" && now-u.ownedAt < tolerance: // members that start together pass partitions on before any commit
 	case u.owner != "":
 		u.changedAt, u.first = now, false
 	case u.isNew:

@@ -64,13 +64,23 @@ const (
 	UncheckedCommits         = "offset commits (not available to this server)"
 	UncheckedDroppedRecords  = "records dropped after the delivery limit (needs READ on __share_group_state)"
 	LagNotTracked            = "log end offsets are not available"
+	LagNoOffset              = "no committed offset"
 	LagNoOffsets             = "the group has no committed offsets"
 )
+
+// Healthy describes a group that passed every check. atEnd is set if its members have committed every message.
+func Healthy(atEnd bool) string {
+	if atEnd {
+		return "all checks passed; every message is committed, so members receive only new messages, regardless of " +
+			"auto.offset.reset"
+	}
+	return "all checks passed"
+}
 
 // UncheckedLag describes the conditions that depend on consumer lag, given the reason why the lag is unknown.
 func UncheckedLag(reason string) string { return "consumer lag (" + human.Escape(reason) + ")" }
 
-// UncheckedUncommitted describes partitions whose lag is unknown because they have no committed offset.
-func UncheckedUncommitted(partitions map[string][]int32) string {
-	return "consumer lag in " + somePartitions(partitions) + " (no committed offset)"
+// UncheckedLagIn is like UncheckedLag, for some of a group's partitions.
+func UncheckedLagIn(partitions map[string][]int32, reason string) string {
+	return "consumer lag in " + somePartitions(partitions) + " (" + human.Escape(reason) + ")"
 }

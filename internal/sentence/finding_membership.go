@@ -100,6 +100,9 @@ func PartitionsUnassigned(group string, partitions map[string][]int32) Diagnosis
 	return Diagnosis{Summary: "No member of " + human.Name(group) + " is assigned " + somePartitions(partitions)}
 }
 
+// UnassignedForMissingTopic is the evidence for unassigned partitions in a group that subscribes to a missing topic.
+const UnassignedForMissingTopic = "Some clients assign no partitions at all while a subscribed topic is missing."
+
 // PartitionsUndiscovered describes new partitions that the leader of a classic group has not assigned yet. discovery is
 // the result of PartitionDiscovery. It is part of the summary if the client library is known, and is then short.
 func PartitionsUndiscovered(group string, partitions map[string][]int32, discovery string, knownLibrary bool) Diagnosis {
@@ -238,6 +241,36 @@ func RevocationPending(group string, elapsedMs int64, members []GroupMember, tim
 	return d
 }
 
+// Evictions describes a client that keeps leaving its group.
+type Evictions struct {
+	Client GroupMember
+	// Departures counts how often it left between First and Last, and Timeouts how often that was probably a timeout.
+	Departures, Timeouts int
+	First, Last          int64
+	// TimeoutMs is the last timeout that expired. It is the rebalance timeout if Slow is set, or else the session timeout.
+	TimeoutMs int64
+	Slow      bool
+	Classic   bool // it uses the classic protocol
+	// SessionSetting names its session timeout. Remedy is empty unless slow processing is the likely reason.
+	SessionSetting, Remedy string
+}
+
+// MemberTimeouts describes a client that the coordinator keeps removing from its group.
+func MemberTimeouts(group string, e Evictions) Diagnosis {
+	reason := "sent no heartbeat within the session timeout"
+	remedy := "Check whether the process is being killed, or is blocked by garbage collection, a busy event loop or the " +
+		"network. If such pauses are expected, raise " + e.SessionSetting + "."
+	if e.Slow {
+		reason, remedy = "did not poll within its rebalance timeout", "Check how long it takes to process one batch."
+	}
+	return Diagnosis{
+		Summary: fmt.Sprintf("%s dropped out of %s %d times within %s, probably because it %s (%s)", MemberInBrief(e.Client),
+			human.Name(group), e.Departures, human.Seconds(e.Last-e.First), reason, human.Millis(e.TimeoutMs)),
+		Evidence: fmt.Sprintf("The timing of %d departures matches a timeout.", e.Timeouts),
+		Remedy:   cmp.Or(e.Remedy, remedy),
+	}
+}
+
 // RebalanceStorm describes a group that rebalanced count times within withinMs. remedy is empty if no setting is known
 // to help.
 func RebalanceStorm(group string, count int, withinMs int64, remedy string) Diagnosis {
@@ -262,8 +295,8 @@ type Loop struct {
 func CrashLoop(group string, l Loop) Diagnosis {
 	if l.SlowRemedy != "" {
 		return Diagnosis{
-			Summary: fmt.Sprintf("%s keeps re-reading from %s, probably because processing outlasts a timeout: its "+
-				"members dropped out %d times without committing", human.Name(group), positions(l.At), l.Departures),
+			Summary: fmt.Sprintf("%s is not getting past %s, probably because processing outlasts a timeout: its "+
+				"members dropped out %d times, and re-read their uncommitted messages", human.Name(group), positions(l.At), l.Departures),
 			Evidence: l.SlowEvidence + ".", Remedy: l.SlowRemedy,
 		}
 	}

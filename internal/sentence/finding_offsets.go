@@ -14,7 +14,8 @@ func CommitsWithoutMembers(group string, ageMs int64) Diagnosis {
 	return Diagnosis{
 		Summary: human.Name(group) + " has no members, but is in use: its last offset commit is " + human.Seconds(ageMs) + " old",
 		Evidence: "This is normal for Flink, Spark and consumers that call assign(), which commit without joining the " +
-			"group. A one-time offset reset looks the same.",
+			"group. Kafka does not divide partitions among such consumers, so two that assign themselves the same " +
+			"partition both receive every message. A one-time offset reset looks the same.",
 	}
 }
 
@@ -90,7 +91,8 @@ func OffsetResetApplied(group string, partitions map[string][]int32, count int, 
 			human.Name(group), somePartitions(partitions), times),
 		Evidence: "The log held " + human.Count(messages, "message") + ". With latest, the new owner skipped any that " +
 			"were unprocessed. With earliest, it started over.",
-		Remedy: "Check why the previous owner did not commit. It may have failed on its first batch.",
+		Remedy: "Start at the earliest offset, so that nothing is skipped. If the previous owner had received messages " +
+			"there, check why it did not commit.",
 	}
 }
 
@@ -148,8 +150,11 @@ func Stuck(group string, s Stall) Diagnosis {
 	case s.Recommits:
 		d.Evidence += " The client keeps committing the same offset."
 	}
-	if s.Messages == int64(len(s.At)) {
-		d.Remedy += " A lag of exactly 1 also results from committing the processed offset instead of the next offset."
+	if s.Messages == int64(len(s.At)) && !s.Share {
+		d.Summary = fmt.Sprintf("%s has stayed exactly one message behind in %s for %s: either it commits one offset "+
+			"short, or it is stuck on the last message", human.Name(group), positions(s.At), human.Seconds(s.LastedMs))
+		d.Remedy = "Check that the application commits the processed offset plus 1. If it does, check its log for a " +
+			"poison pill or a hung handler."
 	}
 	switch {
 	case s.Share:

@@ -18,8 +18,10 @@ func TestFindingGolden(t *testing.T) {
 		"UncheckedDroppedRecords":  {UncheckedDroppedRecords},
 		"LagNotTracked":            {LagNotTracked},
 		"LagNoOffsets":             {LagNoOffsets},
+		"Healthy":                  {Healthy(false), Healthy(true)},
 		"UncheckedLag":             {UncheckedLag(LagNotTracked)},
-		"UncheckedUncommitted":     {UncheckedUncommitted(map[string][]int32{"a": {0}, "b": {0, 1, 2}, "c": {1}, "d": {1}})},
+		"LagNoOffset":              {LagNoOffset},
+		"UncheckedLagIn":           {UncheckedLagIn(map[string][]int32{"a": {0}, "b": {0, 1, 2}, "c": {1}, "d": {1}}, LagNoOffset)},
 	})
 }
 
@@ -52,8 +54,13 @@ func TestFindingMembershipGolden(t *testing.T) {
 			ClassicRebalanceWaiting(g, ClassicWait{ElapsedMs: 20_000, ForAssignment: true}),
 			ClassicRebalanceWaiting(g, ClassicWait{ElapsedMs: 20_000, Joining: m, WaitedFor: three[1:], TimeoutMs: 300_000}),
 		},
-		"RevocationPending": {RevocationPending(g, 40_000, m, 300_000)},
-		"RebalanceStorm":    {RebalanceStorm(g, 12, 149_000, "")},
+		"RevocationPending":         {RevocationPending(g, 40_000, m, 300_000)},
+		"UnassignedForMissingTopic": {UnassignedForMissingTopic},
+		"MemberTimeouts": {
+			MemberTimeouts(g, Evictions{Client: m[0], Departures: 3, Timeouts: 2, Last: 100_000, TimeoutMs: 10_000, SessionSetting: "session_timeout_ms"}),
+			MemberTimeouts(g, Evictions{Client: m[0], Departures: 3, Timeouts: 3, Last: 700_000, TimeoutMs: 300_000, Slow: true}),
+		},
+		"RebalanceStorm": {RebalanceStorm(g, 12, 149_000, "")},
 		"CrashLoop": {
 			CrashLoop(g, Loop{At: findingPositions[:1], Departures: 6}),
 			CrashLoop(g, Loop{At: []Position{{"orders", 0, -1}}, Departures: 3, SlowEvidence: "A member was slow", SlowRemedy: "Poll more often."}),

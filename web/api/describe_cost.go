@@ -20,7 +20,7 @@ func (c *Cost) Describe() string {
 	}
 	text := sentence.PausedFor(c.paused())
 	if c.LongestMs > 0 && c.Recovery != nil {
-		text += ", fell " + human.Count(c.Recovery.Messages, "message") + " behind, and " + c.recovery()
+		text += ", fell about " + human.Count(c.Recovery.Messages, "message") + " behind, and " + c.recovery()
 	}
 	if redelivery := c.redelivery(); redelivery != "" {
 		text += "; " + redelivery

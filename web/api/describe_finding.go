@@ -36,7 +36,8 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 	case len(d.Unchecked) > 0:
 		add("not checked", human.Escape(strings.Join(d.Unchecked, "; ")))
 	case d.Problem() == nil && !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.Partitions != nil }):
-		add("healthy", "all checks passed")
+		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
+		add("healthy", sentence.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
 	}
 	return all
 }

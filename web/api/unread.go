@@ -2,6 +2,7 @@ package api
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
@@ -38,16 +39,17 @@ func (g *Group) SetNotCurrent(reasons []NotCurrent) {
 func (n names) unread(out *Group, g *groups.Group) {
 	for _, name := range g.SubscribedTopics {
 		if _, exists := n.topics.ByName(name); !exists {
-			out.MissingTopics = append(out.MissingTopics, MissingTopic{name, text(nearest.Of(name, n.all()))})
+			out.MissingTopics = append(out.MissingTopics, MissingTopic{name, text(nearest.Of(name, n.allExcept(g.SubscribedTopics)))})
 		}
 	}
 	out.Unread = findings.Unassigned(g, n.topics)
 }
 
-func (n names) all() iter.Seq[string] {
+// allExcept yields the name of every topic that is not in a sorted list.
+func (n names) allExcept(sorted []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for t := range n.topics.All() {
-			if !yield(t.Name()) {
+			if _, isListed := slices.BinarySearch(sorted, t.Name()); !isListed && !yield(t.Name()) {
 				return
 			}
 		}

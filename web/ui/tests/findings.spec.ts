@@ -23,3 +23,9 @@ test("a rewind appears in the timeline, although its group never rebalanced", as
   await expect(card(page, "Offset events")).toContainText("orders 0 went from 900 to 100");
   await accessible(page);
 });
+
+test("the list of groups names each group's problem", async ({ page }) => {
+  await page.goto("#/groups");
+  await expect(page.locator("[data-column=Group]")).toHaveText(["billing", "replay offsets rewound", "typo topic missing"]);
+  await accessible(page);
+});

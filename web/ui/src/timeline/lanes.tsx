@@ -26,11 +26,7 @@ export function Lane(p: Scale & { lane: GroupLane; index: number; of: number; ti
       <div class="label">
         <GroupLink id={group} />
         <small>
-          {[
-            total && count(total, "rebalance"),
-            unreadMs && `paused ${span(unreadMs)}`,
-            events.length && count(events.length, "offset event"),
-          ]
+          {[total && count(total, "rebalance"), unreadMs && `paused ${span(unreadMs)}`, !total && count(events.length, "offset event")]
             .filter(Boolean)
             .join(", ")}
         </small>

@@ -1,7 +1,21 @@
 import { amend, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, GroupLink, grows, Lag, lacks, Search, State, Table, Title, Verdict, withoutMetadata } from "../parts";
+import {
+  Answered,
+  Badge,
+  GroupLink,
+  grows,
+  Lag,
+  lacks,
+  Search,
+  State,
+  severityTone,
+  Table,
+  Title,
+  Verdict,
+  withoutMetadata,
+} from "../parts";
 import { askAll } from "../server";
 import { count, hour, minute, number, second, shown, spaced } from "../words";
 
@@ -64,7 +78,11 @@ function List(all: api.Groups) {
           label="Groups"
           rows={rows}
           columns={{
-            Group: (g) => <GroupLink id={g.group} />,
+            Group: (g) => (
+              <>
+                <GroupLink id={g.group} /> {g.problem && <Badge tone={severityTone(g.problem.severity)}>{spaced(g.problem.kind)}</Badge>}
+              </>
+            ),
             Type: (g) => g.type,
             Protocol: (g) => shown(protocolOf(g).join(", ")) || "–",
             State: (g) => <State of={g.state} lastKnown={lastKnown} />,

@@ -76,6 +76,9 @@ export function LagByPartition({ members, partitions }: { members: api.Member[];
           ),
         }}
       />
+      {partitions.some((p) => !p.ahead && p.committedOffset > (p.endOffset ?? Infinity)) && (
+        <small>Log end offsets are polled, so a newer commit can exceed them.</small>
+      )}
     </Card>
   );
 }

@@ -32,6 +32,7 @@ func (s *Shard) consumerMember(id, member string, v *record.ConsumerGroupMemberM
 	case v == nil:
 		s.memberTombstone(g, member)
 	default:
+		s.retractLateCommit(g)
 		s.setMember(g, s.edit(g, member), v)
 	}
 }

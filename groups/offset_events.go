@@ -113,13 +113,13 @@ func (s *Shard) retractJump(g *group) {
 	}
 }
 
-// retractLateCommit is called when a classic group is about to get members. It retracts a forward jump that was committed
+// retractLateCommit is called when a group is about to get members. It retracts a forward jump that was committed
 // at the moment of joining. Some clients that were evicted commit what they have processed, which Kafka accepts while the
 // group is empty, and then rejoin. No process starts that soon after an offset reset.
 func (s *Shard) retractLateCommit(g *group) {
 	const (
 		joinTime = 250
-		// initialDelay is the default of group.initial.rebalance.delay.ms, which delays the group's record.
+		// initialDelay is the default of group.initial.rebalance.delay.ms, which delays a classic group's record.
 		initialDelay = 3000
 	)
 	events := s.offsetEvents[g.id]
@@ -127,7 +127,7 @@ func (s *Shard) retractLateCommit(g *group) {
 		return
 	}
 	gap := s.cur.Timestamp - events[len(events)-1].Last
-	if gap >= 0 && gap <= joinTime || gap >= initialDelay && gap <= initialDelay+joinTime {
+	if gap >= 0 && gap <= joinTime || g.kind == Classic && gap >= initialDelay && gap <= initialDelay+joinTime {
 		s.retractJump(g)
 	}
 }

@@ -10,6 +10,8 @@ import (
 const (
 	classicWithMember = `2 g {"protocolType":"consumer","generation":1,"members":[{"memberId":"m"}]}`
 	classicEmptied    = `2 g {"protocolType":"consumer","generation":2,"currentStateTimestamp":2000}`
+	consumerEmptied   = `3 g {"epoch":3}`
+	consumerJoins     = `5 g m {"subscribedTopicNames":["orders"]}`
 )
 
 // replayAll replays lines, and checks that the offsets and events of group g survive a restore.
@@ -54,6 +56,13 @@ func TestOffsetEvents(t *testing.T) {
 		},
 		"evicted member commits and rejoins": {
 			[]string{classicWithMember, commitLine(1, 0, 5), classicEmptied, commitLine(9000, 0, 11), "ts=9005 " + classicWithMember}, nil,
+		},
+		"evicted KIP-848 member commits and rejoins": {
+			[]string{"ts=2000 " + consumerEmptied, commitLine(1, 0, 5), commitLine(9000, 0, 11), "ts=9018 " + consumerJoins}, nil,
+		},
+		"KIP-848 member starts after a reset": {
+			[]string{"ts=2000 " + consumerEmptied, commitLine(1, 0, 5), commitLine(9000, 0, 11), "ts=12100 " + consumerJoins},
+			[]string{"kind 2, members false: 5 to 11, changes 1, repeats 1, distance 6"},
 		},
 		"member starts after a reset": {
 			[]string{classicWithMember, commitLine(1, 0, 5), classicEmptied, commitLine(9000, 0, 11), "ts=11000 " + classicWithMember},

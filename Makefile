@@ -57,7 +57,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: bench-smoke e2e-live race-concurrent record-scenarios test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: bench-smoke e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -119,6 +119,10 @@ members-check: ## type-check the Python and JavaScript group members of test/rep
 
 findings: ## check the findings of healthy and troubled groups on real Kafka, through a rolling restart (DURATION=20m; REPORT=file for every response)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestFindings ./test/reports $(if $(DURATION),-duration $(DURATION)) $(if $(REPORT),-report $(abspath $(REPORT)))
+
+record-findings: ## re-record the troubled groups that make test replays (9 minutes)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestFindings$$' ./test/reports -duration 7m \
+		-record $(abspath demo/internal/replay/testdata/findings.zip)
 
 judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, starting at SEED=1, with about 50 plans each (KAFKA, PLANS=plan types, SCORES=directory to resume from)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 4h -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED) \

@@ -207,6 +207,7 @@ var layers = map[string]layer{
 	"test/e2e":                          {why: "runs scenarios on real Kafka (build tag e2e), and replays recordings of them", imports: []string{"*"}, testing: true},
 	"test/reports":                      {why: "reproduces user-reported group problems with real clients, and checks what explain reports", imports: []string{"*"}, testing: true},
 	"test/reports/members":              {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
+	"test/reports/expect":               {why: "the findings that the live groups in test/reports and their recording must get", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
 	"test/browser":                      {why: "drives the web UI in Chromium against the demo, synthetic clusters and real Kafka", imports: []string{"*"}, testing: true},
 	"test/jaeger":                       {why: "starts a real Jaeger on loopback and queries it for rebalance traces", imports: []string{"*"}, testing: true},

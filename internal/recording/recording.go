@@ -29,8 +29,8 @@ type Recording struct {
 // Batch is a record batch and its position on a recording's timeline.
 type Batch struct {
 	recordbatch.Batch
-	// At is the timestamp of the newest record in Unix milliseconds, raised if necessary to that of the log's preceding
-	// batch, because log order is more reliable than clocks.
+	// At is the timestamp of the newest record in Unix milliseconds, raised if necessary to the preceding batch's
+	// timestamp, because log order is more reliable than clocks.
 	At int64
 	// Partition is a partition of __consumer_offsets, or Metadata.
 	Partition int32

@@ -19,44 +19,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/test/await"
-	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/test/recorder"
+	"github.com/kraftside/kraftside/test/reports/expect"
 )
 
-var duration = flag.Duration("duration", 20*time.Minute, "how long TestFindings observes its groups after they have started")
-
-const (
-	pollInterval = 3 * time.Second
-	// detectionTime is how long a troubled group has to get its finding. The rolling restart begins no earlier.
-	detectionTime = 210 * time.Second
-	// recoveryTime is how long a finding may outlast the rolling restart.
-	recoveryTime = 30 * time.Second
+var (
+	duration = flag.Duration("duration", 20*time.Minute, "how long TestFindings observes its groups after they have started")
+	record   = flag.String("record", "", "zip `file` to record TestFindings in; only the groups in expect.Groups are run")
 )
 
-// workload is a group whose findings TestFindings checks. Its name is the group ID.
+// detectionTime is how long a troubled group has to get its finding. The rolling restart begins no earlier.
+const detectionTime = 210 * time.Second
+
+// workload is a group whose findings TestFindings checks. Its name is the group ID, and its key in expect.Groups.
 type workload struct {
 	name string
-	// want is the most severe finding that the group must have before the rolling restart and at the end, as "severity
-	// kind". It is empty for a healthy group.
-	want string
-	// also lists other kinds that are true of the group. Any further warning or critical finding fails the test.
-	also []string
-	// duringRestart is a kind that must be reported during the rolling restart.
-	duringRestart string
-	// unknownLag is set for a healthy group whose lag cannot always be determined (see docs/lag.md, Transactions).
+	// unknownLag sets expect.Group.UnknownLag for a group that has no entry in expect.Groups.
 	unknownLag bool
 	start      func(*reproduction)
-}
-
-// poll is one response of /v1/groups.
-type poll struct {
-	at     time.Time
-	Groups []api.Group `json:"groups"`
-}
-
-// observation is the result of watching a cluster through a rolling restart.
-type observation struct {
-	began, restartBegan, restartEnded time.Time
-	polls                             []poll
 }
 
 // TestFindings runs healthy and troubled groups concurrently on one cluster, restarts each broker once, and checks every
@@ -66,19 +46,29 @@ func TestFindings(t *testing.T) {
 	properties := map[string]string{
 		"broker.session.timeout.ms": "9000", "replica.lag.time.max.ms": "30000", "default.replication.factor": "3",
 		"min.insync.replicas": "2", "transaction.max.timeout.ms": fmt.Sprint(hangingTimeout.Milliseconds()),
+		"group.consumer.max.session.timeout.ms": fmt.Sprint(hangingTimeout.Milliseconds()),
+		// Kafka's default, so that the outage of one coordinator affects few groups.
+		"offsets.topic.num.partitions": "50",
+		// An empty group's offsets are more than half expired by the end of the test.
+		"offsets.retention.minutes": fmt.Sprint(max(10, int(1.5*duration.Minutes()))),
 	}
-	for _, kind := range []string{"consumer", "streams"} {
+	for _, kind := range []string{"consumer", "share", "streams"} {
 		properties["group."+kind+".session.timeout.ms"], properties["group."+kind+".heartbeat.interval.ms"] = "45000", "5000"
 	}
 	cluster := newTestClusterOf(t, 3, properties)
+	var o expect.Observation
+	workloads, save := slices.Concat(healthyWorkloads(), troubledWorkloads()), func() {}
+	if *record != "" {
+		workloads = slices.DeleteFunc(workloads, func(w workload) bool { _, listed := expect.Groups[w.name]; return !listed })
+		save = cluster.record(t, &o)
+	}
 	(&reproduction{testCluster: cluster, t: t}).produceSharedTopics()
 
-	var o observation
 	var started, finished sync.WaitGroup
 	observed, stop := context.WithCancel(t.Context())
 	defer finished.Wait()
 	defer stop()
-	for _, w := range slices.Concat(healthyWorkloads(), troubledWorkloads()) {
+	for _, w := range workloads {
 		started.Add(1)
 		finished.Go(func() { // unlike t.Parallel, this is not limited by -parallel
 			done := sync.OnceFunc(started.Done)
@@ -87,26 +77,42 @@ func TestFindings(t *testing.T) {
 				w.start(&reproduction{testCluster: cluster, t: t, group: w.name})
 				done()
 				<-observed.Done()
-				o.check(t, &w)
+				e := expect.Groups[w.name]
+				e.UnknownLag = e.UnknownLag || w.unknownLag
+				o.Check(t, w.name, e)
 			})
 		})
 	}
 	func() {
-		defer cluster.watch(t, &o.polls)()
+		defer cluster.watch(t, &o.Polls)()
 		started.Wait()
-		o.began = time.Now()
+		o.Began = time.Now()
 		time.Sleep(max(detectionTime, *duration/3))
-		o.restartBegan = time.Now()
+		o.RestartBegan = time.Now()
 		cluster.restartBrokers(t)
-		o.restartEnded = time.Now()
-		time.Sleep(max(2*recoveryTime, *duration-time.Since(o.began)))
+		o.RestartEnded = time.Now()
+		time.Sleep(max(2*expect.RecoveryTime, *duration-time.Since(o.Began)))
 	}()
+	o.Ended = time.Now()
+	save()
 	t.Logf("%d polls; observed for %s, with a rolling restart from %s to %s",
-		len(o.polls), o.elapsed(time.Now()), o.elapsed(o.restartBegan), o.elapsed(o.restartEnded))
+		len(o.Polls), o.Elapsed(o.Ended), o.Elapsed(o.RestartBegan), o.Elapsed(o.RestartEnded))
+}
+
+// record starts recording the cluster. save writes the recording and the times in o to the file named by -record.
+func (s *testCluster) record(t *testing.T, o *expect.Observation) (save func()) {
+	r, err := recorder.Start(s.Cluster)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, r.Stop()) })
+	return func() {
+		dir := t.TempDir()
+		require.NoError(t, r.Save(dir, witness))
+		require.NoError(t, recorder.Pack(*record, dir, expect.ObservationFile, o))
+	}
 }
 
 // watch appends responses of /v1/groups to polls until stop is called. It also writes them to the file named by -report.
-func (s *testCluster) watch(t *testing.T, polls *[]poll) (stop func()) {
+func (s *testCluster) watch(t *testing.T, polls *[]expect.Poll) (stop func()) {
 	report := io.Discard
 	if *reportFile != "" {
 		file, err := os.Create(*reportFile)
@@ -114,13 +120,13 @@ func (s *testCluster) watch(t *testing.T, polls *[]poll) (stop func()) {
 		t.Cleanup(func() { require.NoError(t, file.Close()) })
 		report = file
 	}
-	return repeat(t.Context(), pollInterval, func(context.Context) {
-		r, err := http.Get(s.server + "/v1/groups?limit=100")
+	return repeat(t.Context(), expect.PollInterval, func(context.Context) {
+		r, err := http.Get(s.server + expect.GroupsPath)
 		if !assert.NoError(t, err) {
 			return
 		}
 		defer r.Body.Close()
-		p := poll{at: time.Now()}
+		p := expect.Poll{At: time.Now()}
 		if assert.NoError(t, json.NewDecoder(io.TeeReader(r.Body, report)).Decode(&p)) {
 			*polls = append(*polls, p)
 		}
@@ -162,54 +168,5 @@ func (s *testCluster) restartBrokers(t *testing.T) {
 			}
 			return err
 		})
-	}
-}
-
-func (o *observation) elapsed(at time.Time) time.Duration { return at.Sub(o.began).Round(time.Second) }
-
-// check compares the findings of a group with the expected findings, and logs when each first appeared.
-func (o *observation) check(t *testing.T, w *workload) {
-	var beforeRestart, last api.Diagnosis
-	seen, duringRestart := make(map[string]bool), make(map[string]bool)
-	for _, p := range o.polls {
-		i := slices.IndexFunc(p.Groups, func(g api.Group) bool { return g.Group == w.name })
-		if last = (api.Diagnosis{Unchecked: []string{"the group is not listed"}}); i >= 0 {
-			last = *p.Groups[i].Diagnosis
-		}
-		if p.at.Before(o.restartBegan) {
-			beforeRestart = last
-		}
-		restarting := p.at.After(o.restartBegan) && p.at.Before(o.restartEnded.Add(recoveryTime))
-		for _, f := range last.Findings {
-			found := f.Severity + " " + f.Kind
-			duringRestart[f.Kind] = duringRestart[f.Kind] || restarting
-			key := fmt.Sprint(found, restarting)
-			if seen[key] {
-				continue
-			}
-			seen[key] = true
-			line := fmt.Sprintf("%s (restarting: %t) %s: %s. %s", o.elapsed(p.at), restarting, found, f.Summary, f.Evidence)
-			if f.Severity == "info" || restarting || found == w.want || slices.Contains(w.also, f.Kind) {
-				t.Log(line)
-			} else {
-				t.Error("unexpected finding at", line)
-			}
-		}
-	}
-	for when, d := range map[string]*api.Diagnosis{"before the restart": &beforeRestart, "at the end": &last} {
-		var got string
-		if f := d.Problem(); f != nil {
-			got = f.Severity + " " + f.Kind
-		}
-		// A stall becomes critical after five minutes.
-		if f := d.Problem(); f == nil || f.Severity != "critical" || w.want != "warning "+f.Kind || !slices.Contains(w.also, f.Kind) {
-			assert.Equal(t, w.want, got, "the most severe finding %s", when)
-		}
-		if w.want == "" && !w.unknownLag {
-			assert.Empty(t, d.Unchecked, "a healthy group must be fully checked %s", when)
-		}
-	}
-	if w.duringRestart != "" {
-		assert.True(t, duringRestart[w.duringRestart], "%s was not reported during the restart", w.duringRestart)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/web/api"
@@ -31,25 +30,68 @@ const (
 // hangingTimeout is the timeout of a transaction that stays open for the whole test.
 const hangingTimeout = 24 * time.Hour
 
+// troubledWorkloads returns the groups that reproduce the findings in expect.Groups.
 func troubledWorkloads() []workload {
+	return slices.Concat(membershipWorkloads(), shareWorkloads(), offsetWorkloads())
+}
+
+// offsetWorkloads returns groups whose commits are blocked, missing, slow or irregular.
+func offsetWorkloads() []workload {
 	return []workload{
-		{name: "hung-handler", want: "warning stuck", also: []string{"stuck"}, start: func(s *reproduction) {
+		{name: "never-commits", start: func(s *reproduction) { s.consume(kgo.ConsumeTopics(steady), kgo.DisableAutoCommit()) }},
+		{name: "late-commit", start: func(s *reproduction) {
+			latest := kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())
+			first := s.consume(kgo.ConsumeTopics(steady), latest, kgo.DisableAutoCommit())
+			s.settle(1)
+			time.Sleep(25 * time.Second) // it processes messages, and stops before its first commit
+			first.Close()
+			s.consume(kgo.ConsumeTopics(steady), latest)
+		}},
+		{name: "backfill", start: func(s *reproduction) {
+			topic := s.createTopic(s.group, 1, 3, nil)
+			s.must(produce(s.t.Context(), s.newClient(), topic, int(2*duration.Seconds())+1000))
+			s.franzGo(s.group).do("defaults").do("journal", os.DevNull, "1000").do("start", topic)
+		}},
+		{name: "short-retention", start: func(s *reproduction) {
+			topic := s.createTopic(s.group, 1, 3, map[string]*string{"retention.ms": new("7200000")})
+			s.produceEvery(2*time.Second, topic, 4)
+			s.franzGo(s.group).do("defaults").do("journal", os.DevNull, "2000").do("start", topic)
+		}},
+		{name: "abandoned", start: func(s *reproduction) { s.consumeAndStop(idle) }},
+		{name: "deleted-offsets", start: func(s *reproduction) {
+			m := s.consumeAndStop(idle)
+			await.Until(s.t, "the offsets are deleted", func() error {
+				deleted, err := s.Admin().DeleteOffsets(s.t.Context(), s.group, kadm.TopicsSet{idle: {0: {}, 1: {}}})
+				return errors.Join(err, deleted.Error())
+			})
+			m.do("start", idle)
+		}},
+		// A replication tool copies another cluster's offsets without translating them.
+		{name: "mirrored", start: func(s *reproduction) {
+			offsets := kadm.OffsetsList{{Topic: idle, At: 1_000_000, LeaderEpoch: -1}}.Offsets()
+			s.every(20*time.Second, func(ctx context.Context) {
+				if err := s.Admin().CommitAllOffsets(ctx, s.group, offsets); err != nil && ctx.Err() == nil {
+					s.t.Log("commit:", err)
+				}
+			})
+		}},
+		{name: "hung-handler", start: func(s *reproduction) {
 			forever := fmt.Sprint(hangingTimeout.Milliseconds())
 			m := s.defaultJava("consumer", "max.poll.interval.ms", forever).do("start", steady)
 			s.awaitCommits(2)
 			m.do("busy", forever)
 		}},
-		{name: "poison-pill", want: "critical crashLoop", also: []string{"rebalanceStorm", "rebalanceWaiting"}, start: crashRepeatedly},
-		{name: "open-transaction", want: "warning openTransaction", also: []string{"openTransaction"}, start: func(s *reproduction) {
+		{name: "poison-pill", start: crashRepeatedly},
+		{name: "open-transaction", start: func(s *reproduction) {
 			topic := s.createTopic(s.group, 1, 3, nil)
 			s.produceEvery(2*time.Second, topic, 1)
 			s.defaultLibrdkafka("a", "classic").do("start", topic)
 			s.awaitCommits(1)
-			producer := s.newClient(kgo.TransactionalID(s.group), kgo.TransactionTimeout(hangingTimeout))
+			producer := s.newClient(kgo.TransactionalID("checkout-writer"), kgo.TransactionTimeout(hangingTimeout))
 			s.must(producer.BeginTransaction())
 			s.must(produce(s.t.Context(), producer, topic, 1))
 		}},
-		{name: "one-short", want: "warning commitsOneShort", start: func(s *reproduction) {
+		{name: "one-short", start: func(s *reproduction) {
 			client := s.newClient(kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(idle), kgo.DisableAutoCommit())
 			s.every(time.Second, func(ctx context.Context) {
 				for _, r := range client.PollFetches(ctx).Records() {
@@ -58,17 +100,17 @@ func troubledWorkloads() []workload {
 				}
 			})
 		}},
-		{name: "stopped", want: "warning noConsumers", start: func(s *reproduction) { s.consumeAndStop(steady) }},
-		{name: "slow-java", want: "warning fallingBehind", start: func(s *reproduction) {
+		{name: "stopped", start: func(s *reproduction) { s.consumeAndStop(steady) }},
+		{name: "slow-java", start: func(s *reproduction) {
 			s.defaultJava("classic", "max.poll.records", "5").do("journal", os.DevNull, "2000").do("start", steady)
 		}},
-		{name: "slow-librdkafka", want: "warning fallingBehind", start: func(s *reproduction) {
+		{name: "slow-librdkafka", start: func(s *reproduction) {
 			s.defaultLibrdkafka("a", "classic").do("journal", os.DevNull, "2000").do("start", steady)
 		}},
-		{name: "slow-franz-go", want: "warning fallingBehind", start: func(s *reproduction) {
+		{name: "slow-franz-go", start: func(s *reproduction) {
 			s.franzGo(s.group).do("defaults").do("journal", os.DevNull, "2000").do("start", steady)
 		}},
-		{name: "hot-partition", want: "warning hotPartition", start: func(s *reproduction) {
+		{name: "hot-partition", start: func(s *reproduction) {
 			topic := s.createTopic(s.group, 2, 3, nil)
 			for _, client := range []string{"a", "b"} {
 				s.defaultLibrdkafka(client, "classic").do("journal", os.DevNull, "1000").do("start", topic)
@@ -76,35 +118,27 @@ func troubledWorkloads() []workload {
 			s.settle(2)
 			s.produceEvery(3*time.Second, topic, 12, 1)
 		}},
-		{name: "reset-backward", want: "warning offsetsRewound", start: func(s *reproduction) {
+		{name: "reset-backward", start: func(s *reproduction) {
 			m := s.consumeAndStop(steady)
 			s.resetOffsets(s.Admin().ListStartOffsets(s.t.Context(), steady))
 			m.do("start", steady)
 		}},
-		{name: "reset-forward", want: "warning offsetsSkipped", start: func(s *reproduction) {
+		{name: "reset-forward", start: func(s *reproduction) {
 			topic := s.topicWithMessages(3, nil)
 			m := s.consumeAndStop(topic)
 			s.must(produce(s.t.Context(), s.newClient(), topic, 10, 10))
 			s.resetOffsets(s.Admin().ListEndOffsets(s.t.Context(), topic))
 			m.do("start", topic)
 		}},
-		// The first two rewinds are not an oscillation yet.
-		{name: "two-writers", want: "warning offsetsOscillate", also: []string{"offsetsRewound"}, start: func(s *reproduction) {
+		{name: "two-writers", start: func(s *reproduction) {
 			s.assignJob(5*time.Second, 100)
 			s.assignJob(7*time.Second, 4)
 		}},
-		{name: "shared-group-id", want: "critical assignedToNonSubscriber", also: []string{"partitionsUnassigned"}, start: func(s *reproduction) {
-			for _, topic := range []string{steady, bursty} {
-				client := s.newClient(kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
-					kgo.Balancers(oneSubscription{kgo.RoundRobinBalancer()}))
-				s.every(time.Second, func(ctx context.Context) { client.PollFetches(ctx) })
-			}
-		}},
-		{name: "deleted-records", want: "critical messagesLost", start: deleteBacklog},
-		{name: "one-replica", duringRestart: "partitionsOffline", start: func(s *reproduction) {
+		{name: "deleted-records", start: deleteBacklog},
+		{name: "one-replica", start: func(s *reproduction) {
 			s.franzGo(s.group).do("defaults").do("start", s.topicWithMessages(1, nil))
 		}},
-		{name: "min-isr-3", duringRestart: "underMinIsr", start: func(s *reproduction) {
+		{name: "min-isr-3", start: func(s *reproduction) {
 			s.franzGo(s.group).do("defaults").do("start", s.topicWithMessages(3, map[string]*string{"min.insync.replicas": new("3")}))
 		}},
 	}
@@ -142,17 +176,6 @@ func deleteBacklog(s *reproduction) {
 		deleted, err := s.Admin().DeleteRecords(s.t.Context(), ends.Offsets())
 		return errors.Join(err, deleted.Error())
 	})
-}
-
-// oneSubscription is an assignor that assumes that all members have the same subscription, as KafkaJS does.
-type oneSubscription struct{ kgo.GroupBalancer }
-
-func (b oneSubscription) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
-	members = slices.Clone(members)
-	for i := range members {
-		members[i].ProtocolMetadata = members[0].ProtocolMetadata
-	}
-	return b.GroupBalancer.MemberBalancer(members)
 }
 
 // defaultJava starts a Java consumer with the default timeouts, which begins at the log start offset.
@@ -226,6 +249,16 @@ func (s *reproduction) newClient(opts ...kgo.Opt) *kgo.Client {
 	closeClient := sync.OnceFunc(client.Close)
 	context.AfterFunc(s.t.Context(), closeClient) // fails buffered records, which other cleanups may be waiting for
 	s.t.Cleanup(closeClient)
+	return client
+}
+
+// consume starts a franz-go member in this process, which polls until it is closed.
+func (s *reproduction) consume(opts ...kgo.Opt) *kgo.Client {
+	client := s.newClient(append(opts, kgo.ConsumerGroup(s.group))...)
+	go func() {
+		for ctx := s.t.Context(); ctx.Err() == nil && !client.PollFetches(ctx).IsClientClosed(); {
+		}
+	}()
 	return client
 }
 

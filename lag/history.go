@@ -20,7 +20,7 @@ const (
 	lastStep     = minute
 )
 
-// history is a group's recent lag, in slots of equal length.
+// history is a group's recent lag, in slots of equal length. A slot includes its end, but not its start.
 type history struct {
 	start, step int64
 	slots       []slot
@@ -42,13 +42,13 @@ func (s slot) merge(o slot) slot {
 
 // add records a measurement.
 func (h *history) add(at int64, s slot) {
-	if h.step == 0 || at < h.start || at-h.start >= 2*historySlots*lastStep { // the clock may have jumped
-		*h = history{start: at, step: firstStep, slots: h.slots[:0]}
+	if h.step == 0 || at <= h.start || at-h.start >= 2*historySlots*lastStep { // the clock may have jumped
+		*h = history{start: at - 1, step: firstStep, slots: h.slots[:0]}
 	}
-	for (at-h.start)/h.step >= historySlots {
+	for (at-h.start-1)/h.step >= historySlots {
 		h.makeRoom()
 	}
-	i := int((at - h.start) / h.step)
+	i := int((at - h.start - 1) / h.step)
 	for len(h.slots) <= i {
 		h.slots = append(h.slots, slot{})
 	}

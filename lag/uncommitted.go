@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 const (
@@ -36,7 +37,7 @@ type Reset struct {
 	At    int64
 	// Messages is the number of offsets that were in the log at the last time.
 	Messages int64
-	// First reports that there was no previous owner, because the partition is new to a group that was already running.
+	// First reports that there was no previous owner, because the group or the partition is new.
 	First bool
 }
 
@@ -45,13 +46,14 @@ type uncommitted struct {
 	log       *log
 	committed bool
 	owner     string // the last owner's member ID, or empty if there has been none
-	isNew     bool   // the partition appeared after the group had committed to others
+	isNew     bool   // no member can have owned the partition before it was tracked
 	// ownedEnd is the first end offset that was sampled after the partition had an owner, or -1.
 	ownedAt, ownedEnd, deliveredAt int64
 	// changedAt is the time of an owner change that is waiting for the first sample of the end offset, or 0.
 	changedAt int64
 	first     bool // that change had no previous owner
 	reset     Reset
+	resetEnd  int64 // a lower bound on the end offset at reset.At
 }
 
 // watchUncommitted updates the group's partitions that have no committed offset. It runs after take.
@@ -60,14 +62,18 @@ func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group)
 		g.uncommitted = nil
 		return
 	}
-	t.findUncommitted(g, v)
+	t.findUncommitted(g, v, of)
 	for i := range g.uncommitted {
 		u := &g.uncommitted[i]
-		if u.committed = g.hasCommitted(u.log.Partition); !u.committed || u.owner == "" {
+		at, committed := g.search(u.log.Partition)
+		if u.committed = committed; !committed || u.owner == "" {
 			u.own(ownerOf(of, u.log), g.at)
 		}
 		u.log.readAt = g.at
-		u.sample()
+		// A commit among the messages that were already there shows that the first owner did not start at the end.
+		if u.sample(); committed && u.reset.First && g.readStates[at].committed < u.resetEnd {
+			u.reset = Reset{}
+		}
 	}
 	g.uncommitted = slices.DeleteFunc(g.uncommitted, func(u uncommitted) bool {
 		return u.log.gone || !g.subscribes(u.log.Topic) || u.committed && g.at-max(u.reset.At, u.changedAt) > resetKept
@@ -78,7 +84,7 @@ func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group)
 }
 
 // findUncommitted starts tracking the subscribed partitions that have no committed offset.
-func (t *Tracker) findUncommitted(g *group, v *pipeline.View) {
+func (t *Tracker) findUncommitted(g *group, v *pipeline.View, of *groups.Group) {
 	for _, name := range g.topics {
 		topic, exists := v.Image.Topics().ByName(name)
 		if !exists {
@@ -97,10 +103,17 @@ func (t *Tracker) findUncommitted(g *group, v *pipeline.View) {
 				continue
 			}
 			if l := t.log(v, &commit{Partition: p}); l != nil {
-				g.uncommitted = slices.Insert(g.uncommitted, i, uncommitted{log: l, isNew: g.established, ownedEnd: -1})
+				isNew := g.established || justStarted(v.Rebalances(of.ID), g.at)
+				g.uncommitted = slices.Insert(g.uncommitted, i, uncommitted{log: l, isNew: isNew, ownedEnd: -1})
 			}
 		}
 	}
+}
+
+// justStarted reports whether a group's first rebalance began moments ago. rebalances is ordered newest first.
+func justStarted(rebalances []*rebalance.Rebalance, now int64) bool {
+	n := len(rebalances)
+	return n > 0 && rebalances[n-1].PreviousEpoch <= 1 && now-rebalances[n-1].StartedAt <= tolerance
 }
 
 // search returns the index of a partition's read state, or the index at which it would be inserted.
@@ -150,6 +163,10 @@ func (u *uncommitted) sample() {
 	if u.changedAt > 0 {
 		if messages := u.log.ends.endAt(u.changedAt) - u.log.start; messages > 0 {
 			u.reset = Reset{u.reset.Count + 1, u.changedAt, messages, u.first}
+			u.resetEnd = u.log.ends.reached(u.changedAt - tolerance)
+			if u.resetEnd == 0 { // the log was not sampled that early
+				u.resetEnd = u.log.ends[0].end
+			}
 		}
 		u.changedAt = 0
 	}

@@ -22,7 +22,7 @@ func TestOwnerChangeWithoutACommit(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 0)
 		orders.Write(5)
-		w.join("a", `"orders"`, ownsOrders)
+		w.join("a", `"orders"`, ownsOrders) // without an epoch bump, so that the start of the group is not known
 		w.Run(time.Minute)
 		want := lag.Uncommitted{Partition: lag.Partition{Topic: "orders"}, At: time.Now().UnixMilli(), Messages: 5}
 		require.Equal(t, []lag.Uncommitted{want}, w.Tracker.Uncommitted("g"), "the member may have started at the end")
@@ -62,6 +62,20 @@ func TestFirstOwnerOfANewPartition(t *testing.T) {
 			got := w.Tracker.Uncommitted("g")[0].Reset
 			require.Equal(t, resets, got.Count)
 			require.Equal(t, resets > 0, got.First)
+		})
+	}
+}
+
+func TestNewGroupMayHaveStartedAtTheEnd(t *testing.T) {
+	for firstCommit, resets := range map[int]int{40: 0, 100: 1} {
+		simulate(t, func(t *testing.T, w world) {
+			w.Topic("orders", 0).Write(100)
+			w.Groups(0, `3 {"groupId":"g"} {"epoch":1}`, `5 {"groupId":"g","memberId":"a"} {"subscribedTopicNames":["orders"]}`,
+				`8 {"groupId":"g","memberId":"a"} {"assignedPartitions":[`+ownsOrders+`]}`)
+			w.Run(6 * time.Second)
+			w.Groups(0, fmt.Sprintf(`1 {"group":"g","topic":"orders","partition":0} {"offset":%d}`, firstCommit))
+			w.Run(time.Minute)
+			require.Len(t, w.Tracker.Uncommitted("g"), resets)
 		})
 	}
 }

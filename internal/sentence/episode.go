@@ -109,8 +109,15 @@ func (r AbsenceReasons) predicate(possessive string) string {
 type Absence struct {
 	Returns   int
 	LongestMs int64
-	Gone      bool           // it left again and has not returned
-	Reasons   AbsenceReasons // the zero value if the absences had different reasons
+	// ExpiredSessionMs is the session timeout if its expiry best explains the last departure, and 0 otherwise.
+	ExpiredSessionMs int64
+	Gone             bool           // it left again and has not returned
+	Reasons          AbsenceReasons // the zero value if the absences had different reasons
+}
+
+// WaitedForPredecessor reports whether a new process joined, and the group then waited for the old one to time out.
+func (a Absence) WaitedForPredecessor() bool {
+	return !a.Gone && a.Returns == 1 && a.LongestMs == 0 && a.ExpiredSessionMs > 0 && a.Reasons.Restarted
 }
 
 // MemberWasAbsent returns a message stating that a member left its group and rejoined, for a series of rebalances that
@@ -119,11 +126,18 @@ func MemberWasAbsent(who string, a Absence) string {
 	if a.Gone {
 		return fmt.Sprintf("%s left %d times and has not returned", who, a.Returns+1)
 	}
-	const shortest = 100 // a member that was replaced within one generation has no measured absence
-	longest := human.Millis(max(a.LongestMs, shortest))
-	absence := "was out of the group for " + longest
-	if a.Returns > 1 {
-		absence = fmt.Sprintf("was out of the group %d times (for up to %s)", a.Returns, longest)
+	absence := "was out of the group for " + human.Millis(a.LongestMs)
+	switch {
+	// A member that was replaced within one generation has no measured absence.
+	case a.WaitedForPredecessor():
+		return who + " restarted without leaving the group, which waited for the old process's session timeout (" +
+			human.Millis(a.ExpiredSessionMs) + ")"
+	case a.LongestMs == 0 && a.Returns > 1:
+		absence = fmt.Sprintf("rejoined %d times", a.Returns)
+	case a.LongestMs == 0:
+		absence = "rejoined"
+	case a.Returns > 1:
+		absence = fmt.Sprintf("was out of the group %d times (for up to %s)", a.Returns, human.Millis(a.LongestMs))
 	}
 	switch r := a.Reasons; {
 	case r.CoordinatorChange != "":
@@ -137,6 +151,10 @@ func MemberWasAbsent(who string, a Absence) string {
 	}
 	return who + " kept running but " + absence + " after it " + a.Reasons.predicate("its")
 }
+
+// AdviseLeavingOnShutdown is the advice for a member whose successor had to wait for its session timeout.
+const AdviseLeavingOnShutdown = "Close the consumer when the process shuts down, so that it leaves the group. Its " +
+	"successor then does not have to wait for the session timeout."
 
 // MembersWereAbsent returns a clause that lists the possible reasons why several members left and rejoined. It does not
 // count the members, because the headline does that.

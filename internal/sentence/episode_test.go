@@ -11,12 +11,14 @@ func TestEpisodesGolden(t *testing.T) {
 		"BriefStreamsUpgraded":    {BriefStreamsUpgraded(sampleWho)},
 		"BriefWorkerLeft":         {BriefWorkerLeft(sampleWho)},
 		"BlockedJoin":             {BlockedJoin(findingMembers, GroupMember{InstanceID: "pod-0"}, 60_000), BlockedJoin(nil, findingMembers[0], 60_000)},
+		"AdviseLeavingOnShutdown": {AdviseLeavingOnShutdown},
 		"JoinedAndLeft": {
 			JoinedAndLeft(sampleTwins, nil),
 			JoinedAndLeft(nil, sampleTwins),
 			JoinedAndLeft(make([]GroupMember, 4), []GroupMember{sampleStatic}),
 		},
 		"MemberWasAbsent": {
+			MemberWasAbsent("app", Absence{Returns: 1, ExpiredSessionMs: 30_000, Reasons: AbsenceReasons{Restarted: true}}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 1, Gone: true}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 3, LongestMs: 8000}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 1, Reasons: AbsenceReasons{Restarted: true}}),

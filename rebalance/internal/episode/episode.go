@@ -171,7 +171,11 @@ func (e *Episode) summarize() {
 	switch {
 	case len(e.Members) == 1 && e.Members[0].Returns > 0:
 		h := &e.Members[0]
-		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), h.Absence(classic))
+		absence := h.Absence(classic)
+		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), absence)
+		if absence.WaitedForPredecessor() && e.Advice == "" && h.Member.InstanceID == "" {
+			e.Advice = sentence.AdviseLeavingOnShutdown
+		}
 	case mayHaveRun:
 		e.Why = sentence.MembersWereAbsent(outages)
 	case len(e.steps) == 1 && e.steps[0].MembershipOnly && len(e.steps[0].Left) == 1 && e.steps[0].Left[0].BlockedJoin:

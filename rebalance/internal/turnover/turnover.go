@@ -228,7 +228,7 @@ func (t Members) Outages(classic bool) (r sentence.AbsenceReasons, mayHaveRun bo
 // Absence summarizes the member's absences from the group. classic indicates whether the group uses the classic
 // protocol.
 func (h *History) Absence(classic bool) sentence.Absence {
-	absence := sentence.Absence{Returns: h.Returns, LongestMs: h.LongestAway, Gone: !h.present}
+	absence := sentence.Absence{Returns: h.Returns, LongestMs: h.LongestAway, Gone: !h.present, ExpiredSessionMs: h.last.SessionMs}
 	if !h.mixed {
 		absence.Reasons = h.reasons(classic)
 	}

@@ -203,6 +203,10 @@ var cases = map[string]struct {
 		d.Hash = &groups.StoredHash{Timestamp: now - hour}
 		d.Members[0].Assigned = append(d.Members[0].Assigned, groups.TopicPartitions{TopicID: webtest.TopicID(7), Partitions: []int32{0}})
 	}, []string{"warning assignedTopicDeleted"}},
+	"topic re-created under a classic group": {func(d *diagnosis) {
+		d.event(groups.OffsetsRemoved, minute, 1, true)
+		d.offsets, d.lag, d.events[0].Epoch = nil, nil, 1
+	}, []string{"warning assignedTopicDeleted"}},
 	"one member has everything": {
 		func(d *diagnosis) { d.Members[0].Assigned, d.Members[1].Assigned = orders(0, 1), nil }, []string{"info unevenAssignment"},
 	},

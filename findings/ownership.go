@@ -19,6 +19,7 @@ func (d *diagnosis) checkOwnership() {
 	d.checkUnassigned()
 	if isConsumerGroup(d.Group.Group) {
 		d.checkAssignedTopics()
+		d.checkRecreated()
 		d.checkBalance()
 	}
 	if d.Type != groups.Streams && !d.has(notSubscribed) {
@@ -192,6 +193,30 @@ func (d *diagnosis) checkAssignedTopics() {
 		ids, members := describeMembers(slices.Compact(outdated))
 		d.add(Finding{Kind: topicDeleted, Severity: Warning, Confidence: rebalance.Likely, Members: ids},
 			sentence.AssignedTopicDeleted(d.ID, members))
+	}
+}
+
+// checkRecreated reports a topic that was re-created during a classic group's current generation. Classic assignments
+// have no topic IDs, but Kafka removes the offsets of a subscribed topic only when the topic is deleted.
+func (d *diagnosis) checkRecreated() {
+	for _, e := range slices.Backward(d.events) {
+		topic, exists := d.topics.ByName(e.Topic)
+		if d.Type != groups.Classic || e.Kind != groups.OffsetsRemoved || !e.HadMembers || e.Epoch != d.Epoch || !exists ||
+			!d.subscribes(e.Topic) || d.changedWithin(d.now-e.First) || d.now-e.Last < slowRebalance {
+			continue
+		}
+		// Members that commit again have noticed. If they commit their old positions, that is reported as aheadOfLog.
+		if slices.ContainsFunc(d.offsets, func(o groups.CommittedOffset) bool { return o.Topic == e.Topic }) {
+			continue
+		}
+		var affected partitions
+		for number := range topic.Partitions() {
+			affected.add(e.Topic, number)
+		}
+		d.add(Finding{
+			Kind: topicDeleted, Severity: Warning, Confidence: rebalance.Likely, Partitions: affected.sorted(), Since: e.First,
+		}, sentence.TopicRecreated(d.ID, e.Topic))
+		return
 	}
 }
 

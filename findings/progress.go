@@ -268,7 +268,13 @@ func (d *diagnosis) checkStall() {
 		d.add(f, sentence.BetweenCommits(d.ID, s.messages, s.lasted))
 		return
 	}
-	d.add(f, sentence.NoConsumers(d.ID, s.messages, s.lasted, d.isSimple()))
+	d.add(f, sentence.NoConsumers(d.ID, s.messages, s.lasted, d.isSimple(), d.lastMemberTimedOut()))
+}
+
+func (d *diagnosis) lastMemberTimedOut() bool {
+	return len(d.rebalances) > 0 && slices.ContainsFunc(d.rebalances[0].Pauses, func(p rebalance.Pause) bool {
+		return p.Timeout > 0 && p.Epoch == d.rebalances[0].Epoch
+	})
 }
 
 // recommits reports whether a stalled partition's unchanged offset was committed again well after the stall began.

@@ -73,7 +73,7 @@ func (d *diagnosis) checkFirstCommit() {
 	case backlogged != nil:
 		d.add(Finding{Kind: neverCommitted, Severity: Info, Partitions: backlogged.sorted(), Since: since},
 			sentence.BacklogWithoutCommit(d.ID, backlogged, messages, d.now-since))
-	case len(d.offsets) > 0 || d.has(crashLoop, partitionsOffline, notSubscribed):
+	case len(d.offsets) > 0 || d.has(crashLoop, partitionsOffline, notSubscribed, topicDeleted):
 	case inDoubt:
 		d.add(Finding{Kind: neverCommitted, Severity: Info, Since: since}, sentence.NeverCommitted(d.ID, d.now-since))
 	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):

@@ -71,8 +71,7 @@ const (
 // Healthy describes a group that passed every check. atEnd is set if its members have committed every message.
 func Healthy(atEnd bool) string {
 	if atEnd {
-		return "all checks passed; every message is committed, so members receive only new messages, regardless of " +
-			"auto.offset.reset"
+		return "all checks passed; the committed offsets are at the end of the log, so members receive only new messages"
 	}
 	return "all checks passed"
 }

@@ -107,7 +107,8 @@ const UnassignedForMissingTopic = "Some clients assign no partitions at all whil
 // the result of PartitionDiscovery. It is part of the summary if the client library is known, and is then short.
 func PartitionsUndiscovered(group string, partitions map[string][]int32, discovery string, knownLibrary bool) Diagnosis {
 	d := PartitionsUnassigned(group, partitions)
-	d.Remedy = "To assign them now, restart a member."
+	d.Remedy = "To assign them now, restart a member. A client that starts at the latest offset skips the messages that " +
+		"they already hold."
 	if knownLibrary {
 		d.Summary += "; " + discovery
 	} else {
@@ -133,6 +134,16 @@ func AssignedTopicDeleted(group string, members []GroupMember) Diagnosis {
 		Summary:  "The assignment of " + human.Name(group) + " still refers to a topic that was deleted or re-created",
 		Evidence: "The topic ID assigned to " + someMembers(members) + " is not in the cluster metadata.",
 		Remedy:   "Restart the affected members.",
+	}
+}
+
+// TopicRecreated describes a topic that was deleted and created again after a classic group's last rebalance.
+func TopicRecreated(group, topic string) Diagnosis {
+	return Diagnosis{
+		Summary: "Topic " + human.Name(topic) + " was deleted and re-created, but " + human.Name(group) +
+			" has not rebalanced since",
+		Evidence: "Kafka removed the group's offsets with the topic. A member that keeps its old position misses messages.",
+		Remedy:   "Restart the members.",
 	}
 }
 
@@ -304,8 +315,8 @@ func CrashLoop(group string, l Loop) Diagnosis {
 		Summary: fmt.Sprintf("%s is probably in a crash loop: its members left %d times without getting past %s",
 			human.Name(group), l.Departures, positions(l.At)),
 		Evidence: "Other partitions advanced in the meantime. The log end offset is not known, so the partition may instead be idle.",
-		Remedy: "Look for a poison pill at that offset in the application's log. Fix the handler, or stop the group and " +
-			"skip the message with kafka-consumer-groups.sh --reset-offsets --shift-by 1.",
+		Remedy: "Find the failure in the application's log. If it is a poison pill at that offset, fix the handler, or " +
+			"stop the group and skip the message with kafka-consumer-groups.sh --reset-offsets --shift-by 1.",
 	}
 	if l.HasBacklog {
 		d.Evidence = "Messages are waiting there, and no new offset has been committed since the first departure."

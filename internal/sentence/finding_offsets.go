@@ -56,7 +56,7 @@ func ReceivedWithoutCommit(
 	group string, partitions map[string][]int32, agoMs int64, owners []GroupMember, commitsElsewhere bool,
 ) Diagnosis {
 	d := Diagnosis{
-		Summary: human.Name(group) + " has never committed an offset in " + somePartitions(partitions) +
+		Summary: human.Name(group) + " has no committed offset in " + somePartitions(partitions) +
 			", although messages have been arriving for at least " + human.Seconds(agoMs),
 		Evidence: "Assigned to " + someMembers(owners) + ". Every restart or rebalance falls back to auto.offset.reset, " +
 			"which repeats or skips messages.",
@@ -75,11 +75,10 @@ func ReceivedWithoutCommit(
 func OffsetResetApplied(group string, partitions map[string][]int32, count int, messages int64, first bool) Diagnosis {
 	if first {
 		return Diagnosis{
-			Summary: fmt.Sprintf("%s was first assigned %s after producers had written %s there, so auto.offset.reset "+
-				"applied", human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
-			Evidence: "The group had no committed offset there. With latest, the default of most clients, it skipped " +
-				"those messages.",
-			Remedy: "Start at the earliest offset, so that new partitions are consumed from the beginning.",
+			Summary: fmt.Sprintf("%s started in %s without a committed offset, so it skipped the %s already there if "+
+				"auto.offset.reset is latest", human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
+			Evidence: "No record holds that setting. Most clients default to latest.",
+			Remedy:   "To consume them, stop the group and reset its offsets. Start at the earliest offset to prevent this.",
 		}
 	}
 	times := ""
@@ -91,8 +90,8 @@ func OffsetResetApplied(group string, partitions map[string][]int32, count int, 
 			human.Name(group), somePartitions(partitions), times),
 		Evidence: "The log held " + human.Count(messages, "message") + ". With latest, the new owner skipped any that " +
 			"were unprocessed. With earliest, it started over.",
-		Remedy: "Start at the earliest offset, so that nothing is skipped. If the previous owner had received messages " +
-			"there, check why it did not commit.",
+		Remedy: "If the previous owner received messages there, check why it did not commit. If messages were skipped, " +
+			"configure the client to start at the earliest offset.",
 	}
 }
 
@@ -167,17 +166,22 @@ func Stuck(group string, s Stall) Diagnosis {
 }
 
 // NoConsumers describes a group without members in which messages have waited for lastedMs. neverHadMembers is set if
-// its consumers commit without joining.
-func NoConsumers(group string, messages, lastedMs int64, neverHadMembers bool) Diagnosis {
+// its consumers commit without joining. timedOut is set if the last member probably timed out.
+func NoConsumers(group string, messages, lastedMs int64, neverHadMembers, timedOut bool) Diagnosis {
 	state := " has no members"
 	if neverHadMembers {
 		state = " has not committed a new offset"
 	}
-	return Diagnosis{
+	d := Diagnosis{
 		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", human.Name(group), state,
 			human.Plural(messages, "message is", "messages are"), human.Seconds(lastedMs)),
 		Remedy: "Check that the application is running. If it has been retired, delete the group.",
 	}
+	if timedOut {
+		d.Evidence = "The last member probably timed out instead of leaving, so its process was killed or is hung."
+		d.Remedy = "If the process is still running, take a thread dump and restart it. Otherwise, check why it died."
+	}
+	return d
 }
 
 // BetweenCommits describes a job that commits without joining the group, and has not committed a new offset for lastedMs.
@@ -329,7 +333,8 @@ func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance boo
 		d.Summary += " while the group had no members, as an offset reset does"
 	case afterRebalance:
 		d.Summary += " after a rebalance, so those messages are read again"
-		d.Remedy = "Check whether the application seeks when it is assigned partitions."
+		d.Remedy = "Check that the application finishes and commits its work before it revokes partitions, and that it " +
+			"does not seek when it is assigned them."
 	default:
 		d.Summary += " by a member, so those messages are read again"
 		d.Remedy = "Check whether the application seeks backward, or commits out of order."

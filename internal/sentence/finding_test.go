@@ -46,6 +46,7 @@ func TestFindingMembershipGolden(t *testing.T) {
 		},
 		"AssignedToNonSubscriber": {AssignedToNonSubscriber(g, p, three)},
 		"AssignedTopicDeleted":    {AssignedTopicDeleted(g, m)},
+		"TopicRecreated":          {TopicRecreated(g, "orders")},
 		"UnevenAssignment":        {UnevenAssignment(g, 2, 3, 6, "range"), UnevenAssignment(g, 1, 3, 2, "custom")},
 		"IdleMembers":             {IdleMembers(g, 1, 3, 2)},
 		"SubscriptionsDiffer":     {SubscriptionsDiffer(g, map[string][]GroupMember{"orders": m, "returns": three[1:2]})},
@@ -94,7 +95,7 @@ func TestFindingOffsetsGolden(t *testing.T) {
 			Stuck(g, Stall{At: findingPositions[:1], Messages: 90, LastedMs: 55_000, Owners: findingMembers, Brief: true}),
 		},
 		"BetweenCommits": {BetweenCommits(g, 222, 112_000)},
-		"NoConsumers":    {NoConsumers(g, 90, 120_000, false), NoConsumers(g, 1, 700_000, true)},
+		"NoConsumers":    {NoConsumers(g, 90, 120_000, false, true), NoConsumers(g, 1, 700_000, true, false)},
 		"Rate":           {Rate(0.25), Rate(1234.5)},
 		"FallingBehind": {
 			FallingBehind(g, p, rates, true), FallingBehind(g, p, rates, false),

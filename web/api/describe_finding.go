@@ -54,15 +54,16 @@ func summaryOf(g *Group, f *Finding) string {
 
 // leadingFindings returns the summary of the group's most severe problem, or else of its first informational finding.
 // It skips a rebalance storm if the headline describes an episode, which says the same and adds the cause.
-func leadingFindings(g *Group, hasEpisode bool) (problem, remark string) {
+func leadingFindings(g *Group, episode *Episode) (problem, remark string) {
 	if g.Diagnosis == nil {
 		return "", ""
 	}
 	for i := range g.Diagnosis.Findings {
 		switch f := &g.Diagnosis.Findings[i]; {
-		case f.Kind == "rebalanceStorm" && hasEpisode:
+		case f.Kind == "rebalanceStorm" && episode != nil:
 		// Harmless with auto.offset.reset=earliest, so it must not displace the impact of the rebalance.
-		case f.Kind == "offsetResetApplied" && f.Severity == string(findings.Info):
+		case f.Kind == "offsetResetApplied" && f.Severity == string(findings.Info) && episode != nil &&
+			episode.Cost != nil && episode.Cost.LongestMs > 0:
 		case f.Severity == string(findings.Info):
 			return "", summaryOf(g, f)
 		default:

@@ -25,7 +25,7 @@ func Headline(clock human.Clock, group string, episode *Episode, now *Group, unk
 	h := headline{clock: clock, group: human.Name(group), Episode: episode}
 	problem, remark := "", ""
 	if unknown = unknown || now != nil && len(now.NotCurrent) > 0; !unknown && now != nil {
-		problem, remark = leadingFindings(now, episode != nil)
+		problem, remark = leadingFindings(now, episode)
 	}
 	switch {
 	case episode == nil:
@@ -44,7 +44,7 @@ func Headline(clock human.Clock, group string, episode *Episode, now *Group, unk
 	// Without a state, the impact says whether the group has caught up, so it cannot be dropped.
 	return firstThatFits(
 		joinSentences(event, impact, cmp.Or(remark, state)), joinSentences(event, cmp.Or(remark, state, impact)),
-		joinSentences(event, cmp.Or(state, impact)))
+		joinSentences(event, impact, state), joinSentences(event, cmp.Or(state, impact)))
 }
 
 const inProgress = "The rebalance is still in progress"

@@ -76,6 +76,7 @@ type Meter struct {
 	registry *prometheus.Registry
 	provider *sdk.MeterProvider
 	gauges   map[string]observer
+	findings findingCounts
 	requests metric.Int64Counter
 	connects metric.Int64Counter
 

@@ -72,7 +72,8 @@ func (m *Meter) observe(r *reading) {
 		tracker = m.o.Lag()
 	}
 	ofGroups.lag(v, fresh, tracker)
-	ofGroups.findings(v, findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker))
+	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker)
+	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker))
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

@@ -1,0 +1,39 @@
+package telemetry
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/findings"
+)
+
+func TestCountsOfManyGroupsAreReused(t *testing.T) {
+	_, c := newMeter(t, nil)
+	join := func(prefix string, groups int) {
+		var lines []string
+		for i := range groups {
+			lines = append(lines, fmt.Sprintf(`5 {"groupId":"%s%d","memberId":"m"} {"subscribedTopicNames":["typo"]}`, prefix, i))
+		}
+		c.Groups(0, lines...)
+	}
+	var counts findingCounts
+	start := c.Now()
+	missing := func(after time.Duration, isCurrent bool) int {
+		checker := findings.NewChecker(c.View(), c.Now(), nil, nil)
+		return counts.of(c.View(), start.Add(after), isCurrent, checker)[findingSeries{"topicMissing", findings.Critical}]
+	}
+	join("a", 1)
+	require.Equal(t, 1, missing(0, true))
+	join("b", reuseFrom)
+	require.Equal(t, 1+reuseFrom, missing(0, true), "few groups are always checked")
+	join("c", 1)
+	require.Equal(t, 1+reuseFrom, missing(9*time.Second, true))
+	require.Equal(t, 2+reuseFrom, missing(11*time.Second, true))
+	join("d", 1)
+	require.Equal(t, 3+reuseFrom, missing(12*time.Second, false))
+	join("e", 1)
+	require.Equal(t, 4+reuseFrom, missing(13*time.Second, true), "counts from outdated data are not reused")
+}

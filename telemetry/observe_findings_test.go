@@ -8,14 +8,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/groups"
 )
 
 func TestCountsOfManyGroupsAreReused(t *testing.T) {
 	_, c := newMeter(t, nil)
-	join := func(prefix string, groups int) {
+	join := func(prefix string, count int) {
 		var lines []string
-		for i := range groups {
-			lines = append(lines, fmt.Sprintf(`5 {"groupId":"%s%d","memberId":"m"} {"subscribedTopicNames":["typo"]}`, prefix, i))
+		for i := 0; len(lines) < count; i++ {
+			id := fmt.Sprint(prefix, i)
+			if partition, _ := groups.PartitionIn(c.View().Image, id); partition == 0 {
+				lines = append(lines, `5 {"groupId":"`+id+`","memberId":"m"} {"subscribedTopicNames":["typo"]}`)
+			}
 		}
 		c.Groups(0, lines...)
 	}

@@ -179,7 +179,8 @@ func (r *readState) describe(g *group) PartitionLag {
 		return p
 	}
 	p.State, p.Messages, p.Lost = r.state, r.messages(), r.loss.count()
-	if r.ahead != nil && l.ends.last().at > r.ahead.at {
+	// During a round, the log may already have a newer sample than r.end.
+	if last := l.ends.last(); r.ahead != nil && last.at > r.ahead.at && last.end < r.ahead.offset {
 		p.Ahead = r.committed - r.end
 	}
 	p.ReadRate, p.WriteRate = r.readRate(g.at), l.rate

@@ -1,11 +1,13 @@
 package lag_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -143,5 +145,33 @@ func TestRestart(t *testing.T) {
 		w.Start()
 		w.Run(2 * time.Second)
 		w.requireAge(orders, 0, w.Interval)
+	})
+}
+
+// A request can arrive while a round waits for a slow leader, after other leaders have responded.
+func TestCommitIsNotAheadDuringARound(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		r := w.Reader("g", "orders", 0)
+		r.Every = 0
+		w.Metadata(`TopicRecord {"name":"slow","topicId":"$50"}`,
+			`PartitionRecord {"topicId":"$50","partitionId":0,"replicas":[2],"isr":[2],"leader":2}`)
+		w.Groups(0, `1 {"group":"other","topic":"slow","partition":0} {"offset":0}`)
+		source, requests := w.Tracker.Source, 0
+		w.Tracker.Source = func(ctx context.Context, leader kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
+			if leader == 1 {
+				return source(ctx, leader, q)
+			}
+			synctest.Wait()
+			requests++
+			assert.Zero(t, w.lag().Ahead)
+			return new(lag.Answer), nil
+		}
+		w.Run(10 * time.Second)
+		r.GoTo(5) // the commit is seen before the messages are
+		w.Run(2 * time.Second)
+		orders.Write(5)
+		w.Run(4 * time.Second)
+		require.Positive(t, requests)
 	})
 }

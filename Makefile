@@ -109,7 +109,7 @@ reports: ## reproduce 48 reported problems with real clients on real Kafka, and 
 costs: ## check the cost that explain reports for ten rebalances against the members' own measurements, on real Kafka (6 minutes)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 5 -v -run TestCosts ./test/reports
 
-trial: ## reproduce reported problems of eight client libraries on real Kafka, and check the diagnosis of explain (4 minutes; REPORT=file for the results, LOGS=zip file for the logs)
+trial: ## reproduce reported problems of eight client libraries on real Kafka, and check the diagnosis of explain (5 minutes; REPORT=file for the results, LOGS=zip file for the logs)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 50 -v -run TestTrial ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
 
 members-check: ## type-check the Python and JavaScript group members of test/reports

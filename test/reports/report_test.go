@@ -33,7 +33,9 @@ type report struct {
 	// says, text and not are regular expressions. The says patterns must match the first line of explain's output, the
 	// text patterns must match anywhere in the output, and the not patterns must not match.
 	says, text, not []string
-	play            func(*reproduction)
+	// miss says how explain is known to fall short of the expected answer. It is empty if the answer is right.
+	miss string
+	play func(*reproduction)
 }
 
 // outcome is the output of `kraftside explain` for a report.
@@ -87,6 +89,10 @@ func (s *testCluster) bring(t *testing.T, r *report) outcome {
 	t.Logf("Kafka reports:\n%s\nexplain reports:\n%s", sc.describe(), said)
 	o.lacks = r.lacking(o.said)
 	assert.Empty(t, o.lacks, "%s\nexpected: %s\n%s", r.asked, r.expected, o.said)
+	if r.miss != "" {
+		t.Log("known miss:", r.miss)
+		o.lacks = append(o.lacks, "known miss: "+r.miss)
+	}
 	return o
 }
 

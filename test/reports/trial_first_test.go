@@ -16,6 +16,9 @@ func firstTrial() []report {
 			name: "leaderless", client: sarama, source: "IBM/sarama#3100",
 			asked:    "why did my group stop consuming when a broker failed?",
 			expected: "partition 3 has no leader because broker 2 is down; bring the broker back, the consumer is not at fault",
+			says:     []string{`leaderless-in 3`, `no leader`},
+			text:     []string{`fix .*replica`},
+			not:      []string{`poison`},
 			play: func(s *reproduction) {
 				topic := s.place(s.group+"-in", []int32{witness, witness, witness, expendable})
 				s.send(topic, 3, 3, 3, 3)
@@ -34,6 +37,8 @@ func firstTrial() []report {
 			name: "marks-only", client: sarama, source: "IBM/sarama#1662",
 			asked:    "I mark every message, so why do I get all of them again after a restart?",
 			expected: "the group has never committed an offset, so each start begins at the initial offset; enable auto-commit or call Commit",
+			says:     []string{`no committed offset`, `marks-only-in 0-1`},
+			text:     []string{`fix .*commits`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 2)
 				s.produceEvery(time.Second, topic, 1, 1)
@@ -51,6 +56,9 @@ func firstTrial() []report {
 			name: "restart-gap", client: kafkaGo, source: "segmentio/kafka-go#904",
 			asked:    "why are messages that were produced during a restart never delivered?",
 			expected: "partition 2 had no committed offset, so the restarted reader began at its end and skipped 5 messages; use FirstOffset",
+			says:     []string{`no committed offset in restart-gap-in 2`, `auto\.offset\.reset`},
+			text:     []string{`5\s+messages`, `earliest\s+offset`},
+			not:      []string{`failed\s+on\s+its\s+first\s+batch`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 3)
 				start := func() *member { return s.library(kafkaGo, "app", offsetReset, "latest").do("start", topic) }
@@ -71,6 +79,9 @@ func firstTrial() []report {
 			name: "one-topic-absent", client: kafkaGo, source: "segmentio/kafka-go#1211",
 			asked:    "why does the reader of a new group fetch nothing, although its topic has messages?",
 			expected: "one of the subscribed topics does not exist, and the member was assigned nothing; create it or remove it from the list",
+			says:     []string{`one-topic-absent-later, which does not exist`},
+			text:     []string{`No\s+member\s+of\s+one-topic-absent\s+is\s+assigned`},
+			not:      []string{`did you mean`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 2)
 				s.produceEvery(time.Second, topic, 1, 1)
@@ -82,6 +93,9 @@ func firstTrial() []report {
 			name: "own-offset", client: kafkaJS, source: "tulios/kafkajs#1232",
 			asked:    "why do I receive a message again that I have committed?",
 			expected: "the application commits the message's own offset, so it is always one short; commit the offset plus one",
+			says:     []string{`at offset 4`, `one offset short`},
+			text:     []string{`plus\s+1`},
+			not:      []string{`1 message waiting`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				start := func() *member {
@@ -101,6 +115,9 @@ func firstTrial() []report {
 			name: "long-handler", client: kafkaJS, source: "tulios/kafkajs#375",
 			asked:    "why does the group keep rebalancing?",
 			expected: "the handler takes longer than sessionTimeout (30 s), so members are removed and rejoin; raise it, or send heartbeats from the handler",
+			says:     []string{`long-handler-in 0 at offset 25`, `outlasts a timeout`},
+			text:     []string{`sessionTimeout`, `heartbeat\(\)`},
+			not:      []string{`static\s+membership`, `longest\s+restart`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 4)
 				s.produceEvery(time.Second, topic, 1, 1, 1, 1)
@@ -114,6 +131,8 @@ func firstTrial() []report {
 			name: "out-of-range", client: aiokafka, source: "aio-libs/aiokafka#261",
 			asked:    "why is the offset out of range after my consumer was down?",
 			expected: "retention deleted messages that the group had not consumed while it was down; they are lost, so raise the retention",
+			says:     []string{`deleted \d+ messages in out-of-range-in 0`},
+			text:     []string{`retention`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1, "retention.ms", "30000", "segment.ms", "10000")
 				s.produceEvery(time.Second, topic, 2)
@@ -131,6 +150,9 @@ func firstTrial() []report {
 			name: "blocked-loop", client: aiokafka, source: "aio-libs/aiokafka#847",
 			asked:    "why does my consumer lose its membership and have to rejoin?",
 			expected: "the member sent no heartbeat within session_timeout_ms (10 s), because its event loop was blocked; stop blocking it, or raise the timeout",
+			says:     []string{`no heartbeat within the session timeout \(10 s\)`},
+			text:     []string{`event\s+loop`, `session_timeout_ms`},
+			not:      []string{`skipped`, `offset\s+reset`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.produceEvery(5*time.Second, topic, 1)
@@ -147,6 +169,8 @@ func firstTrial() []report {
 			name: "reused-group", client: kafkaPython, source: "dpkp/kafka-python#708",
 			asked:    "why do I get only the newest message, although auto_offset_reset is earliest?",
 			expected: "nothing is broken: the group already had a committed offset from an earlier run, resumed there, and is caught up",
+			miss:     "it suggests that the first run skipped messages, and does not say that the second run resumed at a committed offset",
+			not:      []string{`max\.poll\.interval\.ms`, `warning|critical`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.send(topic, 7)
@@ -164,6 +188,8 @@ func firstTrial() []report {
 			name: "endless-batch", client: "Java consumer, as Spring Kafka uses it", source: "spring-projects/spring-kafka#195",
 			asked:    "why does my slow listener receive the same messages forever?",
 			expected: "a batch takes longer than max.poll.interval.ms (15 s), so the member is removed before it commits and starts over; raise it or lower max.poll.records",
+			says:     []string{`endless-batch-in 0 at offset 1`, `outlasts a timeout`},
+			text:     []string{`max\.poll\.interval\.ms\s+\(15\s+s\)`, `max\.poll\.records`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.send(topic, 1)
@@ -178,6 +204,8 @@ func firstTrial() []report {
 			name: "failing-recoverer", client: "Java consumer, as Spring Kafka uses it", source: "spring-projects/spring-kafka#4272",
 			asked:    "why does one partition not advance, although the consumer is running?",
 			expected: "the live member does not get past offset 20 of partition 1; fix or skip that message",
+			says:     []string{`failing-recoverer-in 1 at offset 20`},
+			text:     []string{`still\s+in\s+the\s+group`, `poison\s+pill`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 3)
 				s.produceEvery(time.Second, topic, 1, 1, 1)
@@ -190,6 +218,9 @@ func firstTrial() []report {
 			name: "outpaced", client: "librdkafka", source: "confluentinc/confluent-kafka-go#169",
 			asked:    "why does the lag of my group always grow?",
 			expected: "the members process 10 messages per second and 24 are produced; add members or process faster",
+			says:     []string{`falling behind in outpaced-in 0-7`},
+			text:     []string{`producers\s+write\s+2[2-6]`, `Add members`},
+			not:      []string{`hot partition`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 8)
 				s.produceEvery(time.Second, topic, 3, 3, 3, 3, 3, 3, 3, 3)
@@ -203,6 +234,9 @@ func firstTrial() []report {
 			name: "both-assign", client: "librdkafka", source: "confluentinc/confluent-kafka-python#143",
 			asked:    "why do both consumers of my group receive every message?",
 			expected: "the consumers use assign() and are not members, so Kafka does not divide the partitions among them; use subscribe()",
+			says:     []string{`no members, but is in use`},
+			text:     []string{`assign\(\)`, `does\s+not\s+divide`},
+			not:      []string{`warning|critical`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 3)
 				s.produceEvery(time.Second, topic, 1, 1, 1)
@@ -216,6 +250,8 @@ func firstTrial() []report {
 			name: "other-topic-joins", client: "librdkafka", source: "Blizzard/node-rdkafka#1079",
 			asked:    "why is a message delivered again when my consumer of another topic starts?",
 			expected: "both consumers share a group ID, so the second one's join revoked the first one's partition before it committed; use separate groups or cooperative rebalancing",
+			says:     []string{`other-topic-joins-2 \S+ joined`},
+			text:     []string{`different\s+topics`, `share\s+this\s+group\.id`, `revoked`},
 			play: func(s *reproduction) {
 				first, second := s.input("first", 1), s.input("second", 1)
 				s.send(first, 1)
@@ -231,6 +267,7 @@ func firstTrial() []report {
 			name: "rebalance-blocked", client: "franz-go", source: "grafana/mimir#8244",
 			asked:    "why does a new member get no partitions, and consumption stop?",
 			expected: "app-1 does not release its partitions in the rebalance that app-2 triggered; look at app-1, which blocks the rebalance",
+			says:     []string{`app-2 \S+ joined`, `app-1 \S+ blocked the rebalance`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 4)
 				s.produceEvery(time.Second, topic, 1, 1, 1, 1)

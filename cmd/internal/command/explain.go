@@ -129,14 +129,17 @@ func (f *explainFlags) explain(
 		Scope: a.scope(&got.Completeness),
 	}
 	if got.Exists {
-		if e.Now, err = a.Group(ctx, group); err != nil && cli.ExitCode(err) != cli.NotFound {
+		// Followers have the group's history even if the coordinator's sidecar cannot report its current state.
+		e.Now, err = a.Group(ctx, group)
+		explained := cli.ExitCode(err) == cli.Incomplete && e.Partial()
+		if err != nil && cli.ExitCode(err) != cli.NotFound && !explained {
 			return nil, err
 		}
 	}
 	if e.Now != nil {
 		e.Diagnosis = e.Now.Diagnosis
 	}
-	e.Unanswered = e.Now == nil && len(e.NotCurrent) > 0
+	e.Unanswered = e.Now == nil && e.Partial()
 	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch {
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",
 			human.Name(group), f.epoch, e.Now.Epoch)

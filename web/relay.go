@@ -35,9 +35,9 @@ type relay struct {
 	reading  map[peer]bool
 	failed   map[peer]error
 	missing  []api.Missing // as last sent to the client
-	// forwarded records the progress of each change or rebalance when it was last forwarded. When the map is full, it
+	// forwarded records the rank of each change or rebalance when it was last forwarded. When the map is full, it
 	// replaces older and a new one is started.
-	forwarded, older map[any]int
+	forwarded, older map[any]api.Rank
 }
 
 // peerEvent is an event from a peer. A non-nil err marks the end of the peer's stream. If event and err are both nil,
@@ -51,7 +51,7 @@ type peerEvent struct {
 func newRelay(c *client) *relay {
 	return &relay{
 		client: c, incoming: make(chan peerEvent), reading: make(map[peer]bool), failed: make(map[peer]error),
-		forwarded: make(map[any]int),
+		forwarded: make(map[any]api.Rank),
 	}
 }
 
@@ -105,20 +105,22 @@ func (r *relay) reportMissing(v *pipeline.View, out *eventWriter) {
 // isNew reports whether event adds information to the events already forwarded, and if so records it.
 func (r *relay) isNew(event any) bool {
 	var key any
-	progress := 1
+	var rank api.Rank
 	switch e := event.(type) {
 	case *api.Change:
 		key = api.ChangeID{Offset: e.Offset, Timestamp: e.Timestamp}
 	case *api.Rebalance:
-		key, progress = e.ID, 1+e.Progress()
+		key, rank = e.ID, e.Rank()
 	}
-	if progress <= max(r.forwarded[key], r.older[key]) {
-		return false
+	for _, seen := range []map[any]api.Rank{r.forwarded, r.older} {
+		if earlier, ok := seen[key]; ok && !rank.Above(earlier) {
+			return false
+		}
 	}
 	if len(r.forwarded) == relayMemory {
-		r.forwarded, r.older = make(map[any]int), r.forwarded
+		r.forwarded, r.older = make(map[any]api.Rank), r.forwarded
 	}
-	r.forwarded[key] = progress
+	r.forwarded[key] = rank
 	return true
 }
 

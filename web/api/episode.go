@@ -117,8 +117,19 @@ func (e *Episode) Has(id string) bool {
 	return slices.ContainsFunc(e.Steps, func(s Step) bool { return s.ID == id })
 }
 
+// agreement returns 1 if the episode gives the same primary cause for r as r itself, and 0 otherwise.
+func (e *Episode) agreement(r *Rebalance) int {
+	for _, s := range e.Steps {
+		if s.ID == r.ID && s.Cause != nil && len(r.Causes) > 0 && *s.Cause == r.Causes[0].Summary {
+			return 1
+		}
+	}
+	return 0
+}
+
 // EpisodesOf returns the episodes that contain the given rebalances, newest first. lists holds the episodes reported by
-// each sidecar. If several sidecars report an episode, the version with the most rebalances is used.
+// each sidecar. If several sidecars report an episode, the version that agrees with the given record of the rebalance
+// is used, and otherwise the version with the most rebalances.
 func EpisodesOf(rebalances []Rebalance, lists ...[]Episode) []Episode {
 	all := []Episode{}
 	for i := range rebalances {
@@ -129,8 +140,12 @@ func EpisodesOf(rebalances []Rebalance, lists ...[]Episode) []Episode {
 		var best *Episode
 		for _, list := range lists {
 			at := slices.IndexFunc(list, func(e Episode) bool { return e.Has(id) })
-			if at >= 0 && (best == nil || cmp.Or(len(list[at].Steps)-len(best.Steps), list[at].Cost.compare(best.Cost)) > 0) {
-				best = &list[at]
+			if at < 0 {
+				continue
+			}
+			if e := &list[at]; best == nil || cmp.Or(e.agreement(&rebalances[i])-best.agreement(&rebalances[i]),
+				len(e.Steps)-len(best.Steps), e.Cost.compare(best.Cost)) > 0 {
+				best = e
 			}
 		}
 		if best != nil {

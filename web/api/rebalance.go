@@ -326,13 +326,13 @@ func (n names) rebalanceMember(r *rebalance.Rebalance, m *rebalance.Member) Reba
 	return out
 }
 
-// JoinRebalances merges the rebalances of several sidecars, newest first. It keeps the most informative version of each
+// JoinRebalances merges the rebalances of several sidecars, newest first. It keeps the most complete record of each
 // rebalance.
 func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 	byID := make(map[string]Rebalance)
 	for _, l := range lists {
 		for _, r := range l {
-			if old, ok := byID[r.ID]; !ok || cmp.Or(r.detail()-old.detail(), r.Cost.compare(old.Cost)) > 0 {
+			if old, ok := byID[r.ID]; !ok || r.Rank().Above(old.Rank()) {
 				byID[r.ID] = r
 			}
 		}
@@ -349,6 +349,36 @@ func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 // versions of the same rebalance.
 func NewestFirst(a, b *Rebalance) int {
 	return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.Epoch, a.Epoch), cmp.Compare(b.ID, a.ID))
+}
+
+// Rank measures how complete one sidecar's record of a rebalance is. Its elements are in order of precedence.
+type Rank [7]int64
+
+// Above reports whether r belongs to a more complete record of the same rebalance than o.
+func (r Rank) Above(o Rank) bool { return slices.Compare(r[:], o[:]) > 0 }
+
+// Rank returns the rank of this record of the rebalance. A sidecar that missed epochs attributes their changes to the
+// next rebalance that it saw, however certain it is, so the record that skips the fewest epochs ranks highest.
+func (r *Rebalance) Rank() Rank {
+	var supersededBy, triggers, messages, timed int64
+	if r.SupersededBy != nil {
+		supersededBy = int64(*r.SupersededBy)
+	}
+	for i := range r.Causes {
+		if r.Causes[i].Trigger != nil {
+			triggers++
+		}
+	}
+	if r.Cost != nil {
+		messages = int64(r.Cost.RereadMessages + r.Cost.SkippedMessages)
+	}
+	if r.DurationMs != nil {
+		timed = 1
+	}
+	return Rank{
+		int64(r.PreviousEpoch), int64(r.detail()), -supersededBy, int64(r.Progress()), int64(r.Cost.detail()), messages,
+		2*triggers + timed,
+	}
 }
 
 // detail ranks versions of the same rebalance; higher is more informative. A sidecar with a shorter metadata history

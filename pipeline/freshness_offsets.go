@@ -44,7 +44,7 @@ func (v *View) notStarted(number int32) Partition {
 		Progress: offsetslog.Progress{
 			Partition: number, Leader: kafka.NoNode, Next: kafka.UnknownOffset, End: kafka.UnknownOffset, Loading: true,
 		},
-		Answers:     v.Scope == All || leader == v.NodeID,
+		Answers:     v.owns(number, leader),
 		Coordinator: leader,
 		Hidden:      true,
 	}

@@ -47,6 +47,7 @@ type View struct {
 	Partitions []Partition
 	tables
 	offsetEvents map[int32]map[string][]groups.OffsetEvent // only partitions that have events
+	ceded        map[int32]kafka.NodeID                    // see Ceding
 }
 
 // Group is a group together with the verdict on its metadata hash. It is shared and must not be modified.
@@ -201,4 +202,28 @@ func (v *View) MetadataLog() (log int64) {
 }
 
 // Answers reports whether this sidecar is responsible for the group.
-func (v *View) Answers(g *Group) bool { return v.Scope == All || g.Coordinator == v.NodeID }
+func (v *View) Answers(g *Group) bool { return v.owns(g.Partition, g.Coordinator) }
+
+// owns reports whether this sidecar is responsible for a __consumer_offsets partition whose leader in the image is
+// leader.
+func (v *View) owns(partition int32, leader kafka.NodeID) bool {
+	_, ceded := v.ceded[partition]
+	return v.Scope == All || leader == v.NodeID && !ceded
+}
+
+// Ceding returns a view that is not responsible for the given __consumer_offsets partitions, because metadata newer
+// than its image has moved them. leaders maps each partition to its new leader. The result may be v itself.
+func (v *View) Ceding(leaders map[int32]kafka.NodeID) *View {
+	if len(leaders) == 0 || v.Scope == All {
+		return v
+	}
+	out := *v
+	out.ceded, out.Partitions = leaders, slices.Clone(v.Partitions)
+	for i := range out.Partitions {
+		p := &out.Partitions[i]
+		if leader, moved := leaders[p.Partition]; moved {
+			p.Answers, p.Coordinator = false, leader
+		}
+	}
+	return &out
+}

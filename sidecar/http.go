@@ -64,7 +64,7 @@ func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 		Version:       s.version,
 		ClusterName:   s.config.ClusterName,
 		ClusterID:     s.ClusterID,
-		View:          s.View,
+		View:          func() *pipeline.View { return s.server.handler.OwnedView() },
 		Stats:         func() pipeline.Stats { return s.pipeline.Stats() },
 		BrokerApplied: s.brokerApplied,
 		Health:        &s.health,

@@ -75,5 +75,6 @@ func (s *Server) postEnds(ctx context.Context, leader kafka.NodeID, q *lag.Quest
 	if err != nil {
 		return nil, err
 	}
-	return s.peers.request(ctx, p, "/v1/ends", nodeText(v.NodeID), body)
+	got := s.peers.request(ctx, p, "/v1/ends", sentBy(v), body)
+	return got.body, got.err
 }

@@ -32,7 +32,10 @@ func groupPath(id string) string { return "/v1/groups/" + api.PathElement(id) }
 // findGroup returns a group as JSON. If this sidecar is not responsible for the group, it forwards the response of the
 // coordinator's sidecar.
 func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) {
-	v := s.o.View()
+	v := viewOf(r)
+	if !isLocal(r) {
+		v = s.owned(v)
+	}
 	reasons := api.GroupNotCurrent(v, id, s.o.Now())
 	if g, ok := v.Group(id); ok && v.Answers(g) {
 		one := api.NewSingleGroup(v, g)
@@ -119,7 +122,7 @@ func (l *lookup) take(a answer) (more bool, err error) {
 	if err != nil {
 		return true, err
 	}
-	if l.best == nil || g.newer(*l.best) {
+	if l.best == nil || g.at.After(l.best.at) {
 		l.best = &g
 	}
 	return more, nil

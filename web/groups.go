@@ -95,7 +95,7 @@ func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Valu
 	if err != nil {
 		return err
 	}
-	v := s.o.View()
+	v := viewOf(r)
 	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, p.bytes)
 	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) { return describe(v, g) })
 	if err != nil {
@@ -103,15 +103,14 @@ func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Valu
 	}
 	own.Completeness = api.NewCompleteness(v, s.o.Now())
 	parts := []*groupList{own}
-	missing := asked.parsed(func(a answer) error {
-		part, err := parseGroups(a.body, p)
-		if err == nil {
-			parts = append(parts, part)
+	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
+		part, err := parseGroups(a, p)
+		if err != nil {
+			return nil, err
 		}
-		return err
+		parts = append(parts, part)
+		return part.OffsetsPartitions, nil
 	})
-	merged := mergeGroups(parts, p)
-	s.peers.complete(r, v, &merged.Completeness, missing)
-	writeJSON(w, http.StatusOK, merged.encoded())
+	writeJSON(w, http.StatusOK, roles.page(parts, p))
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 // groupList is a page of encoded groups, or one sidecar's part of a page.
 type groupList struct {
+	broker kafka.NodeID   // the local broker of the sidecar that this part comes from
 	groups []encodedGroup // sorted by ID
 	more   bool           // more groups follow the last one
 	api.Completeness
@@ -27,7 +28,7 @@ type encodedGroup struct {
 // ownGroups returns up to a page of the groups that v is responsible for. describe returns the response value for a
 // group and the offsets that it reflects, or nil to skip the group.
 func ownGroups(v *pipeline.View, p page, describe func(*pipeline.Group) (any, api.ReadAt)) (*groupList, error) {
-	out, bytes := &groupList{}, 0
+	out, bytes := &groupList{broker: v.NodeID}, 0
 	for g := range v.GroupsFrom(p.after) {
 		if p.hasAfter && g.ID == p.after || !v.Answers(g) {
 			continue
@@ -56,12 +57,12 @@ var (
 )
 
 // parseGroups parses and validates a peer's part of the page.
-func parseGroups(body []byte, p page) (*groupList, error) {
+func parseGroups(a answer, p page) (*groupList, error) {
 	var parsed api.Groups[json.RawMessage]
-	if err := json.Unmarshal(body, &parsed); err != nil {
+	if err := json.Unmarshal(a.body, &parsed); err != nil {
 		return nil, err
 	}
-	out := &groupList{more: parsed.Next != "", Completeness: parsed.Completeness}
+	out := &groupList{broker: a.peer.broker, more: parsed.Next != "", Completeness: parsed.Completeness}
 	for _, raw := range parsed.Groups {
 		g, err := parseGroup(raw)
 		if err != nil {
@@ -88,6 +89,18 @@ func parseGroup(raw []byte) (encodedGroup, error) {
 	}
 	err := json.Unmarshal(raw, &head)
 	return encodedGroup{id: head.Group, at: head.ReadAt, json: raw}, err
+}
+
+// page merges the parts of a page of groups, without the groups of superseded sidecars.
+func (o *outcome) page(parts []*groupList, p page) api.Groups[json.RawMessage] {
+	for _, part := range parts {
+		if o.Superseded(part.broker) {
+			part.groups, part.more = nil, false
+		}
+	}
+	merged := mergeGroups(parts, p)
+	o.complete(&merged.Completeness)
+	return merged.encoded()
 }
 
 // mergeGroups merges the sidecars' lists of groups into one page. The page ends as soon as a truncated list runs out,
@@ -132,26 +145,12 @@ func takeFirst(rest [][]encodedGroup) (best encodedGroup, found bool) {
 		if len(groups) == 0 || groups[0].id != best.id {
 			continue
 		}
-		if groups[0].newer(best) {
+		if groups[0].at.After(best.at) {
 			best = groups[0]
 		}
 		rest[i] = groups[1:]
 	}
 	return best, found
-}
-
-// newer reports whether g reflects a later metadata offset than h or, if those are equal, a later offset in
-// __consumer_offsets.
-func (g *encodedGroup) newer(h encodedGroup) bool {
-	a, b := offset(g.at.MetadataOffset), offset(h.at.MetadataOffset)
-	return a > b || a == b && offset(g.at.Offset) > offset(h.at.Offset)
-}
-
-func offset(o *kafka.Offset) kafka.Offset {
-	if o == nil {
-		return kafka.UnknownOffset
-	}
-	return *o
 }
 
 // encoded converts the page to its response type.

@@ -44,7 +44,7 @@ func (p *part[E]) add(e E) error {
 // meantime, and merges the parts. next is empty on the last page.
 func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, own func(*pipeline.View) (part[E], error)) (
 	list []E, next string, has api.Completeness, err error) {
-	v := s.o.View()
+	v := viewOf(r)
 	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, p.bytes)
 	ours, err := own(v)
 	if err != nil {
@@ -52,19 +52,18 @@ func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, 
 	}
 	parts := []part[E]{ours}
 	has = api.NewCompleteness(v, s.o.Now())
-	missing := asked.parsed(func(a answer) error {
+	asked.parsed(has.OffsetsPartitions, func(a answer) ([]int32, error) {
 		list, next, theirs, err := n.parse(a.body)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if next != "" && len(list) == 0 {
-			return errEmpty
+			return nil, errEmpty
 		}
 		parts = append(parts, part[E]{list: list, more: next != ""})
 		has.Add(theirs)
-		return nil
-	})
-	s.peers.complete(r, v, &has, missing)
+		return theirs.OffsetsPartitions, nil
+	}).complete(&has)
 	list, more := n.joined(parts, p.limit)
 	if more {
 		next = n.token(&list[len(list)-1])

@@ -161,7 +161,7 @@ func TestMergeLaw(t *testing.T) {
 			merged := mergeGroups(parts, p)
 			for _, g := range merged.groups {
 				require.NotContains(t, got, g.id, "seed %d: duplicate group", seed)
-				got[g.id] = offset(g.at.MetadataOffset)
+				got[g.id] = *g.at.MetadataOffset
 			}
 			if !merged.more {
 				break

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -16,6 +17,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/authority"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -24,16 +26,17 @@ import (
 type client struct {
 	Peers
 	clusterID func() string // may be nil, as in Options
+	now       func() time.Time
 	guard     *guard
 	http      http.Client
 	dial      func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-func newClient(o Peers, clusterID func() string, g *guard) (*client, error) {
+func newClient(o Peers, clusterID func() string, now func() time.Time, g *guard) (*client, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	c := &client{Peers: o, clusterID: clusterID, guard: g, dial: new(net.Dialer).DialContext}
+	c := &client{Peers: o, clusterID: clusterID, now: now, guard: g, dial: new(net.Dialer).DialContext}
 	c.http = http.Client{
 		Transport: &http.Transport{
 			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -68,13 +71,18 @@ func (c *client) dialTLS(ctx context.Context, network, address string) (net.Conn
 
 // answer holds one peer's response body, or the error with which the request to that peer failed.
 type answer struct {
-	peer peer
-	body []byte
-	err  error
+	peer     peer
+	body     []byte
+	metadata *authority.Metadata // set if err is nil
+	err      error
 }
 
 // fanOut is an in-flight request that was sent to all peer sidecars.
 type fanOut struct {
+	client  *client
+	view    *pipeline.View
+	own     *authority.Metadata // summarizes view
+	local   bool                // no peer was contacted, because the request is local-only
 	peers   []peer
 	answers chan answer
 	cancel  context.CancelFunc
@@ -91,13 +99,22 @@ func (c *client) get(r *http.Request, v *pipeline.View, path string, q url.Value
 // nil, and a GET otherwise. bytes is the size budget that the responses share. If r is a local-only request, no peer is
 // contacted.
 func (c *client) post(r *http.Request, v *pipeline.View, path string, q url.Values, bytes int, body []byte) *fanOut {
-	a := &fanOut{cancel: func() {}}
 	if isLocal(r) {
-		return a
+		return &fanOut{own: summarize(v, c.now()), local: true, cancel: func() {}}
 	}
+	return c.send(r.Context(), v, path, q, bytes, body)
+}
+
+// send is like post, but does not belong to a client's request.
+func (c *client) send(
+	ctx context.Context, v *pipeline.View, path string, q url.Values, bytes int, body []byte,
+) *fanOut {
+	a := &fanOut{client: c, view: v, own: summarize(v, c.now())}
+	header := sentBy(v)
+	writeMetadata(header, a.own)
 	a.peers, a.missing = c.find(v)
 	a.answers = make(chan answer, len(a.peers))
-	ctx, cancel := context.WithTimeout(r.Context(), c.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	a.cancel = cancel
 	target := path + "?" + peerQuery(q, bytes/max(len(a.peers), 1)).Encode()
 	// Limit concurrency. A cluster may have a thousand brokers, and each response occupies memory until it is merged.
@@ -106,16 +123,18 @@ func (c *client) post(r *http.Request, v *pipeline.View, path string, q url.Valu
 		go func() {
 			select {
 			case slots <- struct{}{}:
-				answered, err := c.request(ctx, p, target, nodeText(v.NodeID), body)
-				a.answers <- answer{p, answered, err}
+				a.answers <- c.request(ctx, p, target, header, body)
 				<-slots
 			case <-ctx.Done():
-				a.answers <- answer{p, nil, c.explain(p, ctx.Err())}
+				a.answers <- answer{peer: p, err: c.explain(p, ctx.Err())}
 			}
 		}()
 	}
 	return a
 }
+
+// sentBy returns the header of a request that the peer must serve without querying other sidecars.
+func sentBy(v *pipeline.View) http.Header { return http.Header{peerHeader: {nodeText(v.NodeID)}} }
 
 // peerQuery returns q with added parameters that keep each peer from querying other sidecars, and that limit the size
 // of each peer's response.
@@ -148,14 +167,22 @@ func (a *fanOut) each(take func(answer) (more bool, err error)) []api.Missing {
 	return missing
 }
 
-// parsed passes each successful response to take and returns the missing peers.
-func (a *fanOut) parsed(take func(answer) error) []api.Missing {
-	return a.each(func(got answer) (bool, error) {
+// parsed passes each successful response to take, and then decides which sidecar is authoritative for what. claims are
+// the __consumer_offsets partitions that this sidecar's part of the response covers, and take returns the
+// peer's claims.
+func (a *fanOut) parsed(claims []int32, take func(answer) ([]int32, error)) *outcome {
+	sidecars := []authority.Sidecar{{Metadata: *a.own, Claims: slices.Clone(claims)}}
+	missing := a.each(func(got answer) (bool, error) {
 		if got.err != nil {
 			return true, got.err
 		}
-		return true, take(got)
+		claims, err := take(got)
+		if err == nil {
+			sidecars = append(sidecars, authority.Sidecar{Metadata: *got.metadata, Claims: claims})
+		}
+		return true, err
 	})
+	return &outcome{Roles: authority.Decide(sidecars), fanOut: a, missing: missing}
 }
 
 // statusError is an error response from a peer.
@@ -173,9 +200,11 @@ func (r *statusError) Error() string {
 
 var errTooLarge = errors.New("the response is too large")
 
-// open sends one request to peer p: a POST with sent as its body if sent is not nil, and a GET otherwise. sender is the
-// value of the Kraftside-Peer header. The caller must close the response body.
-func (c *client) open(ctx context.Context, p peer, target, sender string, sent []byte) (*http.Response, error) {
+// open sends one request to peer p: a POST with sent as its body if sent is not nil, and a GET otherwise. header is
+// added to the request. The caller must close the response body.
+func (c *client) open(
+	ctx context.Context, p peer, target string, header http.Header, sent []byte,
+) (*http.Response, error) {
 	method := http.MethodGet
 	if sent != nil {
 		method = http.MethodPost
@@ -187,7 +216,7 @@ func (c *client) open(ctx context.Context, p peer, target, sender string, sent [
 	// Peer requests have no side effects, so net/http may retry on a new connection if the peer closed an idle one. It
 	// retries a POST only if this header is present. A nil value keeps the header from being sent.
 	r.Header["Idempotency-Key"] = nil
-	r.Header.Set(peerHeader, sender)
+	maps.Copy(r.Header, header)
 	if c.guard.tokens != nil {
 		r.Header.Set("Authorization", "Bearer "+c.guard.tokens.Get()[0].text)
 	}
@@ -214,13 +243,19 @@ func (c *client) identify(p peer, response *http.Response) error {
 	return nil
 }
 
-// request sends one request to peer p and returns the whole response body. See client.open for the parameters.
-func (c *client) request(ctx context.Context, p peer, target, sender string, sent []byte) ([]byte, error) {
-	response, err := c.open(ctx, p, target, sender, sent)
+// request sends one request to peer p and returns the whole response. See client.open for the parameters.
+func (c *client) request(ctx context.Context, p peer, target string, header http.Header, sent []byte) answer {
+	response, err := c.open(ctx, p, target, header, sent)
 	if err != nil {
-		return nil, err
+		return answer{peer: p, err: err}
 	}
 	defer response.Body.Close()
+	body, err := c.read(p, response)
+	return answer{peer: p, body: body, metadata: readMetadata(response.Header, p.broker), err: err}
+}
+
+// read returns the body of peer p's response, or an error unless the response reports success.
+func (c *client) read(p peer, response *http.Response) ([]byte, error) {
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxPeerBytes+1))
 	switch {
 	case err != nil:

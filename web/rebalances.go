@@ -115,7 +115,7 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	if err != nil {
 		return nil, err
 	}
-	v := s.o.View()
+	v := viewOf(r)
 	asked := s.peers.get(r, v, groupPath(id)+"/rebalances", q, which.bytes)
 	own, err := which.own(v, id)
 	if err != nil {
@@ -125,17 +125,16 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	out := api.Rebalances{Group: id, Exists: exists, Completeness: api.NewCompleteness(v, s.o.Now())}
 	out.NotCurrent = api.GroupNotCurrent(v, id, s.o.Now())
 	lists, episodes := [][]api.Rebalance{own}, [][]api.Episode{api.NewGroupEpisodes(v, id)}
-	missing := asked.parsed(func(a answer) error {
+	asked.parsed(out.OffsetsPartitions, func(a answer) ([]int32, error) {
 		var part api.Rebalances
 		if err := json.Unmarshal(a.body, &part); err != nil {
-			return err
+			return nil, err
 		}
 		lists, episodes = append(lists, part.Rebalances), append(episodes, part.Episodes)
 		out.Exists = out.Exists || part.Exists
 		out.Add(part.Completeness)
-		return nil
-	})
-	s.peers.complete(r, v, &out.Completeness, missing)
+		return part.OffsetsPartitions, nil
+	}).complete(&out.Completeness)
 	if g, found := v.Group(id); found { // other partitions cannot hold its rebalances
 		out.Loading = slices.DeleteFunc(out.Loading, func(l api.Loading) bool { return l.Partition != g.Partition })
 	}

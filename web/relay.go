@@ -69,8 +69,8 @@ func (r *relay) connect(ctx context.Context, v *pipeline.View) {
 			case <-ctx.Done():
 			}
 		}
-		sender := nodeText(v.NodeID)
-		r.readers.Go(func() { deliver(nil, r.client.events(ctx, p, sender, func(event any) { deliver(event, nil) })) })
+		header := sentBy(v)
+		r.readers.Go(func() { deliver(nil, r.client.events(ctx, p, header, func(event any) { deliver(event, nil) })) })
 	}
 }
 
@@ -131,12 +131,12 @@ var (
 
 // events streams p's events to take, calling it with nil once the stream is open. It returns the reason that the stream
 // ended.
-func (c *client) events(ctx context.Context, p peer, sender string, take func(event any)) error {
+func (c *client) events(ctx context.Context, p peer, header http.Header, take func(event any)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(c.Timeout, func() { cancel(errSilent) })
 	defer silence.Stop()
-	response, err := c.open(ctx, p, "/v1/events", sender, nil)
+	response, err := c.open(ctx, p, "/v1/events", header, nil)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,8 @@
 //
 // Each request is served from a single pipeline.View, so the offsets in a response apply to all of it. A sidecar
 // reports the groups that it is responsible for (View.Answers) and fetches the rest from its peers, concurrently, with
-// a timeout, and over one hop at most. A peer that does not respond is listed as missing, never silently skipped.
+// a timeout, and over one hop at most. Package authority decides whose part counts. A peer that the response depends on
+// and that does not respond is listed as missing, never silently skipped.
 //
 // See Access for access control. Names that come from Kafka are untrusted. They are emitted only as JSON strings, and
 // every API response declares its content type and disables MIME sniffing.
@@ -86,6 +87,7 @@ type Server struct {
 	o      Options
 	guard  *guard
 	peers  *client
+	survey survey
 	routes *http.ServeMux
 }
 
@@ -107,7 +109,7 @@ func New(o Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := newClient(o.Peers, o.ClusterID, g)
+	c, err := newClient(o.Peers, o.ClusterID, o.Now, g)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +141,7 @@ func (s *Server) newRoutes() *http.ServeMux {
 func (s *Server) handlers() map[string]http.Handler {
 	all, limits := ui.Routes(), newLimiter()
 	open := func(path string, h handler) { all[path] = h }
-	v1 := func(path string, h handler) { all[path] = s.guard.protect(limits.limit(s.withIdentity(h))) }
+	v1 := func(path string, h handler) { all[path] = s.guard.protect(limits.limit(s.withIdentity(s.withView(h)))) }
 
 	open("/healthz", s.healthz)
 	open("/readyz", s.readyz)
@@ -153,18 +155,18 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/explanation", s.explanation)
 	v1("/v1/summaries", s.summaries)
 	v1("/v1/timeline", serialized(s.timeline))
-	v1("/v1/brokers", s.brokers)
+	v1("/v1/brokers", s.fromFreshest(s.brokers))
 	v1("/v1/rebalances", s.allRebalances)
 	v1("/v1/offset-events", s.offsetEvents)
 	v1("/v1/advice", s.advice)
 	v1("/v1/changes", s.changes)
-	v1("/v1/topics", s.topics)
-	v1("/v1/topics/{topic}", s.topic)
+	v1("/v1/topics", s.fromFreshest(s.topics))
+	v1("/v1/topics/{topic}", s.fromFreshest(s.topic))
 	v1("/v1/subscriptions", s.subscriptions)
 	v1("/v1/verify", s.verify)
 	v1("/v1/openapi.json", openAPI)
 	all["/v1/events"] = s.guard.protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
-	all["/v1/whatif"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.whatif))))
+	all["/v1/whatif"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.withView(s.whatif)))))
 	// This route has its own limiter, because all peers poll it constantly and their requests block while the broker
 	// hangs.
 	all["/v1/ends"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends))))

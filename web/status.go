@@ -3,31 +3,63 @@ package web
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // status serves /v1/status.
 func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
-	v := s.o.View()
+	v := viewOf(r)
 	asked := s.peers.get(r, v, "/v1/status", nil, maxPageBytes)
 	out := s.ownStatus(v)
-	out.Missing = asked.parsed(func(a answer) error {
-		var parsed api.Status
-		if err := json.Unmarshal(a.body, &parsed); err != nil {
-			return err
+	parts := make(map[peer]*api.Status)
+	roles := asked.parsed(out.Peer(v.NodeID, "").Answers, func(a answer) ([]int32, error) {
+		part := new(api.Status)
+		if err := json.Unmarshal(a.body, part); err != nil {
+			return nil, err
 		}
-		out.Peers = append(out.Peers, parsed.Peer(a.peer.broker, a.peer.host))
-		out.AddPeer(&parsed)
-		return nil
+		parts[a.peer] = part
+		return part.Peer(a.peer.broker, "").Answers, nil
 	})
-	slices.SortFunc(out.Peers, func(a, b api.PeerStatus) int { return cmp.Compare(a.Broker, b.Broker) })
+	if lost := asked.own.Lost(roles.Cluster); len(lost) > 0 {
+		out = s.ownStatus(v.Ceding(lost))
+	}
+	out.Missing = roles.missing
+	for i := range out.Missing {
+		out.Missing[i].Covered = !roles.Needed(out.Missing[i].Broker)
+	}
+	byBroker := func(a, b peer) int { return cmp.Compare(a.broker, b.broker) }
+	for _, p := range slices.SortedFunc(maps.Keys(parts), byBroker) {
+		addPeerStatus(out, p, parts[p], roles)
+	}
+	out.NotCurrent = roles.relevant(out.NotCurrent)
 	writeJSON(w, http.StatusOK, out)
 	return nil
+}
+
+// addPeerStatus merges part, the status of peer p, into out.
+func addPeerStatus(out *api.Status, p peer, part *api.Status, roles *outcome) {
+	// A peer still claims partitions that have moved if it runs an older release, or if this sidecar is behind too.
+	if rejected := roles.Rejected(p.broker); roles.Superseded(p.broker) {
+		part.Groups = api.GroupsStatus{Counts: api.NoCounts()}
+		part.OpenRebalances, part.Busiest, part.RecentChanges, part.Attention, part.Lag = nil, nil, nil, nil, nil
+	} else if len(rejected) > 0 {
+		out.Missing = append(out.Missing, api.Missing{Broker: p.broker, Host: p.host, Error: fmt.Sprintf(
+			"its sidecar still serves partitions %v of %s, so their groups may be counted twice",
+			rejected, kafka.OffsetsTopic)})
+	}
+	if p.broker == roles.Cluster.Broker {
+		out.TakeCluster(part)
+	}
+	out.Peers = append(out.Peers, part.Peer(p.broker, p.host))
+	out.AddPeer(part)
 }
 
 func (s *Server) ownStatus(v *pipeline.View) *api.Status {
@@ -79,8 +111,8 @@ func call(f func() string) string {
 }
 
 // brokers serves /v1/brokers.
-func (s *Server) brokers(w http.ResponseWriter, _ *http.Request) error {
-	v := s.o.View()
+func (s *Server) brokers(w http.ResponseWriter, r *http.Request) error {
+	v := viewOf(r)
 	if err := s.requireMetadata(v); err != nil {
 		return err
 	}

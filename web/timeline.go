@@ -28,21 +28,21 @@ func (s *Server) timeline(r *http.Request) (*api.Timeline, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := s.o.View()
+	v := viewOf(r)
 	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, bytes)
 	parts := []*api.Timeline{timeline.New(v, s.o.Tallies, which)}
 	parts[0].Completeness = api.NewCompleteness(v, now)
-	missing := asked.parsed(func(a answer) error {
+	roles := asked.parsed(parts[0].OffsetsPartitions, func(a answer) ([]int32, error) {
 		part := new(api.Timeline)
 		err := json.Unmarshal(a.body, part)
 		if err == nil {
 			parts = append(parts, part)
 		}
-		return err
+		return part.OffsetsPartitions, err
 	})
 	out := timeline.Join(parts, bytes)
 	out.Since, out.Until, out.Now = api.Time(which.Since), api.Time(which.Until), api.Time(now.UnixMilli())
-	s.peers.complete(r, v, &out.Completeness, missing)
+	roles.complete(&out.Completeness)
 	return out, nil
 }
 

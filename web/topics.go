@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -26,7 +27,7 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	v := s.o.View()
+	v := viewOf(r)
 	if err := s.requireMetadata(v); err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 
 // topic serves /v1/topics/{topic}.
 func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
-	name, v := r.PathValue("topic"), s.o.View()
+	name, v := r.PathValue("topic"), viewOf(r)
 	t, ok := v.Image.Topics().ByName(name)
 	if !ok {
 		if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
@@ -103,17 +104,25 @@ func (s *Server) subscribers(r *http.Request, v *pipeline.View, topics []image.T
 	}
 	first, last := topics[0].Name(), topics[len(topics)-1].Name()
 	asked := s.peers.get(r, v, "/v1/subscriptions", url.Values{"first": {first}, "last": {last}}, maxPageBytes)
-	subscriptions := api.NewSubscriptions(v, first, last)
-	missing := asked.parsed(func(a answer) error {
+	parts := map[kafka.NodeID]api.Subscriptions{v.NodeID: api.NewSubscriptions(v, first, last)}
+	roles := asked.parsed(lacking.OffsetsPartitions, func(a answer) ([]int32, error) {
 		var parsed api.SubscriptionList
 		if err := json.Unmarshal(a.body, &parsed); err != nil {
-			return err
+			return nil, err
 		}
-		subscriptions.Add(parsed.Topics)
+		parts[a.peer.broker] = parsed.Topics
 		lacking.Add(parsed.Completeness)
-		return nil
+		return parsed.OffsetsPartitions, nil
 	})
-	s.peers.complete(r, v, &lacking, missing)
+	roles.complete(&lacking)
+	// The topics themselves come from this sidecar, whatever its role.
+	lacking.NotCurrent = api.JoinNotCurrent(api.MetadataNotCurrent(v, s.o.Now()), lacking.NotCurrent)
+	subscriptions := make(api.Subscriptions)
+	for broker, part := range parts {
+		if !roles.Superseded(broker) {
+			subscriptions.Add(part)
+		}
+	}
 	return subscriptions, lacking
 }
 
@@ -124,7 +133,7 @@ func (s *Server) subscriptions(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	v := s.o.View()
+	v := viewOf(r)
 	writeJSON(w, http.StatusOK, api.SubscriptionList{
 		Topics:       api.NewSubscriptions(v, q.Get("first"), q.Get("last")),
 		Completeness: api.NewCompleteness(v, s.o.Now()),

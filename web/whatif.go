@@ -7,8 +7,10 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"slices"
 
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/internal/textfile"
 	"github.com/kraftside/kraftside/pipeline"
@@ -18,6 +20,12 @@ import (
 
 // maxPlanBytes is the maximum size of a /v1/whatif request body, which is enough to reassign about 50,000 partitions.
 const maxPlanBytes = 4 << 20
+
+// whatifDetails holds the fields of one sidecar's /v1/whatif response that are not about a single group.
+type whatifDetails struct {
+	api.Harm
+	Examined []api.Examined
+}
 
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
 // sent to the peers, each of which responds for the groups that it serves.
@@ -34,7 +42,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	v := s.o.View()
+	v := viewOf(r)
 	if err := s.requireMetadata(v); err != nil {
 		return err
 	}
@@ -55,22 +63,28 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	own.Completeness = api.NewCompleteness(v, s.o.Now())
-	parts, examined := []*groupList{own}, api.NewExamined(v)
-	missing := asked.parsed(func(a answer) error {
-		part, err := parseGroups(a.body, p)
-		var others struct{ Examined []api.Examined }
+	parts := []*groupList{own}
+	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v)}}
+	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
+		part, err := parseGroups(a, p)
+		theirs := new(whatifDetails)
 		if err == nil {
-			err = json.Unmarshal(a.body, &others)
+			err = json.Unmarshal(a.body, theirs)
 		}
-		if err == nil {
-			parts, examined = append(parts, part), api.JoinExamined(examined, others.Examined)
+		if err != nil {
+			return nil, err
 		}
-		return err
+		parts, details[a.peer.broker] = append(parts, part), theirs
+		return part.OffsetsPartitions, nil
 	})
-	merged := mergeGroups(parts, p)
-	s.peers.complete(r, v, &merged.Completeness, missing)
-	page := merged.encoded()
-	harm := api.NewHarm(v, plan)
+	page, harm := roles.page(parts, p), details[roles.Cluster.Broker].Harm
+	examined := []api.Examined{}
+	for broker, d := range details {
+		rejected := roles.Rejected(broker)
+		examined = api.JoinExamined(examined, slices.DeleteFunc(d.Examined, func(e api.Examined) bool {
+			return slices.Contains(rejected, e.OffsetsPartition)
+		}))
+	}
 	summarizeOutages(harm.Outages, examined, len(page.Missing) == 0 && !isLocal(r))
 	writeJSON(w, http.StatusOK, api.Whatif[json.RawMessage]{
 		Harm: harm, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,

@@ -29,6 +29,7 @@ var layers = map[string]layer{
 	"internal/loopback":          {why: "decides which source addresses identify a client on the same host"},
 	"internal/pause":             {why: "sleeps for a duration or until a context is done"},
 	"internal/refusal":           {why: "classifies the Kafka request errors that the readers of both logs share", pure: true},
+	"internal/authority":         {why: "decides which sidecar is authoritative when several respond", pure: true},
 	"internal/nearest":           {why: "suggests the closest match for a misspelled name", pure: true},
 	"internal/textfile":          {why: "reads hand-edited text files, including files saved on Windows"},
 	"internal/reload":            {why: "reloads parsed files when they are replaced", imports: []string{"internal/textfile"}},
@@ -136,14 +137,14 @@ var layers = map[string]layer{
 		imports: []string{"internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
-		imports: []string{"internal/consumerprotocol", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/authority", "internal/consumerprotocol", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
 		imports: []string{"web/api", "groups", "history", "pipeline", "rebalance"}},
 	"web/ui": {why: "embeds and serves the web UI"},
 	"web": {
 		why:     "HTTP server: health, metrics, and the JSON API for one sidecar or, through its peers, for all",
-		imports: []string{"internal/loopback", "findings", "health", "lag", "internal/reload", "web/api", "internal/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/authority", "internal/loopback", "findings", "health", "lag", "internal/reload", "web/api", "internal/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/display"}},
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
@@ -166,7 +167,7 @@ var layers = map[string]layer{
 		imports: []string{"cmd/internal/cli", "internal/logdir", "internal/recordbatch", "metadatalog/record", "internal/display"}},
 	"cmd/internal/ask": {
 		why:     "queries sidecars over HTTP for the commands, and merges their responses",
-		imports: []string{"internal/pause", "cmd/internal/cli", "internal/textfile", "web/api", "whatif"}},
+		imports: []string{"internal/authority", "internal/pause", "cmd/internal/cli", "internal/textfile", "web/api", "whatif"}},
 	"cmd/internal/answer": {
 		why:     "output of the query commands and the web UI: human-readable text and JSON values",
 		imports: []string{"cmd/internal/cli", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/display"}},

@@ -90,6 +90,14 @@ func Offset(o kafka.Offset) *kafka.Offset {
 	return &o
 }
 
+// orUnknown is the inverse of Offset.
+func orUnknown(o *kafka.Offset) kafka.Offset {
+	if o == nil {
+		return kafka.UnknownOffset
+	}
+	return *o
+}
+
 // Node returns a pointer to id, or nil for kafka.NoNode.
 func Node(id kafka.NodeID) *kafka.NodeID {
 	if id == kafka.NoNode {

@@ -1,6 +1,10 @@
 package api
 
 import (
+	"cmp"
+
+	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/topichash"
 )
@@ -19,7 +23,7 @@ type Counts struct {
 
 // NewCounts counts the groups that v is responsible for.
 func NewCounts(v *pipeline.View) Counts {
-	c := emptyCounts()
+	c := NoCounts()
 	for g := range v.GroupsFrom("") {
 		if v.Answers(g) {
 			c.Groups++
@@ -31,16 +35,24 @@ func NewCounts(v *pipeline.View) Counts {
 	return c
 }
 
-func emptyCounts() Counts {
+// NoCounts returns the counts of a sidecar without groups.
+func NoCounts() Counts {
 	return Counts{Types: make(map[string]int), States: make(map[string]int), Verdicts: make(map[topichash.Verdict]int)}
 }
 
-// TotalCounts sums the counts of the sidecar and its peers.
+// TotalCounts sums the counts of the sidecar and its peers. It skips a sidecar if others own all of its partitions,
+// which happens if the status was merged from sidecars that cannot reach each other.
 func (s *Status) TotalCounts() Counts {
-	total := emptyCounts()
-	total.add(s.Groups.Counts)
-	for i := range s.Peers {
-		total.add(s.Peers[i].Counts)
+	all := append([]PeerStatus{s.Peer(*cmp.Or(s.NodeID, new(kafka.NoNode)), "")}, s.Peers...)
+	sidecars := make([]authority.Sidecar, len(all))
+	for i, p := range all {
+		sidecars[i].Broker, sidecars[i].Offset, sidecars[i].Claims = p.Broker, orUnknown(p.MetadataOffset), p.Answers
+	}
+	total, roles := NoCounts(), authority.Decide(sidecars)
+	for _, p := range all {
+		if !roles.Superseded(p.Broker) {
+			total.add(p.Counts)
+		}
 	}
 	return total
 }

@@ -173,6 +173,13 @@ type ReadAt struct {
 	Offset *kafka.Offset `json:"offset"`
 }
 
+// After reports whether r has fresher metadata than o or, on a tie, a later offset in __consumer_offsets. Of two
+// sidecars that report the same group, the one with the fresher metadata has the higher leader epoch.
+func (r ReadAt) After(o ReadAt) bool {
+	a, b := orUnknown(r.MetadataOffset), orUnknown(o.MetadataOffset)
+	return a > b || a == b && orUnknown(r.Offset) > orUnknown(o.Offset)
+}
+
 // Anomalies counts the group's records that Kafka would not replay.
 type Anomalies struct {
 	// Count is the number of such records.

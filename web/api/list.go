@@ -34,6 +34,9 @@ type Missing struct {
 	Host string `json:"host"`
 	// Error explains why the sidecar's groups are missing.
 	Error string `json:"error"`
+	// Covered is true if no groups are missing, because the broker leads no partition of __consumer_offsets. Only
+	// /v1/status lists such sidecars.
+	Covered bool `json:"covered,omitempty"`
 }
 
 // NewCompleteness returns the completeness, at the given time, of a response from v's sidecar alone.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,6 +36,9 @@ type Status struct {
 	Kafka KafkaStatus `json:"kafka"`
 	// Health lists the cluster's problems. It is absent if the metadata is unknown or the health check is quarantined.
 	Health *Health `json:"health,omitempty"`
+	// MetadataFrom is the broker whose sidecar has the freshest metadata and supplied [Status.Kafka] and
+	// [Status.Health]. It is absent if that is the queried sidecar.
+	MetadataFrom *kafka.NodeID `json:"metadataFrom,omitempty"`
 	// Peers lists the other sidecars that responded, sorted by broker.
 	Peers []PeerStatus `json:"peers"`
 	// OpenRebalances lists up to 50 open rebalances of all sidecars that responded, oldest first.
@@ -51,8 +55,8 @@ type Status struct {
 	Missing []Missing `json:"missing"`
 	// Version is the kraftside version.
 	Version string `json:"version"`
-	// NotCurrent lists the reasons why the data is not current. It is absent if the data of this sidecar and of all its
-	// peers is current.
+	// NotCurrent lists the reasons why the data is not current. It is absent if the data of every sidecar that the
+	// status depends on is current.
 	NotCurrent []NotCurrent `json:"notCurrent,omitempty"`
 	// Warnings lists this sidecar's problems that do not affect readiness, such as a panic in the last hour or skipped
 	// record types.
@@ -217,6 +221,15 @@ func (s *Status) Peer(broker kafka.NodeID, host string) PeerStatus {
 		}
 	}
 	return p
+}
+
+// TakeCluster takes the description of the cluster from fresher, the status of a sidecar with fresher metadata. It
+// keeps the clock skews in s, which are measured in __consumer_offsets. Both statuses then share their Health.
+func (s *Status) TakeCluster(fresher *Status) {
+	if s.Health != nil && fresher.Health != nil {
+		fresher.Health.ClocksOff = s.Health.ClocksOff
+	}
+	s.Kafka, s.Health, s.MetadataFrom = fresher.Kafka, fresher.Health, cmp.Or(fresher.MetadataFrom, fresher.NodeID)
 }
 
 // AddPeer adds a peer's status, which covers only the groups that the peer is responsible for.

@@ -43,7 +43,9 @@ func NewScope(c *api.Completeness, files bool) Scope {
 func (s *Scope) Lacking() error {
 	errs := []error{notCurrentError(s.NotCurrent)}
 	for i := range s.Missing {
-		errs = append(errs, cli.Errorf(cli.Incomplete, "incomplete: %s", missingText(&s.Missing[i])))
+		if m := &s.Missing[i]; !m.Covered {
+			errs = append(errs, cli.Errorf(cli.Incomplete, "incomplete: %s", missingText(m)))
+		}
 	}
 	if len(s.Loading) > 0 && len(s.NotCurrent) == 0 { // sidecars of earlier releases do not report loading as a reason
 		errs = append(errs, cli.Errorf(cli.Incomplete, "incomplete: %s; some groups may be missing, so try again later",

@@ -51,7 +51,8 @@ func (a *Status) Warn(t *display.Text) { a.scope().Warn(t) }
 
 func (a *Status) scope() *Scope {
 	s := &Scope{Missing: a.Missing, NotCurrent: a.NotCurrent}
-	if m := &a.Metadata; len(s.NotCurrent) == 0 && len(a.Reasons) > 0 && (m.Offset == nil || m.SilentSince != nil) {
+	if m := &a.Metadata; len(s.NotCurrent) == 0 && len(a.Reasons) > 0 && !a.borrowed() &&
+		(m.Offset == nil || m.SilentSince != nil) {
 		// A sidecar of an earlier release only reports these two cases, and only indirectly.
 		s.NotCurrent = []api.NotCurrent{{Reason: a.Reasons[0], Log: api.LogMetadata, State: api.StateOutdated,
 			Since: m.SilentSince}}
@@ -61,6 +62,9 @@ func (a *Status) scope() *Scope {
 	}
 	return s
 }
+
+// borrowed reports whether the queried sidecar is not ready, and a peer described the cluster instead.
+func (a *Status) borrowed() bool { return !a.Ready && a.MetadataFrom != nil }
 
 // unread reports whether the queried sidecar knows nothing about the cluster.
 func (a *Status) unread() bool {
@@ -293,6 +297,9 @@ func (a *Status) logRows(t *display.Text) [][]string {
 	if m.BrokerAppliedOffset != nil {
 		line += fmt.Sprintf(", the local broker has applied offset %d", *m.BrokerAppliedOffset)
 	}
+	if a.borrowed() {
+		line += fmt.Sprintf("; cluster health is from the sidecar of broker %d", *a.MetadataFrom)
+	}
 	rows := [][]string{{"metadata log", line}, {"offsets topic", a.groupsTail(t)}}
 	if s := m.Snapshot; s != nil {
 		rows = append(rows, []string{"", t.Yellow(fmt.Sprintf("snapshot %s: %s of %s downloaded", human.Name(s.ID),
@@ -338,7 +345,7 @@ func (a *Status) groupsTail(t *display.Text) string {
 	switch {
 	case len(loading) > 0:
 		text += ", " + t.Yellow(loadingText(loading))
-	case unknown || slices.ContainsFunc(a.NotCurrent, a.aboutOwnOffsets):
+	case unknown || a.borrowed() || slices.ContainsFunc(a.NotCurrent, a.aboutOwnOffsets):
 		text += ", lag unknown"
 	case behind > 0:
 		text += ", " + human.Plural(int(behind), "record behind", "records behind")
@@ -463,6 +470,13 @@ func (a *Status) reasons(t *display.Text) {
 			who = human.Name(p.Host)
 		}
 		a.reasonsOf(t, who+": ", slices.Concat(p.Reasons, p.Warnings))
+	}
+	for i := range a.Missing {
+		if m := &a.Missing[i]; m.Covered {
+			a.reasonsOf(t, "", []api.Reason{{
+				What: missingText(m), Do: "no groups are missing, because this broker is not a group coordinator",
+			}})
+		}
 	}
 }
 

@@ -38,14 +38,10 @@ func (c *Client) groups(ctx context.Context, path string, q url.Values) (*api.Gr
 
 func groupName(g *api.Group) string { return g.Group }
 
-// newerGroup returns the more recent of two views of a group: the view with the higher metadata offset or, on a tie,
-// the higher __consumer_offsets offset. Two sidecars may report the same group while its coordinator moves.
+// newerGroup returns the more recent of two views of a group. Two sidecars may report the same group while its
+// coordinator moves.
 func newerGroup(a, b *api.Group) api.Group {
-	x, y := &a.ReadAt, &b.ReadAt
-	m, n := offset(x.MetadataOffset), offset(y.MetadataOffset)
-	same := n == m && offset(y.Offset) == offset(x.Offset)
-	if n > m || n == m && offset(y.Offset) > offset(x.Offset) ||
-		same && len(b.NotCurrent) == 0 && len(a.NotCurrent) > 0 {
+	if b.ReadAt.After(a.ReadAt) || !a.ReadAt.After(b.ReadAt) && len(b.NotCurrent) == 0 && len(a.NotCurrent) > 0 {
 		return *b
 	}
 	return *a

@@ -149,10 +149,14 @@ func mergeResults[E any](
 			lacking[i] = &l.Completeness
 		}
 		out = &list[E]{items: merge(lists, o, pick), Completeness: c.complete(ctx, lacking)}
+		outdated := false
 		for _, l := range lists {
 			out.examined = api.JoinExamined(out.examined, l.examined)
-			if out.harm.Outages == nil { // older sidecars do not report outages
+			// Older sidecars do not report outages.
+			if l.harm.Outages != nil && (out.harm.Outages == nil || outdated) {
 				out.harm = l.harm
+				outdated = slices.ContainsFunc(l.NotCurrent,
+					func(n api.NotCurrent) bool { return n.Log == api.LogMetadata })
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -25,7 +26,12 @@ func (c *Client) Status(ctx context.Context) (*api.Status, error) {
 		return nil, err
 	}
 	status := all[0].Status
+	freshest := all[0]
 	for _, other := range all[1:] {
+		if other.metadata().Fresher(freshest.metadata()) && other.Health != nil {
+			freshest = other
+			status.TakeCluster(&other.Status)
+		}
 		status.Peers = append(status.Peers, other.Peer(other.broker(), other.host))
 		status.Peers = append(status.Peers, other.Peers...)
 		status.Merge(&other.Status)
@@ -42,6 +48,10 @@ func (c *Client) Status(ctx context.Context) (*api.Status, error) {
 type named struct {
 	api.Status
 	host string
+}
+
+func (n *named) metadata() *authority.Metadata {
+	return &authority.Metadata{Broker: n.broker(), Offset: offset(n.Metadata.Offset), Current: n.Ready}
 }
 
 func (n *named) broker() kafka.NodeID {

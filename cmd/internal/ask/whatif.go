@@ -27,12 +27,9 @@ func (c *Client) Whatif(ctx context.Context, changes []whatif.Change) (*api.What
 
 func predictedName(p *api.Prediction) string { return p.Group }
 
-// newerPrediction returns the more recent of two predictions for a group: the prediction with the higher metadata
-// offset or, on a tie, the higher __consumer_offsets offset.
+// newerPrediction returns the more recent of two predictions for a group.
 func newerPrediction(a, b *api.Prediction) api.Prediction {
-	x, y := &a.ReadAt, &b.ReadAt
-	m, n := offset(x.MetadataOffset), offset(y.MetadataOffset)
-	if n > m || n == m && offset(y.Offset) > offset(x.Offset) {
+	if b.ReadAt.After(a.ReadAt) {
 		return *b
 	}
 	return *a

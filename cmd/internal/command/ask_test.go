@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +32,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
+	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/webtest"
 )
@@ -47,6 +50,7 @@ type testSidecar struct {
 	*webtest.Cluster
 	server *httptest.Server
 	lag    *lag.Tracker
+	older  atomic.Bool // ignores the metadata summaries of peers, as older releases do
 }
 
 // start starts a broker's sidecar, or a standalone sidecar for kafka.NoNode.
@@ -62,7 +66,13 @@ func (c *testCluster) start(node kafka.NodeID, access web.Access) {
 	require.NoError(c.t, err)
 	s := &testSidecar{Cluster: webtest.New(c.t, o)}
 	s.Written = func(partition int32, batch []byte) { c.write(fmt.Sprintf("disk%d", node), partition, batch) }
-	handler, err := web.New(web.Options{
+	var handler *web.Server
+	meter, err := telemetry.NewMeter(telemetry.Options{
+		ClusterID: func() string { return "" }, View: func() *pipeline.View { return handler.OwnedView() },
+		Stats: s.Stats, Ready: func() bool { return handler.Ready() }, Now: s.Now,
+	})
+	require.NoError(c.t, err)
+	handler, err = web.New(web.Options{
 		View: func() *pipeline.View { return s.View() }, Lag: func() *lag.Tracker { return s.lag },
 		Commits: func(list []groups.CommittedOffset, g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
 			return s.Commits(list, g)
@@ -70,10 +80,15 @@ func (c *testCluster) start(node kafka.NodeID, access web.Access) {
 		Version: "1.2.3", ClusterName: "prod", ClusterID: func() string { return "aaaaaaaaaaaaaaaaaaaaaa" },
 		MetadataSource: func() string { return "quorum" }, GroupsSource: "kafka",
 		Store:  func() store.Status { return store.Status{Persisting: true, Bytes: 3_500_000} },
-		Access: access, Peers: web.Peers{Address: "127.0.0.{id}:" + c.port}, Now: s.Now,
+		Access: access, Peers: web.Peers{Address: "127.0.0.{id}:" + c.port}, Now: s.Now, Metrics: meter.Handler(),
 	})
 	require.NoError(c.t, err)
-	s.server = httptest.NewUnstartedServer(handler)
+	s.server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.older.Load() {
+			r.Header.Del("Kraftside-Metadata")
+		}
+		handler.ServeHTTP(w, r)
+	}))
 	s.server.Listener.Close()
 	s.server.Listener = l
 	s.server.Start()

@@ -472,6 +472,7 @@ export interface Missing {
   broker: number;
   host: string;
   error: string;
+  covered?: boolean;
 }
 
 export interface MissingTopic {
@@ -772,6 +773,7 @@ export interface Status {
   store: StoreStatus | null;
   kafka: KafkaStatus;
   health?: Health;
+  metadataFrom?: number;
   peers: Array<PeerStatus>;
   openRebalances: Array<OpenRebalance>;
   busiest: Array<BusyGroup>;

@@ -1,0 +1,134 @@
+// Package authority decides which sidecar is authoritative when several respond to one question. ARCHITECTURE.md
+// describes the rule and where it applies.
+package authority
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// Metadata summarizes one sidecar's cluster metadata. Sidecars exchange it as JSON.
+type Metadata struct {
+	// Broker is the sidecar's local broker.
+	Broker kafka.NodeID `json:"-"`
+	// Offset is the offset of the last record in the image. It is kafka.UnknownOffset if the sidecar has no metadata,
+	// or runs a release that does not send this summary.
+	Offset kafka.Offset `json:"offset"`
+	// Current is true if the sidecar is following the metadata log.
+	Current bool `json:"current"`
+	// Leaders holds the leader of each __consumer_offsets partition, indexed by partition number.
+	Leaders []Leader `json:"leaders"`
+}
+
+// Leader is the leader of a __consumer_offsets partition, or kafka.NoNode, and the partition's leader epoch.
+type Leader struct {
+	Broker kafka.NodeID `json:"b"`
+	Epoch  kafka.Epoch  `json:"e"`
+}
+
+// Fresher reports whether m takes precedence over o. The higher offset wins, then current metadata, and then the lower
+// broker ID, so every sidecar that compares the same summaries picks the same one.
+func (m *Metadata) Fresher(o *Metadata) bool {
+	switch {
+	case m.Offset != o.Offset:
+		return m.Offset > o.Offset
+	case m.Current != o.Current:
+		return m.Current
+	}
+	return m.Broker < o.Broker
+}
+
+// Lost returns the partitions that m's broker leads according to m, but that have a higher leader epoch and another
+// leader in newer. The map's values are the new leaders.
+func (m *Metadata) Lost(newer *Metadata) map[int32]kafka.NodeID {
+	if newer.Offset <= m.Offset { // a re-created topic starts again at epoch 0
+		return nil
+	}
+	lost := make(map[int32]kafka.NodeID)
+	for i, was := range m.Leaders[:min(len(m.Leaders), len(newer.Leaders))] {
+		if now := newer.Leaders[i]; was.Broker == m.Broker && now.Broker != m.Broker && now.Epoch > was.Epoch {
+			lost[int32(i)] = now.Broker
+		}
+	}
+	return lost
+}
+
+// Sidecar is a sidecar that contributed to a response.
+type Sidecar struct {
+	Metadata
+	// Claims lists the __consumer_offsets partitions whose groups the sidecar reported.
+	Claims []int32
+}
+
+// Roles says which sidecar is authoritative for each part of a response.
+type Roles struct {
+	// Cluster is the freshest metadata. Its sidecar answers questions about the cluster.
+	Cluster *Metadata
+
+	claims map[kafka.NodeID][]int32
+	owners map[int32]*Metadata
+}
+
+// Decide assigns the roles among the given sidecars, of which there must be at least one. The result does not depend on
+// their order.
+func Decide(sidecars []Sidecar) *Roles {
+	r := &Roles{
+		Cluster: &sidecars[0].Metadata, claims: make(map[kafka.NodeID][]int32), owners: make(map[int32]*Metadata),
+	}
+	for i := range sidecars {
+		if m := &sidecars[i].Metadata; m.Fresher(r.Cluster) {
+			r.Cluster = m
+		}
+	}
+	for i := range sidecars {
+		s := &sidecars[i]
+		r.claims[s.Broker] = s.Claims
+		lost := s.Lost(r.Cluster)
+		for _, partition := range s.Claims {
+			if _, moved := lost[partition]; !moved && r.outranksOwner(&s.Metadata, partition) {
+				r.owners[partition] = &s.Metadata
+			}
+		}
+	}
+	return r
+}
+
+// outranksOwner settles competing claims that leader epochs did not, because a claimant did not send its epochs.
+func (r *Roles) outranksOwner(m *Metadata, partition int32) bool {
+	owner, leaders := r.owners[partition], r.Cluster.Leaders
+	if owner == nil {
+		return true
+	}
+	if partition >= 0 && int(partition) < len(leaders) {
+		if leader := leaders[partition].Broker; leader == m.Broker || leader == owner.Broker {
+			return leader == m.Broker
+		}
+	}
+	return m.Fresher(owner)
+}
+
+// Owned reports whether the partition has an owner among the sidecars.
+func (r *Roles) Owned(partition int32) bool { return r.owners[partition] != nil }
+
+// Rejected returns the partitions that the broker's sidecar claimed but does not own.
+func (r *Roles) Rejected(broker kafka.NodeID) []int32 {
+	return slices.DeleteFunc(slices.Clone(r.claims[broker]), func(partition int32) bool {
+		return r.Owned(partition) && r.owners[partition].Broker == broker
+	})
+}
+
+// Superseded reports whether the broker's sidecar claimed partitions and owns none of them. The groups that it reported
+// must be ignored.
+func (r *Roles) Superseded(broker kafka.NodeID) bool {
+	return len(r.claims[broker]) > 0 && len(r.Rejected(broker)) == len(r.claims[broker])
+}
+
+// Needed reports whether a complete and current response depends on the broker's sidecar: it has the freshest metadata,
+// it owns a partition, or its broker leads one. While no leaders are known, every sidecar is needed.
+func (r *Roles) Needed(broker kafka.NodeID) bool {
+	leaders := r.Cluster.Leaders
+	return broker == kafka.NoNode || broker == r.Cluster.Broker || len(leaders) == 0 ||
+		slices.ContainsFunc(leaders, func(l Leader) bool { return l.Broker == broker }) ||
+		len(r.Rejected(broker)) < len(r.claims[broker])
+}

@@ -1,0 +1,64 @@
+package authority
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+func TestDecide(t *testing.T) {
+	before, after := []Leader{{1, 0}, {2, 0}, {2, 0}}, []Leader{{1, 0}, {1, 1}, {1, 1}}
+	fresh := Sidecar{Metadata{1, 20, true, after}, []int32{0, 1, 2}}
+	for name, c := range map[string]struct {
+		one, two           Sidecar
+		cluster            kafka.NodeID
+		rejected           []int32 // of sidecar 2
+		superseded, needed bool    // sidecar 2
+	}{
+		"a tie goes to the lower broker ID": {
+			one:     Sidecar{Metadata{1, 10, true, before}, []int32{0}},
+			two:     Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			cluster: 1, needed: true,
+		},
+		"current metadata wins a tie": {
+			one:     Sidecar{Metadata{1, 10, false, before}, []int32{0}},
+			two:     Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			cluster: 2, needed: true,
+		},
+		"all partitions moved": {
+			one: fresh, two: Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			cluster: 1, rejected: []int32{1, 2}, superseded: true,
+		},
+		"one partition lost its leader": {
+			one:     Sidecar{Metadata{1, 20, true, []Leader{{1, 0}, {2, 1}, {kafka.NoNode, 1}}}, []int32{0}},
+			two:     Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			cluster: 1, rejected: []int32{2}, needed: true,
+		},
+		"a peer without leader epochs is behind": {
+			one: fresh, two: Sidecar{Metadata{Broker: 2, Offset: kafka.UnknownOffset}, []int32{1, 2}},
+			cluster: 1, rejected: []int32{1, 2}, superseded: true,
+		},
+		"a peer without leader epochs is the only claimant": {
+			one:     Sidecar{fresh.Metadata, []int32{0}},
+			two:     Sidecar{Metadata{Broker: 2, Offset: kafka.UnknownOffset}, []int32{1}},
+			cluster: 1, needed: true,
+		},
+		"the topic was re-created": {
+			one:     Sidecar{Metadata{1, 10, false, after}, []int32{0, 1, 2}},
+			two:     Sidecar{Metadata{2, 30, true, before}, []int32{1, 2}},
+			cluster: 2, needed: true,
+		},
+	} {
+		for _, sidecars := range [][]Sidecar{{c.one, c.two}, {c.two, c.one}} {
+			r := Decide(sidecars)
+			require.Equal(t, c.cluster, r.Cluster.Broker, name)
+			require.True(t, slices.Equal(c.rejected, r.Rejected(2)), "%s: %v", name, r.Rejected(2))
+			require.Equal(t, c.superseded, r.Superseded(2), name)
+			require.Equal(t, c.needed, r.Needed(2), name)
+			require.False(t, r.Needed(3), name)
+		}
+	}
+}

@@ -96,6 +96,8 @@ type SetOff struct {
 	Type string `json:"type"`
 	// Epoch is the group epoch that the rebalance started, or the generation of a classic group.
 	Epoch int32 `json:"epoch"`
+	// SkippedEpochs is the number of epochs immediately before [SetOff.Epoch] that the reporting sidecar did not see.
+	SkippedEpochs int32 `json:"skippedEpochs,omitempty"`
 	// StartedAt is when the rebalance started.
 	StartedAt Time `json:"startedAt"`
 	// As is cause if the change caused the rebalance, or trigger if it only made the coordinator notice an earlier
@@ -212,7 +214,10 @@ func (s *SetOffs) add(r *rebalance.Rebalance, as string, list []rebalance.Eviden
 func (s *SetOffs) By(e *history.Entry) (list []SetOff) {
 	for _, o := range s.of(e) {
 		r := o.r
-		list = append(list, SetOff{ID: r.ID.String(), Group: r.Group, Type: r.Type.String(), Epoch: r.Epoch, StartedAt: Time(r.StartedAt), As: o.as})
+		list = append(list, SetOff{
+			ID: r.ID.String(), Group: r.Group, Type: r.Type.String(), Epoch: r.Epoch,
+			SkippedEpochs: max(r.Epoch-max(r.PreviousEpoch, 0)-1, 0), StartedAt: Time(r.StartedAt), As: o.as,
+		})
 	}
 	return joinSetOffs(list)
 }
@@ -255,10 +260,18 @@ func joinSetOffs(lists ...[]SetOff) []SetOff {
 			cmp.Compare(a.StartedAt, b.StartedAt),
 			cmp.Compare(a.Group, b.Group),
 			cmp.Compare(a.ID, b.ID),
+			cmp.Compare(a.SkippedEpochs, b.SkippedEpochs),
 			cmp.Compare(a.As, b.As),
 		)
 	})
-	return slices.CompactFunc(all, func(a, b SetOff) bool { return a.ID == b.ID })
+	all = slices.CompactFunc(all, func(a, b SetOff) bool { return a.ID == b.ID })
+	// A sidecar that missed the rebalance that a change caused blames the change for the next rebalance that it saw.
+	previous := make(map[string]int32)
+	return slices.DeleteFunc(all, func(s SetOff) bool {
+		epoch, seen := previous[s.Group]
+		previous[s.Group] = s.Epoch
+		return seen && epoch < s.Epoch && epoch >= s.Epoch-s.SkippedEpochs
+	})
 }
 
 // CompareChanges orders changes newest first.

@@ -264,3 +264,44 @@ func TestAuthorityDeadController(t *testing.T) {
 		}
 	}
 }
+
+// Sidecar 1 misses the rebalance that a metadata change caused, and blames that change for the next one. It also has
+// the most rebalances, because its peers lack the group's early history.
+func TestAuthorityMissedEpochInSummaries(t *testing.T) {
+	c := threeBrokers(t)
+	write := func(s *testSidecar, epoch int, missed bool) {
+		records := joins("e", fmt.Sprint("m", epoch), epoch)
+		if missed {
+			records[1] = records[0]
+		}
+		s.Groups(2, records...)
+	}
+	c.each(func(s *testSidecar) {
+		poor := s == c.sidecars[1]
+		for epoch := 1; epoch <= 3; epoch++ {
+			write(s, epoch, !poor && epoch < 3)
+		}
+		s.Metadata(`PartitionRecord {"topicId":"$1","partitionId":1,"replicas":[1],"isr":[1],"leader":1}`)
+		write(s, 4, poor)
+		write(s, 5, false)
+		s.Wait(10 * time.Second)
+		s.Metadata(`NoOpRecord {}`)
+	})
+	blamed := func(server, query string) (epochs []int32) {
+		for _, r := range fetchRoute[api.ChangeList](c, server, "/v1/changes"+query).Changes[0].Rebalances {
+			epochs = append(epochs, r.Epoch)
+		}
+		return epochs
+	}
+	require.Equal(t, []int32{5}, blamed("$1", "?local=true"))
+	for _, server := range []string{"$1", "$2"} {
+		assert.Equal(t, []int32{4}, blamed(server, ""), server)
+		lane := fetchRoute[api.Timeline](c, server, "/v1/timeline?group=e").Lanes[0]
+		var links []int
+		for _, r := range lane.Rebalances {
+			links = append(links, len(r.SetOffBy))
+		}
+		assert.Equal(t, []int{0, 0, 0, 1, 0}, links, server)
+		assert.Equal(t, 5, lane.Total, server)
+	}
+}

@@ -21,7 +21,7 @@ const (
 // Join merges the sidecars' parts into one timeline of roughly the given size in bytes. The caller sets the period.
 // Sidecars that follow the same partition see the same rebalances, but one sidecar may have only counts for rebalances
 // that another retains in full. Each group's lane is therefore taken from the single sidecar with the most complete
-// data.
+// data, and other sidecars only supply the epochs that it missed.
 func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 	out := new(api.Timeline)
 	lanes, changes := make(map[string]api.Lane), make(map[api.ChangeID]api.TimelineChange)
@@ -37,6 +37,11 @@ func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 			changes[c.ChangeID] = c
 		}
 		joinRest(out, p)
+	}
+	for _, p := range parts {
+		for i := range p.Lanes {
+			lanes[p.Lanes[i].Group] = withMissedEpochs(lanes[p.Lanes[i].Group], &p.Lanes[i])
+		}
 	}
 	events = api.WithoutFragments(api.JoinOffsetEvents(events))
 	out.OffsetEvents = truncateToSize(events, bytes/8, eventSize)
@@ -60,6 +65,34 @@ func joinRest(dst, p *api.Timeline) {
 
 func moreComplete(a, b *api.Lane) bool {
 	return cmp.Or(a.Total-b.Total, open(b)-open(a), links(a)-links(b), len(a.Rebalances)-len(b.Rebalances)) > 0
+}
+
+// withMissedEpochs returns l with the rebalances that its sidecar missed and that other has. The rebalance
+// after such a gap comes from other as well, because l's record of it includes the causes of the missed epochs.
+func withMissedEpochs(l api.Lane, other *api.Lane) api.Lane {
+	for i := len(l.Rebalances) - 1; i > 0; i-- {
+		before, after := l.Rebalances[i-1], l.Rebalances[i]
+		counted := func(c api.LaneCount) bool { return c.Until > before.From && c.From <= after.From }
+		if after.Epoch <= before.Epoch+1 || slices.ContainsFunc(l.Counts, counted) {
+			continue
+		}
+		to := slices.IndexFunc(other.Rebalances, func(r api.LaneRebalance) bool { return r.ID == after.ID })
+		from := to
+		for from > 0 && other.Rebalances[from-1].Epoch > before.Epoch &&
+			other.Rebalances[from-1].Epoch < other.Rebalances[from].Epoch {
+			from--
+		}
+		if from == to {
+			continue
+		}
+		better := other.Rebalances[from : to+1]
+		l.Total, l.UnreadMs = l.Total+len(better)-1, l.UnreadMs-after.UnreadMs
+		for _, r := range better {
+			l.UnreadMs += r.UnreadMs
+		}
+		l.Rebalances = slices.Concat(l.Rebalances[:i], better, l.Rebalances[i+1:])
+	}
+	return l
 }
 
 // open returns 1 if the newest rebalance in a group's timeline lane is in progress, and 0 otherwise.

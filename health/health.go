@@ -55,6 +55,8 @@ type Restart struct {
 	// Leaderless partitions would have no in-sync replica left. BelowMinISR partitions would fall below
 	// min.insync.replicas.
 	Leaderless, BelowMinISR Partitions
+	// LosesQuorum is set if the controller quorum would lose its majority. Only RestartsWith sets it.
+	LosesQuorum bool
 }
 
 // Upgrade describes how far metadata.version can be raised.

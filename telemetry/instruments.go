@@ -30,7 +30,7 @@ var observed = []instrument{
 	{"kraftside.brokers", "", false, "Registered brokers, including fenced brokers."},
 
 	{"kraftside.brokers.down", "", false, "Registered brokers that are fenced or shut down."},
-	{"kraftside.brokers.restart_blocked", "", false, "Running brokers that cannot be stopped now without taking a partition offline or below min.insync.replicas."},
+	{"kraftside.brokers.restart_blocked", "", false, "Running brokers that cannot be stopped now without taking a partition offline or below min.insync.replicas, or costing the controller quorum its majority."},
 	{"kraftside.partitions.unhealthy", "", false, "Unhealthy partitions in the cluster, by problem: leader (leaderless), min_isr (below min.insync.replicas), replica (under-replicated), directory (replica in a failed log directory), reassignment (target broker is down)."},
 	{"kraftside.metadata.silent", "s", false, "Time since the metadata source last responded; 0 while it is responding."},
 

@@ -96,7 +96,7 @@ func (r *reading) health(v *pipeline.View) {
 		return
 	}
 	r.set("kraftside.brokers.down", float64(len(h.Down)))
-	r.set("kraftside.brokers.restart_blocked", float64(len(h.Restarts)))
+	r.set("kraftside.brokers.restart_blocked", float64(len(h.RestartsWith(api.QuorumOf(v)))))
 	for lacks, n := range map[string]int{
 		"leader": h.Leaderless.Count, "min_isr": h.UnderMinISR.Count, "replica": h.UnderReplicated.Count,
 		"directory": h.OfflineDirectory.Count, "reassignment": h.Waiting.Count,

@@ -15,6 +15,8 @@ type OutageKind string
 
 // These are the kinds of outage, most severe first.
 const (
+	// QuorumLost means that the controller quorum has no majority, so no partition can elect a leader or change its ISR.
+	QuorumLost OutageKind = "quorumLost"
 	// Leaderless partitions can be neither read nor written.
 	Leaderless OutageKind = "leaderless"
 	// NoCoordinator is a leaderless __consumer_offsets partition. Its groups can neither heartbeat nor commit.
@@ -52,9 +54,9 @@ type TopicPartition struct {
 // maxFirst bounds the length of Outage.First. It equals the default partition count of __consumer_offsets.
 const maxFirst = 50
 
-// Outages returns the outages that the plan causes, most severe first. reported is the configuration reported by the
-// brokers and may be nil. assumed is true if Kafka's default min.insync.replicas was used for a partition whose ISR
-// shrinks, because no broker reported its own value.
+// Outages returns the partition outages that the plan causes, most severe first. reported is the configuration reported
+// by the brokers and may be nil. assumed is true if Kafka's default min.insync.replicas was used for a partition whose
+// ISR shrinks, because no broker reported its own value.
 func (p *Plan) Outages(reported *brokerconfig.Told) (list []Outage, assumed bool) {
 	w := outageTracker{
 		plan: p, minISR: brokerconfig.Configs{Log: p.Start().Configs(), Told: reported}.MinISR(),

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/webtest"
@@ -22,7 +24,8 @@ import (
 // scenario is a cluster and its groups, as seen by a sidecar.
 type scenario struct {
 	*webtest.Cluster
-	names map[int64]string // short names of hashes, in order of first appearance
+	names  map[int64]string // short names of hashes, in order of first appearance
+	voters []kafka.NodeID
 }
 
 // Each file under testdata covers one kind of change. The commands are:
@@ -34,6 +37,7 @@ type scenario struct {
 //	                  regular expression prefixed with a slash, and topics
 //	offsets           append group records, one per line
 //	told              set NAME=VALUE in the server.properties of broker 1
+//	voters ID...      set the voters of the controller quorum, which are otherwise unknown
 //	wait seconds=N    advance the clock
 //	whatif            print the groups bumped by the changes, given as one JSON object per line
 //	outages           print the outages caused by the changes, given in the same way
@@ -67,6 +71,13 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	case "told":
 		name, value, _ := strings.Cut(d.Input, "=")
 		s.BrokerTold(1, []brokerconfig.Config{{Name: name, Value: value}})
+	case "voters":
+		s.voters = nil
+		for _, arg := range d.CmdArgs {
+			id, err := strconv.Atoi(arg.Key)
+			require.NoError(t, err)
+			s.voters = append(s.voters, kafka.NodeID(id))
+		}
 	case "wait":
 		var n int
 		d.ScanArgs(t, "seconds", &n)
@@ -171,7 +182,11 @@ func (s *scenario) outages(t *testing.T, lines []string) string {
 	}
 	var b strings.Builder
 	list, assumed := plan.Outages(s.View().BrokerConfigs)
-	for _, o := range list {
+	ofQuorum, assumedUp := plan.QuorumOutages(health.QuorumOf(plan.Start().Cluster(), s.voters, kafka.NoNode))
+	if len(assumedUp) > 0 {
+		fmt.Fprintln(&b, "assumed to be up:", assumedUp)
+	}
+	for _, o := range append(ofQuorum, list...) {
 		fmt.Fprintf(&b, "%s: %d from %q until %q\n ", o.Kind, o.Partitions, o.After, o.Until)
 		for _, p := range o.First {
 			fmt.Fprintf(&b, " %s-%d", p.Topic, p.Partition)

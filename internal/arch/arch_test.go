@@ -108,7 +108,7 @@ var layers = map[string]layer{
 			"rebalance/internal/turnover", "rebalance/internal/episode", "rebalance/internal/advice"}, pure: true},
 	"whatif": {
 		why:     "predicts the bumps and outages of a planned change, by replaying the records that the controller would write",
-		imports: []string{"internal/nearest", "brokerconfig", "groups", "groups/assignor", "topichash", "history", "image", "delta", "metadatalog/record"}, pure: true},
+		imports: []string{"internal/nearest", "brokerconfig", "health", "groups", "groups/assignor", "topichash", "history", "image", "delta", "metadatalog/record"}, pure: true},
 	"store": {
 		why:     "persists the image, hashes, groups, history and offsets in Pebble",
 		imports: []string{"image", "delta", "topichash", "groups", "rebalance", "metadatalog/record"}},
@@ -170,7 +170,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/authority", "internal/pause", "cmd/internal/cli", "internal/textfile", "web/api", "whatif"}},
 	"cmd/internal/answer": {
 		why:     "output of the query commands and the web UI: human-readable text and JSON values",
-		imports: []string{"cmd/internal/cli", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/display"}},
+		imports: []string{"cmd/internal/cli", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/display"}},
 	"cmd/internal/target": {
 		why:     "stores the user's names for clusters",
 		imports: []string{"cmd/internal/cli", "internal/textfile"}},

@@ -24,6 +24,9 @@ func OutageSummary(o PredictedOutage) string {
 		until = "until " + human.Escape(*o.Until)
 	}
 	switch o.Kind {
+	case "quorumLost":
+		return fmt.Sprintf("the controller quorum will be without a majority %s: leader elections, ISR changes and "+
+			"all other metadata changes will stop", until)
 	case "leaderless":
 		return fmt.Sprintf("%s will be offline %s: produce and fetch requests will fail", partitions, until)
 	case "noCoordinator":

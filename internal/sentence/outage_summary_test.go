@@ -9,6 +9,7 @@ func TestOutageSummaryGolden(t *testing.T) {
 	}
 	requireGolden(t, "outage_summary", samples{
 		"OutageSummary": {
+			summary("quorumLost", 1, nil, nil),
 			summary("leaderless", 1, nil, nil),
 			OutageSummary(PredictedOutage{Kind: "leaderless", Partitions: 3}),
 			summary("noCoordinator", 2, []int32{0, 1}, groups),

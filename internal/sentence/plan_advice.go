@@ -11,6 +11,7 @@ import (
 // These clauses say what to do before a planned change, or instead of it.
 const (
 	OutageAddReplica          = "first add a replica on another broker, using kafka-reassign-partitions.sh"
+	OutageAddVoters           = "first add controllers: a quorum needs at least 3 voters to tolerate a restart"
 	PlanDowngradeStopsClients = "after the feature downgrade, " +
 		"share group members stop working and applications that use streams groups exit with an exception"
 	PlanDowngradeNeedsSnapshot = "a 4.0 controller cannot start until it has a snapshot taken after the feature " +
@@ -25,6 +26,11 @@ func OutageCatchUp(brokers []kafka.NodeID) string {
 // OutageStartBrokers returns advice to start the given brokers, which are down, before reassigning partitions to them.
 func OutageStartBrokers(brokers []kafka.NodeID) string {
 	return fmt.Sprintf("first start %s, or reassign to other brokers", outageBrokers(brokers))
+}
+
+// OutageStartVoters returns advice to start the given combined nodes, which are down, before stopping another voter.
+func OutageStartVoters(brokers []kafka.NodeID) string {
+	return fmt.Sprintf("first start %s, so that the quorum has a voter to spare", outageBrokers(brokers))
 }
 
 // OutageLowerMinISR returns advice to lower min.insync.replicas to minISR during a planned change. It is for partitions

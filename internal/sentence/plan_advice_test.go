@@ -13,6 +13,8 @@ func TestPlanAdvice(t *testing.T) {
 			OutageCatchUp([]kafka.NodeID{1, 2, 3}),
 		},
 		"OutageStartBrokers":            {OutageStartBrokers([]kafka.NodeID{2})},
+		"OutageStartVoters":             {OutageStartVoters([]kafka.NodeID{3})},
+		"OutageAddVoters":               {OutageAddVoters},
 		"OutageLowerMinISR":             {OutageLowerMinISR(1)},
 		"OutageAddReplicaOrLowerMinISR": {OutageAddReplicaOrLowerMinISR(1)},
 		"PlanKeepSource":                {PlanKeepSource("orders")},

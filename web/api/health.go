@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// Health lists the cluster's problems. In a healthy cluster, all lists and counts are empty.
+// Health lists the cluster's problems. In a healthy cluster, the lists and counts of problems are empty.
 type Health struct {
 	// BrokersDown lists the registered brokers that are fenced or shut down.
 	BrokersDown []BrokerDown `json:"brokersDown"`
@@ -29,6 +29,8 @@ type Health struct {
 	ReassignmentWaits PartitionCount `json:"reassignmentWaits"`
 	// CannotRestart lists the running brokers that cannot be stopped safely right now.
 	CannotRestart []CannotRestart `json:"cannotRestart"`
+	// Quorum describes the controller quorum. It is absent if the voters are unknown.
+	Quorum *Quorum `json:"quorum,omitempty"`
 	// MetadataVersion describes how far metadata.version can be raised.
 	MetadataVersion VersionRange `json:"metadataVersion"`
 	// ClocksOff lists the coordinators whose clocks are skewed by at least a minute, sorted by ID.
@@ -75,8 +77,7 @@ type NamedPartition struct {
 	MendedBy []kafka.NodeID `json:"mendedBy,omitempty"`
 }
 
-// CannotRestart is a broker and the partitions that would lose their last in-sync replica, or fall below
-// min.insync.replicas, if it stopped.
+// CannotRestart is a broker that cannot be stopped safely, and the impact of stopping it.
 type CannotRestart struct {
 	// Broker is the broker ID.
 	Broker kafka.NodeID `json:"broker"`
@@ -84,6 +85,8 @@ type CannotRestart struct {
 	Leaderless PartitionCount `json:"leaderless"`
 	// UnderMinISR counts the partitions that would fall below min.insync.replicas.
 	UnderMinISR PartitionCount `json:"underMinIsr"`
+	// LosesQuorum is true if the controller quorum would lose its majority.
+	LosesQuorum bool `json:"losesQuorum,omitempty"`
 }
 
 // VersionRange describes how far metadata.version can be raised.
@@ -116,9 +119,11 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 	for _, id := range h.Down {
 		out.BrokersDown = append(out.BrokersDown, BrokerDown{id, since[id]})
 	}
-	for i := range h.Restarts {
-		r := &h.Restarts[i]
-		out.CannotRestart = append(out.CannotRestart, CannotRestart{r.Broker, countOf(&r.Leaderless), countOf(&r.BelowMinISR)})
+	quorum := QuorumOf(v)
+	out.Quorum = newQuorum(quorum)
+	for _, r := range h.RestartsWith(quorum) {
+		out.CannotRestart = append(out.CannotRestart,
+			CannotRestart{r.Broker, countOf(&r.Leaderless), countOf(&r.BelowMinISR), r.LosesQuorum})
 	}
 	for _, n := range h.Upgrade.HeldBackBy {
 		kind := "broker "

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -13,11 +16,15 @@ type Harm struct {
 	// Assumed is set if no broker reported min.insync.replicas. It states the assumed value and the reason, as a
 	// sentence without a final period.
 	Assumed string `json:"assumed,omitempty"`
+	// AssumedVoters lists the dedicated controllers on which the quorum's majority depends during the plan. They are
+	// assumed to be running, because the metadata log does not record their liveness.
+	AssumedVoters []kafka.NodeID `json:"assumedVoters,omitempty"`
 }
 
 // Outage is a set of partitions that suffer the same kind of outage over the same steps of a plan.
 type Outage struct {
 	// Kind is the type of outage:
+	//   - quorumLost: the controller quorum has no majority. The partition is __cluster_metadata-0.
 	//   - leaderless: the partitions cannot be read or written.
 	//   - noCoordinator: the same for __consumer_offsets, so groups can neither heartbeat nor commit.
 	//   - underMinIsr: the partitions reject producers that use acks=all.
@@ -39,8 +46,10 @@ type Outage struct {
 
 // NewHarm returns the outages that p would cause if applied to v's image.
 func NewHarm(v *pipeline.View, p *whatif.Plan) Harm {
-	list, assumed := p.Outages(v.BrokerConfigs)
-	h := Harm{Outages: []Outage{}}
+	ofQuorum, assumedVoters := p.QuorumOutages(QuorumOf(v))
+	ofPartitions, assumed := p.Outages(v.BrokerConfigs)
+	list := slices.Concat(ofQuorum, ofPartitions)
+	h := Harm{Outages: []Outage{}, AssumedVoters: assumedVoters}
 	for i := range list {
 		o := &list[i]
 		out := Outage{

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/web/api"
@@ -28,6 +29,9 @@ func (a *Status) problems(t *display.Text) {
 	for _, b := range h.BrokersDown {
 		bad(fmt.Sprintf("broker %d %s", b.Broker, a.downText(t, b.Since)))
 	}
+	if text := quorumText(h.Quorum); text != "" {
+		bad(text)
+	}
 	if n := &h.OfflineDirectory; n.Count > 0 {
 		bad(countText(n, "has a replica in a failed log directory", "have a replica in a failed log directory"))
 	}
@@ -39,6 +43,10 @@ func (a *Status) problems(t *display.Text) {
 	}
 	for i := range h.CannotRestart {
 		bad(restartText(&h.CannotRestart[i]))
+	}
+	if q := h.Quorum; q != nil && len(q.RestartUnknown) > 0 {
+		lines = append(lines, fmt.Sprintf("before restarting broker %s, %s", human.Or(idTexts(q.RestartUnknown)),
+			checkVotersText(votersIn(q, health.VoterUnknown))))
 	}
 	if v := &h.MetadataVersion; len(v.HeldBackBy) > 0 && v.Supported != nil {
 		lines = append(lines, fmt.Sprintf("metadata.version cannot be raised above %s, which is the highest version that %s", *v.Supported, supportText(v.HeldBackBy)))
@@ -117,6 +125,9 @@ func (a *Status) downText(t *display.Text, at *api.Time) string {
 
 func restartText(r *api.CannotRestart) string {
 	var parts []string
+	if r.LosesQuorum {
+		parts = append(parts, "the controller quorum would lose its majority")
+	}
 	if n := &r.Leaderless; n.Count > 0 {
 		parts = append(parts, countText(n, "would go offline", "would go offline"))
 	}

@@ -89,6 +89,10 @@ func (w *Whatif) Text(t *display.Text) {
 	if w.Unaffected > 0 {
 		t.Printf("\n%s not affected\n", human.Plural(w.Unaffected, "group is", "groups are"))
 	}
+	if len(w.AssumedVoters) > 0 {
+		t.Printf("\n")
+		t.Sentence("", "first "+checkVotersText(w.AssumedVoters), 0)
+	}
 	if w.Assumed != "" {
 		t.Printf("\n")
 		t.Sentence("", human.Escape(w.Assumed), 0)

@@ -18,12 +18,22 @@ func firstNames(list []string) string {
 func names(list []string) string { return strings.Join(human.Names(list), " ") }
 
 // nodes formats a list of broker IDs.
-func nodes(ids []kafka.NodeID) string {
-	shown := make([]string, len(ids))
-	for i, id := range ids {
-		shown[i] = strconv.Itoa(int(id))
+func nodes(ids []kafka.NodeID) string { return strings.Join(idTexts(ids), ",") }
+
+// nodeList lists nodes of one role as "broker 1" or "brokers 1 and 2".
+func nodeList(role string, ids []kafka.NodeID) string {
+	if len(ids) > 1 {
+		role += "s"
 	}
-	return strings.Join(shown, ",")
+	return role + " " + human.And(idTexts(ids))
+}
+
+func idTexts(ids []kafka.NodeID) []string {
+	texts := make([]string, len(ids))
+	for i, id := range ids {
+		texts[i] = strconv.Itoa(int(id))
+	}
+	return texts
 }
 
 // broker formats an optional broker ID, or returns "-" for nil.

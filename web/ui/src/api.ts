@@ -49,6 +49,7 @@ export interface CannotRestart {
   broker: number;
   leaderless: PartitionCount;
   underMinIsr: PartitionCount;
+  losesQuorum?: boolean;
 }
 
 export interface Cause {
@@ -327,6 +328,7 @@ export interface Health {
   offlineDirectory: PartitionCount;
   reassignmentWaits: PartitionCount;
   cannotRestart: Array<CannotRestart>;
+  quorum?: Quorum;
   metadataVersion: VersionRange;
   clocksOff?: Array<ClockOff>;
   assumed?: string;
@@ -675,6 +677,13 @@ export interface Problem {
   attempts: number;
 }
 
+export interface Quorum {
+  voters: Array<Voter>;
+  majority: number;
+  inferred?: boolean;
+  restartUnknown?: Array<number>;
+}
+
 export interface ReadAt {
   metadataOffset: number | null;
   offset: number | null;
@@ -916,6 +925,12 @@ export interface VersionRange {
   heldBackBy: Array<string>;
 }
 
+export interface Voter {
+  node: number;
+  combined: boolean;
+  state: string;
+}
+
 export interface Wait {
   memberId: string;
   partitions: Record<string, Array<number>>;
@@ -930,6 +945,7 @@ export interface WaitedFor {
 export interface Whatif {
   outages: Array<Outage>;
   assumed?: string;
+  assumedVoters?: Array<number>;
   groups: Array<Prediction>;
   examined: Array<Examined>;
   missing: Array<Missing>;

@@ -44,9 +44,12 @@ type Partitions struct {
 type Partition struct {
 	Topic  string
 	Number int32
-	// Mends lists the brokers any one of which can bring the partition back online, if known. These are the eligible
-	// leader replicas (ELR, KIP-966).
+	// Mends lists the brokers any one of which can bring an offline partition back online, provided that it shut down
+	// cleanly. These are the eligible leader replicas (ELR, KIP-966), or the last in-sync replica.
 	Mends []kafka.NodeID
+	// AfterCrash lists the brokers that must all be started if no broker in Mends shut down cleanly. It is empty if
+	// Kafka is not known to elect a leader in that case.
+	AfterCrash []kafka.NodeID
 }
 
 // Restart describes the impact of stopping a broker now.
@@ -76,10 +79,10 @@ type Node struct {
 
 const maxNamed = 5
 
-func (p *Partitions) add(topic string, number int32, candidates []kafka.NodeID) {
+func (p *Partitions) add(topic string, number int32) {
 	p.Count++
 	if len(p.First) < maxNamed {
-		p.First = append(p.First, Partition{topic, number, slices.Clone(candidates)})
+		p.First = append(p.First, Partition{Topic: topic, Number: number})
 	}
 }
 
@@ -158,37 +161,28 @@ func (w *walk) partition(number int32, p *image.Partition) {
 	w.minISR, known = w.configs.Needed(name, p)
 	h.AssumedMinISR = h.AssumedMinISR || !known && len(p.Replicas) > 1
 	if p.Leader == kafka.NoNode {
-		h.Leaderless.add(name, number, w.recoveryCandidates(p))
+		h.Leaderless.add(name, number)
+		if n := h.Leaderless.Count; n <= maxNamed {
+			named := &h.Leaderless.First[n-1]
+			named.Mends, named.AfterCrash = w.recovery(p)
+		}
 	}
 	if len(p.Isr) < len(p.Replicas)-len(p.AddingReplicas) {
-		h.UnderReplicated.add(name, number, nil)
+		h.UnderReplicated.add(name, number)
 	}
 	if len(p.Isr) < w.minISR || p.Leader == kafka.NoNode {
-		h.UnderMinISR.add(name, number, nil)
+		h.UnderMinISR.add(name, number)
 	}
 	if slices.ContainsFunc(p.AddingReplicas, func(id kafka.NodeID) bool { return !runs(w.brokers[id]) }) {
-		h.Waiting.add(name, number, nil)
+		h.Waiting.add(name, number)
 	}
 	for i, id := range p.Replicas {
 		if b := w.brokers[id]; runs(b) && i < len(p.Directories) && b.HasLost(p.Directories[i]) {
-			h.OfflineDirectory.add(name, number, nil)
+			h.OfflineDirectory.add(name, number)
 			break
 		}
 	}
 	w.restart(number, p)
-}
-
-// recoveryCandidates returns the brokers that could each bring offline partition p back online if started. These are
-// the eligible leader replicas or, without KIP-966, the last in-sync replica, which stays in the ISR while it is down.
-// Brokers whose replica is on a failed disk are excluded.
-func (w *walk) recoveryCandidates(p *image.Partition) (ids []kafka.NodeID) {
-	for _, id := range slices.Concat(p.Elr, p.Isr) {
-		at := slices.Index(p.Replicas, id)
-		if b := w.brokers[id]; b == nil || at < 0 || at >= len(p.Directories) || !b.HasLost(p.Directories[at]) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
 }
 
 // restart records how partition p would be affected if one more of its brokers stopped.
@@ -202,9 +196,9 @@ func (w *walk) restart(number int32, p *image.Partition) {
 			continue
 		}
 		if r := w.found.restart(id); left == 0 {
-			r.Leaderless.add(w.topic.Name(), number, nil)
+			r.Leaderless.add(w.topic.Name(), number)
 		} else if len(p.Isr) >= w.minISR { // otherwise it is already below the minimum
-			r.BelowMinISR.add(w.topic.Name(), number, nil)
+			r.BelowMinISR.add(w.topic.Name(), number)
 		}
 	}
 }

@@ -121,6 +121,6 @@ func TestFewerReplicasThanMinISR(t *testing.T) {
 func TestLastInSync(t *testing.T) {
 	h := Of(imageOf(t, imageOf(t, image.Empty(), three), `
 	PartitionChangeRecord {`+topic+`,"partitionId":1,"isr":[3],"leader":-1}`), nil)
-	require.Equal(t, []Partition{{Topic: "orders", Number: 1, Mends: []kafka.NodeID{3}}}, h.Leaderless.First)
+	require.Equal(t, []Partition{{Topic: "orders", Number: 1, Mends: ids{3}, AfterCrash: ids{3}}}, h.Leaderless.First)
 	require.Equal(t, 1, h.UnderMinISR.Count)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -72,9 +73,15 @@ type NamedPartition struct {
 	Topic string `json:"topic"`
 	// Partition is the partition number.
 	Partition int32 `json:"partition"`
-	// MendedBy lists the eligible leader replicas, any one of which can bring the partition back online without data
-	// loss.
+	// MendedBy lists the eligible leader replicas, any one of which can bring an offline partition back online without
+	// data loss, provided that it shut down cleanly.
 	MendedBy []kafka.NodeID `json:"mendedBy,omitempty"`
+	// NeededAfterCrash lists the brokers that must all be started if no eligible leader replica shut down cleanly.
+	// Kafka then elects the last leader, which may have lost records.
+	NeededAfterCrash []kafka.NodeID `json:"neededAfterCrash,omitempty"`
+	// Recovery says which brokers to start to bring an offline partition back online, as a sentence without a final
+	// period. It is absent if no such broker is known.
+	Recovery string `json:"recovery,omitempty"`
 }
 
 // CannotRestart is a broker that cannot be stopped safely, and the impact of stopping it.
@@ -158,7 +165,10 @@ func assumedMinISR(v *pipeline.View) string {
 func countOf(p *health.Partitions) PartitionCount {
 	c := PartitionCount{Count: p.Count, First: []NamedPartition{}}
 	for _, f := range p.First {
-		c.First = append(c.First, NamedPartition{f.Topic, f.Number, f.Mends})
+		c.First = append(c.First, NamedPartition{
+			Topic: f.Topic, Partition: f.Number, MendedBy: f.Mends, NeededAfterCrash: f.AfterCrash,
+			Recovery: sentence.PartitionRecovery(f.Topic, f.Number, f.Mends, f.AfterCrash),
+		})
 	}
 	return c
 }

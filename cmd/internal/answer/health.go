@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -98,9 +99,9 @@ func partitionName(p *api.NamedPartition) string {
 func recoveryText(n *api.PartitionCount) string {
 	var parts []string
 	for i := range n.First {
-		if p := &n.First[i]; len(p.MendedBy) > 0 {
-			parts = append(parts, fmt.Sprintf("start broker %s to recover %s",
-				strings.ReplaceAll(nodes(p.MendedBy), ",", " or "), partitionName(p)))
+		p := &n.First[i] // older sidecars do not send p.Recovery
+		if text := sentence.PartitionRecovery(p.Topic, p.Partition, p.MendedBy, p.NeededAfterCrash); text != "" {
+			parts = append(parts, text)
 		}
 	}
 	if len(parts) == 0 {

@@ -26,3 +26,10 @@ func TestRestartLosesQuorum(t *testing.T) {
 	o = runArgs(append([]string{"whatif", "--restart-broker", "3"}, files...))
 	require.Zero(t, o.code, o.stdout)
 }
+
+// In the generated log, all three replicas of orders-0 are down, its ELR is [1, 2], and its last leader is broker 1.
+func TestRecoveryAfterCrash(t *testing.T) {
+	o := runArgs([]string{"status", "--metadata-dir", "testdata/health/all-crashed"})
+	require.Contains(t, unwrapped(o.stdout),
+		"start broker 1 or 2 to recover orders-0 after a clean shutdown, or brokers 1 and 2 after a crash")
+}

@@ -502,6 +502,8 @@ export interface NamedPartition {
   topic: string;
   partition: number;
   mendedBy?: Array<number>;
+  neededAfterCrash?: Array<number>;
+  recovery?: string;
 }
 
 export interface NotCurrent {

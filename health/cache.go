@@ -78,6 +78,7 @@ func (f *findings) pairs(other *findings, visit func(own, others *Partitions)) {
 	visit(&h.Leaderless, &o.Leaderless)
 	visit(&h.UnderReplicated, &o.UnderReplicated)
 	visit(&h.UnderMinISR, &o.UnderMinISR)
+	visit(&h.OffsetsUnderMinISR, &o.OffsetsUnderMinISR)
 	visit(&h.OfflineDirectory, &o.OfflineDirectory)
 	visit(&h.Waiting, &o.Waiting)
 	for id, others := range other.restarts {

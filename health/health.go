@@ -19,8 +19,12 @@ type Health struct {
 	Leaderless Partitions
 	// UnderReplicated partitions have replicas that are not in sync.
 	UnderReplicated Partitions
-	// UnderMinISR partitions reject produce requests with acks=all.
+	// UnderMinISR partitions reject produce requests with acks=all. Their high watermark does not advance, so consumers
+	// receive no new records (Partition.maybeIncrementLeaderHW).
 	UnderMinISR Partitions
+	// OffsetsUnderMinISR holds the UnderMinISR partitions of __consumer_offsets, whose groups can neither commit nor
+	// rebalance.
+	OffsetsUnderMinISR Partitions
 	// OfflineDirectory partitions have a replica in a failed log directory of a running broker.
 	OfflineDirectory Partitions
 	// Waiting partitions have a reassignment that is blocked on a broker that is down.
@@ -172,6 +176,9 @@ func (w *walk) partition(number int32, p *image.Partition) {
 	}
 	if len(p.Isr) < w.minISR || p.Leader == kafka.NoNode {
 		h.UnderMinISR.add(name, number)
+		if name == kafka.OffsetsTopic {
+			h.OffsetsUnderMinISR.add(name, number)
+		}
 	}
 	if slices.ContainsFunc(p.AddingReplicas, func(id kafka.NodeID) bool { return !runs(w.brokers[id]) }) {
 		h.Waiting.add(name, number)

@@ -124,3 +124,18 @@ func TestLastInSync(t *testing.T) {
 	require.Equal(t, []Partition{{Topic: "orders", Number: 1, Mends: ids{3}, AfterCrash: ids{3}}}, h.Leaderless.First)
 	require.Equal(t, 1, h.UnderMinISR.Count)
 }
+
+// Partitions of __consumer_offsets are also counted on their own, because they stop offset commits.
+func TestOffsetsUnderMinISR(t *testing.T) {
+	const offsets = `"topicId":"AAAAAAAAAAAAAAAAAAAACQ"`
+	m := imageOf(t, image.Empty(), three+`
+	PartitionChangeRecord {`+topic+`,"partitionId":1,"isr":[2]}
+	TopicRecord {"name":"__consumer_offsets",`+offsets+`}
+	ConfigRecord {"resourceType":2,"resourceName":"__consumer_offsets","name":"min.insync.replicas","value":"2"}
+	PartitionRecord {`+offsets+`,"partitionId":0,"replicas":[1,2,3],"isr":[1,2],"leader":1}
+	PartitionRecord {`+offsets+`,"partitionId":1,"replicas":[1,2,3],"isr":[1],"leader":1}`)
+	for _, h := range []*Health{Of(m, nil), new(Cache).Of(m, nil)} {
+		require.Equal(t, 2, h.UnderMinISR.Count)
+		require.Equal(t, Partitions{1, []Partition{{Topic: kafka.OffsetsTopic, Number: 1}}}, h.OffsetsUnderMinISR)
+	}
+}

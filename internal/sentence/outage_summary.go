@@ -33,7 +33,8 @@ func OutageSummary(o PredictedOutage) string {
 		return fmt.Sprintf("%s will be without a coordinator %s: heartbeats and offset commits will fail",
 			o.affectedGroups(), until)
 	case "underMinIsr":
-		return fmt.Sprintf("%s will be below min.insync.replicas %s: producers with acks=all will fail", partitions, until)
+		return fmt.Sprintf("%s will be below min.insync.replicas %s: producers with acks=all will fail, "+
+			"and consumers will receive no new records", partitions, until)
 	case "coordinatorUnderMinIsr":
 		return fmt.Sprintf(
 			"the offsets partitions of %s will be below min.insync.replicas %s: offset commits and rebalances will fail",

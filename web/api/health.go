@@ -22,8 +22,12 @@ type Health struct {
 	Leaderless PartitionCount `json:"leaderless"`
 	// UnderReplicated counts the under-replicated partitions.
 	UnderReplicated PartitionCount `json:"underReplicated"`
-	// UnderMinISR counts the partitions below min.insync.replicas, which reject producers that use acks=all.
+	// UnderMinISR counts the partitions below min.insync.replicas, which reject producers that use acks=all and
+	// deliver no new records to consumers.
 	UnderMinISR PartitionCount `json:"underMinIsr"`
+	// OffsetsUnderMinISR counts the partitions of __consumer_offsets that are below min.insync.replicas or offline. Their
+	// groups can neither commit nor rebalance. It is absent if there are none.
+	OffsetsUnderMinISR *PartitionCount `json:"offsetsUnderMinIsr,omitempty"`
 	// OfflineDirectory counts partitions with a replica in an offline log directory.
 	OfflineDirectory PartitionCount `json:"offlineDirectory"`
 	// ReassignmentWaits counts partitions that are being reassigned to a broker that is down.
@@ -117,6 +121,9 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 			Finalized: text(image.MetadataVersionText(h.Upgrade.Level)),
 			Supported: text(image.MetadataVersionText(h.Upgrade.Supported)), HeldBackBy: []string{},
 		},
+	}
+	if h.OffsetsUnderMinISR.Count > 0 {
+		out.OffsetsUnderMinISR = new(countOf(&h.OffsetsUnderMinISR))
 	}
 	out.ClocksOff = clocksOff(v)
 	if h.AssumedMinISR {

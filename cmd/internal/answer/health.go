@@ -25,7 +25,11 @@ func (a *Status) problems(t *display.Text) {
 		worst(countText(n, "is offline (no leader)", "are offline (no leader)") + recoveryText(n))
 	}
 	if n := &h.UnderMinISR; n.Count > 0 {
-		worst(countText(n, "is below min.insync.replicas", "are below min.insync.replicas") + ": producers with acks=all fail")
+		worst(countText(n, "is below min.insync.replicas", "are below min.insync.replicas") +
+			": producers with acks=all fail, and consumers receive no new records")
+	}
+	if n := h.OffsetsUnderMinISR; n != nil {
+		worst("groups cannot commit offsets or rebalance if they are stored in " + offsetsPartitionsText(n))
 	}
 	for _, b := range h.BrokersDown {
 		bad(fmt.Sprintf("broker %d %s", b.Broker, a.downText(t, b.Since)))
@@ -68,6 +72,14 @@ func (a *Status) problems(t *display.Text) {
 			t.Sentence("", line, 2)
 		}
 	}
+}
+
+// offsetsPartitionsText refers to the partitions of __consumer_offsets that are below min.insync.replicas.
+func offsetsPartitionsText(n *api.PartitionCount) string {
+	if n.Count == 1 && len(n.First) == 1 {
+		return partitionName(&n.First[0]) + ", which is below min.insync.replicas"
+	}
+	return fmt.Sprintf("the %d partitions of __consumer_offsets that are below min.insync.replicas", n.Count)
 }
 
 func supportText(nodes []string) string {

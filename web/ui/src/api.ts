@@ -325,6 +325,7 @@ export interface Health {
   leaderless: PartitionCount;
   underReplicated: PartitionCount;
   underMinIsr: PartitionCount;
+  offsetsUnderMinIsr?: PartitionCount;
   offlineDirectory: PartitionCount;
   reassignmentWaits: PartitionCount;
   cannotRestart: Array<CannotRestart>;

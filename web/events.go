@@ -115,6 +115,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) error {
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
+	h.Set("X-Accel-Buffering", "no") // otherwise nginx holds events back until its buffer is full
 	w.WriteHeader(http.StatusOK)
 	if r.Method == http.MethodHead {
 		return nil

@@ -54,6 +54,7 @@ func (l *listening) listen(t *testing.T) *stream {
 	require.NoError(t, err)
 	require.Equal(t, http.StatusOK, resp.StatusCode)
 	require.Equal(t, "text/event-stream", resp.Header.Get("Content-Type"))
+	require.Equal(t, "no", resp.Header.Get("X-Accel-Buffering"))
 	t.Cleanup(func() { _ = resp.Body.Close() })
 	s := &stream{t, bufio.NewScanner(resp.Body)}
 	require.Equal(t, ": listening", s.next())

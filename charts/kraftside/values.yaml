@@ -171,6 +171,8 @@ monitoring:
     interval: 30s
     # -- Labels that Prometheus uses to select the PodMonitor.
     labels: {}
+    # -- TLS settings for scraping, such as `ca` and `serverName`. Setting this or `config.http.tls` selects https.
+    tlsConfig: {}
   serviceMonitor:
     # -- Create a ServiceMonitor instead of a PodMonitor, along with a headless Service for the broker pods.
     enabled: false
@@ -178,6 +180,8 @@ monitoring:
     interval: 30s
     # -- Labels that Prometheus uses to select the ServiceMonitor.
     labels: {}
+    # -- TLS settings for scraping, such as `ca` and `serverName`. Setting this or `config.http.tls` selects https.
+    tlsConfig: {}
   dashboard:
     # -- Create a ConfigMap that contains the Grafana dashboard.
     enabled: false

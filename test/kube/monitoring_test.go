@@ -33,7 +33,7 @@ func TestRules(t *testing.T) {
 	require.Equal(t, []string{
 		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown", "KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
 		"KraftsideGroupBehind", "KraftsideMessagesAtRisk", "KraftsideMessagesLost", "KraftsideLagUnknown",
-		"KraftsideNoSidecar", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",
+		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",
 	}, names)
 }
 
@@ -97,6 +97,48 @@ func TestServiceMonitor(t *testing.T) {
 			}
 		}
 		require.ElementsMatch(t, want, found, values)
+	}
+}
+
+// Both kinds of monitor scrape over HTTPS if the sidecars serve TLS.
+func TestMonitorTLS(t *testing.T) {
+	for _, m := range []struct{ value, kind, endpoints string }{
+		{"podMonitor", "PodMonitor", "podMetricsEndpoints"}, {"serviceMonitor", "ServiceMonitor", "endpoints"},
+	} {
+		for _, c := range []struct {
+			config, tls       string
+			scheme, tlsConfig any
+		}{
+			{config: `{}`, tls: `{}`},
+			{config: `{http: {tls: {cert-file: /tls/crt, key-file: /tls/key}}}`, tls: `{}`, scheme: "https"},
+			{config: `{}`, tls: `{serverName: ks}`, scheme: "https", tlsConfig: map[string]any{"serverName": "ks"}},
+		} {
+			values := fmt.Sprintf(`{cluster: prod, config: %s, monitoring: {%s: {enabled: true, tlsConfig: %s}}}`,
+				c.config, m.value, c.tls)
+			objects, err := render(t, values)
+			require.NoError(t, err)
+			endpoint := one(t, objects, m.kind)["spec"].(map[string]any)[m.endpoints].([]any)[0].(map[string]any)
+			require.Equal(t, c.scheme, endpoint["scheme"], values)
+			require.Equal(t, c.tlsConfig, endpoint["tlsConfig"], values)
+		}
+	}
+}
+
+// KraftsideAbsent selects the cluster name that the sidecars export.
+func TestAbsentSelectsCluster(t *testing.T) {
+	for values, want := range map[string]string{
+		`cluster: prod`: `absent(kraftside_ready{kafka_cluster="prod"})`,
+		`cluster: prod, config: {cluster-name: eu}`: `absent(kraftside_ready{kafka_cluster="eu"})`,
+		alone + `, ` + beside:                       `absent(kraftside_ready)`,
+	} {
+		objects, err := render(t, `{`+values+`, monitoring: {rules: {enabled: true}}}`)
+		require.NoError(t, err)
+		group := one(t, objects, "PrometheusRule")["spec"].(map[string]any)["groups"].([]any)[0].(map[string]any)
+		exprs := make(map[any]any)
+		for _, r := range group["rules"].([]any) {
+			exprs[r.(map[string]any)["alert"]] = r.(map[string]any)["expr"]
+		}
+		require.Equal(t, want, exprs["KraftsideAbsent"], values)
 	}
 }
 

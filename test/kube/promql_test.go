@@ -102,6 +102,14 @@ func (p *metricsPage) result(t *testing.T, query string, node parser.Node) set {
 	for _, child := range parser.Children(node) {
 		all = all.with(p.result(t, query, child))
 	}
+	if c, ok := node.(*parser.Call); ok && c.Func.Name == "absent" { // keeps only the labels of equality matchers
+		all = set{}
+		for _, m := range c.Args[0].(*parser.VectorSelector).LabelMatchers {
+			if m.Type == labels.MatchEqual && m.Name != labels.MetricName {
+				all[m.Name] = true
+			}
+		}
+	}
 	if c, ok := node.(*parser.Call); ok && c.Func.Name == "histogram_quantile" {
 		require.Contains(t, all, "le", query)
 		delete(all, "le")

@@ -11,7 +11,7 @@
   labels: {severity: page}
   annotations:
     summary: "{{ $value }} partitions are below min.insync.replicas"
-    description: "Producers with acks=all cannot write to these partitions. Run: kraftside status"
+    description: "Producers with acks=all fail, and consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"
 - alert: KraftsideBrokerDown
   expr: max by (kafka_cluster) (kraftside_brokers_down) > 0
   for: 15m
@@ -77,6 +77,14 @@
   annotations:
     summary: A broker of cluster {{ $labels.cluster_id }} has no sidecar
     description: "No sidecar serves the groups that this broker coordinates. Run: kraftside status"
+- alert: KraftsideAbsent
+  # The chart adds a kafka_cluster matcher, so that the sidecars of another cluster do not mask this alert.
+  expr: absent(kraftside_ready)
+  for: 15m
+  labels: {severity: page}
+  annotations:
+    summary: Prometheus has no metrics from any kraftside sidecar of this cluster
+    description: "No other kraftside alert can fire for this cluster. Run: kraftside status"
 - alert: KraftsideMetadataTailStopped
   expr: max by (kafka_cluster, instance) (kraftside_metadata_lag_seconds) > 60 or max by (kafka_cluster, instance) (kraftside_metadata_problem) > 0
   for: 5m

@@ -87,3 +87,16 @@ storeBytes: 512MiB
 {{- define "kraftside.millicores" -}}
 {{ hasSuffix "m" . | ternary (trimSuffix "m" . | float64) (mulf (float64 .) 1000) | int64 }}
 {{- end -}}
+
+{{/* The scrape settings of a PodMonitor or ServiceMonitor endpoint. Takes a dict with the root context and the
+monitor's values. A tlsConfig also selects https, because http.tls may be set through extraEnv. */}}
+{{- define "kraftside.scrape" -}}
+interval: {{ .monitor.interval }}
+{{- if or .monitor.tlsConfig (get (((.root.Values.config).http).tls | default dict) "cert-file") }}
+scheme: https
+{{- end }}
+{{- with .monitor.tlsConfig }}
+tlsConfig:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}

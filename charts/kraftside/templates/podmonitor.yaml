@@ -25,7 +25,7 @@ spec:
   podMetricsEndpoints:
     - port: ks-http
       path: /metrics
-      interval: {{ $m.interval }}
+      {{- include "kraftside.scrape" (dict "root" $ "monitor" $m) | nindent 6 }}
 ---
 {{ end -}}
 {{- end }}

@@ -1,6 +1,7 @@
 {{- if .Values.monitoring.rules.enabled -}}
 {{- $v := .Values -}}
 {{- $rules := fromYamlArray (.Files.Get "files/rules.yaml") -}}
+{{- $cluster := dig "cluster-name" $v.cluster ($v.config | default dict) | default "" | toString -}}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -17,6 +18,9 @@ spec:
       rules:
 {{- range $rules }}
 {{- if not (has .alert $v.monitoring.rules.exclude) }}
+{{- if and $cluster (eq .alert "KraftsideAbsent") }}
+{{- $_ := set . "expr" (printf "absent(kraftside_ready{kafka_cluster=%q})" $cluster) }}
+{{- end }}
 {{- $_ := set .annotations "runbook_url" (printf "%s/%s.md" $v.monitoring.rules.runbooks .alert) }}
         - {{- toYaml . | nindent 10 }}
 {{- end }}

@@ -37,5 +37,5 @@ spec:
   endpoints:
     - port: http
       path: /metrics
-      interval: {{ $m.interval }}
+      {{- include "kraftside.scrape" (dict "root" $ "monitor" $m) | nindent 6 }}
 {{- end }}

@@ -27,8 +27,8 @@ spec:
         -
           alert: KraftsidePartitionsUnderMinIsr
           annotations:
-            description: 'Producers with acks=all cannot write to these partitions. Run: kraftside
-              status'
+            description: 'Producers with acks=all fail, and consumers receive no new records.
+              On __consumer_offsets, groups cannot commit. Run: kraftside status'
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsidePartitionsUnderMinIsr.md
             summary: '{{ $value }} partitions are below min.insync.replicas'
           expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="min_isr"}) > 0
@@ -135,6 +135,17 @@ spec:
           expr: |-
             max by (cluster_id) (kraftside_brokers * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})
               > count by (cluster_id) (kraftside_cluster_info{scope="local"})
+          for: 15m
+          labels:
+            severity: page
+        -
+          alert: KraftsideAbsent
+          annotations:
+            description: 'No other kraftside alert can fire for this cluster. Run: kraftside
+              status'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideAbsent.md
+            summary: Prometheus has no metrics from any kraftside sidecar of this cluster
+          expr: absent(kraftside_ready{kafka_cluster="prod"})
           for: 15m
           labels:
             severity: page

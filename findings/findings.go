@@ -68,8 +68,9 @@ var kinds = []Kind{
 	coordinatorUnavailable, partitionsOffline, underMinISR, openTransaction, rebalanceWaiting, topicMissing,
 	topologyInvalid, notSubscribed, topicDeleted, partitionsUnassigned, instanceIDConflict, crashLoop, messagesLost,
 	recordsDropped, offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog, commitsOneShort, stuck,
-	neverCommitted, offsetResetApplied, noConsumers, memberTimeouts, rebalanceStorm, retentionRisk, offsetsExpiring,
-	hotPartition, fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, commitsWithoutMembers,
+	neverCommitted, noConsumers, memberTimeouts, rebalanceStorm, retentionRisk, offsetsExpiring,
+	hotPartition, fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, offsetResetApplied,
+	commitsWithoutMembers,
 }
 
 // Severity says how urgent a finding is.

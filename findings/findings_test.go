@@ -264,6 +264,10 @@ var cases = map[string]struct {
 	"members started together": {func(d *diagnosis) {
 		d.uncommitted = []lag.Uncommitted{{Committed: true, Reset: lag.Reset{Count: 3, At: now - minute}}}
 	}, []string{"info offsetResetApplied"}},
+	"first start, followed by a restart": {func(d *diagnosis) {
+		d.uncommitted = []lag.Uncommitted{{At: now, Committed: true, Reset: lag.Reset{Count: 1, At: now - minute, First: true}}}
+		d.depart("a")
+	}, nil},
 	"dropped share records": {func(d *diagnosis) {
 		d.Type, d.lag.Partitions[0].Dropped = groups.Share, &lag.Dropped{Records: 1, Deliveries: 5}
 	}, []string{"warning recordsDropped"}},

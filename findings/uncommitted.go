@@ -6,6 +6,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 // firstCommitAfter is how long members may own partitions without any commit before that is reported. Most clients commit
@@ -98,7 +99,7 @@ func (d *diagnosis) checkResets() {
 		for i := range d.uncommitted {
 			u := &d.uncommitted[i]
 			r := &u.Reset
-			if r.Count == 0 || r.First != first || u.At-r.At > eventWindow {
+			if r.Count == 0 || r.First != first || u.At-r.At > eventWindow || first && d.restartedSince(r.At) {
 				continue
 			}
 			affected.add(u.Topic, u.Number)
@@ -112,4 +113,12 @@ func (d *diagnosis) checkResets() {
 			return
 		}
 	}
+}
+
+// restartedSince reports whether a member has left the group since the given time. Its successor resumed at a committed
+// offset, so how the group first started no longer explains what its members receive.
+func (d *diagnosis) restartedSince(at int64) bool {
+	return slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
+		return r.StartedAt > at && slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.Left })
+	})
 }

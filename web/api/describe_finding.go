@@ -35,12 +35,16 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 	switch {
 	case len(d.Unchecked) > 0:
 		add("not checked", human.Escape(strings.Join(d.Unchecked, "; ")))
-	case d.Problem() == nil && !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.Partitions != nil }):
+	case d.Problem() == nil && !slices.ContainsFunc(d.Findings, castsDoubt):
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", sentence.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
 	}
 	return all
 }
+
+// castsDoubt reports whether an informational finding concerns the current progress of some partitions, in which case the
+// group is not called healthy.
+func castsDoubt(f Finding) bool { return f.Partitions != nil && f.Kind != "offsetResetApplied" }
 
 // summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses
 // about a single group contain.

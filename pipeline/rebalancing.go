@@ -12,11 +12,14 @@ import (
 type Rebalancing struct {
 	State groups.State // PreparingRebalance or CompletingRebalance
 	// Since is when the coordinator first reported the rebalance, in Unix milliseconds. The rebalance started shortly
-	// before.
+	// before, unless Late is set.
 	Since int64
 	// Members lists the members that the coordinator knows: the remaining members of the last generation, and those
 	// that are joining.
 	Members []Joining
+
+	// Late is set if the coordinator was not being polled just before Since.
+	Late bool
 
 	after int32 // the last generation; the report is obsolete once the next one is read
 }
@@ -39,24 +42,29 @@ func (g *Group) CurrentState() groups.State {
 
 // CoordinatorTold records which of the groups that broker id coordinates are currently rebalancing. The map is keyed by
 // group ID. Each Rebalancing.Since should be the time of the query. A group that was already rebalancing keeps its
-// earlier Since.
+// earlier Since, unless it has completed a generation in between. A nil map means that the query failed.
 func (p *Pipeline) CoordinatorTold(id kafka.NodeID, rebalancing map[string]*Rebalancing) {
 	// The callback never returns an error.
 	_ = p.update(func(s *state) error {
 		for group := range s.verdicts.rebalancing {
 			if g, there := s.viewBuilder.index.Get(group); rebalancing[group] == nil && (!there || g.Coordinator == id) {
 				s.verdicts.setRebalancing(group, nil)
+				if rebalancing != nil {
+					s.explainer.NotRebalancing(group, s.now.UnixMilli())
+				}
 			}
 		}
 		for group, r := range rebalancing {
-			if old := s.verdicts.rebalancing[group]; old != nil {
-				r.Since = old.Since
-			}
 			if g, there := s.viewBuilder.index.Get(group); there {
 				r.after = g.Epoch
 			}
+			if old := s.verdicts.rebalancing[group]; old != nil && old.after == r.after {
+				r.Since, r.Late = old.Since, old.Late
+			}
 			s.verdicts.setRebalancing(group, r)
-			s.explainer.Rebalancing(group, r.Since)
+			if s.explainer.Rebalancing(group, r.Since); r.Late {
+				s.explainer.MissedStart(group)
+			}
 		}
 		return nil
 	})

@@ -84,8 +84,8 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 		return nil
 	}
 	t := e.track(n.ID.Partition, op.group)
-	if n.Type == groups.Classic && t.seenAt > t.ClassicAt && t.seenAt <= op.timestamp {
-		n.SeenAt = t.seenAt
+	if n.Type == groups.Classic && t.seen.endedIn(t.ClassicAt, op.timestamp) {
+		n.SeenAt, n.SeenLate = t.seen.from, t.seen.late
 	}
 	b := &bump{track: t, group: n.Group, id: n.ID, time: op.timestamp}
 	b.Fresh, b.Broken = op.before == nil || op.before.Type != after.Type, broken(op.before, n)

@@ -103,7 +103,7 @@ type track struct {
 	ownMembers bool         // own.Members is not shared either
 	pending    int          // members of the newest rebalance that have yet to reach its epoch
 	advanced   bool         // the newest rebalance has progress not yet passed to OnChange
-	seenAt     int64        // when the coordinator first reported the group as rebalancing
+	seen       sighting
 	bumps      []*bump      // unsettled bumps, oldest first
 	stored     []*Rebalance // the rebalances as last yielded by TakeRows
 	memory
@@ -178,14 +178,6 @@ func (e *Explainer) SetClusterID(id string) {
 		e.kept[i].id.ClusterID = id
 	}
 	e.archive.setClusterID(id)
-}
-
-// Rebalancing records that a classic group is currently rebalancing. since is when the rebalance was first observed, in
-// Unix milliseconds.
-func (e *Explainer) Rebalancing(group string, since int64) {
-	if t := e.groups[group]; t != nil {
-		t.seenAt = since
-	}
 }
 
 // SetBrokerConfigs sets the configuration reported by the brokers. Rebalances whose causes are already final are not

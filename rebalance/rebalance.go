@@ -27,6 +27,9 @@ type Rebalance struct {
 	// SeenAt is when the coordinator of a classic group first reported it as rebalancing, or 0 if the coordinator was
 	// not polled in time. This time is not in any log.
 	SeenAt int64 `cbor:"SeenAt"`
+	// SeenLate is set if the coordinator was not being polled just before SeenAt, so that the rebalance may have begun
+	// much earlier.
+	SeenLate bool `cbor:"SeenLate,omitempty"`
 	// TargetAt is when the epoch's target assignment was written, or 0 until then. Since Kafka 4.3, it may be later
 	// than the bump.
 	TargetAt int64 `cbor:"TargetAt"`

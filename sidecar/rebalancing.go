@@ -31,7 +31,7 @@ func (s *Sidecar) pollCoordinators(ctx context.Context) {
 	if s.clients.brokers == nil {
 		return
 	}
-	next := make(map[kafka.NodeID]time.Time)
+	next, answered := make(map[kafka.NodeID]time.Time), make(map[kafka.NodeID]time.Time)
 	for pause.For(ctx, rebalancingInterval) == nil {
 		for id := range classicCoordinators(s.View()) {
 			if time.Now().Before(next[id]) {
@@ -41,8 +41,13 @@ func (s *Sidecar) pollCoordinators(ctx context.Context) {
 			if err != nil {
 				s.log.Debug("cannot poll for rebalancing groups", "error", err)
 			}
+			for _, r := range now {
+				r.Late = time.Since(answered[id]) > 2*rebalancingInterval
+			}
 			if now == nil {
 				next[id] = time.Now().Add(rebalancingRetry)
+			} else {
+				answered[id] = time.Now()
 			}
 			s.pipeline.CoordinatorTold(id, now)
 		}

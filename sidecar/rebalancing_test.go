@@ -119,9 +119,16 @@ func TestPollCoordinators(t *testing.T) {
 		g, _ = s.View().Group("shop")
 		require.Equal(t, since, g.Rebalancing.Since, "still the same rebalance")
 
+		require.False(t, g.Rebalancing.Late)
+
 		broker.change(func() { broker.refuses = true })
 		require.LessOrEqual(t, broker.pass(time.Minute), 6)
 		require.Equal(t, groups.Stable, state(), "the coordinator's state is unknown")
+
+		broker.change(func() { broker.refuses = false })
+		broker.pass(time.Minute)
+		g, _ = s.View().Group("shop")
+		require.True(t, g.Rebalancing.Late, "the rebalance began while the coordinator was not responding")
 		stop()
 		<-done
 	})

@@ -42,6 +42,14 @@ func JoinedAndLeft(joined, left []GroupMember) string {
 	return arrivals + ", and " + departures
 }
 
+// Took states the duration of a rebalance, which is a lower bound if partial is set.
+func Took(ms int64, partial bool) string {
+	if partial {
+		return "took at least " + human.Millis(ms)
+	}
+	return "took " + human.Millis(ms)
+}
+
 // BlockedJoin names the members that joined a classic group, if any, and the member that was removed because it did not
 // rejoin within its rebalance timeout.
 func BlockedJoin(joined []GroupMember, blocker GroupMember, timeoutMs int32) string {

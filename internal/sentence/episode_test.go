@@ -12,6 +12,7 @@ func TestEpisodesGolden(t *testing.T) {
 		"BriefWorkerLeft":         {BriefWorkerLeft(sampleWho)},
 		"BlockedJoin":             {BlockedJoin(findingMembers, GroupMember{InstanceID: "pod-0"}, 60_000), BlockedJoin(nil, findingMembers[0], 60_000)},
 		"AdviseLeavingOnShutdown": {AdviseLeavingOnShutdown},
+		"Took":                    {Took(520, false), Took(520, true)},
 		"JoinedAndLeft": {
 			JoinedAndLeft(sampleTwins, nil),
 			JoinedAndLeft(nil, sampleTwins),

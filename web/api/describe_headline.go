@@ -157,11 +157,11 @@ func (h *headline) delay() string {
 	case h.DurationMs == nil || *h.DurationMs <= 0:
 		return ""
 	case h.isCooperative() && h.Moved > 0:
-		return "Moving " + sentence.Movable(h.Moved, h.ProtocolType) + " took " + human.Millis(*h.DurationMs)
+		return "Moving " + sentence.Movable(h.Moved, h.ProtocolType) + " " + sentence.Took(*h.DurationMs, h.DurationPartial)
 	case len(h.Steps) > 1 && !h.isCooperative():
 		return ""
 	}
-	return "The rebalance took " + human.Millis(*h.DurationMs)
+	return "The rebalance " + sentence.Took(*h.DurationMs, h.DurationPartial)
 }
 
 // state returns the sentence that describes group g after the episode's rebalances. It returns "" if the sentence from

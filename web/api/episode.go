@@ -18,6 +18,8 @@ type Episode struct {
 	CompletedAt *Time `json:"completedAt"`
 	// DurationMs is the duration of all steps, or null if it is not known yet.
 	DurationMs *int64 `json:"durationMs"`
+	// DurationPartial is true if [Episode.DurationMs] is only a lower bound, because the start was not observed.
+	DurationPartial bool `json:"durationPartial,omitempty"`
 	// Moved is the number of partition moves in all steps.
 	Moved int `json:"moved"`
 	// Why briefly names who or what caused the episode. It is null if that is unknown.
@@ -92,7 +94,7 @@ func newEpisode(e *rebalance.Episode) Episode {
 	}
 	out := Episode{
 		StartedAt: Time(first.StartedAt), CompletedAt: timeOf(last.CompletedAt),
-		DurationMs:   duration(began, last.CompletedAt),
+		DurationMs: duration(began, last.CompletedAt), DurationPartial: first.SeenLate,
 		ProtocolType: last.ProtocolType, Why: text(e.Why), Confidence: text(string(e.Confidence)),
 		Advice:    text(e.Advice),
 		Restarted: e.Restarted, Joined: e.Joined, Left: e.Left, MayHaveRun: e.MayHaveRun, IdleMs: e.Idle,

@@ -70,6 +70,8 @@ type Rebalance struct {
 	// DurationMs is the time from [Rebalance.StartedAt] to [Rebalance.CompletedAt], or null. For a classic group it is
 	// how long the coordinator was seen rebalancing, accurate to 2 s, or null if the coordinator was not polled.
 	DurationMs *int64 `json:"durationMs"`
+	// DurationPartial is true if [Rebalance.DurationMs] is only a lower bound, because the start was not observed.
+	DurationPartial bool `json:"durationPartial,omitempty"`
 	// TargetAt is when the target assignment was written, or null.
 	TargetAt *Time `json:"targetAt"`
 	// SupersededBy is the epoch of the bump that interrupted this rebalance before it completed, or null.
@@ -231,7 +233,7 @@ func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
 	if r.Type == groups.Classic {
 		out.DurationMs = nil // the log records only the end
 		if r.SeenAt > 0 {
-			out.DurationMs = duration(r.SeenAt, r.CompletedAt)
+			out.DurationMs, out.DurationPartial = duration(r.SeenAt, r.CompletedAt), r.SeenLate
 		}
 	}
 	if r.Continues > 0 {

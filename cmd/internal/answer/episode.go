@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -27,7 +28,7 @@ func episode(t *display.Text, e *api.Episode, word string) {
 	line := fmt.Sprintf("%s   %s", t.Bold(fmt.Sprintf("%ss %d to %d", word, first.Epoch, last.Epoch)),
 		t.Format(int64(e.StartedAt)))
 	if e.DurationMs != nil {
-		line += "   took " + human.Millis(*e.DurationMs)
+		line += "   " + sentence.Took(*e.DurationMs, e.DurationPartial)
 	}
 	t.Printf("\n%s   %s\n", line, movedText(e.Moved, e.ProtocolType))
 	var rows [][]string

@@ -125,7 +125,7 @@ func outcome(t *display.Text, r *api.Rebalance) string {
 	case r.DurationMs == nil:
 		return ""
 	}
-	return "took " + human.Millis(*r.DurationMs)
+	return sentence.Took(*r.DurationMs, r.DurationPartial)
 }
 
 func openText(t *display.Text, startedAt api.Time) string {

@@ -49,7 +49,7 @@ func (s *Sidecar) newAdmin() (*adminEndpoint, error) {
 	if s.advertisesPeers() {
 		o.Peer = s.adminPeer
 	}
-	if brokers := s.clients.brokers; brokers != nil {
+	if brokers := s.clients.queries; brokers != nil {
 		o.Broker = func(id kafka.NodeID) kmsg.Requestor { return brokers.Broker(int(id)) }
 	}
 	if s.config.EndsSource() == config.LagDir {

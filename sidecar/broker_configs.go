@@ -34,7 +34,7 @@ const (
 // startup and then registers, so it is queried once after each registration.
 func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 	first := sync.OnceFunc(func() { close(s.configsAsked) })
-	if s.clients.brokers == nil {
+	if s.clients.queries == nil {
 		first()
 		return
 	}
@@ -86,7 +86,7 @@ func (s *Sidecar) queryBrokerConfigs(ctx context.Context, b *image.Broker, q *co
 	if q.done || time.Now().Before(q.next) {
 		return
 	}
-	configs, err := describeBroker(ctx, s.clients.brokers, b.ID)
+	configs, err := describeBroker(ctx, s.clients.queries, b.ID)
 	if advice := s.configsAdvice(err); advice != "" {
 		err = fmt.Errorf("%w; %s", err, advice)
 	}

@@ -81,7 +81,7 @@ func TestPollBrokerConfigs(t *testing.T) {
 		c := webtest.New(t, pipeline.Options{NodeID: 0, Scope: pipeline.Local})
 		s := &Sidecar{
 			log: slog.New(slog.DiscardHandler), pipeline: c.Pipeline, scope: pipeline.Local, configsAsked: make(chan struct{}),
-			clients: &clients{brokers: client, brokerAccess: kafkaclient.New("kafka", config.Security{}, "")},
+			clients: &clients{queries: client, brokerAccess: kafkaclient.New("kafka", config.Security{}, "")},
 		}
 		done := make(chan struct{})
 		ctx, stop := context.WithCancel(t.Context())

@@ -13,10 +13,16 @@ import (
 	"github.com/kraftside/kraftside/telemetry"
 )
 
-// clients holds this process's means of connecting to Kafka: one client for brokers, and the settings with which a log
+// clients holds this process's means of connecting to Kafka: the clients for brokers, and the settings with which a log
 // source opens its own connections to controllers.
+//
+// A broker handles the requests of one connection in order, so a request that hangs delays those behind it. Each client
+// therefore serves one purpose. A client connects only when it is used, and all are nil without bootstrap brokers.
 type clients struct {
-	brokers           *kgo.Client // nil if no bootstrap brokers are configured
+	brokers *kgo.Client // reads the two logs
+	queries *kgo.Client // sends optional requests that a broker answers by itself
+	shares  *kgo.Client // sends the requests about share groups, for which a broker waits on other brokers
+
 	brokerAccess      *kafkaclient.Access
 	controllerAccess  *kafkaclient.Access
 	controllerOptions []kgo.Opt
@@ -31,14 +37,23 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 	if len(c.Kafka.Bootstrap) == 0 {
 		return made, nil
 	}
-	var err error
-	made.brokers, err = made.brokerAccess.NewClient(c.Kafka.Bootstrap, kgo.WithHooks(meter.Requests(telemetry.Brokers)))
-	return made, err
+	for _, client := range made.all() {
+		var err error
+		*client, err = made.brokerAccess.NewClient(c.Kafka.Bootstrap, kgo.WithHooks(meter.Requests(telemetry.Brokers)))
+		if err != nil {
+			return made, err
+		}
+	}
+	return made, nil
 }
 
+func (c *clients) all() []**kgo.Client { return []**kgo.Client{&c.brokers, &c.queries, &c.shares} }
+
 func (c *clients) close() {
-	if c.brokers != nil {
-		c.brokers.Close()
+	for _, client := range c.all() {
+		if *client != nil {
+			(*client).Close()
+		}
 	}
 }
 

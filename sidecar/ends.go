@@ -31,7 +31,7 @@ var errNoLag = errors.New("lag.source is none")
 // queryWithTransactions implements lag.Source. It is queryLeader, plus the IDs of the transactions that block consumers.
 func (s *Sidecar) queryWithTransactions(ctx context.Context, id kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
 	a, err := s.queryLeader(ctx, id, q)
-	if err == nil && s.clients.brokers != nil {
+	if err == nil && s.clients.queries != nil {
 		s.ends.transactions.Identify(ctx, a.Found, s.liveBrokers)
 	}
 	return a, err
@@ -40,7 +40,7 @@ func (s *Sidecar) queryWithTransactions(ctx context.Context, id kafka.NodeID, q 
 func (s *Sidecar) liveBrokers() (brokers []kmsg.Requestor) {
 	for b := range s.View().Image.Cluster().Brokers() {
 		if !b.Fenced {
-			brokers = append(brokers, s.clients.brokers.Broker(int(b.ID)))
+			brokers = append(brokers, s.clients.queries.Broker(int(b.ID)))
 		}
 	}
 	return brokers
@@ -99,7 +99,7 @@ func (s *Sidecar) leader(id kafka.NodeID) *logends.Leader {
 	if e.leaders[id] == nil {
 		reader, sidecars := logends.Reader(e.disk), 1
 		if e.disk == nil {
-			reader = logends.NewBroker(id, s.clients.brokers.Broker(int(id)))
+			reader = logends.NewBroker(id, s.clients.queries.Broker(int(id)))
 		}
 		if !s.isOurs(id) {
 			sidecars = s.View().Image.Cluster().NumBrokers()

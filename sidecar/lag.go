@@ -39,7 +39,7 @@ func (s *Sidecar) openLag() {
 	o := lag.Options{Pipeline: s.pipeline, Source: s.queryWithTransactions, Guard: s.guard, OnLoss: func(group string, messages int64) {
 		s.log.Warn("messages were deleted before the group committed them", "group", group, "messages", messages)
 	}}
-	if s.clients.brokers != nil {
+	if s.clients.shares != nil {
 		o.ShareOffsets = s.ends.shares.Offsets
 	}
 	s.lag = lag.New(o)
@@ -79,13 +79,13 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 
 // pollShareOffsets polls the offsets of the share groups that this sidecar is responsible for.
 func (s *Sidecar) pollShareOffsets(ctx context.Context) {
-	for s.lag != nil && s.clients.brokers != nil && pause.For(ctx, max(sharesInterval, s.config.Lag.Interval)) == nil {
+	for s.lag != nil && s.clients.shares != nil && pause.For(ctx, max(sharesInterval, s.config.Lag.Interval)) == nil {
 		v, byCoordinator := s.View(), make(map[kafka.NodeID][]string)
 		for g := range v.GroupsFrom("") {
 			if g.Type == groups.Share && g.Coordinator != kafka.NoNode && v.Answers(g) {
 				byCoordinator[g.Coordinator] = append(byCoordinator[g.Coordinator], g.ID)
 			}
 		}
-		s.ends.shares.Poll(ctx, s.clients.brokers, byCoordinator, v.Image.Topics())
+		s.ends.shares.Poll(ctx, s.clients.shares, byCoordinator, v.Image.Topics())
 	}
 }

@@ -28,7 +28,7 @@ const (
 // pollCoordinators finds the classic groups that are rebalancing, and their joining members. __consumer_offsets records
 // a rebalance only when it completes, which never happens for a stuck group.
 func (s *Sidecar) pollCoordinators(ctx context.Context) {
-	if s.clients.brokers == nil {
+	if s.clients.queries == nil {
 		return
 	}
 	next, answered := make(map[kafka.NodeID]time.Time), make(map[kafka.NodeID]time.Time)
@@ -37,7 +37,7 @@ func (s *Sidecar) pollCoordinators(ctx context.Context) {
 			if time.Now().Before(next[id]) {
 				continue
 			}
-			now, err := queryCoordinator(ctx, s.clients.brokers, id)
+			now, err := queryCoordinator(ctx, s.clients.queries, id)
 			if err != nil {
 				s.log.Debug("cannot poll for rebalancing groups", "error", err)
 			}

@@ -87,7 +87,7 @@ func TestPollCoordinators(t *testing.T) {
 		fake.ControlKey(int16(kmsg.DescribeGroups), broker.describe)
 
 		c := webtest.New(t, pipeline.Options{NodeID: 0, Scope: pipeline.Local})
-		s := &Sidecar{log: slog.New(slog.DiscardHandler), pipeline: c.Pipeline, clients: &clients{brokers: client}}
+		s := &Sidecar{log: slog.New(slog.DiscardHandler), pipeline: c.Pipeline, clients: &clients{queries: client}}
 		done := make(chan struct{})
 		ctx, stop := context.WithCancel(t.Context())
 		go func() {

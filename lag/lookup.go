@@ -181,7 +181,11 @@ func (e *pendingLookup) done(f *Found, now int64) {
 
 // fallBackOn keeps the previous lookup's result if this lookup found nothing. Otherwise, whenever the broker is too
 // busy to respond, a group that is hours behind would appear to lag by no more than the sidecar's uptime.
+// For the same reason, an unfinished lookup does not disprove an open transaction.
 func (s *stamp) fallBackOn(old *stamp) {
+	if s.unfinished && s.note == "" && old != nil && old.offset == s.offset && old.note == OpenTransaction {
+		s.span, s.note, s.transaction = old.span, old.note, old.transaction
+	}
 	if !s.known() && s.note == "" && old != nil && old.known() {
 		s.span, s.offset = old.span, old.offset
 	}

@@ -151,3 +151,18 @@ func TestExpiredProducer(t *testing.T) {
 		w.requireDoubt(lag.MayBeMarker)
 	})
 }
+
+func TestOpenTransactionSurvivesAFailedLookup(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		w.Reader("g", "orders", 0)
+		w.Run(10 * time.Second)
+		orders.Begin()
+		orders.Write(3)
+		w.Run(time.Minute)
+		require.Equal(t, lag.OpenTransaction, w.lag().Note)
+		w.Busy = true
+		w.Run(2 * time.Minute)
+		require.Equal(t, lag.OpenTransaction, w.lag().Note)
+	})
+}

@@ -51,11 +51,13 @@ func (b *Broker) findOpen(ctx context.Context, lookups []lag.Lookup, found []lag
 	for i := range lookups {
 		if lookups[i].Stuck {
 			addTo(req, lookups[i].Partition, latest)
+			found[i].Unfinished = true
 		}
 	}
-	_ = b.list(ctx, req, func(p lag.Partition, stable Offset, _ int64) { // on error, nothing is flagged
-		if i := index(lookups, p.Topic, p.Number); i >= 0 && stable.Err == nil && stable.Offset < lookups[i].End {
-			if gap := stable.Offset - lookups[i].Offset; gap == 0 || gap == 1 {
+	_ = b.list(ctx, req, func(p lag.Partition, stable Offset, _ int64) { // on error, the results stay unfinished
+		if i := index(lookups, p.Topic, p.Number); i >= 0 && stable.Err == nil {
+			found[i].Unfinished = false
+			if gap := stable.Offset - lookups[i].Offset; stable.Offset < lookups[i].End && (gap == 0 || gap == 1) {
 				found[i].Note = lag.OpenTransaction
 			}
 		}
@@ -69,7 +71,7 @@ func (b *Broker) findOpen(ctx context.Context, lookups []lag.Lookup, found []lag
 // DescribeProducers. That reports when each producer ended its last transaction, but not whether it was aborted.
 func (b *Broker) findMarkers(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
 	req := kmsg.NewPtrDescribeProducersRequest()
-	unexplained := func(i int) bool { return lookups[i].Stuck && found[i].Note == "" }
+	unexplained := func(i int) bool { return lookups[i].Stuck && found[i].Note == "" && !found[i].Unfinished }
 	for topic, partitions := range byTopic(lookups, unexplained) {
 		if b.denied.of(kmsg.DescribeProducers, topic) == nil {
 			req.Topics = append(req.Topics, kmsg.DescribeProducersRequestTopic{Topic: topic, Partitions: partitions})

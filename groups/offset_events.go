@@ -119,6 +119,8 @@ func (s *Shard) retractJump(g *group) {
 func (s *Shard) retractLateCommit(g *group) {
 	const (
 		joinTime = 250
+		// heartbeatTime applies to KIP-848 members, which rejoin with their next heartbeat.
+		heartbeatTime = 2000
 		// initialDelay is the default of group.initial.rebalance.delay.ms, which delays a classic group's record.
 		initialDelay = 3000
 	)
@@ -127,7 +129,11 @@ func (s *Shard) retractLateCommit(g *group) {
 		return
 	}
 	gap := s.cur.Timestamp - events[len(events)-1].Last
-	if gap >= 0 && gap <= joinTime || g.kind == Classic && gap >= initialDelay && gap <= initialDelay+joinTime {
+	rejoined := gap <= heartbeatTime
+	if g.kind == Classic {
+		rejoined = gap <= joinTime || gap >= initialDelay && gap <= initialDelay+joinTime
+	}
+	if gap >= 0 && rejoined {
 		s.retractJump(g)
 	}
 }

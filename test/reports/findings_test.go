@@ -31,6 +31,9 @@ var (
 // detectionTime is how long a troubled group has to get its finding. The rolling restart begins no earlier.
 const detectionTime = 210 * time.Second
 
+// startInterval staggers the workloads. Starting them all together overloads a small machine, and clients then time out.
+const startInterval = 600 * time.Millisecond
+
 // workload is a group whose findings TestFindings checks. Its name is the group ID, and its key in expect.Groups.
 type workload struct {
 	name string
@@ -69,6 +72,7 @@ func TestFindings(t *testing.T) {
 	defer finished.Wait()
 	defer stop()
 	for _, w := range workloads {
+		time.Sleep(startInterval)
 		started.Add(1)
 		finished.Go(func() { // unlike t.Parallel, this is not limited by -parallel
 			done := sync.OnceFunc(started.Done)

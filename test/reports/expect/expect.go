@@ -40,7 +40,7 @@ var Groups = map[string]Group{
 	"shared-group-id": {
 		want: "critical assignedToNonSubscriber", also: []string{"partitionsUnassigned", "neverCommitted", "offsetResetApplied"},
 	},
-	"recreated-topic":  {want: "warning assignedTopicDeleted", also: []string{"partitionsUnassigned"}},
+	"recreated-topic":  {want: "warning assignedTopicDeleted", also: []string{"partitionsUnassigned", "topicMissing"}},
 	"two-applications": {info: "subscriptionsDiffer"},
 
 	// The group is stable.

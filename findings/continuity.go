@@ -13,6 +13,8 @@ import (
 const (
 	// eventWindow is how long an irregular change of offsets remains a finding after it has taken effect.
 	eventWindow = hour
+	// lateCommit is how much older than the previous commit a retried commit may be.
+	lateCommit = 15 * second
 	// forecastHorizon is how far ahead a loss of messages or offsets is reported.
 	forecastHorizon = 24 * hour
 	// defaultOffsetsRetention is Kafka's default for offsets.retention.minutes.
@@ -106,6 +108,8 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	switch {
 	case e.Oscillates():
 		f.Kind, f.Confidence, text = offsetsOscillate, rebalance.Likely, sentence.OffsetsOscillate(d.ID, change, e.Repeats)
+	case e.Kind == groups.OffsetsRewound && e.HadMembers && !d.followsRebalance(e) && d.isWithinOneCommit(e):
+		f.Kind, f.Severity, f.Partitions, text = offsetsRewound, Info, nil, sentence.CommitOutOfOrder(d.ID, change)
 	case e.Kind == groups.OffsetsRewound:
 		f.Kind, text = offsetsRewound, sentence.OffsetsRewound(d.ID, change, e.HadMembers, d.followsRebalance(e))
 	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
@@ -117,6 +121,12 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	if f.Kind != "" && !d.has(f.Kind) {
 		d.add(f, text)
 	}
+}
+
+// isWithinOneCommit reports whether a rewind is no larger than the group's progress between two commits. A commit that a
+// client retries after a coordinator change arrives after newer ones, and looks like such a rewind.
+func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
+	return d.lag != nil && float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*lateCommit/second
 }
 
 // tookEffect returns when an event began to affect consumers. For an event in an empty group, that is when the next

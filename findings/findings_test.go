@@ -304,7 +304,16 @@ var cases = map[string]struct {
 		p.Lost, p.Age = 9, lag.Age{}
 	}, []string{"critical messagesLost"}},
 
-	"rewind":      {func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true) }, []string{"warning offsetsRewound"}},
+	"rewind": {func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true) }, []string{"warning offsetsRewound"}},
+	"retried commit": {
+		func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
+	},
+	"starved before the first commit": {func(d *diagnosis) {
+		d.Members, d.Members[0].Assigned = d.Members[:1], orders(0, 1)
+		u := d.uncommit(1)
+		u.Messages, u.DeliveredAt = 9, now-2*minute
+		d.fallBehind(0, 15, hour)
+	}, []string{"warning fallingBehind", "info neverCommitted"}},
 	"old rewind":  {func(d *diagnosis) { d.event(groups.OffsetsRewound, 90*minute, 1, true) }, nil},
 	"two writers": {func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 3, true) }, []string{"warning offsetsOscillate"}},
 	"forward reset": {

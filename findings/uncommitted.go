@@ -53,7 +53,7 @@ func (d *diagnosis) checkFirstCommit() {
 			case u == nil || u.Messages < 0:
 				inDoubt = true
 			case u.Committed || u.Messages == 0 || !d.isUnexplained(partition):
-			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning:
+			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning && !d.worksOffBacklog(m):
 				delivered.add(u.Topic, u.Number)
 				deliveredAt = max(deliveredAt, u.DeliveredAt)
 			default:
@@ -80,6 +80,14 @@ func (d *diagnosis) checkFirstCommit() {
 	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):
 		d.add(Finding{Kind: neverCommitted, Severity: Info, Since: since}, sentence.NothingToConsume(d.ID, d.SubscribedTopics))
 	}
+}
+
+// worksOffBacklog reports whether a member is advancing through a backlog, which can keep it from its other partitions.
+func (d *diagnosis) worksOffBacklog(m *groups.Member) (found bool) {
+	d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
+		found = found || p != nil && p.State > lag.KeepsUp && p.State != lag.Stalled
+	})
+	return found
 }
 
 // stableSince returns when the group's last rebalance completed, or 0 if that is unknown or it has not completed.

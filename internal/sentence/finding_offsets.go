@@ -342,6 +342,15 @@ func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance boo
 	return d
 }
 
+// CommitOutOfOrder describes a rewind that is small enough to be a delayed commit.
+func CommitOutOfOrder(group string, c OffsetChange) Diagnosis {
+	return Diagnosis{
+		Summary: fmt.Sprintf("The offsets of %s went back by %s, probably because a commit arrived out of order",
+			human.Name(group), human.Count(c.Distance, "message")),
+		Evidence: c.evidence(),
+	}
+}
+
 // OffsetsOscillate describes a partition whose committed offset went backward repeatedly within one epoch.
 func OffsetsOscillate(group string, c OffsetChange, rewinds int64) Diagnosis {
 	return Diagnosis{

@@ -86,6 +86,7 @@ func TestFindingOffsetsGolden(t *testing.T) {
 		},
 		"OffsetResetApplied": {OffsetResetApplied(g, p, 3, 40, false), OffsetResetApplied(g, p, 1, 40, true)},
 		"RecordsDropped":     {RecordsDropped(g, 2, p, findingPositions[0], 5)},
+		"CommitOutOfOrder":   {CommitOutOfOrder(g, OffsetChange{From: findingPositions[0], To: 23, Changes: 1, Distance: 2})},
 		"CommitsOneShort":    {CommitsOneShort(g, 3)},
 		"Stuck": {
 			Stuck(g, Stall{At: findingPositions[:1], Messages: 1, LastedMs: 95_000, Owners: findingMembers, Recommits: true}),

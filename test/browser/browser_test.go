@@ -75,6 +75,8 @@ func TestDemo(t *testing.T) { play(t, "demo", demo(t), nil) }
 // BenchmarkPage takes the screenshots for docs/ui.md, and prints the measurements quoted in that document.
 func BenchmarkPage(b *testing.B) {
 	play(b, "pictures", demo(b), nil)
+	b.Setenv("SCREENSHOT", "1")
+	playCluster(b)
 	play(b, "frames", large(b), nil)
 }
 

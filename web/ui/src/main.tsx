@@ -7,6 +7,7 @@ import { type Answer, listening, useAnswer } from "./live";
 import { Badge, NotCurrent, Title } from "./parts";
 import { dark, utc } from "./preferences";
 import { ask, needsToken, token } from "./server";
+import { Cluster } from "./views/cluster";
 import { Group } from "./views/group";
 import { Groups } from "./views/groups";
 import { Rebalance } from "./views/rebalance";
@@ -23,6 +24,7 @@ const tabs: Record<string, Record<string, FunctionComponent<{ status: Answer<api
   Groups: { groups: Groups, group: Group },
   Topics: { topics: Topics, topic: Topic },
   "What if": { whatif: Whatif },
+  Cluster: { cluster: Cluster },
   Sidecars: { sidecars: Sidecars },
 };
 const views = new Map(Object.values(tabs).flatMap((tab) => Object.entries(tab)));

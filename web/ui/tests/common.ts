@@ -36,5 +36,6 @@ export const views = {
   topics: ["#/topics", "orders-eu"],
   topic: ["#/topic?name=orders", "not registered"],
   whatif: ['#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":6}]', "4 will rebalance"],
+  cluster: ["#/cluster", "Restart now"],
   sidecars: ["#/sidecars", "whole cluster"],
 } as const;

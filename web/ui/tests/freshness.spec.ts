@@ -26,7 +26,8 @@ test("no view makes claims without current data", async ({ page }) => {
     topics: "requires the cluster metadata",
     "topic?name=orders": "records behind",
     [whatif]: "requires the cluster metadata",
-    sidecars: "Brokers not known yet",
+    cluster: "health is not known",
+    sidecars: "not ready",
   });
   await next();
   await visit(page, "outdated", "Not current: this is the last known state", /does not exist|stable again|0 records behind|No group has/, {
@@ -36,6 +37,7 @@ test("no view makes claims without current data", async ({ page }) => {
     topics: "orders",
     "topic?name=absent": "cannot determine whether",
     [whatif]: "Of 1 group",
+    cluster: "up (last known)not known",
     sidecars: "not known to be current",
   });
 });

@@ -30,6 +30,9 @@ test("names stay text", async ({ page }) => {
     await expect(link(page, "View trace")).toHaveAttribute("href", /^https:\/\/traces.example\/trace\/[0-9a-f]{32}$/);
     await expect(page.locator("main img")).toHaveCount(0);
   }
+  await link(page, "Cluster").click();
+  await expect(page.getByRole("table", { name: "Brokers" })).toContainText(hostile);
+  await expect(page.locator("main img")).toHaveCount(0);
 });
 
 test("each view says whose groups it lacks", async ({ page }) => {

@@ -4,7 +4,7 @@ import { useAnswer } from "../live";
 import { Answered, Badge, Card, GroupLink, Lines, Table } from "../parts";
 import { askAll } from "../server";
 import { count, number, shown, spaced } from "../words";
-import { places } from "./sidecars";
+import { places } from "./cluster";
 
 const fates = [
   { tone: "bad", words: "will shut down", has: (p: api.Prediction) => p.ends },
@@ -24,6 +24,12 @@ export function Prediction({ plan }: { plan: api.Change[] }) {
           {w.outages.map((o, i) => (
             <Outage key={i} {...o} />
           ))}
+          {w.assumedVoters && (
+            <p class="notice warn">
+              The quorum's majority depends on dedicated controllers ({w.assumedVoters.join(", ")}), and the metadata log does not show
+              whether they are running. First check them with <code>kafka-metadata-quorum.sh</code>.
+            </p>
+          )}
           <Groups {...w} />
         </>
       )}

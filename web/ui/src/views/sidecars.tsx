@@ -1,30 +1,7 @@
 import type * as api from "../api";
 import type { Answer } from "../live";
-import { Answered, Badge, Card, Table, Title, type Tone } from "../parts";
+import { Answered, Badge, Card, Table, Title } from "../parts";
 import { count, dated, number, ranges, shown, span } from "../words";
-
-export const places = (p: api.PartitionCount) =>
-  shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
-  (p.count > p.first.length ? ` and ${count(p.count - p.first.length, "other")}` : "");
-
-/** Lists the health problems of the Kafka cluster itself. */
-export function troubles(h?: api.Health): { tone: Tone; what: string; detail: string }[] {
-  if (!h) return [];
-  const of = (tone: Tone, p: api.PartitionCount, what: string) =>
-    p.count ? [{ tone, what: `${count(p.count, "partition")} ${what}`, detail: places(p) }] : [];
-  return [
-    ...h.brokersDown.map((b) => ({
-      tone: "bad" as const,
-      what: `broker ${b.broker} is down`,
-      detail: b.since ? `since ${dated(b.since)}` : "",
-    })),
-    ...of("bad", h.leaderless, "offline (no leader)"),
-    ...of("bad", h.underMinIsr, "below min.insync.replicas"),
-    ...of("bad", h.offlineDirectory, "with a replica in a failed log directory"),
-    ...of("warn", h.underReplicated, "under-replicated"),
-    ...of("warn", h.reassignmentWaits, "being reassigned to a broker that is down"),
-  ];
-}
 
 export const Sidecars = ({ status }: { status: Answer<api.Status> }) => (
   <>
@@ -35,10 +12,7 @@ export const Sidecars = ({ status }: { status: Answer<api.Status> }) => (
           <Card title="Sidecar status">
             <Who {...s} />
           </Card>
-          <div class="cards">
-            <Cluster {...s} />
-            <Asked {...s} />
-          </div>
+          <Asked {...s} />
         </>
       )}
     </Answered>
@@ -108,28 +82,6 @@ const Who = (s: api.Status) => (
         )) ?? "none",
     }}
   />
-);
-
-const Cluster = ({ kafka, health, clusterId }: api.Status) => (
-  <Card title="Cluster">
-    <p>
-      {health || kafka.brokers ? count(kafka.brokers, "broker") : "Brokers not known yet"}, metadata.version{" "}
-      {kafka.metadataVersion ?? "not known"}, cluster ID <code>{shown(clusterId ?? "not known")}</code>
-    </p>
-    {troubles(health).map((t) => (
-      <p key={t.what}>
-        <Badge tone={t.tone}>{t.what}</Badge> {t.detail}
-      </p>
-    ))}
-    {health?.cannotRestart.map((b) => (
-      <p key={b.broker}>
-        <Badge>do not restart broker {b.broker}</Badge>{" "}
-        {b.leaderless.count
-          ? `${count(b.leaderless.count, "partition")} would go offline`
-          : `${count(b.underMinIsr.count, "partition")} would fall below min.insync.replicas`}
-      </p>
-    ))}
-  </Card>
 );
 
 function Asked({ metadata: m, groups, store, lag, notCurrent }: api.Status) {

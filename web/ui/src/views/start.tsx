@@ -10,7 +10,7 @@ import { type Change, mostFirst } from "../timeline/marks";
 import { Timeline } from "../timeline/timeline";
 import { effectOf, pointable, summaryOf } from "../timeline/tip";
 import { clock, count, named, shown, spaced, span } from "../words";
-import { troubles } from "./sidecars";
+import { troubles } from "./cluster";
 
 const few = 4;
 
@@ -21,7 +21,7 @@ export function Start({ status }: { status: Answer<api.Status> }) {
     <>
       <Title text="Timeline">
         {wrong.map((t) => (
-          <a key={t.what} href={href("sidecars")} class={`badge ${t.tone}`}>
+          <a key={t.what} href={href("cluster")} class={`badge ${t.tone}`}>
             {t.what}
           </a>
         ))}

@@ -1,0 +1,192 @@
+import { href } from "../address";
+import type * as api from "../api";
+import { type Answer, useAnswer } from "../live";
+import { Answered, Badge, Card, rackColours, Table, Title, type Tone } from "../parts";
+import { ask } from "../server";
+import { count, dated, named, shown } from "../words";
+
+export const places = (p: api.PartitionCount) =>
+  shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
+  (p.count > p.first.length ? ` and ${count(p.count - p.first.length, "other")}` : "");
+
+/** Lists the problems that affect at least one partition, most severe first. */
+function risks(h: api.Health) {
+  const of = (tone: Tone, partitions: api.PartitionCount | undefined, problem: string, impact: string) =>
+    partitions?.count ? [{ tone, partitions, impact, what: `${count(partitions.count, "partition")} ${problem}` }] : [];
+  return [
+    ...of("bad", h.leaderless, "offline (no leader)", "Produce and fetch requests fail."),
+    ...of("bad", h.underMinIsr, "below min.insync.replicas", "Producers with acks=all fail, and consumers receive no new records."),
+    ...of("bad", h.offsetsUnderMinIsr, "of the offsets topic not writable", "Their groups cannot commit offsets or rebalance."),
+    ...of("bad", h.offlineDirectory, "with a replica in a failed log directory", "The replica is offline."),
+    ...of("warn", h.underReplicated, "under-replicated", "They tolerate fewer broker failures."),
+    ...of("warn", h.reassignmentWaits, "being reassigned to a broker that is down", "The reassignment is stalled."),
+  ];
+}
+
+/** Lists the health problems of the Kafka cluster itself. */
+export const troubles = (h?: api.Health): { tone: Tone; what: string }[] =>
+  h ? [...h.brokersDown.map((b) => ({ tone: "bad" as const, what: `broker ${b.broker} is down` })), ...risks(h)] : [];
+
+export const Cluster = ({ status }: { status: Answer<api.Status> }) => (
+  <>
+    <Title text="Cluster" />
+    {/* Every sidecar has the whole metadata log, so missing peers do not make this view incomplete. */}
+    <Answered answer={{ ...status, value: status.value && { ...status.value, missing: [] } }}>
+      {(s) =>
+        s.health ? (
+          <Overview status={s} health={s.health} current={!status.error && !s.notCurrent?.some((n) => n.log === "metadata")} />
+        ) : (
+          <p class="dim">The cluster's health is not known.</p>
+        )
+      }
+    </Answered>
+  </>
+);
+
+interface Known {
+  status: api.Status;
+  health: api.Health;
+  /** Whether the metadata is current. Otherwise every state is only the last known one. */
+  current: boolean;
+}
+
+const Observed = (p: { tone: Tone; current: boolean; text: string }) =>
+  p.current ? <Badge tone={p.tone}>{p.text}</Badge> : <Badge>{p.text} (last known)</Badge>;
+
+function Overview(known: Known) {
+  const { kafka, clusterId } = known.status;
+  const brokers = useAnswer([], () => ask<api.BrokerList>("brokers"));
+  return (
+    <>
+      <p>
+        {count(kafka.brokers, "broker")}, metadata.version {kafka.metadataVersion ?? "not known"}, cluster ID{" "}
+        <code>{shown(clusterId ?? "not known")}</code>
+      </p>
+      <Card title="Brokers">
+        <Answered answer={brokers}>{(list) => <Brokers {...known} brokers={list.brokers} />}</Answered>
+      </Card>
+      <Quorum {...known} />
+      <Partitions {...known} />
+    </>
+  );
+}
+
+function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
+  const { health, current } = known;
+  const colour = rackColours(brokers.map((b) => b.rack));
+  const down = (b: api.Broker) => health.brokersDown.find((d) => d.broker === b.broker);
+  return (
+    <>
+      <Table
+        label="Brokers"
+        rows={brokers.toSorted((a, b) => (a.rack ?? "").localeCompare(b.rack ?? "", "en", { numeric: true }))}
+        columns={{
+          Rack: (b) => <span class={colour(b.rack)}>{b.rack === null ? "no rack" : named(b.rack)}</span>,
+          Broker: (b) => `broker ${b.broker}`,
+          State: (b) => {
+            const since = down(b)?.since;
+            const text = b.fenced ? "fenced" : down(b) ? "shutting down" : "up";
+            return (
+              <>
+                <Observed tone={text === "up" ? "good" : "bad"} current={current} text={text} />
+                {since && <small>since {dated(since)}</small>}
+              </>
+            );
+          },
+          "Restart now": (b) => (b.fenced || down(b) ? <span class="dim">already down</span> : <Restart {...known} broker={b.broker} />),
+        }}
+      />
+      <p class="dim">
+        Each result applies to restarting that broker alone.{health.assumed && ` The results are ${shown(health.assumed)}.`}
+      </p>
+    </>
+  );
+}
+
+function Restart({ health, current, broker }: Known & { broker: number }) {
+  if (!current) return <Badge>not known</Badge>;
+  const impact = health.cannotRestart.find((r) => r.broker === broker);
+  const result = (tone: Tone, text: string, reasons: (string | false | undefined)[] = []) => (
+    <>
+      <Badge tone={tone}>{text}</Badge>{" "}
+      <a href={href("whatif", { plan: JSON.stringify([{ kind: "restartBroker", broker }]) })}>Predict restart</a>
+      {reasons.map((reason) => reason && <small key={reason}>{reason}</small>)}
+    </>
+  );
+  if (impact)
+    return result("bad", "not safe", [
+      impact.losesQuorum && "The controller quorum would lose its majority.",
+      impact.leaderless.count > 0 && `${count(impact.leaderless.count, "partition")} would go offline.`,
+      impact.underMinIsr.count > 0 && `${count(impact.underMinIsr.count, "partition")} would fall below min.insync.replicas.`,
+    ]);
+  const doubts = [
+    !health.quorum && "The quorum's voters are not known.",
+    health.quorum?.restartUnknown?.includes(broker) && "The quorum's majority depends on controllers of unknown state.",
+    health.assumed && "min.insync.replicas is not known.",
+  ];
+  return doubts.some(Boolean) ? result("warn", "no known risk", doubts) : result("good", "safe");
+}
+
+const voterStates: Record<string, { tone: Tone; text: string }> = {
+  up: { tone: "good", text: "up" },
+  brokerDown: { tone: "bad", text: "broker down" },
+};
+
+function Quorum({ status, health: { quorum }, current }: Known) {
+  return (
+    <Card title="Controller quorum">
+      {quorum ? (
+        <>
+          <p>
+            The quorum needs {quorum.majority} of {count(quorum.voters.length, "voter")}.
+            {quorum.inferred && " No record lists the voters, so these are the registered controllers."}
+          </p>
+          <Table
+            label="Voters"
+            rows={quorum.voters}
+            columns={{
+              Voter: (v) => `node ${v.node}`,
+              Roles: (v) => (v.combined ? "broker, controller" : "controller"),
+              State: (v) => {
+                const state = voterStates[v.state];
+                return (
+                  <>
+                    {state ? <Observed {...state} current={current} /> : <Badge>not known</Badge>}{" "}
+                    {current && v.node === status.metadata.leader && "active controller"}
+                  </>
+                );
+              },
+            }}
+          />
+          {quorum.voters.some((v) => v.state === "unknown") && (
+            <p class="dim">
+              The metadata log does not show whether a dedicated controller is running. Check with <code>kafka-metadata-quorum.sh</code>.
+            </p>
+          )}
+        </>
+      ) : (
+        <p class="dim">The voters are not known.</p>
+      )}
+    </Card>
+  );
+}
+
+const Partitions = ({ health, current }: Known) => (
+  <Card title="Partitions at risk">
+    <Table
+      label="Partitions at risk"
+      rows={risks(health)}
+      empty={current ? "None." : "None in the last known state."}
+      columns={{
+        Problem: (r) => <Observed tone={r.tone} current={current} text={r.what} />,
+        Partitions: (r) => places(r.partitions),
+        Impact: (r) => (
+          <>
+            {r.impact}
+            {r.partitions.first.map((p) => p.recovery && <small key={p.recovery}>{shown(p.recovery)}</small>)}
+          </>
+        ),
+      }}
+    />
+  </Card>
+);

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -77,8 +78,13 @@ func behindProxy(t testing.TB, c *webtest.Cluster, o web.Options) string {
 func TestTroubled(t *testing.T) {
 	events := web.NewEvents()
 	c := newCluster(t, pipeline.Options{NodeID: 1, Scope: pipeline.Local, OnChange: events.OnChange, OnRebalance: events.OnRebalance})
+	c.Metadata( // a sidecar is only missed if its broker is a coordinator; none of the groups is in partition 0
+		`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[2],"isr":[2],"leader":2}`,
+		`PartitionRecord {"topicId":"$9","partitionId":1,"replicas":[1],"isr":[1],"leader":1}`,
+		`PartitionRecord {"topicId":"$9","partitionId":2,"replicas":[1],"isr":[1],"leader":1}`,
+	)
 	for _, group := range []string{hostile, "..", "__proto__"} {
-		c.Groups(0, joins(group)...)
+		c.Groups(groups.PartitionFor(group, 3), joins(group)...)
 	}
 	tokens := filepath.Join(t.TempDir(), "tokens")
 	require.NoError(t, os.WriteFile(tokens, []byte("a-token-of-the-tests\n"), 0o600))
@@ -88,7 +94,7 @@ func TestTroubled(t *testing.T) {
 		ClusterName: hostile, Events: events, Access: web.Access{TokenFile: tokens}, Peers: web.Peers{Address: away.Listener.Addr().String()},
 		TraceURL: "https://traces.example/trace/{traceId}",
 	})
-	play(t, "troubled", url, func() { c.Groups(0, joins("late")[:4]...) })
+	play(t, "troubled", url, func() { c.Groups(groups.PartitionFor("late", 3), joins("late")[:4]...) })
 }
 
 // TestFindings shows two groups with problems next to a group without any.

@@ -31,7 +31,9 @@ standalone:
       whenUnsatisfiable: ScheduleAnyway
       labelSelector: {matchLabels: {team: kafka}}
 monitoring:
-  podMonitor: {enabled: true}
+  podMonitor:
+    enabled: true
+    tlsConfig: {ca: {secret: {name: kraftside-tls, key: ca.crt}}, serverName: kraftside.kafka.svc}
 networkPolicy:
   enabled: true
   adminFrom:

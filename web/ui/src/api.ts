@@ -147,6 +147,7 @@ export interface Episode {
   startedAt: string;
   completedAt: string | null;
   durationMs: number | null;
+  durationPartial?: boolean;
   moved: number;
   why: string | null;
   confidence: string | null;
@@ -707,6 +708,7 @@ export interface Rebalance {
   startedAt: string;
   completedAt: string | null;
   durationMs: number | null;
+  durationPartial?: boolean;
   targetAt: string | null;
   supersededBy: number | null;
   continues?: number;

@@ -26,7 +26,12 @@ const Standing = (r: api.Rebalance) => (
       {epochWord(r.type)} {r.epoch}
     </Badge>
     <Badge>{dated(r.startedAt)}</Badge>
-    {r.durationMs !== null && <Badge>took {span(r.durationMs)}</Badge>}
+    {r.durationMs !== null && (
+      <Badge>
+        took {r.durationPartial && "at least "}
+        {span(r.durationMs)}
+      </Badge>
+    )}
     {r.supersededBy !== null ? (
       <Badge>
         superseded by {epochWord(r.type)} {r.supersededBy}

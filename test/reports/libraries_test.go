@@ -42,7 +42,12 @@ func (s *reproduction) library(name, client string, settings ...string) *member 
 	jvm.DieWithParent(cmd)
 	p, err := jvm.Converse(cmd, client, filepath.Join(s.t.TempDir(), client))
 	s.must(err)
-	return s.member(p).set("fetch.max.wait.ms", "5000").set(settings...)
+	m := s.member(p)
+	// sarama's heartbeats share a connection with its fetches, so a long wait makes its session expire.
+	if name != sarama {
+		m.set("fetch.max.wait.ms", "5000")
+	}
+	return m.set(settings...)
 }
 
 // install returns a cache directory. If the inputs have changed, it first runs script, which must fill $DIR. The script

@@ -381,6 +381,15 @@ func TestUncheckedConditionsAreNamed(t *testing.T) {
 	}
 }
 
+func TestEmptyGroupWithoutOffsetsIsNotHealthy(t *testing.T) {
+	d := healthy(newCluster(t))
+	d.uncommit(0).Messages = 9
+	d.offsets, d.lag = nil, nil
+	d.empty(minute)
+	d.run()
+	require.NotEmpty(t, d.Unchecked)
+}
+
 func TestOnlyAnEarlierTransactionIsNamed(t *testing.T) {
 	c := newCluster(t)
 	for age, isNamed := range map[int64]bool{5 * minute: true, minute: false} {

@@ -33,7 +33,7 @@ func (d *diagnosis) checkProgress() {
 	switch {
 	case !d.tracksLag:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagNotTracked))
-	case d.lag == nil && len(d.uncommitted) == 0:
+	case d.lag == nil && (len(d.uncommitted) == 0 || len(d.Members) == 0):
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedLag(sentence.LagNoOffsets))
 	case d.lag != nil && (d.lag.Incomplete() || d.lag.Problem != ""):
 		d.Unchecked = append(d.Unchecked, d.uncheckedLag())

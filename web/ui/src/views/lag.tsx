@@ -8,7 +8,7 @@ const states = ["keepsUp", "catchingUp", "behind", "fallingBehind", "stalled"];
 
 const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0);
 
-/** Sums the lag of the partitions that a member owns. The age and the state are those of its worst partitions. */
+/** Sums the lag of the partitions that a member owns. The age and the state come from its worst partitions. */
 function lagOf(m: api.Member, owned: api.PartitionLag[]): (api.Lag & { unknownPartitions?: number }) | undefined {
   const known = owned.filter((p) => p.messages !== null);
   const [oldest] = known.toSorted((a, b) => (b.ageMs ?? 0) - (a.ageMs ?? 0));

@@ -56,7 +56,7 @@ func TestCommitsRarely(t *testing.T) {
 			require.Equal(t, []any{lag.KeepsUp, int64(0), int64(lag.None)}, []any{p.State, p.AgeAtCommit, p.LossIn})
 		}
 		r.Rate = 0
-		require.InDelta(t, 20*60_000, w.until(func() bool { return w.lag().State == lag.Stalled }), 5000)
+		require.InDelta(t, 20*60_000+10_000, w.until(func() bool { return w.lag().State == lag.Stalled }), 5000)
 	})
 }
 

@@ -32,8 +32,10 @@ func (p *pace) advance(c mark, delay int64, paused bool) {
 
 // overdueAfter returns how long a message may stay uncommitted, in milliseconds, before the commit is overdue. It uses
 // the shorter of the last two commit delays, because a single long delay indicates an outage, whereas two indicate a
-// long commit interval.
-func (p *pace) overdueAfter() int64 { return 2 * max(tolerance, min(p.delays[0], p.delays[1])) }
+// long commit interval. One commit may fail, as during a coordinator move, without the next being overdue.
+func (p *pace) overdueAfter() int64 {
+	return max(2*tolerance, 2*min(p.delays[0], p.delays[1])+tolerance)
+}
 
 func (p *pace) hasRate() bool { return p.older.at > 0 && p.movedAt > p.older.at }
 

@@ -30,7 +30,13 @@ def kafka_python(topics: list[str]) -> None:
 
     consumer = KafkaConsumer(*topics, **settings)
     while not stopped.is_set():
-        for partition, messages in consumer.poll(timeout_ms=1000).items():
+        try:
+            polled = consumer.poll(timeout_ms=1000)
+        except KafkaError:  # an uncaught error would end this thread, and the member would silently stop consuming
+            logging.exception("poll")
+            time.sleep(1)
+            continue
+        for partition, messages in polled.items():
             for message in messages:
                 offset = handle(message.partition, message.offset)
                 try:

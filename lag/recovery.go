@@ -25,7 +25,8 @@ type recovery struct {
 	before   []groups.CommittedOffset // offsets when the rebalance began, sorted; nil once counted
 	backlogs map[Partition]*backlog
 	counted  bool
-	messages int64
+	messages int64 // estimated number of messages written during the pauses
+	atLeast  int64 // lower bound on that number
 }
 
 // watchRecoveries tracks the lag recovery of each rebalance from its start, and records the outcome in the pipeline. It
@@ -42,7 +43,9 @@ func (t *Tracker) watchRecoveries() {
 	for r := range v.AllRebalances() { // find recoveries that a previous process was tracking
 		if was := r.Recovery; was != nil && was.State == rebalance.CatchingUp &&
 			t.recoveries[bump{r.Group, r.ID.Offset}] == nil {
-			updates[r] = rebalance.Recovery{State: rebalance.Unwatched, Messages: was.Messages, At: was.At}
+			updates[r] = rebalance.Recovery{
+				State: rebalance.Unwatched, Messages: was.Messages, MinMessages: was.MinMessages, At: was.At,
+			}
 		}
 	}
 	maps.DeleteFunc(t.recoveries, func(b bump, w *recovery) bool {
@@ -52,7 +55,7 @@ func (t *Tracker) watchRecoveries() {
 		}
 		state, at := t.watch(w, v, r)
 		if w.messages > 0 && (r.Recovery == nil || r.Recovery.State != state) {
-			updates[r] = rebalance.Recovery{State: state, Messages: w.messages, At: at}
+			updates[r] = rebalance.Recovery{State: state, Messages: w.messages, MinMessages: w.atLeast, At: at}
 		}
 		return state != rebalance.CatchingUp
 	})
@@ -100,6 +103,7 @@ func (t *Tracker) watch(
 func (t *Tracker) count(w *recovery, v *pipeline.View, r *rebalance.Rebalance) bool {
 	final, written := r.Settled && !r.Open(), make(map[Partition]int64)
 	home, _ := v.Partition(r.ID.Partition)
+	var atLeast int64
 	for _, pause := range rebalance.PausesOf(r) {
 		for _, p := range partitionsOf(v, r, &pause) {
 			was, l := w.committed(p), t.logs[p]
@@ -115,18 +119,19 @@ func (t *Tracker) count(w *recovery, v *pipeline.View, r *rebalance.Rebalance) b
 			}
 			n, known := t.Written(p, pause.From, pause.Until)
 			written[p], final = written[p]+n, final && known
+			atLeast += l.ends.writtenAtLeast(pause.From, pause.Until)
 		}
 	}
 	if final {
-		w.conclude(written)
+		w.conclude(written, atLeast)
 	}
 	return true
 }
 
 // conclude records how many messages were written to each partition while it was paused. A partition that received no
 // messages has no backlog.
-func (w *recovery) conclude(written map[Partition]int64) {
-	w.counted, w.before = true, nil
+func (w *recovery) conclude(written map[Partition]int64, atLeast int64) {
+	w.counted, w.before, w.atLeast = true, nil, atLeast
 	for p, n := range written {
 		if w.messages += n; n == 0 {
 			delete(w.backlogs, p)

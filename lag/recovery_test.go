@@ -100,6 +100,7 @@ func TestRecovery(t *testing.T) {
 			require.Equal(t, "300 catchingUp", r.reported())
 			r.read(20, 20)
 			require.Equal(t, "300 caught up after 29s", r.reported())
+			require.InDelta(t, 285, r.View().Rebalances("g")[0].Recovery.MinMessages, 15, "270 to 300 are proven")
 		})
 	}
 }

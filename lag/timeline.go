@@ -116,6 +116,19 @@ func (t timeline) reached(at int64) int64 {
 	return 0
 }
 
+// writtenAtLeast returns a lower bound on the number of offsets written between two times, in Unix milliseconds. Both
+// times must lie within the timeline. Interpolation is not enough, because it spreads a burst over the whole interval
+// between two samples.
+func (t timeline) writtenAtLeast(from, to int64) int64 {
+	if i := sort.Search(len(t), func(i int) bool { return t[i].at >= from }); i < len(t) {
+		from = min(t[i].at, from+t[i].slack)
+	}
+	if i := sort.Search(len(t), func(i int) bool { return t[i].at > to }); i > 0 && i < len(t) {
+		to = max(t[i-1].at, to-t[i].slack)
+	}
+	return max(0, t.endAt(to)-t.endAt(from))
+}
+
 // rate returns the number of offsets written per second during the last window milliseconds of the timeline.
 func (t timeline) rate(window int64) float64 {
 	last := t.last()

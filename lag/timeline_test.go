@@ -2,6 +2,7 @@ package lag
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,10 +32,24 @@ func TestTimelineKeepsBounds(t *testing.T) {
 				t.Fatalf("seed %d: offset %d was written at %d, not within %+v", seed, offset, at, s)
 			}
 		}
+		for range 200 {
+			from := hour + random.Int64N(now-hour)
+			to := from + random.Int64N(now-from)
+			first, _ := slices.BinarySearch(written, from)
+			end, _ := slices.BinarySearch(written, to+1)
+			require.LessOrEqual(t, l.ends.writtenAtLeast(from, to), int64(end-first), "seed %d: %d to %d", seed, from, to)
+		}
 		back, ok := readLog(l.key(), append(l.row(), "what a later program adds"...))
 		require.True(t, ok)
 		require.Equal(t, []any{l.Partition, l.ends}, []any{back.Partition, back.ends})
 	}
+}
+
+func TestBurstNextToAPauseIsNotCounted(t *testing.T) {
+	ends := timeline{}.add(1000, 0).add(3000, 500).add(5000, 507).add(7000, 900)
+	require.Equal(t, int64(7), ends.writtenAtLeast(2000, 6000))
+	require.Equal(t, int64(7), ends.writtenAtLeast(3000, 5000))
+	require.Zero(t, ends.writtenAtLeast(1500, 2500))
 }
 
 func FuzzRow(f *testing.F) {

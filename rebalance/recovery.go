@@ -4,8 +4,11 @@ package rebalance
 // observation, and cannot be derived from the logs.
 type Recovery struct {
 	State RecoveryState `cbor:"State"`
-	// Messages is the number of messages produced to the partitions while they were paused, which is the added lag.
+	// Messages estimates the number of messages produced to the partitions while they were paused, which is the added
+	// lag. It is interpolated between log end offset samples, so it may include part of a burst next to a pause.
 	Messages int64 `cbor:"Messages"`
+	// MinMessages is the lower bound on that number that the samples prove.
+	MinMessages int64 `cbor:"MinMessages,omitempty"`
 	// At is a time in Unix milliseconds. For CaughtUp, it is the time of the commit with which the last partition
 	// caught up. Otherwise, it is a time at which some partitions were still behind.
 	At int64 `cbor:"At"`

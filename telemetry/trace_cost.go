@@ -49,6 +49,8 @@ func recoverySentence(r *rebalance.Rebalance) string {
 	if r.Recovery.State != rebalance.CaughtUp {
 		outcome = "the group was still behind at the last check,"
 	}
-	return fmt.Sprintf("lag grew by %d, and %s after %s", r.Recovery.Messages, outcome,
-		seconds(time.Duration(to-from)*time.Millisecond))
+	if n := r.Recovery.MinMessages; n > 0 {
+		outcome = fmt.Sprintf("lag grew by at least %d, and %s", n, outcome)
+	}
+	return outcome + " after " + seconds(time.Duration(to-from)*time.Millisecond)
 }

@@ -89,7 +89,7 @@ func itemOf(t *testing.T, c *webtest.Cluster, d *datadriven.TestData) Item {
 	item := Item{Rebalance: list[newest], Incomplete: d.HasArg("incomplete"), Completion: d.HasArg("completion")}
 	if d.Cmd == "recovery" {
 		r := *item.Rebalance
-		r.Recovery = &rebalance.Recovery{State: rebalance.CaughtUp, Messages: 120, At: r.CompletedAt + 3000}
+		r.Recovery = &rebalance.Recovery{State: rebalance.CaughtUp, Messages: 120, MinMessages: 100, At: r.CompletedAt + 3000}
 		return Item{Rebalance: &r, Recovery: true}
 	}
 	for name, move := range map[string]func(*rebalance.Rebalance, int64){"metadata-clock": moveMetadata, "coordinator-clock": moveCoordinator} {

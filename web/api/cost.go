@@ -53,8 +53,11 @@ type Recovery struct {
 	// State is the progress of the recovery. The value unwatched means that the group had not caught up when it was
 	// last observed.
 	State string `json:"state"`
-	// Messages is the number of messages produced to the partitions while they were paused.
+	// Messages estimates the number of messages produced to the partitions while they were paused. It is interpolated
+	// between log end offset samples, so it may include part of a burst just before or after a pause.
 	Messages int64 `json:"messages"`
+	// MinMessages is a lower bound on the messages produced during the pauses. It is absent if the samples prove none.
+	MinMessages int64 `json:"minMessages,omitempty"`
 	// At is when the group caught up or was last observed. It is null while the group is catching up.
 	At *Time `json:"at"`
 	// AfterMs is the time from the end of the last pause to [Recovery.At]. It is null while the group is catching up.
@@ -139,6 +142,7 @@ func newRecovery(list []*rebalance.Rebalance, resumed int64) *Recovery {
 	for _, r := range list {
 		if one := r.Recovery; one != nil {
 			sum.Messages, sum.At = sum.Messages+one.Messages, max(sum.At, one.At)
+			sum.MinMessages += one.MinMessages
 			if one.State != rebalance.CaughtUp {
 				sum.State = one.State
 			}
@@ -147,7 +151,7 @@ func newRecovery(list []*rebalance.Rebalance, resumed int64) *Recovery {
 	if sum.Messages == 0 {
 		return nil
 	}
-	out := &Recovery{State: string(sum.State), Messages: sum.Messages}
+	out := &Recovery{State: string(sum.State), Messages: sum.Messages, MinMessages: sum.MinMessages}
 	if sum.State != rebalance.CatchingUp {
 		out.At, out.AfterMs = timeOf(sum.At), duration(resumed, sum.At)
 	}

@@ -20,7 +20,10 @@ func (c *Cost) Describe() string {
 	}
 	text := sentence.PausedFor(c.paused())
 	if c.LongestMs > 0 && c.Recovery != nil {
-		text += ", fell about " + human.Count(c.Recovery.Messages, "message") + " behind, and " + c.recovery()
+		if n := c.Recovery.MinMessages; n > 0 {
+			text += ", fell at least " + human.Count(n, "message") + " behind,"
+		}
+		text += " and " + c.recovery()
 	}
 	if redelivery := c.redelivery(); redelivery != "" {
 		text += "; " + redelivery

@@ -28,6 +28,14 @@ func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
 	}
 }
 
+func TestCostStatesOnlyProvenLagGrowth(t *testing.T) {
+	c := &Cost{Unread: Unread{Partitions: 1, LongestMs: 1000}, Recovery: &Recovery{State: "catchingUp", Messages: 250}}
+	require.NotContains(t, c.Describe(), "fell")
+	require.Contains(t, c.Describe(), " and has not caught up yet")
+	c.Recovery.MinMessages = 7
+	require.Contains(t, c.Describe(), ", fell at least 7 messages behind, and has not caught up yet")
+}
+
 func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {
 	episode := &Episode{
 		Why: new(strings.Repeat("long ", 50)), CompletedAt: new(Time(1)), Steps: make([]Step, 1),

@@ -753,6 +753,7 @@ export interface RecentChange {
 export interface Recovery {
   state: string;
   messages: number;
+  minMessages?: number;
   at: string | null;
   afterMs: number | null;
 }

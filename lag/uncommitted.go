@@ -63,6 +63,7 @@ func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group)
 		return
 	}
 	t.findUncommitted(g, v, of)
+	var startedEarly []string // IDs of the members that did not start at the log end
 	for i := range g.uncommitted {
 		u := &g.uncommitted[i]
 		at, committed := g.search(u.log.Partition)
@@ -72,6 +73,12 @@ func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group)
 		u.log.readAt = g.at
 		// A commit among the messages that were already there shows that the first owner did not start at the end.
 		if u.sample(); committed && u.reset.First && g.readStates[at].committed < u.resetEnd {
+			startedEarly = append(startedEarly, u.owner)
+		}
+	}
+	// A member has one auto.offset.reset, which also applied to the backlogs that it finished before its first commit.
+	for i := range g.uncommitted {
+		if u := &g.uncommitted[i]; u.reset.First && slices.Contains(startedEarly, u.owner) {
 			u.reset = Reset{}
 		}
 	}

@@ -79,3 +79,22 @@ func TestNewGroupMayHaveStartedAtTheEnd(t *testing.T) {
 		})
 	}
 }
+
+func TestOnePartitionShowsWhereItsOwnerStarted(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 0).Write(5)
+		w.Topic("returns", 0).Write(100)
+		w.Topic("refunds", 0).Write(5)
+		w.Groups(0, `3 {"groupId":"g"} {"epoch":1}`)
+		w.join("a", `"orders","returns"`, ownsOrders+`,{"topicId":"$11","partitions":[0]}`)
+		w.join("b", `"refunds"`, `{"topicId":"$12","partitions":[0]}`)
+		w.Run(6 * time.Second)
+		for topic, offset := range map[string]int{"orders": 5, "returns": 40, "refunds": 5} {
+			w.Groups(0, fmt.Sprintf(`1 {"group":"g","topic":%q,"partition":0} {"offset":%d}`, topic, offset))
+		}
+		w.Run(time.Minute)
+		got := w.Tracker.Uncommitted("g")
+		require.Len(t, got, 1)
+		require.Equal(t, "refunds", got[0].Topic, "member b may have started at the end")
+	})
+}

@@ -75,10 +75,13 @@ func ReceivedWithoutCommit(
 func OffsetResetApplied(group string, partitions map[string][]int32, count int, messages int64, first bool) Diagnosis {
 	if first {
 		return Diagnosis{
-			Summary: fmt.Sprintf("%s started in %s without a committed offset, so it skipped the %s already there if "+
-				"auto.offset.reset is latest", human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
-			Evidence: "No record holds that setting. Most clients default to latest.",
-			Remedy:   "To consume them, stop the group and reset its offsets. Start at the earliest offset to prevent this.",
+			Summary: fmt.Sprintf("%s started in %s without a committed offset, so auto.offset.reset decided whether it "+
+				"consumed or skipped the %s already there",
+				human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
+			Evidence: "With earliest, nothing was skipped. With latest, the default of most clients, the group " +
+				"started at the log end. No record holds that setting.",
+			Remedy: "If messages were skipped, stop the group and reset its offsets. Start at the earliest offset to " +
+				"prevent this.",
 		}
 	}
 	times := ""

@@ -122,8 +122,8 @@ func secondTrial() []report {
 			name: "older-messages", client: "librdkafka", source: "confluentinc/librdkafka#1233",
 			asked:    "why does my consumer receive new messages, but not the 100 that were already in the topic?",
 			expected: "the group had no committed offset, so it started at the end and skipped them; set auto.offset.reset=earliest",
-			says:     []string{`skipped the 100 messages`, `auto\.offset\.reset is latest`},
-			text:     []string{`earliest\s+offset`},
+			says:     []string{`skipped the 100 messages`, `auto\.offset\.reset decided`},
+			text:     []string{`With\s+latest`, `earliest\s+offset`},
 			not:      []string{`regardless\s+of`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)

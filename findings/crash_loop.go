@@ -40,9 +40,7 @@ func (d *diagnosis) checkCrashLoop() {
 		if state != lag.Stalled && (state != lag.Unknown || !looksBlocked(o, since, lastProgress)) {
 			continue
 		}
-		if loop.HasBacklog = loop.HasBacklog || state == lag.Stalled; loop.HasBacklog {
-			f.Severity = Critical
-		}
+		loop.HasBacklog = loop.HasBacklog || state == lag.Stalled
 		looping.add(o.Topic, o.Partition)
 		loop.At = append(loop.At, sentence.Position{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
 		loop.Departures, f.Since = max(loop.Departures, len(since)), max(f.Since, o.UnchangedSince)
@@ -53,11 +51,16 @@ func (d *diagnosis) checkCrashLoop() {
 			d.now-since[0].at <= crashLoopEnd && sameClient(since) >= crashLoopDepartures {
 			looping.add(u.Topic, u.Number)
 			loop.At = append(loop.At, sentence.Position{Topic: u.Topic, Partition: u.Number, Offset: -1})
-			loop.Departures, loop.HasBacklog = max(loop.Departures, len(since)), true
+			loop.Departures, loop.HasMessages = max(loop.Departures, len(since)), true
+			// Older messages are no backlog for a group that starts at the log end.
+			loop.HasBacklog = loop.HasBacklog || u.DeliveredAt > 0 && u.DeliveredAt <= since[0].at
 		}
 	}
 	if f.Partitions = looping.sorted(); looping == nil {
 		return
+	}
+	if loop.HasBacklog {
+		f.Severity = Critical
 	}
 	slow := d.slowRemedy(f.Since)
 	loop.SlowEvidence, loop.SlowRemedy = slow.Evidence, slow.Do

@@ -242,6 +242,11 @@ var cases = map[string]struct {
 		d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9}}
 		d.depart("a", "a", "a")
 	}, []string{"warning crashLoop"}},
+	"crash loop on a new message before the first commit": {func(d *diagnosis) {
+		d.offsets, d.lag = nil, nil
+		d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9, DeliveredAt: now - minute}}
+		d.depart("a", "a", "a")
+	}, []string{"critical crashLoop"}},
 	"restarts with an idle partition": {func(d *diagnosis) { d.offsets[0].UnchangedSince = now - minute; d.depart("a", "a", "a") }, nil},
 	"crash loop without lag": {
 		func(d *diagnosis) { d.stall(0, 9, minute); d.withoutLag(); d.depart("a", "a", "a") }, []string{"warning crashLoop"},

@@ -298,6 +298,8 @@ type Loop struct {
 	Departures int
 	// HasBacklog is set if messages are known to be waiting in the partitions.
 	HasBacklog bool
+	// HasMessages is set if a partition without a committed offset holds messages, which may predate the group.
+	HasMessages bool
 	// SlowEvidence and SlowRemedy are set if the members leave because they process too slowly.
 	SlowEvidence, SlowRemedy string
 }
@@ -320,6 +322,9 @@ func CrashLoop(group string, l Loop) Diagnosis {
 	}
 	if l.HasBacklog {
 		d.Evidence = "Messages are waiting there, and no new offset has been committed since the first departure."
+	} else if l.HasMessages {
+		d.Evidence = "The log holds messages, but they may predate the group. If it starts at the latest offset, it may " +
+			"have had nothing to commit."
 	}
 	if len(l.At) > 1 || l.At[0].Offset < 0 {
 		d.Remedy = "Check the application's log for the failure. If a poison pill causes it, the message is at or shortly " +

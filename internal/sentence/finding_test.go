@@ -66,6 +66,7 @@ func TestFindingMembershipGolden(t *testing.T) {
 			CrashLoop(g, Loop{At: findingPositions[:1], Departures: 6}),
 			CrashLoop(g, Loop{At: []Position{{"orders", 0, -1}}, Departures: 3, SlowEvidence: "A member was slow", SlowRemedy: "Poll more often."}),
 			CrashLoop(g, Loop{At: findingPositions, Departures: 3, HasBacklog: true}),
+			CrashLoop(g, Loop{At: []Position{{"orders", 0, -1}}, Departures: 3, HasMessages: true}),
 		},
 	})
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/kraftside/kraftside/lag"
 )
 
-// Shares caches the share group offsets that the coordinators last reported. Offsets is safe for concurrent use, and the
-// other methods must be called from one goroutine.
+// Shares caches the share group offsets that the coordinators last reported. Its methods are safe for concurrent use,
+// except that calls to Poll must not overlap.
 type Shares struct {
 	offsets atomic.Pointer[map[string]shareOffsets]
 	denied  denials

@@ -185,11 +185,6 @@ func (d *diagnosis) subscribes(topic string) bool {
 	return found || len(d.SubscribedTopics) == 0
 }
 
-// isConsumerGroup reports whether each partition is assigned to one member, which commits its offsets.
-func isConsumerGroup(g *groups.Group) bool {
-	return g.Type == groups.Consumer || g.Classic != nil && g.Classic.ProtocolType == "consumer"
-}
-
 func identity(m *groups.Member) sentence.GroupMember {
 	return sentence.GroupMember{ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
 }

@@ -102,10 +102,11 @@ func (d *diagnosis) departures() map[lag.Partition][]departure {
 			if !m.Left || r.OfTasks() {
 				continue
 			}
+			left := departure{r.StartedAt, m.Identity().Key(), max(0, int64(m.RebalanceTimeoutMs))}
 			for _, t := range m.Before {
 				for _, number := range t.Partitions {
 					p := lag.Partition{Topic: topicName(d.topics, &t), Number: number}
-					all[p] = append(all[p], departure{r.StartedAt, clientOf(m), max(0, int64(m.RebalanceTimeoutMs))})
+					all[p] = append(all[p], left)
 				}
 			}
 		}

@@ -46,7 +46,7 @@ func (d *diagnosis) checkEvictions() {
 
 // addDeparture counts that member m left in rebalance r, which is older than all rebalances counted so far.
 func (d *diagnosis) addDeparture(all []sentence.Evictions, r *rebalance.Rebalance, m *rebalance.Member) []sentence.Evictions {
-	client := clientOf(m)
+	client := m.Identity().Key()
 	i := slices.IndexFunc(all, func(e sentence.Evictions) bool { return e.Client == client })
 	if i < 0 {
 		i, all = len(all), append(all, sentence.Evictions{Client: client, Last: r.StartedAt, Classic: m.SessionTimeoutMs > 0})
@@ -66,12 +66,9 @@ func (d *diagnosis) addDeparture(all []sentence.Evictions, r *rebalance.Rebalanc
 
 // followsCoordinatorChange reports whether a member timed out because its coordinator moved, which is not its fault.
 func followsCoordinatorChange(r *rebalance.Rebalance, m *rebalance.Member) bool {
-	return slices.ContainsFunc(r.Causes, func(c rebalance.Cause) bool { return c.Member == m.MemberID && c.Trigger != nil })
-}
-
-// clientOf returns an identity of a member that stays the same when its process rejoins.
-func clientOf(m *rebalance.Member) sentence.GroupMember {
-	return sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}.Key()
+	return slices.ContainsFunc(r.Causes, func(c rebalance.Cause) bool {
+		return c.Member == m.MemberID && c.CoordinatorChange() != ""
+	})
 }
 
 // slowRemedy returns the remedy for members that have dropped out since the given time because they process too slowly,

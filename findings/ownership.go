@@ -17,7 +17,7 @@ func (d *diagnosis) checkOwnership() {
 	}
 	d.checkTopics()
 	d.checkUnassigned()
-	if isConsumerGroup(d.Group.Group) {
+	if d.IsConsumerGroup() {
 		d.checkAssignedTopics()
 		d.checkRecreated()
 		d.checkBalance()
@@ -96,7 +96,7 @@ func (d *diagnosis) checkUnassigned() {
 // by topic name. They are easy to miss, because they cause neither a rebalance nor a client error. The result is nil if
 // there are none, or if the group's assignment does not consist of partitions or has not been computed yet.
 func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
-	if len(g.Members) == 0 || g.AssignmentEpoch != g.Epoch || !isConsumerGroup(g) && g.Type != groups.Share {
+	if len(g.Members) == 0 || g.AssignmentEpoch != g.Epoch || !g.IsConsumerGroup() && g.Type != groups.Share {
 		return nil
 	}
 	// isAssigned has one element per subscribed partition. Topic i begins at first[i].

@@ -41,7 +41,7 @@ func (d *diagnosis) unmeasured() (found partitions) {
 // checkFirstCommit reports assigned partitions that still have no committed offset. That is a warning only if their owners
 // have certainly been sent a message, because some clients commit nothing until then.
 func (d *diagnosis) checkFirstCommit() {
-	if !isConsumerGroup(d.Group.Group) || len(d.offsets) > 0 && len(d.uncommitted) == 0 {
+	if !d.IsConsumerGroup() || len(d.offsets) > 0 && len(d.uncommitted) == 0 {
 		return
 	}
 	var delivered, backlogged partitions

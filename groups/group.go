@@ -113,6 +113,12 @@ func (g *Group) MayLackTopics() bool {
 		slices.ContainsFunc(g.Members, unresolved)
 }
 
+// IsConsumerGroup reports whether each partition is assigned to one member, which commits its offsets. That is the case
+// for KIP-848 consumer groups, and for classic groups with the protocol type "consumer".
+func (g *Group) IsConsumerGroup() bool {
+	return g.Type == Consumer || g.Classic != nil && g.Classic.ProtocolType == "consumer"
+}
+
 // StoredHash holds the group epoch and metadata hash from a group's latest metadata record (type 3, 11 or 17).
 type StoredHash struct {
 	// Value is the record's MetadataHash. It is 0 for a group without topics, and in records written by Kafka 4.0.

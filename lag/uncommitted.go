@@ -58,7 +58,7 @@ type uncommitted struct {
 
 // watchUncommitted updates the group's partitions that have no committed offset. It runs after take.
 func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group) {
-	if of.Type != groups.Consumer && (of.Classic == nil || of.Classic.ProtocolType != "consumer") {
+	if !of.IsConsumerGroup() {
 		g.uncommitted = nil
 		return
 	}

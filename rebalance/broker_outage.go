@@ -55,9 +55,9 @@ func (s *settlement) failover(d *departure, session, tolerance int64) *Trigger {
 	return nil
 }
 
-// coordinatorChange returns the description of the coordinator change after which a member timed out, or "" if the
+// CoordinatorChange returns the description of the coordinator change after which a member timed out, or "" if the
 // cause is no such timeout.
-func (c *Cause) coordinatorChange() string {
+func (c *Cause) CoordinatorChange() string {
 	if c.Kind != MemberTimedOut || c.Trigger == nil {
 		return ""
 	}

@@ -96,8 +96,8 @@ func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts ma
 				l.PollExpired = p != nil
 			}
 			for i := range r.Causes {
-				if c := &r.Causes[i]; c.Member == m.MemberID && c.coordinatorChange() != "" {
-					l.CoordinatorChange = c.coordinatorChange()
+				if c := &r.Causes[i]; c.Member == m.MemberID && c.CoordinatorChange() != "" {
+					l.CoordinatorChange = c.CoordinatorChange()
 				}
 			}
 			s.Left = append(s.Left, l)
@@ -114,7 +114,7 @@ func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts ma
 func (r *Rebalance) withTimeouts(m *Member, group clients.Set) turnover.Member {
 	libraries := r.librariesOf(m).Narrow(group)
 	return turnover.Member{
-		GroupMember: m.identity(), Libraries: libraries, Poll: libraries.PollLimit(m.RebalanceTimeoutMs),
+		GroupMember: m.Identity(), Libraries: libraries, Poll: libraries.PollLimit(m.RebalanceTimeoutMs),
 		SessionMs: m.SessionTimeoutMs,
 	}
 }

@@ -14,7 +14,7 @@ func (e *Episode) firstCause(all []*Rebalance) string {
 	c := &r.Causes[0]
 	subject := r.member(c.Member)
 	holder, waited := r.slowestRevoker()
-	names := sentence.MembersInBrief(subject.identity(), holder.identity())
+	names := sentence.MembersInBrief(subject.Identity(), holder.Identity())
 	cause := r.briefCause(c, names[0], all)
 	switch shutDown := r.breaksTopology() && e.Rebalances[len(e.Rebalances)-1].emptiesGroup(); {
 	case shutDown && c.Kind == TopologyValidated:
@@ -41,8 +41,8 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 		return sentence.BriefWorkerLeft(member)
 	case c.Kind == MemberLeft && classic: // for other group types, only the summary says if a timeout is ruled out
 		return sentence.MemberLeftOrTimedOut(member)
-	case c.coordinatorChange() != "":
-		return sentence.MemberTimedOutAfter(member, c.coordinatorChange())
+	case c.CoordinatorChange() != "":
+		return sentence.MemberTimedOutAfter(member, c.CoordinatorChange())
 	case c.Kind == memberRackChanged:
 		return sentence.MemberChangedRack(member)
 	case c.Kind == MemberTimedOut:
@@ -85,7 +85,8 @@ func (r *Rebalance) member(id string) *Member {
 	return &Member{MemberID: id}
 }
 
-func (m *Member) identity() sentence.GroupMember {
+// Identity returns the IDs and the host by which sentences name the member.
+func (m *Member) Identity() sentence.GroupMember {
 	return sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
 }
 

@@ -48,7 +48,7 @@ func (s *settlement) memberName(id string) string {
 	if t := s.b.track; t.index(s.b.id) >= 0 {
 		m = t.rebalances[t.index(s.b.id)].member(id)
 	}
-	return sentence.MemberInFull(m.identity())
+	return sentence.MemberInFull(m.Identity())
 }
 
 // added returns the topics that a subscription change added.

@@ -131,7 +131,7 @@ func (x *pauseIndex) add(pauses []Pause) (added []advice.Pause) {
 	for _, p := range pauses {
 		owner := x.owner(&p)
 		added = append(added, advice.Pause{
-			ID: len(x.byID), Owner: owner.identity(), OwnerIsClassic: owner.SessionTimeoutMs > 0, TimeoutMs: p.Timeout,
+			ID: len(x.byID), Owner: owner.Identity(), OwnerIsClassic: owner.SessionTimeoutMs > 0, TimeoutMs: p.Timeout,
 			PollTimedOut: p.Reason == PauseSlow, SessionTimedOut: p.Reason == PauseSilent,
 		})
 		x.byID = append(x.byID, p)

@@ -100,6 +100,8 @@ type diagnosis struct {
 	topics       *image.TopicsImage
 	availability availability
 	rebalances   []*rebalance.Rebalance // newest first
+	remedies     []rebalance.Remedy     // computed on first use, see remediesSince
+	hasRemedies  bool
 
 	knowsCommits     bool
 	offsets          []groups.CommittedOffset // sorted by topic and partition

@@ -105,7 +105,10 @@ func (d *diagnosis) checkStorm() {
 
 // remediesSince returns the settings that would have avoided several rebalances since the given time, costliest first.
 func (d *diagnosis) remediesSince(since int64) []rebalance.Remedy {
-	return slices.DeleteFunc(rebalance.Remedies(d.Group.Group, d.rebalances, 0), func(r rebalance.Remedy) bool {
+	if !d.hasRemedies {
+		d.remedies, d.hasRemedies = rebalance.Remedies(d.Group.Group, d.rebalances, 0), true
+	}
+	return slices.DeleteFunc(slices.Clone(d.remedies), func(r rebalance.Remedy) bool {
 		return len(r.Rebalances) < 2 || r.Rebalances[len(r.Rebalances)-2].StartedAt < since
 	})
 }

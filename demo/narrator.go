@@ -309,7 +309,7 @@ func (n *narrator) transition(t printed, g *pipeline.Group, now time.Time) print
 // findings prints the most severe finding of each group that needs attention.
 func (n *narrator) findings(r *replay.Replay) {
 	v := r.Pipeline.View()
-	checker := findings.NewChecker(v, r.Now(), r.Pipeline.Commits, r.Lag)
+	checker := findings.NewChecker(v, r.Now(), r.Pipeline.AppendOffsets, r.Lag)
 	for g := range v.GroupsFrom("") {
 		if all := checker.Check(g).Findings; len(all) > 0 && all[0].Severity != findings.Info {
 			n.briefLine(r.Now().UnixMilli(), n.text.Yellow(string(all[0].Severity))+": "+all[0].Summary)

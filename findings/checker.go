@@ -23,9 +23,9 @@ const (
 	never  = math.MaxInt64
 )
 
-// Commits appends a group's committed offsets to a list and returns their recent irregular changes, as
-// pipeline.Pipeline.Commits does.
-type Commits func([]groups.CommittedOffset, *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent)
+// Commits appends the committed offsets of a group in a __consumer_offsets partition to list, as
+// pipeline.Pipeline.AppendOffsets does.
+type Commits func(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset
 
 // Checker diagnoses the groups of one view at one time. It is not safe for concurrent use.
 type Checker struct {
@@ -70,7 +70,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 		return d.Report
 	}
 	if d.knowsCommits = c.commits != nil; d.knowsCommits {
-		d.offsets, d.events = c.commits(d.offsets, g)
+		d.offsets, d.events = c.commits(d.offsets, g.Partition, g.ID), c.view.OffsetEvents(g.Partition)[g.ID]
 	}
 	if c.lag.ReadGroup(g.ID, &c.groupLag) {
 		d.lag = &c.groupLag
@@ -105,7 +105,7 @@ type diagnosis struct {
 
 	knowsCommits     bool
 	offsets          []groups.CommittedOffset // sorted by topic and partition
-	events           []groups.OffsetEvent     // oldest first
+	events           []groups.OffsetEvent     // oldest first; shared with the view
 	offsetsRetention int64                    // the coordinator's offsets.retention.minutes, or 0 if unknown
 
 	tracksLag   bool

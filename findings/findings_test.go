@@ -444,7 +444,7 @@ func BenchmarkCheck(b *testing.B) {
 	v := c.View()
 	b.ReportAllocs()
 	for b.Loop() {
-		checker := NewChecker(v, c.Now(), c.Commits, tracker)
+		checker := NewChecker(v, c.Now(), c.AppendOffsets, tracker)
 		for g := range v.GroupsFrom("") {
 			if r := checker.Check(g); len(r.Findings)+len(r.Unchecked) > 0 {
 				b.Fatal(r)

@@ -31,14 +31,3 @@ func (p *Pipeline) AppendOffsets(
 	}
 	return list
 }
-
-// Commits appends a group's committed offsets to list, as AppendOffsets does, and also returns their recent irregular
-// changes (groups.Shard.OffsetEvents).
-func (p *Pipeline) Commits(list []groups.CommittedOffset, g *Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if l := p.state.followed.logs[g.Partition]; l != nil {
-		return l.AppendOffsets(list, g.ID), l.OffsetEvents(g.ID)
-	}
-	return list, nil
-}

@@ -113,8 +113,6 @@ func (s *Sidecar) storeStatus() store.Status {
 }
 
 // commits implements findings.Commits. It is a method of the sidecar, because the pipeline is opened after the server.
-func (s *Sidecar) commits(
-	list []groups.CommittedOffset, g *pipeline.Group,
-) ([]groups.CommittedOffset, []groups.OffsetEvent) {
-	return s.pipeline.Commits(list, g)
+func (s *Sidecar) commits(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset {
+	return s.pipeline.AppendOffsets(list, partition, group)
 }

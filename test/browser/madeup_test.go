@@ -63,7 +63,7 @@ func joins(group string) (lines []string) {
 // returns the web UI's URL.
 func behindProxy(t testing.TB, c *webtest.Cluster, o web.Options) string {
 	now := c.Now().Add(time.Second)
-	o.View, o.Commits, o.Now = c.View, c.Commits, func() time.Time { return now }
+	o.View, o.Commits, o.Now = c.View, c.AppendOffsets, func() time.Time { return now }
 	handler, err := web.New(o)
 	require.NoError(t, err)
 	server := httptest.NewServer(http.StripPrefix("/tools/kafka", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -84,7 +84,7 @@ func newReplay(t *testing.T, r *recording) *replay {
 	require.NoError(t, err)
 	handler, err := web.New(web.Options{
 		View: p.pipeline.View, ClusterID: clusterID, MetadataSource: func() string { return "quorum" }, GroupsSource: "kafka",
-		Metrics: meter.Handler(), Access: web.Access{AllowAnonymous: true}, Now: p.now, Commits: p.pipeline.Commits,
+		Metrics: meter.Handler(), Access: web.Access{AllowAnonymous: true}, Now: p.now, Commits: p.pipeline.AppendOffsets,
 	})
 	require.NoError(t, err)
 	server := httptest.NewServer(handler)

@@ -74,8 +74,8 @@ func (c *testCluster) start(node kafka.NodeID, access web.Access) {
 	require.NoError(c.t, err)
 	handler, err = web.New(web.Options{
 		View: func() *pipeline.View { return s.View() }, Lag: func() *lag.Tracker { return s.lag },
-		Commits: func(list []groups.CommittedOffset, g *pipeline.Group) ([]groups.CommittedOffset, []groups.OffsetEvent) {
-			return s.Commits(list, g)
+		Commits: func(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset {
+			return s.AppendOffsets(list, partition, group)
 		},
 		Version: "1.2.3", ClusterName: "prod", ClusterID: func() string { return "aaaaaaaaaaaaaaaaaaaaaa" },
 		MetadataSource: func() string { return "quorum" }, GroupsSource: "kafka",

@@ -171,7 +171,7 @@ func serveDemo(ctx context.Context, recorded *demo.Recording, player *demo.Playe
 		MetadataSource: func() string { return source },
 		GroupsSource:   source,
 		Store:          player.StoreStatus,
-		Commits:        replay.Pipeline.Commits,
+		Commits:        replay.Pipeline.AppendOffsets,
 		Lag:            func() *lag.Tracker { return replay.Lag },
 		Now:            player.Now,
 	})

@@ -104,7 +104,7 @@ func (c *simChecker) querySidecar(s *simSidecar) {
 	clusterID := func() string { return "" }
 	meter, err := telemetry.NewMeter(telemetry.Options{
 		View: s.View, Stats: s.Stats, Store: storeStatus, ClusterID: clusterID, Ready: func() bool { return true },
-		Now: s.clock, Commits: s.Commits,
+		Now: s.clock, Commits: s.AppendOffsets,
 	})
 	require.NoError(c.t, err)
 	defer func() { require.NoError(c.t, meter.Shutdown(c.t.Context())) }()
@@ -113,7 +113,7 @@ func (c *simChecker) querySidecar(s *simSidecar) {
 			return "quorum"
 		},
 		GroupsSource: "kafka", Access: web.Access{AllowAnonymous: true}, Now: s.clock, Metrics: meter.Handler(),
-		Commits: s.Commits,
+		Commits: s.AppendOffsets,
 	})
 	require.NoError(c.t, err)
 	for _, route := range simRoutes {

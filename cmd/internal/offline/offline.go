@@ -62,7 +62,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		MetadataSource: func() string { return "dir" },
 		GroupsSource:   "dir",
 		Access:         web.Access{AllowAnonymous: true},
-		Commits:        r.Commits,
+		Commits:        r.AppendOffsets,
 		Now:            r.now,
 	})
 	if err != nil {

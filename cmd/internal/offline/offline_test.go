@@ -103,7 +103,7 @@ func TestResultsMatchSidecar(t *testing.T) {
 	var want []*api.Group
 	for g := range v.GroupsFrom("") {
 		one := api.NewGroup(v, g)
-		one.Diagnosis = api.NewDiagnosis(findings.NewChecker(v, d.Now(), d.Commits, nil).Check(g))
+		one.Diagnosis = api.NewDiagnosis(findings.NewChecker(v, d.Now(), d.AppendOffsets, nil).Check(g))
 		want = append(want, one)
 	}
 	require.Len(t, want, 2)

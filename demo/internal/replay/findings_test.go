@@ -49,7 +49,7 @@ func observe(t *testing.T, o *expect.Observation, recorded *recording.Recording)
 	replay, err := New(recorded, start, pipeline.Options{})
 	require.NoError(t, err)
 	server, err := web.New(web.Options{
-		View: replay.Pipeline.View, Commits: replay.Pipeline.Commits, Lag: func() *lag.Tracker { return replay.Lag },
+		View: replay.Pipeline.View, Commits: replay.Pipeline.AppendOffsets, Lag: func() *lag.Tracker { return replay.Lag },
 		Now: replay.Now,
 	})
 	require.NoError(t, err)

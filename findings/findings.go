@@ -101,6 +101,9 @@ type Finding struct {
 	Members []string
 	// Since is when the condition began, or 0 if that is unknown.
 	Since int64
+	// Background is set for an informational finding that says only where the group began to consume, and nothing about
+	// its current progress.
+	Background bool
 	// Summary is a sentence, without a final period, that names the group. Evidence and Remedy are complete sentences,
 	// and either may be empty. Names in them are escaped, and their wording may change.
 	Summary, Evidence, Remedy string

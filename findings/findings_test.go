@@ -362,6 +362,7 @@ func TestFindings(t *testing.T) {
 		for _, f := range d.Findings {
 			got = append(got, fmt.Sprint(f.Severity, " ", f.Kind))
 			delete(untested, f.Kind)
+			require.Equal(t, f.Kind == offsetResetApplied && f.Severity == Info, f.Background, name)
 		}
 		require.Equal(t, one.want, got, name)
 	}

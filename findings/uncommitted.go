@@ -101,7 +101,7 @@ func (d *diagnosis) stableSince() int64 {
 // checkResets reports partitions whose new owner found no committed offset, and therefore applied auto.offset.reset.
 func (d *diagnosis) checkResets() {
 	for _, first := range []bool{false, true} {
-		f := Finding{Kind: offsetResetApplied, Severity: Info}
+		f := Finding{Kind: offsetResetApplied, Severity: Info, Background: true}
 		var affected partitions
 		var total lag.Reset
 		for i := range d.uncommitted {
@@ -113,7 +113,7 @@ func (d *diagnosis) checkResets() {
 			affected.add(u.Topic, u.Number)
 			total.Count, total.Messages, f.Since = max(total.Count, r.Count), total.Messages+r.Messages, max(f.Since, r.At)
 			if u.DeliveredAt > 0 && r.At-u.DeliveredAt >= normalRebalance {
-				f.Severity = Warning
+				f.Severity, f.Background = Warning, false
 			}
 		}
 		if f.Partitions = affected; affected != nil {

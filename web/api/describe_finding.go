@@ -44,7 +44,7 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 
 // castsDoubt reports whether an informational finding concerns the current progress of some partitions, in which case the
 // group is not called healthy.
-func castsDoubt(f Finding) bool { return f.Partitions != nil && f.Kind != "offsetResetApplied" }
+func castsDoubt(f Finding) bool { return f.Partitions != nil && !f.Background }
 
 // summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses
 // about a single group contain.
@@ -65,9 +65,8 @@ func leadingFindings(g *Group, episode *Episode) (problem, remark string) {
 	for i := range g.Diagnosis.Findings {
 		switch f := &g.Diagnosis.Findings[i]; {
 		case f.Kind == "rebalanceStorm" && episode != nil:
-		// Harmless with auto.offset.reset=earliest, so it must not displace the impact of the rebalance.
-		case f.Kind == "offsetResetApplied" && f.Severity == string(findings.Info) && episode != nil &&
-			episode.Cost != nil && episode.Cost.LongestMs > 0:
+		// Background information must not displace the impact of the rebalance.
+		case f.Background && episode != nil && episode.Cost != nil && episode.Cost.LongestMs > 0:
 		case f.Severity == string(findings.Info):
 			return "", summaryOf(g, f)
 		default:

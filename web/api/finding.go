@@ -31,6 +31,9 @@ type Finding struct {
 	Members []string `json:"members,omitempty"`
 	// Since is when the condition began, or null if that is unknown.
 	Since *Time `json:"since"`
+	// Background is true for an informational finding that says only where the group began to consume, and nothing about
+	// its current progress.
+	Background bool `json:"background,omitempty"`
 	// Summary states the finding, without a final period. Its wording may change.
 	Summary string `json:"summary"`
 	// Evidence says what the finding is based on. Its wording may change.
@@ -51,7 +54,8 @@ func NewDiagnosis(r findings.Report) *Diagnosis {
 func newFinding(f *findings.Finding) Finding {
 	return Finding{
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
-		Members: f.Members, Since: timeOf(f.Since), Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy,
+		Members: f.Members, Since: timeOf(f.Since), Background: f.Background,
+		Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy,
 	}
 }
 

@@ -206,6 +206,7 @@ export interface Finding {
   partitions?: Record<string, Array<number>>;
   members?: Array<string>;
   since: string | null;
+  background?: boolean;
   summary: string;
   evidence?: string;
   remedy?: string;
@@ -249,6 +250,7 @@ export interface GroupFinding {
   partitions?: Record<string, Array<number>>;
   members?: Array<string>;
   since: string | null;
+  background?: boolean;
   summary: string;
   evidence?: string;
   remedy?: string;

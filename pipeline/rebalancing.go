@@ -62,8 +62,10 @@ func (p *Pipeline) CoordinatorTold(id kafka.NodeID, rebalancing map[string]*Reba
 				r.Since, r.Late = old.Since, old.Late
 			}
 			s.verdicts.setRebalancing(group, r)
-			if s.explainer.Rebalancing(group, r.Since); r.Late {
-				s.explainer.MissedStart(group)
+			if r.Late {
+				s.explainer.AlreadyRebalancing(group, r.Since)
+			} else {
+				s.explainer.Rebalancing(group, r.Since)
 			}
 		}
 		return nil

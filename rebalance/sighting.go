@@ -16,8 +16,9 @@ func (e *Explainer) Rebalancing(group string, since int64) {
 	}
 }
 
-// MissedStart records that the rebalance last passed to Rebalancing may have begun long before it was first observed.
-func (e *Explainer) MissedStart(group string) {
+// AlreadyRebalancing is like Rebalancing, for a rebalance that may have begun long before it was first observed.
+func (e *Explainer) AlreadyRebalancing(group string, since int64) {
+	e.Rebalancing(group, since)
 	if t := e.groups[group]; t != nil {
 		t.seen.late = true
 	}

@@ -23,8 +23,6 @@ const (
 	behindWarning = minute
 	// backlogWarning is the time lag above which a constant lag is a warning.
 	backlogWarning = 5 * minute
-	// sameRate is the largest relative difference at which two rates count as equal, as in package lag.
-	sameRate = 0.05
 )
 
 // checkProgress checks that the group commits, and that its commits advance as fast as producers write.
@@ -183,9 +181,8 @@ func (d *diagnosis) hasUnexplainedStall() bool {
 	return d.stalled(func(p *lag.PartitionLag) bool { return d.isUnexplained(p.Partition) }).partitions != nil
 }
 
-// findStarved finds the stalled partitions whose owner is working through a backlog in another partition. Clients
-// process everything that they have fetched from one partition before the next, which takes a slow consumer minutes.
-// Such a member is not stuck, so all of its backlogged partitions are given the state of their combined rates.
+// findStarved finds the stalled partitions whose owner is working through a backlog in another partition, and revises
+// the lag of that owner's partitions. It omits stalls that an earlier finding accounts for.
 func (d *diagnosis) findStarved() {
 	if d.Type == groups.Share || !d.hasUnexplainedStall() {
 		return
@@ -194,41 +191,16 @@ func (d *diagnosis) findStarved() {
 	revised.Partitions = slices.Clone(revised.Partitions)
 	d.lag = &revised
 	for _, m := range d.Members {
-		var backlogged []*lag.PartitionLag
-		var consumed, produced float64
-		stalled := 0
+		var owned []*lag.PartitionLag
 		d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
-			if p == nil || p.State <= lag.KeepsUp || p.State == lag.Stalled && !d.isUnexplained(p.Partition) {
-				return
-			}
-			backlogged, consumed, produced = append(backlogged, p), consumed+p.ReadRate, produced+p.WriteRate
-			if p.State == lag.Stalled {
-				stalled++
+			if p != nil && (p.State != lag.Stalled || d.isUnexplained(p.Partition)) {
+				owned = append(owned, p)
 			}
 		})
-		if stalled == 0 || stalled == len(backlogged) {
-			continue
-		}
-		for _, p := range backlogged {
-			if p.State == lag.Stalled {
-				d.starved.add(p.Topic, p.Number)
-				p.AgeAtCommit = p.Age.Likely
-			}
-			p.State = trend(consumed, produced)
+		for _, p := range lag.ReviseStarved(owned) {
+			d.starved.add(p.Topic, p.Number)
 		}
 	}
-}
-
-// trend returns the state of a backlog that is consumed and produced at the given rates. A consumption rate of 0 means
-// that it is not known yet.
-func trend(consumed, produced float64) lag.State {
-	switch {
-	case consumed > produced*(1+sameRate):
-		return lag.CatchingUp
-	case consumed > 0 && consumed < produced*(1-sameRate):
-		return lag.FallingBehind
-	}
-	return lag.Behind
 }
 
 // checkStall reports the stalled partitions that no earlier finding accounts for.

@@ -65,18 +65,48 @@ func (r *readState) classify(g *group) State {
 	case r.movedAt-at.likely <= tolerance && at.earliest > 0:
 		return KeepsUp
 	}
-	return r.trend(g.at)
+	return trend(r.readRate(g.at), r.log.rate)
 }
 
-// trend returns the State of a group that is behind but still committing.
-func (r *readState) trend(now int64) State {
-	switch read, write := r.readRate(now), r.log.rate; {
+// trend returns the State of a backlog that is consumed and produced at the given rates. A read rate of 0 means that it
+// is not known yet.
+func trend(read, write float64) State {
+	switch {
 	case read > write*(1+sameRate):
 		return CatchingUp
 	case read > 0 && read < write*(1-sameRate):
 		return FallingBehind
 	}
 	return Behind
+}
+
+// ReviseStarved takes the partitions of one member, and returns those that are stalled only because the member is working
+// through a backlog in another partition. Clients process everything that they have fetched from one partition before
+// the next, which takes a slow consumer minutes. Such a member is not stuck, so ReviseStarved sets the State of all its
+// backlogged partitions from their combined rates.
+func ReviseStarved(owned []*PartitionLag) (starved []Partition) {
+	var read, write float64
+	advances := false
+	for _, p := range owned {
+		if p.State > KeepsUp {
+			read, write, advances = read+p.ReadRate, write+p.WriteRate, advances || p.State != Stalled
+		}
+		if p.State == Stalled {
+			starved = append(starved, p.Partition)
+		}
+	}
+	if starved == nil || !advances {
+		return nil
+	}
+	for _, p := range owned {
+		if p.State == Stalled {
+			p.AgeAtCommit = p.Age.Likely
+		}
+		if p.State > KeepsUp {
+			p.State = trend(read, write)
+		}
+	}
+	return starved
 }
 
 // catchUpIn estimates the time, in milliseconds, until the group catches up. It starts from the lag at the last commit,

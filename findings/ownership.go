@@ -99,24 +99,15 @@ func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
 	if len(g.Members) == 0 || g.AssignmentEpoch != g.Epoch || !g.IsConsumerGroup() && g.Type != groups.Share {
 		return nil
 	}
-	// isAssigned has one element per subscribed partition. Topic i begins at first[i].
-	first := make([]int, len(g.SubscribedTopics)+1)
-	for i, name := range g.SubscribedTopics {
-		first[i+1] = first[i]
-		if topic, exists := topics.ByName(name); exists {
-			first[i+1] += topic.NumPartitions()
-		}
-	}
-	isAssigned := make([]bool, first[len(first)-1])
-	var sparse partitions // assigned partitions with higher numbers, in a topic whose numbers have gaps
+	// A key combines a topic's index in SubscribedTopics with a partition number. A sorted slice of keys is
+	// cheaper than a map, which matters because a scrape checks every group.
+	key := func(topic int, number int32) int64 { return int64(topic)<<32 | int64(uint32(number)) }
+	assigned := make([]int64, 0, 64)
 	mark := func(list []groups.TopicPartitions) {
 		for t := range list {
-			i, isSubscribed := slices.BinarySearch(g.SubscribedTopics, topicName(topics, &list[t]))
-			for _, number := range list[t].Partitions {
-				if isSubscribed && number >= 0 && int(number) < first[i+1]-first[i] {
-					isAssigned[first[i]+int(number)] = true
-				} else if isSubscribed {
-					sparse.add(g.SubscribedTopics[i], number)
+			if i, isSubscribed := slices.BinarySearch(g.SubscribedTopics, topicName(topics, &list[t])); isSubscribed {
+				for _, number := range list[t].Partitions {
+					assigned = append(assigned, key(i, number))
 				}
 			}
 		}
@@ -130,16 +121,21 @@ func Unassigned(g *groups.Group, topics *image.TopicsImage) map[string][]int32 {
 			mark(m.Classic.Owned)
 		}
 	}
+	slices.Sort(assigned)
+	assigned = slices.Compact(assigned)
 	var unassigned partitions
 	for i, name := range g.SubscribedTopics {
-		assigned := isAssigned[first[i]:first[i+1]]
-		if !slices.Contains(assigned, false) {
+		topic, exists := topics.ByName(name)
+		if !exists {
 			continue
 		}
-		topic, _ := topics.ByName(name)
+		first, _ := slices.BinarySearch(assigned, key(i, 0))
+		end, _ := slices.BinarySearch(assigned, key(i, int32(topic.NumPartitions())))
+		if end-first == topic.NumPartitions() {
+			continue // the usual case, which does not need to decode the partitions
+		}
 		for number := range topic.Partitions() {
-			if isDense := number >= 0 && int(number) < len(assigned); !(isDense && assigned[number]) &&
-				!sparse.contains(name, number) {
+			if _, found := slices.BinarySearch(assigned, key(i, number)); !found {
 				unassigned.add(name, number)
 			}
 		}

@@ -66,16 +66,19 @@ func (d *diagnosis) checkDropped() {
 	var records int64
 	isKnown := d.lag != nil
 	for p := range d.lagging {
-		if isKnown = isKnown && p.Dropped != nil; p.Dropped == nil || p.Dropped.Records == 0 {
+		isKnown = isKnown && p.Dropped != nil
+		if p.Dropped == nil || p.Dropped.Records == 0 {
 			continue
 		}
 		affected.add(p.Topic, p.Number)
-		if records, f.Since = records+p.Dropped.Records, min(f.Since, p.Dropped.First); last == nil ||
-			p.Dropped.Last > last.Dropped.Last {
+		records += p.Dropped.Records
+		f.Since = min(f.Since, p.Dropped.First)
+		if last == nil || p.Dropped.Last > last.Dropped.Last {
 			last = p
 		}
 	}
-	if f.Partitions = affected; affected != nil {
+	if affected != nil {
+		f.Partitions = affected
 		at := sentence.Position{Topic: last.Topic, Partition: last.Number, Offset: last.Dropped.Offset}
 		d.add(f, sentence.RecordsDropped(d.ID, records, affected, at, last.Dropped.Deliveries))
 	} else if !isKnown {

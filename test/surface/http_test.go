@@ -155,7 +155,7 @@ func addEvents(t *testing.T, all surface.Promises, url string, v *pipeline.View,
 	require.NoError(t, err)
 	defer w.Body.Close()
 	lines := bufio.NewScanner(w.Body)
-	require.True(t, lines.Scan(), "nobody is told that he listens")
+	require.True(t, lines.Scan(), "the event stream did not confirm the subscription")
 	for change := range v.Changes(math.MaxInt64) {
 		events.OnChange(change)
 		break

@@ -144,7 +144,7 @@ func (d *diagnosis) tookEffect(e *groups.OffsetEvent) int64 {
 		}
 		// Unless the next older rebalance precedes the event, r counts only if it is the group's first.
 		isOldest := i+1 == len(d.rebalances)
-		if isOldest && r.PreviousEpoch <= 1 || !isOldest && d.rebalances[i+1].StartedAt < e.Last {
+		if isOldest && r.PreviousEpoch <= 1 && !r.RecordsMissing || !isOldest && d.rebalances[i+1].StartedAt < e.Last {
 			return r.StartedAt
 		}
 	}

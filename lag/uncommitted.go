@@ -120,7 +120,8 @@ func (t *Tracker) findUncommitted(g *group, v *pipeline.View, of *groups.Group) 
 // justStarted reports whether a group's first rebalance began moments ago. rebalances is ordered newest first.
 func justStarted(rebalances []*rebalance.Rebalance, now int64) bool {
 	n := len(rebalances)
-	return n > 0 && rebalances[n-1].PreviousEpoch <= 1 && now-rebalances[n-1].StartedAt <= tolerance
+	return n > 0 && rebalances[n-1].PreviousEpoch <= 1 && !rebalances[n-1].RecordsMissing &&
+		now-rebalances[n-1].StartedAt <= tolerance
 }
 
 // search returns the index of a partition's read state, or the index at which it would be inserted.

@@ -9,6 +9,8 @@ import (
 // rebalance explainer (l.bumps) compares a group before and after an operation, so it must see the record before the
 // shard does. The hash checks need the shard's state after the record.
 func (s *state) replay(l *groupLog, b *offsetslog.Batch) {
+	l.bumps.SetFollowing(l.phase != loadingFresh || l.explained > 0)
+	l.bumps.SkipTo(l.explained)
 	var e offsetslog.Entry
 	for first := true; b.Read(&e); first = false {
 		if first { // all records of an operation share a timestamp

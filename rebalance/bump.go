@@ -79,23 +79,32 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 		e.changed[op.group] = struct{}{}
 		return nil
 	}
-	var raised bool
-	if n.PreviousEpoch, raised = p.previousEpoch(op.before, after); !raised {
-		return nil
+	if n.PreviousEpoch, n.RecordsMissing = p.missedEpochs(op); !n.RecordsMissing {
+		var raised bool
+		if n.PreviousEpoch, raised = p.previousEpoch(op.before, after); !raised {
+			return nil
+		}
 	}
 	t := e.track(n.ID.Partition, op.group)
-	if n.Type == groups.Classic && t.seen.endedIn(t.ClassicAt, op.timestamp) {
+	n.AfterGap = p.followsGap(t.current(), op.timestamp)
+	if n.Type == groups.Classic && !n.RecordsMissing && t.seen.endedIn(t.ClassicAt, op.timestamp) {
 		n.SeenAt, n.SeenLate = t.seen.from, t.seen.late
 	}
 	b := &bump{track: t, group: n.Group, id: n.ID, time: op.timestamp}
-	b.Fresh, b.Broken = op.before == nil || op.before.Type != after.Type, broken(op.before, n)
+	b.Fresh = op.before == nil || op.before.Type != after.Type
+	if n.RecordsMissing {
+		b.Broken = sentence.EarlierRecordsMissing
+	}
 	n.Members = membersOf(op.before, after)
 	n.handOver(op.before, after)
 	x := &extractor{
 		Explainer: e, track: t, op: op, proof: proof, partition: n.ID.Partition,
-		shard: p.shard, behind: p.behind, b: b, n: n,
+		shard: p.shard, log: p, b: b, n: n,
 	}
 	x.extract()
+	if p.missedSince(op.timestamp - 1) {
+		b.Residual = nil // the operation may have lost the record of its real cause
+	}
 	n.Hash = x.storedHash()
 	e.add(t, n)
 	t.bumps = append(t.bumps, b)
@@ -149,15 +158,6 @@ func (p *Partition) mayBeRewritten(g *groups.Group) bool {
 		slices.ContainsFunc(g.Members, func(m *groups.Member) bool { return m.InstanceID != "" })
 }
 
-// broken returns a message stating that records preceding the epoch bump are missing from the log, or "" if no gap is
-// detected. Without those records, a member's first record cannot be distinguished from an update.
-func broken(before *groups.Group, n *Rebalance) string {
-	if n.Type == groups.Classic || before == nil || before.Hash == nil || n.Epoch == n.PreviousEpoch+1 {
-		return ""
-	}
-	return sentence.EarlierRecordsMissing
-}
-
 // converts reports whether the operation converts the group to another protocol, preserving the group's members and
 // epoch. An empty group is replaced rather than converted.
 func (o *operation) converts() bool {
@@ -197,7 +197,7 @@ type extractor struct {
 	proof     Evidence
 	partition int32
 	shard     *groups.Shard
-	behind    int64 // see Partition.SetClock
+	log       *Partition
 	b         *bump
 	n         *Rebalance
 	diff      memberDiff
@@ -207,8 +207,9 @@ type extractor struct {
 // extract collects the causes of the epoch bump that are evident from the operation's records, most decisive first.
 func (x *extractor) extract() {
 	if x.b.Broken != "" {
-		// Without the previous state, every member would appear to have joined. The hash can still be compared with the
-		// metadata log, which is complete.
+		// Any difference from the previous state may have caused a missed epoch instead. The hash can still be
+		// verified against the metadata log, which is complete.
+		x.restart()
 		x.hash()
 		return
 	}
@@ -371,6 +372,11 @@ type settlement struct {
 // itself, then the changes that the coordinator detected. The order matters because users read the first cause, and
 // because a long list is truncated.
 func (s *settlement) run() {
+	if s.b.Broken != "" {
+		s.hash()
+		s.causes = nil // only the verdict holds; see extract
+		return
+	}
 	s.causes = append(s.causes, s.b.Recorded...)
 	s.patterns()
 	s.departures()

@@ -32,8 +32,8 @@ type classicStep struct {
 // generationAt returns the start time of the classic group's previous generation in Unix milliseconds, or 0 if it is
 // unknown.
 func (x *extractor) generationAt() int64 {
-	if g := x.op.before; g != nil && g.Classic != nil && g.Classic.StateTimestamp > 0 {
-		return max(x.track.ClassicAt, g.Classic.StateTimestamp+x.behind)
+	if x.op.before != nil {
+		return x.log.generationAt(x.op.before)
 	}
 	return x.track.ClassicAt
 }

@@ -83,6 +83,10 @@ func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts ma
 		EmptiesGroup: r.emptiesGroup(),
 		StartsGroup:  len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Joined }),
 	}
+	if r.RecordsMissing && r.Epoch > r.PreviousEpoch+1 {
+		s.StartsGroup = false
+		return s // its members may have joined or left in any of the missed epochs
+	}
 	for i := range r.Members {
 		m := &r.Members[i]
 		if m.Left {

@@ -48,7 +48,7 @@ func (x *extractor) hash() {
 		step.First = before.Hash.None && x.op.has(record.TypeConsumerGroupPartitionMetadata, true) ||
 			before.Hash.None && after.Type == groups.Share
 	}
-	step.Placeholder = isPlaceholder(after) && len(x.diff.left) > 0
+	step.Placeholder = isPlaceholder(after) && (len(x.diff.left) > 0 || x.b.Broken != "")
 	x.b.Hash = step
 	if step.First && after.Hash.Value != 0 {
 		x.b.OtherRelease = before.Hash.Timestamp

@@ -97,14 +97,29 @@ func cutMetadata(r *rand.Rand, e event) (out []event) {
 // since Kafka cleans whole segments. Each epoch bump must get either the same explanation as from the full log or a
 // less specific explanation.
 func (s *scenario) requireLessCertain(t *testing.T) {
-	full := s.last(t, s.events)
+	s.requireLessCertainWhen(t, false)
+	s.requireLessCertainWhen(t, true)
+}
+
+// requireLessCertainWhen does the work of requireLessCertain for a sidecar that loads the compacted log, or that was
+// already following the partition.
+func (s *scenario) requireLessCertainWhen(t *testing.T, following bool) {
+	full := s.last(t, s.events, following)
 	for _, e := range s.events {
 		if e.metadata {
 			continue
 		}
 		upTo := e.records[len(e.records)-1].Offset + 1
-		for id, r := range s.last(t, compacted(s.events, upTo)) {
+		for id, r := range s.last(t, compacted(s.events, upTo), following) {
 			want := full[id]
+			if following && want == nil && r.RecordsMissing {
+				// The only remaining record of the epoch is a rewrite, which stands in for the missed rebalance.
+				for _, original := range full {
+					if original.Group == r.Group && original.Epoch == r.Epoch {
+						want = original
+					}
+				}
+			}
 			require.NotNil(t, want, "compacted up to %d: %+v", upTo, r)
 			for i := range r.Causes {
 				c := &r.Causes[i]
@@ -117,8 +132,9 @@ func (s *scenario) requireLessCertain(t *testing.T) {
 }
 
 // last plays events and returns the resulting rebalances.
-func (s *scenario) last(t *testing.T, events []event) map[ID]*Rebalance {
+func (s *scenario) last(t *testing.T, events []event, following bool) map[ID]*Rebalance {
 	p := newPlayer(s.limits)
+	p.partition.SetFollowing(following)
 	for i := range events {
 		p.play(t, &events[i], false)
 	}

@@ -29,7 +29,7 @@ func (x *extractor) lastRead(m *groups.Member, since int64) lastRead {
 		return last
 	}
 	newest := slices.Max(times)
-	if commit := newest + x.behind; newest > 0 && commit >= since && commit <= at {
+	if commit := newest + x.log.behind; newest > 0 && commit >= since && commit <= at {
 		// The member committed all its partitions, so none was idle, and other members kept committing until now.
 		busy := len(times) > 1 && newest-slices.Min(times) <= commitInterval && at-x.groupCommit() <= commitInterval
 		last.commit, last.final = commit, busy || at-commit <= commitInterval
@@ -40,7 +40,7 @@ func (x *extractor) lastRead(m *groups.Member, since int64) lastRead {
 // groupCommit returns the time of the group's last offset commit by any member, in Unix milliseconds.
 func (x *extractor) groupCommit() int64 {
 	if x.committed == 0 {
-		x.committed = x.shard.LastCommit(x.op.group) + x.behind
+		x.committed = x.shard.LastCommit(x.op.group) + x.log.behind
 	}
 	return x.committed
 }

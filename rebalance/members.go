@@ -187,7 +187,7 @@ func (x *extractor) departure(m *groups.Member, proof []Evidence) departure {
 	}
 	for _, r := range x.track.rebalances {
 		for i := range r.Members {
-			if r.Members[i].MemberID != m.ID {
+			if r.Members[i].MemberID != m.ID || r.RecordsMissing {
 				continue
 			}
 			alive(r.Members[i].ReconciledAt)

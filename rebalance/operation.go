@@ -157,24 +157,16 @@ func (o *operation) has(kind record.Type, tombstone bool) bool {
 
 // Partition consumes the records of one __consumer_offsets partition.
 type Partition struct {
-	e       *Explainer
-	topicID kafka.TopicID
-	shard   *groups.Shard
-	op      operation
-	inOp    bool
-	next    kafka.Offset
-	behind  int64
-	gap     *gap // the most recent gap; nil if no record is missing
-	lost    bool // the stored rows are unavailable; see Lost
-}
-
-// gap is a range of offsets that compaction has removed. The gap is persisted, because a restart must not make a
-// compacted log look complete.
-type gap struct {
-	// Until is the timestamp of the first record after the gap, in Unix milliseconds, or 0 until that record
-	// is read.
-	Until  int64 `cbor:"Until"`
-	stored bool  // TakeRows has yielded it
+	e         *Explainer
+	topicID   kafka.TopicID
+	shard     *groups.Shard
+	op        operation
+	inOp      bool
+	next      kafka.Offset
+	behind    int64
+	gap       *gap // the most recent gap; nil if no record is missing
+	following bool // see SetFollowing
+	lost      bool // the stored rows are unavailable; see Lost
 }
 
 // Partition returns a Partition that consumes the records of a __consumer_offsets partition, starting at offset next.
@@ -196,7 +188,7 @@ func (p *Partition) SetClock(behind int64) { p.behind = behind }
 func (p *Partition) Pass(offset kafka.Offset) {
 	if offset > p.next {
 		p.End() // the gap follows the current operation
-		p.gap = new(gap)
+		p.gap = &gap{Initial: !p.following}
 	}
 	p.next = offset + 1
 }
@@ -205,7 +197,7 @@ func (p *Partition) Pass(offset kafka.Offset) {
 func (p *Partition) Before(r *groups.Record) {
 	p.Pass(r.Offset)
 	if p.gap != nil && p.gap.Until == 0 {
-		*p.gap = gap{Until: r.Timestamp}
+		p.gap.Until, p.gap.stored = r.Timestamp, false
 	}
 	if isOffset(r.Key) && !p.inOp {
 		return // fast path: nearly all records are offset commits
@@ -244,6 +236,7 @@ func (p *Partition) End() {
 		return
 	}
 	p.inOp = false
+	p.interrupt(p.op.group)
 	var b *bump
 	if p.op.epochRecord() != nil {
 		p.op.after = p.shard.Freeze(p.op.group)

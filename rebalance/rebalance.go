@@ -30,6 +30,12 @@ type Rebalance struct {
 	// SeenLate is set if the coordinator was not being polled just before SeenAt, so that the rebalance may have begun
 	// much earlier.
 	SeenLate bool `cbor:"SeenLate,omitempty"`
+	// RecordsMissing is set if compaction removed records before they were read, either while the rebalance was open or
+	// between PreviousEpoch and Epoch. CompletedAt and SupersededBy then show only that the rebalance is over, and
+	// Members and Moved may include the changes of the missed epochs.
+	RecordsMissing bool `cbor:"RecordsMissing,omitempty"`
+	// AfterGap is set if records that preceded the bump were missed, so that its causes and pauses may be less precise.
+	AfterGap bool `cbor:"AfterGap,omitempty"`
 	// TargetAt is when the epoch's target assignment was written, or 0 until then. Since Kafka 4.3, it may be later
 	// than the bump.
 	TargetAt int64 `cbor:"TargetAt"`

@@ -103,6 +103,9 @@ func newEpisode(e *rebalance.Episode) Episode {
 	if last.Unfinished {
 		out.CompletedAt, out.DurationMs = nil, nil
 	}
+	if first.RecordsMissing || last.RecordsMissing {
+		out.DurationMs = nil
+	}
 	for _, r := range e.Rebalances {
 		out.Moved += r.Moved
 		s := Step{ID: r.ID.String(), Epoch: r.Epoch, StartedAt: Time(r.StartedAt), Continues: r.Continues > 0}

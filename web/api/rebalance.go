@@ -22,7 +22,7 @@ type Rebalances struct {
 	Rebalances []Rebalance `json:"rebalances"`
 	// Episodes lists the episodes that the rebalances belong to, newest first, each with all its steps.
 	Episodes []Episode `json:"episodes"`
-	// Gaps lists the epochs between those rebalances that no sidecar observed.
+	// Gaps lists the epochs that no sidecar observed, between those rebalances or directly before them.
 	Gaps []Gap `json:"gaps"`
 	Completeness
 }
@@ -34,16 +34,6 @@ type RebalanceList struct {
 	Completeness
 	// Next is the value of the after parameter for the next page. It is opaque, and absent on the last page.
 	Next string `json:"next,omitempty"`
-}
-
-// Gap is a range of epochs between two rebalances that no sidecar observed.
-type Gap struct {
-	// Type is the group type.
-	Type string `json:"type"`
-	// FromEpoch is the first epoch that was not observed.
-	FromEpoch int32 `json:"fromEpoch"`
-	// ToEpoch is the last epoch that was not observed.
-	ToEpoch int32 `json:"toEpoch"`
 }
 
 // Rebalance is one bump of a group's epoch, with its causes and its effects.
@@ -72,6 +62,12 @@ type Rebalance struct {
 	DurationMs *int64 `json:"durationMs"`
 	// DurationPartial is true if [Rebalance.DurationMs] is only a lower bound, because the start was not observed.
 	DurationPartial bool `json:"durationPartial,omitempty"`
+	// RecordsMissing is true if compaction removed records before any sidecar read them, either during the rebalance or
+	// since [Rebalance.PreviousEpoch]. Durations and costs are then absent, [Rebalance.CompletedAt] and
+	// [Rebalance.SupersededBy] show only that the rebalance is over, and the members may reflect missed epochs too.
+	RecordsMissing bool `json:"recordsMissing,omitempty"`
+	// AfterGap is true if the sidecar missed records before the rebalance, so causes and pauses may be less precise.
+	AfterGap bool `json:"afterGap,omitempty"`
 	// TargetAt is when the target assignment was written, or null.
 	TargetAt *Time `json:"targetAt"`
 	// SupersededBy is the epoch of the bump that interrupted this rebalance before it completed, or null.
@@ -224,7 +220,7 @@ func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
 		DurationMs: duration(r.StartedAt, r.CompletedAt),
 		TargetAt:   timeOf(r.TargetAt), Settled: r.Settled, Causes: []Cause{}, MoreCauses: r.MoreCauses,
 		Members: []RebalanceMember{}, Moved: r.Moved, Cost: newCost(r), Pauses: n.pauses(r), TraceID: traceID(r.ID),
-		ReplacedLog: r.Replaced,
+		ReplacedLog: r.Replaced, RecordsMissing: r.RecordsMissing, AfterGap: r.AfterGap,
 	}
 	out.Cost.addOffsetEvents(v, r)
 	if r.SupersededBy > 0 {
@@ -235,6 +231,9 @@ func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
 		if r.SeenAt > 0 {
 			out.DurationMs, out.DurationPartial = duration(r.SeenAt, r.CompletedAt), r.SeenLate
 		}
+	}
+	if r.RecordsMissing {
+		out.DurationMs = nil
 	}
 	if r.Continues > 0 {
 		out.Continues = new(r.Continues)
@@ -316,6 +315,9 @@ func (n names) rebalanceMember(r *rebalance.Rebalance, m *rebalance.Member) Reba
 		MemberID: m.MemberID, InstanceID: text(m.InstanceID), ClientID: m.ClientID, ClientHost: m.ClientHost,
 		WaitedFor: []Wait{}, ReconciledAt: timeOf(m.ReconciledAt), DurationMs: duration(r.StartedAt, m.ReconciledAt),
 	}
+	if r.RecordsMissing {
+		out.DurationMs = nil
+	}
 	if !m.Joined && r.Type != groups.Classic || len(m.Before) > 0 {
 		out.Before = new(n.assignment(m.Before))
 	}
@@ -344,7 +346,7 @@ func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 		out = append(out, r)
 	}
 	slices.SortFunc(out, func(a, b Rebalance) int { return NewestFirst(&a, &b) })
-	return out
+	return withoutRewrites(out)
 }
 
 // NewestFirst is the sort order of rebalance lists. It returns a negative number if a comes first, and 0 for two
@@ -354,15 +356,15 @@ func NewestFirst(a, b *Rebalance) int {
 }
 
 // Rank measures how complete one sidecar's record of a rebalance is. Its elements are in order of precedence.
-type Rank [7]int64
+type Rank [9]int64
 
 // Above reports whether r belongs to a more complete record of the same rebalance than o.
 func (r Rank) Above(o Rank) bool { return slices.Compare(r[:], o[:]) > 0 }
 
-// Rank returns the rank of this record of the rebalance. A sidecar that missed epochs attributes their changes to the
-// next rebalance that it saw, however certain it is, so the record that skips the fewest epochs ranks highest.
+// Rank returns the rank of this record of the rebalance. The record that skips the fewest epochs ranks highest, however
+// certain the others are, because earlier releases attribute the changes of missed epochs to the next rebalance.
 func (r *Rebalance) Rank() Rank {
-	var supersededBy, triggers, messages, timed int64
+	var supersededBy, triggers, messages, timed, contiguous int64
 	if r.SupersededBy != nil {
 		supersededBy = int64(*r.SupersededBy)
 	}
@@ -377,11 +379,22 @@ func (r *Rebalance) Rank() Rank {
 	if r.DurationMs != nil {
 		timed = 1
 	}
+	// A record whose end is known outranks a record that is only known to be over, which outranks an open record.
+	causes, end := int64(r.detail()>>endBits), 2*int64(r.detail()%(1<<endBits))
+	if r.RecordsMissing {
+		end = min(end, 1)
+	}
+	if !r.AfterGap {
+		contiguous = 1
+	}
 	return Rank{
-		int64(r.PreviousEpoch), int64(r.detail()), -supersededBy, int64(r.Progress()), int64(r.Cost.detail()), messages,
-		2*triggers + timed,
+		int64(r.PreviousEpoch), causes, end, contiguous, -supersededBy, int64(r.Progress()), int64(r.Cost.detail()),
+		messages, 2*triggers + timed,
 	}
 }
+
+// endBits is the number of low bits in the result of Rebalance.detail that say how the rebalance ended.
+const endBits = 2
 
 // detail ranks versions of the same rebalance; higher is more informative. A sidecar with a shorter metadata history
 // can determine less about the causes.
@@ -411,16 +424,4 @@ func (r *Rebalance) Progress() int {
 		}
 	}
 	return r.detail()*(3*len(r.Members)+1) + steps
-}
-
-// FindGaps returns the epochs missing between the rebalances in list, newest first.
-func FindGaps(list []Rebalance) []Gap {
-	gaps := []Gap{}
-	for i := 0; i+1 < len(list); i++ {
-		newer, older := &list[i], &list[i+1]
-		if newer.Type == older.Type && newer.PreviousEpoch > older.Epoch {
-			gaps = append(gaps, Gap{Type: newer.Type, FromEpoch: older.Epoch + 1, ToEpoch: newer.PreviousEpoch})
-		}
-	}
-	return gaps
 }

@@ -62,7 +62,16 @@ func (e *Explanation) Text(t *display.Text) {
 }
 
 func gapText(t *display.Text, g *api.Gap) string {
-	return t.Yellow(fmt.Sprintf("epochs %d to %d were not observed", g.FromEpoch, g.ToEpoch))
+	word := epochWord(&api.Rebalance{Type: g.Type})
+	text := fmt.Sprintf("%ss %d to %d", word, g.FromEpoch, g.ToEpoch)
+	verb := "were"
+	if g.FromEpoch == g.ToEpoch {
+		text, verb = fmt.Sprintf("%s %d", word, g.FromEpoch), "was"
+	}
+	if g.Group != "" {
+		text += " of " + human.Name(g.Group)
+	}
+	return t.Yellow(text + " " + verb + " not observed")
 }
 
 // head prints the first line of a group's description.
@@ -104,7 +113,7 @@ func rebalanceHead(t *display.Text, r *api.Rebalance) string {
 	if text := outcome(t, r); text != "" {
 		line += "   " + text
 	}
-	if r.TargetAt == nil {
+	if r.TargetAt == nil || r.RecordsMissing {
 		return line
 	}
 	return line + "   " + movedText(r.Moved, r.ProtocolType)
@@ -118,6 +127,8 @@ func movedText(n int, protocolType string) string {
 // returns "" if the duration is unknown. For a classic group, only the coordinator knows the duration.
 func outcome(t *display.Text, r *api.Rebalance) string {
 	switch {
+	case r.RecordsMissing && (r.SupersededBy != nil || r.CompletedAt != nil):
+		return t.Yellow("duration unknown (records are missing)")
 	case r.SupersededBy != nil:
 		return fmt.Sprintf("superseded by %s %d", epochWord(r), *r.SupersededBy)
 	case r.CompletedAt == nil:

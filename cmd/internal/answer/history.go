@@ -14,7 +14,7 @@ import (
 // History lists metadata changes, rebalances and offset events in chronological order.
 type History struct {
 	Events []Event   `json:"events"` // oldest first
-	Gaps   []api.Gap `json:"gaps"`   // only set for the history of one group
+	Gaps   []api.Gap `json:"gaps"`   // not set for the history of one topic
 	// OffsetEvents is ordered oldest first. It is separate from Events, because scripts may rely on every element of
 	// Events being a change or a rebalance.
 	OffsetEvents []api.OffsetEvent `json:"offsetEvents,omitempty"`

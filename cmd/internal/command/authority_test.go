@@ -208,7 +208,7 @@ func TestAuthorityNothingMissing(t *testing.T) {
 	assert.Contains(t, c.expect(cli.OK, "status --server $2"), "2 of 3 responding")
 }
 
-// Sidecar 1 misses epoch 3 of group b, so its record of epoch 4 blames both new members.
+// Sidecar 1 misses epoch 3 of group b, so its record of epoch 4 has no cause.
 func TestAuthorityMostCompleteRebalance(t *testing.T) {
 	c := threeBrokers(t)
 	c.each(func(s *testSidecar) {
@@ -265,7 +265,7 @@ func TestAuthorityDeadController(t *testing.T) {
 	}
 }
 
-// Sidecar 1 misses the rebalance that a metadata change caused, and blames that change for the next one. It also has
+// Sidecar 1 misses the rebalance that a metadata change caused, and cannot explain the next one. It also has
 // the most rebalances, because its peers lack the group's early history.
 func TestAuthorityMissedEpochInSummaries(t *testing.T) {
 	c := threeBrokers(t)
@@ -293,7 +293,7 @@ func TestAuthorityMissedEpochInSummaries(t *testing.T) {
 		}
 		return epochs
 	}
-	require.Equal(t, []int32{5}, blamed("$1", "?local=true"))
+	require.Empty(t, blamed("$1", "?local=true"))
 	for _, server := range []string{"$1", "$2"} {
 		assert.Equal(t, []int32{4}, blamed(server, ""), server)
 		lane := fetchRoute[api.Timeline](c, server, "/v1/timeline?group=e").Lanes[0]

@@ -127,7 +127,11 @@ func (f *historyFlags) changesAndRebalances(
 	if f.topic != "" {
 		all.Rebalances = slices.DeleteFunc(all.Rebalances, func(r api.Rebalance) bool { return !f.causedByTopic(&r) })
 	}
-	return answer.NewHistory(changes.Changes, all.Rebalances, f.text(out), a.scope(&all.Completeness)), nil
+	h := answer.NewHistory(changes.Changes, all.Rebalances, f.text(out), a.scope(&all.Completeness))
+	if f.topic == "" {
+		h.Gaps = api.FindGaps(all.Rebalances)
+	}
+	return h, nil
 }
 
 // causedByTopic reports whether any cause of r refers to the topic that the flags select.

@@ -224,7 +224,11 @@ func (c *simChecker) checkComplete() {
 		return
 	}
 	for key, full := range c.plan.recording.reference {
-		if r := c.settled[key]; !slices.Equal(claimsOf(&r), claimsOf(&full)) {
+		r, found := c.settled[key]
+		if !found && full.RecordsMissing && full.PreviousEpoch == 0 {
+			continue // in a compacted recording, only a sidecar that was already running has missed these epochs
+		}
+		if !slices.Equal(claimsOf(&r), claimsOf(&full)) {
 			c.failf("depends on order", "%s: %s\nin log order: %s", describeRebalance(&full), claimsOf(&r),
 				claimsOf(&full))
 		}

@@ -711,6 +711,8 @@ export interface Rebalance {
   completedAt: string | null;
   durationMs: number | null;
   durationPartial?: boolean;
+  recordsMissing?: boolean;
+  afterGap?: boolean;
   targetAt: string | null;
   supersededBy: number | null;
   continues?: number;

@@ -1,0 +1,63 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+)
+
+// Gap is a range of a group's epochs that no sidecar observed, usually because compaction removed their records first.
+type Gap struct {
+	// Group is the group ID.
+	Group string `json:"group,omitempty"`
+	// Type is the group type.
+	Type string `json:"type"`
+	// FromEpoch is the first epoch that was not observed.
+	FromEpoch int32 `json:"fromEpoch"`
+	// ToEpoch is the last epoch that was not observed.
+	ToEpoch int32 `json:"toEpoch"`
+}
+
+// FindGaps returns the epochs that are missing before or between the rebalances in list, which may belong to several
+// groups. Both list and the result are ordered newest first.
+func FindGaps(list []Rebalance) []Gap {
+	gaps, previous := []Gap{}, make(map[string]*Rebalance)
+	for i := range slices.Backward(list) {
+		r := &list[i]
+		gap := Gap{Group: r.Group, Type: r.Type, FromEpoch: r.PreviousEpoch + 1, ToEpoch: r.PreviousEpoch}
+		if r.missedEpochs() {
+			gap.ToEpoch = r.Epoch - 1
+		}
+		// The older rebalance may come from another sidecar, and may then lie inside the range that r spans.
+		if older := previous[r.Group]; older != nil && older.Epoch < r.Epoch &&
+			(older.Type == r.Type || older.Epoch > r.PreviousEpoch) {
+			gap.FromEpoch = older.Epoch + 1
+		}
+		if previous[r.Group] = r; gap.FromEpoch <= gap.ToEpoch {
+			gaps = append(gaps, gap)
+		}
+	}
+	slices.Reverse(gaps)
+	return gaps
+}
+
+// missedEpochs reports whether the sidecar that recorded r missed the epochs between r.PreviousEpoch and r.Epoch. Only
+// classic groups skip epochs by themselves, so the other types need no flag, which earlier releases do not send.
+func (r *Rebalance) missedEpochs() bool {
+	return r.Epoch-1 > r.PreviousEpoch && (r.RecordsMissing || r.Type != groups.Classic.String())
+}
+
+// withoutRewrites removes the rebalances that only repeat their group's previous epoch from list, which is ordered
+// newest first. A coordinator may store an epoch again, as when it replaces a static member, and a sidecar that missed
+// the original record takes the rewrite for the rebalance.
+func withoutRewrites(list []Rebalance) []Rebalance {
+	epochs := make(map[string]int32)
+	slices.Reverse(list)
+	list = slices.DeleteFunc(list, func(r Rebalance) bool {
+		repeats := r.missedEpochs() && epochs[r.Group] == r.Epoch
+		epochs[r.Group] = r.Epoch
+		return repeats
+	})
+	slices.Reverse(list)
+	return list
+}

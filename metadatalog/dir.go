@@ -43,6 +43,10 @@ const (
 	// publishBytes is the number of appended bytes after which Progress is called, even if more batches are available.
 	publishBytes = 1 << 20
 
+	// historyBytes is how much history is read per polling round, which limits a replay to 7 MiB per second and keeps
+	// the bound up to date meanwhile.
+	historyBytes = 4 << 20
+
 	// stallTimeout is how long the log may end below the bound, or in the middle of a batch, before a problem is
 	// reported.
 	stallTimeout = 10 * time.Second
@@ -55,7 +59,9 @@ const Unreadable ProblemKind = "unreadable"
 // that a Bound reports as committed. It reads nothing until the first bound is known, and does not advance past the
 // last known bound while the Bound is unavailable.
 //
-// Dir resumes from its previous position, or from the newest snapshot if the log no longer reaches back that far.
+// Dir resumes from its previous position. Without one, or if the log no longer reaches back that far, it starts at the
+// oldest point on disk, to recover as much history as possible. If a record that a snapshot covers is corrupt, or is
+// rejected by the sink during the initial replay, Dir continues from that snapshot.
 type Dir struct {
 	config DirConfig
 	sink   Sink
@@ -176,7 +182,12 @@ func (d *Dir) find() error {
 
 // read delivers to the sink the batches below the committed offset that the Bound last reported.
 func (d *Dir) read(ctx context.Context) error {
-	for ctx.Err() == nil {
+	for budget := historyBytes; ctx.Err() == nil; {
+		if budget <= 0 {
+			if budget = historyBytes; d.inHistory() {
+				return nil
+			}
+		}
 		if d.follower == nil {
 			if ok, err := d.begin(); !ok || err != nil {
 				return err
@@ -189,9 +200,10 @@ func (d *Dir) read(ctx context.Context) error {
 			}
 			continue
 		}
-		if err := d.deliver(&b); err != nil {
+		if err := d.deliver(&b); err != nil && !(d.replaying && d.skipHistory()) {
 			return err
 		}
+		budget -= b.Size
 	}
 	return nil
 }
@@ -227,6 +239,10 @@ func (d *Dir) deliver(b *recordbatch.Batch) error {
 // begin loads a snapshot if one is needed, and creates the log follower. It returns false if reading cannot start yet.
 func (d *Dir) begin() (ok bool, err error) {
 	if d.snapshotDue {
+		// The sink must know that a replay has begun before it has an old image to serve.
+		if err := d.publish(); err != nil {
+			return false, err
+		}
 		if ok, err := d.loadSnapshot(); !ok || err != nil {
 			return false, err
 		}
@@ -268,6 +284,8 @@ func (d *Dir) handleReadError(err error) (again bool, _ error) {
 		d.setProblem(Diverged, err,
 			"kraftside is reading the log again from the start; this is expected if the broker lost its disk")
 		return false, d.sink.Reset(err)
+	case d.skipHistory():
+		return true, nil
 	}
 	d.fail(err)
 	return false, nil

@@ -19,7 +19,7 @@ import (
 
 // TestRealDirectories reads the log directories of a real broker and controller, on the oldest and newest Kafka
 // versions. Both readers must deliver the committed records on disk. The broker's reader must pause while the broker is
-// down and resume when it returns, and a reader that starts later must begin with a snapshot.
+// down and resume when it returns, and a reader that starts later must read the whole log despite a snapshot.
 func TestRealDirectories(t *testing.T) {
 	for _, version := range jvm.Selected(jvm.Newest, jvm.Oldest) {
 		t.Run(version, func(t *testing.T) { directoryScenario(t, version) })
@@ -61,7 +61,8 @@ func directoryScenario(t *testing.T, version string) {
 	besideBroker.await(ctx, "a snapshot", func() bool { return hasSnapshot(t, c.MetadataDir(broker)) })
 	require.NoError(t, metadatalog.CheckDir(c.LogDir(broker)))
 	later := observeDir(t, c.MetadataDir(broker), "", applied)
-	later.await(ctx, "the log after a snapshot", func() bool { return later.snapshots() > 0 && later.mentions("back") })
+	later.await(ctx, "the whole log", func() bool { return later.mentions("first") && later.mentions("back") })
+	require.Zero(t, later.snapshots())
 
 	for _, o := range []*observer{besideBroker, besideController, later} {
 		o.stop()

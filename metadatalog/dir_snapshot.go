@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"sort"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir"
@@ -12,34 +14,41 @@ import (
 // errGap means that there is a gap between the available snapshots and the log start offset.
 var errGap = errors.New("no snapshot covers the records before the start of the log")
 
-// loadSnapshot delivers the newest readable snapshot that the log continues from. If there is none and the log starts
-// at offset 0, reading starts there. It returns false if there is no starting point.
+// maxReplay bounds how many records before the newest snapshot are read only for their history. An idle cluster writes
+// this many in 17 days, which is longer than Kafka retains them by default.
+const maxReplay = 3_000_000
+
+// loadSnapshot delivers the oldest readable snapshot that the log continues from, unless reading can start at offset 0.
+// It returns false if there is no starting point.
 //
-// The Bound is not consulted, because a snapshot contains only committed records: a replica never snapshots beyond its
-// high watermark, and fetched snapshots come from the leader.
+// A snapshot may end beyond the Bound, because it contains only committed records: a replica never snapshots beyond
+// its high watermark, and fetched snapshots come from the leader.
 func (d *Dir) loadSnapshot() (ok bool, err error) {
 	l, err := logdir.List(d.dir)
 	if err != nil {
 		d.fail(err)
 		return false, nil
 	}
+	start, known := logStart(&l)
+	history := d.historyStart(&l)
+	if known && start == 0 && history == 0 && d.delivered.Offset == 0 {
+		return true, nil
+	}
 	var refused error
-	for _, s := range l.Snapshots {
-		if start, ok := logStart(&l); ok && s.EndOffset < start {
-			break // the remaining snapshots are even older
-		}
+	for _, s := range d.startingPoints(&l, history) {
 		file, err := d.openVerified(s)
 		if err != nil {
 			refused = errors.Join(refused, err)
-			continue // an older snapshot works if the log still continues from it
+			continue
 		}
-		defer file.Close()
-		return true, d.deliverSnapshot(snapshotID(s), file)
+		err = d.deliverSnapshot(snapshotID(s), file)
+		file.Close()
+		if err == nil || s == l.Snapshots[0] {
+			return true, err
+		}
 	}
-	start, known := logStart(&l)
 	switch {
-	case known && start == 0:
-		d.delivered = Position{}
+	case known && start == 0 && d.delivered.Offset == 0:
 		return true, nil
 	case refused != nil:
 		d.fail(refused)
@@ -49,6 +58,55 @@ func (d *Dir) loadSnapshot() (ok bool, err error) {
 		d.fail(fmt.Errorf("%s: %w", d.dir, errNoLog))
 	}
 	return false, nil
+}
+
+// historyStart returns the lowest offset from which the log should be replayed.
+func (d *Dir) historyStart(l *logdir.Listing) kafka.Offset {
+	if len(l.Snapshots) == 0 {
+		return 0
+	}
+	newest := l.Snapshots[0].EndOffset
+	if newest > d.end || len(l.Segments) == 0 {
+		return newest // the log before the snapshot is absent, or not known to be committed
+	}
+	return max(0, newest-maxReplay)
+}
+
+// startingPoints returns the snapshots from which reading can continue, in order of preference: those that end at or
+// after offset history, oldest first, and then the others, newest first.
+func (d *Dir) startingPoints(l *logdir.Listing, history kafka.Offset) []logdir.Snapshot {
+	start, _ := logStart(l)
+	list := slices.DeleteFunc(slices.Clone(l.Snapshots), func(s logdir.Snapshot) bool {
+		return s.EndOffset < start || s.EndOffset <= d.delivered.Offset
+	})
+	preferred := sort.Search(len(list), func(i int) bool { return list[i].EndOffset < history })
+	slices.Reverse(list[:preferred])
+	return list
+}
+
+// inHistory reports whether a snapshot covers the next record, which is then needed only for the history.
+func (d *Dir) inHistory() bool {
+	l, err := logdir.List(d.dir)
+	return err == nil && len(l.Snapshots) > 0 && l.Snapshots[0].EndOffset > d.delivered.Offset
+}
+
+// skipHistory continues from the next readable snapshot after a record that could not be read or applied. It returns
+// false if there is no such snapshot.
+func (d *Dir) skipHistory() bool {
+	l, err := logdir.List(d.dir)
+	if err != nil {
+		return false
+	}
+	for _, s := range d.startingPoints(&l, 0) {
+		if file, err := d.openVerified(s); err == nil {
+			err = d.deliverSnapshot(snapshotID(s), file)
+			if file.Close(); err == nil {
+				d.follow()
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func snapshotID(s logdir.Snapshot) SnapshotID {

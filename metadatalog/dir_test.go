@@ -200,7 +200,7 @@ func TestDirWithBrokerDown(t *testing.T) {
 	})
 }
 
-func TestDirBeginsWithTheNewestSnapshot(t *testing.T) {
+func TestDirBeginsWithTheNewestSnapshotBeyondTheBound(t *testing.T) {
 	bubble(t, func(t *testing.T, log *logdirtest.Log) {
 		content := readKafkaFile(t, kafkaSnapshotName)
 		log.Snapshot(0, 0, content) // the bootstrap snapshot is proposed state, not committed state
@@ -212,8 +212,8 @@ func TestDirBeginsWithTheNewestSnapshot(t *testing.T) {
 		log.Snapshot(4, 1, content)
 		log.Snapshot(8, 1, content[:len(content)-10]) // truncated
 		require.NoError(t, os.WriteFile(filepath.Join(log.Dir, "00000000000000000009-0000000001-77.checkpoint.part"), content, 0o600))
-		d := startDir(t, log, Position{}, 9)
-		require.Equal(t, []string{"snapshot 4-1", "3..5 epoch 1", "6..8 epoch 1"}, d.after(tick))
+		d := startDir(t, log, Position{}, 6)
+		require.Equal(t, []string{"snapshot 4-1", "3..5 epoch 1"}, d.after(tick))
 		require.Nil(t, d.sink.progress().Problem)
 	})
 }
@@ -237,7 +237,7 @@ func TestDirResumes(t *testing.T) {
 		d := startDir(t, log, Position{2, 1}, 4)
 		require.Equal(t, []string{"reset"}, d.after(0))
 		require.Equal(t, Diverged, d.sink.progress().Problem.Kind)
-		require.Equal(t, []string{"snapshot 4-2"}, d.after(2*tick))
+		require.Equal(t, []string{"0..0 epoch 1", "1..2 epoch 2", "3..3 epoch 2"}, d.after(2*tick))
 		require.Nil(t, d.sink.progress().Problem)
 	})
 }

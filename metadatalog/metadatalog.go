@@ -68,7 +68,7 @@ func ParseSnapshotID(name string) (SnapshotID, error) {
 type Batch = recordbatch.Batch
 
 // Sink receives the data that a source reads. The source calls it only from the goroutine that called Run. If any
-// method returns an error, Run stops and returns that error.
+// method returns an error, Run stops and returns that error, unless Dir can continue from a newer snapshot.
 type Sink interface {
 	// LoadSnapshot replaces everything delivered so far with the snapshot. The reader is valid only during the call.
 	// The sink may stop reading early, but only io.EOF confirms that the snapshot is complete.

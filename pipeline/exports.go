@@ -63,6 +63,8 @@ func (s *state) onBegin(r *rebalance.Rebalance) {
 	switch o := s.Exports; {
 	case o == nil, !s.answers(r.ID.Partition):
 		return
+	case s.Scope != All && s.metadata.progress.Replaying: // the image may show a former coordinator
+		return
 	case o.MaxAge > 0 && r.StartedAt < s.now.Add(-o.MaxAge).UnixMilli():
 		return
 	}

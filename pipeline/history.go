@@ -4,7 +4,6 @@ import (
 	"iter"
 
 	"github.com/kraftside/kraftside/delta"
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -39,14 +38,14 @@ func (n *notifier) storeHistory() {
 
 // publishHistory publishes metadata change history entries that have become durable, skipping any that are no longer
 // retained.
-func (n *notifier) publishHistory(entries []*history.Entry) {
-	for _, e := range entries {
+func (n *notifier) publishHistory(r *report) {
+	for _, e := range r.entries {
 		if !n.history.Holds(e) {
 			continue
 		}
 		n.viewBuilder.changes.Set(e.Place(), e)
 		n.viewBuilder.changed = true
-		if n.OnChange != nil {
+		if n.OnChange != nil && !r.replayed {
 			n.OnChange(e)
 		}
 	}

@@ -27,6 +27,7 @@ func (m metadataSink) replay(last kafka.Offset, f func(s *state) error) error {
 		if err := s.quarantine.refuses(last); err != nil {
 			return s.refuse(err)
 		}
+		s.notifier.slice.replayed = s.metadata.progress.Replaying
 		return f(s)
 	})
 }

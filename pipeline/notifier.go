@@ -24,6 +24,8 @@ type report struct {
 	groups  map[string][]*rebalance.Rebalance
 	states  []*rebalance.Rebalance // for OnRebalance
 	entries []*history.Entry       // for OnChange
+	// replayed is set if the entries come from the initial replay of the metadata log, and so are not news.
+	replayed bool
 }
 
 func newNotifier(o *Options, e *rebalance.Explainer, d *viewBuilder) *notifier {
@@ -67,7 +69,7 @@ func (n *notifier) durable(commit uint64) bool {
 
 func (n *notifier) publish(r *report) {
 	n.viewBuilder.deferPublish = false
-	n.publishHistory(r.entries)
+	n.publishHistory(r)
 	for group, list := range r.groups {
 		n.viewBuilder.setRebalances(group, list)
 	}

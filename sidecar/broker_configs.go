@@ -40,8 +40,9 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 	}
 	queries := make(map[kafka.NodeID]*configQuery)
 	for {
-		for b := range s.View().Image.Cluster().Brokers() {
-			if b.Fenced || s.scope == pipeline.Local && b.ID != s.node {
+		v := s.View()
+		for b := range v.Image.Cluster().Brokers() {
+			if b.Fenced || !v.MetadataKnown() || s.scope == pipeline.Local && b.ID != s.node {
 				continue
 			}
 			if q := queries[b.ID]; q == nil || q.epoch != b.Epoch {

@@ -29,7 +29,8 @@ func (s *Sidecar) checkNodeID(ctx context.Context) {
 	}
 	p := hostChecker{lookup: net.DefaultResolver.LookupNetIP, here: localAddresses}
 	for again := nodeCheckRetry; ; {
-		if cluster := s.View().Image.Cluster(); registered(cluster, s.node) {
+		v := s.View()
+		if cluster := v.Image.Cluster(); v.MetadataKnown() && registered(cluster, s.node) {
 			again = nodeCheckInterval
 			s.wrongNodeID.Store(p.problem(ctx, cluster, s.node))
 		}

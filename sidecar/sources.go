@@ -76,6 +76,9 @@ func (s *Sidecar) metadataSource() (metadataSource, string, error) {
 // then behind.
 func (s *Sidecar) readGroups(ctx context.Context) {
 	s.awaitConfigs(ctx)
+	if awaitReplay(ctx, s.View) {
+		s.awaitConfigs(ctx)
+	}
 	s.runSource(ctx, "the "+kafka.OffsetsTopic+" reader", s.rebuilt, func(ctx context.Context) error {
 		return s.groupsSource().Run(ctx, s.groupsSink())
 	}, func(bug error) error {
@@ -85,6 +88,19 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 		}
 		return s.pipeline.GroupsSink().Assigned(all)
 	})
+}
+
+// awaitReplay waits while the initial replay of the metadata log is making progress, and reports whether it waited.
+// Until the replay ends, the sidecar does not know which groups its broker coordinates, and so which rebalances to export.
+func awaitReplay(ctx context.Context, view func() *pipeline.View) (waited bool) {
+	for {
+		v := view()
+		if !v.Metadata.Replaying || v.Metadata.Problem != nil || v.Refused != nil ||
+			pause.For(ctx, configsInterval) != nil {
+			return waited
+		}
+		waited = true
+	}
 }
 
 func (s *Sidecar) groupsSource() interface {

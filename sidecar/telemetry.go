@@ -11,8 +11,9 @@ func (s *Sidecar) newRebalances() *telemetry.Rebalances {
 	return telemetry.NewRebalances(telemetry.RebalanceOptions{
 		Meter: s.meter, Log: s.log, MaxAge: t.OTLP.MaxAge, SlowAfter: t.SlowAfter,
 		Answers: func(number int32) bool {
-			p, followed := s.View().Partition(number)
-			return followed && p.Answers
+			v := s.View()
+			p, followed := v.Partition(number)
+			return followed && p.Answers && (v.Scope == pipeline.All || v.MetadataKnown())
 		},
 	})
 }

@@ -57,7 +57,7 @@ func followFrozen(t *testing.T, r *simRecording, from, to rebalance.ID) *followe
 // serve returns the URL of an HTTP server for the sidecar.
 func (f *follower) serve(t *testing.T) string {
 	handler, err := web.New(web.Options{
-		View: f.View, Tallies: f.Tallies, Commits: f.Commits, ClusterID: func() string { return "" }, Now: f.clock,
+		View: f.View, Tallies: f.Tallies, ClusterID: func() string { return "" }, Now: f.clock,
 		Access: web.Access{AllowAnonymous: true},
 	})
 	require.NoError(t, err)

@@ -24,6 +24,9 @@ var DefaultLimits = Limits{Entries: 10_000, Changes: 100, All: 100_000}
 
 // Log holds the most recent entries of the metadata change history.
 type Log struct {
+	// Horizon is the time, in Unix milliseconds, before which entries may be missing, because they precede the first
+	// snapshot or have been dropped. It is 0 if none is missing. The caller persists it.
+	Horizon int64
 	limits  Limits
 	entries []*Entry // sorted by Place
 	size    int
@@ -46,6 +49,7 @@ func (l *Log) Follow(d *delta.Delta) *Entry {
 	begins := l.begins()
 	l.truncate(PlaceOf(l.log, from))
 	if d.IsSnapshot() && from == 0 && !begins {
+		l.Horizon = max(l.Horizon, d.Image().Provenance().AppendTime)
 		return nil
 	}
 	e := l.entry(d, from)
@@ -116,6 +120,7 @@ func (l *Log) truncate(from kafka.Offset) {
 }
 
 func (l *Log) dropOldest() {
+	l.Horizon = max(l.Horizon, l.entries[0].Time+1)
 	l.remove(l.entries[0])
 	l.entries = l.entries[1:]
 }

@@ -130,7 +130,7 @@ func TestCorruptRows(t *testing.T) {
 	for family := range families {
 		require.Positive(t, reported[family], "%s: the pipeline reads every kind of row", family)
 	}
-	require.Equal(t, 18, len(families), "the row kinds in docs/format/store.md, except the group hashes of earlier versions")
+	require.Equal(t, 19, len(families), "the row kinds in docs/format/store.md, except the group hashes of earlier versions")
 }
 
 // setRow writes a row. It returns false if an identical row already exists.

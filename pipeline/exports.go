@@ -61,7 +61,7 @@ func (p *Pipeline) Sent(sent []Export) error {
 func (s *state) onBegin(r *rebalance.Rebalance) {
 	s.noteBegun(r)
 	switch o := s.Exports; {
-	case o == nil, !s.answers(r.ID.Partition):
+	case o == nil, !s.answers(r.ID.Partition), r.StartedAt < s.exportedBefore:
 		return
 	case s.Scope != All && s.metadata.progress.Replaying: // the image may show a former coordinator
 		return
@@ -78,4 +78,34 @@ func (s *state) isSlow(r *rebalance.Rebalance) bool {
 	until := time.UnixMilli(r.StartedAt).Add(s.Exports.SlowAfter)
 	l := s.followed.logs[r.ID.Partition]
 	return until.Before(s.now) && l != nil && l.wasRead(until)
+}
+
+// exportProgress returns the time, in Unix milliseconds, before which every rebalance that this sidecar is responsible
+// for has been exported. It returns 0 if there is no such time.
+func (s *state) exportProgress() int64 {
+	if s.Exports == nil || s.followed.loading() {
+		return 0
+	}
+	before := milliseconds(s.now)
+	for number, l := range s.followed.logs {
+		if s.answers(number) {
+			before = min(before, milliseconds(l.asOf(s.now)))
+		}
+	}
+	before -= gracePeriod.Milliseconds() // a partition counts as caught up while its newest records are on their way
+	for _, d := range s.outbox.due {
+		if !d.recovery {
+			before = min(before, d.startedAt)
+		}
+	}
+	return max(before, 0)
+}
+
+// skipExported stops the export of rebalances that started before the given time, in Unix milliseconds. The time is an
+// earlier result of exportProgress, possibly from a process whose store has since been lost.
+func (s *state) skipExported(before int64) {
+	if before = min(before, milliseconds(s.now)); before > s.exportedBefore {
+		s.exportedBefore = before
+		s.outbox.dropBefore(before)
+	}
 }

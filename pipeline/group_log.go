@@ -153,6 +153,7 @@ func (l *groupLog) row() store.PartitionOffset {
 func (l *groupLog) status() Partition {
 	p := Partition{
 		Progress: l.progress, Hidden: l.phase == loadingFresh, ClockBehind: l.behind, Anomalies: l.Anomalies(),
+		topicID: l.at.TopicID,
 	}
 	p.Partition, p.Next, p.Epoch = l.Partition(), l.at.Offset, l.at.Epoch
 	p.Loading = l.phase != loaded

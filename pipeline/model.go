@@ -30,10 +30,13 @@ func (v *verdicts) topicRow(name string) []byte {
 	return nil
 }
 
-// modelRows yields the rows needed to rebuild the store's model section: the quorum voters, skipped record types,
-// broker configurations, topic hashes and coordinators.
+// modelRows yields the rows needed to rebuild the store's model section: the quorum voters, history horizons, skipped
+// record types, broker configurations, topic hashes and coordinators.
 func (s *state) modelRows(yield func(string, []byte) bool) {
 	if !yield(votersModel, rowvalue.Encode(&s.metadata.voters)) {
+		return
+	}
+	if !yield(horizonsModel, rowvalue.Encode(new(s.horizons()))) {
 		return
 	}
 	if row := s.metadata.skipped.row(); row != nil && !yield(skippedModel, row) {

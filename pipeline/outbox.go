@@ -71,6 +71,17 @@ func (o *outbox) forget(k store.ExportKey) {
 	}
 }
 
+// dropBefore removes the unsent rebalances that started before the given time, in Unix milliseconds.
+func (o *outbox) dropBefore(before int64) {
+	o.due = slices.DeleteFunc(o.due, func(d *due) bool {
+		old := d.startedAt < before && !d.recovery && d.state != store.ExportIncomplete
+		if old {
+			o.forget(d.ExportKey)
+		}
+		return old
+	})
+}
+
 // restore replaces a partition's outbox entries with the given stored rows. A row is deleted unless its rebalance is
 // among those that the kept iterator yields. restore returns an error if a row cannot be decoded.
 func (o *outbox) restore(

@@ -43,6 +43,7 @@ func (s *state) endOfSlice() {
 	}
 	s.load.records = 0
 	s.notifier.endSlice()
+	s.storeHorizons()
 	defer s.notifier.publishDurable() // after the commit below, which may make more updates durable
 	if s.Store == nil {
 		return

@@ -18,6 +18,7 @@
 //	checks.go                     checking stored hashes against the image at their time
 //	notifier.go      history.go   publishing updates once they are durable
 //	exports.go       outbox.go    rebalances due for export
+//	backfill*.go     coverage.go  copying history between sidecars, and how far back it is complete
 //	view_builder.go  view.go      what readers see
 //	freshness*.go                 whether a view is complete and current
 //	persist.go       restore.go   writing to and restoring from the store
@@ -104,6 +105,7 @@ type Pipeline struct {
 	view        atomic.Pointer[View]
 	viewBuilder atomic.Pointer[viewBuilder] // state.viewBuilder, for readers that do not hold mu
 	wake        chan struct{}
+	peerExports peerExports
 
 	mu         sync.Mutex // held by the writer; protects the fields below
 	options    *Options   // for the next state

@@ -68,7 +68,7 @@ func restoredState(o Options, q *quarantine) (*state, error) {
 		}
 	}
 	topics, err := s.verdicts.restoreTopics(model)
-	if err != nil {
+	if err = errors.Join(err, s.restoreHorizons(model, base)); err != nil {
 		return nil, o.Store.Condemn(err)
 	}
 	s.followed.hold(topics...)

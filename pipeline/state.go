@@ -34,6 +34,8 @@ type state struct {
 	setAside        *store.Warning // store warning not yet reported, or nil
 	brokerConfigErr error          // why a broker's configuration could not be fetched, or nil
 	unread          bool           // the store may hold state that could not be read
+	storedHorizons  *horizons      // nil until they are first stored
+	exportedBefore  int64          // see skipExported
 	stats           Stats
 
 	quarantine *quarantine // owned by the Pipeline

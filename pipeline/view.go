@@ -45,6 +45,8 @@ type View struct {
 	// followed, in ascending order.
 	Assignment offsetslog.Assignment
 	Partitions []Partition
+	// ChangesSince is the time, in Unix milliseconds, before which Changes may be incomplete, or 0.
+	ChangesSince int64
 	tables
 	offsetEvents map[int32]map[string][]groups.OffsetEvent // only partitions that have events
 	ceded        map[int32]kafka.NodeID                    // see Ceding
@@ -81,6 +83,11 @@ type Partition struct {
 	ClockBehind time.Duration
 	// Anomalies are the records that Kafka would not replay.
 	Anomalies groups.Anomalies
+	// CompleteSince is the time, in Unix milliseconds, before which rebalances may be missing, or 0. A group that has
+	// reached its own limit may also lack later ones.
+	CompleteSince int64
+
+	topicID kafka.TopicID
 }
 
 // newView returns a view of the state, or nil if nothing has changed since the last view.
@@ -105,12 +112,14 @@ func (s *state) newView() *View {
 		Assignment: s.followed.assignment,
 		tables:     s.viewBuilder.copy(),
 
+		ChangesSince: s.notifier.history.Horizon,
 		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),
 	}
 	v.Partitions = slices.Grow(v.Partitions, len(s.followed.logs))
 	for _, number := range slices.Sorted(maps.Keys(s.followed.logs)) {
 		p := s.followed.logs[number].status()
 		p.Answers, p.Coordinator = s.answers(number), s.verdicts.leader(number)
+		p.CompleteSince = s.followed.logs[number].bumps.Coverage().Since
 		v.Partitions = append(v.Partitions, p)
 		if events := s.followed.logs[number].offsetEvents(); events != nil {
 			v.offsetEvents[number] = events

@@ -65,6 +65,9 @@ type Options struct {
 // Explainer determines why each group's epoch was bumped, and tracks the resulting rebalances.
 type Explainer struct {
 	Options
+	// Horizon is the time, in Unix milliseconds, before which rebalances have been dropped because of their age or the
+	// total limits. It is 0 until then. The caller persists it.
+	Horizon       int64
 	past          *history.Past // Hashes.Past()
 	hasher        *topichash.Hasher
 	brokerConfigs *brokerconfig.Told
@@ -238,11 +241,7 @@ func (e *Explainer) add(t *track, r *Rebalance) {
 	if e.OnBegin != nil {
 		e.OnBegin(r)
 	}
-	if len(t.rebalances) > e.Limits.PerGroup {
-		e.count(t, t.rebalances[0])
-		e.remove(removal{t.partition, t.rebalances[0].ID.Offset, ""})
-		t.rebalances = slices.Delete(t.rebalances, 0, 1) // its entry in e.kept now dangles
-	}
+	e.trimGroup(t)
 	e.trim()
 	t.advanced = true // explainBump publishes it
 	e.changed[r.Group] = struct{}{}
@@ -251,6 +250,15 @@ func (e *Explainer) add(t *track, r *Rebalance) {
 func (e *Explainer) keep(r *Rebalance) {
 	heap.Push(&e.kept, reference{r.Group, r.ID, r.StartedAt, len(r.Members)})
 	e.members += len(r.Members)
+}
+
+// trimGroup drops a group's oldest rebalance if the group has too many.
+func (e *Explainer) trimGroup(t *track) {
+	if len(t.rebalances) > e.Limits.PerGroup {
+		e.count(t, t.rebalances[0])
+		e.remove(removal{t.partition, t.rebalances[0].ID.Offset, ""})
+		t.rebalances = slices.Delete(t.rebalances, 0, 1) // its entry in e.kept now dangles
+	}
 }
 
 // trim drops the oldest rebalances until the limits are met.
@@ -274,6 +282,7 @@ func (e *Explainer) dropOldest() {
 	r := heap.Pop(&e.kept).(reference)
 	e.members -= r.members
 	if e.archive.drop(&r, e.Stored) {
+		e.Horizon = max(e.Horizon, r.startedAt+1)
 		e.changed[r.group] = struct{}{}
 		return
 	}
@@ -282,6 +291,7 @@ func (e *Explainer) dropOldest() {
 		return
 	}
 	if i := t.index(r.id); i >= 0 {
+		e.Horizon = max(e.Horizon, r.startedAt+1)
 		e.count(t, t.rebalances[i])
 		e.remove(removal{t.partition, r.id.Offset, ""})
 		t.rebalances = slices.Delete(t.rebalances, i, i+1)

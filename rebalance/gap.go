@@ -17,7 +17,11 @@ type gap struct {
 	// Initial is set if the gap was found while the partition was first loaded. Such a gap hides no epoch that follows
 	// a known epoch, because compaction would have removed the record of the known epoch too.
 	Initial bool `cbor:"Initial,omitempty"`
-	stored  bool // TakeRows has yielded it
+	// End is the offset of the first record after the gap.
+	End kafka.Offset `cbor:"End"`
+	// Filled is the time since which rebalances have been copied from another sidecar, or nil if none has had them.
+	Filled *int64 `cbor:"Filled,omitempty"`
+	stored bool   // TakeRows has yielded it
 }
 
 // SetFollowing records whether the partition's first load is over. Only later gaps count as missed records.

@@ -197,7 +197,7 @@ func (p *Partition) Pass(offset kafka.Offset) {
 func (p *Partition) Before(r *groups.Record) {
 	p.Pass(r.Offset)
 	if p.gap != nil && p.gap.Until == 0 {
-		p.gap.Until, p.gap.stored = r.Timestamp, false
+		p.gap.Until, p.gap.End, p.gap.stored = r.Timestamp, r.Offset, false
 	}
 	if isOffset(r.Key) && !p.inOp {
 		return // fast path: nearly all records are offset commits

@@ -1,0 +1,57 @@
+package pipeline
+
+import (
+	"fmt"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/rowvalue"
+)
+
+// horizonsModel is the name of the store row that holds the horizons.
+const horizonsModel = "horizons"
+
+// horizons holds the times, in Unix milliseconds, before which the history may be incomplete. See
+// rebalance.Explainer.Horizon and history.Log.Horizon.
+type horizons struct {
+	Rebalances int64 `cbor:"Rebalances"`
+	Changes    int64 `cbor:"Changes"`
+}
+
+func (s *state) horizons() horizons { return horizons{s.explainer.Horizon, s.notifier.history.Horizon} }
+
+// storeHorizons writes the horizons if they have changed. A store that has metadata always has this row, which
+// distinguishes it from the store of an earlier release.
+func (s *state) storeHorizons() {
+	h := s.horizons()
+	if s.storedHorizons != nil && *s.storedHorizons == h || s.metadata.loader.Image().Provenance().Offset < 0 {
+		return
+	}
+	s.storedHorizons, s.viewBuilder.changed = new(h), true
+	if s.Store != nil {
+		s.Store.Model(horizonsModel, rowvalue.Encode(s.storedHorizons))
+	}
+}
+
+// restoreHorizons loads the stored horizons. m is the stored image, and the rest of the history must have been
+// restored. Earlier releases did not record what they dropped, so their history is complete from its oldest entry.
+func (s *state) restoreHorizons(model map[string][]byte, m *image.MetadataImage) error {
+	var h horizons
+	if row, ok := model[horizonsModel]; ok {
+		if err := rowvalue.Decode(row, &h); err != nil {
+			return fmt.Errorf("restore the history horizons: %w: %w", errBadModel, err)
+		}
+		s.storedHorizons = &h
+	} else if at := m.Provenance(); at.Offset >= 0 {
+		h = horizons{at.AppendTime, at.AppendTime}
+		for e := range s.notifier.history.Entries() {
+			h.Changes = min(h.Changes, e.Time)
+		}
+		for number := range s.followed.logs {
+			for r := range s.explainer.Rebalances(number) {
+				h.Rebalances = min(h.Rebalances, r.StartedAt)
+			}
+		}
+	}
+	s.explainer.Horizon, s.notifier.history.Horizon = max(s.explainer.Horizon, h.Rebalances), h.Changes
+	return nil
+}

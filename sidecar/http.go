@@ -4,9 +4,11 @@ import (
 	"context"
 	"iter"
 	"net"
+	"time"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
@@ -46,6 +48,9 @@ func (s *Sidecar) newServer() (*server, error) {
 	o.TraceURL = h.TraceURL
 	o.Tallies = func(since, until int64) iter.Seq2[*rebalance.Tally, error] { return s.pipeline.Tallies(since, until) } // the pipeline is opened later
 	o.Lag, o.Ends, o.Commits = s.Lag, s.queryLeader, s.commits
+	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
+		return s.pipeline.ServeBackfill(broker, request, now)
+	}
 	o.Metrics, o.Reasons = s.meter.Handler(), s.reasons
 	if s.config.Store.Dir != "" {
 		o.Store = s.storeStatus

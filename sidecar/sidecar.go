@@ -63,6 +63,8 @@ type Sidecar struct {
 	identified chan struct{}
 	// configsAsked is closed after the first attempt to fetch the broker configs.
 	configsAsked chan struct{}
+	// backfilled is closed after the first backfill round.
+	backfilled   chan struct{}
 	logs         transitions
 	extraReasons func() []api.Reason // additional reasons for not being ready; may be nil
 	follows      bool                // started by Follow, and therefore running in a container
@@ -136,7 +138,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 	s := &Sidecar{
 		config: c, version: version, log: log, rebuilt: make(chan struct{}, 1), readable: make(chan struct{}, 1),
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
-		guard: fault.NewGuard(log),
+		backfilled: make(chan struct{}), guard: fault.NewGuard(log),
 	}
 	s.source.Store(new(string))
 	s.applied.Store(-1)

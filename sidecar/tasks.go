@@ -38,13 +38,14 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"share group offset polling":     s.pollShareOffsets,
 		"broker metadata offset polling": s.pollAppliedOffset,
 		"the node id check":              s.checkNodeID,
+		"the history backfill":           s.backfill,
 		"the lag loop":                   s.trackLag,
 		"the cluster id check":           restartOnError(s.identify),
 		"the log directory check":        restartOnError(s.awaitLocation),
 		"the store directory check":      restartOnError(s.awaitStore),
 	}
 	if s.exporter != nil {
-		tasks["the export loop"] = s.exporter.Run
+		tasks["the export loop"] = s.export
 	}
 	return tasks
 }

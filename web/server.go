@@ -58,6 +58,8 @@ type Options struct {
 	Commits findings.Commits
 	// Ends serves peers' requests about the partitions that the local broker leads. It may be nil.
 	Ends lag.Source
+	// Backfill is pipeline.Pipeline.ServeBackfill. It may be nil.
+	Backfill func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error)
 	// Tallies is pipeline.Pipeline.Tallies. If it is nil, timelines omit the rebalances that are retained only as
 	// counts.
 	Tallies func(since, until int64) iter.Seq2[*rebalance.Tally, error]
@@ -160,6 +162,7 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/offset-events", s.offsetEvents)
 	v1("/v1/advice", s.advice)
 	v1("/v1/changes", s.changes)
+	v1("/v1/coverage", s.coverage)
 	v1("/v1/topics", s.fromFreshest(s.topics))
 	v1("/v1/topics/{topic}", s.fromFreshest(s.topic))
 	v1("/v1/subscriptions", s.subscriptions)
@@ -167,6 +170,7 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/openapi.json", openAPI)
 	all["/v1/events"] = s.guard.protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
 	all["/v1/whatif"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.withView(s.whatif)))))
+	all["/v1/backfill"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.backfill))))
 	// This route has its own limiter, because all peers poll it constantly and their requests block while the broker
 	// hangs.
 	all["/v1/ends"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends))))

@@ -169,6 +169,13 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
+			pattern: "GET /v1/coverage", id: "getCoverage", tag: "Rebalances", response: Coverage{},
+			summary:     "Get how far back the history is complete",
+			description: "Covers the merged history of the sidecars that respond.",
+			parameters:  parameters{stringParameter("group", "Consider only this group's rebalances."), localParameter},
+			failures:    invalid,
+		},
+		{
 			pattern: "GET /v1/groups/{group}/rebalances", id: "listGroupRebalances", tag: "Rebalances",
 			response: Rebalances{},
 			summary:  "List a group's rebalances and their causes",
@@ -265,6 +272,17 @@ func routes(s *schemas) []route {
 			failures: map[int]string{
 				400: "`badRequest`: the body is malformed.",
 				404: "`notFound`: the sidecar has no local broker.",
+				413: "`tooLarge`: the body exceeds 4 MiB.",
+			},
+		},
+		{
+			pattern: "POST /v1/backfill", id: "getBackfill", tag: "Peers", summary: "Get the history that a peer lacks",
+			description: "Sidecars use this route to copy history from each other. The request needs the " +
+				"`Kraftside-Peer` header. Both bodies are CBOR documents in an internal format.",
+			content: textContent("application/cbor"),
+			failures: map[int]string{
+				400: "`badRequest`: the body is malformed, or the header is missing.",
+				404: "`notFound`: the server is not a sidecar.",
 				413: "`tooLarge`: the body exceeds 4 MiB.",
 			},
 		},

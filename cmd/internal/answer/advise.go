@@ -39,6 +39,7 @@ const maxRemedies = 10
 
 // Text prints the current problems, and then the remedies, highest cost first.
 func (a *Advice) Text(t *display.Text) {
+	defer a.historyNote(t)
 	for i := range a.Findings {
 		findingText(t, &a.Findings[i].Finding)
 	}

@@ -8,8 +8,10 @@ package answer
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -23,6 +25,11 @@ type Scope struct {
 	// Committed is false for results from files, whose last records may not be committed. It is omitted for results
 	// from sidecars, which only read committed records.
 	Committed *bool `json:"committed,omitempty"`
+	// CompleteSince is the time before which the history may be incomplete. It is omitted if nothing is missing, and
+	// for results that do not depend on older history.
+	CompleteSince *api.Time `json:"completeSince,omitempty"`
+	// From is the start of the requested period, or zero if the period is unbounded.
+	From time.Time `json:"-"`
 }
 
 // NewScope returns the scope of a result with completeness c. files is true if the result was read from log files
@@ -61,10 +68,22 @@ func (s *Scope) Partial() bool { return len(s.Missing)+len(s.Loading)+len(s.NotC
 // none returns the phrase for an empty result, such as "no events". If the result is partial, it appends the areKnown
 // argument to the phrase, because unreported items may still exist.
 func (s *Scope) none(things, areKnown string) string {
-	if s.Partial() {
+	if s.Partial() || s.predatesHistory() {
 		things += areKnown
 	}
 	return "no " + things
+}
+
+// predatesHistory reports whether the requested period starts before the history is complete.
+func (s *Scope) predatesHistory() bool {
+	return s.CompleteSince != nil && s.From.Before(time.UnixMilli(int64(*s.CompleteSince)))
+}
+
+// historyNote prints how far back the history is complete, if it does not cover the requested period.
+func (s *Scope) historyNote(t *display.Text) {
+	if s.predatesHistory() {
+		t.Printf("\n%s\n", t.Dim("events before "+t.Format(int64(*s.CompleteSince))+" may be missing from the history"))
+	}
 }
 
 func missingText(m *api.Missing) string {

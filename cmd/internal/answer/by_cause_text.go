@@ -17,6 +17,7 @@ const (
 
 // Text prints the metadata changes with their rebalances, newest first.
 func (b *ByCause) Text(t *display.Text) {
+	defer b.historyNote(t)
 	var all []api.Rebalance
 	for i := range b.Changes {
 		all = append(all, b.Changes[i].Rebalances...)

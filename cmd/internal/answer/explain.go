@@ -28,6 +28,7 @@ type Explanation struct {
 
 // Text prints the headline, and then the rebalances, newest first.
 func (e *Explanation) Text(t *display.Text) {
+	defer e.historyNote(t)
 	var newest *api.Episode
 	if len(e.Episodes) > 0 { // sidecars of an earlier release do not report episodes
 		newest = &e.Episodes[0]

@@ -83,12 +83,9 @@ const (
 
 // Text prints one line per event with its details beneath it, oldest first.
 func (h *History) Text(t *display.Text) {
+	defer h.historyNote(t)
 	if h.IsEmpty() {
-		if h.Partial() {
-			t.Printf("no events are known %s\n", h.Period)
-			return
-		}
-		t.Printf("no events %s\n", h.Period)
+		t.Printf("%s %s\n", h.none("events", " are known"), h.Period)
 		return
 	}
 	shown := h.interleaved()

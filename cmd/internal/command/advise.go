@@ -59,6 +59,9 @@ func advise(c *cobra.Command, out *display.Output, s *source, p *period, args []
 	}
 	advice := answer.NewAdvice(got.Groups, p.text(out), a.scope(&got.Completeness))
 	advice.Findings = problems
+	if err := a.addCoverage(c.Context(), &advice.Scope, p.from(a.now(out)), group, false); err != nil {
+		return a.failed(err)
+	}
 	return a.print(out, advice, advice.Text)
 }
 

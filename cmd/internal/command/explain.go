@@ -144,7 +144,10 @@ func (f *explainFlags) explain(
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",
 			human.Name(group), f.epoch, e.Now.Epoch)
 	}
-	return e, nil
+	if len(e.Rebalances) >= max(which.Last, 1) && f.since == "" {
+		return e, nil // older history would not change the result
+	}
+	return e, a.addCoverage(ctx, &e.Scope, f.from(a.now(out)), group, false)
 }
 
 func (f *explainFlags) explainAll(ctx context.Context, out *display.Output, a *openSource) (answer.Answer, error) {
@@ -154,5 +157,6 @@ func (f *explainFlags) explainAll(ctx context.Context, out *display.Output, a *o
 	if err != nil {
 		return nil, err
 	}
-	return answer.NewByCause(got.Rebalances, f.text(out), a.scope(&got.Completeness)), nil
+	all := answer.NewByCause(got.Rebalances, f.text(out), a.scope(&got.Completeness))
+	return all, a.addCoverage(ctx, &all.Scope, f.from(a.now(out)), "", false)
 }

@@ -78,6 +78,9 @@ func (f *historyFlags) run(c *cobra.Command, out *display.Output, s *source) err
 	if err == nil && f.topic != "" && h.IsEmpty() {
 		err = a.checkTopic(c.Context(), f.topic)
 	}
+	if err == nil {
+		err = a.addCoverage(c.Context(), &h.Scope, f.from(a.now(out)), f.group, f.group == "")
+	}
 	if err != nil {
 		return a.failed(err)
 	}

@@ -33,7 +33,7 @@ var simRoutes = []string{
 	"/healthz", "/readyz", "/metrics", "/v1/status", "/v1/groups", "/v1/groups/GROUP",
 	"/v1/groups/GROUP/rebalances?last=100",
 	"/v1/explanation?group=GROUP", "/v1/summaries", "/v1/timeline?last=48h", "/v1/brokers", "/v1/rebalances?limit=20",
-	"/v1/advice", "/v1/offset-events",
+	"/v1/advice", "/v1/offset-events", "/v1/coverage", "/v1/coverage?group=GROUP", "/v1/backfill {}",
 	"/v1/changes?limit=20", "/v1/topics", "/v1/topics/TOPIC", "/v1/subscriptions?first=a&last=z", "/v1/verify",
 	"/v1/events", "/v1/ends {}", "/v1/openapi.json",
 	`/v1/whatif [{"kind":"rack","broker":BROKER,"rack":"elsewhere"}]`,

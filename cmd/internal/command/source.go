@@ -35,6 +35,7 @@ type querier interface {
 	AllRebalances(ctx context.Context, since time.Time) (*api.RebalanceList, error)
 	Changes(ctx context.Context, since time.Time, topic string) (*api.ChangeList, error)
 	OffsetEvents(ctx context.Context, since time.Time, group, topic string) (*api.OffsetEventList, error)
+	Coverage(ctx context.Context, group string) (*api.Coverage, error)
 	Advice(ctx context.Context, since time.Time, group string) (*api.Groups[api.GroupAdvice], error)
 	Verify(ctx context.Context) (*api.Groups[api.Group], error)
 	Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error)
@@ -134,6 +135,23 @@ func (a *openSource) now(out *display.Output) time.Time {
 // scope returns a Scope that describes how much of the cluster a result covers.
 func (a *openSource) scope(has *api.Completeness) answer.Scope {
 	return answer.NewScope(has, a.files != nil)
+}
+
+// addCoverage records in s how far back the history is complete, and the start of the requested period. It considers
+// the rebalances of one group or, if group is empty, of all groups, and the metadata changes if changes is set.
+func (a *openSource) addCoverage(
+	ctx context.Context, s *answer.Scope, from time.Time, group string, changes bool,
+) error {
+	c, err := a.Coverage(ctx, group)
+	if err != nil {
+		return err
+	}
+	since := c.RebalancesSince
+	if changes && c.ChangesSince != nil && (since == nil || *c.ChangesSince > *since) {
+		since = c.ChangesSince
+	}
+	s.CompleteSince, s.From = since, from
+	return nil
 }
 
 // failed joins errs with any errors from reading the files, which may explain a missing or incomplete result.

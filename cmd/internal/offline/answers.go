@@ -131,6 +131,11 @@ func (f *Files) AllRebalances(ctx context.Context, since time.Time) (*api.Rebala
 	return answer, err
 }
 
+// Coverage returns how far back the history in the files is complete.
+func (f *Files) Coverage(ctx context.Context, group string) (*api.Coverage, error) {
+	return f.client.Coverage(ctx, group)
+}
+
 // Changes returns the metadata changes since the given time. A non-empty topic selects only that topic's changes.
 func (f *Files) Changes(ctx context.Context, since time.Time, topic string) (*api.ChangeList, error) {
 	answer, err := f.client.Changes(ctx, since, topic)

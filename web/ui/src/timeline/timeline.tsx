@@ -39,6 +39,7 @@ function Loaded({ timeline, group, lag, children }: Props & { timeline: api.Time
       <Legend />
       {lag && <LagSamples history={lag} />}
       <Omitted {...timeline} />
+      <Coverage group={group} from={timeline.since} />
       <Tip />
       {chosen.length > 0 && <Chosen changes={chosen} />}
       {children(timeline, changes)}
@@ -141,6 +142,14 @@ function Omitted({ moreLanes, moreChanges, moreOffsetEvents, countedSince }: api
     countedSince && `rebalance counts before ${dated(countedSince)}`,
   ].filter(Boolean);
   return all.length ? <p class="notice warn">Not shown: {all.join("; ")}. Select a shorter time range, or search for a group.</p> : null;
+}
+
+/** Says how far back the history is complete, if it does not cover the period that starts at from. */
+function Coverage({ group, from }: { group?: string; from: string }) {
+  const { value } = useAnswer([group], () => ask<api.Coverage>("coverage", { group }));
+  const times = [value?.rebalancesSince, group === undefined && value?.changesSince];
+  const since = Math.max(...times.map((at) => (at ? Date.parse(at) : 0)));
+  return since > Date.parse(from) ? <p class="dim">Events before {dated(since)} may be missing from the history.</p> : null;
 }
 
 const namedAtMost = 30;

@@ -1,0 +1,81 @@
+package api
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// Coverage is the response of /v1/coverage: how far back the history is complete. Earlier events may be missing,
+// because they predate the sidecars or are no longer retained. A null time means that nothing is missing.
+type Coverage struct {
+	// ChangesSince is the time since which all metadata changes are known.
+	ChangesSince *Time `json:"changesSince"`
+	// RebalancesSince is the time since which all rebalances are known. It is the latest time in
+	// [Coverage.Partitions].
+	RebalancesSince *Time `json:"rebalancesSince"`
+	// Partitions lists the loaded partitions of __consumer_offsets in ascending order. If a group was requested, it
+	// lists only that group's partition.
+	Partitions []PartitionCoverage `json:"partitions"`
+}
+
+// PartitionCoverage says how far back the rebalances in one partition of __consumer_offsets are complete.
+type PartitionCoverage struct {
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
+	// Since is the time since which all rebalances are known, or null if none is missing.
+	Since *Time `json:"since"`
+}
+
+// NewCoverage returns the coverage of v's history, for one group or, if group is empty, for all groups.
+func NewCoverage(v *pipeline.View, group string) *Coverage {
+	since := make(map[int32]int64)
+	only, _ := groups.PartitionIn(v.Image, group)
+	for _, p := range v.Partitions {
+		if !p.Hidden && (group == "" || p.Partition == only) {
+			since[p.Partition] = p.CompleteSince
+		}
+	}
+	for newest := range v.NewestRebalances() {
+		list := v.Rebalances(newest.Group)
+		if at, listed := since[newest.ID.Partition]; listed && (group == "" || newest.Group == group) &&
+			len(list) >= rebalance.DefaultLimits.PerGroup {
+			since[newest.ID.Partition] = max(at, list[len(list)-1].StartedAt)
+		}
+	}
+	return newCoverage(v.ChangesSince, since)
+}
+
+// JoinCoverage returns the coverage of the merged history of several sidecars. parts must not be empty.
+func JoinCoverage(parts ...*Coverage) *Coverage {
+	changes, since := millisOf(parts[0].ChangesSince), make(map[int32]int64)
+	for _, c := range parts {
+		changes = min(changes, millisOf(c.ChangesSince))
+		for _, p := range c.Partitions {
+			if at, listed := since[p.Partition]; !listed || millisOf(p.Since) < at {
+				since[p.Partition] = millisOf(p.Since)
+			}
+		}
+	}
+	return newCoverage(changes, since)
+}
+
+func newCoverage(changes int64, since map[int32]int64) *Coverage {
+	c, latest := &Coverage{ChangesSince: timeOf(changes), Partitions: []PartitionCoverage{}}, int64(0)
+	for _, number := range slices.Sorted(maps.Keys(since)) {
+		c.Partitions = append(c.Partitions, PartitionCoverage{number, timeOf(since[number])})
+		latest = max(latest, since[number])
+	}
+	c.RebalancesSince = timeOf(latest)
+	return c
+}
+
+func millisOf(t *Time) int64 {
+	if t == nil {
+		return 0
+	}
+	return int64(*t)
+}

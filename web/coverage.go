@@ -1,0 +1,27 @@
+package web
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// coverage serves /v1/coverage: how far back the merged history of the responding sidecars is complete.
+func (s *Server) coverage(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	v := viewOf(r)
+	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, maxPageBytes)
+	parts := []*api.Coverage{api.NewCoverage(v, q.Get("group"))}
+	asked.each(func(a answer) (bool, error) {
+		if part := new(api.Coverage); a.err == nil && json.Unmarshal(a.body, part) == nil {
+			parts = append(parts, part)
+		}
+		return true, nil // without a peer, the history is complete for a shorter period at worst
+	})
+	writeJSON(w, http.StatusOK, api.JoinCoverage(parts...))
+	return nil
+}

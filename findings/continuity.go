@@ -115,6 +115,9 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 		f.Kind, f.Severity, f.Partitions, text = offsetsRewound, Info, nil, sentence.CommitOutOfOrder(d.ID, change)
 	case e.Kind == groups.OffsetsRewound:
 		f.Kind, text = offsetsRewound, sentence.OffsetsRewound(d.ID, change, e.HadMembers, d.followsRebalance(e))
+		if e.HadMembers && d.isWithinOneCommit(e) {
+			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
+		}
 	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
 		f.Kind, f.Confidence, text = offsetsSkipped, rebalance.Likely, sentence.OffsetsSkipped(d.ID, change)
 	// A group that has members keeps the offsets of its topics, unless a topic is deleted.

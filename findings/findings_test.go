@@ -313,6 +313,16 @@ var cases = map[string]struct {
 	"retried commit": {
 		func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
 	},
+	"small rewind after a rebalance": {func(d *diagnosis) {
+		d.churn(1, 2)
+		d.event(groups.OffsetsRewound, 0, 1, true)
+		d.lag.ReadRate = 1
+	}, []string{"info offsetsRewound"}},
+	"large rewind after a rebalance": {func(d *diagnosis) {
+		d.churn(1, 2)
+		d.event(groups.OffsetsRewound, 0, 1, true)
+		d.lag.ReadRate = 0.5
+	}, []string{"warning offsetsRewound"}},
 	"starved before the first commit": {func(d *diagnosis) {
 		d.Members, d.Members[0].Assigned = d.Members[:1], orders(0, 1)
 		u := d.uncommit(1)

@@ -186,6 +186,10 @@ func (s *stamp) fallBackOn(old *stamp) {
 	if s.unfinished && s.note == "" && old != nil && old.offset == s.offset && old.note == OpenTransaction {
 		s.span, s.note, s.transaction = old.span, old.note, old.transaction
 	}
+	// The same offset is blocked by the same transaction, even if its coordinator did not respond this time.
+	if s.note == OpenTransaction && s.transaction == nil && old != nil && old.offset == s.offset {
+		s.transaction = old.transaction
+	}
 	if !s.known() && s.note == "" && old != nil && old.known() {
 		s.span, s.offset = old.span, old.offset
 	}

@@ -128,6 +128,7 @@ func offsetWorkloads() []workload {
 			m := s.consumeAndStop(topic)
 			s.must(produce(s.t.Context(), s.newClient(), topic, 10, 10))
 			s.resetOffsets(s.Admin().ListEndOffsets(s.t.Context(), topic))
+			time.Sleep(time.Second) // a process takes time to start; a member that joins instantly looks like a late commit
 			m.do("start", topic)
 		}},
 		{name: "two-writers", start: func(s *reproduction) {

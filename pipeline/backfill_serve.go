@@ -171,9 +171,6 @@ type peerExports struct {
 func (e *peerExports) advance(broker kafka.NodeID, before int64) int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.before == nil {
-		e.before = make(map[kafka.NodeID]int64)
-	}
 	e.before[broker] = max(e.before[broker], before)
 	return e.before[broker]
 }

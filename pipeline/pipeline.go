@@ -105,7 +105,7 @@ type Pipeline struct {
 	view        atomic.Pointer[View]
 	viewBuilder atomic.Pointer[viewBuilder] // state.viewBuilder, for readers that do not hold mu
 	wake        chan struct{}
-	peerExports peerExports
+	peerExports *peerExports
 
 	mu         sync.Mutex // held by the writer; protects the fields below
 	options    *Options   // for the next state
@@ -117,6 +117,7 @@ type Pipeline struct {
 // and the lost result gives the reason. If the store was corrupt, it has been moved aside and lost is a *store.Warning.
 func New(o Options) (p *Pipeline, lost error) {
 	p = &Pipeline{guard: o.Guard, options: &o, quarantine: new(quarantine), wake: make(chan struct{}, 1)}
+	p.peerExports = &peerExports{before: make(map[kafka.NodeID]int64)}
 	return p, p.load(nil)
 }
 

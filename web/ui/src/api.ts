@@ -138,6 +138,12 @@ export interface Counts {
   verdicts: Record<string, number>;
 }
 
+export interface Coverage {
+  changesSince: string | null;
+  rebalancesSince: string | null;
+  partitions: Array<PartitionCoverage>;
+}
+
 export interface Diagnosis {
   findings: Array<Finding>;
   unchecked: Array<string>;
@@ -600,6 +606,11 @@ export interface Partition {
 export interface PartitionCount {
   count: number;
   first: Array<NamedPartition>;
+}
+
+export interface PartitionCoverage {
+  partition: number;
+  since: string | null;
 }
 
 export interface PartitionLag {

@@ -169,8 +169,7 @@ func firstTrial() []report {
 			name: "reused-group", client: kafkaPython, source: "dpkp/kafka-python#708",
 			asked:    "why do I get only the newest message, although auto_offset_reset is earliest?",
 			expected: "nothing is broken: the group already had a committed offset from an earlier run, resumed there, and is caught up",
-			miss:     "it suggests that the first run skipped messages, and does not say that the second run resumed at a committed offset",
-			not:      []string{`max\.poll\.interval\.ms`, `warning|critical`},
+			not:      []string{`max\.poll\.interval\.ms`, `warning|critical`, `skipped`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.send(topic, 7)

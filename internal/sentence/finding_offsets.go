@@ -75,8 +75,8 @@ func ReceivedWithoutCommit(
 func OffsetResetApplied(group string, partitions map[string][]int32, count int, messages int64, first bool) Diagnosis {
 	if first {
 		return Diagnosis{
-			Summary: fmt.Sprintf("%s started in %s without a committed offset, so auto.offset.reset decided whether it "+
-				"consumed or skipped the %s already there",
+			Summary: fmt.Sprintf("%s had no committed offset in %s, so auto.offset.reset decided whether it "+
+				"read or skipped the %s already there",
 				human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
 			Evidence: "With earliest, nothing was skipped. With latest, the default of most clients, the group " +
 				"started at the log end. No record holds that setting.",

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
@@ -34,6 +35,19 @@ func TestCostStatesOnlyProvenLagGrowth(t *testing.T) {
 	require.Contains(t, c.Describe(), " and has not caught up yet")
 	c.Recovery.MinMessages = 7
 	require.Contains(t, c.Describe(), ", fell at least 7 messages behind, and has not caught up yet")
+}
+
+func TestFirstStartFitsIntoTheHeadline(t *testing.T) {
+	start := sentence.OffsetResetApplied("older-messages", map[string][]int32{"older-messages-in": {0}}, 1, 100, true)
+	episode := &Episode{
+		Why: new("older-messages-1 (127.0.0.1) joined"), CompletedAt: new(Time(1)), Steps: make([]Step, 1),
+	}
+	group := &Group{
+		Members:   make([]Member, 1),
+		Diagnosis: &Diagnosis{Findings: []Finding{{Severity: "info", Background: true, Summary: start.Summary}}},
+	}
+	clock := human.Clock{Now: time.UnixMilli(0)}
+	require.Contains(t, Headline(clock, "older-messages", episode, group, false), start.Summary)
 }
 
 func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {

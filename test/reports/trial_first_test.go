@@ -249,8 +249,8 @@ func firstTrial() []report {
 			name: "other-topic-joins", client: "librdkafka", source: "Blizzard/node-rdkafka#1079",
 			asked:    "why is a message delivered again when my consumer of another topic starts?",
 			expected: "both consumers share a group ID, so the second one's join revoked the first one's partition before it committed; use separate groups or cooperative rebalancing",
-			says:     []string{`other-topic-joins-2 \S+ joined`},
-			text:     []string{`different\s+topics`, `share\s+this\s+group\.id`, `revoked`},
+			says:     []string{`other-topic-joins-2 \S+ joined`, `different topics`},
+			text:     []string{`share\s+this\s+group\.id`, `revoked`},
 			play: func(s *reproduction) {
 				first, second := s.input("first", 1), s.input("second", 1)
 				s.send(first, 1)

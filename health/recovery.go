@@ -10,7 +10,7 @@ import (
 // recovery returns the brokers to start to bring offline partition p back online: any one of anyOf if it shut down
 // cleanly, or all of afterCrash otherwise. A broker reveals how it stopped only when it registers again.
 //
-// The rules are those of PartitionChangeBuilder in Kafka 4.4.0:
+// It follows the election rules of PartitionChangeBuilder in Kafka 4.4.0:
 //   - The controller elects an ISR member or, if the ISR is empty, an ELR member (isValidNewLeader).
 //   - A broker that registers after an unclean shutdown leaves the ELR (maybePopulateTargetElr).
 //   - Once the ELR is empty, the controller elects the last known leader, which it keeps as the only entry of

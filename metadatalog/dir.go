@@ -36,8 +36,8 @@ type DirConfig struct {
 const (
 	// boundInterval is how often the Bound is polled. On an idle cluster, brokers apply a record every 500 ms. Some
 	// bounds send a DescribeQuorum request that the broker forwards to the active controller, and this interval keeps
-	// those below 10 per 5 s.
-	boundInterval = 600 * time.Millisecond
+	// those at 8 per 5 s, which leaves room for one silence check and one query of the voters (invariant 8).
+	boundInterval = 630 * time.Millisecond
 	boundTimeout  = 10 * time.Second
 
 	// publishBytes is the number of appended bytes after which Progress is called, even if more batches are available.

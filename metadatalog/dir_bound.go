@@ -164,7 +164,7 @@ type QuorumBound struct {
 // hold records from an earlier leader that the current leader does not have. The result is therefore capped at the log
 // end offset that the leader tracks for the replica, up to which the leader has verified that the two logs match.
 func (q *QuorumBound) CommittedEnd(ctx context.Context) (kafka.Offset, error) {
-	p, err := q.describe(ctx)
+	p, err := describeQuorum(ctx, q.Client)
 	if err == nil && p.HighWatermark < 0 {
 		err = errNoHighWatermark
 	}
@@ -181,7 +181,7 @@ func (q *QuorumBound) CommittedEnd(ctx context.Context) (kafka.Offset, error) {
 
 // HighWatermark returns the quorum leader's high watermark, the exclusive end of the committed log.
 func (q *QuorumBound) HighWatermark(ctx context.Context) (kafka.Offset, error) {
-	p, err := q.describe(ctx)
+	p, err := describeQuorum(ctx, q.Client)
 	if err == nil && p.HighWatermark < 0 {
 		err = errNoHighWatermark
 	}
@@ -191,13 +191,13 @@ func (q *QuorumBound) HighWatermark(ctx context.Context) (kafka.Offset, error) {
 	return kafka.Offset(p.HighWatermark), nil
 }
 
-func (q *QuorumBound) describe(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
+func describeQuorum(ctx context.Context, via kmsg.Requestor) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = kafka.MetadataTopic
 	topic.Partitions = []kmsg.DescribeQuorumRequestTopicPartition{kmsg.NewDescribeQuorumRequestTopicPartition()}
 	req.Topics = append(req.Topics, topic)
-	resp, err := req.RequestWith(ctx, q.Client)
+	resp, err := req.RequestWith(ctx, via)
 	if err != nil {
 		return nil, err
 	}

@@ -81,12 +81,13 @@ func (m metadataSink) Progress(progress metadatalog.Progress) error {
 
 // metadataTail is the state of the metadata log reader.
 type metadataTail struct {
-	loader   *loader.Loader
-	progress metadatalog.Progress
-	voters   metadatalog.VoterSet
-	refused  error // why replay is stopped at a record, or nil
-	skipped  skippedTypes
-	clock    clock // the controllers' clock
+	loader      *loader.Loader
+	progress    metadatalog.Progress
+	voters      metadatalog.VoterSet
+	replication []metadatalog.Replication
+	refused     error // why replay is stopped at a record, or nil
+	skipped     skippedTypes
+	clock       clock // the controllers' clock
 }
 
 // refuse records err as the reason why replay of the metadata log has stopped, and returns err. A nil err clears the

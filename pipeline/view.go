@@ -32,6 +32,8 @@ type View struct {
 	Metadata metadatalog.Progress
 	Refused  error
 	Voters   metadatalog.VoterSet
+	// Replication is the latest replication state of the voters, or nil if it is unknown. It must not be modified.
+	Replication []metadatalog.Replication
 	// SkippedTypes are the ids of the unknown record types that loader.SkipUnknownTypes left out of Image, ascending.
 	// The slice is shared and must not be modified.
 	SkippedTypes []record.Type
@@ -103,6 +105,7 @@ func (s *state) newView() *View {
 		Refused:  s.metadata.refused,
 		Voters:   s.metadata.voters,
 
+		Replication:   s.metadata.replication,
 		SkippedTypes:  s.metadata.skipped.published,
 		BrokerConfigs: s.verdicts.brokerConfigs,
 		Untold:        s.brokerConfigErr,

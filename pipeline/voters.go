@@ -33,6 +33,16 @@ func (s *state) setVoters(now metadatalog.VoterSet) {
 	s.notifier.note(s.metadata.loader.Image().Provenance(), changes)
 }
 
+// SetReplication records the replication state of the voters, which is not in the metadata log and is not persisted.
+// nil means that the state is no longer known.
+func (p *Pipeline) SetReplication(voters []metadatalog.Replication) {
+	// The callback never returns an error.
+	_ = p.update(func(s *state) error {
+		s.metadata.replication, s.viewBuilder.changed = voters, true
+		return nil
+	})
+}
+
 // Leader returns the active controller and its epoch. A source that reads from disk is not notified of the quorum
 // leader, so the leader is taken from the log's records instead. The result is kafka.NoNode while it is unknown whether
 // that controller is still the leader.

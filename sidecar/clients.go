@@ -22,6 +22,7 @@ type clients struct {
 	brokers *kgo.Client // reads the two logs
 	queries *kgo.Client // sends optional requests that a broker answers by itself
 	shares  *kgo.Client // sends the requests about share groups, for which a broker waits on other brokers
+	quorum  *kgo.Client // queries the voters, for which a broker waits on the active controller
 
 	brokerAccess      *kafkaclient.Access
 	controllerAccess  *kafkaclient.Access
@@ -47,7 +48,9 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 	return made, nil
 }
 
-func (c *clients) all() []**kgo.Client { return []**kgo.Client{&c.brokers, &c.queries, &c.shares} }
+func (c *clients) all() []**kgo.Client {
+	return []**kgo.Client{&c.brokers, &c.queries, &c.shares, &c.quorum}
+}
 
 func (c *clients) close() {
 	for _, client := range c.all() {

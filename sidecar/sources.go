@@ -91,7 +91,7 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 }
 
 // awaitReplay waits while the initial replay of the metadata log is making progress, and reports whether it waited.
-// Until the replay ends, the sidecar does not know which groups its broker coordinates, and so which rebalances to export.
+// Until the replay ends, the sidecar does not know which groups its broker coordinates, and so what to export.
 func awaitReplay(ctx context.Context, view func() *pipeline.View) (waited bool) {
 	for {
 		v := view()

@@ -37,6 +37,7 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"classic group polling":          s.pollCoordinators,
 		"share group offset polling":     s.pollShareOffsets,
 		"broker metadata offset polling": s.pollAppliedOffset,
+		"quorum voter polling":           s.pollVoters,
 		"the node id check":              s.checkNodeID,
 		"the history backfill":           s.backfill,
 		"the lag loop":                   s.trackLag,

@@ -1,6 +1,8 @@
 package whatif
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -42,6 +44,9 @@ func (p *Plan) QuorumOutages(q health.Quorum) (list []Outage, assumedUp []nodeID
 func quorumAdvice(q health.Quorum) string {
 	if len(q.Voters)-1 < q.Majority() {
 		return sentence.OutageAddVoters
+	}
+	if lagging := slices.Concat(q.In(health.VoterNotFetching), q.In(health.VoterBehind)); len(lagging) > 0 {
+		return sentence.OutageAwaitVoters(lagging)
 	}
 	return sentence.OutageStartVoters(q.In(health.VoterBrokerDown))
 }

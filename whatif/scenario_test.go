@@ -182,7 +182,7 @@ func (s *scenario) outages(t *testing.T, lines []string) string {
 	}
 	var b strings.Builder
 	list, assumed := plan.Outages(s.View().BrokerConfigs)
-	ofQuorum, assumedUp := plan.QuorumOutages(health.QuorumOf(plan.Start().Cluster(), s.voters, kafka.NoNode))
+	ofQuorum, assumedUp := plan.QuorumOutages(health.QuorumOf(plan.Start().Cluster(), s.voters, kafka.NoNode, nil))
 	if len(assumedUp) > 0 {
 		fmt.Fprintln(&b, "assumed to be up:", assumedUp)
 	}

@@ -129,7 +129,7 @@ var layers = map[string]layer{
 		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
-		imports: []string{"brokerconfig", "image"}},
+		imports: []string{"brokerconfig", "image", "metadatalog"}},
 	"admin/internal/acl":   {why: "evaluates ACLs as Kafka's standard authorizer does", imports: []string{"image", "groups"}},
 	"admin/internal/authn": {why: "authenticates Admin API clients with SASL or certificates", imports: []string{"image", "internal/reload"}},
 	"admin": {

@@ -33,6 +33,15 @@ func OutageStartVoters(brokers []kafka.NodeID) string {
 	return fmt.Sprintf("first start %s, so that the quorum has a voter to spare", outageBrokers(brokers))
 }
 
+// OutageAwaitVoters returns advice to let the given voters, which lag, catch up before stopping another voter.
+func OutageAwaitVoters(voters []kafka.NodeID) string {
+	names := make([]string, len(voters))
+	for i, id := range voters {
+		names[i] = fmt.Sprint("controller ", id)
+	}
+	return fmt.Sprintf("first let %s catch up, so that the quorum has a voter to spare", human.And(names))
+}
+
 // OutageLowerMinISR returns advice to lower min.insync.replicas to minISR during a planned change. It is for partitions
 // that an additional replica would not help.
 func OutageLowerMinISR(minISR int) string {

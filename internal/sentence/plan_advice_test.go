@@ -13,6 +13,7 @@ func TestPlanAdvice(t *testing.T) {
 			OutageCatchUp([]kafka.NodeID{1, 2, 3}),
 		},
 		"OutageStartBrokers":            {OutageStartBrokers([]kafka.NodeID{2})},
+		"OutageAwaitVoters":             {OutageAwaitVoters([]kafka.NodeID{3})},
 		"OutageStartVoters":             {OutageStartVoters([]kafka.NodeID{3})},
 		"OutageAddVoters":               {OutageAddVoters},
 		"OutageLowerMinISR":             {OutageLowerMinISR(1)},

@@ -5,6 +5,7 @@ package browser
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -54,5 +55,8 @@ func playCluster(t testing.TB) {
 			`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[1,2]}`,
 			`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":1,"fenced":1}`,
 		)
+		c.SetReplication([]metadatalog.Replication{
+			{Voter: 1}, {Voter: 2, Lag: 1}, {Voter: 3, Lag: 29, SinceFetch: 12 * time.Second},
+		})
 	})
 }

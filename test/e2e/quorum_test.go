@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,9 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // controllerKilled checks that a metadata change written after a controller failover is observed normally.
@@ -47,7 +50,29 @@ func (c *fixture) leaderLost(t *testing.T, stop func(int32) error) {
 		c.addPartition(t, "late", 1)
 	})
 	require.NotEqual(t, kafka.NodeID(old), c.all.View().Metadata.Leader)
+	c.awaitVoters(t, old)
 	require.NoError(t, c.StartController(old))
+	c.awaitVoters(t)
+}
+
+// awaitVoters waits until the sidecar reports that the stopped controllers are not fetching, and the others are up.
+func (c *fixture) awaitVoters(t *testing.T, stopped ...int32) {
+	eventually(t, "the state of the voters is known", func() error {
+		q := api.QuorumOf(c.all.View())
+		if len(q.Voters) != len(c.ControllerIDs()) {
+			return fmt.Errorf("the voters are %v", q.Voters)
+		}
+		for _, v := range q.Voters {
+			want := health.VoterUp
+			if slices.Contains(stopped, int32(v.ID)) {
+				want = health.VoterNotFetching
+			}
+			if v.State != want || v.Replication == nil {
+				return fmt.Errorf("voter %d is %s with replication state %+v", v.ID, v.State, v.Replication)
+			}
+		}
+		return nil
+	})
 }
 
 // absence records a stopped sidecar's store directory and metadata position.

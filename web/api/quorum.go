@@ -6,7 +6,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// Quorum is what the metadata log shows about the controller quorum.
+// Quorum is the state of the controller quorum.
 type Quorum struct {
 	// Voters lists the voting controllers, sorted by ID.
 	Voters []Voter `json:"voters"`
@@ -25,16 +25,28 @@ type Voter struct {
 	// Combined is true if the node is also a broker.
 	Combined bool `json:"combined"`
 	// State says whether the voter is running:
-	//   - up: its broker is running, or it is a dedicated controller that leads the quorum.
-	//   - brokerDown: its broker is fenced or shutting down, so it does not count toward the majority.
-	//   - unknown: it is a dedicated controller, whose liveness the metadata log does not record.
+	//   - up: it keeps up with the leader. If the quorum cannot be queried, its broker is running, or it is a dedicated
+	//     controller that leads the quorum. Only this state counts toward the majority.
+	//   - brokerDown: its broker is shutting down, or is fenced while nothing shows that its controller is running.
+	//   - notFetching: it has not fetched from the leader for 3 s.
+	//   - behind: it fetches, but has not reached the end of the leader's log for 5 s.
+	//   - unknown: it is a dedicated controller, and the quorum cannot be queried.
 	State health.VoterState `json:"state"`
+	// Lag is the number of records by which the voter is behind the leader. It is absent if the quorum cannot be
+	// queried, or the voter has not fetched from the current leader.
+	Lag *int64 `json:"lag,omitempty"`
+	// SinceFetchMs is the time since the voter's last fetch when the quorum was queried, or absent if that is unknown.
+	SinceFetchMs *int64 `json:"sinceFetchMs,omitempty"`
 }
 
 // QuorumOf returns the state of the controller quorum in v.
 func QuorumOf(v *pipeline.View) health.Quorum {
 	leader, _ := v.Leader()
-	return health.QuorumOf(v.Image.Cluster(), v.Voters.IDs(), leader)
+	replication := v.Replication
+	if !v.MetadataKnown() || !v.Metadata.SilentSince.IsZero() {
+		replication = nil
+	}
+	return health.QuorumOf(v.Image.Cluster(), v.Voters.IDs(), leader, replication)
 }
 
 // newQuorum converts q to its API form. It returns nil if the voters are unknown.
@@ -44,7 +56,11 @@ func newQuorum(q health.Quorum) *Quorum {
 	}
 	out := &Quorum{Majority: q.Majority(), Inferred: q.Inferred}
 	for _, v := range q.Voters {
-		out.Voters = append(out.Voters, Voter{v.ID, v.Combined, v.State})
+		voter := Voter{Node: v.ID, Combined: v.Combined, State: v.State}
+		if r := v.Replication; r != nil && r.Lag >= 0 && r.SinceFetch >= 0 {
+			voter.Lag, voter.SinceFetchMs = new(r.Lag), new(r.SinceFetch.Milliseconds())
+		}
+		out.Voters = append(out.Voters, voter)
 		if _, unknown := q.Needs(v.ID); unknown {
 			out.RestartUnknown = append(out.RestartUnknown, v.ID)
 		}

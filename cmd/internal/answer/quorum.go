@@ -2,6 +2,8 @@ package answer
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/human"
@@ -9,24 +11,58 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// quorumText describes a quorum in which the broker of some voter is down. It returns "" for any other quorum.
+// quorumText describes a quorum in which some voter is down or lags. It returns "" for any other quorum.
 func quorumText(q *api.Quorum) string {
 	if q == nil {
 		return ""
 	}
-	down, unknown := votersIn(q, health.VoterBrokerDown), votersIn(q, health.VoterUnknown)
-	if len(down) == 0 {
+	var problems []string
+	if down := votersIn(q, health.VoterBrokerDown); len(down) > 0 {
+		problems = append(problems, "the broker is down on "+nodeList("node", down))
+	}
+	if silent := votersIn(q, health.VoterNotFetching); len(silent) > 0 {
+		problems = append(problems, "the leader has no recent fetch from "+nodeList("node", silent))
+	}
+	if behind := votersIn(q, health.VoterBehind); len(behind) > 0 {
+		problems = append(problems, "the metadata log is behind on "+nodeList("node", behind))
+	}
+	if len(problems) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("the controller quorum needs %d of %s and has %d known to be up: the broker is down on %s",
-		q.Majority, human.Count(len(q.Voters), "voter"), len(votersIn(q, health.VoterUp)), nodeList("node", down))
-	if len(unknown) > 0 {
+	text := fmt.Sprintf("the controller quorum needs %d of %s and has %d known to be up: %s", q.Majority,
+		human.Count(len(q.Voters), "voter"), len(votersIn(q, health.VoterUp)), strings.Join(problems, "; "))
+	if unknown := votersIn(q, health.VoterUnknown); len(unknown) > 0 {
 		text += "; the state of " + nodeList("controller", unknown) + " is not known"
 	}
 	if q.Inferred {
 		text += " (assuming that the registered controllers are the voters)"
 	}
 	return text
+}
+
+// voterLagRows returns the status row with the lag of each voter. If no lag is known, only -o wide has the row.
+func voterLagRows(h *api.Health, wide bool) [][]string {
+	if h == nil || h.Quorum == nil {
+		return nil
+	}
+	if !slices.ContainsFunc(h.Quorum.Voters, func(v api.Voter) bool { return v.Lag != nil }) {
+		if !wide {
+			return nil
+		}
+		return [][]string{{"quorum", "voter lag unknown"}}
+	}
+	var parts []string
+	for _, v := range h.Quorum.Voters {
+		text := "lag unknown"
+		if v.Lag != nil {
+			text = fmt.Sprint("lag ", *v.Lag)
+		}
+		if v.SinceFetchMs != nil && v.State != health.VoterUp {
+			text += fmt.Sprintf(" (last fetch %s ago)", human.Millis(*v.SinceFetchMs))
+		}
+		parts = append(parts, fmt.Sprintf("node %d %s", v.Node, text))
+	}
+	return [][]string{{"quorum", strings.Join(parts, ", ")}}
 }
 
 // checkVotersText returns advice to check the dedicated controllers on which the quorum's majority depends.

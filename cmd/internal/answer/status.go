@@ -305,6 +305,7 @@ func (a *Status) logRows(t *display.Text) [][]string {
 		rows = append(rows, []string{"", t.Yellow(fmt.Sprintf("snapshot %s: %s of %s downloaded", human.Name(s.ID),
 			human.Size(s.Bytes), human.Size(s.Size)))})
 	}
+	rows = append(rows, voterLagRows(a.Health, t.Wide)...)
 	return append(rows, []string{"store", storeText(t, a.Store)})
 }
 

@@ -3,8 +3,12 @@ package command
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/metadatalog"
 )
 
 // unwrapped joins the lines of a command's output, so that assertions do not depend on where sentences wrap.
@@ -25,6 +29,35 @@ func TestRestartLosesQuorum(t *testing.T) {
 
 	o = runArgs(append([]string{"whatif", "--restart-broker", "3"}, files...))
 	require.Zero(t, o.code, o.stdout)
+}
+
+func TestVoterLag(t *testing.T) {
+	c := threeBrokers(t)
+	report := func(third metadatalog.Replication) {
+		c.each(func(s *testSidecar) {
+			s.SetReplication([]metadatalog.Replication{{Voter: 1}, {Voter: 2, Lag: 1}, third})
+		})
+	}
+	const restart = "whatif --restart-broker 2 --server $1"
+	report(metadatalog.Replication{Voter: 3, Lag: 60, SinceFetch: 30 * time.Second, SinceCaughtUp: 30 * time.Second})
+	status := unwrapped(c.expect(cli.OK, "status --server $1"))
+	require.Contains(t, status, "node 1 lag 0, node 2 lag 1, node 3 lag 60 (last fetch 30 s ago)")
+	require.Contains(t, status, "has 2 known to be up: the leader has no recent fetch from node 3")
+	require.Contains(t, status, "do not restart broker 2 now: the controller quorum would lose its majority")
+	require.Contains(t, unwrapped(runLine(c.expand(restart)).stdout), "first let controller 3 catch up")
+
+	c.each(func(s *testSidecar) {
+		s.Metadata(`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":1,"fenced":1}`)
+	})
+	report(metadatalog.Replication{Voter: 3})
+	require.NotContains(t, c.expect(cli.OK, "status --server $1"), "controller quorum")
+	require.NotContains(t, runLine(c.expand(restart)).stdout, "controller quorum")
+
+	c.each(func(s *testSidecar) {
+		s.SetReplication([]metadatalog.Replication{{Voter: 1}, {Voter: 2, Lag: -1, SinceFetch: -1}, {Voter: 3}})
+	})
+	require.Contains(t, unwrapped(runLine(c.expand("whatif --restart-broker 3 --server $1")).stdout),
+		"the controller quorum will be without a majority", "the fenced node's vote is needed")
 }
 
 // In the generated log, all three replicas of orders-0 are down, its ELR is [1, 2], and its last leader is broker 1.

@@ -950,6 +950,8 @@ export interface Voter {
   node: number;
   combined: boolean;
   state: string;
+  lag?: number;
+  sinceFetchMs?: number;
 }
 
 export interface Wait {

@@ -11,6 +11,7 @@ test("a broker that goes down makes the other voters unsafe to restart", async (
     /zone-cbroker 3upsafe/,
   ]);
   await expect(card(page, "Partitions at risk")).toContainText("None.");
+  await expect(rows("Voters")).toHaveText([/not known/, /not known/, /not known/]);
 
   await next();
   await expect(rows("Brokers")).toHaveText([
@@ -19,7 +20,11 @@ test("a broker that goes down makes the other voters unsafe to restart", async (
     /broker 2upnot safe.*quorum would lose its majority.*1 partition would go offline/,
     /broker 3fencedsince.*already down/,
   ]);
-  await expect(rows("Voters")).toHaveText([/node 1broker, controllerup active controller/, /node 2.*up/, /node 3.*broker down/]);
+  await expect(rows("Voters")).toHaveText([
+    /node 1broker, controllerup active controller0 records/,
+    /node 2.*up.*1 record/,
+    /node 3.*broker down.*29 recordslast fetch 12 s ago/,
+  ]);
   await expect(rows("Partitions at risk")).toHaveText([
     /1 partition offline.*audit-0.*start broker 3 to recover audit-0/,
     /1 partition below min.insync.replicas.*consumers receive no new records/,

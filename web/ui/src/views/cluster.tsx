@@ -3,7 +3,7 @@ import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Badge, Card, rackColours, Table, Title, type Tone } from "../parts";
 import { ask } from "../server";
-import { count, dated, named, shown } from "../words";
+import { count, dated, named, shown, span } from "../words";
 
 export const places = (p: api.PartitionCount) =>
   shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
@@ -75,6 +75,8 @@ function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
   const { health, current } = known;
   const colour = rackColours(brokers.map((b) => b.rack));
   const down = (b: api.Broker) => health.brokersDown.find((d) => d.broker === b.broker);
+  // The controller of a fenced node may still be running, in which case a restart costs a vote.
+  const votes = (b: api.Broker) => health.quorum?.voters.some((v) => v.node === b.broker && v.state === "up");
   return (
     <>
       <Table
@@ -93,7 +95,8 @@ function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
               </>
             );
           },
-          "Restart now": (b) => (b.fenced || down(b) ? <span class="dim">already down</span> : <Restart {...known} broker={b.broker} />),
+          "Restart now": (b) =>
+            (b.fenced || down(b)) && !votes(b) ? <span class="dim">already down</span> : <Restart {...known} broker={b.broker} />,
         }}
       />
       <p class="dim">
@@ -130,6 +133,8 @@ function Restart({ health, current, broker }: Known & { broker: number }) {
 const voterStates: Record<string, { tone: Tone; text: string }> = {
   up: { tone: "good", text: "up" },
   brokerDown: { tone: "bad", text: "broker down" },
+  notFetching: { tone: "bad", text: "not fetching" },
+  behind: { tone: "warn", text: "behind" },
 };
 
 function Quorum({ status, health: { quorum }, current }: Known) {
@@ -156,11 +161,21 @@ function Quorum({ status, health: { quorum }, current }: Known) {
                   </>
                 );
               },
+              Lag: (v) =>
+                current && v.lag !== undefined ? (
+                  <>
+                    {count(v.lag, "record")}
+                    {v.state !== "up" && v.sinceFetchMs !== undefined && <small>last fetch {span(v.sinceFetchMs)} ago</small>}
+                  </>
+                ) : (
+                  <span class="dim">not known</span>
+                ),
             }}
           />
           {quorum.voters.some((v) => v.state === "unknown") && (
             <p class="dim">
-              The metadata log does not show whether a dedicated controller is running. Check with <code>kafka-metadata-quorum.sh</code>.
+              The quorum could not be queried, and the metadata log does not show whether a dedicated controller is running. Check with{" "}
+              <code>kafka-metadata-quorum.sh</code>.
             </p>
           )}
         </>

@@ -32,13 +32,14 @@ const Standing = (r: api.Rebalance) => (
         {span(r.durationMs)}
       </Badge>
     )}
-    {r.supersededBy !== null ? (
-      <Badge>
-        superseded by {epochWord(r.type)} {r.supersededBy}
-      </Badge>
-    ) : (
-      !r.completedAt && <Badge tone="warn">in progress</Badge>
-    )}
+    {r.recordsMissing && <Badge tone="warn">records missing</Badge>}
+    {r.supersededBy !== null
+      ? !r.recordsMissing && (
+          <Badge>
+            superseded by {epochWord(r.type)} {r.supersededBy}
+          </Badge>
+        )
+      : !r.completedAt && <Badge tone="warn">in progress</Badge>}
   </>
 );
 

@@ -57,7 +57,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: bench-smoke e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: bench-smoke e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -111,6 +111,9 @@ costs: ## check the cost that explain reports for ten rebalances against the mem
 
 trial: ## reproduce reported problems of eight client libraries on real Kafka, and check the diagnosis of explain (5 minutes; REPORT=file for the results, LOGS=zip file for the logs)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 50 -v -run TestTrial ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
+
+soak: ## check three sidecars against real Kafka during random faults (DURATION=1h, SEED=1; logs and heap profiles go to bin/soak)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 0 -v ./test/soak -duration $(or $(DURATION),1h) -seed $(SEED)
 
 members-check: ## type-check the Python and JavaScript group members of test/reports
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0

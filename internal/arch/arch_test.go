@@ -210,6 +210,8 @@ var layers = map[string]layer{
 	"test/reports/members":              {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
 	"test/reports/expect":               {why: "the findings that the live groups in test/reports and their recording must get", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
+	"test/soak":                         {why: "checks the sidecars against real Kafka during random faults (make soak)", imports: []string{"*"}, testing: true},
+	"test/proxy":                        {why: "forwards loopback connections, so that tests can observe or cut them", imports: []string{"*"}, testing: true},
 	"test/browser":                      {why: "drives the web UI in Chromium against the demo, synthetic clusters and real Kafka", imports: []string{"*"}, testing: true},
 	"test/jaeger":                       {why: "starts a real Jaeger on loopback and queries it for rebalance traces", imports: []string{"*"}, testing: true},
 	"test/jaeger/build/elasticsearch":   {why: "a stub for a client that Jaeger links but never runs here; a separate module"},

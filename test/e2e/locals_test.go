@@ -20,7 +20,7 @@ import (
 func (w *world) locals(t *testing.T, options ...func(id int32, c *config.Config)) map[int32]*inProcess {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	free := port(l.Addr().String())
+	free := l.Addr().(*net.TCPAddr).Port
 	require.NoError(t, l.Close())
 	all := map[int32]*inProcess{}
 	for _, id := range w.BrokerIDs() {

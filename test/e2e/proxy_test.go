@@ -3,44 +3,33 @@
 package e2e
 
 import (
-	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
-	"net"
-	"strconv"
 	"sync"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
+	forward "github.com/kraftside/kraftside/test/proxy"
 )
 
-// proxy sits between a sidecar and all servers of a cluster, and records the sidecar's requests. It replaces the broker
-// addresses in responses with its own addresses.
+// proxy sits between a sidecar and all servers of a cluster, and records the sidecar's requests.
 type proxy struct {
 	bootstrap, controllers []string
-	ports                  map[int32]int32 // maps a server's port to the proxy's
-	wait                   sync.WaitGroup
 
 	mu    sync.Mutex
 	asked []kmsg.Request
-	bad   []error
-	conns []net.Conn
 }
 
 func (w *world) proxy(t *testing.T) *proxy {
-	p := &proxy{ports: map[int32]int32{}}
+	p, f := new(proxy), forward.New(t)
 	for _, address := range w.Bootstrap() {
-		p.bootstrap = append(p.bootstrap, p.listen(t, address))
+		p.bootstrap = append(p.bootstrap, f.Kafka(address, p.record))
 	}
 	for i, address := range w.ControllerBootstrap() {
-		p.controllers = append(p.controllers, fmt.Sprintf("%d@%s", w.ControllerIDs()[i], p.listen(t, address)))
+		p.controllers = append(p.controllers, fmt.Sprintf("%d@%s", w.ControllerIDs()[i], f.Kafka(address, p.record)))
 	}
 	return p
 }
@@ -50,163 +39,10 @@ func (p *proxy) between(c *config.Config) {
 	c.Metadata.Controllers, c.Kafka.Bootstrap = p.controllers, p.bootstrap
 }
 
-// listen starts forwarding to a server and returns the proxy's address for it.
-func (p *proxy) listen(t *testing.T, server string) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	p.ports[port(server)] = port(l.Addr().String())
-	p.wait.Go(func() {
-		for {
-			client, err := l.Accept()
-			if err != nil {
-				return
-			}
-			p.wait.Go(func() { p.serve(client, server) })
-		}
-	})
-	t.Cleanup(func() {
-		require.NoError(t, l.Close())
-		p.end(t)
-	})
-	return l.Addr().String()
-}
-
-func (p *proxy) end(t *testing.T) {
-	p.mu.Lock()
-	for _, c := range p.conns {
-		c.Close()
-	}
-	p.conns = nil
-	bad := p.bad
-	p.mu.Unlock()
-	require.Empty(t, bad, "messages that the proxy cannot decode")
-}
-
-func port(address string) int32 {
-	_, text, _ := net.SplitHostPort(address)
-	n, _ := strconv.ParseInt(text, 10, 32)
-	return int32(n)
-}
-
-// serve proxies one connection.
-func (p *proxy) serve(client net.Conn, address string) {
-	defer client.Close()
-	server, err := net.Dial("tcp", address)
-	if err != nil {
-		return // the client sees the server as down
-	}
-	defer server.Close()
-	p.mu.Lock()
-	p.conns = append(p.conns, client, server)
-	p.mu.Unlock()
-	// A server responds to a connection's requests in order.
-	open := make(chan kmsg.Request, 1000)
-	p.wait.Go(func() {
-		defer client.Close()
-		for {
-			message, err := readMessage(server)
-			if err != nil {
-				return
-			}
-			if message, err = p.answer(<-open, message); err != nil {
-				p.fail(err)
-				return
-			}
-			if writeMessage(client, message) != nil {
-				return
-			}
-		}
-	})
-	for {
-		message, err := readMessage(client)
-		if err != nil {
-			return
-		}
-		req, err := p.request(message)
-		if err != nil {
-			p.fail(err)
-			return
-		}
-		open <- req
-		if writeMessage(server, message) != nil {
-			return
-		}
-	}
-}
-
-func (p *proxy) fail(err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.bad = append(p.bad, err)
-}
-
-func readMessage(r io.Reader) ([]byte, error) {
-	var size [4]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return nil, err
-	}
-	message := make([]byte, binary.BigEndian.Uint32(size[:]))
-	_, err := io.ReadFull(r, message)
-	return message, err
-}
-
-func writeMessage(w io.Writer, message []byte) error {
-	_, err := w.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...))
-	return err
-}
-
-// request decodes and records a request.
-func (p *proxy) request(message []byte) (kmsg.Request, error) {
-	b := kbin.Reader{Src: message}
-	key, version := b.Int16(), b.Int16()
-	b.Int32() // correlation id
-	b.NullableString()
-	req := kmsg.RequestForKey(key)
-	if req == nil {
-		return nil, fmt.Errorf("request with key %d", key)
-	}
-	req.SetVersion(version)
-	if req.IsFlexible() {
-		kmsg.SkipTags(&b)
-	}
-	if err := errors.Join(b.Complete(), req.ReadFrom(b.Src)); err != nil {
-		return nil, fmt.Errorf("read %s version %d: %w", kmsg.NameForKey(key), version, err)
-	}
+func (p *proxy) record(req kmsg.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.asked = append(p.asked, req)
-	return req, nil
-}
-
-// answer rewrites the broker ports in a response to the proxy's ports.
-func (p *proxy) answer(req kmsg.Request, message []byte) ([]byte, error) {
-	switch req.(type) {
-	case *kmsg.MetadataRequest, *kmsg.DescribeClusterRequest:
-	default:
-		return message, nil
-	}
-	resp := req.ResponseKind()
-	resp.SetVersion(req.GetVersion())
-	b := kbin.Reader{Src: message}
-	b.Int32()
-	if resp.IsFlexible() {
-		kmsg.SkipTags(&b)
-	}
-	head := message[:len(message)-len(b.Src)]
-	if err := resp.ReadFrom(b.Src); err != nil {
-		return nil, fmt.Errorf("read the response to %s: %w", kmsg.NameForKey(req.Key()), err)
-	}
-	switch r := resp.(type) {
-	case *kmsg.MetadataResponse:
-		for i := range r.Brokers {
-			r.Brokers[i].Port = p.ports[r.Brokers[i].Port]
-		}
-	case *kmsg.DescribeClusterResponse:
-		for i := range r.Brokers {
-			r.Brokers[i].Port = p.ports[r.Brokers[i].Port]
-		}
-	}
-	return resp.AppendTo(head[:len(head):len(head)]), nil
 }
 
 // requests returns the recorded requests with the given API key, oldest first.

@@ -28,14 +28,20 @@ func WithRack(rack string) StartOption {
 // StartBroker starts a stopped or killed broker and waits until every running broker sees it. This takes a few seconds,
 // because Kafka rejects the registration until the previous session has expired.
 func (c *Cluster) StartBroker(id int32, options ...StartOption) error {
-	n := c.find(id)
-	for _, o := range options {
-		o(n)
-	}
-	if err := c.run(n); err != nil {
+	if err := c.run(c.find(id), options...); err != nil {
 		return err
 	}
 	return c.waitReady()
+}
+
+// Restart starts a stopped or killed server and waits for that server alone, so the others may be down or paused. It
+// may run concurrently with calls that kill, pause, resume or restart other servers.
+func (c *Cluster) Restart(id int32, options ...StartOption) error {
+	n := c.find(id)
+	if err := c.run(n, options...); err != nil {
+		return err
+	}
+	return n.await(c.ctx(), "start", n.started)
 }
 
 // StopBroker performs a controlled shutdown, in which the broker first transfers its leaderships and leaves its ISRs.
@@ -174,7 +180,10 @@ func (c *Cluster) UnregisterBroker(ctx context.Context, id int32) error {
 }
 
 // run writes a server's configuration and starts its process.
-func (c *Cluster) run(n *node) error {
+func (c *Cluster) run(n *node, options ...StartOption) error {
+	for _, o := range options {
+		o(n)
+	}
 	if err := n.writeConfig(c.properties(n)); err != nil {
 		return err
 	}

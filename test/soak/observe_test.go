@@ -1,0 +1,215 @@
+//go:build e2e && linux
+
+package soak
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// observe polls every broker for the oracle. Each broker has its own goroutines, so a frozen broker delays no other.
+func (s *soak) observe(g *tasks) {
+	for i, id := range brokers {
+		client := s.newClient(kgo.RequestRetries(0))
+		s.t.Cleanup(client.Close)
+		broker := client.SeedBrokers()[i]
+		poll := func(f func(context.Context)) {
+			g.every(400*time.Millisecond, func(ctx context.Context) {
+				ctx, cancel := context.WithTimeout(ctx, maxGap)
+				defer cancel()
+				f(ctx)
+			})
+		}
+		isrs := map[string][]int32{}
+		poll(func(ctx context.Context) {
+			resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, broker)
+			if err != nil || !s.oracle.advance(resp) {
+				clear(isrs)
+				return
+			}
+			s.oracle.record(cluster, id, clusterFacts(resp, isrs))
+		})
+		previous := map[string]span{}
+		poll(func(ctx context.Context) {
+			for _, group := range groupIDs {
+				if !s.oracle.coordinates(id, group) {
+					continue
+				}
+				if f := describe(ctx, broker, id, group); f != nil {
+					// A state may have come and gone since the previous sample, unless the epoch is the same.
+					if epoch, known := f["epoch"]; !known || epoch != previous[group] {
+						f["stable"], previous[group] = span{0, 1}, epoch
+					}
+					s.oracle.record(group, id, f)
+				}
+			}
+		})
+	}
+}
+
+// advance records the leaders of __consumer_offsets. It returns false if another broker has already reported newer
+// leaders, as happens after a freeze.
+func (o *oracle) advance(resp *kmsg.MetadataResponse) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, topic := range resp.Topics {
+		if *topic.Topic != kafka.OffsetsTopic {
+			continue
+		}
+		leaders, epochs := o.leaders, int32(0)
+		for _, p := range topic.Partitions {
+			leaders[p.Partition], epochs = p.Leader, epochs+p.LeaderEpoch
+		}
+		if epochs >= o.epochs {
+			o.leaders, o.epochs = leaders, epochs
+			return true
+		}
+	}
+	return false
+}
+
+func (o *oracle) coordinates(broker int32, group string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.leaders[groups.PartitionFor(group, offsetsPartitions)] == broker
+}
+
+func brokerDown(id int32) string         { return fmt.Sprintf("broker %d is down", id) }
+func leaderlessWithout(id int32) string  { return fmt.Sprintf("leaderless without broker %d", id) }
+func underMinISRWithout(id int32) string { return fmt.Sprintf("under min ISR without broker %d", id) }
+
+// clusterFacts returns the facts in a broker's response. isrs holds the ISRs in its previous response, and is updated.
+// Replicas join and leave an ISR one at a time, so the facts also cover the ISRs that may have existed in between.
+func clusterFacts(resp *kmsg.MetadataResponse, isrs map[string][]int32) facts {
+	f := facts{}
+	var up []int32
+	for _, b := range resp.Brokers {
+		up = append(up, b.NodeID)
+	}
+	for _, id := range brokers {
+		f.count(brokerDown(id), !slices.Contains(up, id))
+	}
+	for _, topic := range resp.Topics {
+		for _, p := range topic.Partitions {
+			name := fmt.Sprint(*topic.Topic, "-", p.Partition)
+			one := partitionFacts(p.Replicas, p.ISR, up, p.Leader < 0)
+			if previous, known := isrs[name]; known {
+				for _, id := range p.Replicas {
+					if was := slices.Contains(previous, id); was != slices.Contains(p.ISR, id) {
+						between := without(previous, id)
+						if !was {
+							between = append(between, id)
+						}
+						one.widen(partitionFacts(p.Replicas, between, up, len(between) == 0))
+					}
+				}
+			}
+			isrs[name] = p.ISR
+			for quantity, n := range one {
+				f.add(quantity, n.low, n.high)
+			}
+		}
+	}
+	return f
+}
+
+func partitionFacts(replicas, isr, up []int32, leaderless bool) facts {
+	f, needed := facts{}, min(minISR, len(replicas))
+	f.count("leaderless", leaderless)
+	f.count("under-replicated", len(isr) < len(replicas))
+	f.count("under min ISR", len(isr) < needed || leaderless)
+	for _, id := range isr {
+		switch {
+		case len(isr) > 1:
+			f.count(underMinISRWithout(id), len(isr) == needed)
+		case slices.ContainsFunc(without(up, id), func(other int32) bool { return slices.Contains(replicas, other) }):
+			f.add(leaderlessWithout(id), 0, 1) // the response omits the eligible leader replicas
+		default:
+			f.add(leaderlessWithout(id), 1, 1)
+		}
+	}
+	return f
+}
+
+func without(ids []int32, id int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(ids), func(other int32) bool { return other == id })
+}
+
+// groupFacts returns the facts about a group that exists. Kafka does not report the generation of a classic group.
+func groupFacts(kind, state string, coordinator, epoch int32, members []string) facts {
+	f := facts{}
+	for _, name := range []string{"exists", "is " + kind, fmt.Sprint("coordinator is ", coordinator)} {
+		f.count(name, true)
+	}
+	f.count("stable", state == "Stable")
+	if kind != "classic" {
+		f.add("epoch", int(epoch), int(epoch))
+	}
+	for _, id := range members {
+		f.count("has member "+id, true)
+	}
+	return f
+}
+
+// describe queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic group
+// during a rebalance, because its membership is not settled until the rebalance ends.
+func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) facts {
+	var (
+		code    int16
+		state   string
+		epoch   int32
+		members []string
+	)
+	kind, ids := groupTypes[group], []string{group}
+	resp, err := broker.Request(ctx, map[string]kmsg.Request{
+		"classic": &kmsg.DescribeGroupsRequest{Groups: ids}, "consumer": &kmsg.ConsumerGroupDescribeRequest{Groups: ids},
+		"share": &kmsg.ShareGroupDescribeRequest{GroupIDs: ids}, "streams": &kmsg.StreamsGroupDescribeRequest{Groups: ids},
+	}[kind])
+	if err != nil {
+		return nil
+	}
+	switch resp := resp.(type) {
+	case *kmsg.DescribeGroupsResponse:
+		g := resp.Groups[0]
+		if code, state = g.ErrorCode, g.State; code == 0 && state != "Stable" && state != "Empty" {
+			return nil
+		}
+		for _, m := range g.Members {
+			members = append(members, m.MemberID)
+		}
+	case *kmsg.ConsumerGroupDescribeResponse:
+		g := resp.Groups[0]
+		code, state, epoch = g.ErrorCode, g.State, g.Epoch
+		for _, m := range g.Members {
+			members = append(members, m.MemberID)
+		}
+	case *kmsg.ShareGroupDescribeResponse:
+		g := resp.Groups[0]
+		code, state, epoch = g.ErrorCode, g.GroupState, g.GroupEpoch
+		for _, m := range g.Members {
+			members = append(members, m.MemberID)
+		}
+	case *kmsg.StreamsGroupDescribeResponse:
+		g := resp.Groups[0]
+		code, state, epoch = g.ErrorCode, g.State, g.Epoch
+		for _, m := range g.Members {
+			members = append(members, m.MemberID)
+		}
+	}
+	switch code {
+	case 0:
+		return groupFacts(kind, state, id, epoch, members)
+	case kerr.GroupIDNotFound.Code:
+		return facts{}
+	}
+	return nil
+}

@@ -93,10 +93,14 @@ func (b *builder) restartInRack(broker *image.Broker, rack *string) error {
 		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
 			if p.Leader != kafka.NoNode && slices.Contains(p.Replicas, broker.ID) &&
 				!slices.Contains(p.Isr, broker.ID) {
-				r.add(&record.PartitionChangeRecord{
+				change := &record.PartitionChangeRecord{
 					TopicID: t.ID(), PartitionID: number, Leader: noChange,
 					LeaderRecoveryState: -1, Isr: append(numbers(p.Isr), int32(broker.ID)),
-				})
+				}
+				if slices.Contains(p.Elr, broker.ID) { // a replica is never in both the ISR and the ELR
+					change.EligibleLeaderReplicas = numbers(without(p.Elr, []kafka.NodeID{broker.ID}))
+				}
+				r.add(change)
 			}
 		})
 	}); err != nil {

@@ -197,6 +197,16 @@ func showIDs(tb testing.TB, r *http.Response) string {
 	return b.String()
 }
 
+// showMissing formats the sidecars that a response reports as missing.
+func showMissing(tb testing.TB, r *http.Response) (text string) {
+	var parsed api.Completeness
+	require.NoError(tb, json.NewDecoder(r.Body).Decode(&parsed))
+	for _, m := range parsed.Missing {
+		text += fmt.Sprintf("%d: %s\n", m.Broker, m.Error)
+	}
+	return text
+}
+
 // TestScenarios runs the golden files, which use these commands:
 //
 //   - sidecar starts a sidecar.
@@ -204,6 +214,7 @@ func showIDs(tb testing.TB, r *http.Response) string {
 //   - stand sets the state of a log reader.
 //   - wait advances the clock.
 //   - get prints the response for each path, and ids prints only the names in each list.
+//   - missing prints only the missing sidecars.
 //   - post prints the response for the path on the first line, with the remaining lines as the body.
 //
 // A command applies to the sidecar given by node=N, or by default to the first one.
@@ -235,6 +246,8 @@ func TestScenarios(t *testing.T) {
 				return show(t, s.sidecarFor(t, d).post(path, body))
 			case "ids":
 				return s.ask(t, d, lines, showIDs)
+			case "missing":
+				return s.ask(t, d, lines, showMissing)
 			default:
 				t.Fatalf("%s: no such command %q", d.Pos, d.Cmd)
 			}

@@ -31,7 +31,11 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 	if lost := asked.own.Lost(roles.Cluster); len(lost) > 0 {
 		out = s.ownStatus(v.Ceding(lost))
 	}
-	out.Missing = roles.missing
+	has := api.Completeness{Missing: roles.missing}
+	if !isLocal(r) {
+		roles.addUncovered(&has)
+	}
+	out.Missing = has.Missing
 	for i := range out.Missing {
 		out.Missing[i].Covered = !roles.Needed(out.Missing[i].Broker)
 	}

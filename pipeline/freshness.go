@@ -60,6 +60,14 @@ func (v *View) Freshness(now time.Time) Freshness {
 	return all
 }
 
+// AfterSuspension returns a copy of v that is reported as outdated, because the process stopped running at the given
+// time and has only just resumed.
+func (v *View) AfterSuspension(began time.Time) *View {
+	out := *v
+	out.suspendedAt = began
+	return &out
+}
+
 // Metadata returns how up to date the metadata image is.
 func (f Freshness) Metadata() Currency { return f.worst(true) }
 

@@ -31,6 +31,13 @@ func (v *View) metadataObstacles(now time.Time) (all Freshness) {
 		add(fmt.Sprintf("reading of the metadata log stopped at offset %d because a record was rejected: %v",
 			at.Offset, v.Refused), refusalAdvice(v.Refused))
 	}
+	if !v.suspendedAt.IsZero() && v.MetadataKnown() {
+		all = append(all, Obstacle{
+			Metadata: true, Effect: Outdated, Since: v.suspendedAt,
+			What: "the kraftside process was suspended and is catching up",
+			Do:   "wait a few seconds; if this recurs, check for CPU throttling, swapping or a paused host",
+		})
+	}
 	behind := v.metadataBehind(now)
 	switch p := m.Problem; {
 	case p != nil && (behind || now.Sub(p.Since) > gracePeriod):

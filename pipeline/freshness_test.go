@@ -90,3 +90,12 @@ func TestReplayOutlastsASourceRestart(t *testing.T) {
 	c.MetadataProgress(metadatalog.Progress{HighWatermark: 4, Delivered: metadatalog.Position{Offset: 4}})
 	require.True(t, c.View().MetadataKnown())
 }
+
+func TestAViewIsOutdatedAfterASuspension(t *testing.T) {
+	c := threePartitions(t)
+	began := c.Now().Add(-time.Minute)
+	f := c.View().AfterSuspension(began).Freshness(c.Now())
+	require.Equal(t, pipeline.Outdated, f.OfPartition(0).Metadata())
+	require.Equal(t, began, f[0].Since)
+	require.Empty(t, c.View().Freshness(c.Now()), "the original view")
+}

@@ -52,6 +52,7 @@ type View struct {
 	tables
 	offsetEvents map[int32]map[string][]groups.OffsetEvent // only partitions that have events
 	ceded        map[int32]kafka.NodeID                    // see Ceding
+	suspendedAt  time.Time                                 // see AfterSuspension
 }
 
 // Group is a group together with the verdict on its metadata hash. It is shared and must not be modified.

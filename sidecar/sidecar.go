@@ -70,6 +70,8 @@ type Sidecar struct {
 	follows      bool                // started by Follow, and therefore running in a container
 	wrongNodeID  atomic.Pointer[api.Reason]
 	locateErr    error // why the log directory was not found at startup, or nil
+
+	suspension suspension
 }
 
 // errOtherCluster stops a sidecar whose store belongs to a different cluster than the brokers do. The sidecar then
@@ -278,8 +280,14 @@ func (s *Sidecar) reasons() []api.Reason {
 	return all
 }
 
-// View returns the pipeline's latest view.
-func (s *Sidecar) View() *pipeline.View { return s.pipeline.View() }
+// View returns the pipeline's latest view. It is marked as outdated if the process has just been suspended.
+func (s *Sidecar) View() *pipeline.View {
+	v := s.pipeline.View()
+	if began, recent := s.suspension.since(time.Now()); recent {
+		return v.AfterSuspension(began)
+	}
+	return v
+}
 
 // Address returns the HTTP server's listen address, or "" while it is not listening.
 func (s *Sidecar) Address() string { return s.server.address() }

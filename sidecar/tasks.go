@@ -40,6 +40,7 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"quorum voter polling":           s.pollVoters,
 		"the node id check":              s.checkNodeID,
 		"the history backfill":           s.backfill,
+		"the suspension check":           s.suspension.watch,
 		"the lag loop":                   s.trackLag,
 		"the cluster id check":           restartOnError(s.identify),
 		"the log directory check":        restartOnError(s.awaitLocation),

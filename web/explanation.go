@@ -2,6 +2,7 @@ package web
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -49,7 +51,7 @@ func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock
 		Completeness: got.Completeness,
 	}
 	if got.Exists {
-		out.Group = s.groupIfKnown(r, got.Group)
+		out.Group = s.groupIfKnown(r, got.Group, &out.Completeness)
 	}
 	unknown := out.Group == nil && (got.Exists || len(got.Missing)+len(got.Loading)+len(got.NotCurrent) > 0)
 	out.Words = describe(&display.Text{Clock: clock}, out.Rebalance, out.Group)
@@ -96,9 +98,17 @@ func unindented(lines []string) []string {
 }
 
 // groupIfKnown returns the group with the given ID, or nil if the sidecar of the group's coordinator does not return
-// it. Other sidecars may still have the group's rebalances.
-func (s *Server) groupIfKnown(r *http.Request, id string) (g *api.Group) {
-	if encoded, err := s.findGroup(r, id); err != nil || json.Unmarshal(encoded, &g) != nil {
+// it. Other sidecars may still have the group's rebalances. The lookup is a second request to the peers, so it can fail
+// although the first succeeded; groupIfKnown then adds the reason to has.
+func (s *Server) groupIfKnown(r *http.Request, id string, has *api.Completeness) (g *api.Group) {
+	encoded, err := s.findGroup(r, id)
+	f, failed := errors.AsType[*failure](err)
+	if failed && f.code != codeNotFound && len(has.Missing)+len(has.NotCurrent) == 0 {
+		if has.Missing = f.missing; len(f.missing) == 0 {
+			has.Missing = []api.Missing{{Broker: kafka.NoNode, Error: f.message}}
+		}
+	}
+	if err != nil || json.Unmarshal(encoded, &g) != nil {
 		return nil
 	}
 	return g

@@ -161,6 +161,26 @@ func TestBrokersAtOneAddress(t *testing.T) {
 	require.Equal(t, []kafka.NodeID{2, 3}, []kafka.NodeID{got.Missing[0].Broker, got.Missing[1].Broker})
 }
 
+// An explanation takes two requests to the coordinator's sidecar, which can fail between them.
+func TestExplanationReportsAFailedGroupLookup(t *testing.T) {
+	s := manySidecars(t, 3, nil)
+	s.groups(2, `3 {"groupId":"b"} {"epoch":1}`)
+	owner := s.sidecars[3]
+	owner.faulty = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == groupPath("b") {
+			w.WriteHeader(http.StatusBadGateway)
+			return
+		}
+		owner.server.ServeHTTP(w, r)
+	})
+	r := s.sidecars[1].get("/v1/explanation?group=b")
+	got := decode[api.Explanation](t, r)
+	require.Equal(t, http.StatusOK, r.StatusCode)
+	require.Nil(t, got.Group)
+	require.Len(t, got.Missing, 1)
+	require.Equal(t, kafka.NodeID(3), got.Missing[0].Broker)
+}
+
 // Fan-out is limited to one hop: a sidecar does not query its peers to serve a peer's request.
 func TestPeerRequestsDoNotFanOut(t *testing.T) {
 	s := manySidecars(t, 3, nil)

@@ -62,6 +62,8 @@ func TestLines(t *testing.T) {
 				r.CompletedAt = second + 60_000
 			case "superseded":
 				r.SupersededBy = 4
+			case "compacted":
+				r.RecordsMissing = true
 			case "follows":
 				r.ID.Partition = 7
 			case "old":

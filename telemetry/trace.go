@@ -156,7 +156,7 @@ func (b *builder) facts() []attribute.KeyValue {
 		membersKey.Int(len(r.Members)),
 		movedKey.Int(r.Moved),
 	}
-	if r.CompletedAt > 0 {
+	if r.CompletedAt > 0 && !r.RecordsMissing {
 		out = append(out, completedAtKey.String(timestamp(r.CompletedAt)),
 			durationKey.Int64(max(0, clampMillis(r.CompletedAt)-clampMillis(r.StartedAt))))
 	}

@@ -4,7 +4,7 @@
 GO          ?= go
 FUZZTIME    ?= 20s
 KAFKA       ?= 4.4.0
-E2E         ?= ./admin/internal/acl ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorddemo ./test/jaeger ./test/e2e
+E2E         ?= ./admin/internal/acl ./internal/clientprops ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorddemo ./test/jaeger ./test/e2e
 OLDER       ?= 4.0.2,4.1.2,4.2.1,4.3.1
 BENCHFLAGS  ?=
 CLUSTERS    ?= 2

@@ -37,17 +37,17 @@ func Follow(ctx context.Context, f Following) {
 	f.Every = cmp.Or(f.Every, 5*time.Second)
 	w := &follower{Following: f, log: f.Log(config.Default())}
 	for ctx.Err() == nil {
-		s, effective, err := w.prepare("")
+		s, fingerprint, err := w.prepare("")
 		if err != nil {
 			w.note(unusable, err)
 		}
 		for s != nil && err == nil {
-			if s, effective, err = w.run(ctx, s, effective); err != nil {
+			if s, fingerprint, err = w.run(ctx, s, fingerprint); err != nil {
 				w.note(unstarted, err)
 			}
 		}
 		if err != nil {
-			w.await(ctx, effective)
+			w.await(ctx, fingerprint)
 		}
 	}
 }
@@ -81,26 +81,26 @@ func (w *follower) load() (*config.Config, string, error) {
 	if err := c.Readable(); err != nil { // a Secret may appear after the configuration that refers to its files
 		return nil, "", err
 	}
-	effective, err := c.Effective()
-	return c, effective, err
+	fingerprint, err := c.Fingerprint()
+	return c, fingerprint, err
 }
 
 // prepare creates a sidecar from the latest configuration, or returns nil if the configuration is unchanged. It also
-// returns the effective configuration as text.
+// returns the configuration's fingerprint.
 func (w *follower) prepare(former string) (*Sidecar, string, error) {
-	c, effective, err := w.load()
-	if err != nil || effective == former {
-		return nil, effective, err
+	c, fingerprint, err := w.load()
+	if err != nil || fingerprint == former {
+		return nil, fingerprint, err
 	}
 	s, err := prepare(c, "", w.Version, w.Log(c))
-	return s, effective, err
+	return s, fingerprint, err
 }
 
 // successor creates the sidecar that replaces the running sidecar, or returns nil if the configuration is unchanged. It
-// also returns the effective configuration as text. If the new sidecar uses a different store, successor opens that
+// also returns the configuration's fingerprint. If the new sidecar uses a different store, successor opens that
 // store.
-func (w *follower) successor(running *Sidecar, effective string) (*Sidecar, string, error) {
-	s, now, err := w.prepare(effective)
+func (w *follower) successor(running *Sidecar, fingerprint string) (*Sidecar, string, error) {
+	s, now, err := w.prepare(fingerprint)
 	if err != nil || s == nil || sameDir(s.config.Store.Dir, running.config.Store.Dir) {
 		return s, now, err
 	}
@@ -133,8 +133,8 @@ func (w *follower) reasons() []api.Reason {
 }
 
 // run runs a sidecar until ctx ends or the configuration changes. After a change, it returns the successor and its
-// effective configuration. An error means that the sidecar could not start.
-func (w *follower) run(ctx context.Context, s *Sidecar, effective string) (next *Sidecar, nextEffective string, err error) {
+// configuration's fingerprint. An error means that the sidecar could not start.
+func (w *follower) run(ctx context.Context, s *Sidecar, fingerprint string) (next *Sidecar, nextFingerprint string, err error) {
 	w.problem.Store(nil)
 	w.log, s.extraReasons, s.follows = s.log, w.reasons, true
 	inner, stop := context.WithCancel(ctx)
@@ -146,10 +146,10 @@ func (w *follower) run(ctx context.Context, s *Sidecar, effective string) (next 
 	for {
 		select {
 		case err := <-ended:
-			return nil, effective, err
+			return nil, fingerprint, err
 		case <-ticker.C:
 		}
-		switch next, nextEffective, err := w.successor(s, effective); {
+		switch next, nextFingerprint, err := w.successor(s, fingerprint); {
 		case err != nil:
 			w.note(unusable, err)
 		case next == nil:
@@ -161,7 +161,7 @@ func (w *follower) run(ctx context.Context, s *Sidecar, effective string) (next 
 			if err := <-ended; err != nil {
 				w.log.Error("stop", "error", err)
 			}
-			return next, nextEffective, nil
+			return next, nextFingerprint, nil
 		}
 	}
 }

@@ -95,6 +95,9 @@ func (s *Sidecar) run(ctx context.Context) error {
 		return errors.Join(err, s.close())
 	}
 	s.log.Info("starting kraftside", "version", s.version, "configuration", effective)
+	if k := &s.config.Kafka; len(k.IgnoredProperties) > 0 {
+		s.log.Info("ignoring client properties", "file", k.CommandConfig, "properties", k.IgnoredProperties)
+	}
 	if err := s.open(); err != nil {
 		return err
 	}

@@ -48,10 +48,12 @@ var layers = map[string]layer{
 	"internal/display":           {why: "lays out output: text with colors and tables, JSON, YAML and progress", imports: []string{"internal/wire"}},
 	"internal/recording":         {why: "reads a recorded cluster: both logs, and the brokers' responses to a sidecar", imports: []string{"internal/recordbatch"}},
 	"internal/cli":               {why: "keeps the released import path of the type of demo.Options.Out", imports: []string{"internal/display"}},
-	"internal/config":            {why: "the configuration of run: each setting is a flag, a file key and an environment variable", imports: []string{"internal/textfile", "internal/nearest"}},
+	"internal/config":            {why: "the configuration of run: each setting is a flag, a file key and an environment variable", imports: []string{"internal/clientprops", "internal/textfile", "internal/nearest"}},
+	"internal/clientprops":       {why: "parses the configuration files of Kafka clients, including the JAAS line", pure: true},
+	"internal/certfile":          {why: "decodes certificates and keys from PEM, JKS and PKCS12", imports: []string{"internal/textfile"}},
 	"internal/kafkaclient": {
 		why:     "connections to brokers and controllers: TLS, authentication and advice on failures",
-		imports: []string{"internal/config", "internal/textfile"}},
+		imports: []string{"internal/certfile", "internal/config", "internal/textfile"}},
 	"internal/consumerprotocol": {
 		why:     "inspects the encoding of classic consumers' subscriptions and assignments",
 		imports: []string{"internal/wire"}, pure: true},

@@ -27,6 +27,8 @@ merged.
 | Environment variable | ` + "`KRAFTSIDE_KAFKA_BOOTSTRAP=a:9092,b:9092`" + ` |
 | YAML file, named by ` + "`--config`" + ` or ` + "`KRAFTSIDE_CONFIG`" + ` | ` + "`kafka: {bootstrap: [a:9092, b:9092]}`" + ` or ` + "`kafka.bootstrap: [a:9092]`" + ` |
 
+A [client.properties file](secured-clusters.md#use-your-clientproperties) provides the ` + "`kafka`" + ` settings that none of these set.
+
 **Validation.** An unknown key, an unknown ` + "`KRAFTSIDE_`" + ` variable or an invalid value makes ` + "`run`" + ` exit with code 2.
 Variables that Kubernetes injects for a Service named kraftside are ignored. With ` + "`--follow-config`" + `, ` + "`run`" + ` reloads the
 file when it changes, and reports errors on ` + "`/readyz`" + ` instead of exiting.

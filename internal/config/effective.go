@@ -2,6 +2,8 @@ package config
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"strings"
 
@@ -54,4 +56,19 @@ func textNode(s string) *yaml.Node {
 	n := new(yaml.Node)
 	n.SetString(s)
 	return n
+}
+
+// Fingerprint returns a value that changes whenever the configuration does. Unlike the result of Effective, it reflects
+// the secrets, which can change at run time if they come from Kafka.CommandConfig.
+func (c *Config) Fingerprint() (string, error) {
+	effective, err := c.Effective()
+	t := &c.Kafka.TLS
+	digest := sha256.New()
+	for _, s := range []Secret{
+		Secret(effective), c.Kafka.SASL.Password, t.CAPassword, t.KeystorePassword, t.KeyPassword, t.CAText, t.CertText,
+		t.KeyText,
+	} {
+		fmt.Fprintf(digest, "%q", string(s))
+	}
+	return hex.EncodeToString(digest.Sum(nil)), err
 }

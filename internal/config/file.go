@@ -85,6 +85,9 @@ func (f *file) entry(key string, name, n *yaml.Node) {
 		f.section(key+".", n)
 	case !known:
 		f.fail(name.Line, "unknown key %s%s", quoteName(key), f.nearestKey(key))
+	case s.isSecret() && f.byKey[key+"-file"] == nil:
+		f.fail(name.Line, "%s is a secret and cannot be set in the configuration file: use the environment variable %s",
+			key, variable(key))
 	case s.isSecret():
 		f.fail(name.Line,
 			"%s is a secret and cannot be set in the configuration file: use %s-file, or the environment variable %s",

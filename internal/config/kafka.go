@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -33,6 +34,9 @@ const (
 // Kafka configures connections to brokers.
 type Kafka struct {
 	Bootstrap []string // HOST:PORT
+	// CommandConfig is the path of a Kafka client's configuration file. IgnoredProperties lists its unused properties.
+	CommandConfig     string
+	IgnoredProperties []string
 	Security
 }
 
@@ -40,15 +44,40 @@ type Kafka struct {
 type Security struct {
 	TLS  TLS
 	SASL SASL
+	// PropertyNames maps each setting that Kafka.CommandConfig provided, such as tls.ca-file, to its name there.
+	PropertyNames map[string]string
 }
 
-// TLS configures client TLS. Its PEM files are reread for every connection.
+// NameOf returns the name under which the user knows a setting in the section with the given prefix.
+func (s *Security) NameOf(prefix, setting string) string {
+	if name := s.PropertyNames[setting]; name != "" {
+		return name
+	}
+	if strings.HasSuffix(setting, "password") { // passwords have no flag or YAML key
+		return variable(prefix + "." + setting)
+	}
+	return prefix + "." + setting
+}
+
+// TLS configures client TLS. Its files are reread for every connection.
 type TLS struct {
 	Enabled    Toggle
-	CAFile     string // empty means the system trust store
+	CAFile     string // empty means CAText, or the system trust store
+	CAPassword Secret
 	CertFile   string
 	KeyFile    string
-	ServerName string // empty means the host being connected to
+	// KeystoreFile holds both the certificate and its key.
+	KeystoreFile                  string
+	KeystorePassword, KeyPassword Secret
+	// CAText, CertText and KeyText hold PEM text from Kafka.CommandConfig, in place of the corresponding file.
+	CAText, CertText, KeyText Secret
+	ServerName                string // empty means the host being connected to
+	SkipNameCheck             bool
+}
+
+// HasCertificate reports whether a client certificate is configured.
+func (t *TLS) HasCertificate() bool {
+	return t.CertFile != "" || t.CertText != "" || t.KeystoreFile != ""
 }
 
 // SASL holds client credentials. Its files are reread for every authentication.
@@ -58,12 +87,17 @@ type SASL struct {
 	PasswordFile string
 	Password     Secret
 	TokenFile    string
+	// TokenURL is an OAuth token endpoint, for which Username and the password are the client ID and secret.
+	TokenURL, Scope string
+	Extensions      []string // KEY=VALUE
 }
 
 func (k *Kafka) settings() []setting {
 	return append([]setting{
 		{"bootstrap", words(&k.Bootstrap, "HOST:PORT", "", serverAddress),
-			"broker addresses; one reachable broker is enough to discover the rest"},
+			"broker addresses; one reachable broker is enough to discover the rest; also --bootstrap-server"},
+		{"command-config", filePath(&k.CommandConfig), "client.properties file of Kafka's tools or librdkafka, " +
+			"which provides the kafka settings that are not set otherwise; also --command-config"},
 	}, k.Security.settings()...)
 }
 
@@ -72,20 +106,34 @@ func (s *Security) settings() []setting {
 	return []setting{
 		{"tls.enabled", choice(&t.Enabled, Auto, On, Off),
 			"whether to use TLS; auto enables it if any other tls setting is set"},
-		{"tls.ca-file", filePath(&t.CAFile), "PEM file of trusted CA certificates; default: the system trust store"},
+		{"tls.ca-file", filePath(&t.CAFile),
+			"PEM, JKS or PKCS12 file of trusted CA certificates; default: the system trust store"},
+		{"tls.ca-password", secret(&t.CAPassword), "password of tls.ca-file, if it is a PKCS12 file"},
 		{"tls.cert-file", filePath(&t.CertFile),
 			"PEM file of the client certificate and any intermediate certificates (mTLS)"},
-		{"tls.key-file", filePath(&t.KeyFile), "PEM file of the certificate's unencrypted private key"},
+		{"tls.key-file", filePath(&t.KeyFile), "PEM file of the certificate's private key"},
+		{"tls.keystore-file", filePath(&t.KeystoreFile),
+			"JKS, PKCS12 or PEM file of the client certificate and its key, in place of tls.cert-file and tls.key-file"},
+		{"tls.keystore-password", secret(&t.KeystorePassword), "password of tls.keystore-file"},
+		{"tls.key-password", secret(&t.KeyPassword),
+			"password of an encrypted private key; default: the key store's password"},
 		{"tls.server-name", text(&t.ServerName, "NAME"),
 			"name to verify server certificates against; default: the host being connected to"},
+		{"tls.skip-name-check", boolean(&t.SkipNameCheck), "verify the chain of a server certificate but not its " +
+			"name, which lets any holder of a certificate from the same CA impersonate the server"},
 		{"sasl.mechanism", choice(&a.Mechanism, NoSASL, Plain, ScramSHA256, ScramSHA512, OAuthBearer),
 			"SASL mechanism; PLAIN and OAUTHBEARER send the secret to the server, so use them only with TLS"},
-		{"sasl.username", text(&a.Username, "NAME"), "username for PLAIN and SCRAM"},
+		{"sasl.username", text(&a.Username, "NAME"), "username for PLAIN and SCRAM, or client ID for sasl.token-url"},
 		{"sasl.password-file", filePath(&a.PasswordFile),
 			"file that contains the password; a trailing newline is ignored"},
 		{"sasl.password", secret(&a.Password),
 			"the password; use sasl.password-file instead to rotate it without a restart"},
 		{"sasl.token-file", filePath(&a.TokenFile), "file that contains the OAUTHBEARER token"},
+		{"sasl.token-url", endpoint(&a.TokenURL),
+			"OAuth token endpoint for OAUTHBEARER; the username and password are the client ID and secret"},
+		{"sasl.scope", text(&a.Scope, "SCOPE"), "space-separated scopes to request from sasl.token-url"},
+		{"sasl.extensions", words(&a.Extensions, "KEY=VALUE", "", extension),
+			"SASL extensions for OAUTHBEARER, such as logicalCluster=lkc-123"},
 	}
 }
 
@@ -93,7 +141,7 @@ func (s *Security) settings() []setting {
 func (t *TLS) decide() {
 	if t.Enabled == Auto {
 		t.Enabled = Off
-		if cmp.Or(t.CAFile, t.CertFile, t.KeyFile, t.ServerName) != "" {
+		if cmp.Or(t.CAFile, t.CertFile, t.KeyFile, t.KeystoreFile, t.ServerName) != "" || t.SkipNameCheck {
 			t.Enabled = On
 		}
 	}
@@ -104,10 +152,14 @@ func (s *Security) inherit(from *Security) {
 	if t := &s.TLS; *t == (TLS{Enabled: Auto}) {
 		*t = from.TLS
 	} else if t.decide(); t.Enabled == On {
-		t.CAFile = cmp.Or(t.CAFile, from.TLS.CAFile)
-		t.ServerName = cmp.Or(t.ServerName, from.TLS.ServerName)
-		if t.CertFile == "" && t.KeyFile == "" {
-			t.CertFile, t.KeyFile = from.TLS.CertFile, from.TLS.KeyFile
+		b := &from.TLS
+		if t.CAFile == "" {
+			t.CAFile, t.CAText, t.CAPassword = b.CAFile, b.CAText, cmp.Or(t.CAPassword, b.CAPassword)
+		}
+		t.ServerName = cmp.Or(t.ServerName, b.ServerName)
+		if !t.HasCertificate() && t.KeyFile == "" {
+			t.CertFile, t.CertText, t.KeyFile, t.KeyText = b.CertFile, b.CertText, b.KeyFile, b.KeyText
+			t.KeystoreFile, t.KeystorePassword, t.KeyPassword = b.KeystoreFile, b.KeystorePassword, b.KeyPassword
 		}
 	}
 	s.SASL.inherit(&from.SASL)
@@ -117,13 +169,24 @@ func (a *SASL) inherit(from *SASL) {
 	if a.Mechanism == Inherit {
 		a.Mechanism = from.Mechanism
 	}
-	switch {
-	case a.Mechanism == OAuthBearer:
-		a.TokenFile = cmp.Or(a.TokenFile, from.TokenFile)
-	case a.Mechanism != NoSASL && a.Username == "" && !a.hasPassword():
+	if a.Mechanism == OAuthBearer {
+		if a.TokenFile == "" && a.TokenURL == "" {
+			a.TokenFile, a.TokenURL, a.Scope = from.TokenFile, from.TokenURL, cmp.Or(a.Scope, from.Scope)
+		}
+		if a.Extensions == nil {
+			a.Extensions = from.Extensions
+		}
+	}
+	usesPassword := a.Mechanism != NoSASL && (a.Mechanism != OAuthBearer || a.TokenURL != "")
+	if usesPassword && a.Username == "" && !a.hasPassword() {
 		a.Username, a.PasswordFile, a.Password = from.Username, from.PasswordFile, from.Password
 	}
 }
+
+// extension validates a SASL extension (RFC 7628).
+func extension(s string) (string, bool) { return s, validExtension.MatchString(s) }
+
+var validExtension = regexp.MustCompile(`^[A-Za-z]+=[!-~]+$`)
 
 func (a *SASL) hasPassword() bool { return a.PasswordFile != "" || a.Password != "" }
 
@@ -136,14 +199,20 @@ func (t *TLS) validate(prefix string) error {
 	case t.Enabled == Off && *t != (TLS{Enabled: Off}):
 		return fmt.Errorf("%s.enabled is false but other %s settings are set: enable TLS or remove them", prefix,
 			prefix)
-	case (t.CertFile == "") != (t.KeyFile == ""):
+	case (t.CertFile == "" && t.CertText == "") != (t.KeyFile == "" && t.KeyText == ""):
 		return fmt.Errorf("%s.cert-file and %s.key-file must be set together", prefix, prefix)
+	case t.KeystoreFile != "" && (t.CertFile != "" || t.CertText != ""):
+		return fmt.Errorf("%s.keystore-file and %s.cert-file are both set: use only one", prefix, prefix)
 	}
 	return nil
 }
 
 func (a *SASL) validate(prefix string) error {
 	set := func(key string) string { return prefix + "." + key }
+	if a.Mechanism != OAuthBearer && (a.TokenURL != "" || a.Scope != "" || len(a.Extensions) > 0) {
+		return fmt.Errorf("%s, %s and %s apply only if %s is %s", set("token-url"), set("scope"), set("extensions"),
+			set("mechanism"), OAuthBearer)
+	}
 	switch a.Mechanism {
 	case NoSASL:
 		if a.Username != "" || a.hasPassword() || a.TokenFile != "" {
@@ -151,9 +220,14 @@ func (a *SASL) validate(prefix string) error {
 				prefix, set("mechanism"))
 		}
 	case OAuthBearer:
-		if a.TokenFile == "" {
-			return fmt.Errorf("%s is %s but %s is not set: specify the file that contains the token", set("mechanism"),
-				a.Mechanism, set("token-file"))
+		switch {
+		case a.TokenFile != "" && a.TokenURL != "":
+			return fmt.Errorf("%s and %s are both set: use only one", set("token-file"), set("token-url"))
+		case a.TokenURL != "":
+			return a.validatePassword(set)
+		case a.TokenFile == "":
+			return fmt.Errorf("%s is %s but neither %s nor %s is set: specify where the token comes from",
+				set("mechanism"), a.Mechanism, set("token-file"), set("token-url"))
 		}
 		if a.Username != "" || a.hasPassword() {
 			return fmt.Errorf("%s is %s, which authenticates with a token: remove the username and password",

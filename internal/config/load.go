@@ -15,6 +15,12 @@ import (
 // but not as a YAML key.
 const configFlag = "config"
 
+// kafkaFlags maps the flags of Kafka's command-line tools to settings.
+var kafkaFlags = map[string]string{
+	"bootstrap-server": "kafka.bootstrap", "bootstrap-servers": "kafka.bootstrap",
+	"bootstrap-controller": "metadata.controllers", "command-config": commandConfigKey,
+}
+
 // Loader collects a Config from a command line, the environment and a file.
 type Loader struct {
 	file  string
@@ -31,6 +37,9 @@ type argument struct {
 // NewLoader returns a Loader, and adds --config and one flag per setting to the given flag set, in help order.
 func NewLoader(to *pflag.FlagSet) *Loader {
 	l := new(Loader)
+	to.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		return pflag.NormalizedName(cmp.Or(kafkaFlags[name], name))
+	})
 	to.StringVar(&l.file, configFlag, "",
 		"YAML configuration `FILE`; flags and KRAFTSIDE_… environment variables override it")
 	for _, s := range Default().settings() {
@@ -113,10 +122,14 @@ func (l *Loader) read(environ []string) (*Config, map[string]Origin, error) {
 	k := newKeys(c.settings())
 	env, envErr := k.readEnvironment(environ)
 	var fileErr error
-	if file := cmp.Or(l.file, env.file); file != "" {
+	switch file := cmp.Or(l.file, env.file); {
+	case strings.HasSuffix(file, ".properties"):
+		c.Kafka.CommandConfig, k.origins[commandConfigKey] = file, Origin{FromFile, file}
+	case file != "":
 		fileErr = k.loadFile(file)
 	}
-	return c, k.origins, errors.Join(fileErr, envErr, k.loadEnvironment(env), k.loadFlags(l.flags))
+	return c, k.origins, errors.Join(fileErr, envErr, k.loadEnvironment(env), k.loadFlags(l.flags),
+		k.loadCommandConfig(&c.Kafka))
 }
 
 // keys indexes settings by key.

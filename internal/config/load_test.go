@@ -76,7 +76,7 @@ var samples = map[string][2]string{
 	"PRINCIPAL,…": {"User:a,User:b", "User:CN=c"}, "SIZE": {"3MiB", "1000000"}, "SECRET": {"s1", "s2"},
 	"TEMPLATE": {"http://h/trace/{traceId}", "https://h/?id={traceId}"},
 	"URL":      {"http://h:4317", "https://h/base"}, "DURATION": {"1m30s", "2h"},
-	"NUMBER": {"0", "7"}, "EXPRESSION": {"^a|b$", "[x]{1,2}"},
+	"SCOPE": {"a b", "c"}, "KEY=VALUE,…": {"a=1,b=2", "c=3"}, "NUMBER": {"0", "7"}, "EXPRESSION": {"^a|b$", "[x]{1,2}"},
 }
 
 func sample(v value, n int) string {
@@ -163,7 +163,7 @@ func TestEffective(t *testing.T) {
 		c := Default()
 		c.Metadata.Controllers, c.Kafka.Bootstrap = []string{"c:1"}, []string{"a:1"} // required for a valid configuration
 		for _, s := range c.settings() {
-			if !s.isSecret() && random.IntN(6) == 0 {
+			if !s.isSecret() && s.key != commandConfigKey && random.IntN(9) == 0 {
 				require.NoError(t, s.value.set(split(s.value, sample(s.value, random.IntN(2)))))
 			}
 		}

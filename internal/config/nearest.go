@@ -10,6 +10,9 @@ import (
 
 // nearestKey returns the hint to append to an error about an unknown YAML key.
 func (k *keys) nearestKey(key string) string {
+	if hint := clientPropertyHint(key); hint != "" {
+		return hint
+	}
 	var choices []string
 	for _, s := range k.settings {
 		if !s.isSecret() {

@@ -32,12 +32,13 @@ type Access struct {
 	// controllers is the set of addresses that were configured as brokers but turned out to be controllers. It is used
 	// only for broker access.
 	controllers *sync.Map
+	tokens      *tokenCache
 }
 
 // New returns an Access for the settings under prefix, which is "kafka" or "controllers". version is the application
 // version, in any format. New reads no files.
 func New(prefix string, s config.Security, version string) *Access {
-	return &Access{prefix, s, sanitizeVersion(version), new(sync.Map)}
+	return &Access{prefix, s, sanitizeVersion(version), new(sync.Map), new(tokenCache)}
 }
 
 var notInVersion = regexp.MustCompile(`[^a-zA-Z0-9.-]+`)

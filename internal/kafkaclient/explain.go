@@ -47,11 +47,14 @@ func (e *handshakeError) Unwrap() error { return e.err }
 func (a *Access) Advice(err error) string {
 	var file *fileError
 	var handshake *handshakeError
+	var token *tokenError
 	switch {
 	case err == nil:
 		return ""
 	case errors.As(err, &file):
 		return "check " + file.settings + "; kraftside reads the file again for the next connection"
+	case errors.As(err, &token):
+		return "check " + a.set("sasl.token-url") + ", and the OAuth client ID, secret and scope"
 	case errors.As(err, &handshake):
 		return a.adviseHandshake(handshake.err)
 	}
@@ -93,11 +96,15 @@ func (a *Access) adviseAlert(err error) string {
 		return ""
 	}
 	if strings.Contains(op.Err.Error(), "certificate") {
-		if a.security.TLS.CertFile == "" {
+		if !a.security.TLS.HasCertificate() {
 			return "the listener requires a client certificate " +
 				"(mTLS): set " + a.set("tls.cert-file") + " and " + a.set("tls.key-file")
 		}
-		return "the server rejected the client certificate in " + a.set("tls.cert-file") + ": use an unexpired " +
+		setting := "tls.cert-file"
+		if a.security.TLS.KeystoreFile != "" {
+			setting = "tls.keystore-file"
+		}
+		return "the server rejected the client certificate in " + a.set(setting) + ": use an unexpired " +
 			"certificate signed by a CA in the server's truststore"
 	}
 	return "the server rejected the TLS handshake: check which TLS versions and cipher suites it allows, " +
@@ -116,6 +123,9 @@ func (a *Access) adviseLogin(err error) string {
 			"use the address of a SASL listener, or set " + a.set("sasl.mechanism") + " to none"
 	case !errors.Is(err, kerr.SaslAuthenticationFailed):
 		return ""
+	case s.TokenURL != "":
+		return "the server rejected the token from " + a.set("sasl.token-url") + ": check that the listener accepts " +
+			"its issuer, audience and scope, and check the SASL extensions"
 	case s.Mechanism == config.OAuthBearer:
 		return "authentication failed: check that the token in " + a.set("sasl.token-file") + " has not expired and " +
 			"was issued for this cluster"
@@ -150,4 +160,4 @@ func (a *Access) adviseTLS() string {
 		"without TLS"
 }
 
-func (a *Access) set(setting string) string { return a.prefix + "." + setting }
+func (a *Access) set(setting string) string { return a.security.NameOf(a.prefix, setting) }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
@@ -30,21 +31,33 @@ func (a *Access) mechanism() sasl.Mechanism {
 	case config.ScramSHA512:
 		return scram.Sha512(a.scram)
 	case config.OAuthBearer:
-		return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
-			token, err := a.token()
-			return oauth.Auth{Token: token}, err
-		})
+		return oauth.Oauth(a.oauth)
 	}
 	return nil
 }
 
+func (a *Access) oauth(ctx context.Context) (auth oauth.Auth, err error) {
+	s := &a.security.SASL
+	auth.Extensions = make(map[string]string)
+	for _, e := range s.Extensions {
+		key, value, _ := strings.Cut(e, "=")
+		auth.Extensions[key] = value
+	}
+	if s.TokenURL != "" {
+		auth.Token, err = a.fetchToken(ctx)
+	} else {
+		auth.Token, err = a.token()
+	}
+	return auth, err
+}
+
 // checkLogin returns an error if the credentials cannot be read.
 func (a *Access) checkLogin() (err error) {
-	switch a.security.SASL.Mechanism {
-	case config.Plain, config.ScramSHA256, config.ScramSHA512:
-		_, err = a.password()
-	case config.OAuthBearer:
+	switch s := &a.security.SASL; {
+	case s.Mechanism == config.OAuthBearer && s.TokenURL == "":
 		_, err = a.token()
+	case a.mechanism() != nil:
+		_, err = a.password()
 	}
 	return err
 }

@@ -15,21 +15,32 @@ import (
 )
 
 // Read reads a file of at most limit bytes and normalizes it with Decode.
-func Read(path string, limit int64) ([]byte, error) {
+func Read(path string, limit int64) ([]byte, error) { return decoded(ReadBytes(path, limit)) }
+
+// ReadFrom is like Read, but reads from r. name identifies the input in errors.
+func ReadFrom(r io.Reader, name string, limit int64) ([]byte, error) {
+	return decoded(readLimited(r, name, limit))
+}
+
+// ReadBytes is like Read, but leaves the content unchanged. It is for files that may be binary.
+func ReadBytes(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return ReadFrom(f, path, limit)
+	return readLimited(f, path, limit)
 }
 
-// ReadFrom is like Read, but reads from r. name identifies the input in errors.
-func ReadFrom(r io.Reader, name string, limit int64) ([]byte, error) {
+func readLimited(r io.Reader, name string, limit int64) ([]byte, error) {
 	b, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(b)) > limit {
-		err = fmt.Errorf("%s is larger than %d bytes", name, limit)
+		return nil, fmt.Errorf("%s is larger than %d bytes", name, limit)
 	}
+	return b, err
+}
+
+func decoded(b []byte, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}

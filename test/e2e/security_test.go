@@ -33,6 +33,7 @@ func TestSecurity(t *testing.T) {
 		t.Run(protocol, func(t *testing.T) {
 			t.Parallel()
 			s := startSecured(t, protocol)
+			t.Run("client.properties", func(t *testing.T) { s.clientProperties(t, protocol) })
 			for _, source := range s.sources() {
 				t.Run(source.setting+" "+source.name, func(t *testing.T) { s.checkSource(t, source, permissions.of(t, source.setting, source.asked)) })
 			}

@@ -142,4 +142,6 @@ require (
 	k8s.io/kubernetes v1.37.2
 )
 
+require github.com/magiconair/properties v1.19.0 // indirect
+
 replace github.com/kraftside/kraftside => ../..

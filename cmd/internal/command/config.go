@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"os"
+	"reflect"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafkaclient"
 )
 
 func configCommand(out *display.Output) *cobra.Command {
@@ -36,8 +38,8 @@ func configCheckCommand(out *display.Output) *cobra.Command {
 		Short: "Print the effective configuration and the source of each value",
 		Long: `config check loads the configuration exactly as run does: from FILE, KRAFTSIDE_… environment variables and
 flags. It prints every setting with the file line, variable or flag that set it. Secrets are redacted. It does not start
-the sidecar or open any connections. A missing certificate or password file is only a note, because the sidecar may run
-on another host.
+the sidecar or open any connections. It decodes the certificates and credentials for Kafka. A missing or invalid file is
+only a note, because the sidecar may run on another host. FILE may also be a Kafka client's .properties file.
 
 In JSON output, the source of a value is default, file, environment, flag or settings (derived from other settings).
 
@@ -69,20 +71,28 @@ Exit code 2 means that run would reject the configuration. Each error is printed
 		if err := out.Print(&checkedConfig{explained.Settings()}, func(t *display.Text) { t.Printf("%s", text) }); err != nil {
 			return err
 		}
-		noteUnreadable(out, explained.Config)
+		noteFiles(out, explained.Config)
 		return nil
 	}
 	return c
 }
 
-// noteUnreadable prints a note for each configured file that cannot be read. This is not an error, because run may
-// start on another host, or before the files exist.
-func noteUnreadable(out *display.Output, c *config.Config) {
-	err := c.Readable()
-	if err == nil {
-		return
+// noteFiles prints a note for each configured file that cannot be read or decoded, and for ignored client properties.
+// These are not errors, because run may start on another host, or before the files exist.
+func noteFiles(out *display.Output, c *config.Config) {
+	var notes []string
+	if err := c.Readable(); err != nil {
+		notes = strings.Split(err.Error(), "\n")
+	} else {
+		notes = kafkaclient.New("kafka", c.Kafka.Security, "").CheckFiles()
+		if c.Controllers.TLS != c.Kafka.TLS || !reflect.DeepEqual(c.Controllers.SASL, c.Kafka.SASL) {
+			notes = append(notes, kafkaclient.New("controllers", c.Controllers, "").CheckFiles()...)
+		}
 	}
-	for line := range strings.Lines(err.Error()) {
-		fmt.Fprintf(out.Err, "kraftside: note: %s\n", human.Escape(strings.TrimSuffix(line, "\n")))
+	if ignored := c.Kafka.IgnoredProperties; len(ignored) > 0 {
+		notes = append(notes, c.Kafka.CommandConfig+": ignored "+human.And(ignored))
+	}
+	for _, note := range notes {
+		fmt.Fprintf(out.Err, "kraftside: note: %s\n", human.Escape(note))
 	}
 }

@@ -7,31 +7,42 @@ metadata:
   unknown: stop
 kafka:
   bootstrap: ['a:1', 'b:2']
+  command-config: ""
   tls:
     enabled: true
     ca-file: ""
     cert-file: ""
     key-file: ""
+    keystore-file: ""
     server-name: ""
+    skip-name-check: false
   sasl:
     mechanism: SCRAM-SHA-512
     username: on
     password-file: ""
     password: '[redacted]'
     token-file: ""
+    token-url: ""
+    scope: ""
+    extensions: []
 controllers:
   tls:
     enabled: true
     ca-file: ""
     cert-file: ""
     key-file: ""
+    keystore-file: ""
     server-name: ""
+    skip-name-check: false
   sasl:
     mechanism: SCRAM-SHA-512
     username: on
     password-file: ""
     password: '[redacted]'
     token-file: ""
+    token-url: ""
+    scope: ""
+    extensions: []
 groups:
   scope:
   max-bytes-per-second: 10MiB

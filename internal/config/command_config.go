@@ -1,0 +1,221 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/clientprops"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/textfile"
+)
+
+const commandConfigKey = "kafka.command-config"
+
+// commandConfig applies a Kafka client's configuration file to the kafka settings that no other source has set. Each
+// property is removed once it has been used. Properties are listed by their Java names first, then librdkafka's.
+type commandConfig struct {
+	*keys
+	kafka      *Kafka
+	properties map[string]string
+	errs       []error
+}
+
+func (k *keys) loadCommandConfig(to *Kafka) error {
+	if to.CommandConfig == "" {
+		return nil
+	}
+	text, err := textfile.Read(to.CommandConfig, maxFile)
+	if err != nil {
+		return fmt.Errorf("%s: %w", commandConfigKey, err)
+	}
+	c := &commandConfig{keys: k, kafka: to}
+	if c.properties, err = clientprops.Parse(text); err != nil {
+		return fmt.Errorf("%s: %w", to.CommandConfig, err)
+	}
+	to.PropertyNames = make(map[string]string)
+	if c.properties["config.providers"] != "" {
+		c.failf("config.providers is not supported: put the values in this file, or in KRAFTSIDE_ environment variables")
+	}
+	c.apply("bootstrap", "bootstrap.servers", "metadata.broker.list")
+	protocol, _ := c.take("security.protocol")
+	protocol = strings.ToUpper(protocol)
+	if !slices.Contains([]string{"", "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}, protocol) {
+		c.failf("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
+	}
+	// As in Kafka's clients, the protocol decides which other properties apply.
+	if to.TLS.Enabled == On || to.TLS.Enabled == Auto && strings.HasSuffix(protocol, "SSL") {
+		c.set("tls.enabled", "security.protocol", string(On))
+		c.tls()
+	}
+	if c.isSet("sasl.mechanism") && to.SASL.Mechanism != NoSASL ||
+		!c.isSet("sasl.mechanism") && strings.HasPrefix(protocol, "SASL_") {
+		c.sasl()
+	}
+	to.IgnoredProperties = ignored(c.properties)
+	return errors.Join(c.errs...)
+}
+
+func (c *commandConfig) failf(format string, args ...any) {
+	c.errs = append(c.errs, fmt.Errorf("%s: %w", c.kafka.CommandConfig, fmt.Errorf(format, args...)))
+}
+
+// take removes the named properties, and returns the first value that is not empty, and its name.
+func (c *commandConfig) take(names ...string) (value, name string) {
+	for _, n := range names {
+		if value == "" && c.properties[n] != "" {
+			value, name = c.properties[n], n
+		}
+		delete(c.properties, n)
+	}
+	return value, name
+}
+
+// isSet reports whether any of the given settings under kafka has been set.
+func (c *commandConfig) isSet(settings ...string) bool {
+	return slices.ContainsFunc(settings, func(s string) bool { return c.origins["kafka."+s].From != "" })
+}
+
+// apply sets a setting under kafka to the first of the named properties that has a value.
+func (c *commandConfig) apply(setting string, names ...string) {
+	value, name := c.take(names...)
+	c.set(setting, name, value)
+}
+
+// set sets a setting under kafka to the value of the named property, unless the value is empty or the setting is set.
+func (c *commandConfig) set(setting, name, value string) {
+	if value == "" || c.isSet(setting) {
+		return
+	}
+	s := c.byKey["kafka."+setting]
+	if s.value.set(split(s.value, value)) != nil {
+		c.failf("%s is invalid; expected %s", name, s.value.form()) // the value may be a misplaced secret
+	}
+	c.origins[s.key] = Origin{FromFile, c.kafka.CommandConfig + ": " + name}
+	if setting != "tls.enabled" { // advice for this setting names values that the property does not have
+		c.kafka.PropertyNames[setting] = name
+	}
+}
+
+// inline sets PEM text that takes the place of a file setting, unless that setting is set.
+func (c *commandConfig) inline(to *Secret, setting string, names ...string) {
+	if value, name := c.take(names...); value != "" && !c.isSet(setting) {
+		*to, c.kafka.PropertyNames[setting] = Secret(value), name
+	}
+}
+
+func (c *commandConfig) tls() {
+	t := &c.kafka.TLS
+	c.take("ssl.truststore.type", "ssl.keystore.type") // the content identifies the format
+	c.apply("tls.ca-file", "ssl.truststore.location", "ssl.ca.location")
+	c.inline(&t.CAText, "tls.ca-file", "ssl.truststore.certificates", "ssl.ca.pem")
+	c.apply("tls.ca-password", "ssl.truststore.password")
+	if !c.isSet("tls.cert-file", "tls.key-file", "tls.keystore-file") {
+		c.apply("tls.keystore-file", "ssl.keystore.location")
+		c.apply("tls.cert-file", "ssl.certificate.location")
+		c.apply("tls.key-file", "ssl.key.location")
+		c.inline(&t.CertText, "tls.cert-file", "ssl.keystore.certificate.chain", "ssl.certificate.pem")
+		c.inline(&t.KeyText, "tls.key-file", "ssl.keystore.key", "ssl.key.pem")
+	}
+	c.apply("tls.keystore-password", "ssl.keystore.password")
+	c.apply("tls.key-password", "ssl.key.password")
+	const algorithm = "ssl.endpoint.identification.algorithm"
+	if value, given := c.properties[algorithm]; given && (value == "" || strings.EqualFold(value, "none")) {
+		c.set("tls.skip-name-check", algorithm, "true")
+	}
+	c.take(algorithm)
+}
+
+// jaasPrefix marks the options of the JAAS line among the properties.
+const jaasPrefix = "sasl.jaas.config "
+
+func (c *commandConfig) sasl() {
+	if line, name := c.take("sasl.jaas.config"); line != "" {
+		options, err := clientprops.JAASOptions(line)
+		if err != nil {
+			c.failf("%s: %w", name, err)
+		}
+		for key, value := range options {
+			c.properties[jaasPrefix+key] = value
+		}
+	}
+	mechanism, name := c.take("sasl.mechanism", "sasl.mechanisms")
+	switch mechanism = strings.ToUpper(mechanism); {
+	case c.isSet("sasl.mechanism"):
+	case mechanism == "" || mechanism == "GSSAPI":
+		c.failf("sasl.mechanism is GSSAPI (Kerberos), which is Kafka's default and is not supported")
+	case mechanism == "AWS_MSK_IAM" || strings.Contains(c.properties["sasl.login.callback.handler.class"], ".msk."):
+		c.failf("AWS IAM authentication is not supported: use a listener with SCRAM or mTLS")
+	default:
+		c.set("sasl.mechanism", name, mechanism)
+	}
+	user := []string{jaasPrefix + "username", "sasl.username"}
+	password := []string{jaasPrefix + "password", "sasl.password"}
+	if c.kafka.SASL.Mechanism == OAuthBearer {
+		if c.oauth(); c.kafka.SASL.TokenURL == "" {
+			return
+		}
+		// The names that start with "oauth." belong to Strimzi's callback handler.
+		user = []string{"sasl.oauthbearer.client.credentials.client.id", jaasPrefix + "clientId",
+			jaasPrefix + "oauth.client.id", "sasl.oauthbearer.client.id"}
+		password = []string{"sasl.oauthbearer.client.credentials.client.secret", jaasPrefix + "clientSecret",
+			jaasPrefix + "oauth.client.secret", "sasl.oauthbearer.client.secret"}
+	}
+	c.apply("sasl.username", user...)
+	if !c.isSet("sasl.password-file") {
+		c.apply("sasl.password", password...)
+	}
+}
+
+func (c *commandConfig) oauth() {
+	c.take("sasl.login.callback.handler.class", "sasl.oauthbearer.method")
+	endpoint, name := c.take("sasl.oauthbearer.token.endpoint.url", jaasPrefix+"oauth.token.endpoint.uri")
+	switch path, isFile := strings.CutPrefix(endpoint, "file:"); {
+	case c.isSet("sasl.token-file", "sasl.token-url"):
+	case isFile:
+		c.set("sasl.token-file", name, strings.TrimPrefix(path, "//"))
+	default:
+		c.set("sasl.token-url", name, endpoint)
+	}
+	c.apply("sasl.scope", "sasl.oauthbearer.scope", jaasPrefix+"scope", jaasPrefix+"oauth.scope")
+	extensions, name := c.take("sasl.oauthbearer.extensions")
+	for _, key := range slices.Sorted(maps.Keys(c.properties)) {
+		if extension, ok := strings.CutPrefix(key, jaasPrefix+"extension_"); ok {
+			value, _ := c.take(key)
+			extensions, name = extensions+","+extension+"="+value, "sasl.jaas.config"
+		}
+	}
+	c.set("sasl.extensions", name, extensions)
+}
+
+// propertyName matches the names of Kafka properties. Any other key may be part of a secret, as after a lost backslash.
+var propertyName = regexp.MustCompile(`^(acks|retries|debug|[a-z]+(\.[a-z0-9_]+)+( [A-Za-z.]+)?)$`)
+
+// ignored returns the names of the given properties in a form that is safe to print, sorted.
+func ignored(properties map[string]string) (names []string) {
+	others := 0
+	for _, key := range slices.Sorted(maps.Keys(properties)) {
+		if propertyName.MatchString(key) && properties[key] != "" {
+			names = append(names, key)
+		} else if properties[key] != "" || !strings.Contains(key, ".") {
+			others++
+		}
+	}
+	if others > 0 {
+		names = append(names, human.Count(others, "unrecognized line"))
+	}
+	return names
+}
+
+// clientPropertyHint returns the hint for an unknown key that is a Kafka client property, or "" for any other key.
+func clientPropertyHint(key string) string {
+	key = strings.TrimPrefix(key, "kafka.")
+	if key != "security.protocol" && key != "sasl.jaas.config" && !strings.HasPrefix(key, "ssl.") {
+		return ""
+	}
+	return "; this is a Kafka client property: name your client.properties in " + commandConfigKey +
+		", or use kafka.bootstrap, kafka.tls and kafka.sasl"
+}

@@ -1,0 +1,129 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func loadProperties(t *testing.T, properties string, args ...string) (*Config, error) {
+	path := filepath.Join(t.TempDir(), "client.properties")
+	require.NoError(t, os.WriteFile(path, []byte("bootstrap.servers=SASL_SSL://a:9092\n"+properties), 0o600))
+	return load(t, "", nil, append([]string{"--command-config", path, "--bootstrap-controller", "c:9093"}, args...)...)
+}
+
+const scramProperties = `security.protocol=sasl_ssl
+sasl.mechanism=SCRAM-SHA-512
+sasl.jaas.config=ScramLoginModule required username="u" password="secret1";
+ssl.truststore.location=trust.jks
+ssl.truststore.password=secret2
+`
+
+func TestCommandConfig(t *testing.T) {
+	scram := SASL{Mechanism: ScramSHA512, Username: "u", Password: "secret1"}
+	trust, off, none := TLS{Enabled: On, CAFile: "trust.jks", CAPassword: "secret2"}, TLS{Enabled: Off}, SASL{Mechanism: NoSASL}
+	oauth := SASL{
+		Mechanism: OAuthBearer, Username: "id", Password: "secret1", TokenURL: "https://idp/token", Scope: "kafka",
+		Extensions: []string{"identityPoolId=pool-1", "logicalCluster=lkc-1"},
+	}
+	for name, c := range map[string]struct {
+		properties string
+		args       []string
+		tls        TLS
+		sasl       SASL
+		ignored    []string
+	}{
+		"SCRAM": {properties: scramProperties, tls: trust, sasl: scram},
+		"unused properties": {
+			properties: scramProperties + "acks=all\nsecret3\nrequest.timeout.ms=1\n", tls: trust, sasl: scram,
+			ignored: []string{"acks", "request.timeout.ms", "1 unrecognized line"},
+		},
+		"the protocol decides": {
+			properties: scramProperties + "security.protocol=PLAINTEXT", tls: off, sasl: none,
+			ignored: []string{"sasl.jaas.config", "sasl.mechanism", "ssl.truststore.location", "ssl.truststore.password"},
+		},
+		"flags take precedence": {
+			properties: scramProperties, args: []string{"--kafka.sasl.password-file=p", "--kafka.tls.ca-file=ca.p12"},
+			tls:  TLS{Enabled: On, CAFile: "ca.p12", CAPassword: "secret2"},
+			sasl: SASL{Mechanism: ScramSHA512, Username: "u", PasswordFile: "p"}, ignored: []string{"sasl.jaas.config password"},
+		},
+		"key store": {
+			properties: "security.protocol=SSL\nssl.keystore.location=k.jks\nssl.keystore.type=JKS\n" +
+				"ssl.keystore.password=secret1\nssl.key.password=secret2\nssl.endpoint.identification.algorithm=  \n",
+			tls:  TLS{Enabled: On, KeystoreFile: "k.jks", KeystorePassword: "secret1", KeyPassword: "secret2", SkipNameCheck: true},
+			sasl: none,
+		},
+		"inline PEM": {
+			properties: "security.protocol=SSL\nssl.truststore.certificates=ca \\\n  text\nssl.keystore.key=secret1\n" +
+				"ssl.keystore.certificate.chain=chain\nssl.endpoint.identification.algorithm=https",
+			tls: TLS{Enabled: On, CAText: "ca text", CertText: "chain", KeyText: "secret1"}, sasl: none,
+		},
+		"OAuth": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.login.callback.handler.class=H\n" +
+				"sasl.oauthbearer.token.endpoint.url=https://idp/token\nsasl.jaas.config=M required clientId='id' " +
+				"clientSecret='secret1' scope='kafka' extension_logicalCluster='lkc-1' extension_identityPoolId='pool-1';",
+			tls: off, sasl: oauth,
+		},
+		"OAuth token file": {
+			properties: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=file:///run/t",
+			tls:        TLS{Enabled: On}, sasl: SASL{Mechanism: OAuthBearer, TokenFile: "/run/t"},
+		},
+		"librdkafka": {
+			properties: "security.protocol=SASL_SSL\nsasl.mechanisms=SCRAM-SHA-512\nsasl.username=u\nsasl.password=secret1\n" +
+				"ssl.ca.location=ca.pem\nssl.certificate.location=c.pem\nssl.key.location=k.pem",
+			tls: TLS{Enabled: On, CAFile: "ca.pem", CertFile: "c.pem", KeyFile: "k.pem"}, sasl: scram,
+		},
+		"librdkafka with OAuth": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.mechanisms=OAUTHBEARER\nsasl.oauthbearer.method=oidc\n" +
+				"sasl.oauthbearer.client.id=id\nsasl.oauthbearer.client.secret=secret1\nsasl.oauthbearer.scope=kafka\n" +
+				"sasl.oauthbearer.token.endpoint.url=https://idp/token\n" +
+				"sasl.oauthbearer.extensions=identityPoolId=pool-1,logicalCluster=lkc-1",
+			tls: off, sasl: oauth,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, err := loadProperties(t, c.properties, c.args...)
+			require.NoError(t, err)
+			require.Equal(t, []string{"a:9092"}, got.Kafka.Bootstrap)
+			require.Equal(t, c.ignored, got.Kafka.IgnoredProperties)
+			for _, s := range []Security{got.Kafka.Security, got.Controllers} {
+				require.Equal(t, c.tls, s.TLS)
+				require.Equal(t, c.sasl, s.SASL)
+			}
+			effective, err := got.Effective()
+			require.NoError(t, err)
+			require.NotRegexp(t, `secret\d`, effective)
+		})
+	}
+}
+
+func TestCommandConfigErrors(t *testing.T) {
+	for properties, want := range map[string]string{
+		"security.protocol=secret1":                                        "security.protocol must be PLAINTEXT",
+		"security.protocol=SASL_SSL":                                       "GSSAPI (Kerberos)",
+		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM":           "AWS IAM",
+		"security.protocol=SASL_SSL\nsasl.mechanism=secret1":               "sasl.mechanism is invalid",
+		"config.providers=file":                                            "config.providers is not supported",
+		scramProperties + `sasl.jaas.config=M required password="secret1"`: "sasl.jaas.config: the final semicolon is missing",
+	} {
+		_, err := loadProperties(t, properties)
+		require.ErrorContains(t, err, want)
+		require.NotContains(t, err.Error(), "secret1")
+	}
+	_, err := load(t, "kafka: {security.protocol: SSL}", nil)
+	require.ErrorContains(t, err, "kafka.command-config")
+}
+
+func TestFingerprintCoversSecrets(t *testing.T) {
+	c, err := loadProperties(t, scramProperties)
+	require.NoError(t, err)
+	before, err := c.Fingerprint()
+	require.NoError(t, err)
+	c.Kafka.SASL.Password = "rotated"
+	after, err := c.Fingerprint()
+	require.NoError(t, err)
+	require.NotEqual(t, before, after)
+	require.NotContains(t, after, "rotated")
+}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +35,7 @@ func execute(args []string, out *display.Output) error {
 		started = err == nil
 		return err
 	}
-	root.SetArgs(args)
+	root.SetArgs(joinBooleanValues(root, args))
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel() // closes any forwarded port
 	var err error
@@ -226,7 +227,8 @@ func flagError(c *cobra.Command, err error) error {
 	if unknown.GetSpecifiedShortnames() != "" {
 		flag = "-" + unknown.GetSpecifiedName()
 	}
-	return cli.Errorf(cli.BadUsage, "%sunknown flag %s%s", where, flag, nearestFlag(c, flag))
+	return cli.Errorf(cli.BadUsage, "%sunknown flag %s%s", where, flag,
+		cmp.Or(kafkaFlagHint(c, flag), nearestFlag(c, flag)))
 }
 
 // nearestFlag returns the hint to append to an unknown-flag error.

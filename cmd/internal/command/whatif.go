@@ -80,7 +80,7 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 		f.Var(&changeFlag{plan: p, kind: kind, parse: parse}, name, usage)
 	}
 	flag("reassign", "FILE", "reassign partitions using the JSON plan in `FILE` (kafka-reassign-partitions.sh input or "+
-		"output), or - for standard input", p.reassign)
+		"output), or - for standard input; also --reassignment-json-file", p.reassign)
 	flag("add-partitions", "TOPIC=COUNT", "increase TOPIC to COUNT partitions (`TOPIC=COUNT`)",
 		topicParser(whatif.AddPartitions))
 	flag("create-topic", "TOPIC=COUNT", "create TOPIC with COUNT partitions (`TOPIC=COUNT`)",

@@ -98,10 +98,16 @@ func TestBackfillWaitsUntilCaughtUp(t *testing.T) {
 // A sidecar that loses its store rereads rebalances that it has already exported. Its peers remember how far it got.
 func TestBackfillSkipsEarlierExports(t *testing.T) {
 	peer, old, fresh := newSidecar(t), newSidecar(t), newSidecar(t)
-	all := func(do func(*cluster)) { do(peer); do(old); do(fresh) }
-	all(func(c *cluster) { c.rejoin("g", 1); c.catchUp() })
-	require.NoError(t, old.p.Sent(old.p.Pending(10)))
-	all(func(c *cluster) { c.rejoin("g", 2); c.catchUp() })
+	for generation := int32(1); generation <= 2; generation++ {
+		require.NoError(t, old.p.Sent(old.p.Pending(10)))
+		for _, c := range []*cluster{peer, old} {
+			c.rejoin("g", generation)
+			c.catchUp()
+		}
+		fresh.rejoin("g", generation)
+		fresh.now = old.now
+	}
+	fresh.catchUp()
 	_, _, err := old.backfillFrom(peer)
 	require.NoError(t, err)
 	require.Len(t, old.p.Pending(10), 1)
@@ -110,6 +116,9 @@ func TestBackfillSkipsEarlierExports(t *testing.T) {
 	_, _, err = fresh.backfillFrom(peer)
 	require.NoError(t, err)
 	require.Equal(t, old.p.Pending(10), fresh.p.Pending(10), "only the unsent rebalance is left")
+
+	old.p.state.skipExported(old.now)
+	require.Len(t, old.p.Pending(10), 1, "a process does not skip what happened while it was running")
 }
 
 // A peer with a longer retention must not make a sidecar copy and drop the same rebalances in every round.

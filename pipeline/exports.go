@@ -102,9 +102,10 @@ func (s *state) exportProgress() int64 {
 }
 
 // skipExported stops the export of rebalances that started before the given time, in Unix milliseconds. The time is an
-// earlier result of exportProgress, possibly from a process whose store has since been lost.
+// result of exportProgress in an earlier process, whose store may since have been lost. Rebalances since this process
+// started are never skipped, because exportProgress can be too late just after a suspension.
 func (s *state) skipExported(before int64) {
-	if before = min(before, milliseconds(s.now)); before > s.exportedBefore {
+	if before = min(before, milliseconds(s.started)); before > s.exportedBefore {
 		s.exportedBefore = before
 		s.outbox.dropBefore(before)
 	}

@@ -19,6 +19,7 @@ import (
 type state struct {
 	Options
 	now             time.Time // time of the last tick
+	started         time.Time // time of the first tick
 	expired         time.Time // when tallies were last expired
 	metadata        metadataTail
 	followed        followed
@@ -80,7 +81,9 @@ func newState(o Options, base *image.MetadataImage) *state {
 const seenInterval = time.Minute
 
 func (s *state) tick(now time.Time) {
-	s.now = now
+	if s.now = now; s.started.IsZero() {
+		s.started = now
+	}
 	fault.Point("tick", "")
 	s.expire()
 	s.expireTallies()

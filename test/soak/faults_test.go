@@ -45,6 +45,8 @@ var (
 	brokers     = []int32{1, 2, 3}
 	controllers = []int32{3001, 3002, 3003}
 	killable    = []int32{2, 3} // all but the survivor
+
+	stall, reset = (*proxy.Proxy).Stall, (*proxy.Proxy).Reset
 )
 
 var faultKinds = []*faultKind{
@@ -55,10 +57,10 @@ var faultKinds = []*faultKind{
 	{verb: "kill", target: aSidecar, ids: killable, apply: killSidecar},
 	{verb: "wipe", target: aSidecar, ids: killable, apply: wipeSidecar},
 	{verb: "freeze", target: aSidecar, ids: brokers, hangs: true, apply: freezeSidecar},
-	{verb: "stall Kafka", target: aNetwork, ids: brokers, hangs: true, apply: cut((*proxy.Proxy).Stall, true, false)},
-	{verb: "reset Kafka", target: aNetwork, ids: brokers, apply: cut((*proxy.Proxy).Reset, true, false)},
-	{verb: "stall peer", target: aNetwork, ids: brokers, cutsPeers: true, apply: cut((*proxy.Proxy).Stall, false, true)},
-	{verb: "reset whole", target: aNetwork, ids: brokers, cutsPeers: true, apply: cut((*proxy.Proxy).Reset, true, true)},
+	{verb: "stall Kafka", target: aNetwork, ids: brokers, hangs: true, apply: cut(stall, true, false)},
+	{verb: "reset Kafka", target: aNetwork, ids: brokers, apply: cut(reset, true, false)},
+	{verb: "stall peer", target: aNetwork, ids: brokers, cutsPeers: true, apply: cut(stall, false, true)},
+	{verb: "reset whole", target: aNetwork, ids: brokers, cutsPeers: true, apply: cut(reset, true, true)},
 }
 
 // fault is one planned fault.
@@ -216,7 +218,8 @@ func (l *faultLog) soFar() []fault { return l.during(time.Time{}, time.Now()) }
 
 // ordinal counts the faults of one kind that a target has had.
 func (l *faultLog) ordinal(verb, target string, id int32) int {
-	return len(slices.DeleteFunc(l.soFar(), func(f fault) bool { return f.verb != verb || f.target != target || f.id != id }))
+	other := func(f fault) bool { return f.verb != verb || f.target != target || f.id != id }
+	return len(slices.DeleteFunc(l.soFar(), other))
 }
 
 func (l *faultLog) summary() string {

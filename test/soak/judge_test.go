@@ -121,7 +121,8 @@ func (s *soak) windowFor(subject string, e *exchange) (w window, tolerance time.
 		return w, tolerance
 	}
 	tolerance, end := gracePeriod, e.received.Add(lookahead)
-	if slices.ContainsFunc(s.faults.during(e.sent.Add(-hangTimeout), e.received), func(f fault) bool { return f.hangs }) {
+	recent := s.faults.during(e.sent.Add(-hangTimeout), e.received)
+	if slices.ContainsFunc(recent, func(f fault) bool { return f.hangs }) {
 		tolerance += hangTimeout
 	}
 	w = s.oracle.window(subject, e.sent.Add(-tolerance), end)

@@ -160,8 +160,8 @@ func groupFacts(kind, state string, coordinator, epoch int32, members []string) 
 	return f
 }
 
-// describe queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic group
-// during a rebalance, because its membership is not settled until the rebalance ends.
+// describe queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic
+// group during a rebalance, because its membership is not settled until the rebalance ends.
 func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) facts {
 	var (
 		code    int16
@@ -171,8 +171,10 @@ func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) f
 	)
 	kind, ids := groupTypes[group], []string{group}
 	resp, err := broker.Request(ctx, map[string]kmsg.Request{
-		"classic": &kmsg.DescribeGroupsRequest{Groups: ids}, "consumer": &kmsg.ConsumerGroupDescribeRequest{Groups: ids},
-		"share": &kmsg.ShareGroupDescribeRequest{GroupIDs: ids}, "streams": &kmsg.StreamsGroupDescribeRequest{Groups: ids},
+		"classic":  &kmsg.DescribeGroupsRequest{Groups: ids},
+		"consumer": &kmsg.ConsumerGroupDescribeRequest{Groups: ids},
+		"share":    &kmsg.ShareGroupDescribeRequest{GroupIDs: ids},
+		"streams":  &kmsg.StreamsGroupDescribeRequest{Groups: ids},
 	}[kind])
 	if err != nil {
 		return nil

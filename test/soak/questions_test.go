@@ -34,7 +34,8 @@ type question struct {
 }
 
 var questions = []question{
-	{"status", askStatus}, {"groups", askGroups}, {"group", askGroup}, {"explain", askExplanation}, {"whatif", askWhatif},
+	{"status", askStatus}, {"groups", askGroups}, {"group", askGroup},
+	{"explain", askExplanation}, {"whatif", askWhatif},
 }
 
 // qualified returns errQualified if the response or the error says that data is missing or stale, and otherwise err.

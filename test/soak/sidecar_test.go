@@ -116,7 +116,8 @@ func (c *sidecar) start(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
-	c.cmd = exec.Command(c.command[0], slices.Concat(c.command[1:], []string{"--telemetry.otlp.endpoint", c.receiver})...)
+	args := slices.Concat(c.command[1:], []string{"--telemetry.otlp.endpoint", c.receiver})
+	c.cmd = exec.Command(c.command[0], args...)
 	c.cmd.Stderr, c.cmd.Dir = log, filepath.Dir(c.log)
 	c.cmd.Env = []string{} // OTEL_ and KRAFTSIDE_ variables would change the configuration
 	jvm.DieWithParent(c.cmd)

@@ -138,7 +138,8 @@ func (s *soak) member(ctx context.Context, group, name string) {
 
 func (s *soak) newClient(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Bootstrap()...), kgo.DisableClientMetrics(),
-		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(10*time.Second), kgo.RequestTimeoutOverhead(3*time.Second))...)
+		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(10*time.Second),
+		kgo.RequestTimeoutOverhead(3*time.Second))...)
 	if err != nil {
 		panic(err) // the options are constant
 	}

@@ -70,6 +70,7 @@ build: ## compile all packages, the full binary (bin/kraftside) and the sidecar 
 test: $(UNIT) chart ## run the tests that only need Go: unit and property tests, the simulation, recorded scenarios, compatibility checks and the chart
 
 test-integration: prerequisites e2e-live alerts browser ## run the tests that need a live system: the newest Kafka, Jaeger, promtool and Chromium
+	$(MAKE) soak DURATION=2m
 
 test-all: ## run every suite, which takes hours; a rerun on unchanged sources resumes where it stopped (SUITES=subset to run)
 	.ci/all $(SUITES)

@@ -140,7 +140,8 @@ func askExplanation(c *sidecar, r *rand.Rand) ([]claim, error) {
 		return []claim{{subject: id}}, qualified(e.Completeness, err)
 	}
 	claims := []claim{groupClaim(e.Group)}
-	if newest := e.Rebalance; newest != nil && newest.Type != "classic" {
+	// The newest rebalance of a re-created group may precede its deletion, and Kafka no longer reports that epoch.
+	if newest := e.Rebalance; newest != nil && newest.Type != "classic" && id != transient {
 		claims = append(claims, claim{id, facts{"epoch": exactly(int(newest.Epoch))}, true})
 	}
 	e.NotCurrent = append(e.NotCurrent, e.Group.NotCurrent...)

@@ -2,6 +2,8 @@ package rebalance
 
 import (
 	"cmp"
+	"hash/fnv"
+	"math/bits"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -18,18 +20,28 @@ const (
 	recoveryKnown Detail = 1 << 1
 	observations         = startSeen | recoveryKnown
 
-	triggerKnown Detail = 1 << 2
-	pausesKnown  Detail = 1 << 3
-	causeCertain Detail = 1 << 4
+	// The next two parts decide only between records that are equally complete but list different causes. The sidecar
+	// that had been reading for longer knew more about the members. The digest makes all sidecars choose alike.
+	digestShift             = 2
+	digestMask       Detail = 0xfff << digestShift
+	readingTimeShift        = 14
+	minorParts       Detail = 1<<19 - 1
+
+	triggerKnown Detail = 1 << 19
+	pausesKnown  Detail = 1 << 20
+	causeCertain Detail = 1 << 21
 	// A sidecar with a shorter metadata history finds fewer causes.
-	causeCountShift        = 8
-	readInFull      Detail = 1 << 16 // the sidecar has missed nothing since the rebalance began
-	contiguous      Detail = 1 << 17 // see Rebalance.AfterGap
-	causeKnown      Detail = 1 << 18
-	intact          Detail = 1 << 19 // see Rebalance.RecordsMissing
-	ended           Detail = 1 << 20
+	causeCountShift        = 22
+	readInFull      Detail = 1 << 27 // the sidecar has missed nothing since the rebalance began
+	contiguous      Detail = 1 << 28 // see Rebalance.AfterGap
+	causeKnown      Detail = 1 << 29
+	intact          Detail = 1 << 30 // see Rebalance.RecordsMissing
+	ended           Detail = 1 << 31
 	// A sidecar that missed epochs attributes their changes to the next rebalance that it saw.
 	previousEpochShift = 32
+
+	// maxCount is the highest reading time and number of causes that fit.
+	maxCount = 31
 )
 
 // Detail returns the level of detail of this record. completeSince is the time, in Unix milliseconds, since which the
@@ -47,12 +59,34 @@ func (r *Rebalance) Detail(completeSince int64) Detail {
 		flag(causeKnown, r.Explained()) |
 		flag(contiguous, !r.AfterGap) |
 		flag(readInFull, r.StartedAt >= completeSince) |
-		Detail(min(len(r.Causes), 255))<<causeCountShift |
+		Detail(min(len(r.Causes), maxCount))<<causeCountShift |
 		flag(causeCertain, r.Explained() && r.Causes[0].Confidence == Certain) |
 		flag(pausesKnown, r.PausesKnown) |
 		flag(triggerKnown, slices.ContainsFunc(r.Causes, func(c Cause) bool { return c.Trigger != nil })) |
+		r.readingTime()<<readingTimeShift |
+		r.causesDigest()<<digestShift&digestMask |
 		flag(recoveryKnown, r.Recovery != nil && r.Recovery.State != CatchingUp) |
 		flag(startSeen, r.SeenAt > 0)
+}
+
+// readingTime returns, on a logarithmic scale, for how long the sidecar had missed nothing before the rebalance.
+func (r *Rebalance) readingTime() Detail {
+	if r.ReadSince == 0 {
+		return maxCount
+	}
+	return Detail(min(bits.Len64(uint64(max(r.StartedAt-r.ReadSince, 0)/1000)), maxCount-1))
+}
+
+func (r *Rebalance) causesDigest() Detail {
+	h := fnv.New32a()
+	for i := range r.Causes {
+		c := &r.Causes[i]
+		h.Write([]byte(c.Summary + string(c.Confidence)))
+		if c.Trigger != nil {
+			h.Write([]byte(c.Trigger.Summary))
+		}
+	}
+	return Detail(h.Sum32())
 }
 
 // Improves reports whether a record with detail d is worth copying to a sidecar whose own record has detail own. The
@@ -61,7 +95,12 @@ func (d Detail) Improves(own Detail) bool {
 	return d&ended != 0 && (d.outranks(own) || d&^own&observations != 0)
 }
 
-func (d Detail) outranks(o Detail) bool { return d&^observations > o&^observations }
+func (d Detail) outranks(o Detail) bool {
+	if d&digestMask == o&digestMask {
+		return d&^minorParts > o&^minorParts
+	}
+	return d&^observations > o&^observations
+}
 
 // Coverage describes how far back the rebalances of a partition are complete.
 type Coverage struct {

@@ -86,7 +86,9 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 		}
 	}
 	t := e.track(n.ID.Partition, op.group)
-	n.AfterGap = p.followsGap(t.current(), op.timestamp)
+	if n.AfterGap = p.followsGap(t.current(), op.timestamp); p.gap != nil {
+		n.ReadSince = p.gap.Until
+	}
 	if n.Type == groups.Classic && !n.RecordsMissing && t.seen.endedIn(t.ClassicAt, op.timestamp) {
 		n.SeenAt, n.SeenLate = t.seen.from, t.seen.late
 	}

@@ -1,0 +1,25 @@
+package rebalance
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Of two equally complete records that disagree, exactly one replaces the other, so all sidecars end up with the same.
+func TestDetailBreaksTies(t *testing.T) {
+	record := func(summary string, readSince int64) Detail {
+		r := Rebalance{
+			StartedAt: 1e7, CompletedAt: 1e7, Settled: true, ReadSince: readSince,
+			Causes: []Cause{{Kind: MemberLeft, Summary: summary}},
+		}
+		return r.Detail(0)
+	}
+	for _, summaries := range [][2]string{{"left", "left or timed out"}, {"left or timed out", "left"}} {
+		a, b := summaries[0], summaries[1]
+		require.NotEqual(t, record(a, 0).Improves(record(b, 0)), record(b, 0).Improves(record(a, 0)))
+		require.True(t, record(a, 1e6).Improves(record(b, 9e6)), "the sidecar that had been reading for longer wins")
+		require.False(t, record(b, 9e6).Improves(record(a, 1e6)))
+		require.False(t, record(a, 0).Improves(record(a, 9e6)), "equal causes need no copy")
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -57,7 +58,8 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 			"group %.300q was not found among the groups that this sidecar serves", id)
 	}
 	// Query all peers rather than only the coordinator, since our metadata may be behind and name a former coordinator.
-	l := lookup{coordinator: home.Coordinator}
+	number, hasTopic := groups.PartitionIn(v.Image, id)
+	l := lookup{coordinator: home.Coordinator, partition: number, denied: !hasTopic}
 	missing := s.peers.get(r, v, groupPath(id), nil, maxPageBytes).each(l.take)
 	switch {
 	case l.best != nil:
@@ -97,6 +99,7 @@ func groupUndecided(reasons []api.NotCurrent, id string, missing []api.Missing) 
 // presumed coordinator responds. The most up-to-date version of the group among the responses so far is kept.
 type lookup struct {
 	coordinator kafka.NodeID
+	partition   int32 // the group's partition of __consumer_offsets
 	best        *encodedGroup
 	denied      bool   // the coordinator's sidecar reported that the group does not exist
 	loading     string // message from a peer that is still loading
@@ -108,6 +111,7 @@ func (l *lookup) take(a answer) (more bool, err error) {
 	if refused := (*statusError)(nil); errors.As(a.err, &refused) {
 		switch refused.body.Code {
 		case codeNotFound:
+			more = more || !l.knowsItCoordinates(a.metadata)
 			l.denied = l.denied || !more
 			return more, nil
 		case codeLoading:
@@ -128,6 +132,13 @@ func (l *lookup) take(a answer) (more bool, err error) {
 	return more, nil
 }
 
+// knowsItCoordinates reports whether a peer's own metadata makes its broker the group's coordinator. Older releases do
+// not send their metadata, and are trusted.
+func (l *lookup) knowsItCoordinates(peer *authority.Metadata) bool {
+	return peer.Offset == kafka.UnknownOffset ||
+		int(l.partition) < len(peer.Leaders) && peer.Leaders[l.partition].Broker == peer.Broker
+}
+
 // failure returns the error to report when no sidecar has the group.
 func (l *lookup) failure(id string, missing []api.Missing) error {
 	switch {
@@ -139,6 +150,10 @@ func (l *lookup) failure(id string, missing []api.Missing) error {
 			"group %.300q was not found, but the search was incomplete (sidecars not responding: %d)", id, len(missing))
 		f.missing = missing
 		return f
+	default:
+		return fail(http.StatusServiceUnavailable, codeIncomplete,
+			"cannot determine whether group %.300q exists: no sidecar serves partition %d of %s at the moment",
+			id, l.partition, kafka.OffsetsTopic)
 	}
 	return fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
 }

@@ -312,3 +312,16 @@ func TestLocate(t *testing.T) {
 		require.Equal(t, c.want == "", err != nil)
 	}
 }
+
+// The sidecar of a new coordinator may not have read the move yet. Its denial then says nothing about the group.
+func TestGroupLookupDuringCoordinatorMove(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := manySidecars(t, 3, nil)
+		s.groups(0, `3 {"groupId":"c"} {"epoch":1}`)
+		require.Equal(t, http.StatusNotFound, s.sidecars[3].get("/v1/groups/f").StatusCode, "in the same partition")
+		const move = `PartitionChangeRecord {"topicId":"$9","partitionId":0,"replicas":[2],"isr":[2],"leader":2}`
+		s.sidecars[1].Metadata(move)
+		s.sidecars[3].Metadata(move)
+		require.Equal(t, http.StatusServiceUnavailable, s.sidecars[3].get("/v1/groups/c").StatusCode)
+	})
+}

@@ -318,7 +318,7 @@ func (d *Dir) publish() error {
 	p := offlineProgress(d.delivered)
 	if p.Offline = d.offline; !d.offline {
 		p.HighWatermark, p.LeaderEpoch, p.Problem = max(d.end, d.silence.highWatermark), d.delivered.Epoch, d.problem
-		p.SilentSince, p.Replaying = d.silence.since, d.replaying
+		p.SilentSince, p.Replaying = d.silentSince(), d.replaying
 		p.Replaying = p.stillReplaying()
 		d.replaying = p.Replaying
 	}

@@ -22,6 +22,8 @@ const (
 type silence struct {
 	advancedAt time.Time // when the bound last advanced
 	queriedAt  time.Time
+	// unconfirmed is set from the first bound until the bound advances or the quorum responds.
+	unconfirmed bool
 	// highWatermark is the highest value that the quorum has reported. since is the start of the silence if the quorum
 	// is not responding, and zero otherwise.
 	highWatermark kafka.Offset
@@ -34,10 +36,10 @@ type silence struct {
 func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) {
 	s, now := &d.silence, time.Now()
 	if s.advancedAt.IsZero() || end > d.end {
-		*s = silence{advancedAt: now, highWatermark: kafka.UnknownOffset}
+		*s = silence{advancedAt: now, highWatermark: kafka.UnknownOffset, unconfirmed: d.end < 0}
 		return
 	}
-	if d.config.HighWatermark == nil || now.Sub(s.advancedAt) < silenceTimeout ||
+	if d.config.HighWatermark == nil || now.Sub(s.advancedAt) < silenceTimeout && !d.mayBeAbandoned() ||
 		now.Sub(s.queriedAt) < silenceInterval {
 		d.reportSilence(failed)
 		return
@@ -47,7 +49,7 @@ func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) 
 	defer cancel()
 	highWatermark, err := d.config.HighWatermark(queryCtx)
 	if err == nil {
-		s.highWatermark, s.since = max(s.highWatermark, highWatermark), time.Time{}
+		s.highWatermark, s.since, s.unconfirmed = max(s.highWatermark, highWatermark), time.Time{}, false
 		return
 	}
 	if s.since.IsZero() {
@@ -55,6 +57,21 @@ func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) 
 	}
 	s.cause = err
 	d.reportSilence(failed)
+}
+
+// mayBeAbandoned reports whether the log had already ended in an old record when reading began, as on the disk of a
+// dead broker, and nothing has shown yet that the log is merely idle.
+func (d *Dir) mayBeAbandoned() bool {
+	return d.silence.unconfirmed && d.config.HighWatermark != nil && d.delivered.Offset >= d.end && d.lastTime > 0 &&
+		time.Since(time.UnixMilli(d.lastTime)) > silenceTimeout
+}
+
+// silentSince returns the value of Progress.SilentSince.
+func (d *Dir) silentSince() time.Time {
+	if d.mayBeAbandoned() {
+		return time.UnixMilli(d.lastTime)
+	}
+	return d.silence.since
 }
 
 // reportSilence reports a problem if the log has stopped advancing and the quorum cannot confirm that it is idle. It

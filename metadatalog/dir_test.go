@@ -590,3 +590,20 @@ func TestDirIdleLogNeedsQuorumConfirmation(t *testing.T) {
 		require.Nil(t, d.sink.progress().Problem)
 	})
 }
+
+// A sidecar that starts on the disk of a dead broker must never report that log as current.
+func TestDirAbandonedLog(t *testing.T) {
+	bubble(t, func(t *testing.T, log *logdirtest.Log) {
+		died := time.Now().Add(-time.Minute).UnixMilli()
+		log.AppendBatch(recordbatch.Header{LeaderEpoch: 1, BaseTimestamp: died, MaxTimestamp: died, ProducerID: -1},
+			[]recordbatch.Record{{Timestamp: died, Value: []byte("a")}})
+		var quorum fakeBound
+		quorum.end.Store(9)
+		d := startConfigured(t, DirConfig{Dir: log.Dir, HighWatermark: quorum.CommittedEnd}, log, Position{}, 1)
+		d.after(time.Millisecond)
+		require.Equal(t, time.UnixMilli(died), d.sink.progress().SilentSince)
+		d.after(time.Second)
+		p := d.sink.progress()
+		require.EqualValues(t, 8, p.Lag())
+	})
+}

@@ -48,7 +48,9 @@ func (k *keys) loadCommandConfig(to *Kafka) error {
 	}
 	// As in Kafka's clients, the protocol decides which other properties apply.
 	if to.TLS.Enabled == On || to.TLS.Enabled == Auto && strings.HasSuffix(protocol, "SSL") {
-		c.set("tls.enabled", "security.protocol", string(On))
+		if to.TLS.Enabled == Auto { // even if auto was set explicitly
+			to.TLS.Enabled, k.origins["kafka.tls.enabled"] = On, c.origin("security.protocol")
+		}
 		c.tls()
 	}
 	if c.isSet("sasl.mechanism") && to.SASL.Mechanism != NoSASL ||
@@ -94,10 +96,11 @@ func (c *commandConfig) set(setting, name, value string) {
 	if s.value.set(split(s.value, value)) != nil {
 		c.failf("%s is invalid; expected %s", name, s.value.form()) // the value may be a misplaced secret
 	}
-	c.origins[s.key] = Origin{FromFile, c.kafka.CommandConfig + ": " + name}
-	if setting != "tls.enabled" { // advice for this setting names values that the property does not have
-		c.kafka.PropertyNames[setting] = name
-	}
+	c.origins[s.key], c.kafka.PropertyNames[setting] = c.origin(name), name
+}
+
+func (c *commandConfig) origin(property string) Origin {
+	return Origin{FromFile, c.kafka.CommandConfig + ": " + property}
 }
 
 // inline sets PEM text that takes the place of a file setting, unless that setting is set.
@@ -216,6 +219,6 @@ func clientPropertyHint(key string) string {
 	if key != "security.protocol" && key != "sasl.jaas.config" && !strings.HasPrefix(key, "ssl.") {
 		return ""
 	}
-	return "; this is a Kafka client property: name your client.properties in " + commandConfigKey +
+	return "; this is a Kafka client property: specify your client.properties in " + commandConfigKey +
 		", or use kafka.bootstrap, kafka.tls and kafka.sasl"
 }

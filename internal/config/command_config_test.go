@@ -49,6 +49,9 @@ func TestCommandConfig(t *testing.T) {
 			tls:  TLS{Enabled: On, CAFile: "ca.p12", CAPassword: "secret2"},
 			sasl: SASL{Mechanism: ScramSHA512, Username: "u", PasswordFile: "p"}, ignored: []string{"sasl.jaas.config password"},
 		},
+		"explicit auto": {
+			properties: "security.protocol=SSL", args: []string{"--kafka.tls.enabled=auto"}, tls: TLS{Enabled: On}, sasl: none,
+		},
 		"key store": {
 			properties: "security.protocol=SSL\nssl.keystore.location=k.jks\nssl.keystore.type=JKS\n" +
 				"ssl.keystore.password=secret1\nssl.key.password=secret2\nssl.endpoint.identification.algorithm=  \n",
@@ -112,7 +115,9 @@ func TestCommandConfigErrors(t *testing.T) {
 		require.ErrorContains(t, err, want)
 		require.NotContains(t, err.Error(), "secret1")
 	}
-	_, err := load(t, "kafka: {security.protocol: SSL}", nil)
+	_, err := loadProperties(t, scramProperties, "--controllers.sasl.mechanism=OAUTHBEARER", "--controllers.sasl.token-url=https://idp")
+	require.ErrorContains(t, err, "controllers.sasl.username is not set", "the SCRAM password must not go to the token endpoint")
+	_, err = load(t, "kafka: {security.protocol: SSL}", nil)
 	require.ErrorContains(t, err, "kafka.command-config")
 }
 

@@ -105,7 +105,7 @@ func (s *Security) settings() []setting {
 	t, a := &s.TLS, &s.SASL
 	return []setting{
 		{"tls.enabled", choice(&t.Enabled, Auto, On, Off),
-			"whether to use TLS; auto enables it if any other tls setting is set"},
+			"whether to use TLS; auto enables it if any tls file or name setting is set"},
 		{"tls.ca-file", filePath(&t.CAFile),
 			"PEM, JKS or PKCS12 file of trusted CA certificates; default: the system trust store"},
 		{"tls.ca-password", secret(&t.CAPassword), "password of tls.ca-file, if it is a PKCS12 file"},
@@ -178,7 +178,8 @@ func (a *SASL) inherit(from *SASL) {
 		}
 	}
 	usesPassword := a.Mechanism != NoSASL && (a.Mechanism != OAuthBearer || a.TokenURL != "")
-	if usesPassword && a.Username == "" && !a.hasPassword() {
+	sameKind := (a.Mechanism == OAuthBearer) == (from.Mechanism == OAuthBearer) // a password is not a client secret
+	if usesPassword && sameKind && a.Username == "" && !a.hasPassword() {
 		a.Username, a.PasswordFile, a.Password = from.Username, from.PasswordFile, from.Password
 	}
 }

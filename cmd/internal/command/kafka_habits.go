@@ -63,5 +63,5 @@ func kafkaFlagHint(c *cobra.Command, flag string) string {
 		return ""
 	}
 	return "; this command queries a sidecar, not Kafka: pass " + flag +
-		" to kraftside run, and name that sidecar with --server"
+		" to kraftside run, and specify that sidecar with --server"
 }

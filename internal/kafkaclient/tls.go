@@ -39,8 +39,9 @@ func (a *Access) clientTLS(address string) (*tls.Config, error) {
 	return c, err
 }
 
-// verify checks a server's certificate chain as Java does. It differs from crypto/tls only in the name check, which can
-// be disabled, and which uses the common name of a certificate that has no DNS names.
+// verify checks a server's certificate chain. It differs from crypto/tls only in the name check, which can be disabled.
+// Like Java, it uses the common name of a certificate that has no DNS names, unless a CA restricts the names that it
+// may sign, because that restriction is not checked for a common name.
 func (a *Access) verify(chain []*x509.Certificate, roots *x509.CertPool, name string) error {
 	if len(chain) == 0 {
 		return errors.New("the server sent no certificate")
@@ -49,11 +50,13 @@ func (a *Access) verify(chain []*x509.Certificate, roots *x509.CertPool, name st
 	for _, c := range chain[1:] {
 		o.Intermediates.AddCert(c)
 	}
-	if _, err := chain[0].Verify(o); err != nil || a.security.TLS.SkipNameCheck {
+	verified, err := chain[0].Verify(o)
+	if err != nil || a.security.TLS.SkipNameCheck {
 		return err
 	}
 	leaf := *chain[0]
-	if len(leaf.DNSNames) == 0 {
+	restricts := func(c *x509.Certificate) bool { return len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains) > 0 }
+	if len(leaf.DNSNames) == 0 && !slices.ContainsFunc(slices.Concat(verified...), restricts) {
 		leaf.DNSNames = []string{leaf.Subject.CommonName}
 	}
 	return leaf.VerifyHostname(name)

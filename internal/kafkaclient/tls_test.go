@@ -47,6 +47,14 @@ func TestServerVerification(t *testing.T) {
 	}
 }
 
+func TestCommonNameUnderNameConstraints(t *testing.T) {
+	ca := newAuthority(t)
+	ca.cert.PermittedDNSDomains = []string{"team-a.example"}
+	certificate, _, _ := ca.sign(func(c *x509.Certificate) { c.Subject.CommonName, c.DNSNames = "kafka-1", nil })
+	err := New("kafka", config.Security{}, "").verify([]*x509.Certificate{certificate.Leaf}, ca.pool(), "kafka-1")
+	require.ErrorAs(t, err, new(x509.HostnameError))
+}
+
 func TestCheckFilesNamesWhatTheUserSet(t *testing.T) {
 	const dir = "../certfile/testdata/"
 	s := config.Security{TLS: config.TLS{Enabled: config.On, CAFile: dir + "trust.p12"}}

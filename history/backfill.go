@@ -26,7 +26,8 @@ func (l *Log) hasRoom(entries, changes int) bool {
 }
 
 // Adopt prepends another sidecar's entries, which must be the newest ones below the result of Lacks(next), newest
-// first. It stops at an entry that is invalid or does not fit, and returns the entries that it added.
+// first. It stops at an entry that is invalid or does not fit, and returns the entries that it added, oldest
+// first. It does not change Horizon.
 func (l *Log) Adopt(next kafka.Offset, older []*Entry) []*Entry {
 	below, size, n := l.Lacks(next), 0, 0
 	for _, e := range older {
@@ -35,7 +36,6 @@ func (l *Log) Adopt(next kafka.Offset, older []*Entry) []*Entry {
 			break
 		}
 		e.Log, below, size, n = l.log, e.From, size+len(e.Changes), n+1
-		l.Horizon = min(l.Horizon, max(e.Time, 1))
 	}
 	added := slices.Clone(older[:n])
 	slices.Reverse(added)

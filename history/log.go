@@ -27,6 +27,9 @@ type Log struct {
 	// Horizon is the time, in Unix milliseconds, before which entries may be missing, because they precede the first
 	// snapshot or have been dropped. It is 0 if none is missing. The caller persists it.
 	Horizon int64
+	// Skipped is the time of the last snapshot that took the place of unread records, or 0. Changes that canceled each
+	// other out in those records are missing. The caller persists it.
+	Skipped int64
 	limits  Limits
 	entries []*Entry // sorted by Place
 	size    int
@@ -53,6 +56,9 @@ func (l *Log) Follow(d *delta.Delta) *Entry {
 		return nil
 	}
 	e := l.entry(d, from)
+	if e.Snapshot {
+		l.Skipped = e.Time
+	}
 	if begins {
 		e.beginLog(l.diverged)
 		l.diverged = false

@@ -133,13 +133,14 @@ func (s *state) adoptPartition(l *groupLog, has *inventory, c *partitionCopy) (c
 	if l.at.Offset < c.Next && len(c.Rebalances)+len(c.OffsetEvents) > 0 {
 		return 0, errPeerAhead
 	}
+	attempted := s.outbox.attempts(l.Partition()) // a retry must send the same bytes (invariant 9)
 	for _, offset := range slices.Backward(slices.Sorted(maps.Keys(c.Rebalances))) {
 		id := rebalance.ID{ClusterID: s.explainer.ClusterID, TopicID: has.TopicID, Partition: l.Partition(), Offset: offset}
 		r, err := rebalance.Decode(id, c.Rebalances[offset])
 		if err != nil {
 			return copied, err
 		}
-		if has.Below = min(has.Below, offset); l.bumps.Adopt(r, c.CompleteSince) {
+		if has.Below = min(has.Below, offset); !attempted[offset] && l.bumps.Adopt(r, c.CompleteSince) {
 			copied++
 		}
 	}
@@ -174,12 +175,17 @@ func (s *state) adoptChanges(q *backfillRequest, c *changesCopy) (copied int) {
 		s.viewBuilder.changes.Set(e.Place(), e)
 		s.viewBuilder.changed = true
 	}
+	since := log.Horizon
+	if len(added) > 0 {
+		since = max(added[0].Time, 1)
+	}
 	switch {
 	case len(added) < len(c.Entries):
 	case c.More:
 		q.ChangesBelow = min(below, log.Lacks(s.nextMetadata()))
 	default:
-		log.Horizon = min(log.Horizon, max(c.CompleteSince, 0))
+		since = 0
 	}
+	log.Horizon = min(log.Horizon, max(since, c.CompleteSince))
 	return len(added)
 }

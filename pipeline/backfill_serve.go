@@ -44,7 +44,7 @@ type inventory struct {
 type backfillResponse struct {
 	// Partitions omits the requested partitions that the peer does not follow or is behind in.
 	Partitions map[int32]*partitionCopy `cbor:"Partitions"`
-	// Changes is nil if no changes were requested, or the peer's metadata is not current.
+	// Changes is nil if no changes were requested, or the peer's metadata is not current or does not reach them.
 	Changes *changesCopy `cbor:"Changes"`
 	// ExportedBefore is the latest value that any process of the requesting sidecar has reported.
 	ExportedBefore int64 `cbor:"ExportedBefore"`
@@ -141,12 +141,12 @@ func (v *View) copyPartition(q *backfillRequest, number int32, lacked []*rebalan
 
 // copyChanges returns the newest of the requested metadata changes that fit in room, which it reduces by their size.
 func (v *View) copyChanges(q *backfillRequest, room *int) *changesCopy {
-	if q.ChangesBelow <= 0 {
+	if q.ChangesBelow <= 0 || q.ChangesBelow > v.Image.Provenance().Offset+1 {
 		return nil
 	}
 	c := &changesCopy{CompleteSince: v.ChangesSince, Entries: make(map[kafka.Offset]*history.Entry)}
 	log := v.MetadataLog()
-	for e := range v.Changes(history.PlaceOf(log, min(q.ChangesBelow-1, v.Image.Provenance().Offset))) {
+	for e := range v.Changes(history.PlaceOf(log, q.ChangesBelow-1)) {
 		if e.Log != log || e.Time < q.ChangesSince {
 			c.CompleteSince = max(c.CompleteSince, e.Time+1)
 			break

@@ -121,6 +121,22 @@ func TestBackfillSkipsEarlierExports(t *testing.T) {
 	require.Len(t, old.p.Pending(10), 1, "a process does not skip what happened while it was running")
 }
 
+func TestBackfillKeepsRetriesIdentical(t *testing.T) {
+	peer, c := newSidecar(t), newSidecar(t)
+	peer.rejoin("g", 1)
+	c.rejoin("g", 1)
+	c.skipTo(peer)
+	peer.p.View().Rebalances("g")[0].SeenAt = 1 // an observation that c lacks
+	first := c.p.Pending(10)
+	require.Len(t, first, 1)
+	for sent := range 2 {
+		copied, _, err := c.backfillFrom(peer)
+		require.NoError(t, err)
+		require.Equal(t, sent, copied)
+		require.NoError(t, c.p.Sent(first))
+	}
+}
+
 // A peer with a longer retention must not make a sidecar copy and drop the same rebalances in every round.
 func TestBackfillRespectsRetention(t *testing.T) {
 	peer, c := newSidecar(t), newSidecar(t)

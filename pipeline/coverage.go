@@ -11,13 +11,16 @@ import (
 const horizonsModel = "horizons"
 
 // horizons holds the times, in Unix milliseconds, before which the history may be incomplete. See
-// rebalance.Explainer.Horizon and history.Log.Horizon.
+// rebalance.Explainer.Horizon, history.Log.Horizon and history.Log.Skipped.
 type horizons struct {
 	Rebalances int64 `cbor:"Rebalances"`
 	Changes    int64 `cbor:"Changes"`
+	Skipped    int64 `cbor:"Skipped"`
 }
 
-func (s *state) horizons() horizons { return horizons{s.explainer.Horizon, s.notifier.history.Horizon} }
+func (s *state) horizons() horizons {
+	return horizons{s.explainer.Horizon, s.notifier.history.Horizon, s.notifier.history.Skipped}
+}
 
 // storeHorizons writes the horizons if they have changed. A store that has metadata always has this row, which
 // distinguishes it from the store of an earlier release.
@@ -42,9 +45,11 @@ func (s *state) restoreHorizons(model map[string][]byte, m *image.MetadataImage)
 		}
 		s.storedHorizons = &h
 	} else if at := m.Provenance(); at.Offset >= 0 {
-		h = horizons{at.AppendTime, at.AppendTime}
+		h = horizons{Rebalances: at.AppendTime, Changes: at.AppendTime}
 		for e := range s.notifier.history.Entries() {
-			h.Changes = min(h.Changes, e.Time)
+			if h.Changes = min(h.Changes, e.Time); e.Snapshot {
+				h.Skipped = e.Time
+			}
 		}
 		for number := range s.followed.logs {
 			for r := range s.explainer.Rebalances(number) {
@@ -52,6 +57,7 @@ func (s *state) restoreHorizons(model map[string][]byte, m *image.MetadataImage)
 			}
 		}
 	}
-	s.explainer.Horizon, s.notifier.history.Horizon = max(s.explainer.Horizon, h.Rebalances), h.Changes
+	s.explainer.Horizon = max(s.explainer.Horizon, h.Rebalances)
+	s.notifier.history.Horizon, s.notifier.history.Skipped = h.Changes, h.Skipped
 	return nil
 }

@@ -101,11 +101,11 @@ func (s *state) exportProgress() int64 {
 	return max(before, 0)
 }
 
-// skipExported stops the export of rebalances that started before the given time, in Unix milliseconds. The time is an
-// result of exportProgress in an earlier process, whose store may since have been lost. Rebalances since this process
-// started are never skipped, because exportProgress can be too late just after a suspension.
+// skipExported stops the export of rebalances that started before the given time, in Unix milliseconds. The time is a
+// result of exportProgress in an earlier process. It can be too late just after a suspension, so it is used only if the
+// store, which knows exactly what is left to export, was lost.
 func (s *state) skipExported(before int64) {
-	if before = min(before, milliseconds(s.started)); before > s.exportedBefore {
+	if before = min(before, milliseconds(s.started)); s.startedEmpty && before > s.exportedBefore {
 		s.exportedBefore = before
 		s.outbox.dropBefore(before)
 	}

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
 )
@@ -31,6 +32,8 @@ type due struct {
 	// recovery is set if only the recovery is due. Such an entry has no outbox row, because older versions would reject
 	// a row with a new state. Recovery.Due in the rebalance records it instead.
 	recovery bool
+	// attempted is set once the exporter may have sent the entry. Backfill must not change its rebalance from then on.
+	attempted bool
 }
 
 // row returns the entry's store row.
@@ -82,6 +85,17 @@ func (o *outbox) dropBefore(before int64) {
 	})
 }
 
+// attempts returns the offsets of a partition's rebalances whose export may have to be repeated.
+func (o *outbox) attempts(partition int32) map[kafka.Offset]bool {
+	offsets := make(map[kafka.Offset]bool)
+	for _, d := range o.due {
+		if d.Partition == partition && d.attempted {
+			offsets[d.Offset] = true
+		}
+	}
+	return offsets
+}
+
 // restore replaces a partition's outbox entries with the given stored rows. A row is deleted unless its rebalance is
 // among those that the kept iterator yields. restore returns an error if a row cannot be decoded.
 func (o *outbox) restore(
@@ -96,7 +110,7 @@ func (o *outbox) restore(
 		if !there {
 			continue
 		}
-		d := &due{ExportKey: exportKey(r), group: r.Group, startedAt: r.StartedAt, state: row.State}
+		d := &due{ExportKey: exportKey(r), group: r.Group, startedAt: r.StartedAt, state: row.State, attempted: true}
 		if d.state == store.ExportOpen {
 			if d.pinned, err = rebalance.Decode(r.ID, row.Open); err != nil {
 				return fmt.Errorf("restore an export of partition %d: %w", partition, err)
@@ -140,7 +154,7 @@ func (o *outbox) pending(limit int, isSlow func(*rebalance.Rebalance) bool) (lis
 		if e := o.export(d, isSlow); e.Rebalance != nil {
 			found++
 			if o.notifier.durable(d.commit) {
-				list = append(list, e)
+				list, d.attempted = append(list, e), true
 			}
 		}
 	}

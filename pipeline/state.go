@@ -36,6 +36,7 @@ type state struct {
 	brokerConfigErr error          // why a broker's configuration could not be fetched, or nil
 	unread          bool           // the store may hold state that could not be read
 	storedHorizons  *horizons      // nil until they are first stored
+	startedEmpty    bool           // nothing was restored from the store
 	exportedBefore  int64          // see skipExported
 	stats           Stats
 
@@ -49,9 +50,10 @@ func emptyState(o Options) *state { return newState(o, image.Empty()) }
 
 func newState(o Options, base *image.MetadataImage) *state {
 	s := &state{
-		Options:     o,
-		followed:    followed{logs: make(map[int32]*groupLog)},
-		viewBuilder: newViewBuilder(),
+		Options:      o,
+		followed:     followed{logs: make(map[int32]*groupLog)},
+		viewBuilder:  newViewBuilder(),
+		startedEmpty: base.Provenance().Offset == kafka.UnknownOffset,
 	}
 	past := history.DefaultPast
 	past.Stored = o.Store != nil

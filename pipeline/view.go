@@ -116,7 +116,7 @@ func (s *state) newView() *View {
 		Assignment: s.followed.assignment,
 		tables:     s.viewBuilder.copy(),
 
-		ChangesSince: s.notifier.history.Horizon,
+		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),
 		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),
 	}
 	v.Partitions = slices.Grow(v.Partitions, len(s.followed.logs))

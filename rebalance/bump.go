@@ -420,6 +420,7 @@ func (e *Explainer) conclude(b *bump, s *settlement) {
 	}
 	n := t.edit(t.rebalances[i])
 	n.Settled, n.Causes = true, s.causes
+	n.ReadSince = max(n.ReadSince, e.past.Oldest().Provenance().AppendTime)
 	if len(n.Causes) == 0 {
 		n.Causes = []Cause{s.unknown()}
 	}

@@ -19,7 +19,7 @@ type gap struct {
 	Initial bool `cbor:"Initial,omitempty"`
 	// End is the offset of the first record after the gap.
 	End kafka.Offset `cbor:"End"`
-	// Filled is the time since which rebalances have been copied from another sidecar, or nil if none has had them.
+	// Filled is the time since which rebalances have been copied from a peer, or nil if no peer has filled the gap.
 	Filled *int64 `cbor:"Filled,omitempty"`
 	stored bool   // TakeRows has yielded it
 }

@@ -57,6 +57,9 @@ func TestBackfillSurvivesRollingRestart(t *testing.T) {
 		for id := kafka.NodeID(1); id <= 3; id++ {
 			s.each(func(c *sidecar) { c.server.peers.http.CloseIdleConnections() })
 			c := start(id)
+			if id == 1 {
+				require.Equal(t, api.Time(c.Now().UnixMilli()), *coverage("/v1/coverage?local=true&group=g"), "nothing was read")
+			}
 			replayCompacted(t, c, batches[epochs-1])
 			require.Empty(t, history(id))
 			if id == 1 {

@@ -15,12 +15,12 @@ func (s *Server) coverage(w http.ResponseWriter, r *http.Request) error {
 	}
 	v := viewOf(r)
 	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, maxPageBytes)
-	parts := []*api.Coverage{api.NewCoverage(v, q.Get("group"))}
+	parts := []*api.Coverage{api.NewCoverage(v, q.Get("group"), s.o.Now())}
 	asked.each(func(a answer) (bool, error) {
 		if part := new(api.Coverage); a.err == nil && json.Unmarshal(a.body, part) == nil {
 			parts = append(parts, part)
 		}
-		return true, nil // without a peer, the history is complete for a shorter period at worst
+		return true, nil // this sidecar's own part already assumes the worst for the peers' partitions
 	})
 	writeJSON(w, http.StatusOK, api.JoinCoverage(parts...))
 	return nil

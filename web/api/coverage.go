@@ -3,8 +3,10 @@ package api
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -17,7 +19,7 @@ type Coverage struct {
 	// RebalancesSince is the time since which all rebalances are known. It is the latest time in
 	// [Coverage.Partitions].
 	RebalancesSince *Time `json:"rebalancesSince"`
-	// Partitions lists the loaded partitions of __consumer_offsets in ascending order. If a group was requested, it
+	// Partitions lists the partitions of __consumer_offsets in ascending order. If a group was requested, it
 	// lists only that group's partition.
 	Partitions []PartitionCoverage `json:"partitions"`
 }
@@ -26,18 +28,30 @@ type Coverage struct {
 type PartitionCoverage struct {
 	// Partition is the partition number.
 	Partition int32 `json:"partition"`
-	// Since is the time since which all rebalances are known, or null if none is missing.
+	// Since is the time since which all rebalances are known, or null if none is missing. It is the current time if no
+	// responding sidecar has read the partition.
 	Since *Time `json:"since"`
 }
 
-// NewCoverage returns the coverage of v's history, for one group or, if group is empty, for all groups.
-func NewCoverage(v *pipeline.View, group string) *Coverage {
+// NewCoverage returns the coverage of v's history, for one group or, if group is empty, for all groups. History that
+// the sidecar has not read is complete only from now on.
+func NewCoverage(v *pipeline.View, group string, now time.Time) *Coverage {
+	if !v.MetadataKnown() {
+		return newCoverage(now.UnixMilli(), nil)
+	}
 	since := make(map[int32]int64)
-	only, _ := groups.PartitionIn(v.Image, group)
-	for _, p := range v.Partitions {
-		if !p.Hidden && (group == "" || p.Partition == only) {
-			since[p.Partition] = p.CompleteSince
+	if topic, ok := v.Image.Topics().ByName(kafka.OffsetsTopic); ok && v.Scope != pipeline.All {
+		for number := range topic.Partitions() {
+			since[number] = now.UnixMilli()
 		}
+	}
+	for _, p := range v.Partitions {
+		if since[p.Partition] = p.CompleteSince; p.Hidden {
+			since[p.Partition] = now.UnixMilli()
+		}
+	}
+	if only, _ := groups.PartitionIn(v.Image, group); group != "" {
+		maps.DeleteFunc(since, func(number int32, _ int64) bool { return number != only })
 	}
 	for newest := range v.NewestRebalances() {
 		list := v.Rebalances(newest.Group)
@@ -69,7 +83,9 @@ func newCoverage(changes int64, since map[int32]int64) *Coverage {
 		c.Partitions = append(c.Partitions, PartitionCoverage{number, timeOf(since[number])})
 		latest = max(latest, since[number])
 	}
-	c.RebalancesSince = timeOf(latest)
+	if c.RebalancesSince = timeOf(latest); len(since) == 0 {
+		c.RebalancesSince = c.ChangesSince // no partition is known to have existed since then
+	}
 	return c
 }
 

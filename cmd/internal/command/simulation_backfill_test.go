@@ -45,9 +45,11 @@ func TestBackfillSimulation(t *testing.T) {
 				got := historyOf(s.View())
 				require.Empty(t, without(got.rebalances, want.rebalances), "differ from the peer's: %s", p.notes)
 				require.Empty(t, without(want.rebalances, got.rebalances), "missing: %s", p.notes)
-				require.Equal(t, want.coverage, got.coverage, "%s", p.notes)
-				skipped := slices.ContainsFunc(got.changes, func(e *history.Entry) bool { return e.Snapshot })
-				if !skipped && len(want.changes) > 0 {
+				require.Equal(t, want.coverage.Partitions, got.coverage.Partitions, "%s", p.notes)
+				if slices.ContainsFunc(p.logs.metadata[1:], func(b simBatch) bool { return b.snapshot != nil }) {
+					require.NotNil(t, got.coverage.ChangesSince, "a hole in the middle is not filled")
+				} else if len(want.changes) > 0 {
+					require.Equal(t, want.coverage.ChangesSince, got.coverage.ChangesSince, "%s", p.notes)
 					require.Equal(t, want.changes[len(want.changes)-1].Time, got.changes[len(got.changes)-1].Time)
 				}
 				s.synced = nil // not a crash
@@ -92,7 +94,7 @@ type simHistory struct {
 }
 
 func historyOf(v *pipeline.View) simHistory {
-	h := simHistory{changes: slices.Collect(v.Changes(math.MaxInt64)), coverage: api.NewCoverage(v, "")}
+	h := simHistory{changes: slices.Collect(v.Changes(math.MaxInt64)), coverage: api.NewCoverage(v, "", time.Time{})}
 	for r := range v.AllRebalances() {
 		if one := api.NewRebalance(v, r); !r.Open() {
 			h.rebalances = append(h.rebalances, fmt.Sprint(describeRebalance(&one), r.CompletedAt, len(r.Members), claimsOf(&one)))

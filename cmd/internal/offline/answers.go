@@ -93,7 +93,7 @@ func (f *Files) Status(ctx context.Context) (*api.Status, error) {
 // __consumer_offsets partition was read.
 func (f *Files) Group(ctx context.Context, id string) (*api.Group, error) {
 	g, err := f.client.Group(ctx, id)
-	if err == nil || cli.ExitCode(err) != cli.NotFound {
+	if code := cli.ExitCode(err); code != cli.NotFound && code != cli.Incomplete {
 		return g, err
 	}
 	return nil, f.notFoundError(id, err)

@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -11,6 +12,9 @@ import (
 
 // maxProperties is the maximum size, in bytes, of a meta.properties or partition.metadata file.
 const maxProperties = 64 << 10
+
+// ErrZooKeeper is wrapped by the error that ReadMeta returns for the log directory of a ZooKeeper-mode broker.
+var ErrZooKeeper = errors.New("the broker uses ZooKeeper, so it has no metadata log; kraftside requires KRaft")
 
 // Meta holds a log directory's meta.properties, which identifies its cluster and node.
 type Meta struct {
@@ -36,7 +40,9 @@ func ReadMeta(logDir string) (Meta, error) {
 }
 
 func parseMeta(properties map[string]string) (m Meta, err error) {
-	if v := properties["version"]; v != "1" {
+	if v := properties["version"]; v == "0" {
+		return m, ErrZooKeeper
+	} else if v != "1" {
 		return m, fmt.Errorf("unsupported version %.20q, expected 1 (KRaft)", v)
 	}
 	id, err := strconv.ParseInt(properties["node.id"], 10, 32)

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,4 +31,12 @@ func TestKafkaHabits(t *testing.T) {
 	require.Contains(t, runArgs(append([]string{"explain", "--utc", "true"}, files...)).stderr, "group true")
 	require.Contains(t, runArgs([]string{"whatif", "--reassignment-json-file", "absent.json"}).stderr, "open absent.json")
 	require.Contains(t, runArgs([]string{"status", "--bootstrap-server", "a:1"}).stderr, "to kraftside run")
+}
+
+func TestZooKeeperLogDirectory(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "meta.properties"), []byte("version=0\nbroker.id=1\n"), 0o600))
+	o := runArgs([]string{"explain", "billing", "--metadata-dir", dir, "--offsets-dir", dir})
+	require.Equal(t, cli.NotFound, o.code)
+	require.Contains(t, o.stderr, "the broker uses ZooKeeper")
 }

@@ -57,12 +57,16 @@ func (x *extractor) shareState() {
 	if len(x.diff.left) > 0 {
 		t.ShareLeft = x.proofOf(record.TypeShareGroupMemberMetadata, true, x.diff.left[0].ID)
 	}
-	switch {
+	switch twice := initializedTwice(x.op.before); {
 	case now == nil:
 	case x.shareStateIsNew() && (before == nil || !samePartitions(before.Initialized, now.Initialized)):
 		x.residual(Cause{
 			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateInitialized,
 		}, t.ShareAt, x.proof)
+	case twice != "":
+		x.residual(Cause{
+			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateOutdated(twice), Topic: twice,
+		}, x.proof)
 	case len(left) > 0 && !assignsInitialized(x.op.before):
 		x.residual(Cause{
 			Kind: SharePartitionsInitialized, Summary: sentence.SharesReassigned,
@@ -75,6 +79,22 @@ func (x *extractor) shareState() {
 func (x *extractor) shareStateIsNew() bool {
 	at, before := x.track.ShareAt, x.op.before
 	return at != (Evidence{}) && (before == nil || before.Hash == nil || at.Timestamp > before.Hash.Timestamp)
+}
+
+// initializedTwice returns a subscribed topic that a share group has initialized under two topic IDs, or "". The
+// partitions of the deleted ID can never be assigned, so the coordinator bumps the epoch after every assignment.
+func initializedTwice(g *groups.Group) string {
+	if g == nil || g.Share == nil {
+		return ""
+	}
+	seen := make(map[string]bool)
+	for _, t := range g.Share.Initialized {
+		if _, subscribed := slices.BinarySearch(g.SubscribedTopics, t.Topic); subscribed && seen[t.Topic] {
+			return t.Topic
+		}
+		seen[t.Topic] = true
+	}
+	return ""
 }
 
 // assignsInitialized reports whether every initialized partition of the subscribed topics is in some member's target

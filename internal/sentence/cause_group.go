@@ -21,6 +21,12 @@ const (
 	CauseUnknown          = "the cause is unknown"
 )
 
+// ShareStateOutdated describes a share group whose state lists both the deleted and the current version of a topic.
+func ShareStateOutdated(topic string) string {
+	return "topic " + human.Name(topic) + " was re-created, but the group's share state still lists the deleted " +
+		"topic's partitions, which cannot be assigned"
+}
+
 // These messages explain why the cause of a rebalance is uncertain or unknown.
 const (
 	ClassicNotRecorded    = "Kafka records only that a classic group completed a rebalance, not why it started"

@@ -8,6 +8,7 @@ func TestGroupCausesGolden(t *testing.T) {
 		"DowngradedFromHash":       {DowngradedFromHash},
 		"UpgradedToValidation":     {UpgradedToValidation},
 		"ShareStateInitialized":    {ShareStateInitialized},
+		"ShareStateOutdated":       {ShareStateOutdated("orders")},
 		"SharesReassigned":         {SharesReassigned},
 		"AssignmentConfigured":     {AssignmentConfigured},
 		"WarmupCaughtUp":           {WarmupCaughtUp},

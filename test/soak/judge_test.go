@@ -95,7 +95,7 @@ func (s *soak) judge(e *exchange) (result outcome, evidence []string) {
 		w, tolerance := s.windowFor(c.subject, e)
 		wrong := c.contradictions(w.facts)
 		switch {
-		case len(wrong) > 0 && w.complete:
+		case len(wrong) > 0 && w.complete && !s.coordinatorMayLag(c, w, e):
 			result = violation
 			evidence = append(evidence, fmt.Sprintf("%s, with a tolerance of %s: %s", c.subject, tolerance,
 				strings.Join(wrong, ", ")))
@@ -104,6 +104,15 @@ func (s *soak) judge(e *exchange) (result outcome, evidence []string) {
 		}
 	}
 	return result, evidence
+}
+
+// coordinatorMayLag reports whether a claim may reflect records that a former coordinator committed, and that the new
+// one does not describe yet. A new leader starts with the high watermark that it had as a follower, which cannot
+// advance while the partition is under min ISR.
+func (s *soak) coordinatorMayLag(c claim, w window, e *exchange) bool {
+	_, hasEpoch := w.facts["epoch"]
+	health := s.oracle.window(cluster, e.sent, e.received.Add(lookahead))
+	return hasEpoch && c.facts["epoch"].low > w.facts["epoch"].high && health.facts["under min ISR"].high > 0
 }
 
 // windowFor returns what Kafka said about a subject around the time of an exchange, and the tolerance that it used.

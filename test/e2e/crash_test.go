@@ -26,6 +26,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // moment is a point at which a sidecar is killed.
@@ -114,6 +115,7 @@ func (c *fixture) killed(t *testing.T) {
 	proxy.forget()
 	requireResumed(t, proxy, vector)
 	c.all.awaitCaughtUp(t)
+	end := c.all.View().Image.Provenance().Offset
 	eventually(t, "the last sidecar has the same groups as the sidecar that was never killed", func() error {
 		address, err := child.address()
 		if err != nil {
@@ -121,6 +123,12 @@ func (c *fixture) killed(t *testing.T) {
 		}
 		if want, got := getGroups(t, c.all.Address(), "/v1/groups"), getGroups(t, address, "/v1/groups"); want != got {
 			return fmt.Errorf("%s\nthe other sidecar:\n%s", got, want)
+		}
+		// The groups can match while changes to other topics are still unread.
+		var list api.Groups[api.Group]
+		getJSON(t, address, "/v1/groups", &list)
+		if at := list.Groups[0].ReadAt.MetadataOffset; at == nil || *at < end {
+			return fmt.Errorf("the metadata log has not been read up to offset %d", end)
 		}
 		return nil
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -427,6 +428,9 @@ func (e *Explainer) conclude(b *bump, s *settlement) {
 	if most := e.Limits.Causes; len(n.Causes) > most {
 		n.Causes, n.MoreCauses = n.Causes[:most], len(n.Causes)-most
 	}
+	for i := range n.Causes {
+		n.Causes[i].qualifyPolled()
+	}
 	if s.verdict != nil {
 		n.Hash = s.verdict
 	}
@@ -434,5 +438,9 @@ func (e *Explainer) conclude(b *bump, s *settlement) {
 }
 
 func metadataEvidence(r *history.Record, detail string) Evidence {
-	return Evidence{Log: MetadataLog, Offset: r.Offset, Timestamp: r.Image.AppendTime, Record: r.Type, Detail: detail}
+	e := Evidence{Log: MetadataLog, Offset: r.Offset, Timestamp: r.Image.AppendTime, Record: r.Type, Detail: detail}
+	if kafka.IsPolled(r.Offset) {
+		e.PolledFrom, e.PolledUntil = e.Timestamp, kafka.PollTime(r.Offset)
+	}
+	return e
 }

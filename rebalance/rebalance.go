@@ -181,6 +181,10 @@ type Evidence struct {
 	Timestamp int64        `cbor:"Timestamp"` // Unix milliseconds; the batch timestamp in the metadata log
 	Record    string       `cbor:"Record"`
 	Detail    string       `cbor:"Detail"`
+	// PolledFrom and PolledUntil are the time range, in Unix milliseconds, of a change that was found by comparing two
+	// polls. Offset is then not a log offset, and only orders the evidence. Both are 0 for a log record.
+	PolledFrom  int64 `cbor:"PolledFrom,omitempty"`
+	PolledUntil int64 `cbor:"PolledUntil,omitempty"`
 }
 
 // TriggerKind classifies the event that made the coordinator notice the cause of a rebalance.

@@ -126,7 +126,8 @@ func hash(key attribute.Key, h int64) attribute.KeyValue {
 // recordAttributes returns the attributes that identify an evidence record.
 func recordAttributes(e *rebalance.Evidence) []attribute.KeyValue {
 	out := []attribute.KeyValue{
-		str(recordLogKey, e.Log), str(recordTypeKey, e.Record), semconv.MessagingKafkaOffset(int(e.Offset)),
+		str(recordLogKey, e.Log), str(recordTypeKey, e.Record),
+		semconv.MessagingKafkaOffset(int(kafka.LogOffset(e.Offset))),
 	}
 	if e.Timestamp > 0 {
 		out = append(out, recordTimestampKey.String(timestamp(e.Timestamp)))
@@ -138,6 +139,9 @@ func recordAttributes(e *rebalance.Evidence) []attribute.KeyValue {
 }
 
 func recordText(e *rebalance.Evidence) string {
+	if e.PolledUntil > 0 {
+		return fmt.Sprintf("%s polled between %s and %s", e.Log, timestamp(e.PolledFrom), timestamp(e.PolledUntil))
+	}
 	return fmt.Sprintf("%s offset %d: %s", e.Log, e.Offset, e.Record)
 }
 

@@ -133,7 +133,7 @@ func (b *builder) bump() {
 	record := []attribute.KeyValue{
 		semconv.MessagingDestinationName(kafka.OffsetsTopic),
 		semconv.MessagingDestinationPartitionID(strconv.Itoa(int(r.ID.Partition))),
-		semconv.MessagingKafkaOffset(int(r.ID.Offset)),
+		semconv.MessagingKafkaOffset(int(kafka.LogOffset(r.ID.Offset))),
 	}
 	if h := r.Hash; h != nil && (!h.HadBefore || h.Before != h.After) {
 		b.child("hash", "hash changed", r.StartedAt, r.StartedAt, append(b.hashFacts(h), record...)...)

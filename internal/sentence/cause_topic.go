@@ -71,6 +71,9 @@ func ReplicaRacksChanged(topic string, reassigned bool, moves []RackMove) string
 	return human.And(events) + ", which changed " + racks
 }
 
+// SeenByPolling explains why a cause that was found by comparing two polls is not certain.
+const SeenByPolling = "the change was found by polling, which can miss other changes"
+
 // OriginNotRetained is the message that explains why a cause is uncertain when the records that changed the topic are
 // no longer retained.
 const OriginNotRetained = "the records that changed the topic are older than the retained metadata history"

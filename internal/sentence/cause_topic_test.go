@@ -23,6 +23,7 @@ func TestTopicCausesGolden(t *testing.T) {
 			ReplicaRacksChanged("orders", false, []RackMove{sampleMove}),
 			ReplicaRacksChanged("orders", true, []RackMove{sampleMove}),
 		},
+		"SeenByPolling":      {SeenByPolling},
 		"OriginNotRetained":  {OriginNotRetained},
 		"RegexFirstResolved": {RegexFirstResolved("ord.*")},
 		"RegexMatches":       {RegexMatches("ord.*", "orders", false), RegexMatches("ord.*", "orders", true)},

@@ -139,14 +139,16 @@ type Cause struct {
 type Evidence struct {
 	// Log is metadata for the metadata log, or offsets-N for partition N of __consumer_offsets.
 	Log string `json:"log"`
-	// Offset is the record's offset.
+	// Offset is the record's offset, or -1 for a polled change.
 	Offset kafka.Offset `json:"offset"`
 	// Timestamp is the record's timestamp, or null if it is unknown.
 	Timestamp *Time `json:"timestamp"`
-	// Record is the name of the record type.
+	// Record is the name of the record type, or "poll" for a polled change.
 	Record string `json:"record"`
 	// Detail summarizes the record's content, or is null. It is "tombstone" for a tombstone.
 	Detail *string `json:"detail"`
+	// Polled is present if the evidence is a difference between two polls rather than a record.
+	Polled *Polled `json:"polled,omitempty"`
 }
 
 // Trigger is the event that made the coordinator notice a cause, if the cause itself did not.
@@ -289,9 +291,14 @@ func cause(c *rebalance.Cause) Cause {
 func evidence(records []rebalance.Evidence) []Evidence {
 	out := []Evidence{}
 	for _, e := range records {
-		out = append(out, Evidence{
-			Log: e.Log, Offset: e.Offset, Timestamp: timeOf(e.Timestamp), Record: e.Record, Detail: text(e.Detail),
-		})
+		one := Evidence{
+			Log: e.Log, Offset: kafka.LogOffset(e.Offset), Timestamp: timeOf(e.Timestamp), Record: e.Record,
+			Detail: text(e.Detail),
+		}
+		if e.PolledUntil > 0 {
+			one.Polled = &Polled{Time(e.PolledFrom), Time(e.PolledUntil)}
+		}
+		out = append(out, one)
 	}
 	return out
 }

@@ -60,16 +60,18 @@ func NewByCause(list []api.Rebalance, period string, s Scope) *ByCause {
 			others[kind] = append(others[kind], *r)
 			continue
 		}
-		first := changeOf[record.Offset]
+		first := changeOf[offsetOf(record)]
 		if changes[first] == nil {
 			changes[first] = &change{topics: make(map[string]bool)}
 		}
-		changes[first].add(r, func(e *api.Evidence) bool { return changeOf[e.Offset] == first })
+		changes[first].add(r, func(e *api.Evidence) bool { return changeOf[offsetOf(e)] == first })
 	}
 	for _, c := range changes {
 		out.Changes = append(out.Changes, c.finish())
 	}
-	slices.SortFunc(out.Changes, func(a, b Change) int { return cmp.Compare(b.Cause.Record.Offset, a.Cause.Record.Offset) })
+	slices.SortFunc(out.Changes, func(a, b Change) int {
+		return cmp.Compare(offsetOf(&b.Cause.Record), offsetOf(&a.Cause.Record))
+	})
 	for kind, list := range others {
 		out.Others = append(out.Others, OtherCauses{kind, list})
 	}
@@ -91,12 +93,15 @@ func decidingRecord(r *api.Rebalance) (record *api.Evidence, kind string) {
 // c's evidence. It returns nil if there is none.
 func changeRecord(c *api.Cause) (last *api.Evidence) {
 	for i := range c.Evidence {
-		if e := &c.Evidence[i]; e.Log == "metadata" && (last == nil || e.Offset > last.Offset) {
+		if e := &c.Evidence[i]; e.Log == "metadata" && (last == nil || offsetOf(e) > offsetOf(last)) {
 			last = e
 		}
 	}
 	return last
 }
+
+// offsetOf returns the offset that orders and identifies evidence, whether or not it was polled.
+func offsetOf(e *api.Evidence) kafka.Offset { return e.Polled.SortOffset(e.Offset) }
 
 // batch is a key that groups the metadata records of one change. Records of the same record batch share a timestamp; a
 // record without a timestamp is identified by its offset.
@@ -126,16 +131,16 @@ func firstRecordsOfChanges(list []api.Rebalance) map[kafka.Offset]kafka.Offset {
 	for i := range list {
 		if e, _ := decidingRecord(&list[i]); e != nil {
 			first, ok := firsts[batchOf(e)]
-			if !ok || e.Offset < first {
-				firsts[batchOf(e)] = e.Offset
+			if !ok || offsetOf(e) < first {
+				firsts[batchOf(e)] = offsetOf(e)
 			}
 		}
 	}
 	for i := range list {
 		if e, _ := decidingRecord(&list[i]); e != nil {
-			first, ok := changeOf[e.Offset]
+			first, ok := changeOf[offsetOf(e)]
 			if !ok || firsts[batchOf(e)] < first {
-				changeOf[e.Offset] = firsts[batchOf(e)]
+				changeOf[offsetOf(e)] = firsts[batchOf(e)]
 			}
 		}
 	}
@@ -173,7 +178,9 @@ func simpler(a, b *api.Cause) bool {
 		}
 		return len(c.Evidence)
 	}
-	return cmp.Or(cmp.Compare(besides(a), besides(b)), cmp.Compare(changeRecord(a).Offset, changeRecord(b).Offset)) < 0
+	return cmp.Or(
+		cmp.Compare(besides(a), besides(b)), cmp.Compare(offsetOf(changeRecord(a)), offsetOf(changeRecord(b))),
+	) < 0
 }
 
 func (c *change) finish() Change {

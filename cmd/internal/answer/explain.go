@@ -215,7 +215,7 @@ func sameChange(a, b *api.Cause) bool {
 	origin := func(c *api.Cause) (registrations []kafka.Offset, reassigned bool) {
 		for _, e := range c.Evidence {
 			if e.Log == "metadata" && e.Detail != nil {
-				registrations = append(registrations, e.Offset)
+				registrations = append(registrations, offsetOf(&e))
 			}
 			reassigned = reassigned || e.Log == "metadata" && e.Detail == nil
 		}
@@ -272,6 +272,9 @@ func evidenceLines(t *display.Text, all []api.Evidence) (lines []string) {
 			shown = all[:min(len(all), 1)]
 		}
 	}
+	shown = slices.CompactFunc(shown, func(a, b api.Evidence) bool {
+		return a.Polled != nil && b.Polled != nil && *a.Polled == *b.Polled
+	})
 	for i := range shown {
 		if i == maxRecords && !t.Wide {
 			lines = append(lines, t.Dim(fmt.Sprintf("and %s", human.Count(len(shown)-i, "more record"))))
@@ -282,7 +285,15 @@ func evidenceLines(t *display.Text, all []api.Evidence) (lines []string) {
 	return lines
 }
 
+// polledText describes when a polled change happened.
+func polledText(t *display.Text, p *api.Polled) string {
+	return fmt.Sprintf("polled, between %s and %s", t.Format(int64(p.From)), t.Format(int64(p.Until)))
+}
+
 func evidenceText(t *display.Text, e *api.Evidence) string {
+	if e.Polled != nil {
+		return polledText(t, e.Polled)
+	}
 	s := fmt.Sprintf("%s, %s offset %d", human.Name(e.Record), human.Name(e.Log), e.Offset)
 	if e.Timestamp != nil {
 		s += ", " + t.Format(int64(*e.Timestamp))

@@ -184,6 +184,7 @@ export interface Evidence {
   timestamp: string | null;
   record: string;
   detail: string | null;
+  polled?: Polled;
 }
 
 export interface Examined {
@@ -658,6 +659,11 @@ export interface PeerStatus {
   answers: Array<number>;
   loading: Array<number>;
   counts: Counts;
+}
+
+export interface Polled {
+  from: string;
+  until: string;
 }
 
 export interface PredictedBump {

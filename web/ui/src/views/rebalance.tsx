@@ -156,7 +156,12 @@ const Advice = ({ text }: { text: string }) => (
 
 function Records({ of }: { of: api.Evidence[] }) {
   const line = (e: api.Evidence) =>
-    [e.record, `${e.log} offset ${e.offset}`, e.timestamp && stamp(e.timestamp), e.detail].filter(Boolean).join(" · ");
+    (e.polled
+      ? [`polled, between ${stamp(e.polled.from)} and ${stamp(e.polled.until)}`, e.detail]
+      : [e.record, `${e.log} offset ${e.offset}`, e.timestamp && stamp(e.timestamp), e.detail]
+    )
+      .filter(Boolean)
+      .join(" · ");
   return (
     <ul class="records" aria-label="Records">
       {[...new Set(of.map(line))].map((text) => (
@@ -217,6 +222,6 @@ const Steps = ({ steps, advice, r }: api.Episode & { r: api.Rebalance }) => (
 function changeKey(c: api.Cause, index: number): string {
   if (c.partition === null) return String(index);
   const metadata = c.evidence.filter((e) => e.log === "metadata");
-  const registrations = metadata.filter((e) => e.detail !== null).map((e) => e.offset);
+  const registrations = metadata.filter((e) => e.detail !== null).map((e) => e.polled?.until ?? e.offset);
   return JSON.stringify([c.kind, c.topic, registrations, registrations.length < metadata.length]);
 }

@@ -198,10 +198,7 @@ func (k *killing) requireAll(j *jaeger.Server, reached ...[]string) {
 				return fmt.Errorf("%s %s is missing", w.identity(), w.state)
 			}
 		}
-		if n, err := metric(k.t, k.child, "kraftside_otlp_pending"); err != nil || n > 0 {
-			return fmt.Errorf("%v are pending, %w", n, err)
-		}
-		return nil
+		return exportsAcknowledged(k.t, k.child)
 	})
 	shown, got := k.traces(k.t, j, k.group), sentOf(k.t, k.recorder, k.group)
 	for _, w := range want {

@@ -54,7 +54,7 @@ func (s *tracing) receiverDown(t *testing.T) {
 		first.beat()
 		c.settle(first)
 		o.scenes, o.members = append(o.scenes, c), append(o.members, first)
-		o.awaitTraces(t, o.jaeger, c.group, 1)
+		o.awaitTraces(t, o.refused, o.jaeger, c.group, 1)
 	}
 	o.jaeger.Stop()
 	o.began = time.Now()
@@ -139,7 +139,7 @@ func (o *outage) requireAll(t *testing.T) {
 	traces, spans, again := 0, 0, 0
 	for _, c := range o.scenes {
 		all := o.over(t, c.group, 1+2*awayCycles)
-		o.awaitTraces(t, o.jaeger, c.group, len(all), o.members...)
+		o.awaitTraces(t, o.refused, o.jaeger, c.group, len(all), o.members...)
 		eventually(t, "the other receiver has received everything", func() error {
 			for _, h := range o.members {
 				h.beat()

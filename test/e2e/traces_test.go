@@ -88,7 +88,7 @@ func (s *tracing) rackChanged(t *testing.T) {
 	require.Len(t, b.members, 2)
 
 	want := b.trace("")
-	s.awaitTraces(t, j, c.group, len(all))
+	s.awaitTraces(t, child, j, c.group, len(all))
 	shown := s.traces(t, j, c.group)
 	requireTrace(t, want, shown[want.id])
 	root := spanOf(shown[want.id], want.root)
@@ -179,8 +179,9 @@ func (s *tracing) traces(t *testing.T, j *jaeger.Server, group string) map[strin
 	return all
 }
 
-// awaitTraces waits until Jaeger has n traces for a group, sending heartbeats for the members in alive meanwhile.
-func (s *tracing) awaitTraces(t *testing.T, j *jaeger.Server, group string, n int, alive ...*manualMember) {
+// awaitTraces waits until Jaeger has stored n whole traces that the sidecar exported for a group, sending heartbeats
+// for the members in alive meanwhile.
+func (s *tracing) awaitTraces(t *testing.T, sidecar *child, j *jaeger.Server, group string, n int, alive ...*manualMember) {
 	t.Helper()
 	eventually(t, "Jaeger has the traces of group "+group, func() error {
 		for _, h := range alive {
@@ -189,8 +190,17 @@ func (s *tracing) awaitTraces(t *testing.T, j *jaeger.Server, group string, n in
 		if got := len(s.traces(t, j, group)); got != n {
 			return fmt.Errorf("%d of %d", got, n)
 		}
-		return nil
+		return exportsAcknowledged(t, sidecar) // after the search, so that it covers the traces that were found
 	})
+}
+
+// exportsAcknowledged returns nil if the receiver has acknowledged every export that the sidecar has begun.
+func exportsAcknowledged(t *testing.T, sidecar *child) error {
+	n, err := metric(t, sidecar, "kraftside_otlp_pending")
+	if err == nil && n > 0 {
+		err = fmt.Errorf("%v exports are pending", n)
+	}
+	return err
 }
 
 // requireTrace checks a trace against the logs: its spans, their parents, their times and their common attributes.

@@ -58,6 +58,9 @@ func (s *Span) Tag(key string) any {
 }
 
 // Traces searches by operation name, tags and trace start time, like the search form in Jaeger's UI.
+//
+// Jaeger stores each span in its own transaction, so a search can return part of a trace that is being exported. Before
+// checking a trace's spans, wait until Jaeger has acknowledged the export, which it does after storing the last span.
 func (s *Server) Traces(operation string, tags map[string]string, from, to time.Time) []Trace {
 	text, err := json.Marshal(tags)
 	require.NoError(s.tb, err)

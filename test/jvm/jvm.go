@@ -27,10 +27,18 @@ import (
 // Newest is the Kafka version that tests use by default.
 const Newest = "4.4.0"
 
-// Oldest is the oldest supported Kafka version.
+// Oldest is the oldest tested Kafka 4.x version.
 const Oldest = "4.0.2"
 
-// Versions returns the Kafka versions that the project is tested against, newest first.
+// The tested Kafka 3.x versions. Their servers run, but most programs in this directory need the 4.x class path. The
+// 4.x clients and tools work with 3.x brokers.
+const (
+	Kafka39 = "3.9.1"
+	Kafka36 = "3.6.2"
+	Kafka33 = "3.3.2"
+)
+
+// Versions returns the Kafka 4.x versions that the project is tested against, newest first.
 func Versions() []string {
 	return []string{Newest, "4.3.1", "4.2.1", "4.1.2", Oldest}
 }

@@ -2,8 +2,10 @@
 
 // Package realkafka starts real Kafka clusters for tests.
 //
-// A Cluster is a KRaft quorum and its brokers. Each server is a separate process with a small heap, listening on the
-// loopback interface. Servers exit when the cluster is closed and, on Linux, when the process that started them exits.
+// A Cluster is a KRaft quorum, or a ZooKeeper server, and its brokers. Each server is a separate process with a small
+// heap, listening on the loopback interface. Servers exit when the cluster is closed and, on Linux, when the process
+// that started them exits.
+//
 // A Cluster is not safe for concurrent use. Every method that starts or stops a server waits until the rest of the
 // cluster sees the change. Errors include the tail of the server's log.
 package realkafka
@@ -16,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +38,7 @@ type Cluster struct {
 	config      Config
 	dir         string
 	java        java
+	zooKeepers  []*node // one server in ZooKeeper mode, otherwise empty
 	controllers []*node
 	brokers     []*node
 	client      *kgo.Client
@@ -95,14 +99,20 @@ func (c *Cluster) start() error {
 	if c.client, err = kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...)); err != nil {
 		return err
 	}
-	return c.runAll()
+	if err := c.runAll(); err != nil || !c.config.ZooKeeper {
+		return err
+	}
+	// In ZooKeeper mode, the first broker generates the cluster ID.
+	metadata, err := c.Admin().BrokerMetadata(c.ctx())
+	c.ID = metadata.Cluster
+	return err
 }
 
 // runAll starts all servers.
 func (c *Cluster) runAll() error {
 	// Start the controllers first, so that they elect a leader without competing for CPU. On a small machine, brokers
 	// that start at the same time cause elections to fail.
-	for _, nodes := range [][]*node{c.controllers, c.brokers} {
+	for _, nodes := range [][]*node{c.zooKeepers, c.controllers, c.brokers} {
 		for _, n := range nodes {
 			if err := c.run(n); err != nil {
 				return err
@@ -118,7 +128,7 @@ func (c *Cluster) runAll() error {
 // layOut assigns each server its identity and ports.
 func (c *Cluster) layOut() error {
 	count := c.config.Controllers + c.config.Brokers
-	ports, err := FreePorts(2 * count)
+	ports, err := FreePorts(2*count + 1)
 	if err != nil {
 		return err
 	}
@@ -137,6 +147,11 @@ func (c *Cluster) layOut() error {
 			}
 			c.brokers = append(c.brokers, n)
 		}
+	}
+	if c.config.ZooKeeper {
+		c.zooKeepers = []*node{{id: zooKeeperID, role: roleZooKeeper, port: ports[2*count]}}
+	}
+	for _, n := range c.nodes() {
 		n.dir = filepath.Join(c.dir, n.name())
 		if err := os.MkdirAll(n.dir, 0o755); err != nil {
 			return err
@@ -171,7 +186,7 @@ func (c *Cluster) Close() error {
 	for _, m := range c.members {
 		errs = append(errs, m.Kill())
 	}
-	for _, n := range append(c.brokers, c.controllers...) {
+	for _, n := range slices.Concat(c.brokers, c.controllers, c.zooKeepers) {
 		errs = append(errs, n.kill())
 	}
 	return errors.Join(errs...)
@@ -206,9 +221,9 @@ func addresses(nodes []*node, address func(*node) string) []string {
 	return out
 }
 
-// nodes returns the servers, controllers first.
+// nodes returns the servers in startup order.
 func (c *Cluster) nodes() []*node {
-	return append(append([]*node(nil), c.controllers...), c.brokers...)
+	return slices.Concat(c.zooKeepers, c.controllers, c.brokers)
 }
 
 // find returns the server with the given node ID. It panics on an unknown ID, which is a bug in the test.

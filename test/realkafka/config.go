@@ -4,6 +4,7 @@ package realkafka
 
 import (
 	"fmt"
+	"go/version"
 	"maps"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 const (
 	firstBroker     = 1
 	firstController = 3001
+	zooKeeperID     = 2181
 )
 
 // Config describes the cluster to start. The zero value is three controllers and three brokers of the newest Kafka
@@ -21,6 +23,9 @@ const (
 type Config struct {
 	// Version is a Kafka release, for example "4.1.2". Empty means jvm.Newest.
 	Version string
+	// ZooKeeper runs the brokers in ZooKeeper mode, with one ZooKeeper server and no controllers. It requires
+	// Kafka 3.x.
+	ZooKeeper bool
 	// Controllers and Brokers are the number of servers in each role. Zero means 3.
 	Controllers, Brokers int
 	// Racks holds the rack of each broker, in order of node id. Nil means rack-1, rack-2 and so on; an empty string
@@ -32,7 +37,8 @@ type Config struct {
 	JavaOptions []string
 	// LogDirs is the number of log directories per broker. Zero means 1. The first one holds the metadata log.
 	LogDirs int
-	// StaticQuorum lists the voters in the configuration, as before Kafka 3.9, instead of in the metadata log.
+	// StaticQuorum lists the voters in the configuration, as before Kafka 3.9, instead of in the metadata log. It
+	// is implied for those versions.
 	StaticQuorum bool
 	// FormatOptions are extra arguments for the storage tool, such as --feature.
 	FormatOptions []string
@@ -53,9 +59,12 @@ func (c Config) withDefaults() Config {
 	if c.Version == "" {
 		c.Version = jvm.Newest
 	}
-	if c.Controllers == 0 {
+	if c.ZooKeeper {
+		c.Controllers = 0
+	} else if c.Controllers == 0 {
 		c.Controllers = 3
 	}
+	c.StaticQuorum = c.StaticQuorum || before(c.Version, "3.9")
 	if c.Brokers == 0 {
 		c.Brokers = 3
 	}
@@ -70,6 +79,9 @@ func (c Config) withDefaults() Config {
 	}
 	return c
 }
+
+// before reports whether a Kafka version is older than a minor release such as "3.9".
+func before(release, minor string) bool { return version.Compare("go"+release, "go"+minor) < 0 }
 
 // earlyAccess reports whether this Kafka version requires unstable features to enable share and streams groups.
 func (c Config) earlyAccess() bool {
@@ -140,6 +152,9 @@ func (c Config) shared() map[string]string {
 
 // properties returns the complete configuration of one server.
 func (c *Cluster) properties(n *node) map[string]string {
+	if n.role == roleZooKeeper {
+		return zooKeeperProperties(n)
+	}
 	p := c.config.shared()
 	p["node.id"] = fmt.Sprint(n.id)
 	p["process.roles"] = n.role
@@ -161,6 +176,9 @@ func (c *Cluster) properties(n *node) map[string]string {
 		maps.Copy(p, c.config.Security.properties(n))
 	} else {
 		p["listener.security.protocol.map"] = plainMap
+	}
+	if c.config.ZooKeeper {
+		c.useZooKeeper(n, p)
 	}
 	maps.Copy(p, c.config.Properties)
 	return p

@@ -52,7 +52,7 @@ func (j java) dump(ctx context.Context, version string, files []string) ([]strin
 
 // dumpTool returns the class name of DumpLogSegments, which moved when the tool was rewritten in Java.
 func dumpTool(version string) string {
-	if slices.ContainsFunc([]string{"4.0.", "4.1.", "4.2."}, func(p string) bool { return strings.HasPrefix(version, p) }) {
+	if before(version, "4.3") {
 		return "kafka.tools.DumpLogSegments"
 	}
 	return "org.apache.kafka.tools.DumpLogSegments"

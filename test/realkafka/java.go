@@ -16,7 +16,9 @@ import (
 )
 
 // heaps holds the heap size for each role. A test broker replays and serves a few hundred partitions.
-var heaps = map[string]string{roleController: "-Xmx128m", roleBroker: "-Xmx256m", roleTraining: "-Xmx256m"}
+var heaps = map[string]string{
+	roleZooKeeper: "-Xmx64m", roleController: "-Xmx128m", roleBroker: "-Xmx256m", roleTraining: "-Xmx256m",
+}
 
 // fastStartOptions tune a JVM that lives for about a minute, where startup time matters more than peak performance.
 var fastStartOptions = []string{"-Xms64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"}
@@ -49,7 +51,20 @@ func newJava(ctx context.Context, version string) (java, error) {
 // server returns the command line that starts server n.
 func (j java) server(n *node, extra ...string) []string {
 	line := slices.Concat([]string{"java", heaps[n.role]}, j.options, extra)
-	return append(line, "-cp", j.classPath, "kafka.Kafka", n.configFile())
+	class := "kafka.Kafka"
+	if n.role == roleZooKeeper {
+		class = "org.apache.zookeeper.server.ZooKeeperServerMain"
+	}
+	return append(line, "-cp", j.classPath, class, n.configFile())
+}
+
+// storageTool runs Kafka's storage tool in its own JVM.
+func (j java) storageTool(ctx context.Context, args ...string) error {
+	line := slices.Concat(j.options, []string{"-cp", j.classPath, "kafka.tools.StorageTool"}, args)
+	if out, err := exec.CommandContext(ctx, "java", line...).CombinedOutput(); err != nil {
+		return fmt.Errorf("format storage: %w\n%s", err, out)
+	}
+	return nil
 }
 
 // classArchive returns the path of the Kafka version's class data sharing archive, which servers map instead of parsing
@@ -59,14 +74,14 @@ func classArchive(ctx context.Context, version string, j java) (string, error) {
 	const name = "classes.jsa"
 	key := jvm.Digest([]byte(j.classPath + strings.Join(fastStartOptions, " ")))
 	dir, err := jvm.Cached("classes-"+version+"-"+key, func(dir string) error {
-		return train(ctx, j, dir, filepath.Join(dir, name))
+		return train(ctx, version, j, dir, filepath.Join(dir, name))
 	})
 	return filepath.Join(dir, name), err
 }
 
 // train creates the class data sharing archive. It runs one server in combined mode, so that the classes of both roles
 // are loaded, and the JVM writes the archive on exit.
-func train(ctx context.Context, j java, dir, file string) error {
+func train(ctx context.Context, version string, j java, dir, file string) error {
 	ports, err := FreePorts(2)
 	if err != nil {
 		return err
@@ -82,14 +97,18 @@ func train(ctx context.Context, j java, dir, file string) error {
 	p["process.roles"] = roleBroker + "," + roleController
 	p["log.dirs"] = n.dataDir()
 	p["listeners"] = plainListener + "://" + n.address() + "," + controllerListener + "://" + controller
-	p["controller.quorum.bootstrap.servers"] = controller
+	format := []string{"format", "-t", randomID(), "-c", n.configFile()}
+	if before(version, "3.9") {
+		p["controller.quorum.voters"] = "1@" + controller
+	} else {
+		p["controller.quorum.bootstrap.servers"] = controller
+		format = append(format, "--standalone")
+	}
 	if err := n.writeConfig(p); err != nil {
 		return err
 	}
-	format := exec.CommandContext(ctx, "java", "-cp", j.classPath, "kafka.tools.StorageTool",
-		"format", "-t", randomID(), "-c", n.configFile(), "--standalone")
-	if out, err := format.CombinedOutput(); err != nil {
-		return fmt.Errorf("format storage: %w\n%s", err, out)
+	if err := j.storageTool(ctx, format...); err != nil {
+		return err
 	}
 	if err := n.start(j.server(n, "-XX:ArchiveClassesAtExit="+file)); err != nil {
 		return err

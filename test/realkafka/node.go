@@ -3,7 +3,6 @@
 package realkafka
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -22,6 +22,7 @@ import (
 const (
 	roleController = "controller"
 	roleBroker     = "broker"
+	roleZooKeeper  = "zookeeper"
 	roleTraining   = "training"
 
 	plainListener             = "PLAINTEXT"
@@ -166,6 +167,9 @@ func (n *node) kill() error {
 	return err
 }
 
+// startedLine matches the last startup message of a KRaft server, a ZooKeeper-mode broker and a ZooKeeper server.
+var startedLine = regexp.MustCompile(`Kafka Server started|\[KafkaServer id=\d+\] started|Using checkIntervalMs=`)
+
 // started reports whether the current process has logged that startup is complete. A broker does so once it is
 // unfenced.
 func (n *node) started() (bool, error) {
@@ -175,7 +179,7 @@ func (n *node) started() (bool, error) {
 	}
 	defer f.Close()
 	b, err := io.ReadAll(io.NewSectionReader(f, n.logStart, maxStartLog))
-	return bytes.Contains(b, []byte("Kafka Server started")), err
+	return startedLine.Match(b), err
 }
 
 // tail returns the error lines in the server's log, followed by its last lines.

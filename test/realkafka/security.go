@@ -14,12 +14,13 @@ import (
 
 // Security adds a second, authenticated listener to every broker and controller. The plaintext listeners remain for
 // inter-server traffic, Cluster.Admin and test setup, all of which run as the super user User:ANONYMOUS.
-// StandardAuthorizer applies to all listeners.
+// StandardAuthorizer, or AclAuthorizer in ZooKeeper mode, applies to all listeners.
 type Security struct {
 	// Protocol is the security protocol of the secured listeners: SASL_PLAINTEXT, SASL_SSL or SSL. With SSL, the client
 	// certificate determines the principal. SASL accepts PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER.
 	Protocol string
-	// Users maps SASL/PLAIN user names to passwords. Create SCRAM credentials through Cluster.Admin.
+	// Users maps SASL/PLAIN user names to passwords. Create SCRAM credentials through Cluster.Admin, which
+	// requires Kafka 3.5 in KRaft mode.
 	Users map[string]string
 
 	authority *authority

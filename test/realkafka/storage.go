@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/test/jvm"
@@ -21,7 +22,19 @@ func (c *Cluster) format(nodes []*node) error {
 			return err
 		}
 		args := append([]string{"format", "-t", c.ID, "-c", n.configFile(), "--ignore-formatted"}, c.formatQuorum(n)...)
-		lines = append(lines, strings.Join(append(append(args, c.config.formatFeatures()...), c.config.FormatOptions...), "\t"))
+		args = slices.Concat(args, c.config.formatFeatures(), c.config.FormatOptions)
+		switch {
+		case c.config.ZooKeeper && n.role != roleController: // these servers initialize their own directories
+		case before(c.config.Version, "3.9"): // the storage tool exits the JVM after each server
+			if err := c.java.storageTool(c.ctx(), args...); err != nil {
+				return err
+			}
+		default:
+			lines = append(lines, strings.Join(args, "\t"))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
 	}
 	file := filepath.Join(c.dir, "format.txt")
 	if err := os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o600); err != nil {

@@ -35,12 +35,16 @@ func (c *Cluster) NewStreamsMember(ctx context.Context, group, clientID string) 
 
 // StartMember starts a Java program from package jvm that joins groups on command. The program receives the bootstrap
 // servers, the group, the client ID and extraArgs as arguments. The client ID must be unique in the cluster. The
-// program is killed when the cluster is closed.
+// program is killed when the cluster is closed. On a Kafka 3.x cluster, it runs with the newest clients.
 func (c *Cluster) StartMember(
 	ctx context.Context, program, group, clientID string, extraArgs ...string,
 ) (*jvm.Process, error) {
-	options := append([]string{"-Xmx192m"}, c.java.options...)
-	p, err := jvm.StartProcess(ctx, c.config.Version, program, filepath.Join(c.dir, clientID+".log"), options,
+	version, options := c.config.Version, c.java.options
+	if before(version, "4.0") {
+		version, options = jvm.Newest, fastStartOptions
+	}
+	options = append([]string{"-Xmx192m"}, options...)
+	p, err := jvm.StartProcess(ctx, version, program, filepath.Join(c.dir, clientID+".log"), options,
 		append([]string{strings.Join(c.Bootstrap(), ","), group, clientID}, extraArgs...)...)
 	if err == nil {
 		c.members = append(c.members, p)

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // apiVersions handles ApiVersions v0-5 (KafkaApis.handleApiVersionsRequest):
@@ -19,7 +20,9 @@ import (
 //   - From v5 (KIP-1242), a client may name the cluster and node that it intends to reach.
 func (c *call) apiVersions(q *kmsg.ApiVersionsRequest) *kmsg.ApiVersionsResponse {
 	r := reply[*kmsg.ApiVersionsResponse](q)
-	r.ApiKeys = c.servedKeys()
+	r.ApiKeys = slices.DeleteFunc(c.servedKeys(), func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return !c.canServe(k.ApiKey)
+	})
 	features := c.view.Image.Features()
 	for _, f := range c.supportedFeatures() {
 		if f.Min == 0 && c.version < 4 {
@@ -28,7 +31,7 @@ func (c *call) apiVersions(q *kmsg.ApiVersionsRequest) *kmsg.ApiVersionsResponse
 		r.SupportedFeatures = append(r.SupportedFeatures,
 			kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name, MinVersion: f.Min, MaxVersion: f.Max})
 	}
-	r.FinalizedFeaturesEpoch = int64(c.view.Metadata.Delivered.Offset) - 1
+	r.FinalizedFeaturesEpoch = int64(kafka.LogOffset(c.view.Metadata.Delivered.Offset - 1))
 	for f := range features.All() {
 		r.FinalizedFeatures = append(r.FinalizedFeatures,
 			kmsg.ApiVersionsResponseFinalizedFeature{Name: f.Name, MinVersionLevel: f.Level, MaxVersionLevel: f.Level})

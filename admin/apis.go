@@ -1,6 +1,10 @@
 package admin
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
 
 // api is a Kafka API that the endpoint serves, with its version range. The ranges match Kafka 4.0 to 4.4.
 type api struct {
@@ -58,3 +62,24 @@ func byKey(list ...api) map[int16]api {
 
 // reply returns an empty response with the same version as the request.
 func reply[R kmsg.Response](q kmsg.Request) R { return q.ResponseKind().(R) }
+
+// needsLog lists the requests whose responses come from parts of the metadata log that polls do not fetch. An empty
+// response would claim that there are no ACLs, quotas or settings.
+var needsLog = []kmsg.Key{
+	kmsg.DescribeACLs, kmsg.DescribeConfigs, kmsg.DescribeDelegationToken, kmsg.ListPartitionReassignments,
+	kmsg.DescribeClientQuotas, kmsg.DescribeUserSCRAMCredentials, kmsg.DescribeQuorum, kmsg.ListConfigResources,
+	kmsg.DescribeTopicPartitions,
+}
+
+// canServe reports whether the view has the data for requests with the given key.
+func (c *call) canServe(key int16) bool {
+	return !c.view.Image.Provenance().Polled() || !slices.Contains(needsLog, kmsg.Key(key))
+}
+
+// respond returns the response to q, which is a request of API a.
+func (c *call) respond(a api, q kmsg.Request) kmsg.Response {
+	if !c.canServe(q.Key()) {
+		return c.refuse(q)
+	}
+	return a.handle(c, q)
+}

@@ -171,11 +171,13 @@ func (c *conn) process(ctx context.Context, h header, a api, body []byte) error 
 		switch {
 		case len(call.view.SkippedTypes) > 0:
 			return fmt.Errorf("%w, because metadata records of an unknown type were skipped: %v", errAccessUnknown, h)
+		case call.view.Image.Provenance().Polled():
+			return fmt.Errorf("%w, because polled metadata has no ACLs: %v", errAccessUnknown, h)
 		case call.fresh.partial:
 			return fmt.Errorf("%w while the metadata log is being replayed: %v", errAccessUnknown, h)
 		}
 	}
-	response := a.handle(call, q)
+	response := call.respond(a, q)
 	if response == nil {
 		return fmt.Errorf("%w: %v", errUnanswerable, h)
 	}

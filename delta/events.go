@@ -37,6 +37,9 @@ const (
 	// LogReplaced does not come from a record. It means that a different metadata log has replaced the previous one or,
 	// if New is set, that the log diverges from that offset onward.
 	LogReplaced ChangeKind = "logReplaced"
+	// SourceChanged does not come from a record either. It means that kraftside switched between the metadata log and
+	// polling. New is "poll" or "log".
+	SourceChanged ChangeKind = "sourceChanged"
 )
 
 // OfBroker reports whether the change concerns a broker rather than a topic or a setting.

@@ -41,11 +41,30 @@ func (d *Delta) replayPartition(r *record.PartitionRecord) error {
 	if err := normalizeDirectories(p); err != nil {
 		return err
 	}
+	effects := d.effectsOfReplacing(ref, r.PartitionID, p)
 	if err := d.setPartition(ref, r.PartitionID, p); err != nil {
 		return err
 	}
-	d.addSource(source{ref: ref, number: r.PartitionID, kind: record.TypePartitionRecord, effects: assigns | elects})
+	d.addSource(source{ref: ref, number: r.PartitionID, kind: record.TypePartitionRecord, effects: effects})
 	return nil
+}
+
+// effectsOfReplacing returns the effects of setting a partition to p. In the log, a PartitionRecord creates a
+// partition. A poll reports every change that way, since it cannot know the individual steps.
+func (d *Delta) effectsOfReplacing(ref image.TopicRef, number int32, p *image.Partition) (e effects) {
+	topics := d.builder.Topics()
+	if d.snapshot || !d.base.Provenance().Polled() {
+		return assigns | elects
+	}
+	old := topics.Scratch()
+	existed := topics.Partition(ref, number, old)
+	if !existed || !slices.Equal(old.Replicas, p.Replicas) {
+		e |= assigns
+	}
+	if !existed || old.Leader != p.Leader || old.LeaderEpoch != p.LeaderEpoch {
+		e |= elects
+	}
+	return e
 }
 
 // ResetPacker prepares packer for use with ReplayRun. A packed run of records does not carry record offsets, so packer

@@ -28,6 +28,27 @@ func (c *Change) Summary() string {
 	return c.eventText()
 }
 
+// PolledSummary is like Summary for a change that was found by polling. A poll cannot tell a deleted topic from one that
+// an ACL now hides, nor why a broker is missing.
+func (c *Change) PolledSummary() string {
+	switch c.Kind {
+	case TopicCreated:
+		return sentence.PolledTopicAppeared(c.Topic, c.PartitionsAfter)
+	case TopicDeleted:
+		return sentence.PolledTopicDisappeared(c.Topic)
+	case BrokerRegistered:
+		return sentence.PolledBrokerAppeared(c.Broker, c.RacksAfter)
+	case BrokerUnregistered:
+		return sentence.PolledBrokerDisappeared(c.Broker)
+	case BrokerFenced:
+		return sentence.PolledBrokerDown(c.Broker,
+			sentence.ReplicaLoss{Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR})
+	case BrokerUnfenced:
+		return sentence.PolledBrokerUp(c.Broker, c.Partitions)
+	}
+	return c.Summary()
+}
+
 // eventText describes the change kinds that only Events yields.
 func (c *Change) eventText() string {
 	loss := sentence.ReplicaLoss{Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR}
@@ -68,6 +89,8 @@ func (c *Change) settingText() string {
 		return sentence.ChangeControllerElected(c.Broker, c.New)
 	case LogReplaced:
 		return sentence.ChangeLogReplaced(c.New)
+	case SourceChanged:
+		return sentence.ChangeSource(c.New == "poll")
 	case AclCreated:
 		return sentence.ChangeACLCreated(c.New)
 	case AclDeleted:

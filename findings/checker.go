@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -55,10 +56,31 @@ func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.T
 
 // Check diagnoses group g, which must belong to the Checker's view.
 func (c *Checker) Check(g *pipeline.Group) Report {
+	r := c.check(g)
+	if c.view.Image.Provenance().Polled() {
+		r.qualifyPolledMetadata()
+	}
+	return r
+}
+
+// qualifyPolledMetadata lowers the confidence of the findings that rest on the metadata alone.
+func (r *Report) qualifyPolledMetadata() {
+	for i := range r.Findings {
+		switch f := &r.Findings[i]; f.Kind {
+		case topicMissing, topologyInvalid:
+			f.Confidence, f.Evidence = rebalance.Likely, strings.TrimSpace(f.Evidence+" "+sentence.TopicMayBeHidden)
+		case coordinatorUnavailable, partitionsOffline, underMinISR:
+			f.Confidence = rebalance.Likely
+		}
+	}
+}
+
+func (c *Checker) check(g *pipeline.Group) Report {
 	d := &c.current
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
-		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0],
+		topicsHidden: c.view.Metadata.TopicsHidden,
+		rebalances:   c.view.Rebalances(g.ID), offsets: d.offsets[:0],
 	}
 	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
 	// exception: the metadata proves it, and it is the reason why the group's partition cannot be read.
@@ -98,6 +120,7 @@ type diagnosis struct {
 	*pipeline.Group
 	now          int64
 	topics       *image.TopicsImage
+	topicsHidden bool // a topic that the metadata lacks may exist
 	availability availability
 	rebalances   []*rebalance.Rebalance // newest first
 	remedies     []rebalance.Remedy     // computed on first use, see remediesSince

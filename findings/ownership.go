@@ -41,6 +41,8 @@ func (d *diagnosis) checkTopics() {
 		}
 	}
 	switch all := len(missing) == len(d.SubscribedTopics); {
+	case d.topicsHidden && len(missing)+len(missingInternal) > 0:
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedHiddenTopics(slices.Concat(missing, missingInternal)))
 	case len(missing) > 0 && all:
 		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
 	case len(missing) > 0:

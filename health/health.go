@@ -213,6 +213,9 @@ func (w *walk) restart(number int32, p *image.Partition) {
 // upgrade determines how far metadata.version can be raised, from the ranges that the nodes support.
 func upgrade(m *image.MetadataImage) Upgrade {
 	u := Upgrade{Level: m.Features().MetadataVersion()}
+	if m.Provenance().Polled() {
+		return u // polls do not show what the controllers support
+	}
 	highest := int16(0)
 	each := func(visit func(Node, int16)) {
 		for b := range m.Cluster().Brokers() {

@@ -45,6 +45,9 @@ func New(l Limits) *Log { return &Log{limits: l} }
 // Follow consumes the next metadata delta and returns its history entry, or nil if the delta has no reportable changes.
 // The first snapshot yields no entry, because the state before that snapshot is unknown.
 func (l *Log) Follow(d *delta.Delta) *Entry {
+	if l.changesSource(d) {
+		return l.changeSource(d)
+	}
 	from := d.Base().Provenance().Offset + 1
 	if l.isOld(d) {
 		return nil
@@ -103,6 +106,9 @@ func (l *Log) entry(d *delta.Delta, from kafka.Offset) *Entry {
 		Log: l.log, Offset: at.Offset, From: from, Epoch: at.Epoch, Time: at.AppendTime, Snapshot: d.IsSnapshot(),
 	}
 	for c := range d.Events(l.brokerConfigs) {
+		if at.Polled() && isPollArtifact(d, &c) {
+			continue
+		}
 		if len(e.Changes) == l.limits.Changes {
 			e.More++
 			continue

@@ -180,6 +180,15 @@ func (p *Past) AsOf(time int64) *image.MetadataImage {
 	return last
 }
 
+// Before returns the last image that is known to have existed at a time, in Unix milliseconds. It differs from AsOf for
+// polled images, whose append time is only a lower bound.
+func (p *Past) Before(time int64) *image.MetadataImage {
+	if p.image.Provenance().Polled() {
+		return p.At(kafka.PolledOffset(time))
+	}
+	return p.AsOf(time)
+}
+
 // Clock returns the latest append time of any record, in Unix milliseconds.
 func (p *Past) Clock() int64 { return p.clock }
 

@@ -22,6 +22,10 @@ type Provenance struct {
 	AppendTime int64
 }
 
+// Polled reports whether the image was built by polling the brokers rather than from the metadata log. Offset then only
+// orders the images, and AppendTime is the earliest time at which the image's changes can have happened.
+func (p Provenance) Polled() bool { return kafka.IsPolled(p.Offset) }
+
 // String formats p as "offset 42, epoch 3".
 func (p Provenance) String() string { return fmt.Sprintf("offset %d, epoch %d", p.Offset, p.Epoch) }
 

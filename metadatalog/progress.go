@@ -32,6 +32,8 @@ type Progress struct {
 	Replaying bool
 	// Offline is true for files that are no longer written to, which cannot fall behind.
 	Offline bool
+	// TopicsHidden is true if the metadata is polled by a principal that may not describe every topic.
+	TopicsHidden bool
 }
 
 // stillReplaying reports whether an initial replay has yet to reach the high watermark.

@@ -23,7 +23,9 @@ type clock struct {
 // watchControllers measures the skew between the controllers' clock and the local clock. A record that arrives while
 // the metadata log is caught up has just been written.
 func (s *state) watchControllers(at image.Provenance) {
-	if p := &s.metadata.progress; p.Problem == nil && p.Lag() == 0 && at.AppendTime > 0 {
+	if at.Polled() { // polls are timed by the local clock
+		s.metadata.clock = clock{known: true}
+	} else if p := &s.metadata.progress; p.Problem == nil && p.Lag() == 0 && at.AppendTime > 0 {
 		s.metadata.clock = clock{s.now.Sub(time.UnixMilli(at.AppendTime)), true}
 	}
 }

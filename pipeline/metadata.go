@@ -12,6 +12,9 @@ import (
 // MetadataPosition returns the position from which a metadata log source must resume.
 func (p *Pipeline) MetadataPosition() metadatalog.Position {
 	at := p.View().Image.Provenance()
+	if at.Polled() {
+		return metadatalog.Position{}
+	}
 	return metadatalog.Position{Offset: at.Offset + 1, Epoch: max(at.Epoch, 0)}
 }
 
@@ -35,6 +38,7 @@ func (m metadataSink) replay(last kafka.Offset, f func(s *state) error) error {
 // LoadSnapshot implements metadatalog.Sink.
 func (m metadataSink) LoadSnapshot(r *metadatalog.SnapshotReader) error {
 	return m.replay(r.ID().EndOffset-1, func(s *state) error {
+		s.leavePolling()
 		err := s.refuse(s.metadata.loader.LoadSnapshot(
 			r.ID().EndOffset, r.ID().Epoch, r.LastContainedLogTimestamp(), r.Next))
 		if voters := r.Voters(); err == nil && len(voters.Voters) > 0 {
@@ -47,6 +51,7 @@ func (m metadataSink) LoadSnapshot(r *metadatalog.SnapshotReader) error {
 // Append implements metadatalog.Sink.
 func (m metadataSink) Append(b *recordbatch.Batch) error {
 	return m.replay(b.LastOffset(), func(s *state) error {
+		s.leavePolling()
 		if err := s.refuse(s.metadata.loader.Append(b)); err != nil || !b.IsControl() {
 			return err
 		}

@@ -8,6 +8,7 @@
 // The files are organized as follows:
 //
 //	metadata.go      groups.go    sinks for the two logs
+//	poll.go                       the sink for polled metadata, and changes of source
 //	resume.go        replay.go    where to resume a partition, and applying its records
 //	group_log.go     followed.go  state of a __consumer_offsets partition, and the followed set
 //	verdicts.go      question.go  when groups are assessed, and the inputs to a verdict

@@ -221,7 +221,7 @@ func (s *settlement) ended(first int) {
 
 func (s *settlement) classicTopic(step *classicStep, name string) {
 	versions := s.e.Hashes.Versions(name)
-	since, until := s.e.past.AsOf(step.Since), s.e.past.AsOf(step.Time)
+	since, until := s.e.past.Before(step.Since), s.e.past.AsOf(step.Time)
 	was := versions[topichash.InEffect(versions, since.Provenance().Offset)]
 	s.compare(name, topicVersion{
 		From: was.From.Offset, Exists: was.Exists, Hash: was.Hash, state: stateIn(since, name),

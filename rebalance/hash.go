@@ -3,6 +3,7 @@ package rebalance
 import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
@@ -106,6 +107,9 @@ func (s *settlement) search(step *hashStep) bool {
 	if s.b.Fresh || step.base != nil && step.HadBefore && !step.Unknown && s.e.hashOf(step.base) != step.Before {
 		step.base = nil
 	}
+	if step.base != nil && s.e.offset() >= 0 && kafka.IsPolled(step.base.At) != kafka.IsPolled(s.e.offset()) {
+		step.base = nil // its offsets are from another metadata source
+	}
 	if step.base == nil && step.HadBefore && !step.Unknown && !s.b.Fresh {
 		m, got := s.e.explain(step.Was)
 		if got == undecided && !s.force {
@@ -149,6 +153,9 @@ func (s *settlement) judgeHash(step *hashStep) {
 		v.Verdict, v.Reason = topichash.Unknown, topichash.TooManyMixes
 	case unexplained:
 		v.Verdict = topichash.Drift
+		if kafka.IsPolled(s.e.offset()) {
+			v.Verdict, v.Reason = topichash.Unknown, topichash.NotPolled
+		}
 	}
 	v.Computed = s.e.newestHash(step.Q)
 }
@@ -170,6 +177,8 @@ func (s *settlement) unknown() Cause {
 		c.Reason = sentence.MetadataNotReadYet
 	case step.got == recordsMissing:
 		c.Reason = sentence.EarlierRecordsMissing
+	case step.got == unexplained && kafka.IsPolled(s.e.offset()):
+		c.Reason = sentence.HashMatchesNoPoll
 	case step.got == unexplained:
 		c.Reason = sentence.HashMatchesNothing
 	case step.got == tooMany:

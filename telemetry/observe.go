@@ -143,10 +143,10 @@ func (r *reading) metadata(v *pipeline.View, c pipeline.Currency) {
 	if v.Metadata.Replaying { // the partial image is hidden, but its progress is not
 		at = v.Metadata.Delivered.Offset - 1
 	}
-	if at >= 0 {
+	if at >= 0 && !kafka.IsPolled(at) {
 		r.set("kraftside.metadata.offset", float64(at))
 	}
-	if hw := v.Metadata.HighWatermark; hw >= 0 {
+	if hw := v.Metadata.HighWatermark; hw >= 0 && !kafka.IsPolled(hw) {
 		r.set("kraftside.metadata.high_watermark", float64(hw))
 	}
 	if lag := v.Metadata.Lag(); lag >= 0 {

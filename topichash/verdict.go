@@ -35,6 +35,7 @@ const (
 	NotStoredYet      = "notStoredYet"      // no hash has been stored since members joined
 	NoMembers         = "noMembers"         // no member triggers a comparison
 	TooManyMixes      = "tooManyMixes"      // racks changed too often to try every mix of hashes
+	NotPolled         = "notPolled"         // the hash may depend on metadata that no poll saw
 )
 
 // Question holds the inputs to Cache.Assess, which determines the verdict on a group's stored hash. The history of the
@@ -206,6 +207,9 @@ func outdatedTopics(topics []*Topic, chosen []int) (names []string, held []Named
 func (c *Cache) unexplained(q Question, topics []*Topic, all bool) (Verdict, string) {
 	if c.behind(q) {
 		return Unknown, BehindCoordinator
+	}
+	if c.Image().Provenance().Polled() {
+		return Unknown, NotPolled
 	}
 	if q.Partial {
 		return Unknown, OlderThanHistory

@@ -28,7 +28,8 @@ const (
 // summarize returns the summary of v's metadata at the given time.
 func summarize(v *pipeline.View, now time.Time) *authority.Metadata {
 	m := &authority.Metadata{
-		Broker: v.NodeID, Offset: v.Image.Provenance().Offset, Current: v.Freshness(now).Metadata() == pipeline.Current,
+		Broker: v.NodeID, Offset: kafka.LogOffset(v.Image.Provenance().Offset),
+		Current: v.Freshness(now).Metadata() == pipeline.Current,
 	}
 	if topic, ok := v.Image.Topics().ByName(kafka.OffsetsTopic); ok {
 		for _, p := range topic.Partitions() {

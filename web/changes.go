@@ -50,7 +50,7 @@ func wholeNumber(text string) int64 {
 // nameOfChange returns a unique name for metadata change c. The name is the change's offset. If the metadata log that
 // contained the change has since been replaced, the name also includes that log's number.
 func nameOfChange(c *api.Change) string {
-	name := strconv.FormatInt(int64(c.Offset), 10)
+	name := strconv.FormatInt(int64(c.Polled.SortOffset(c.Offset)), 10)
 	if c.ReplacedLog > 0 {
 		name += " of " + strconv.FormatInt(c.ReplacedLog, 10)
 	}

@@ -59,6 +59,9 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 		if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
 			return notCurrentError(reasons, "cannot determine whether topic %.300q exists", name)
 		}
+		if v.Image.Provenance().Polled() {
+			return fail(http.StatusNotFound, codeNotFound, "no topic %.300q that kraftside may describe", name)
+		}
 		return fail(http.StatusNotFound, codeNotFound,
 			"no topic %.300q at metadata offset %d", name, v.Image.Provenance().Offset)
 	}

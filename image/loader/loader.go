@@ -253,6 +253,24 @@ func (l *Loader) delta() *delta.Delta {
 	return l.open
 }
 
+// Apply publishes the image that results from records that are not from the log, such as the difference between two
+// polls. If snapshot is set, the records replace the image. After an error, the image is unchanged.
+func (l *Loader) Apply(records []record.Message, snapshot bool, at image.Provenance) error {
+	l.discard()
+	if snapshot {
+		l.open = delta.NewSnapshot(l.Image())
+	}
+	for _, m := range records {
+		if err := l.delta().Replay(m); err != nil {
+			l.discard()
+			return fmt.Errorf("apply a %s: %w", m.Type().RecordName(), err)
+		}
+		l.noteReplayed(m)
+	}
+	l.publish(at)
+	return nil
+}
+
 // Reset publishes the empty image. Call it when the log that the image was built from no longer exists.
 func (l *Loader) Reset() {
 	l.discard()

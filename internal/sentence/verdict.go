@@ -57,6 +57,7 @@ var unknownVerdicts = map[string]Verdict{
 		Meaning: "the group is empty, and the coordinator only checks the hash on a heartbeat",
 		Next:    "the coordinator will check the hash when a member joins",
 	},
+	"notPolled":    {Meaning: "the stored hash matches no polled metadata; polls miss brief changes and hidden topics"},
 	"tooManyMixes": {Meaning: "the group's topics changed too often to try every combination of their states"},
 }
 

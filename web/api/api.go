@@ -82,12 +82,12 @@ func timeOf(ms int64) *Time {
 	return new(Time(ms))
 }
 
-// Offset returns a pointer to o, or nil if the offset is unknown.
+// Offset returns a pointer to o, or nil if the offset is unknown. The offset of polled data becomes -1.
 func Offset(o kafka.Offset) *kafka.Offset {
 	if o < 0 {
 		return nil
 	}
-	return &o
+	return new(kafka.LogOffset(o))
 }
 
 // orUnknown is the inverse of Offset.

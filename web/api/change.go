@@ -24,16 +24,18 @@ type ChangeList struct {
 
 // Change describes the effect of one batch or transaction in the metadata log.
 type Change struct {
-	// Offset is the offset of the change's last record.
+	// Offset is the offset of the change's last record, or -1 for a polled change.
 	Offset kafka.Offset `json:"offset"`
-	// FromOffset is the offset of the change's first record.
+	// FromOffset is the offset of the change's first record, or -1 for a polled change.
 	FromOffset kafka.Offset `json:"fromOffset"`
 	// Epoch is the leader epoch of the metadata log at the change.
 	Epoch kafka.Epoch `json:"epoch"`
 	// Timestamp is when the records were written.
 	Timestamp Time `json:"timestamp"`
+	// Polled is present if the change is the difference between two polls. [Change.Timestamp] is then within its range.
+	Polled *Polled `json:"polled,omitempty"`
 	// ReplacedLog is absent if the change belongs to the current metadata log, 1 if it belongs to the log that the
-	// current one replaced, and so on.
+	// current one replaced, and so on. A switch to or from polling counts as a replacement.
 	ReplacedLog int64 `json:"replacedLog,omitempty"`
 	// Snapshot is true if the change was derived by diffing a snapshot, because the sidecar was down for longer than
 	// the log is retained. It may have happened at any time since [Change.FromOffset].
@@ -55,6 +57,7 @@ type MetadataChange struct {
 	//   - credentialChanged: a SCRAM credential changed. Secrets are never included.
 	//   - logReplaced: the controllers were reformatted, or restored from a backup. The log diverges from the offset in
 	//     [MetadataChange.After].
+	//   - sourceChanged: kraftside switched between the metadata log and polling.
 	Kind string `json:"kind"`
 	// Summary describes the change in one sentence.
 	Summary string `json:"summary"`
@@ -114,18 +117,19 @@ const (
 // NewChange converts an entry of the metadata change history to its API form. It leaves Rebalances empty.
 func NewChange(e *history.Entry) Change {
 	c := Change{
-		Offset: e.Offset, FromOffset: e.From, Epoch: e.Epoch, Timestamp: Time(e.Time), Snapshot: e.Snapshot,
+		Offset: kafka.LogOffset(e.Offset), FromOffset: kafka.LogOffset(e.From), Epoch: e.Epoch,
+		Timestamp: Time(e.Time), Polled: polledChange(e), Snapshot: e.Snapshot,
 		Changes: []MetadataChange{}, MoreChanges: e.More, Rebalances: []SetOff{},
 	}
 	for i := range e.Changes {
-		c.Changes = append(c.Changes, metadataChange(&e.Changes[i]))
+		c.Changes = append(c.Changes, metadataChange(&e.Changes[i], e.Summary(i)))
 	}
 	return c
 }
 
-func metadataChange(c *delta.Change) MetadataChange {
+func metadataChange(c *delta.Change, summary string) MetadataChange {
 	m := MetadataChange{
-		Kind: string(c.Kind), Summary: c.Summary(), Before: list(c.RacksBefore), After: list(c.RacksAfter),
+		Kind: string(c.Kind), Summary: summary, Before: list(c.RacksBefore), After: list(c.RacksAfter),
 		Resource: c.Resource, Name: c.Name,
 		Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR, Directories: c.Directories,
 	}
@@ -136,7 +140,7 @@ func metadataChange(c *delta.Change) MetadataChange {
 	switch c.Kind {
 	case delta.FeatureChanged, delta.ConfigChanged, delta.QuotaChanged, delta.AclCreated, delta.AclDeleted,
 		delta.CredentialChanged,
-		delta.VotersChanged, delta.ControllerElected, delta.LogReplaced:
+		delta.VotersChanged, delta.ControllerElected, delta.LogReplaced, delta.SourceChanged:
 		m.Before, m.After = orNothing(c.Old), orNothing(c.New)
 		if c.Topic != "" {
 			m.Topic = &c.Topic
@@ -276,7 +280,8 @@ func joinSetOffs(lists ...[]SetOff) []SetOff {
 
 // CompareChanges orders changes newest first.
 func CompareChanges(a, b *Change) int {
-	return cmp.Or(cmp.Compare(a.ReplacedLog, b.ReplacedLog), cmp.Compare(b.Offset, a.Offset))
+	return cmp.Or(cmp.Compare(a.ReplacedLog, b.ReplacedLog),
+		cmp.Compare(b.Polled.SortOffset(b.Offset), a.Polled.SortOffset(a.Offset)))
 }
 
 // JoinChanges merges the changes from several sidecars, newest first. A change that one sidecar read record by record

@@ -155,7 +155,7 @@ type MetadataHash struct {
 	//   - drift: no metadata image explains the stored hash.
 	Verdict topichash.Verdict `json:"verdict"`
 	// Reason is set only if the verdict is unknown. It is olderThanHistory, behindCoordinator, notStoredYet, noMembers,
-	// noMetadata or tooManyMixes.
+	// noMetadata, notPolled or tooManyMixes.
 	Reason *string `json:"reason"`
 	// Since is when the coordinator's hash became outdated, if the verdict is pending or stale.
 	Since *Time `json:"since"`

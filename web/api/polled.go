@@ -1,6 +1,9 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import (
+	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
 
 // Polled marks something that was found by comparing two polls rather than read from a log. It happened at an unknown
 // time within the range, and anything that was undone within the range is missing.
@@ -18,4 +21,12 @@ func (p *Polled) SortOffset(logged kafka.Offset) kafka.Offset {
 		return logged
 	}
 	return kafka.PolledOffset(int64(p.Until))
+}
+
+// polledChange returns the time range of a metadata change, or nil if the change was read from the log.
+func polledChange(e *history.Entry) *Polled {
+	if from, until, ok := e.Polled(); ok {
+		return &Polled{Time(from), Time(until)}
+	}
+	return nil
 }

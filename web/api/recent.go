@@ -23,10 +23,12 @@ type BusyGroup struct {
 
 // RecentChange summarizes a metadata change.
 type RecentChange struct {
-	// Offset is the offset of the change's last record.
+	// Offset is the offset of the change's last record, or -1 for a polled change.
 	Offset kafka.Offset `json:"offset"`
 	// Timestamp is when the records were written.
 	Timestamp Time `json:"timestamp"`
+	// Polled is present if the change is the difference between two polls.
+	Polled *Polled `json:"polled,omitempty"`
 	// Summary describes the first difference.
 	Summary string `json:"summary"`
 	// More is the number of other differences.
@@ -94,7 +96,7 @@ func NewRecentChanges(v *pipeline.View) []RecentChange {
 			break
 		}
 		list = append(list, RecentChange{
-			Offset: e.Offset, Timestamp: Time(e.Time), Summary: e.Changes[0].Summary(),
+			Offset: kafka.LogOffset(e.Offset), Timestamp: Time(e.Time), Polled: polledChange(e), Summary: e.Summary(0),
 			More: len(e.Changes) + e.More - 1, Groups: setOffs.Groups(e),
 		})
 	}
@@ -105,10 +107,11 @@ func NewRecentChanges(v *pipeline.View) []RecentChange {
 // appears in both.
 func joinRecentChanges(a, b []RecentChange, join func(a, b int) int) []RecentChange {
 	all := append([]RecentChange{}, slices.Concat(a, b)...)
-	slices.SortStableFunc(all, func(a, b RecentChange) int { return cmp.Compare(b.Offset, a.Offset) })
+	place := func(c *RecentChange) kafka.Offset { return c.Polled.SortOffset(c.Offset) }
+	slices.SortStableFunc(all, func(a, b RecentChange) int { return cmp.Compare(place(&b), place(&a)) })
 	out := all[:0]
 	for _, c := range all {
-		if last := len(out) - 1; last >= 0 && out[last].Offset == c.Offset {
+		if last := len(out) - 1; last >= 0 && place(&out[last]) == place(&c) {
 			out[last].Groups = join(out[last].Groups, c.Groups)
 			continue
 		}

@@ -80,7 +80,7 @@ type LaneRebalance struct {
 
 // ChangeID uniquely identifies a change, even across a replacement of the metadata log.
 type ChangeID struct {
-	// Offset is the offset of the change's last record.
+	// Offset is the offset of the change's last record, or -1 for a polled change.
 	Offset kafka.Offset `json:"offset"`
 	// Timestamp is when the records were written.
 	Timestamp Time `json:"timestamp"`

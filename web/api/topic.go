@@ -134,7 +134,11 @@ func (t *Topics) hashSince(topic string) *HashSince {
 	if !ok || r.Offset < 0 {
 		return nil
 	}
-	return &HashSince{Offset: Offset(r.Offset), Timestamp: timeOf(r.Image.AppendTime), Record: text(r.Type)}
+	since := &HashSince{Offset: Offset(r.Offset), Timestamp: timeOf(r.Image.AppendTime), Record: text(r.Type)}
+	if r.Image.Polled() && since.Record != nil {
+		since.Record = new("poll")
+	}
+	return since
 }
 
 func (t *Topics) partition(number int32, p *image.Partition) Partition {

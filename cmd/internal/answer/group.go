@@ -86,6 +86,9 @@ func stored(h *api.MetadataHash) string {
 }
 
 func computed(h *api.MetadataHash) string {
+	if isPolled(h.ComputedAtOffset) {
+		return number(h.Computed) + " computed from polled metadata"
+	}
 	return fmt.Sprintf("%s computed at metadata offset %s", number(h.Computed), number(h.ComputedAtOffset))
 }
 

@@ -64,12 +64,25 @@ func hashSinceText(t *display.Text, s *api.HashSince) string {
 	if s.Record == nil {
 		return at + ", or earlier"
 	}
+	if isPolled(s.Offset) {
+		return at
+	}
 	return fmt.Sprintf("%s, %s", at, human.Escape(*s.Record))
+}
+
+// isPolled reports whether an optional offset field belongs to polled data. An unknown offset is null instead.
+func isPolled(offset *kafka.Offset) bool { return offset != nil && *offset < 0 }
+
+func metadataPlace(offset *kafka.Offset) string {
+	if isPolled(offset) {
+		return "polled metadata"
+	}
+	return "metadata offset " + number(offset)
 }
 
 // offsetText describes a position in the metadata log.
 func offsetText(t *display.Text, offset *kafka.Offset, at *api.Time) string {
-	text := "metadata offset " + number(offset)
+	text := metadataPlace(offset)
 	if at != nil {
 		text += ", " + t.Format(int64(*at))
 	}

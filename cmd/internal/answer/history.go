@@ -94,7 +94,8 @@ func (h *History) Text(t *display.Text) {
 		t.Printf("%s\n", t.Dim(fmt.Sprintf("%s (use -o wide to show all)", human.Count(earlier, "earlier event"))))
 	}
 	if slices.ContainsFunc(shown, func(e Event) bool {
-		return e.Change != nil && e.Change.ReplacedLog > 0 || e.Rebalance != nil && e.Rebalance.ReplacedLog
+		return e.Change != nil && e.Change.ReplacedLog > 0 && e.Change.Polled == nil ||
+			e.Rebalance != nil && e.Rebalance.ReplacedLog
 	}) {
 		t.Printf("%s\n", t.Dim("* offset in a log that has since been replaced"))
 	}
@@ -130,6 +131,9 @@ func beneath(t *display.Text, at api.Time, what string) {
 
 // placeText returns the position of a change in the metadata log, as shown in the timeline.
 func placeText(c *api.Change) string {
+	if c.Polled != nil {
+		return "metadata polled"
+	}
 	if c.ReplacedLog > 0 {
 		return fmt.Sprintf("metadata %d*", c.Offset)
 	}
@@ -147,7 +151,12 @@ func changeLines(t *display.Text, c *api.Change) {
 			beneath(t, c.Timestamp, text)
 			continue
 		}
-		if c.Snapshot {
+		switch {
+		case c.Polled != nil && c.Snapshot:
+			text = fmt.Sprintf("at some point after %s: %s", t.Format(int64(c.Polled.From)), text)
+		case c.Polled != nil && c.Changes[0].Kind != "sourceChanged":
+			text += t.Dim(" (within " + human.Millis(int64(c.Polled.Until-c.Polled.From)) + ")")
+		case c.Snapshot:
 			text = fmt.Sprintf("at some point after offset %d: %s", c.FromOffset, text)
 		}
 		line(t, c.Timestamp, placeText(c), text)

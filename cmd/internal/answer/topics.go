@@ -65,6 +65,8 @@ func changedAt(t *display.Text, c *api.ChangedAt) string {
 		return "-"
 	case c.Timestamp == nil:
 		return "offset " + number(c.Offset)
+	case isPolled(c.Offset):
+		return t.Format(int64(*c.Timestamp)) + ", polled"
 	}
 	return fmt.Sprintf("%s, offset %s", t.Format(int64(*c.Timestamp)), number(c.Offset))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
@@ -100,7 +101,7 @@ func extent(r, next *rebalance.Rebalance) (from, until int64) {
 func (b *builder) addChanges(v *pipeline.View) {
 	setOffs := api.NewSetOffs(v, func(r *rebalance.Rebalance) bool { return b.lanes[r.Group] != nil })
 	for e := range v.Changes(math.MaxInt64) {
-		id := api.ChangeID{Offset: e.Offset, Timestamp: api.Time(e.Time)}
+		id := api.ChangeID{Offset: kafka.LogOffset(e.Offset), Timestamp: api.Time(e.Time)}
 		b.FirstAt = earlier(b.FirstAt, &id.Timestamp)
 		if linked := b.link(id, setOffs.By(e)); len(e.Changes) > 0 && (linked || b.q.Since <= e.Time && e.Time <= b.q.Until) {
 			b.Changes = append(b.Changes, change(id, e))
@@ -112,11 +113,11 @@ func (b *builder) addChanges(v *pipeline.View) {
 // restarts in another rack produces two differences, and the rack change is the second.
 func change(id api.ChangeID, e *history.Entry) api.TimelineChange {
 	c := api.TimelineChange{
-		ChangeID: id, Kind: string(e.Changes[0].Kind), Summary: e.Changes[0].Summary(),
+		ChangeID: id, Kind: string(e.Changes[0].Kind), Summary: e.Summary(0),
 		MoreChanges: max(len(e.Changes)-2, 0) + e.More,
 	}
 	if len(e.Changes) > 1 {
-		c.Summary += "; " + e.Changes[1].Summary()
+		c.Summary += "; " + e.Summary(1)
 	}
 	return c
 }

@@ -1,0 +1,68 @@
+package sentence
+
+import (
+	"fmt"
+
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// This file describes metadata that was polled. It states what the brokers reported, not what made them do so.
+
+// ChangeSource returns a message stating that kraftside switched to polling, or back to the metadata log.
+func ChangeSource(polls bool) string {
+	if polls {
+		return "kraftside switched from the metadata log to polling; changes since it last read the log are missing"
+	}
+	return "kraftside switched from polling to the metadata log"
+}
+
+// PolledTopicAppeared returns a message stating that a topic was created or became visible.
+func PolledTopicAppeared(topic string, partitions int) string {
+	return fmt.Sprintf("topic %s appeared with %s", topic, human.Count(partitions, "partition"))
+}
+
+// PolledTopicDisappeared returns a message stating that a topic was deleted or became hidden.
+func PolledTopicDisappeared(topic string) string { return fmt.Sprintf("topic %s disappeared", topic) }
+
+// PolledBrokerAppeared returns a message stating that a broker is listed for the first time. rack holds the broker's
+// rack, or is empty if it has none.
+func PolledBrokerAppeared(broker kafka.NodeID, rack []string) string {
+	if len(rack) == 0 {
+		return fmt.Sprintf("broker %d appeared", broker)
+	}
+	return fmt.Sprintf("broker %d appeared %s", broker, inRack(rack))
+}
+
+// PolledBrokerDisappeared returns a message stating that a broker without replicas is no longer listed.
+func PolledBrokerDisappeared(broker kafka.NodeID) string {
+	return fmt.Sprintf("broker %d is no longer listed", broker)
+}
+
+// PolledBrokerDown returns a message stating that a broker is no longer offered to clients.
+func PolledBrokerDown(broker kafka.NodeID, loss ReplicaLoss) string {
+	return fmt.Sprintf("broker %d became unavailable%s", broker, loss.suffix())
+}
+
+// PolledBrokerUp returns a message stating that a broker is offered to clients, and how many offline partitions
+// regained a leader.
+func PolledBrokerUp(broker kafka.NodeID, recovered int) string {
+	if recovered == 0 {
+		return fmt.Sprintf("broker %d became available", broker)
+	}
+	return fmt.Sprintf("broker %d became available, and %s a leader again", broker,
+		human.Plural(recovered, "partition has", "partitions have"))
+}
+
+// TopicMayBeHidden is added to the evidence of a finding about a topic that polled metadata lacks.
+const TopicMayBeHidden = "Metadata is polled, so a topic also looks missing if kraftside lacks DESCRIBE on it."
+
+// HashMatchesNoPoll explains why the cause of a rebalance is unknown if no polled metadata yields the stored hash.
+const HashMatchesNoPoll = "the hash that the coordinator stored matches no polled metadata; " +
+	"a change was undone between two polls, or kraftside cannot describe one of the topics"
+
+// UncheckedHiddenTopics explains why it is unknown whether subscribed topics exist.
+func UncheckedHiddenTopics(topics []string) string {
+	return "whether these topics exist, because kraftside lacks DESCRIBE on some topics: " +
+		human.And(human.Limit(human.Names(topics), human.MaxListed))
+}

@@ -15,7 +15,7 @@ const appliedInterval = 2 * time.Second
 // pollAppliedOffset polls the metadata offset that the local broker has applied, which is the only way for an operator
 // to see that a broker is lagging. Without a local broker it polls any broker, for use by the Admin API endpoint.
 func (s *Sidecar) pollAppliedOffset(ctx context.Context) {
-	if s.clients.brokers == nil {
+	if chosen := s.awaitSources(ctx); s.clients.brokers == nil || chosen == nil || chosen.pollsMetadata {
 		return
 	}
 	bound := &metadatalog.AppliedBound{Client: s.clients.brokers, Node: s.node}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -28,6 +29,9 @@ const (
 	// A failed query is retried after configsRetry, and the delay then doubles up to configsMaxRetry.
 	configsRetry    = 5 * time.Second
 	configsMaxRetry = 20 * time.Minute
+	// configsRefresh is how often a broker is queried if the metadata is polled, which shows neither restarts nor
+	// dynamic configs.
+	configsRefresh = time.Minute
 )
 
 // pollBrokerConfigs fetches the broker configs that are not in the metadata log. A broker reads server.properties at
@@ -48,7 +52,7 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 			if q := queries[b.ID]; q == nil || q.epoch != b.Epoch {
 				queries[b.ID] = &configQuery{epoch: b.Epoch, wait: configsRetry}
 			}
-			s.queryBrokerConfigs(ctx, b, queries[b.ID])
+			s.queryBrokerConfigs(ctx, b, queries[b.ID], v.Image.Provenance().Polled())
 		}
 		if len(queries) > 0 {
 			first()
@@ -82,12 +86,12 @@ type configQuery struct {
 	wait  time.Duration // delay after the next failure
 }
 
-// queryBrokerConfigs fetches a broker's configs if an attempt is due.
-func (s *Sidecar) queryBrokerConfigs(ctx context.Context, b *image.Broker, q *configQuery) {
+// queryBrokerConfigs fetches a broker's configs if an attempt is due. polled says whether the metadata is polled.
+func (s *Sidecar) queryBrokerConfigs(ctx context.Context, b *image.Broker, q *configQuery, polled bool) {
 	if q.done || time.Now().Before(q.next) {
 		return
 	}
-	configs, err := describeBroker(ctx, s.clients.queries, b.ID)
+	configs, err := describeBroker(ctx, s.clients.queries, b.ID, polled)
 	if advice := s.configsAdvice(err); advice != "" {
 		err = fmt.Errorf("%w; %s", err, advice)
 	}
@@ -100,7 +104,7 @@ func (s *Sidecar) queryBrokerConfigs(ctx context.Context, b *image.Broker, q *co
 		q.next, q.wait = time.Now().Add(q.wait), min(2*q.wait, configsMaxRetry)
 	default:
 		s.pipeline.BrokerTold(b.ID, configs)
-		q.done = true
+		q.done, q.next = !polled, time.Now().Add(configsRefresh)
 	}
 }
 
@@ -114,8 +118,11 @@ func (s *Sidecar) configsAdvice(err error) string {
 
 var errNoConfigs = errors.New("the response contains no configuration")
 
-// describeBroker fetches the static and default values of the broker configs that affect topics and groups.
-func describeBroker(ctx context.Context, client *kgo.Client, id kafka.NodeID) (configs []brokerconfig.Config, err error) {
+// describeBroker fetches the static and default values of the broker configs that affect topics and groups. If polled is
+// set, it fetches the effective values instead.
+func describeBroker(
+	ctx context.Context, client *kgo.Client, id kafka.NodeID, polled bool,
+) (configs []brokerconfig.Config, err error) {
 	ctx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
 	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance, "offsets.retention.minutes")
@@ -134,10 +141,25 @@ func describeBroker(ctx context.Context, client *kgo.Client, id kafka.NodeID) (c
 	if err != nil {
 		return nil, fmt.Errorf("fetch the configuration of broker %d: %w", id, err)
 	}
+	convert := staticConfigs
+	if polled {
+		convert = effectiveGroupConfig
+	}
 	for i := range resp.Resources[0].Configs {
-		configs = append(configs, staticConfigs(&resp.Resources[0].Configs[i])...)
+		configs = append(configs, convert(&resp.Resources[0].Configs[i])...)
 	}
 	return configs, nil
+}
+
+// effectiveGroupConfig returns a config's effective value, unless the config is a default for topics. Polled metadata
+// has a topic's effective settings or none, and a default would hide that the topic's own value is unknown.
+func effectiveGroupConfig(c *kmsg.DescribeConfigsResponseResourceConfig) []brokerconfig.Config {
+	if c.Value == nil || c.IsSensitive || strings.HasPrefix(c.Name, "log.") || c.Name == "min.insync.replicas" {
+		return nil
+	}
+	return []brokerconfig.Config{
+		{Name: c.Name, Value: *c.Value, Default: c.Source == kmsg.ConfigSourceDefaultConfig, ReadOnly: c.ReadOnly},
+	}
 }
 
 // staticConfigs returns a config's static and default values, which are not in the metadata log. The broker lists them

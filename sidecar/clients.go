@@ -38,9 +38,14 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 	if len(c.Kafka.Bootstrap) == 0 {
 		return made, nil
 	}
+	options := []kgo.Opt{kgo.WithHooks(meter.Requests(telemetry.Brokers))}
+	if c.MayPoll() {
+		budget := kafkaclient.NewBudget(c.Poll.MaxRequestsPerSecond, c.Poll.MaxConnections)
+		options = append(options, kgo.Dialer(budget.Limit(made.brokerAccess.Dial)))
+	}
 	for _, client := range made.all() {
 		var err error
-		*client, err = made.brokerAccess.NewClient(c.Kafka.Bootstrap, kgo.WithHooks(meter.Requests(telemetry.Brokers)))
+		*client, err = made.brokerAccess.NewClient(c.Kafka.Bootstrap, options...)
 		if err != nil {
 			return made, err
 		}
@@ -57,6 +62,13 @@ func (c *clients) close() {
 		if *client != nil {
 			(*client).Close()
 		}
+	}
+}
+
+// quorumConfig returns the settings for fetching the metadata log from the given controllers. dir holds downloads.
+func (c *clients) quorumConfig(controllers []string, dir string) *metadatalog.QuorumConfig {
+	return &metadatalog.QuorumConfig{
+		Controllers: controllers, Dir: dir, Dial: c.controllerAccess.Dial, Client: c.controllerOptions,
 	}
 }
 

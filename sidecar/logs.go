@@ -37,7 +37,11 @@ func (t *transitions) note(log *slog.Logger, v *pipeline.View) {
 	}
 	if problem != t.metadata {
 		t.metadata = problem
-		report(log, "metadata log", problem, "offset", v.Image.Provenance().Offset)
+		if at := v.Image.Provenance(); at.Polled() {
+			report(log, "metadata", problem)
+		} else {
+			report(log, "metadata log", problem, "offset", at.Offset)
+		}
 	}
 	for i := range v.Partitions {
 		t.partition(log, &v.Partitions[i])

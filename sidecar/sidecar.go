@@ -53,7 +53,7 @@ type Sidecar struct {
 	ends     ends
 	health   health.Cache // for status and metrics
 
-	source    atomic.Pointer[string] // source of the metadata log: quorum or dir
+	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]
 	applied   atomic.Int64  // metadata offset applied by the local (or any) broker, or -1
 	rebuilt   chan struct{} // signals that the groups source must restart
@@ -61,6 +61,10 @@ type Sidecar struct {
 	reopened  bool          // the previous run ended with errReadable
 	// identified is closed when a cluster ID that was unknown at startup becomes known.
 	identified chan struct{}
+	// sources holds the result of checking the cluster's access level, and sourcesChosen is closed once it is set. They
+	// are not used if both logs are configured.
+	sources       atomic.Pointer[sources]
+	sourcesChosen chan struct{}
 	// configsAsked is closed after the first attempt to fetch the broker configs.
 	configsAsked chan struct{}
 	// backfilled is closed after the first backfill round.
@@ -108,6 +112,8 @@ func (s *Sidecar) run(ctx context.Context) error {
 			s.log.Warn("the store belongs to a different cluster, restarting", "cluster.id", s.ClusterID())
 		case errors.Is(ended, errLocated):
 			s.log.Info("the log directory is now available, restarting", "dir", s.config.Metadata.Dir)
+		case errors.Is(ended, errAccessChanged):
+			s.log.Info("the cluster's access level has changed, restarting")
 		case errors.Is(ended, errReadable):
 			s.log.Info("the store's disk has recovered, restarting with the stored history", "dir", s.config.Store.Dir)
 		default:
@@ -143,7 +149,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 	s := &Sidecar{
 		config: c, version: version, log: log, rebuilt: make(chan struct{}, 1), readable: make(chan struct{}, 1),
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
-		backfilled: make(chan struct{}), guard: fault.NewGuard(log),
+		backfilled: make(chan struct{}), sourcesChosen: make(chan struct{}), guard: fault.NewGuard(log),
 	}
 	s.source.Store(new(string))
 	s.applied.Store(-1)
@@ -313,7 +319,7 @@ func (s *Sidecar) Wait(ctx context.Context) error {
 	s.pipeline.Tick(time.Now()) // so that the store receives everything that was read
 	err := s.close()
 	if cause := context.Cause(ctx); errors.Is(cause, errOtherCluster) || errors.Is(cause, errLocated) ||
-		errors.Is(cause, errReadable) {
+		errors.Is(cause, errReadable) || errors.Is(cause, errAccessChanged) {
 		return cause
 	}
 	return err

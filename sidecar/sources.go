@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -15,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/sidecar/internal/metadatapoll"
 )
 
 // metadataSource is the interface that all metadata log sources implement.
@@ -22,11 +24,22 @@ type metadataSource interface {
 	Run(ctx context.Context, start metadatalog.Position, sink metadatalog.Sink) error
 }
 
-// readMetadata reads the metadata log until ctx ends.
+// readMetadata reads the metadata log, or polls the metadata, until ctx ends.
 func (s *Sidecar) readMetadata(ctx context.Context) {
+	chosen := s.awaitSources(ctx)
+	if chosen == nil {
+		return
+	}
 	s.runSource(ctx, "the metadata log reader", nil, func(ctx context.Context) error {
+		if chosen.pollsMetadata {
+			s.source.Store(new(string(config.SourcePoll)))
+			return metadatapoll.New(metadatapoll.Config{
+				Client: s.clients.brokers, Optional: s.clients.queries, ClusterID: s.ClusterID(),
+				Interval: s.config.Poll.Interval, Advice: s.clients.brokerAccess.Advice,
+			}).Run(ctx, s.pipeline.PollSink())
+		}
 		sink := s.metadataSink() // before the position, so that a rollback in between invalidates the sink
-		source, name, err := s.metadataSource()
+		source, name, err := s.metadataSource(chosen.report.Controllers)
 		if err != nil {
 			return err
 		}
@@ -43,9 +56,12 @@ func (s *Sidecar) readMetadata(ctx context.Context) {
 
 // metadataSource chooses where to read the metadata log. It prefers the local broker's disk, which puts no load on the
 // controllers. If no controllers are configured as a fallback, it uses the directory even if it is unreadable, because
-// an operator may still fix its permissions.
-func (s *Sidecar) metadataSource() (metadataSource, string, error) {
-	m := &s.config.Metadata
+// an operator may still fix its permissions. found holds the controllers to use if none are configured.
+func (s *Sidecar) metadataSource(found []string) (metadataSource, string, error) {
+	m, startTime := &s.config.Metadata, int64(0)
+	if at := s.View().Image.Provenance(); !at.Polled() {
+		startTime = at.AppendTime
+	}
 	dir := m.Source == config.SourceDir
 	if m.Source == config.SourceAuto && m.Dir != "" {
 		err := metadatalog.CheckDir(cmp.Or(s.location.Dir, m.Dir))
@@ -58,23 +74,21 @@ func (s *Sidecar) metadataSource() (metadataSource, string, error) {
 		return metadatalog.NewDir(metadatalog.DirConfig{
 			Dir: m.Dir, Others: s.config.Offsets.Dirs, ClusterID: s.ClusterID(), Bound: s.clients.bound(s.node, s.location),
 			HighWatermark: (&metadatalog.QuorumBound{Client: s.clients.brokers}).HighWatermark,
-			StartTime:     s.View().Image.Provenance().AppendTime,
+			StartTime:     startTime,
 		}), "dir", nil
 	}
-	q, err := metadatalog.NewQuorum(metadatalog.QuorumConfig{
-		Controllers: m.Controllers,
-		ClusterID:   s.ClusterID(),
-		Dir:         s.snapshotDir(),
-		Dial:        s.clients.controllerAccess.Dial,
-		Client:      s.clients.controllerOptions,
-		StartTime:   s.View().Image.Provenance().AppendTime,
-	})
+	c := s.clients.quorumConfig(slices.Concat(m.Controllers, found), s.snapshotDir())
+	c.ClusterID, c.StartTime = s.ClusterID(), startTime
+	q, err := metadatalog.NewQuorum(*c)
 	return q, "quorum", err
 }
 
 // readGroups reads __consumer_offsets. The source is restarted after a store rebuild, because the stored group state is
 // then behind.
 func (s *Sidecar) readGroups(ctx context.Context) {
+	if s.awaitSources(ctx) == nil {
+		return
+	}
 	s.awaitConfigs(ctx)
 	if awaitReplay(ctx, s.View) {
 		s.awaitConfigs(ctx)

@@ -43,6 +43,7 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"the suspension check":           s.suspension.watch,
 		"the lag loop":                   s.trackLag,
 		"the cluster id check":           restartOnError(s.identify),
+		"the access level check":         restartOnError(s.watchAccess),
 		"the log directory check":        restartOnError(s.awaitLocation),
 		"the store directory check":      restartOnError(s.awaitStore),
 	}

@@ -2,15 +2,13 @@ package sidecar
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -19,7 +17,7 @@ const (
 	// votersInterval allows one request in any 5 s, which is what the log sources leave of the budget (invariant 8).
 	votersInterval = 5 * time.Second
 	votersTimeout  = 2 * time.Second
-	// votersDenied is the delay after an authorization failure, which brokers log.
+	// votersDenied is the delay after a refusal, which brokers log.
 	votersDenied = 5 * time.Minute
 )
 
@@ -59,7 +57,7 @@ func watchVoters(
 		}
 		p.SetReplication(voters)
 		worked, delay = works, votersInterval
-		if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		if refusal.IsPermanent(err) {
 			delay = votersDenied
 		} else if err != nil {
 			via = kafka.NoNode

@@ -48,6 +48,8 @@ type Options struct {
 	// BrokerApplied returns the metadata offset that the local broker has applied, or false if that is unknown. It may
 	// be nil.
 	BrokerApplied func() (kafka.Offset, bool)
+	// AccessLevel, if not nil, returns what the cluster lets the sidecar read, or nil if that was not checked.
+	AccessLevel func() *api.Access
 	// Store returns the state of the store. It is nil if there is no store.
 	Store func() store.Status
 	// Reasons returns additional reasons for not being ready, such as a port in use. It may be nil.

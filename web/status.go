@@ -101,6 +101,9 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 			out.Metadata.BrokerAppliedOffset = &applied
 		}
 	}
+	if s.o.AccessLevel != nil {
+		out.SetAccess(s.o.AccessLevel())
+	}
 	if s.o.Store != nil {
 		out.Store = api.NewStoreStatus(s.o.Store())
 	}

@@ -151,9 +151,15 @@ var layers = map[string]layer{
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
 		imports: []string{"findings", "health", "lag", "internal/pause", "metadatalog", "groups/offsetslog", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
+	"sidecar/internal/access": {
+		why:     "finds out what a cluster lets kraftside read, and which ACLs are missing",
+		imports: []string{"internal/kafkaclient", "internal/refusal", "metadatalog"}},
+	"sidecar/internal/metadatapoll": {
+		why:     "polls brokers for the metadata, and converts the differences to metadata records",
+		imports: []string{"internal/kafkaclient", "internal/pause", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "sidecar/internal/access", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag"}},

@@ -28,6 +28,7 @@ type Config struct {
 	Controllers Security
 	Groups      Groups
 	Offsets     Offsets
+	Poll        Poll
 	Lag         Lag
 	Store       Store
 	History     History
@@ -49,6 +50,7 @@ func Default() *Config {
 		},
 		Groups:  Groups{MaxBytesPerSecond: 10 * MiB},
 		Offsets: Offsets{Source: OffsetsKafka},
+		Poll:    Poll{Interval: 2 * time.Second, MaxRequestsPerSecond: 50, MaxConnections: 16},
 		Lag:     Lag{Source: LagAuto, Interval: 2 * time.Second, Metrics: LagMetrics{Worst: 20}},
 		Store:   Store{MaxBytes: 512 * MiB, MinFree: 64 * MiB, OnMismatch: SetAside},
 		History: History{MaxAge: 30 * 24 * time.Hour},
@@ -75,12 +77,14 @@ func (c *Config) sections() []section {
 				"the ID of the broker whose log directory is read, if any"},
 			{"cluster-name", text(&c.ClusterName, "NAME"), "display name of the cluster, shown next to the cluster ID"},
 		}},
-		{"metadata", "Where to read the metadata log.", c.Metadata.settings()},
+		{"metadata", "Where to get the cluster metadata.", c.Metadata.settings()},
 		{"kafka", "How to connect to brokers.", c.Kafka.settings()},
 		{"controllers", "How to connect to controllers. Unset values are inherited from `kafka`. A username and its " +
 			"password are inherited only as a pair, as are a certificate and its key.", c.Controllers.settings()},
 		{"groups", "Which groups to follow.", c.Groups.settings()},
 		{"offsets", "Where to read the offsets topic, `__consumer_offsets`.", c.Offsets.settings()},
+		{"poll", "Polling, for clusters whose logs cannot be read: see [access-levels.md](access-levels.md). The limits " +
+			"apply unless both logs are configured as sources.", c.Poll.settings()},
 		{"lag", "Consumer lag monitoring: see [lag.md](lag.md).", c.Lag.settings()},
 		{"store", "On-disk state that survives restarts.", c.Store.settings()},
 		{"history", "Retention of metadata changes and rebalances. History is kept in the store, if one is configured.",
@@ -124,6 +128,7 @@ func (c *Config) Validate() error {
 		c.Kafka.validate("kafka"),
 		c.Controllers.validate("controllers"),
 		c.validateGroups(),
+		c.validatePoll(),
 		c.validateLag(),
 		c.History.validate(),
 		c.HTTP.validate(),

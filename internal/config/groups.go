@@ -42,6 +42,8 @@ type OffsetsSource string
 const (
 	OffsetsKafka OffsetsSource = "kafka" // the partition leaders
 	OffsetsDir   OffsetsSource = "dir"   // the local broker's disk
+	OffsetsPoll  OffsetsSource = "poll"  // the coordinators' responses instead of the topic
+	OffsetsAuto  OffsetsSource = "auto"  // OffsetsKafka if the cluster allows it, and OffsetsPoll otherwise
 )
 
 // Offsets configures how __consumer_offsets is read.
@@ -52,9 +54,11 @@ type Offsets struct {
 
 func (o *Offsets) settings() []setting {
 	return []setting{
-		{"source", choice(&o.Source, OffsetsKafka, OffsetsDir),
+		{"source", choice(&o.Source, OffsetsKafka, OffsetsDir, OffsetsPoll, OffsetsAuto),
 			"kafka: fetch from the partition leaders. dir: read the local broker's log directories, " +
-				"which needs no credentials but adds a delay of about 5 s"},
+				"which needs no credentials but adds a delay of about 5 s. poll: poll the group coordinators instead " +
+				"of reading the topic. auto: kafka if the cluster allows it, otherwise poll. The default is auto " +
+				"unless the metadata log is configured as a source"},
 		{"dirs", directories(&o.Dirs),
 			"all of the broker's log.dirs, used when the source is dir; default: metadata.dir"},
 	}
@@ -84,7 +88,7 @@ func (c *Config) validateOffsets(dirs bool) error {
 	case c.Offsets.Source == OffsetsDir && !dirs:
 		return errors.New("offsets.source is dir but neither offsets.dirs nor metadata.dir is set: " +
 			"specify the broker's log directories")
-	case c.Offsets.Source == OffsetsKafka && len(c.Kafka.Bootstrap) == 0:
+	case c.Offsets.Source == OffsetsKafka && !c.MayPoll() && len(c.Kafka.Bootstrap) == 0:
 		return errors.New("offsets.source is kafka but kafka.bootstrap is not set: specify at least one broker address")
 	}
 	return nil

@@ -11,7 +11,7 @@ type LagSource string
 
 // These are the sources from which log end offsets can be read.
 const (
-	LagAuto  LagSource = "auto" // same as offsets.source
+	LagAuto  LagSource = "auto" // LagDir if offsets.source is dir, and LagKafka otherwise
 	LagKafka LagSource = "kafka"
 	LagDir   LagSource = "dir"
 	LagNone  LagSource = "none"
@@ -41,7 +41,7 @@ func (l *Lag) settings() []setting {
 		{"source", choice(&l.Source, LagAuto, LagKafka, LagDir, LagNone),
 			"where to read log end offsets. kafka: from the partition leaders, which requires DESCRIBE on the " +
 				"topics. dir: from the local broker's log directories, which needs no credentials but adds a delay " +
-				"of up to 5 s. auto: same as offsets.source. none: disable lag monitoring"},
+				"of up to 5 s. auto: dir if offsets.source is dir, otherwise kafka. none: disable lag monitoring"},
 		{"interval", duration(&l.Interval), "how often to read log end offsets, from 500ms to 1m. " +
 			"The effective interval is at least 1s per 2,000 groups"},
 		{"metrics.worst", count(&l.Metrics.Worst, maxWorst),
@@ -55,10 +55,13 @@ func (l *Lag) settings() []setting {
 
 // EndsSource returns the source of log end offsets, which is lag.source with the value "auto" resolved.
 func (c *Config) EndsSource() LagSource {
-	if c.Lag.Source == LagAuto {
-		return LagSource(c.Offsets.Source)
+	switch {
+	case c.Lag.Source != LagAuto:
+		return c.Lag.Source
+	case c.Offsets.Source == OffsetsDir:
+		return LagDir
 	}
-	return c.Lag.Source
+	return LagKafka
 }
 
 func (c *Config) validateLag() error {

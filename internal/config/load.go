@@ -97,6 +97,8 @@ func (l *Loader) load(environ []string) (*Config, map[string]Origin, error) {
 		before[s.key] = shown(s.value)
 	}
 	c.complete()
+	_, offsetsSourceSet := origins["offsets.source"]
+	c.completePolling(offsetsSourceSet)
 	for _, s := range c.settings() {
 		if shown(s.value) != before[s.key] {
 			origins[s.key] = Origin{From: FromSettings}

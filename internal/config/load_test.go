@@ -168,6 +168,7 @@ func TestEffective(t *testing.T) {
 			}
 		}
 		c.complete()
+		c.completePolling(true)
 		if c.Validate() != nil {
 			continue
 		}

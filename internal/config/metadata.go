@@ -7,10 +7,12 @@ type MetadataSource string
 
 // These are the sources from which the metadata log can be read.
 const (
-	// SourceAuto means SourceDir if a readable directory is configured, and SourceQuorum otherwise.
+	// SourceAuto means SourceDir if a readable directory is configured, and SourceQuorum if controllers are. With
+	// neither, it means the best source that the cluster allows.
 	SourceAuto   MetadataSource = "auto"
 	SourceQuorum MetadataSource = "quorum" // the controllers
 	SourceDir    MetadataSource = "dir"    // the local broker's disk
+	SourcePoll   MetadataSource = "poll"   // the brokers' responses instead of the log
 )
 
 // UnknownPolicy selects what to do with a metadata record that cannot be replayed.
@@ -33,9 +35,11 @@ type Metadata struct {
 
 func (m *Metadata) settings() []setting {
 	return []setting{
-		{"source", choice(&m.Source, SourceAuto, SourceQuorum, SourceDir),
+		{"source", choice(&m.Source, SourceAuto, SourceQuorum, SourceDir, SourcePoll),
 			"quorum: fetch from the controllers. dir: read the local broker's log directory, up to the offset that " +
-				"the broker reports as applied. auto: dir if a readable directory is configured, otherwise quorum"},
+				"the broker reports as applied. poll: poll the brokers instead of reading the log. auto: dir if a " +
+				"readable directory is configured, otherwise quorum. If neither a directory nor controllers are " +
+				"configured, auto means quorum if the cluster allows it, otherwise poll"},
 		{"controllers", words(&m.Controllers, "[ID@]HOST:PORT", "", controllerAddress),
 			"controller addresses; one reachable controller is enough to discover the rest. With ID@, " +
 				"the address overrides the one that the controller advertises, which may be unreachable from here"},
@@ -63,9 +67,7 @@ func (c *Config) validateMetadata() error {
 	case m.Source == SourceDir && m.Dir == "":
 		return errors.New(
 			"metadata.source is dir but metadata.dir is not set: specify the broker's metadata log directory")
-	case len(m.Controllers) == 0 && m.Dir == "":
-		return errors.New("no source for the metadata log: set metadata.controllers or metadata.dir")
-	case m.Source != SourceQuorum && m.Dir != "" && len(c.Kafka.Bootstrap) == 0:
+	case m.Source != SourceQuorum && m.Source != SourcePoll && m.Dir != "" && len(c.Kafka.Bootstrap) == 0:
 		return errors.New("metadata.dir requires kafka.bootstrap: only the broker can report how much of its " +
 			"metadata log is committed")
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -95,4 +96,30 @@ func ClusterID(ctx context.Context, client *kgo.Client) (string, error) {
 		return "", fmt.Errorf("query a broker for the cluster id: %w", err)
 	}
 	return *resp.ClusterID, nil
+}
+
+// APIVersions fetches the requests and features that a broker supports. It requires no ACL.
+func APIVersions(ctx context.Context, broker kmsg.Requestor) (*kmsg.ApiVersionsResponse, error) {
+	req := kmsg.NewPtrApiVersionsRequest()
+	req.ClientSoftwareName, req.ClientSoftwareVersion = softwareName, "0"
+	resp, err := req.RequestWith(ctx, broker)
+	if err != nil {
+		return nil, err
+	}
+	return resp, kerr.ErrorForCode(resp.ErrorCode)
+}
+
+// ProbeName is a resource name that tests for a wildcard ACL. It is not a legal topic name, so no request can create it.
+const ProbeName = "kraftside access check"
+
+// DescribesAllTopics returns an authorization error unless the principal may describe arbitrary topics. A topic listing
+// silently omits the topics that the principal may not describe.
+func DescribesAllTopics(ctx context.Context, broker kmsg.Requestor) error {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{{Topic: new(ProbeName)}}
+	resp, err := req.RequestWith(ctx, broker)
+	if err == nil && len(resp.Topics) > 0 && resp.Topics[0].ErrorCode == kerr.TopicAuthorizationFailed.Code {
+		return kerr.TopicAuthorizationFailed
+	}
+	return err
 }

@@ -5,6 +5,7 @@ package refusal
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -29,6 +30,20 @@ func Also(others, err error) error {
 func IsLogin(err error) bool {
 	return errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnsupportedSaslMechanism) ||
 		errors.Is(err, kerr.IllegalSaslState)
+}
+
+// IsDenied reports whether err means that the principal lacks an ACL.
+func IsDenied(err error) bool {
+	return errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) ||
+		errors.Is(err, kerr.GroupAuthorizationFailed)
+}
+
+// IsPermanent reports whether err means that the cluster denies a request or does not offer it, so that retrying is
+// pointless until an operator changes something.
+func IsPermanent(err error) bool {
+	// franz-go does not export its error for a request that is missing from ApiVersions.
+	return IsDenied(err) || errors.Is(err, kerr.UnsupportedVersion) || errors.Is(err, kerr.InvalidRequest) ||
+		err != nil && strings.Contains(err.Error(), "broker is too old")
 }
 
 // codeError is a Kafka error code whose message is only the code's name. Kafka's descriptions are written for producers

@@ -26,6 +26,9 @@ type Status struct {
 	Ready bool `json:"ready"`
 	// Reasons lists why the sidecar is not ready.
 	Reasons []Reason `json:"reasons,omitempty"`
+	// Access describes what the cluster lets the sidecar read. It is absent if both logs are configured as sources, and
+	// until a broker has responded.
+	Access *Access `json:"access,omitempty"`
 	// Metadata is the status of the metadata log reader.
 	Metadata MetadataStatus `json:"metadata"`
 	// Groups is the status of the __consumer_offsets reader.
@@ -76,11 +79,13 @@ type Reason struct {
 
 // MetadataStatus is the status of the metadata log reader.
 type MetadataStatus struct {
-	// Source is quorum (fetched from the controllers), dir (read from a log directory) or recording (the demo). It is
-	// null until the source is chosen.
+	// Source is quorum (fetched from the controllers), dir (read from a log directory), poll (polled from the
+	// brokers) or recording (the demo). It is null until the source is chosen.
 	Source *string `json:"source"`
-	// Offset is the offset of the last record in the image, or null if there is none.
+	// Offset is the offset of the last record in the image, or null if there is none. It is -1 for polled metadata.
 	Offset *kafka.Offset `json:"offset"`
+	// Polled is present if the metadata is polled. It covers the time between the last two polls.
+	Polled *Polled `json:"polled,omitempty"`
 	// Epoch is that record's leader epoch, or null.
 	Epoch *kafka.Epoch `json:"epoch"`
 	// WrittenAt is when the controller wrote that record, or null.
@@ -134,7 +139,8 @@ type GroupsStatus struct {
 	// Scope is local if the sidecar serves the groups that its local broker coordinates, or all if it serves every
 	// group.
 	Scope pipeline.Scope `json:"scope"`
-	// Source is kafka (fetched from brokers), dir (read from log directories), recording (the demo) or null.
+	// Source is kafka (fetched from brokers), dir (read from log directories), poll (polled from the coordinators),
+	// recording (the demo) or null.
 	Source *string `json:"source"`
 	// Partitions lists the partitions of __consumer_offsets that the sidecar follows.
 	Partitions []OffsetsPartition `json:"partitions"`
@@ -271,7 +277,9 @@ func NewMetadataStatus(v *pipeline.View, source string, now time.Time) MetadataS
 	if at.Epoch >= 0 {
 		m.Epoch = new(at.Epoch)
 	}
-	if at.AppendTime > 0 {
+	if at.Polled() {
+		m.Polled = &Polled{Time(at.AppendTime), Time(kafka.PollTime(at.Offset))}
+	} else if at.AppendTime > 0 {
 		m.WrittenAt = timeOf(at.AppendTime)
 	}
 	if lag, ok := MetadataLag(v, now); ok {

@@ -93,6 +93,10 @@ func (a *Status) Text(t *display.Text) {
 		t.Fit("", a.sidecars(t))
 		a.reasons(t)
 	}
+	if a.Access != nil {
+		t.Printf("\n")
+		accessText(t, a.Access)
+	}
 }
 
 // groupRows returns the table rows that count the groups by state and by metadata hash verdict.
@@ -122,8 +126,11 @@ func (a *Status) cluster(t *display.Text) {
 		t.Printf("%s   %s\n", name, t.Yellow("metadata not known yet"))
 		return
 	}
-	t.Fit("", [][]string{{name, fmt.Sprintf("metadata version %s   %s", a.metadataVersion(),
-		human.Count(a.Kafka.Brokers, "broker"))}})
+	mode := "metadata version " + a.metadataVersion()
+	if a.Access != nil && a.Access.ZooKeeper {
+		mode = "ZooKeeper mode"
+	}
+	t.Fit("", [][]string{{name, mode + "   " + human.Count(a.Kafka.Brokers, "broker")}})
 }
 
 // metadataVersion formats the cluster's finalized metadata.version and, after a Kafka upgrade, the version to which it
@@ -204,7 +211,9 @@ func (a *Status) recent(t *display.Text) {
 			text += "; " + t.Yellow("triggered rebalances in "+human.Count(c.Groups, "group"))
 		}
 		row := []string{t.Format(int64(c.Timestamp)), text}
-		if t.Wide {
+		if t.Wide && c.Polled != nil {
+			row = append(row, t.Dim(polledText(t, c.Polled)))
+		} else if t.Wide {
 			row = append(row, t.Dim(fmt.Sprintf("metadata %d", c.Offset)))
 		}
 		rows = append(rows, row)
@@ -301,6 +310,12 @@ func (a *Status) logRows(t *display.Text) [][]string {
 		line += fmt.Sprintf("; cluster health is from the sidecar of broker %d", *a.MetadataFrom)
 	}
 	rows := [][]string{{"metadata log", line}, {"offsets topic", a.groupsTail(t)}}
+	if m.Polled != nil {
+		rows[0] = []string{"metadata", "polled at " + t.Format(int64(m.Polled.Until))}
+	}
+	if a.Access != nil && a.Access.Level == "polling" {
+		rows = rows[:1]
+	}
 	if s := m.Snapshot; s != nil {
 		rows = append(rows, []string{"", t.Yellow(fmt.Sprintf("snapshot %s: %s of %s downloaded", human.Name(s.ID),
 			human.Size(s.Bytes), human.Size(s.Size)))})

@@ -49,6 +49,10 @@ groups:
 offsets:
   source: kafka
   dirs: []
+poll:
+  interval: 2s
+  max-requests-per-second: 50
+  max-connections: 16
 lag:
   source: auto
   interval: 2s

@@ -1,0 +1,180 @@
+package sidecar
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/sidecar/internal/access"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const (
+	// accessInterval is how often the cluster is checked for newly granted access. Brokers may log each refusal.
+	accessInterval = 5 * time.Minute
+	// provisionalInterval replaces it until the cluster's first group shows whether __consumer_offsets is visible.
+	provisionalInterval = 10 * time.Second
+	maxAccessBackoff    = 15 * time.Second
+	// connectionsPerBroker covers fetching, polling and optional requests.
+	connectionsPerBroker = 3
+)
+
+// errAccessChanged stops a sidecar so that it restarts with other sources.
+var errAccessChanged = errors.New("the cluster allows another access level")
+
+// sources says where a sidecar gets its data, given its configuration and what the cluster allows.
+type sources struct {
+	report                     *access.Report
+	pollsMetadata, pollsGroups bool
+}
+
+func chooseSources(c *config.Config, r *access.Report) *sources {
+	return &sources{
+		report:        r,
+		pollsMetadata: c.Metadata.Source == config.SourcePoll || c.ChoosesMetadata() && len(r.Controllers) == 0,
+		pollsGroups:   c.Offsets.Source == config.OffsetsPoll || c.Offsets.Source == config.OffsetsAuto && !r.ReadsOffsets,
+	}
+}
+
+func (u *sources) level() access.Level { return access.LevelOf(u.pollsMetadata, u.pollsGroups) }
+
+// replaces reports whether u should take the place of the sources in use. A source is never replaced by a worse one,
+// because an outage may look like a refusal. The exception is a source that was chosen without evidence.
+func (u *sources) replaces(old *sources) bool {
+	if u.pollsMetadata && !old.pollsMetadata {
+		return false
+	}
+	if u.pollsGroups && !old.pollsGroups {
+		return old.report.Provisional
+	}
+	return u.pollsMetadata != old.pollsMetadata || u.pollsGroups != old.pollsGroups
+}
+
+// awaitSources returns the sources once they have been chosen, or nil if ctx ends first.
+func (s *Sidecar) awaitSources(ctx context.Context) *sources {
+	if !s.config.MayPoll() {
+		return &sources{report: new(access.Report)}
+	}
+	select {
+	case <-s.sourcesChosen:
+		return s.sources.Load()
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// watchAccess chooses the sources, and returns errAccessChanged when better ones become available.
+func (s *Sidecar) watchAccess(ctx context.Context) error {
+	if !s.config.MayPoll() {
+		return nil
+	}
+	var problem *metadatalog.Problem
+	for {
+		report, err := access.Probe(ctx, s.clients.queries, s.quorumToProbe())
+		old, delay := s.sources.Load(), accessInterval
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err != nil && old == nil:
+			problem = s.reportUnreachable(err, problem)
+			delay = pause.Backoff(problem.Attempts, time.Second, maxAccessBackoff, rand.Float64)
+		case err != nil:
+			s.log.Debug("cannot check the access level", "error", err) // the sources report the outage
+		case old == nil:
+			s.sources.Store(chooseSources(s.config, report))
+			s.logAccess()
+			close(s.sourcesChosen)
+		case chooseSources(s.config, report).replaces(old):
+			return errAccessChanged
+		default:
+			s.sources.Store(&sources{report, old.pollsMetadata, old.pollsGroups})
+		}
+		if u := s.sources.Load(); u != nil && u.report.Provisional {
+			delay = provisionalInterval
+		}
+		if pause.For(ctx, delay) != nil {
+			return nil
+		}
+	}
+}
+
+// quorumToProbe returns how to check access to the metadata log, or nil if the result would not be used.
+func (s *Sidecar) quorumToProbe() *metadatalog.QuorumConfig {
+	if u := s.sources.Load(); !s.config.ChoosesMetadata() || u != nil && !u.pollsMetadata {
+		return nil
+	}
+	return s.clients.quorumConfig(nil, s.snapshotDir())
+}
+
+// reportUnreachable reports that no source can be chosen. old is the previous problem, or nil.
+func (s *Sidecar) reportUnreachable(err error, old *metadatalog.Problem) *metadatalog.Problem {
+	p := &metadatalog.Problem{
+		Kind: metadatalog.Unreachable, Node: kafka.NoNode, Since: time.Now(), Attempts: 1,
+		Err:    fmt.Errorf("connect to %s: %w", strings.Join(s.config.Kafka.Bootstrap, ", "), refusal.Short(err)),
+		Advice: cmp.Or(s.clients.brokerAccess.Advice(err), refusal.CheckConnection),
+	}
+	if refusal.IsLogin(err) {
+		p.Kind = metadatalog.NotAuthorized
+	}
+	if old != nil {
+		p.Since, p.Attempts = old.Since, old.Attempts+1
+	}
+	progress := s.View().Metadata
+	progress.Problem = p
+	_ = s.pipeline.MetadataSink().Progress(progress) // after a rollback, the next attempt reports it
+	return p
+}
+
+func (s *Sidecar) logAccess() {
+	a := s.access()
+	s.log.Info("access level chosen", "level", a.Level, "zookeeper", a.ZooKeeper)
+	for _, m := range a.Missing {
+		if m.Do == "" {
+			s.log.Info(m.What)
+		} else {
+			s.log.Warn(m.What, "fix", m.Do)
+		}
+	}
+}
+
+// access describes the access level, or returns nil if it was not checked.
+func (s *Sidecar) access() *api.Access {
+	u := s.sources.Load()
+	if u == nil {
+		return nil
+	}
+	return u.describe(s.config)
+}
+
+func (u *sources) describe(c *config.Config) *api.Access {
+	a := &api.Access{Level: string(u.level()), ZooKeeper: u.report.ZooKeeper, Missing: []api.Reason{}}
+	var unused []access.Data
+	if !u.pollsGroups {
+		unused = append(unused, access.Groups, access.Offsets) // the log has every group, and reports its own problems
+	}
+	if !u.pollsMetadata {
+		unused = append(unused, access.TopicConfigs, access.Reassignments)
+	}
+	for _, check := range u.report.Checks {
+		if check.Problem != "" && !slices.Contains(unused, check.Data) {
+			a.Missing = append(a.Missing, api.Reason{What: check.What(), Do: check.Do(c.Kafka.Bootstrap[0], c.Kafka.User())})
+		}
+	}
+	if wanted := connectionsPerBroker*u.report.Brokers + 1; wanted > c.Poll.MaxConnections {
+		a.Missing = append(a.Missing, api.Reason{
+			What: fmt.Sprintf("%d brokers share %d connections, which delays updates", u.report.Brokers, c.Poll.MaxConnections),
+			Do:   fmt.Sprintf("set poll.max-connections to %d, if the cluster's quota allows it", wanted),
+		})
+	}
+	return a
+}

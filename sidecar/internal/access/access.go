@@ -1,0 +1,108 @@
+// Package access finds out what a cluster lets kraftside read, and from that the best access level. It decides by the
+// cluster's responses alone, because hosted services refuse requests in many ways and change what they offer.
+package access
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// Level says where the metadata and the groups come from.
+type Level string
+
+// These are the access levels, from the least to the most exact.
+const (
+	Polling      Level = "polling"      // metadata and groups are polled
+	OffsetsTopic Level = "offsetsTopic" // metadata is polled, and groups are read from __consumer_offsets
+	Full         Level = "full"         // both logs are read
+)
+
+// LevelOf returns the level that results from what is polled.
+func LevelOf(pollsMetadata, pollsGroups bool) Level {
+	switch {
+	case pollsGroups:
+		return Polling
+	case pollsMetadata:
+		return OffsetsTopic
+	}
+	return Full
+}
+
+// Report describes what a cluster allows.
+type Report struct {
+	ClusterID string
+	Brokers   int
+	// ZooKeeper is set if the brokers run in ZooKeeper mode, and so have no metadata log.
+	ZooKeeper bool
+	// Controllers holds the addresses from which the metadata log can be fetched. It is empty if it cannot.
+	Controllers []string
+	// ReadsOffsets is set if __consumer_offsets can be read. Provisional is set if that is only assumed, because the
+	// cluster has not created the topic yet.
+	ReadsOffsets, Provisional bool
+	// Checks holds the result for each kind of data, most important first.
+	Checks []Check
+}
+
+// Data identifies something that kraftside reads from a cluster.
+type Data string
+
+// These are the kinds of data that Probe checks.
+const (
+	Topics        Data = "all topics"
+	Groups        Data = "all groups"
+	Offsets       Data = "__consumer_offsets"
+	MetadataLog   Data = "the metadata log"
+	TopicConfigs  Data = "topic settings"
+	BrokerConfigs Data = "broker settings"
+	Reassignments Data = "reassignments"
+)
+
+// Check is the result of requesting one kind of data.
+type Check struct {
+	Data Data
+	// Problem says why the data is not available, or is empty if it is.
+	Problem string
+	// ACL holds the kafka-acls.sh options that grant access, if a missing ACL is the problem. Otherwise Advice may
+	// say what to do.
+	ACL, Advice string
+}
+
+// consequences says what is lost without each kind of data.
+var consequences = map[Data]string{
+	Topics:        "other topics are missing, and so is the consumer lag on them",
+	Groups:        "other groups are missing",
+	Offsets:       "groups are polled, so brief rebalances can be missed and no hash is verified",
+	MetadataLog:   "metadata is polled, so brief changes can be missed and metadata causes are at most likely",
+	TopicConfigs:  "retention and min.insync.replicas are unknown",
+	BrokerConfigs: "group timeouts and offset retention are assumed to be Kafka's defaults",
+	Reassignments: "a partition that is being reassigned counts as under-replicated",
+}
+
+// What describes a failed check and its consequence in one sentence.
+func (c *Check) What() string {
+	return fmt.Sprintf("cannot read %s: %s; %s", c.Data, c.Problem, consequences[c.Data])
+}
+
+// Do returns the command or advice that fixes a failed check, or "". user is the SASL username, or "" if the principal
+// is not known.
+func (c *Check) Do(bootstrap, user string) string {
+	if c.ACL == "" {
+		return c.Advice
+	}
+	if user == "" {
+		user = "PRINCIPAL"
+	}
+	return fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --command-config admin.properties --add --allow-principal %s %s",
+		shellWord(bootstrap), shellWord("User:"+user), c.ACL)
+}
+
+var plainWord = regexp.MustCompile(`^[\w.:@/-]+$`)
+
+// shellWord quotes s so that a POSIX shell takes it literally.
+func shellWord(s string) string {
+	if plainWord.MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}

@@ -1,0 +1,239 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/metadatalog"
+)
+
+const (
+	// requiredTimeout limits the requests without which no level can be chosen, and optionalTimeout each other check.
+	requiredTimeout = 15 * time.Second
+	optionalTimeout = 3 * time.Second
+)
+
+// probe holds the state of one call to Probe.
+type probe struct {
+	Report
+	client *kgo.Client
+	broker *kgo.Broker
+	id     int32                       // of broker
+	topic  *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
+	offers map[kmsg.Key]int16          // the highest version of each request
+}
+
+// Probe sends about a dozen read-only requests to find out what the cluster allows. quorum says how to connect to
+// controllers, which are looked up if it lists none. If it is nil, the metadata log is not checked.
+//
+// Probe fails rather than report a lower level if a broker does not respond, so that an outage is not taken for a
+// refusal.
+func Probe(ctx context.Context, client *kgo.Client, quorum *metadatalog.QuorumConfig) (*Report, error) {
+	p := &probe{client: client, offers: make(map[kmsg.Key]int16)}
+	required, cancel := context.WithTimeout(ctx, requiredTimeout)
+	defer cancel()
+	if err := p.connect(required); err != nil {
+		return nil, err
+	}
+	p.check(ctx, Topics, "--operation Describe --topic '*'", func(ctx context.Context) error {
+		return kafkaclient.DescribesAllTopics(ctx, p.broker)
+	})
+	p.check(ctx, Groups, "--operation Describe --group '*'", p.describeGroup)
+	if err := p.checkOffsets(required); err != nil {
+		return nil, fmt.Errorf("check whether %s can be read: %w", kafka.OffsetsTopic, err)
+	}
+	if quorum != nil {
+		p.Checks = append(p.Checks, p.checkMetadataLog(ctx, *quorum))
+	}
+	p.check(ctx, TopicConfigs, "--operation DescribeConfigs --topic '*'", func(ctx context.Context) error {
+		err := p.describeConfigs(ctx, kmsg.ConfigResourceTypeTopic, kafkaclient.ProbeName)
+		if errors.Is(err, kerr.InvalidTopicException) || errors.Is(err, kerr.UnknownTopicOrPartition) {
+			return nil
+		}
+		return err
+	})
+	p.check(ctx, BrokerConfigs, "--operation DescribeConfigs --cluster", func(ctx context.Context) error {
+		return p.describeConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(p.id)))
+	})
+	p.check(ctx, Reassignments, "--operation Describe --cluster", p.listReassignments)
+	return &p.Report, ctx.Err()
+}
+
+// connect chooses a broker, and finds out which requests it offers.
+func (p *probe) connect(ctx context.Context) error {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{}
+	cluster, err := req.RequestWith(ctx, p.client)
+	if err != nil {
+		return err
+	}
+	if cluster.ClusterID != nil {
+		p.ClusterID = *cluster.ClusterID
+	}
+	p.Brokers, err = len(cluster.Brokers), errors.New("the cluster lists no brokers")
+	for _, b := range cluster.Brokers {
+		var versions *kmsg.ApiVersionsResponse
+		p.id, p.broker = b.NodeID, p.client.Broker(int(b.NodeID))
+		if versions, err = kafkaclient.APIVersions(ctx, p.broker); err != nil {
+			err = fmt.Errorf("broker %d at its advertised address %.300q: %w", b.NodeID,
+				b.Host+":"+strconv.Itoa(int(b.Port)), err)
+			continue
+		}
+		for _, k := range versions.ApiKeys {
+			p.offers[kmsg.Key(k.ApiKey)] = k.MaxVersion
+		}
+		// Only a ZooKeeper controller sends LeaderAndIsr, and only a KRaft cluster has a quorum.
+		_, fromController := p.offers[kmsg.LeaderAndISR]
+		_, hasQuorum := p.offers[kmsg.DescribeQuorum]
+		p.ZooKeeper = fromController && !hasQuorum
+		break
+	}
+	return err
+}
+
+// check adds the result of an optional request. acl grants access to it.
+func (p *probe) check(ctx context.Context, data Data, acl string, send func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
+	defer cancel()
+	p.Checks = append(p.Checks, resultOf(data, acl, send(ctx)))
+}
+
+func resultOf(data Data, acl string, err error) Check {
+	switch {
+	case err == nil:
+		return Check{Data: data}
+	case refusal.IsDenied(err):
+		return Check{Data: data, Problem: "not authorized", ACL: acl}
+	case refusal.IsPermanent(err):
+		return Check{Data: data, Problem: "the cluster does not offer the request"}
+	}
+	return Check{Data: data, Problem: refusal.Short(err).Error()}
+}
+
+// describeGroup tests for a wildcard ACL on groups. A broker checks authorization before it checks whether it is the
+// coordinator. Looking up the coordinator would make it create __consumer_offsets.
+func (p *probe) describeGroup(ctx context.Context) error {
+	req := kmsg.NewPtrDescribeGroupsRequest()
+	req.Groups = []string{kafkaclient.ProbeName}
+	resp, err := req.RequestWith(ctx, p.broker)
+	if err == nil && len(resp.Groups) > 0 && resp.Groups[0].ErrorCode == kerr.GroupAuthorizationFailed.Code {
+		return kerr.GroupAuthorizationFailed
+	}
+	return err
+}
+
+func (p *probe) describeConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) error {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.Resources = []kmsg.DescribeConfigsRequestResource{
+		{ResourceType: kind, ResourceName: name, ConfigNames: []string{"min.insync.replicas"}},
+	}
+	resp, err := req.RequestWith(ctx, p.broker)
+	if err != nil || len(resp.Resources) == 0 {
+		return err
+	}
+	return kerr.ErrorForCode(resp.Resources[0].ErrorCode)
+}
+
+func (p *probe) listReassignments(ctx context.Context) error {
+	req := kmsg.NewPtrListPartitionReassignmentsRequest()
+	req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{}
+	resp, err := req.RequestWith(ctx, p.broker)
+	if err != nil || resp.ErrorCode == kerr.NotController.Code {
+		return err
+	}
+	return kerr.ErrorForCode(resp.ErrorCode)
+}
+
+// checkOffsets determines whether __consumer_offsets can be read. It returns an error if that cannot be determined.
+func (p *probe) checkOffsets(ctx context.Context) error {
+	unavailable := func(why string) error {
+		p.Checks = append(p.Checks, Check{Data: Offsets, Problem: why})
+		return nil
+	}
+	err := p.findOffsetsTopic(ctx)
+	switch {
+	case strings.HasPrefix(p.ClusterID, "redpanda."):
+		return unavailable("Redpanda has its own record format")
+	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.InvalidTopicException):
+		hidden, listErr := p.hasGroups(ctx)
+		if listErr != nil {
+			return listErr
+		}
+		if hidden {
+			return unavailable("the cluster has groups, but does not list the topic")
+		}
+		p.Provisional, err = true, nil
+	case err == nil:
+		err = p.fetchOffsets(ctx)
+	}
+	if err != nil && !refusal.IsPermanent(err) {
+		return err
+	}
+	p.ReadsOffsets = err == nil
+	p.Checks = append(p.Checks, resultOf(Offsets, "--operation Read --topic "+kafka.OffsetsTopic, err))
+	return nil
+}
+
+func (p *probe) findOffsetsTopic(ctx context.Context) error {
+	const mayDisableCreation = 4
+	req := kmsg.NewPtrMetadataRequest()
+	if p.offers[kmsg.Metadata] >= mayDisableCreation {
+		req.Topics = []kmsg.MetadataRequestTopic{{Topic: new(kafka.OffsetsTopic)}}
+	}
+	resp, err := req.RequestWith(ctx, p.broker)
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(resp.Topics, func(t kmsg.MetadataResponseTopic) bool {
+		return t.Topic != nil && *t.Topic == kafka.OffsetsTopic
+	})
+	if at < 0 {
+		return kerr.UnknownTopicOrPartition
+	}
+	p.topic = &resp.Topics[at]
+	return kerr.ErrorForCode(p.topic.ErrorCode)
+}
+
+// hasGroups reports whether any broker lists a group.
+func (p *probe) hasGroups(ctx context.Context) (bool, error) {
+	resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, p.client)
+	if resp != nil && len(resp.Groups) > 0 {
+		return true, nil
+	}
+	return false, err
+}
+
+// fetchOffsets returns an error if a Fetch from __consumer_offsets is refused. A broker checks authorization before it
+// checks whether it leads the partition, and the offset is out of range, so no records are read.
+func (p *probe) fetchOffsets(ctx context.Context) error {
+	partition := kmsg.NewFetchRequestTopicPartition()
+	partition.FetchOffset, partition.PartitionMaxBytes = math.MaxInt64, 1
+	req := kmsg.NewPtrFetchRequest()
+	req.Topics = []kmsg.FetchRequestTopic{
+		{Topic: kafka.OffsetsTopic, TopicID: p.topic.TopicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}},
+	}
+	resp, err := req.RequestWith(ctx, p.broker)
+	switch {
+	case err != nil:
+		return err
+	case resp.ErrorCode != 0 || len(resp.Topics) == 0 || len(resp.Topics[0].Partitions) == 0:
+		return kerr.ErrorForCode(resp.ErrorCode)
+	}
+	if err := kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode); refusal.IsPermanent(err) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,268 @@
+package metadatapoll
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/metadatalog/record"
+)
+
+const (
+	// detailTimeout limits how long an optional request can delay a poll.
+	detailTimeout = 3 * time.Second
+	// refreshInterval is how often data that rarely changes is fetched again.
+	refreshInterval = time.Minute
+	// failedInterval is the delay after a failure, and refusedInterval after a refusal, which brokers may log.
+	failedInterval  = 15 * time.Second
+	refusedInterval = 5 * time.Minute
+)
+
+// details adds the results of the optional requests to a poll.
+type details struct {
+	client *kgo.Client
+	// blocked holds the requests that have failed, by key.
+	blocked map[kmsg.Key]failure
+	// versions holds the features that each running broker supports.
+	versions map[kafka.NodeID]versions
+	// described holds when the settings of each topic are due again, and groupsDue the same for all groups.
+	described map[kafka.TopicID]time.Time
+	groupsDue time.Time
+	// topicsHidden is the result of the last check of the topic ACLs, which is repeated at aclsDue.
+	topicsHidden bool
+	aclsDue      time.Time
+}
+
+type failure struct {
+	until   time.Time
+	refused bool
+}
+
+type versions struct {
+	features []record.BrokerFeature
+	due      time.Time
+}
+
+func newDetails(client *kgo.Client) *details {
+	return &details{client: client, blocked: make(map[kmsg.Key]failure), versions: make(map[kafka.NodeID]versions)}
+}
+
+// add completes c, which the given broker reported. base is the previous image.
+func (d *details) add(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID) {
+	broker := d.client.Broker(int(via))
+	listed := d.addFencedBrokers(ctx, c, broker)
+	c.addAbsentBrokers(base, !listed && !d.blocked[kmsg.DescribeCluster].refused)
+	d.addFeatures(ctx, c, base, via)
+	d.addReassignments(ctx, c, base, broker)
+	d.addEligibleLeaders(ctx, c, broker)
+	d.addTopicConfigs(ctx, c, broker)
+	d.addGroupConfigs(ctx, c, base, broker)
+	if time.Now().After(d.aclsDue) {
+		d.try(ctx, kmsg.Metadata, func(ctx context.Context) error {
+			err := kafkaclient.DescribesAllTopics(ctx, broker)
+			if err == nil || refusal.IsDenied(err) {
+				d.topicsHidden, d.aclsDue = err != nil, time.Now().Add(refusedInterval)
+			}
+			return err
+		})
+	}
+}
+
+// try calls send, which sends a request with the given key, unless that request has failed recently. It reports whether
+// send succeeded.
+func (d *details) try(ctx context.Context, key kmsg.Key, send func(context.Context) error) bool {
+	if time.Now().Before(d.blocked[key].until) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+	defer cancel()
+	switch err := send(ctx); {
+	case err == nil:
+		delete(d.blocked, key)
+		return true
+	case refusal.IsPermanent(err):
+		d.blocked[key] = failure{time.Now().Add(refusedInterval), true}
+	default:
+		d.blocked[key] = failure{time.Now().Add(failedInterval), false}
+	}
+	return false
+}
+
+// addFencedBrokers adds the brokers that Metadata omits (KIP-1073), and reports whether the cluster listed them.
+func (d *details) addFencedBrokers(ctx context.Context, c *cluster, via *kgo.Broker) bool {
+	return d.try(ctx, kmsg.DescribeCluster, func(ctx context.Context) error {
+		req := kmsg.NewPtrDescribeClusterRequest()
+		req.IncludeFencedBrokers = true
+		resp, err := req.RequestWith(ctx, via)
+		switch {
+		case err != nil:
+			return err
+		case resp.ErrorCode != 0:
+			return refusal.ForCode(resp.ErrorCode)
+		case resp.Version < 2:
+			return kerr.UnsupportedVersion
+		}
+		for _, b := range resp.Brokers {
+			if id := kafka.NodeID(b.NodeID); c.brokers[id] == nil {
+				c.brokers[id] = newBroker(b.NodeID, b.Host, b.Port, b.Rack)
+				c.brokers[id].Fenced = true // when the Metadata response was built
+			}
+		}
+		return nil
+	})
+}
+
+// addFeatures adds the cluster's feature levels, and the levels that each broker supports, from which its Kafka version
+// is inferred. A broker is queried when it comes back, and occasionally in case no poll saw it restart.
+func (d *details) addFeatures(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID) {
+	maps.DeleteFunc(d.versions, func(id kafka.NodeID, _ versions) bool { return c.brokers[id] == nil })
+	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+	defer cancel()
+	if c.replaces {
+		c.features = make(map[string]int16)
+		for f := range base.Features().All() {
+			c.features[f.Name] = f.Level
+		}
+	}
+	// The polled broker goes first, because it is known to respond and the others share its timeout.
+	for _, id := range slices.Concat([]kafka.NodeID{via}, slices.Collect(maps.Keys(c.brokers))) {
+		b := c.brokers[id]
+		if b == nil {
+			continue
+		}
+		v, known := d.versions[id]
+		if old, ok := base.Cluster().Broker(id); ok && !known {
+			v.features = image.BrokerRecord(old).Features
+		}
+		switch {
+		case b.Fenced:
+			v.due = time.Time{}
+		case ctx.Err() == nil && time.Now().After(v.due):
+			v.due = time.Now().Add(failedInterval)
+			if supported, finalized, err := d.features(ctx, id); err == nil {
+				v = versions{supported, time.Now().Add(refreshInterval)}
+				if id == via {
+					c.features = finalized
+				}
+			}
+		}
+		d.versions[id], b.Features = v, v.features
+	}
+}
+
+func (d *details) features(
+	ctx context.Context, id kafka.NodeID,
+) (supported []record.BrokerFeature, finalized map[string]int16, err error) {
+	resp, err := kafkaclient.APIVersions(ctx, d.client.Broker(int(id)))
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, f := range resp.SupportedFeatures {
+		supported = append(supported, record.BrokerFeature{
+			Name: f.Name, MinSupportedVersion: f.MinVersion, MaxSupportedVersion: f.MaxVersion,
+		})
+	}
+	slices.SortFunc(supported, func(a, b record.BrokerFeature) int { return cmp.Compare(a.Name, b.Name) })
+	finalized = make(map[string]int16)
+	for _, f := range resp.FinalizedFeatures {
+		finalized[f.Name] = f.MaxVersionLevel
+	}
+	return supported, finalized, nil
+}
+
+// topicsWith returns the topics that have a partition for which match returns true.
+func (c *cluster) topicsWith(match func(*record.PartitionRecord) bool) (names []string) {
+	for i := range c.topics {
+		for j := range c.topics[i].partitions {
+			if match(&c.topics[i].partitions[j]) {
+				names = append(names, c.topics[i].name)
+				break
+			}
+		}
+	}
+	return names
+}
+
+// addReassignments marks the replicas that are being added or removed. A reassignment lasts until its new replicas are
+// in sync, so the request is only needed while some replica is not.
+func (d *details) addReassignments(ctx context.Context, c *cluster, base *image.MetadataImage, via *kgo.Broker) {
+	names := c.topicsWith(func(p *record.PartitionRecord) bool { return len(p.Isr) < len(p.Replicas) })
+	if len(names) == 0 {
+		return
+	}
+	mark := func(name string, number int32, replicas, adding, removing []int32) {
+		if p := c.partition(name, number); p != nil && slices.Equal(p.Replicas, replicas) {
+			p.AddingReplicas, p.RemovingReplicas = adding, removing
+		}
+	}
+	fetched := d.try(ctx, kmsg.ListPartitionReassignments, func(ctx context.Context) error {
+		// A ZooKeeper cluster accepts the request only at its controller, which the client looks up.
+		req := kmsg.NewPtrListPartitionReassignmentsRequest()
+		resp, err := req.RequestWith(ctx, via)
+		if err == nil && resp.ErrorCode == kerr.NotController.Code {
+			resp, err = req.RequestWith(ctx, d.client)
+		}
+		if err != nil {
+			return err
+		}
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				mark(t.Topic, p.Partition, p.Replicas, p.AddingReplicas, p.RemovingReplicas)
+			}
+		}
+		return refusal.ForCode(resp.ErrorCode)
+	})
+	if fetched {
+		return
+	}
+	for _, name := range names {
+		if old, ok := base.Topics().ByName(name); ok {
+			for number, p := range old.Partitions() {
+				mark(name, number, numbers(p.Replicas), numbers(p.AddingReplicas), numbers(p.RemovingReplicas))
+			}
+		}
+	}
+}
+
+// maxLeaderlessTopics limits the topics whose eligible leader replicas are requested in one poll.
+const maxLeaderlessTopics = 100
+
+// addEligibleLeaders adds the replicas that can bring offline partitions back (KIP-966).
+func (d *details) addEligibleLeaders(ctx context.Context, c *cluster, via *kgo.Broker) {
+	names := c.topicsWith(func(p *record.PartitionRecord) bool { return p.Leader < 0 })
+	if len(names) == 0 {
+		return
+	}
+	d.try(ctx, kmsg.DescribeTopicPartitions, func(ctx context.Context) error {
+		req := kmsg.NewPtrDescribeTopicPartitionsRequest()
+		for _, name := range names[:min(len(names), maxLeaderlessTopics)] {
+			req.Topics = append(req.Topics, kmsg.DescribeTopicPartitionsRequestTopic{Topic: name})
+		}
+		resp, err := req.RequestWith(ctx, via)
+		if err != nil {
+			return err
+		}
+		for _, t := range resp.Topics {
+			if t.Topic == nil {
+				return errors.New("the response has a topic without a name")
+			}
+			for _, from := range t.Partitions {
+				if p := c.partition(*t.Topic, from.Partition); p != nil && p.Leader < 0 && from.LeaderID < 0 {
+					p.EligibleLeaderReplicas, p.LastKnownElr = from.EligibleLeaderReplicas, from.LastKnownELR
+				}
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,28 @@
+package api
+
+// Access describes what the cluster lets a sidecar read.
+type Access struct {
+	// Level is the access level in use:
+	//   - full: the metadata log and __consumer_offsets are read.
+	//   - offsetsTopic: the metadata is polled, and __consumer_offsets is read.
+	//   - polling: the groups are polled, too.
+	Level string `json:"level"`
+	// ZooKeeper is true if the cluster runs in ZooKeeper mode.
+	ZooKeeper bool `json:"zooKeeper,omitempty"`
+	// Missing lists what the sidecar cannot read. [Reason.Do] is the ACL command or setting that helps, or is empty.
+	Missing []Reason `json:"missing"`
+}
+
+// SetAccess sets s.Access, and replaces the configured group source auto with the source that was chosen.
+func (s *Status) SetAccess(a *Access) {
+	s.Access = a
+	switch source := &s.Groups.Source; {
+	case *source == nil || **source != "auto":
+	case a == nil:
+		*source = nil
+	case a.Level == "polling":
+		*source = new("poll")
+	default:
+		*source = new("kafka")
+	}
+}

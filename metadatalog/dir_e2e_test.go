@@ -17,11 +17,11 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// TestRealDirectories reads the log directories of a real broker and controller, on the oldest and newest Kafka
-// versions. Both readers must deliver the committed records on disk. The broker's reader must pause while the broker is
+// TestRealDirectories reads the log directories of a real broker and controller, on Kafka 3.x, 4.0 and the newest
+// version. Both readers must deliver the committed records on disk. The broker's reader must pause while the broker is
 // down and resume when it returns, and a reader that starts later must read the whole log despite a snapshot.
 func TestRealDirectories(t *testing.T) {
-	for _, version := range jvm.Selected(jvm.Newest, jvm.Oldest) {
+	for _, version := range jvm.Selected(jvm.Newest, jvm.Oldest, jvm.Kafka39, jvm.Kafka36, jvm.Kafka33) {
 		t.Run(version, func(t *testing.T) { directoryScenario(t, version) })
 	}
 }
@@ -49,6 +49,10 @@ func directoryScenario(t *testing.T, version string) {
 		}
 	}
 	both("first", besideBroker, besideController)
+
+	voters, err := metadatalog.DescribeReplication(ctx, client)
+	require.NoError(t, err)
+	require.Equal(t, []metadatalog.Replication{{Voter: kafka.NodeID(controller)}}, voters)
 
 	require.NoError(t, c.KillBroker(broker))
 	both("while-away", besideController)

@@ -20,9 +20,12 @@ const (
 	// does not, the fetch size doubles, up to maxFetchBytes.
 	minFetchBytes = 2 << 20
 	maxFetchBytes = 16 << 20
-	// fetchVersion is the lowest Fetch version that returns leader endpoints (KIP-853), and the version that Kafka 4.0
-	// has. Kafka 4.1 adds version 18, in which a follower sends its high watermark (KIP-1166).
-	fetchVersion = 17
+	// minFetchVersion is the Fetch version of Kafka 3.3, and the first that identifies a topic by its ID. The highest
+	// version is 18 (Kafka 4.1), in which a follower sends its high watermark (KIP-1166).
+	minFetchVersion = 13
+	// endpointsVersion is the lowest Fetch version in which a controller returns the leader's address (Kafka 3.9,
+	// KIP-853).
+	endpointsVersion = 17
 )
 
 // fetch requests the records that follow the last fetched batch from the target controller.
@@ -45,10 +48,10 @@ func (q *Quorum) fetch(ctx context.Context, c *controller, target endpoint) (out
 		return q.failed(target, err), nil
 	}
 	resp := response.(*kmsg.FetchResponse)
-	if resp.Version < fetchVersion {
+	if resp.Version < minFetchVersion {
 		return q.problem(target, NotController, fmt.Errorf("the node only supports Fetch up to version %d",
 			resp.Version),
-			"kraftside requires Kafka 4.0 or later"), nil
+			"kraftside requires Kafka 3.3 or later"), nil
 	}
 	p, err := fetchedPartition(resp)
 	if err != nil {
@@ -56,6 +59,8 @@ func (q *Quorum) fetch(ctx context.Context, c *controller, target endpoint) (out
 	}
 	foundLeader := q.learn(p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch, resp.Brokers)
 	switch {
+	case p.ErrorCode != 0 && resp.Version < endpointsVersion && q.view.search(target):
+		return q.newLeader(), nil
 	case p.ErrorCode != 0:
 		return q.handleErrorCode(target, p.ErrorCode, foundLeader, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
 	case foundLeader && q.view.leaderAt != target.address:

@@ -90,6 +90,8 @@ func (q *Quorum) handleErrorCode(target endpoint, code int16, foundLeader bool, 
 		q.problem(target, NoLeader, fmt.Errorf("no leader in epoch %d: %w", q.view.epoch, err),
 			"the quorum is electing a leader; if this persists, "+
 				"a majority of the controllers are down or cannot reach each other")
+	case q.view.leaderAt == "" && q.view.searching && !q.view.last():
+		// One of the remaining candidates may be the leader.
 	case q.view.leaderAt == "":
 		q.problem(target, NoLeader, fmt.Errorf("the leader is controller %d, whose address is unknown: %w",
 			q.view.leader, err),

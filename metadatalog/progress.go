@@ -69,7 +69,7 @@ const (
 	WrongCluster ProblemKind = "wrong-cluster"
 	// NotAuthorized means that the principal lacks a required permission, such as CLUSTER_ACTION.
 	NotAuthorized ProblemKind = "not-authorized"
-	// NotController means that the address is a broker listener, or that the server is not Kafka 4.
+	// NotController means that the address is a broker listener, or that the server is older than Kafka 3.3.
 	NotController ProblemKind = "not-a-controller"
 	// BadAnswer means that a response violates the protocol or has an unexpected error code.
 	BadAnswer ProblemKind = "bad-answer"

@@ -18,8 +18,9 @@ type DialFunc func(ctx context.Context, network, address string) (net.Conn, erro
 
 // QuorumConfig configures a Quorum.
 type QuorumConfig struct {
-	// Controllers lists the bootstrap controller listeners as [ID@]HOST:PORT. One reachable controller is enough. An
-	// entry with an ID overrides the address that the controller advertises.
+	// Controllers lists the bootstrap controller listeners as [ID@]HOST:PORT. Since Kafka 3.9, one reachable
+	// controller is enough; before that, the list must include the leader. An entry with an ID overrides the address
+	// that the controller advertises.
 	Controllers []string
 	// ClusterID is the expected cluster ID. If empty, any cluster is accepted.
 	ClusterID string

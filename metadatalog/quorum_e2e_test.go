@@ -25,11 +25,11 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// TestRealQuorum runs against real quorums of the oldest and newest Kafka versions. One observer must read exactly the
-// bytes that the broker has on disk, across the loss of the active controller. A second observer must start from a
+// TestRealQuorum runs against real quorums of Kafka 3.x, 4.0 and the newest version. One observer must read exactly
+// the bytes that the broker has on disk, across the loss of the active controller. A second observer must start from a
 // snapshot. Neither may cause a controller to log an error.
 func TestRealQuorum(t *testing.T) {
-	for _, version := range jvm.Selected(jvm.Newest, jvm.Oldest) {
+	for _, version := range jvm.Selected(jvm.Newest, jvm.Oldest, jvm.Kafka39, jvm.Kafka36, jvm.Kafka33) {
 		t.Run(version, func(t *testing.T) { quorumScenario(t, version) })
 	}
 }
@@ -59,8 +59,10 @@ func quorumScenario(t *testing.T, version string) {
 	second := observe(t, c.ControllerBootstrap(), "")
 	second.await(ctx, "the log after a snapshot", func() bool {
 		p := second.progress()
-		return second.snapshots() > 0 && p.Lag() == 0 && p.Delivered.Offset >= first.progress().Delivered.Offset
+		return p.Lag() == 0 && p.Delivered.Offset >= first.progress().Delivered.Offset
 	})
+	require.Equal(t, version != jvm.Kafka33, second.snapshots() > 0,
+		"only Kafka 3.3 serves offset 0 from the log although it has a snapshot")
 	require.NoError(t, c.StartController(leader))
 	first.stop()
 	second.stop()

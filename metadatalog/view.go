@@ -49,6 +49,9 @@ type view struct {
 	epoch  kafka.Epoch
 	// leaderAt is the address at which the leader responded or is reported to be. It is empty if unknown.
 	leaderAt string
+	// searched is the epoch of the last leader that search looked for, and searching is true during that round.
+	searched  kafka.Epoch
+	searching bool
 
 	round  []endpoint // candidates remaining in the current round
 	rounds int        // rounds started since the leader last responded
@@ -103,7 +106,7 @@ func (v *view) startRound() {
 		v.round = append(v.round, leader...)
 	}
 	v.rounds++
-	v.older, v.current = false, false
+	v.older, v.current, v.searching = false, false, false
 }
 
 // last reports whether the current target is the last candidate controller of the round.
@@ -126,7 +129,7 @@ func (v *view) skip() bool {
 // forget restarts leader discovery. It is called when every responding controller reports a leader epoch below the
 // highest epoch seen so far. That situation cannot last long unless the quorum's history was replaced.
 func (v *view) forget() {
-	v.leader, v.epoch, v.leaderAt = kafka.NoNode, 0, ""
+	v.leader, v.epoch, v.leaderAt, v.searched = kafka.NoNode, 0, "", 0
 }
 
 // learn updates the view with the leader information from a response. id may be kafka.NoNode and address may be empty.
@@ -161,6 +164,25 @@ func (v *view) locate(advertised string) bool {
 		return false
 	}
 	v.stay()
+	return true
+}
+
+// search starts a round that looks for a new leader whose address is unknown, and reports whether it did. Controllers
+// before Kafka 3.9 report only the leader's ID, so the leader is the controller that accepts a fetch in the new epoch.
+// The round begins with the controller that just responded, which is already connected and may be the leader itself.
+func (v *view) search(responder endpoint) bool {
+	if v.leader == kafka.NoNode || v.leaderAt != "" || v.searched == v.epoch {
+		return false
+	}
+	// The rest of the current round goes first, because the controllers before it have just failed.
+	candidates := slices.Concat([]endpoint{responder}, v.round, v.bootstrap)
+	v.round = nil
+	for _, e := range candidates {
+		if !slices.ContainsFunc(v.round, func(queued endpoint) bool { return queued.address == e.address }) {
+			v.round = append(v.round, e)
+		}
+	}
+	v.searched, v.searching = v.epoch, true
 	return true
 }
 

@@ -41,7 +41,7 @@ func (m *Metadata) settings() []setting {
 				"readable directory is configured, otherwise quorum. If neither a directory nor controllers are " +
 				"configured, auto means quorum if the cluster allows it, otherwise poll"},
 		{"controllers", words(&m.Controllers, "[ID@]HOST:PORT", "", controllerAddress),
-			"controller addresses; one reachable controller is enough to discover the rest. With ID@, " +
+			"controller addresses; since Kafka 3.9, one reachable controller is enough to discover the rest. With ID@, " +
 				"the address overrides the one that the controller advertises, which may be unreachable from here"},
 		{"dir", text(&m.Dir, "DIR"),
 			"the broker's metadata.log.dir (by default the first of its log.dirs), or the __cluster_metadata-0 " +

@@ -49,7 +49,7 @@ func (q *Quorum) fill(c *controller, f Fault, resp *kmsg.FetchResponse, p kmsg.F
 	leader, epoch, at := q.named(c, f)
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader), int32(epoch)
 	resp.Brokers = nil
-	if leader != kafka.NoNode {
+	if leader != kafka.NoNode && resp.Version >= endpointsVersion {
 		b := kmsg.NewFetchResponseBroker()
 		b.NodeID, b.Host, b.Port = int32(leader), at.host, at.port
 		resp.Brokers = append(resp.Brokers, b)

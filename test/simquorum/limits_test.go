@@ -1,6 +1,7 @@
 package simquorum_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -41,6 +42,15 @@ func TestLimits(t *testing.T) {
 	})
 }
 
+// Before Kafka 3.9, the observer has to search for the leader. The same limits apply.
+func TestLimitsWithoutLeaderAddresses(t *testing.T) {
+	for _, f := range failures() {
+		f.fetchVersion = 13
+		measure(t, f, 1)
+		measure(t, f, 3)
+	}
+}
+
 // tick is the interval between the repeated actions of an injected failure. It is not a multiple or a divisor of any
 // observer backoff, so no two events coincide and the result is deterministic.
 const tick = 97100 * time.Microsecond
@@ -50,6 +60,8 @@ type failure struct {
 	name  string
 	fault simquorum.Fault
 	tick  func(q *simquorum.Quorum, n int)
+	// fetchVersion is the controllers' highest Fetch version. Zero means the newest.
+	fetchVersion int16
 }
 
 func failures() []failure {
@@ -183,7 +195,9 @@ func (s *failureRun) during(times []time.Time) (in []time.Time) {
 // run simulates 30 s of normal operation (unless early is set), a minute of failure, and 30 s of recovery, after which
 // the observer must be caught up.
 func (s *failureRun) run(early bool) {
-	s.quorum = simquorum.New(simquorum.Config{Controllers: 3, ClusterID: "simulated", FetchVersion: 18})
+	s.quorum = simquorum.New(simquorum.Config{
+		Controllers: 3, ClusterID: "simulated", FetchVersion: cmp.Or(s.failure.fetchVersion, 18),
+	})
 	defer s.quorum.Close()
 	s.quorum.Elect(1, 0)
 	s.quorum.Append(values(3)...)

@@ -23,6 +23,10 @@ const (
 	keyFetchSnapshot = 59
 )
 
+// endpointsVersion is the Fetch version of Kafka 3.9, which added the leader's address to the responses of Fetch and
+// FetchSnapshot (version 1).
+const endpointsVersion = 17
+
 var errRefused = errors.New("connection refused")
 
 // Dial connects to a controller. Pass it as the dialer of the code under test.
@@ -178,8 +182,13 @@ func (q *Quorum) apiVersions(req *kmsg.ApiVersionsRequest) kmsg.Response {
 	if req.Version > 4 {
 		resp.Version, resp.ErrorCode = 0, kerr.UnsupportedVersion.Code
 	}
+	snapshotVersion := int16(1)
+	if q.config.FetchVersion < endpointsVersion {
+		snapshotVersion = 0
+	}
 	for _, k := range []struct{ key, low, high int16 }{
-		{keyFetch, 4, q.config.FetchVersion}, {keyApiVersions, 0, 4}, {55, 0, 2}, {keyFetchSnapshot, 0, 1}, {60, 0, 2},
+		{keyFetch, 4, q.config.FetchVersion}, {keyApiVersions, 0, 4}, {55, 0, 2}, {keyFetchSnapshot, 0, snapshotVersion},
+		{60, 0, 2},
 	} {
 		e := kmsg.NewApiVersionsResponseApiKey()
 		e.ApiKey, e.MinVersion, e.MaxVersion = k.key, k.low, k.high

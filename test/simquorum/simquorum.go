@@ -2,7 +2,7 @@
 // testing/synctest bubble, on the bubble's clock. Benchmarks run it in real time. Connections are in memory, so another
 // process must connect through a proxy listener, whose address the controller advertises (see Advertise).
 //
-// It handles ApiVersions, Fetch and FetchSnapshot like Kafka 4.0 to 4.4 (KafkaRaftClient.handleFetchRequest and
+// It handles ApiVersions, Fetch and FetchSnapshot like Kafka 3.3 to 4.4 (KafkaRaftClient.handleFetchRequest and
 // handleFetchSnapshotRequest), including records beyond the high watermark and responses truncated at the size limit.
 // The caller triggers elections, commits and log cleanup explicitly. Faults can be injected per controller, and each
 // controller records the traffic that it receives.
@@ -24,7 +24,8 @@ type Config struct {
 	Controllers int
 	// ClusterID is the cluster ID that requests are validated against.
 	ClusterID string
-	// FetchVersion is the highest supported Fetch version: 17 for Kafka 4.0, and 18 for 4.1 and later.
+	// FetchVersion is the highest supported Fetch version: 13 for Kafka 3.3, 17 for 3.9 and 4.0, and 18 for 4.1 and
+	// later. Below 17, responses do not include the leader's address.
 	FetchVersion int16
 	// SnapshotPiece limits the snapshot bytes in one response. If it is zero, only the request's limit applies.
 	SnapshotPiece int

@@ -4,7 +4,7 @@
 GO          ?= go
 FUZZTIME    ?= 20s
 KAFKA       ?= 4.4.0
-E2E         ?= ./admin/internal/acl ./internal/clientprops ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorddemo ./test/jaeger ./test/e2e
+E2E         ?= ./admin/internal/acl ./internal/clientprops ./internal/kafkaclient ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorddemo ./test/jaeger ./test/e2e
 OLDER       ?= 4.0.2,4.1.2,4.2.1,4.3.1
 BENCHFLAGS  ?=
 CLUSTERS    ?= 2
@@ -39,6 +39,9 @@ UNIT ?= unit
 # make test replays these scenarios from recordings, so make test-integration skips them.
 REPLAYED = ^Test(Causes|Hashes|WithoutHashes|Upgraded|Roll|StreamsUpgraded|Predictions|Runbooks)$$
 
+# These live tests need further servers. Only make e2e and make test-all run them.
+UNGATED = ^TestKerberos$$
+
 # The packages that make test-integration runs on Kafka. Apart from test/jaeger, the rest of E2E tests the test harness, or regenerates the vectors that make test reads.
 INTEGRATION = ./test/e2e ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump
 
@@ -57,7 +60,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: bench-smoke e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -87,7 +90,10 @@ e2e: ## run all live tests on one Kafka version (KAFKA=4.4.0, E2E=packages)
 # The first run of the Jaeger tests builds Jaeger, which must not compete with Kafka for the CPU.
 e2e-live: ## run the live tests that no recording can replace
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 ./test/jaeger
-	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)' $(INTEGRATION)
+	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)|$(UNGATED)' $(INTEGRATION)
+
+e2e-auth: ## run the live tests of Kerberos and AWS IAM, which make e2e also runs
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '$(UNGATED)|^TestIAMAgainstJava$$' ./test/e2e ./internal/kafkaclient
 
 e2e-older: ## run the live tests that depend on the Kafka version on older versions, one version at a time (OLDER)
 	for version in $(subst $(comma), ,$(OLDER)); do $(MAKE) e2e KAFKA=$$version E2E='$(VERSIONED)' || exit; done

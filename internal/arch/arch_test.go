@@ -249,6 +249,8 @@ var libraries = map[string][]string{
 	"go.opentelemetry.io/":           {"telemetry", "cmd/internal/command"},
 	"github.com/cockroachdb/pebble/": {"store", "store/storetest"},
 	"github.com/getkin/kin-openapi/": nil, // the binary embeds the generated document
+	"github.com/aws/":                {"internal/kafkaclient"},
+	"github.com/jcmturner/":          {"internal/kafkaclient"},
 	"k8s.io/":                        {"cmd/internal/kubernetes"},
 	"github.com/spf13/cobra":         {"cmd/internal/command"},
 	"github.com/spf13/pflag":         {"cmd/internal/command", "internal/config"},

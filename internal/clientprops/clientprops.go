@@ -13,7 +13,7 @@ import (
 // librdkafkaKeys are the security properties that Java does not have.
 var librdkafkaKeys = []string{
 	"sasl.username", "sasl.password", "sasl.mechanisms", "sasl.oauthbearer.method", "ssl.ca.location", "ssl.ca.pem",
-	"ssl.key.location", "ssl.key.pem",
+	"ssl.key.location", "ssl.key.pem", "sasl.kerberos.keytab", "sasl.kerberos.principal",
 }
 
 var errEscape = errors.New(`a backslash starts an invalid \uXXXX escape; write \\ for a literal backslash`)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -146,16 +147,23 @@ func (c *commandConfig) sasl() {
 		}
 	}
 	mechanism, name := c.take("sasl.mechanism", "sasl.mechanisms")
-	switch mechanism = strings.ToUpper(mechanism); {
-	case c.isSet("sasl.mechanism"):
-	case mechanism == "" || mechanism == "GSSAPI":
-		c.failf("sasl.mechanism is GSSAPI (Kerberos), which is Kafka's default and is not supported")
-	case mechanism == "AWS_MSK_IAM" || strings.Contains(c.properties["sasl.login.callback.handler.class"], ".msk."):
-		c.failf("AWS IAM authentication is not supported: use a listener with SCRAM or mTLS")
-	default:
-		c.set("sasl.mechanism", name, mechanism)
-	}
 	user := []string{jaasPrefix + "username", "sasl.username"}
+	hasUser := c.isSet("sasl.username") || c.properties[user[0]] != "" || c.properties[user[1]] != ""
+	if mechanism == "" && hasUser && !c.isSet("sasl.mechanism") {
+		c.failf("sasl.mechanism is missing, and its default, GSSAPI (Kerberos), does not use a username")
+	}
+	c.set("sasl.mechanism", cmp.Or(name, "sasl.mechanism"), cmp.Or(mechanism, string(GSSAPI)))
+	if c.kafka.SASL.Mechanism == OAuthBearer {
+		c.selectIAMToken()
+	}
+	switch {
+	case c.kafka.SASL.Mechanism == GSSAPI:
+		c.kerberos()
+		return
+	case c.kafka.SASL.UsesIAM():
+		c.iam()
+		return
+	}
 	password := []string{jaasPrefix + "password", "sasl.password"}
 	if c.kafka.SASL.Mechanism == OAuthBearer {
 		if c.oauth(); c.kafka.SASL.TokenURL == "" {

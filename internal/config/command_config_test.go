@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,6 +29,7 @@ func TestCommandConfig(t *testing.T) {
 		Mechanism: OAuthBearer, Username: "id", Password: "secret1", TokenURL: "https://idp/token", Scope: "kafka",
 		Extensions: []string{"identityPoolId=pool-1", "logicalCluster=lkc-1"},
 	}
+	kerberos := func(k Kerberos) SASL { return SASL{Mechanism: GSSAPI, Kerberos: k} }
 	for name, c := range map[string]struct {
 		properties string
 		args       []string
@@ -85,6 +87,50 @@ func TestCommandConfig(t *testing.T) {
 				"sasl.oauthbearer.extensions=identityPoolId=pool-1,logicalCluster=lkc-1",
 			tls: off, sasl: oauth,
 		},
+		"Kerberos keytab": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name=broker\nsasl.jaas.config=M required " +
+				"useKeyTab=true storeKey=true useTicketCache=false keyTab='file:///k.keytab' principal='u@R' debug=true;",
+			tls: off, sasl: kerberos(Kerberos{ServiceName: "broker", Principal: "u@R", KeytabFile: "/k.keytab"}),
+			ignored: []string{"sasl.jaas.config debug"},
+		},
+		"Kerberos default keytab": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=M required useKeyTab=true principal=u;",
+			tls:        off, sasl: kerberos(Kerberos{Principal: "u", KeytabFile: "/etc/krb5.keytab"}),
+		},
+		"Kerberos ticket cache": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=GSSAPI\nsasl.jaas.config=M required " +
+				"useTicketCache=true ticketCache='FILE:/cache' serviceName=broker keyTab='/unused';",
+			tls: off, sasl: kerberos(Kerberos{ServiceName: "broker", TicketCache: "/cache"}), ignored: []string{"sasl.jaas.config keyTab"},
+		},
+		"Kerberos by default": {properties: "security.protocol=SASL_PLAINTEXT", tls: off, sasl: kerberos(Kerberos{})},
+		"Kerberos flags take precedence": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=M required useKeyTab=true keyTab='/k';",
+			args:       []string{"--kafka.sasl.kerberos.ticket-cache=/cache"},
+			tls:        off, sasl: kerberos(Kerberos{TicketCache: "/cache"}), ignored: []string{"sasl.jaas.config keyTab"},
+		},
+		"librdkafka with Kerberos": {
+			properties: "security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name=broker\nsasl.kerberos.principal=u\n" +
+				"sasl.kerberos.keytab=/k.keytab\nsasl.kerberos.kinit.cmd=kinit",
+			tls: off, sasl: kerberos(Kerberos{ServiceName: "broker", Principal: "u", KeytabFile: "/k.keytab"}),
+			ignored: []string{"sasl.kerberos.kinit.cmd"},
+		},
+		"IAM": {
+			properties: "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\n" +
+				"sasl.client.callback.handler.class=software.amazon.msk.auth.iam.IAMClientCallbackHandler\n" +
+				"sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required awsProfileName='p' " +
+				"awsRoleArn='arn:aws:iam::1:role/r' awsRoleSessionName='name' awsRoleExternalId='x' awsStsRegion='us-west-2';",
+			tls: TLS{Enabled: On},
+			sasl: SASL{Mechanism: AWSMSKIAM, AWS: AWS{
+				Profile: "p", RoleARN: "arn:aws:iam::1:role/r", RoleSessionName: "name", ExternalID: "x", STSRegion: "us-west-2",
+			}},
+		},
+		"IAM with OAUTHBEARER": {
+			properties: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.jaas.config=M required awsProfileName='p';\n" +
+				"sasl.login.callback.handler.class=software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler\n" +
+				"sasl.client.callback.handler.class=software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler\n",
+			tls: TLS{Enabled: On}, sasl: SASL{Mechanism: OAuthBearer, AWS: AWS{SignToken: true, Profile: "p"}},
+		},
+		"IAM by flag": {args: []string{"--kafka.sasl.mechanism=aws-msk-iam"}, tls: off, sasl: SASL{Mechanism: AWSMSKIAM}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := loadProperties(t, c.properties, c.args...)
@@ -104,11 +150,11 @@ func TestCommandConfig(t *testing.T) {
 
 func TestCommandConfigErrors(t *testing.T) {
 	for properties, want := range map[string]string{
-		"security.protocol=secret1":                                        "security.protocol must be PLAINTEXT",
-		"security.protocol=SASL_SSL":                                       "GSSAPI (Kerberos)",
-		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM":           "AWS IAM",
-		"security.protocol=SASL_SSL\nsasl.mechanism=secret1":               "sasl.mechanism is invalid",
-		"config.providers=file":                                            "config.providers is not supported",
+		"security.protocol=secret1":         "security.protocol must be PLAINTEXT",
+		scramProperties + "sasl.mechanism=": "sasl.mechanism is missing",
+		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=M required awsRoleAccessKeyId=secret1;": "awsRoleAccessKeyId",
+		"security.protocol=SASL_SSL\nsasl.mechanism=secret1":                                                              "sasl.mechanism is invalid",
+		"config.providers=file": "config.providers is not supported",
 		scramProperties + `sasl.jaas.config=M required password="secret1"`: "sasl.jaas.config: the final semicolon is missing",
 	} {
 		_, err := loadProperties(t, properties)
@@ -119,6 +165,29 @@ func TestCommandConfigErrors(t *testing.T) {
 	require.ErrorContains(t, err, "controllers.sasl.username is not set", "the SCRAM password must not go to the token endpoint")
 	_, err = load(t, "kafka: {security.protocol: SSL}", nil)
 	require.ErrorContains(t, err, "kafka.command-config")
+}
+
+func TestKerberosAndAWSConflicts(t *testing.T) {
+	for args, want := range map[string]string{
+		"kerberos.principal=u":        "kafka.sasl.kerberos settings apply only",
+		"aws.profile=p":               "kafka.sasl.aws settings apply only",
+		"mechanism=GSSAPI username=u": "selects Kerberos",
+		"mechanism=GSSAPI kerberos.keytab-file=k kerberos.ticket-cache=c": "use only one",
+		"mechanism=OAUTHBEARER aws.sign-token token-file=t":               "selects AWS IAM",
+		"mechanism=AWS_MSK_IAM aws.external-id=x":                         "kafka.sasl.aws.role-arn is not",
+		"mechanism=AWS_MSK_IAM aws.role-arn=kafka":                        "expected an ARN",
+	} {
+		_, err := loadProperties(t, "", strings.Fields(strings.ReplaceAll(" "+args, " ", " --kafka.sasl."))...)
+		require.ErrorContains(t, err, want, args)
+	}
+}
+
+// Controllers with their own keytab inherit the realm's settings, but not the principal.
+func TestControllersInheritKerberos(t *testing.T) {
+	c, err := loadProperties(t, "security.protocol=SASL_SSL\nsasl.kerberos.service.name=broker\nsasl.kerberos.principal=u",
+		"--controllers.sasl.kerberos.keytab-file=k")
+	require.NoError(t, err)
+	require.Equal(t, SASL{Mechanism: GSSAPI, Kerberos: Kerberos{ServiceName: "broker", KeytabFile: "k"}}, c.Controllers.SASL)
 }
 
 func TestFingerprintCoversSecrets(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -29,6 +30,8 @@ const (
 	ScramSHA256 Mechanism = "SCRAM-SHA-256"
 	ScramSHA512 Mechanism = "SCRAM-SHA-512"
 	OAuthBearer Mechanism = "OAUTHBEARER"
+	GSSAPI      Mechanism = "GSSAPI"
+	AWSMSKIAM   Mechanism = "AWS_MSK_IAM"
 )
 
 // Kafka configures connections to brokers.
@@ -90,20 +93,22 @@ type SASL struct {
 	// TokenURL is an OAuth token endpoint, for which Username and the password are the client ID and secret.
 	TokenURL, Scope string
 	Extensions      []string // KEY=VALUE
+	Kerberos        Kerberos
+	AWS             AWS
 }
 
 func (k *Kafka) settings() []setting {
-	return append([]setting{
+	return slices.Concat([]setting{
 		{"bootstrap", words(&k.Bootstrap, "HOST:PORT", "", serverAddress),
 			"broker addresses; one reachable broker is enough to discover the rest; also --bootstrap-server"},
 		{"command-config", filePath(&k.CommandConfig), "client.properties file of Kafka's tools or librdkafka, " +
 			"which provides the kafka settings that are not set otherwise; also --command-config"},
-	}, k.Security.settings()...)
+	}, k.Security.settings(), k.SASL.AWS.settings())
 }
 
 func (s *Security) settings() []setting {
 	t, a := &s.TLS, &s.SASL
-	return []setting{
+	return append([]setting{
 		{"tls.enabled", choice(&t.Enabled, Auto, On, Off),
 			"whether to use TLS; auto enables it if any tls file or name setting is set"},
 		{"tls.ca-file", filePath(&t.CAFile),
@@ -121,8 +126,8 @@ func (s *Security) settings() []setting {
 			"name to verify server certificates against; default: the host being connected to"},
 		{"tls.skip-name-check", boolean(&t.SkipNameCheck), "verify the chain of a server certificate but not its " +
 			"name, which lets any holder of a certificate from the same CA impersonate the server"},
-		{"sasl.mechanism", choice(&a.Mechanism, NoSASL, Plain, ScramSHA256, ScramSHA512, OAuthBearer),
-			"SASL mechanism; PLAIN and OAUTHBEARER send the secret to the server, so use them only with TLS"},
+		{"sasl.mechanism", choice(&a.Mechanism, NoSASL, Plain, ScramSHA256, ScramSHA512, OAuthBearer, GSSAPI, AWSMSKIAM),
+			"SASL mechanism; PLAIN, OAUTHBEARER and AWS_MSK_IAM send reusable credentials, so use them only with TLS"},
 		{"sasl.username", text(&a.Username, "NAME"), "username for PLAIN and SCRAM, or client ID for sasl.token-url"},
 		{"sasl.password-file", filePath(&a.PasswordFile),
 			"file that contains the password; a trailing newline is ignored"},
@@ -134,7 +139,7 @@ func (s *Security) settings() []setting {
 		{"sasl.scope", text(&a.Scope, "SCOPE"), "space-separated scopes to request from sasl.token-url"},
 		{"sasl.extensions", words(&a.Extensions, "KEY=VALUE", "", extension),
 			"SASL extensions for OAUTHBEARER, such as logicalCluster=lkc-123"},
-	}
+	}, a.Kerberos.settings()...)
 }
 
 // decide resolves the TLS toggle if it is Auto. TLS is then enabled if any other TLS setting is present.
@@ -169,8 +174,18 @@ func (a *SASL) inherit(from *SASL) {
 	if a.Mechanism == Inherit {
 		a.Mechanism = from.Mechanism
 	}
-	if a.Mechanism == OAuthBearer {
+	switch a.Mechanism {
+	case GSSAPI:
+		a.Kerberos.inherit(&from.Kerberos)
+		return
+	case AWSMSKIAM:
+		a.AWS = from.AWS
+		return
+	case OAuthBearer:
 		if a.TokenFile == "" && a.TokenURL == "" {
+			if from.AWS.SignToken {
+				a.AWS = from.AWS
+			}
 			a.TokenFile, a.TokenURL, a.Scope = from.TokenFile, from.TokenURL, cmp.Or(a.Scope, from.Scope)
 		}
 		if a.Extensions == nil {
@@ -213,6 +228,9 @@ func (a *SASL) validate(prefix string) error {
 	if a.Mechanism != OAuthBearer && (a.TokenURL != "" || a.Scope != "" || len(a.Extensions) > 0) {
 		return fmt.Errorf("%s, %s and %s apply only if %s is %s", set("token-url"), set("scope"), set("extensions"),
 			set("mechanism"), OAuthBearer)
+	}
+	if err := a.validateKerberosAndAWS(set); err != nil || a.Mechanism == GSSAPI || a.UsesIAM() {
+		return err
 	}
 	switch a.Mechanism {
 	case NoSASL:

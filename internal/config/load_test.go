@@ -76,6 +76,7 @@ var samples = map[string][2]string{
 	"PRINCIPAL,…": {"User:a,User:b", "User:CN=c"}, "SIZE": {"3MiB", "1000000"}, "SECRET": {"s1", "s2"},
 	"TEMPLATE": {"http://h/trace/{traceId}", "https://h/?id={traceId}"},
 	"URL":      {"http://h:4317", "https://h/base"}, "DURATION": {"1m30s", "2h"},
+	"ARN": {"arn:aws:iam::1:role/a", "arn:b"}, "REGION": {"us-east-1", "eu-west-1"}, "SESSION": {"a@b", "cd"},
 	"SCOPE": {"a b", "c"}, "KEY=VALUE,…": {"a=1,b=2", "c=3"}, "NUMBER": {"0", "7"}, "EXPRESSION": {"^a|b$", "[x]{1,2}"},
 }
 
@@ -163,8 +164,22 @@ func TestEffective(t *testing.T) {
 		c := Default()
 		c.Metadata.Controllers, c.Kafka.Bootstrap = []string{"c:1"}, []string{"a:1"} // required for a valid configuration
 		for _, s := range c.settings() {
-			if !s.isSecret() && s.key != commandConfigKey && random.IntN(9) == 0 {
-				require.NoError(t, s.value.set(split(s.value, sample(s.value, random.IntN(2)))))
+			text, oneIn := sample(s.value, random.IntN(2)), 9
+			sasl := &c.Kafka.SASL
+			if strings.HasPrefix(s.key, "controllers.") {
+				sasl = &c.Controllers.SASL
+			}
+			switch isKerberos, isAWS := strings.Contains(s.key, ".kerberos."), strings.Contains(s.key, ".aws."); {
+			case strings.HasSuffix(s.key, ".sasl.mechanism"):
+				words := strings.Split(s.value.form(), "|")
+				text = words[random.IntN(len(words))]
+			case isKerberos && sasl.Mechanism == GSSAPI, isAWS && sasl.Mechanism == AWSMSKIAM:
+				oneIn = 2
+			case isKerberos, isAWS && sasl.Mechanism != OAuthBearer:
+				continue // these settings are invalid with any other mechanism
+			}
+			if !s.isSecret() && s.key != commandConfigKey && random.IntN(oneIn) == 0 {
+				require.NoError(t, s.value.set(split(s.value, text)))
 			}
 		}
 		c.complete()

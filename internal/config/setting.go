@@ -180,7 +180,7 @@ var synonyms = map[string]string{
 func wordOf(s string, words []string) (word string, ok bool) {
 	s = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(s)), "_", "-")
 	for _, word := range words {
-		if w := strings.ToLower(word); w == s || w == synonyms[s] {
+		if w := strings.ReplaceAll(strings.ToLower(word), "_", "-"); w == s || w == synonyms[s] {
 			return word, true
 		}
 	}

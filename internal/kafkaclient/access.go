@@ -1,9 +1,9 @@
 // Package kafkaclient creates connections to Kafka brokers and controllers from the configuration. It is the only place
 // that handles TLS, SASL authentication and their failures.
 //
-// Files are read on demand: certificates for every connection, and passwords and tokens for every authentication.
-// Secrets can therefore be rotated by replacing the files. A missing or invalid file fails only that connection
-// attempt, before anything is sent to the server.
+// Files are read on demand: certificates for every connection, and passwords, tokens and keytabs for every
+// authentication. Secrets can therefore be rotated by replacing the files. A missing or invalid file fails only that
+// connection attempt, before anything is sent to the server.
 package kafkaclient
 
 import (
@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 
@@ -33,13 +34,22 @@ type Access struct {
 	// controllers is the set of addresses that were configured as brokers but turned out to be controllers. It is used
 	// only for broker access.
 	controllers *sync.Map
-	tokens      *tokenCache
+	tokens      *expiring[string]
+	aws         *expiring[awsIdentity]
+	kerberos    *kerberosLogin
 }
 
 // New returns an Access for the settings under prefix, which is "kafka" or "controllers". version is the application
 // version, in any format. New reads no files.
 func New(prefix string, s config.Security, version string) *Access {
-	return &Access{prefix, s, sanitizeVersion(version), new(sync.Map), new(tokenCache)}
+	a := &Access{
+		prefix: prefix, security: s, version: sanitizeVersion(version), controllers: new(sync.Map),
+		tokens: new(expiring[string]), aws: new(expiring[awsIdentity]), kerberos: new(kerberosLogin),
+	}
+	if s.SASL.Mechanism == config.GSSAPI {
+		runtime.AddCleanup(a, (*kerberosLogin).release, a.kerberos)
+	}
+	return a
 }
 
 var notInVersion = regexp.MustCompile(`[^a-zA-Z0-9.-]+`)

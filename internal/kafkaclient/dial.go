@@ -23,11 +23,9 @@ func (a *Access) Dial(ctx context.Context, network, address string) (net.Conn, e
 }
 
 func (a *Access) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if err := a.checkLogin(); err != nil {
-		return nil, err
-	}
-	if a.security.SASL.TokenURL != "" {
-		if _, err := a.fetchToken(ctx); err != nil {
+	if m := a.mechanism(); m != nil {
+		// Preparing the first SASL message obtains the credentials, and sends nothing to the server.
+		if _, _, err := m.Authenticate(ctx, address); err != nil {
 			return nil, err
 		}
 	}

@@ -48,6 +48,8 @@ func (a *Access) Advice(err error) string {
 	var file *fileError
 	var handshake *handshakeError
 	var token *tokenError
+	var credentials *awsError
+	var ticket *kerberosError
 	switch {
 	case err == nil:
 		return ""
@@ -55,6 +57,12 @@ func (a *Access) Advice(err error) string {
 		return "check " + file.settings + "; kraftside reads the file again for the next connection"
 	case errors.As(err, &token):
 		return "check " + a.set("sasl.token-url") + ", and the OAuth client ID, secret and scope"
+	case errors.As(err, &credentials):
+		return a.adviseAWS()
+	case errors.Is(err, errNoRegion):
+		return "set the environment variable AWS_REGION to the cluster's region"
+	case errors.As(err, &ticket):
+		return a.adviseKerberos(ticket)
 	case errors.As(err, &handshake):
 		return a.adviseHandshake(handshake.err)
 	}
@@ -123,6 +131,12 @@ func (a *Access) adviseLogin(err error) string {
 			"use the address of a SASL listener, or set " + a.set("sasl.mechanism") + " to none"
 	case !errors.Is(err, kerr.SaslAuthenticationFailed):
 		return ""
+	case s.UsesIAM():
+		return "IAM authentication failed: check that the AWS identity is allowed kafka-cluster:Connect on this " +
+			"cluster, and that this host's clock is correct"
+	case s.Mechanism == config.GSSAPI:
+		return "the server rejected the Kerberos ticket: check " + a.set("sasl.kerberos.service-name") +
+			", that the host name is the one in the server's principal, and that the clocks are synchronized"
 	case s.TokenURL != "":
 		return "the server rejected the token from " + a.set("sasl.token-url") + ": check that the listener accepts " +
 			"its issuer, audience and scope, and check the SASL extensions"

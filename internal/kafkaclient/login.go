@@ -20,7 +20,12 @@ import (
 // mechanism returns the configured SASL mechanism, or nil. kgo requests credentials from it for every authentication,
 // including re-authentication when a session expires (KIP-368).
 func (a *Access) mechanism() sasl.Mechanism {
+	if a.security.SASL.UsesIAM() {
+		return iamMechanism{a}
+	}
 	switch a.security.SASL.Mechanism {
+	case config.GSSAPI:
+		return kerberosMechanism{a}
 	case config.Plain:
 		return plain.Plain(func(context.Context) (plain.Auth, error) {
 			password, err := a.password()
@@ -37,13 +42,8 @@ func (a *Access) mechanism() sasl.Mechanism {
 }
 
 func (a *Access) oauth(ctx context.Context) (auth oauth.Auth, err error) {
-	s := &a.security.SASL
-	auth.Extensions = make(map[string]string)
-	for _, e := range s.Extensions {
-		key, value, _ := strings.Cut(e, "=")
-		auth.Extensions[key] = value
-	}
-	if s.TokenURL != "" {
+	auth.Extensions = a.extensions()
+	if a.security.SASL.TokenURL != "" {
 		auth.Token, err = a.fetchToken(ctx)
 	} else {
 		auth.Token, err = a.token()
@@ -51,9 +51,21 @@ func (a *Access) oauth(ctx context.Context) (auth oauth.Auth, err error) {
 	return auth, err
 }
 
-// checkLogin returns an error if the credentials cannot be read.
+func (a *Access) extensions() map[string]string {
+	all := make(map[string]string)
+	for _, e := range a.security.SASL.Extensions {
+		key, value, _ := strings.Cut(e, "=")
+		all[key] = value
+	}
+	return all
+}
+
+// checkLogin returns an error if the credential files cannot be read. It sends no requests.
 func (a *Access) checkLogin() (err error) {
 	switch s := &a.security.SASL; {
+	case s.UsesIAM(): // the credential chain may send requests
+	case s.Mechanism == config.GSSAPI:
+		err = a.checkKerberosFiles()
 	case s.Mechanism == config.OAuthBearer && s.TokenURL == "":
 		_, err = a.token()
 	case a.mechanism() != nil:

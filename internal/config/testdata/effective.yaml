@@ -25,6 +25,19 @@ kafka:
     token-url: ""
     scope: ""
     extensions: []
+    kerberos:
+      service-name: ""
+      principal: ""
+      keytab-file: ""
+      ticket-cache: ""
+      config-file: ""
+    aws:
+      sign-token: false
+      profile: ""
+      role-arn: ""
+      role-session-name: ""
+      external-id: ""
+      sts-region: ""
 controllers:
   tls:
     enabled: true
@@ -43,6 +56,12 @@ controllers:
     token-url: ""
     scope: ""
     extensions: []
+    kerberos:
+      service-name: ""
+      principal: ""
+      keytab-file: ""
+      ticket-cache: ""
+      config-file: ""
 groups:
   scope:
   max-bytes-per-second: 10MiB

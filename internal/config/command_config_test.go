@@ -193,11 +193,20 @@ func TestControllersInheritKerberos(t *testing.T) {
 func TestFingerprintCoversSecrets(t *testing.T) {
 	c, err := loadProperties(t, scramProperties)
 	require.NoError(t, err)
-	before, err := c.Fingerprint()
-	require.NoError(t, err)
-	c.Kafka.SASL.Password = "rotated"
-	after, err := c.Fingerprint()
-	require.NoError(t, err)
-	require.NotEqual(t, before, after)
-	require.NotContains(t, after, "rotated")
+	secrets := []*Secret{&c.Kafka.TLS.CAText, &c.Kafka.TLS.CertText, &c.Kafka.TLS.KeyText}
+	for _, s := range c.settings() {
+		if s.isSecret() {
+			secrets = append(secrets, s.value.(*scalar[Secret]).target)
+		}
+	}
+	for _, secret := range secrets {
+		*secret = "original"
+		before, err := c.Fingerprint()
+		require.NoError(t, err)
+		*secret = "rotated"
+		after, err := c.Fingerprint()
+		require.NoError(t, err)
+		require.NotEqual(t, before, after)
+		require.NotContains(t, after, "rotated")
+	}
 }

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
+	"reflect"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -62,13 +64,20 @@ func textNode(s string) *yaml.Node {
 // the secrets, which can change at run time if they come from Kafka.CommandConfig.
 func (c *Config) Fingerprint() (string, error) {
 	effective, err := c.Effective()
-	t := &c.Kafka.TLS
 	digest := sha256.New()
-	for _, s := range []Secret{
-		Secret(effective), c.Kafka.SASL.Password, t.CAPassword, t.KeystorePassword, t.KeyPassword, t.CAText, t.CertText,
-		t.KeyText,
-	} {
-		fmt.Fprintf(digest, "%q", string(s))
-	}
+	fmt.Fprintf(digest, "%q", effective)
+	writeSecrets(digest, reflect.ValueOf(*c))
 	return hex.EncodeToString(digest.Sum(nil)), err
+}
+
+// writeSecrets writes every Secret in v and its nested structs, in plaintext. Not every Secret is a setting.
+func writeSecrets(w io.Writer, v reflect.Value) {
+	switch {
+	case v.Type() == reflect.TypeFor[Secret]():
+		fmt.Fprintf(w, "%q", v.String())
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			writeSecrets(w, v.Field(i))
+		}
+	}
 }

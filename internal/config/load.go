@@ -21,6 +21,17 @@ var kafkaFlags = map[string]string{
 	"bootstrap-controller": "metadata.controllers", "command-config": commandConfigKey,
 }
 
+// IsKafkaFlag reports whether name, without dashes, is a connection flag of Kafka's tools that a Loader accepts.
+func IsKafkaFlag(name string) bool { return kafkaFlags[name] != "" }
+
+// AcceptAliases makes flags accept each key of aliases in place of the flag that its value names. It replaces any
+// earlier aliases.
+func AcceptAliases(flags *pflag.FlagSet, aliases map[string]string) {
+	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		return pflag.NormalizedName(cmp.Or(aliases[name], name))
+	})
+}
+
 // Loader collects a Config from a command line, the environment and a file.
 type Loader struct {
 	file  string
@@ -37,9 +48,7 @@ type argument struct {
 // NewLoader returns a Loader, and adds --config and one flag per setting to the given flag set, in help order.
 func NewLoader(to *pflag.FlagSet) *Loader {
 	l := new(Loader)
-	to.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		return pflag.NormalizedName(cmp.Or(kafkaFlags[name], name))
-	})
+	AcceptAliases(to, kafkaFlags)
 	to.StringVar(&l.file, configFlag, "",
 		"YAML configuration `FILE`; flags and KRAFTSIDE_… environment variables override it")
 	for _, s := range Default().settings() {

@@ -5,7 +5,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
+
+	"github.com/kraftside/kraftside/internal/config"
 )
 
 // This file accepts what users of Kafka's command-line tools type out of habit. Package config has the aliases of
@@ -22,12 +23,7 @@ func withGroupFlag(c *cobra.Command) *cobra.Command {
 
 // withFlagAlias lets c accept alias in place of the flag with the given name.
 func withFlagAlias(c *cobra.Command, alias, name string) *cobra.Command {
-	c.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, given string) pflag.NormalizedName {
-		if given == alias {
-			given = name
-		}
-		return pflag.NormalizedName(given)
-	})
+	config.AcceptAliases(c.Flags(), map[string]string{alias: name})
 	return c
 }
 
@@ -58,8 +54,7 @@ func joinBooleanValues(root *cobra.Command, args []string) []string {
 
 // kafkaFlagHint returns the hint for a connection flag of Kafka's tools on a command that queries sidecars, or "".
 func kafkaFlagHint(c *cobra.Command, flag string) string {
-	if c.Flag("server") == nil ||
-		!slices.Contains([]string{"--bootstrap-server", "--bootstrap-controller", "--command-config"}, flag) {
+	if c.Flag("server") == nil || !config.IsKafkaFlag(strings.TrimPrefix(flag, "--")) {
 		return ""
 	}
 	return "; this command queries a sidecar, not Kafka: pass " + flag +

@@ -118,7 +118,8 @@ func (s *Shard) Anomalies() Anomalies {
 // anomaly records an anomaly for the current record, unless the record already has one. It does nothing during a
 // restore, because rows are not in log order and their anomalies have already been counted.
 func (s *Shard) anomaly(kind AnomalyKind, group, reason string) {
-	if s.restoring || s.out.Anomaly != nil {
+	// Polled records skip intermediate states, and Kafka never replays them.
+	if s.restoring || s.out.Anomaly != nil || kafka.IsPolled(s.cur.Offset) {
 		return
 	}
 	a := Anomaly{

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
@@ -14,6 +15,7 @@ type classicGroup struct {
 	ClassicGroup
 	generation int32
 	members    []*Member
+	polled     bool
 }
 
 // These are the classic group protocol types that consumers (including Kafka Streams) and Kafka Connect use. The member
@@ -60,6 +62,7 @@ func (s *Shard) packClassic(v *record.GroupMetadataValue) *classicGroup {
 			StateTimestamp: v.CurrentStateTimestamp,
 		},
 		generation: v.Generation,
+		polled:     kafka.IsPolled(s.cur.Offset),
 		members:    make([]*Member, len(v.Members)),
 	}
 	sent := packSent(v.Members)
@@ -158,7 +161,10 @@ func (g *Group) WatchesRacks() bool {
 	if g == nil || g.Classic == nil {
 		return false
 	}
-	return slices.ContainsFunc(g.Members, func(m *Member) bool { return m.ID == g.Classic.Leader && m.RackID != "" })
+	// In a polled group, any member may be the leader.
+	return slices.ContainsFunc(g.Members, func(m *Member) bool {
+		return (m.ID == g.Classic.Leader || g.Polled) && m.RackID != ""
+	})
 }
 
 // EachWatches reports whether every member of a classic group, not only the group leader, rejoins when its topics

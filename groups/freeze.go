@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // Freeze returns an immutable snapshot of a group, or nil if the group does not exist. The snapshot is cached until the
@@ -66,7 +68,7 @@ func freezeClassic(v *Group, c *classicGroup) {
 	v.Epoch, v.AssignmentEpoch = c.generation, c.generation
 	v.Assignor = c.Protocol
 	v.Members = c.members
-	v.Classic = &c.ClassicGroup
+	v.Classic, v.Polled = &c.ClassicGroup, c.polled
 	if len(c.members) > 0 {
 		v.State = Stable
 	}
@@ -78,6 +80,7 @@ func (s *Shard) freezeModern(v *Group, m *modernGroup) {
 	v.Assignor = preferredAssignor(v.Members)
 	v.Subscription = m.subscription
 	v.Hash = freezeHash(m)
+	v.Polled = m.hash != nil && kafka.IsPolled(m.hash.Offset)
 	v.Share = m.share
 	if v.Type == Streams {
 		streams := m.streams

@@ -97,6 +97,9 @@ type Group struct {
 	LastAnomaly *Anomaly
 	// Takeovers lists the static member takeovers in a classic group, most frequent first.
 	Takeovers []Takeovers
+	// Polled is set if the state comes from polling the coordinator. The group then has no hash and no timeouts, and a
+	// classic group has no leader and an Epoch of -1.
+	Polled bool
 }
 
 // MayLackTopics reports whether SubscribedTopics may be incomplete, because the records that name the topics

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // This file holds the logic shared by consumer, share and streams groups (Kafka's ModernGroup and StreamsGroup). Each
@@ -153,6 +154,7 @@ func (s *Shard) conflict(g *group, kind Type, tombstone bool) *group {
 // setHash applies a group epoch record, which holds the epoch and the metadata hash. The none argument is true if the
 // record has no hash.
 func (s *Shard) setHash(g *group, epoch int32, hash int64, none bool) {
+	none = none || kafka.IsPolled(s.cur.Offset)
 	g.modern.hash = &StoredHash{
 		Value: hash, None: none, Epoch: epoch, Offset: s.cur.Offset, Timestamp: s.cur.Timestamp,
 	}

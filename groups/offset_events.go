@@ -42,6 +42,9 @@ type OffsetEvent struct {
 	// Changes counts all changes, and Repeats counts the changes of the first partition. Distance is the sum of the
 	// distances that offsets moved, and is 0 for removals.
 	Changes, Repeats, Distance int64
+	// PolledFrom is 0 unless the event was found by polling. The first change then happened between PolledFrom and
+	// First, and HadMembers and Epoch describe the group at one of those polls.
+	PolledFrom int64
 }
 
 const (
@@ -125,7 +128,7 @@ func (s *Shard) retractLateCommit(g *group) {
 		initialDelay = 3000
 	)
 	events := s.offsetEvents[g.id]
-	if len(events) == 0 || g.emptySince() < 0 {
+	if len(events) == 0 || g.emptySince() < 0 || kafka.IsPolled(s.cur.Offset) { // polls are too coarse for this timing
 		return
 	}
 	gap := s.cur.Timestamp - events[len(events)-1].Last
@@ -168,7 +171,7 @@ func (s *Shard) recordOffsetEvent(
 ) {
 	e := OffsetEvent{
 		Kind: kind, First: c.since, RecordOffset: c.recordOffset, HadMembers: g.hasMembers(),
-		Topic: t.name.Value(), Partition: partition, From: from, To: c.offset,
+		Topic: t.name.Value(), Partition: partition, From: from, To: c.offset, PolledFrom: s.cur.PolledFrom,
 	}
 	if g.classic != nil {
 		e.Epoch = g.classic.generation
@@ -215,6 +218,9 @@ func (s *Shard) setOffsetEvents(id string, events []OffsetEvent) {
 			s.keys = wire.AppendVarlong(s.keys, n)
 		}
 	}
+	for i := 0; i < len(events) && kafka.IsPolled(events[0].RecordOffset); i++ {
+		s.keys = wire.AppendVarlong(s.keys, events[i].PolledFrom)
+	}
 	value := s.keys[start:len(s.keys):len(s.keys)]
 	s.putOwn(rowOffsetEvents, s.idKey(id), value)
 }
@@ -246,6 +252,9 @@ func (s *Shard) restoreOffsetEvents(id string, value []byte) error {
 			Epoch: int32(r.Varlong()), Partition: int32(r.Varlong()), From: r.Varlong(), To: r.Varlong(),
 			Changes: r.Varlong(), Repeats: r.Varlong(), Distance: r.Varlong(),
 		})
+	}
+	for i := 0; i < len(events) && r.Len() > 0 && kafka.IsPolled(events[0].RecordOffset); i++ {
+		events[i].PolledFrom = r.Varlong()
 	}
 	if len(events) > 0 && r.OK() {
 		s.offsetEvents[id], s.frozenEvents = events, nil

@@ -26,6 +26,9 @@ type Record struct {
 	ProducerID int64 // -1 if the record is not part of a transaction
 	Key        []byte
 	Value      []byte // nil for a tombstone; an empty value is not a tombstone
+	// PolledFrom is set for a record that describes a change between two polls. It is the start of the earlier poll, in
+	// Unix milliseconds, and Timestamp is the end of the later one. It is 0 for the first poll and for a log record.
+	PolledFrom int64
 }
 
 // Shard is the state of one partition of __consumer_offsets.

@@ -81,7 +81,10 @@ func (s *state) newBackfillRequest(partitions []int32) *backfillRequest {
 	return q
 }
 
-func (l *groupLog) canBackfill() bool { return l != nil && l.phase == loaded && l.bumps.Whole() }
+// canBackfill reports whether the partition can receive copies. Polled rebalances have different IDs on each sidecar.
+func (l *groupLog) canBackfill() bool {
+	return l != nil && l.phase == loaded && l.bumps.Whole() && !l.isPolled()
+}
 
 func (s *state) nextMetadata() kafka.Offset { return s.metadata.loader.Image().Provenance().Offset + 1 }
 

@@ -116,7 +116,7 @@ func (v *View) lackedRebalances(q *backfillRequest) map[int32][]*rebalance.Rebal
 func (v *View) copyPartition(q *backfillRequest, number int32, lacked []*rebalance.Rebalance, room *int) *partitionCopy {
 	has := q.Partitions[number]
 	p, followed := v.Partition(number)
-	if !followed || p.Loading || p.Problem != nil || has == nil || has.TopicID != p.topicID {
+	if !followed || p.Loading || p.Problem != nil || p.Polled != nil || has == nil || has.TopicID != p.topicID {
 		return nil
 	}
 	c := &partitionCopy{

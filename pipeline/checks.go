@@ -45,7 +45,7 @@ type unsettled struct {
 // record checks the metadata hash in a group record that has just been replayed, if the record stores a hash. All
 // earlier records of the same coordinator operation, including any subscription changes, have already been replayed.
 func (c *checks) record(l *groupLog, r *groups.Record, group string, now time.Time) {
-	if c.onCheck == nil || r.Offset < l.checked || !storesHash(r) {
+	if c.onCheck == nil || r.Offset < l.checked || !storesHash(r) || l.isPolled() {
 		return
 	}
 	g := l.Freeze(group)

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
@@ -76,11 +77,18 @@ func (g groupsSink) Stop(partition int32) error {
 func (s *state) assign(a offsetslog.Assignment) {
 	s.followed.assignment = a
 	s.viewBuilder.changed = true
+	if a.Known {
+		s.switchSource(a.Polled)
+	}
 	if !a.Known || len(a.Partitions) == 0 {
 		return
 	}
-	for number := range s.followed.logs {
-		if !slices.Contains(a.Partitions, number) {
+	for _, number := range slices.Sorted(maps.Keys(s.followed.logs)) {
+		switch l := s.followed.logs[number]; {
+		case slices.Contains(a.Partitions, number):
+		case l.isPolled():
+			s.retire(l)
+		default:
 			s.drop(number)
 		}
 	}

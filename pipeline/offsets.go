@@ -12,6 +12,9 @@ func (p *Pipeline) Offsets(group string) []groups.CommittedOffset {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	number, ok := groups.PartitionIn(p.state.metadata.loader.Image(), group)
+	if a := &p.state.followed.assignment; a.Polled && len(a.Partitions) > 0 {
+		number, ok = groups.PartitionFor(group, int32(len(a.Partitions))), true
+	}
 	l := p.state.followed.logs[number]
 	if !ok || l == nil {
 		return nil

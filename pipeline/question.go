@@ -22,7 +22,7 @@ func (v *verdicts) question(l *groupLog, g *groups.Group, now time.Time) topicha
 		Window:   window(brokerconfig.Configs{Log: v.cache.Image().Configs(), Told: v.brokerConfigs}, c.leader, g),
 		Now:      milliseconds(l.asOf(now)),
 	}
-	if g.Hash != nil {
+	if g.Hash != nil && !g.Polled {
 		q.Stored, q.Hash, q.Time = true, g.Hash.Value, g.Hash.Timestamp
 		q.Partial = g.MayLackTopics() || l.phase != loaded
 	}
@@ -73,7 +73,7 @@ func (v *verdicts) applyRelease(l *groupLog) {
 // hasNoHash reports whether a group has no metadata hash to compare. Kafka 4.0 stores no hash, and Kafka 4.1 writes a
 // hash of zero when a member leaves a streams group.
 func (v *verdicts) hasNoHash(partition int32, g *groups.Group) bool {
-	if g.Type == groups.Classic || g.Hash != nil && g.Hash.None {
+	if g.Type == groups.Classic || g.Hash != nil && g.Hash.None && !g.Polled {
 		return true
 	}
 	if release := v.supports(partition); release > 0 && release < supports41 {
@@ -82,7 +82,7 @@ func (v *verdicts) hasNoHash(partition int32, g *groups.Group) bool {
 	// The supported level cannot identify 4.1 here, because its streams groups require
 	// unstable.feature.versions.enable, which makes it advertise 4.2 levels. Its records can: they have no assignment
 	// configs.
-	return g.Type == groups.Streams && g.Hash != nil && g.Hash.Value == 0 && len(g.Streams.AssignmentConfigs) == 0
+	return g.Type == groups.Streams && !g.Polled && g.Hash != nil && g.Hash.Value == 0 && len(g.Streams.AssignmentConfigs) == 0
 }
 
 // window returns how long, in milliseconds, it may take until a member's heartbeat makes the coordinator compare

@@ -37,6 +37,9 @@ func (g *Group) CurrentState() groups.State {
 	if g.Rebalancing != nil {
 		return g.Rebalancing.State
 	}
+	if g.MembersProblem() != "" {
+		return stateUnknown
+	}
 	return g.State
 }
 

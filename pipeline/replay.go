@@ -13,7 +13,7 @@ func (s *state) replay(l *groupLog, b *offsetslog.Batch) {
 	l.bumps.SkipTo(l.explained)
 	var e offsetslog.Entry
 	for first := true; b.Read(&e); first = false {
-		if first { // all records of an operation share a timestamp
+		if first && !l.isPolled() { // all records of an operation share a timestamp
 			s.watchCoordinator(l, e.Timestamp)
 		}
 		e.Timestamp += l.behind.Milliseconds()
@@ -69,6 +69,9 @@ func (s *state) follow(l *groupLog, progress offsetslog.Progress) {
 	if ends {
 		s.verdicts.markLog(l)
 	}
+	if progress.Polled != nil {
+		s.followPoll(l, progress.Polled)
+	}
 	wasRead := l.isCaughtUp()
 	l.follow(progress, s.now)
 	if l.isCaughtUp() {
@@ -83,7 +86,9 @@ func (s *state) follow(l *groupLog, progress offsetslog.Progress) {
 
 // markCaughtUp records that a partition is caught up as of now.
 func (s *state) markCaughtUp(l *groupLog) {
-	l.seen = s.now
+	if !l.isPolled() { // see followPoll
+		l.seen = s.now
+	}
 	s.persistPosition(l)
 }
 

@@ -4,6 +4,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pollreport"
 )
 
 // resume returns the position from which a source must read a partition. A partition that is not in memory is loaded
@@ -51,6 +52,8 @@ func (s *state) reload(partition int32, old *groupLog) *groupLog {
 // start handles a source's notification that it has started to read a partition, either from the current position or
 // from the beginning.
 func (s *state) start(start *offsetslog.Start) {
+	polled := start.TopicID == pollreport.TopicID
+	s.switchSource(polled)
 	l := s.followed.logs[start.Partition]
 	if l == nil || start.StartsOver() {
 		l = s.startOver(l, start)
@@ -61,6 +64,9 @@ func (s *state) start(start *offsetslog.Start) {
 	}
 	l.start(start.TopicID, start.Offset, s.now)
 	l.bumps = s.explainer.Partition(start.TopicID, l.Shard, next)
+	if polled && start.StartsOver() {
+		l.bumps.PolledSince(milliseconds(s.now), start.Offset)
+	}
 	s.viewBuilder.changed = true
 }
 

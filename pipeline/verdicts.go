@@ -122,7 +122,9 @@ func (v *verdicts) assessGroup(key groupKey, l *groupLog, now time.Time) {
 		Answer:      v.cache.Assess(v.question(l, g, now)),
 		Rebalancing: v.rebalancingNow(g),
 	}
-	if next.Answer.Verdict == topichash.Pending || next.Answer.Verdict == topichash.Unknown {
+	if g.Polled {
+		next.applyPoll(l.pollOf(key.group))
+	} else if next.Answer.Verdict == topichash.Pending || next.Answer.Verdict == topichash.Unknown {
 		v.waiting[key] = struct{}{}
 	}
 	if old == nil || !old.same(next) {

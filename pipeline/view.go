@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pollreport"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/rebalance"
@@ -64,12 +65,14 @@ type Group struct {
 	Coordinator kafka.NodeID
 	Answer      topichash.Answer
 	Rebalancing *Rebalancing // nil unless the coordinator reported a rebalance in progress
+
+	poll *pollreport.Group // nil unless the group is polled and its coordinator responded
 }
 
 // same reports whether g and o are equal.
 func (g *Group) same(o *Group) bool {
 	return g.Group == o.Group && g.Partition == o.Partition && g.Coordinator == o.Coordinator &&
-		g.Answer.Equal(&o.Answer) && g.Rebalancing.equal(o.Rebalancing)
+		g.Answer.Equal(&o.Answer) && g.Rebalancing.equal(o.Rebalancing) && g.poll.Equal(o.poll)
 }
 
 // Partition is the status of a __consumer_offsets partition.

@@ -39,6 +39,7 @@ type facts struct {
 	Hash       *hashStep    `cbor:"Hash"`
 	Legacy     []legacyStep `cbor:"Legacy"`
 	Classic    *classicStep `cbor:"Classic"`
+	Polled     *polledStep  `cbor:"Polled,omitempty"`
 	// Subscribed is the time of the previous rebalance (its end, for a classic group) if members have changed their
 	// subscriptions since then, and 0 otherwise.
 	Subscribed int64 `cbor:"Subscribed"`
@@ -63,6 +64,9 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 	after := op.after
 	if after == nil || after.Type == groups.Classic != (r.kind == record.TypeGroupMetadata) {
 		return nil // a later record of the operation deleted the group
+	}
+	if after.Polled {
+		return e.polledBump(p, op)
 	}
 	n := &Rebalance{
 		ID:        ID{e.ClusterID, p.topicID, p.shard.Partition(), r.offset},
@@ -388,6 +392,7 @@ func (s *settlement) run() {
 	s.legacy()
 	s.hash()
 	s.classic()
+	s.polled()
 	s.causes = append(s.causes, s.b.Found...)
 	s.releases()
 	if len(s.causes) == 0 && !s.b.Hash.changed() {

@@ -38,6 +38,9 @@ func Episodes(list []*Rebalance) (all []Episode) {
 			Rebalances: slices.Clip(past[found.First:found.End]), Why: found.Why, Advice: found.Advice, Idle: found.Idle,
 			Restarted: found.Restarted, Joined: found.Joined, Left: found.Left, MayHaveRun: found.MayHaveRun,
 		}
+		if e.Rebalances[0].Polled != nil {
+			e.summarizePolled()
+		}
 		switch first := e.Rebalances[0]; {
 		case e.Why != "":
 			e.Confidence = Likely
@@ -83,6 +86,10 @@ func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts ma
 		EmptiesGroup: r.emptiesGroup(),
 		StartsGroup:  len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Joined }),
 	}
+	if r.Polled != nil {
+		s.MembershipOnly, s.StartsGroup, s.EmptiesGroup = false, false, false
+		return s // package episode would draw conclusions from the times of the polls
+	}
 	if r.RecordsMissing && r.Epoch > r.PreviousEpoch+1 {
 		s.StartsGroup = false
 		return s // its members may have joined or left in any of the missed epochs
@@ -125,6 +132,9 @@ func (r *Rebalance) withTimeouts(m *Member, group clients.Set) turnover.Member {
 
 // followsUp reports whether the rebalance is the next phase, or a direct consequence, of the previous rebalance.
 func (r *Rebalance) followsUp(previous *Rebalance) bool {
+	if r.Polled != nil || previous.Polled != nil {
+		return r.Polled != nil && previous.Polled != nil && previous.Unfinished && r.Kind() == FollowUp
+	}
 	next := r.Continues == previous.Epoch || r.Epoch == previous.Epoch+1 && r.Kind() == FollowUp
 	return next && r.Type == previous.Type || previous.breaksTopology() && r.emptiesGroup()
 }

@@ -61,7 +61,7 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 		return sentence.BriefRebalanceRequested
 	case c.endsConnectDelay():
 		return sentence.BriefDelayedTasks
-	case c.Kind == FollowUp && r.Continues > 0:
+	case c.Kind == FollowUp && (r.Continues > 0 || r.Polled != nil):
 		return sentence.BriefHandover
 	case c.Kind == FollowUp:
 		return sentence.BriefLateTopics
@@ -126,7 +126,7 @@ func (r *Rebalance) slowestRevoker() (*Member, int64) {
 			last = m
 		}
 	}
-	if r.Type != groups.Classic && last != nil && last.ReconciledAt-r.StartedAt >= longWait {
+	if r.Type != groups.Classic && r.Polled == nil && last != nil && last.ReconciledAt-r.StartedAt >= longWait {
 		if i, there := slices.BinarySearchFunc(r.Members, last.WaitedFor[0].MemberID, byMemberID); there {
 			return &r.Members[i], last.ReconciledAt - r.StartedAt
 		}

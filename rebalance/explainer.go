@@ -210,12 +210,14 @@ func (e *Explainer) Rebalances(partition int32) iter.Seq[*Rebalance] {
 // Group returns a group's retained rebalances, newest first.
 func (e *Explainer) Group(id string) []*Rebalance {
 	old, t := e.archive.newestFirst(id), e.groups[id]
-	if t == nil {
-		return old
+	var list []*Rebalance
+	if t != nil {
+		t.own, list = nil, slices.Clone(t.rebalances)
 	}
-	t.own = nil
-	list := slices.Clone(t.rebalances)
 	slices.Reverse(list)
+	if slices.ContainsFunc(old, func(r *Rebalance) bool { return r.EarlierSource }) {
+		return mergeSources(list, old)
+	}
 	return append(list, old...)
 }
 
@@ -385,7 +387,7 @@ func (t *track) current() *Rebalance {
 func (e *Explainer) Forget(partition int32) {
 	delete(e.partitions, partition)
 	for id := range e.archive.of(partition) {
-		delete(e.archive.groups, id)
+		e.archive.forget(id, partition)
 		e.changed[id] = struct{}{}
 	}
 	for id, t := range e.groups {

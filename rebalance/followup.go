@@ -54,14 +54,14 @@ func joinsAgain(g *groups.Group) bool {
 func (r *Rebalance) handOver(before, after *groups.Group) {
 	r.Unfinished = r.Type == groups.Classic && (len(released(after)) > 0 || joinsAgain(after))
 	if before == nil || before.Type != groups.Classic || after.Type != groups.Classic ||
-		after.Epoch != before.Epoch+1 || len(after.Members) == 0 {
+		after.Epoch != before.Epoch+1 && !after.Polled || len(after.Members) == 0 {
 		return
 	}
 	given := released(before)
 	if len(given) == 0 && !joinsAgain(before) {
 		return
 	}
-	r.Continues = before.Epoch
+	r.Continues = max(before.Epoch, 0) // a polled generation is unknown
 	for _, m := range after.Members {
 		i, _ := slices.BinarySearchFunc(r.Members, m.ID, byMemberID)
 		gets := slotsOf(m.Assigned)

@@ -167,6 +167,8 @@ func (s *settlement) unknown() Cause {
 	switch {
 	case s.b.Broken != "":
 		c.Reason = s.b.Broken
+	case kafka.IsPolled(s.b.id.Offset):
+		c.Reason = sentence.PolledNoDifference
 	case s.b.Classic != nil && s.endsEarly():
 		c.Reason = sentence.MetadataNotReadYet
 	case s.b.Classic != nil:

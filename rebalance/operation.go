@@ -14,6 +14,7 @@ type operation struct {
 	group         string
 	next          kafka.Offset // offset that the operation's next record must have
 	timestamp     int64
+	polledFrom    int64 // see groups.Record.PolledFrom
 	records       []operationRecord
 	before, after *groups.Group // nil if the group does not exist at that point
 	// closing is set once the epoch record, or a record that can only follow it, has been seen. From then on, a record
@@ -186,7 +187,7 @@ func (p *Partition) SetClock(behind int64) { p.behind = behind }
 
 // Pass skips an offset that has no data record, such as a transaction marker.
 func (p *Partition) Pass(offset kafka.Offset) {
-	if offset > p.next {
+	if offset > p.next && !kafka.IsPolled(offset) {
 		p.End() // the gap follows the current operation
 		p.gap = &gap{Initial: !p.following}
 	}
@@ -224,7 +225,7 @@ func (p *Partition) Before(r *groups.Record) {
 // bump the epoch.
 func (p *Partition) begin(group string, r *groups.Record, kind record.Type) {
 	p.inOp = true
-	p.op = operation{group: group, timestamp: r.Timestamp, records: p.op.records[:0]}
+	p.op = operation{group: group, timestamp: r.Timestamp, polledFrom: r.PolledFrom, records: p.op.records[:0]}
 	if at := placeOf(kind, r.Value == nil); at == opening || at == epoch {
 		p.shard.Remember(group)
 	}

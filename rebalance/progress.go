@@ -141,6 +141,10 @@ func (e *Explainer) progress(p *Partition, op *operation) {
 	if r.TargetAt == 0 && g.AssignmentEpoch < r.Epoch {
 		return // the coordinator may compute the assignment after bumping the epoch (KIP-1263)
 	}
+	if g.Polled && g.Type == groups.Share &&
+		slices.ContainsFunc(g.Members, func(m *groups.Member) bool { return m.Epoch < r.Epoch }) {
+		return // a poll shows a share group's target assignment only once the members have it
+	}
 	t.pending = t.editMembers(r).advance(g, op.timestamp)
 	e.advance(t)
 }

@@ -71,6 +71,11 @@ type Rebalance struct {
 	Recovery *Recovery `cbor:"Recovery"`
 	// Replaced is set if the log containing the rebalance's records has since been replaced. See Explainer.Replaced.
 	Replaced bool `cbor:"-"`
+	// EarlierSource is set if the source has since switched between polling and the log. See Explainer.SourceChanged.
+	EarlierSource bool `cbor:"EarlierSource,omitempty"`
+	// Polled is set if the rebalance was found by comparing two polls. Its times are then the ends of the polls that
+	// saw each step, so their differences are not durations. A classic group's epochs are -1.
+	Polled *Polled `cbor:"Polled,omitempty"`
 }
 
 // Open reports whether the rebalance is still in progress, that is, neither completed nor superseded.

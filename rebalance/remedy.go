@@ -34,7 +34,10 @@ type Remedy struct {
 // that the group has changed since those rebalances are not advised. session is the session timeout, in milliseconds,
 // for members that do not set their own, or 0 if it is unknown.
 func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy) {
-	past := slices.DeleteFunc(slices.Clone(list), func(r *Rebalance) bool { return r.Type != g.Type || !r.Settled })
+	past := slices.DeleteFunc(slices.Clone(list), func(r *Rebalance) bool {
+		// Whether a setting still applies cannot be checked for a polled group, whose timeouts are unknown.
+		return r.Type != g.Type || !r.Settled || g.Polled != (r.Polled != nil)
+	})
 	slices.Reverse(past)
 	h := currentSettings(g, past, session)
 	h.Episodes = splitEpisodes(past, h.Libraries)
@@ -48,7 +51,7 @@ func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy
 			Evidence:   sentence.RemedyEvidence(g.ID, len(a.Rebalances), len(list), a.Text.Finding),
 			Rebalances: pick(past, a.Rebalances), Cost: CostOf(pick(pauses.byID, a.Pauses)),
 		}
-		if a.Certain {
+		if a.Certain && !g.Polled {
 			r.Confidence = Certain
 		}
 		found = append(found, r)

@@ -65,10 +65,20 @@ func (e *Explainer) addToArchive(all map[string][]*Rebalance) {
 func (o *archive) of(partition int32) iter.Seq2[string, []*Rebalance] {
 	return func(yield func(string, []*Rebalance) bool) {
 		for group, list := range o.groups {
-			if list[0].ID.Partition == partition && !yield(group, list) {
+			// A group's partition changes if polling assumed a different partition count.
+			own := slices.DeleteFunc(slices.Clone(list), func(r *Rebalance) bool { return r.ID.Partition != partition })
+			if len(own) > 0 && !yield(group, own) {
 				return
 			}
 		}
+	}
+}
+
+// forget removes a group's archived rebalances in a partition from memory.
+func (o *archive) forget(group string, partition int32) {
+	o.groups[group] = slices.DeleteFunc(o.groups[group], func(r *Rebalance) bool { return r.ID.Partition == partition })
+	if len(o.groups[group]) == 0 {
+		delete(o.groups, group)
 	}
 }
 

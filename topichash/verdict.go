@@ -32,6 +32,7 @@ const (
 const (
 	OlderThanHistory  = "olderThanHistory"  // the hash may predate the oldest retained image
 	BehindCoordinator = "behindCoordinator" // the hash was stored after the newest image
+	NotReported       = "notReported"       // the group is polled, and coordinators do not report their hash
 	NotStoredYet      = "notStoredYet"      // no hash has been stored since members joined
 	NoMembers         = "noMembers"         // no member triggers a comparison
 	TooManyMixes      = "tooManyMixes"      // racks changed too often to try every mix of hashes

@@ -32,6 +32,8 @@ type Batch struct {
 	// Next is the offset after the batch. Because of compaction, it may be far beyond the last entry, and the batch may
 	// have no entries at all.
 	Next kafka.Offset
+	// PolledFrom is the groups.Record.PolledFrom of every entry.
+	PolledFrom int64
 
 	batch   recordbatch.Batch
 	decoder *recordbatch.Decoder
@@ -69,6 +71,7 @@ func (b *Batch) Read(e *Entry) bool {
 	}
 	for b.err == nil && b.decoder.Next(&b.record) {
 		e.Record = groups.Record{Offset: b.record.Offset, Timestamp: b.record.Timestamp, ProducerID: -1}
+		e.PolledFrom = b.PolledFrom
 		e.End = NoEnd
 		if !b.batch.IsControl() {
 			b.data(e)

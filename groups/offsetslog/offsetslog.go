@@ -75,6 +75,9 @@ type Assignment struct {
 	Partitions []int32 // in ascending order
 	// Problem describes why the source cannot determine the set, or is nil.
 	Problem *Problem
+	// Polled is set if the source polls the coordinators instead of reading the topic. Partitions then lists all
+	// partitions, whose count is an assumption if the topic is not visible.
+	Polled bool
 }
 
 // Sink receives the data that a source reads. The source calls it only from the goroutine that called Run. Calls for

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pollreport"
 )
 
 // Progress reports how far a partition has been read and what, if anything, is blocking it.
@@ -32,6 +33,8 @@ type Progress struct {
 	// OnDisk is true if the partition is read from the log directory of a running broker, and Replica is that broker.
 	OnDisk  bool
 	Replica kafka.NodeID
+	// Polled is set if the partition's groups are polled. Its type is internal, and only for kraftside's own packages.
+	Polled *pollreport.Partition
 }
 
 // Lag returns the number of offsets below the high watermark that have not been delivered to the sink, or -1 if

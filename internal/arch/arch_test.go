@@ -29,6 +29,7 @@ var layers = map[string]layer{
 	"internal/loopback":          {why: "decides which source addresses identify a client on the same host"},
 	"internal/pause":             {why: "sleeps for a duration or until a context is done"},
 	"internal/refusal":           {why: "classifies the Kafka request errors that the readers of both logs share", pure: true},
+	"internal/pollreport":        {why: "the results of polling the group coordinators that no record can express", pure: true},
 	"internal/authority":         {why: "decides which sidecar is authoritative when several respond", pure: true},
 	"internal/nearest":           {why: "suggests the closest match for a misspelled name", pure: true},
 	"internal/textfile":          {why: "reads hand-edited text files, including files saved on Windows"},
@@ -96,7 +97,7 @@ var layers = map[string]layer{
 		imports: []string{"groups"}, pure: true},
 	"groups/offsetslog": {
 		why:     "reads partitions of __consumer_offsets, at a limited rate",
-		imports: []string{"internal/pause", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
+		imports: []string{"internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
 	"rebalance/internal/turnover": {why: "tracks the members that join and leave during an episode", pure: true},
 	"rebalance/internal/episode": {
 		why:     "groups rebalances into episodes, such as the rebalances of one deployment",
@@ -117,7 +118,7 @@ var layers = map[string]layer{
 	"store/storetest": {why: "failing disks, and stores written by a later release, for tests", testing: true},
 	"pipeline": {
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
-		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/rowvalue", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
+		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/rowvalue", "internal/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",

@@ -312,6 +312,7 @@ type OffsetChange struct {
 	To                int64
 	Changes, Distance int64
 	RecordOffset      int64 // the first record in __consumer_offsets
+	Polled            bool  // the change is a difference between two polls, and has no record
 }
 
 func (c OffsetChange) evidence() string {
@@ -322,11 +323,17 @@ func (c OffsetChange) evidence() string {
 	if c.Changes > 1 {
 		text += fmt.Sprintf(", the first of %d such changes", c.Changes)
 	}
+	if c.Polled {
+		return text + " (found by polling)."
+	}
 	return fmt.Sprintf("%s (record %d in the group's __consumer_offsets partition).", text, c.RecordOffset)
 }
 
 // OffsetsRewound describes committed offsets that went backward.
 func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance bool) Diagnosis {
+	if c.Polled {
+		return polledRewind(group, c, hadMembers)
+	}
 	d := Diagnosis{
 		Summary:  fmt.Sprintf("The offsets of %s were rewound by at least %s", human.Name(group), human.Count(c.Distance, "message")),
 		Evidence: c.evidence(),
@@ -366,6 +373,9 @@ func OffsetsOscillate(group string, c OffsetChange, rewinds int64) Diagnosis {
 
 // OffsetsSkipped describes committed offsets that jumped forward while the group was empty.
 func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
+	if c.Polled {
+		return polledSkip(group, c)
+	}
 	return Diagnosis{
 		Summary: fmt.Sprintf("%s probably skipped %s, because its offsets jumped forward while it had no members",
 			human.Name(group), human.Count(c.Distance, "message")),

@@ -77,6 +77,10 @@ func TestFindingOffsetsGolden(t *testing.T) {
 	change := func(to int64) OffsetChange {
 		return OffsetChange{From: Position{"orders", 1, 666}, To: to, Changes: 2, Distance: 1052, RecordOffset: 31}
 	}
+	polled := func(c OffsetChange) OffsetChange {
+		c.Polled = true
+		return c
+	}
 	requireGolden(t, "finding_offsets", samples{
 		"CommitsWithoutMembers": {CommitsWithoutMembers(g, 41_000)},
 		"NeverCommitted":        {NeverCommitted(g, 56_000)},
@@ -112,9 +116,10 @@ func TestFindingOffsetsGolden(t *testing.T) {
 		"OffsetsRewound": {
 			OffsetsRewound(g, change(130), false, false), OffsetsRewound(g, change(130), true, true),
 			OffsetsRewound(g, change(130), true, false),
+			OffsetsRewound(g, polled(change(130)), false, false), OffsetsRewound(g, polled(change(130)), true, false),
 		},
 		"OffsetsOscillate": {OffsetsOscillate(g, change(130), 5)},
-		"OffsetsSkipped":   {OffsetsSkipped(g, change(1200))},
+		"OffsetsSkipped":   {OffsetsSkipped(g, change(1200)), OffsetsSkipped(g, polled(change(1200)))},
 		"OffsetsRemoved":   {OffsetsRemoved(g, change(-1))},
 	})
 }

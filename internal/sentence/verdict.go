@@ -57,7 +57,11 @@ var unknownVerdicts = map[string]Verdict{
 		Meaning: "the group is empty, and the coordinator only checks the hash on a heartbeat",
 		Next:    "the coordinator will check the hash when a member joins",
 	},
-	"notPolled":    {Meaning: "the stored hash matches no polled metadata; polls miss brief changes and hidden topics"},
+	"notPolled": {Meaning: "the stored hash matches no polled metadata; polls miss brief changes and hidden topics"},
+	"notReported": {
+		Meaning: "the group is polled, and a coordinator does not report the hash that it stored",
+		Next:    "the hash can be verified if kraftside reads __consumer_offsets",
+	},
 	"tooManyMixes": {Meaning: "the group's topics changed too often to try every combination of their states"},
 }
 

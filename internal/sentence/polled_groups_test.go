@@ -1,0 +1,20 @@
+package sentence
+
+import "testing"
+
+func TestPolledGroupsGolden(t *testing.T) {
+	const problem = "OffsetFetch failed: GROUP_AUTHORIZATION_FAILED"
+	requireGolden(t, "polled_groups", samples{
+		"NotDescribedYet":       {NotDescribedYet},
+		"PolledDeparture":       {PolledDeparture},
+		"PolledTopicChange":     {PolledTopicChange},
+		"PolledNoDifference":    {PolledNoDifference},
+		"PlanReleaseUnknown":    {PlanReleaseUnknown},
+		"PlanMembersUnknown":    {PlanMembersUnknown},
+		"PlanLeaderUnknown":     {PlanLeaderUnknown},
+		"UncheckedPolledExpiry": {UncheckedPolledExpiry},
+		"UncheckedMembers":      {UncheckedMembers(NotDescribedYet)},
+		"UncheckedOffsets":      {UncheckedOffsets(problem)},
+		"PolledEpochs":          {PolledEpochs(3, false), PolledEpochs(2, true)},
+	})
+}

@@ -15,7 +15,7 @@ import (
 const clockTolerance = 10 * second
 
 func (d *diagnosis) checkCoordinator() {
-	if d.Coordinator == kafka.NoNode {
+	if d.Coordinator == kafka.NoNode && !d.mayHaveCoordinator() {
 		d.add(Finding{Kind: coordinatorUnavailable, Severity: d.ifActive(Critical)},
 			sentence.CoordinatorUnavailable(d.ID, d.Partition))
 	}

@@ -89,9 +89,15 @@ func (c *Checker) check(g *pipeline.Group) Report {
 	}
 	if fresh := c.freshness.OfPartition(g.Partition); max(fresh.Metadata(), fresh.Offsets()) != pipeline.Current {
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedNotCurrent)
+		d.qualifyPolled()
 		return d.Report
 	}
-	if d.knowsCommits = c.commits != nil; d.knowsCommits {
+	if problem := g.MembersProblem(); problem != "" {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedMembers(problem))
+		d.qualifyPolled()
+		return d.Report
+	}
+	if d.knowsCommits = c.commits != nil && g.OffsetsProblem() == ""; d.knowsCommits {
 		d.offsets, d.events = c.commits(d.offsets, g.Partition, g.ID), c.view.OffsetEvents(g.Partition)[g.ID]
 	}
 	if c.lag.ReadGroup(g.ID, &c.groupLag) {
@@ -150,6 +156,7 @@ func (d *diagnosis) run() {
 	d.checkStability()
 	d.checkProgress()
 	d.checkContinuity()
+	d.qualifyPolled()
 	d.sort()
 }
 

@@ -105,13 +105,13 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	}
 	change := sentence.OffsetChange{
 		From: sentence.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
-		Changes: e.Changes, Distance: e.Distance, RecordOffset: int64(e.RecordOffset),
+		Changes: e.Changes, Distance: e.Distance, RecordOffset: int64(e.RecordOffset), Polled: isPolled(e),
 	}
 	var text sentence.Diagnosis
 	switch {
 	case e.Oscillates():
 		f.Kind, f.Confidence, text = offsetsOscillate, rebalance.Likely, sentence.OffsetsOscillate(d.ID, change, e.Repeats)
-	case e.Kind == groups.OffsetsRewound && e.HadMembers && !d.followsRebalance(e) && d.isWithinOneCommit(e):
+	case e.Kind == groups.OffsetsRewound && e.HadMembers && !isPolled(e) && !d.followsRebalance(e) && d.isWithinOneCommit(e):
 		f.Kind, f.Severity, f.Partitions, text = offsetsRewound, Info, nil, sentence.CommitOutOfOrder(d.ID, change)
 	case e.Kind == groups.OffsetsRewound:
 		f.Kind, text = offsetsRewound, sentence.OffsetsRewound(d.ID, change, e.HadMembers, d.followsRebalance(e))
@@ -120,6 +120,9 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 		}
 	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
 		f.Kind, f.Confidence, text = offsetsSkipped, rebalance.Likely, sentence.OffsetsSkipped(d.ID, change)
+		if isPolled(e) {
+			f.Severity = Info // a job that runs between two polls looks the same
+		}
 	// A group that has members keeps the offsets of its topics, unless a topic is deleted.
 	case e.Kind == groups.OffsetsRemoved && !e.HadMembers && len(d.Members) > 0:
 		f.Kind, text = offsetsRemoved, sentence.OffsetsRemoved(d.ID, change)
@@ -147,7 +150,7 @@ func (d *diagnosis) tookEffect(e *groups.OffsetEvent) int64 {
 		}
 		// Unless the next older rebalance precedes the event, r counts only if it is the group's first.
 		isOldest := i+1 == len(d.rebalances)
-		if isOldest && r.PreviousEpoch <= 1 && !r.RecordsMissing || !isOldest && d.rebalances[i+1].StartedAt < e.Last {
+		if isOldest && r.PreviousEpoch <= 1 && !r.RecordsMissing && r.Polled == nil || !isOldest && d.rebalances[i+1].StartedAt < e.Last {
 			return r.StartedAt
 		}
 	}
@@ -165,6 +168,10 @@ func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
 // time until they expire, or forecastHorizon if they do not expire before then.
 func (d *diagnosis) checkExpiry() (expiresIn int64) {
 	if len(d.Members) > 0 || len(d.offsets) == 0 {
+		return forecastHorizon
+	}
+	if d.Polled {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedPolledExpiry)
 		return forecastHorizon
 	}
 	// Retention counts from when a classic group became empty, and otherwise from each partition's last commit

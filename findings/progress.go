@@ -102,6 +102,8 @@ func (d *diagnosis) eachAssigned(m *groups.Member, f func(lag.Partition, *lag.Pa
 // checkCommits reports members that do not commit, and commits that do not come from members.
 func (d *diagnosis) checkCommits() {
 	switch {
+	case d.OffsetsProblem() != "":
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedOffsets(d.OffsetsProblem()))
 	case !d.knowsCommits:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedCommits)
 	case len(d.Members) == 0:

@@ -33,6 +33,8 @@ type group struct {
 	round    int   // last round that included the group
 	at       int64 // time of that round
 	outdated int64 // end offsets sampled before this time are stale
+	// polledAt is when the committed offsets were last polled, or 0 if they are read from __consumer_offsets.
+	polledAt int64
 }
 
 // commit is a group's committed offset in one partition.
@@ -59,6 +61,20 @@ func (g *group) follow(of *groups.Group) {
 	}
 }
 
+// followPoll updates g with what polling adds to the group snapshot. It must be called after follow.
+func (g *group) followPoll(v *pipeline.View, of *pipeline.Group) {
+	if g.polledAt = 0; !of.Polled || of.Type == groups.Share {
+		return
+	}
+	if home, _ := v.Partition(of.Partition); home.Polled != nil {
+		g.polledAt = home.Polled.From
+	}
+	g.empty = g.empty && of.MembersProblem() == "" && of.Rebalancing == nil
+}
+
+// commitsAsOf returns the time up to which the group's commits are known.
+func (g *group) commitsAsOf() int64 { return min(g.at, cmp.Or(g.polledAt, g.at)) }
+
 // lastRebalance returns the time of a group's last known rebalance, or 0. It dates the group's activity from before the
 // Tracker started, which share groups have no commit timestamps for.
 func lastRebalance(v *pipeline.View, of *groups.Group) int64 {
@@ -79,11 +95,17 @@ func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, no
 	if home.Loading || home.Problem != nil {
 		return list, sentence.LagCommitsLoading
 	}
+	if problem := g.OffsetsProblem(); problem != "" {
+		return list, problem
+	}
 	t.offsets = t.Pipeline.AppendOffsets(t.offsets[:0], g.Partition, g.ID)
 	for i := range t.offsets {
 		// An offset in an open transaction is not in effect yet, and clients commit -1 to mean no offset.
 		if o := &t.offsets[i]; o.ProducerID < 0 && o.Offset >= 0 {
 			at := min(now, o.CommitTimestamp+home.ClockBehind.Milliseconds())
+			if g.Polled { // the commit time is unknown, and the first poll that saw the offset is its upper bound
+				at = min(now, o.UnchangedSince)
+			}
 			list = append(list, commit{
 				Partition: Partition{o.Topic, o.Partition}, id: o.TopicID, mark: mark{at, o.Offset}, recordedAt: at,
 			})

@@ -190,7 +190,7 @@ func (r *readState) describe(g *group) PartitionLag {
 	}
 	at, byTimestamp := r.written()
 	p.Age = Age{
-		Likely: max(0, g.at-at.likely), Least: max(0, g.at-at.latest), Most: max(0, g.at-at.earliest),
+		Likely: max(0, g.at-at.likely), Least: max(0, g.commitsAsOf()-at.latest), Most: max(0, g.at-at.earliest),
 		ByTimestamp: byTimestamp,
 	}
 	if at.earliest == 0 {

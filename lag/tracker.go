@@ -244,6 +244,7 @@ func (t *Tracker) takeGroup(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	g, measured := t.group(v, of.Group), slot{messages: notKnown}
+	g.followPoll(v, of)
 	if g.problem, g.outdated = problem, since-outdatedAfter; problem == "" {
 		t.take(g, v, commits, since)
 		t.refresh(of.ID, g, v.Answers(of), wanted)

@@ -58,7 +58,7 @@ func (r *readState) classify(g *group) State {
 		return KeepsUp
 	}
 	at, _ := r.written()
-	waited := g.at - max(r.movedAt, at.likely)
+	waited := g.commitsAsOf() - max(r.movedAt, at.likely)
 	switch {
 	case waited > r.overdueAfter() || g.empty && waited > tolerance:
 		return Stalled

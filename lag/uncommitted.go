@@ -121,7 +121,7 @@ func (t *Tracker) findUncommitted(g *group, v *pipeline.View, of *groups.Group) 
 func justStarted(rebalances []*rebalance.Rebalance, now int64) bool {
 	n := len(rebalances)
 	return n > 0 && rebalances[n-1].PreviousEpoch <= 1 && !rebalances[n-1].RecordsMissing &&
-		now-rebalances[n-1].StartedAt <= tolerance
+		rebalances[n-1].Polled == nil && now-rebalances[n-1].StartedAt <= tolerance
 }
 
 // search returns the index of a partition's read state, or the index at which it would be inserted.

@@ -83,7 +83,7 @@ func (w *walk) eager(out *Prediction) state {
 		}
 		s = w.apply(s, number)
 		// Without a coordinator, no heartbeat is handled and nothing is compared.
-		if groups.Coordinator(w.p.images[number+1], w.g.Partition) < 0 {
+		if w.lacksCoordinator(number + 1) {
 			continue
 		}
 		bumps := 0

@@ -70,6 +70,13 @@ type Step struct {
 
 // Predict returns the effect of the plan on a group. It returns false if the plan does not concern the group.
 func (p *Plan) Predict(g Group) (*Prediction, bool) {
+	if g.Polled {
+		return p.predictPolled(g)
+	}
+	return p.predictKnown(g)
+}
+
+func (p *Plan) predictKnown(g Group) (*Prediction, bool) {
 	w := p.newWalk(g)
 	instead := ""
 	w.end, instead = w.ends()

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -340,7 +339,7 @@ func join(states map[state]span, s state, n span) {
 // heartbeats returns the given coordinator states plus the states that result from a heartbeat, provided that the group
 // has a coordinator.
 func (w *walk) heartbeats(states map[state]span, image int) map[state]span {
-	if groups.Coordinator(w.p.images[image], w.g.Partition) == kafka.NoNode {
+	if w.lacksCoordinator(image) {
 		return states
 	}
 	all := maps.Clone(states)
@@ -375,7 +374,7 @@ func (w *walk) heartbeat(s state, image int) map[state]int {
 // eventually makes the coordinator compare hashes, unless all members use the classic protocol.
 func (w *walk) settle(states map[state]span) map[state]span {
 	last := len(w.p.images) - 1
-	if groups.Coordinator(w.p.images[last], w.g.Partition) == kafka.NoNode || w.lazy() {
+	if w.lacksCoordinator(last) || w.lazy() {
 		return states
 	}
 	settled := make(map[state]span)

@@ -22,7 +22,9 @@ func (c *call) find(id string) (g *pipeline.Group, code int16) {
 	if code := c.checkCoordinator(id); code != codeNone {
 		return nil, code
 	}
-	g, _ = c.view.Group(id)
+	if g, _ = c.view.Group(id); g != nil && (g.MembersProblem() != "" || g.OffsetsProblem() != "") {
+		return nil, codeLoadInProgress // the last poll failed for this group
+	}
 	return g, codeNone
 }
 

@@ -31,6 +31,7 @@ const (
 	previousEpochKey  attribute.Key = "kraftside.rebalance.previous_epoch"
 	supersededByKey   attribute.Key = "kraftside.rebalance.superseded_by"
 	durationKey       attribute.Key = "kraftside.rebalance.duration_ms"
+	polledFromKey     attribute.Key = "kraftside.rebalance.polled_from"
 	startedAtKey      attribute.Key = "kraftside.rebalance.started_at"
 	completedAtKey    attribute.Key = "kraftside.rebalance.completed_at"
 	movedKey          attribute.Key = "kraftside.rebalance.moved"

@@ -203,6 +203,9 @@ func (r *reading) groups(v *pipeline.View) {
 			r.set("kraftside.groups", float64(byState[typeAndState{kind, state}]), "type", kind.String(),
 				"state", string(state))
 		}
+		if v.Assignment.Polled { // a coordinator may list a group and refuse to describe it
+			r.set("kraftside.groups", float64(byState[typeAndState{kind, "Unknown"}]), "type", kind.String(), "state", "Unknown")
+		}
 		for _, verdict := range verdicts {
 			r.set("kraftside.group.verdicts", float64(byVerdict[typeAndVerdict{kind, verdict}]), "type", kind.String(),
 				"verdict", string(verdict))

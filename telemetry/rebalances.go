@@ -72,7 +72,7 @@ func (t *Rebalances) OnRebalance(r *rebalance.Rebalance) {
 	}
 	if r.CompletedAt > 0 && !p.counted && r.Type != groups.Classic { // a classic group's log records only the end
 		p.counted = true
-		if took := r.CompletedAt - r.StartedAt; took >= 0 && !r.RecordsMissing { // negative if clocks are skewed
+		if took := r.CompletedAt - r.StartedAt; took >= 0 && !r.RecordsMissing && r.Polled == nil { // negative if clocks are skewed
 			t.o.Meter.durations.Record(context.Background(), float64(took)/1000,
 				metric.WithAttributes(attribute.String("type", r.Type.String())))
 		}
@@ -143,7 +143,7 @@ func (t *Rebalances) names(r *rebalance.Rebalance) []any {
 
 func (t *Rebalances) outcome(r *rebalance.Rebalance) []any {
 	switch {
-	case r.CompletedAt > 0 && (r.RecordsMissing || r.CompletedAt < r.StartedAt): // compaction or clock skew
+	case r.CompletedAt > 0 && (r.RecordsMissing || r.Polled != nil || r.CompletedAt < r.StartedAt): // no duration is known
 		return nil
 	case r.CompletedAt > 0:
 		return []any{"took", time.Duration(r.CompletedAt-r.StartedAt) * time.Millisecond}

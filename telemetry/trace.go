@@ -83,6 +83,9 @@ func (c *converter) spans(item Item) []*span {
 	}
 	b.root(item)
 	b.records()
+	if r.Polled != nil {
+		return b.spans // the other spans would show the times of polls as the times of events
+	}
 	b.bump()
 	b.target()
 	b.members()
@@ -113,6 +116,9 @@ func (b *builder) root(item Item) {
 // record that led to it.
 func (b *builder) begin() int64 {
 	from := clampMillis(b.r.StartedAt)
+	if p := b.r.Polled; p != nil {
+		from = max(clampMillis(p.From), from-maxLeadMs)
+	}
 	for _, one := range b.leading() {
 		if at := clampMillis(one.Timestamp); b.isNear(one.Evidence) && at < from {
 			from = at
@@ -156,7 +162,9 @@ func (b *builder) facts() []attribute.KeyValue {
 		membersKey.Int(len(r.Members)),
 		movedKey.Int(r.Moved),
 	}
-	if r.CompletedAt > 0 && !r.RecordsMissing {
+	if r.Polled != nil {
+		out = append(out, polledFromKey.String(timestamp(r.Polled.From)))
+	} else if r.CompletedAt > 0 && !r.RecordsMissing {
 		out = append(out, completedAtKey.String(timestamp(r.CompletedAt)),
 			durationKey.Int64(max(0, clampMillis(r.CompletedAt)-clampMillis(r.StartedAt))))
 	}

@@ -58,7 +58,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 			"group %.300q was not found among the groups that this sidecar serves", id)
 	}
 	// Query all peers rather than only the coordinator, since our metadata may be behind and name a former coordinator.
-	number, hasTopic := groups.PartitionIn(v.Image, id)
+	number, hasTopic := v.PartitionOf(id)
 	l := lookup{coordinator: home.Coordinator, partition: number, denied: !hasTopic}
 	missing := s.peers.get(r, v, groupPath(id), nil, maxPageBytes).each(l.take)
 	switch {
@@ -73,7 +73,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 // groupPartition returns the status of the __consumer_offsets partition that stores group. If this sidecar does not
 // read that partition, only the coordinator is filled in.
 func groupPartition(v *pipeline.View, group string) pipeline.Partition {
-	number, ok := groups.PartitionIn(v.Image, group)
+	number, ok := v.PartitionOf(group)
 	if !ok {
 		return pipeline.Partition{Coordinator: kafka.NoNode, Answers: v.Scope == pipeline.All}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -50,7 +49,7 @@ func NewCoverage(v *pipeline.View, group string, now time.Time) *Coverage {
 			since[p.Partition] = now.UnixMilli()
 		}
 	}
-	if only, _ := groups.PartitionIn(v.Image, group); group != "" {
+	if only, _ := v.PartitionOf(group); group != "" {
 		maps.DeleteFunc(since, func(number int32, _ int64) bool { return number != only })
 	}
 	for newest := range v.NewestRebalances() {

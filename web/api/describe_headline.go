@@ -77,6 +77,8 @@ type headline struct {
 func (h *headline) event() string {
 	when := between(h.clock, h.StartedAt, h.Steps[len(h.Steps)-1].StartedAt)
 	switch {
+	case h.Polled != nil:
+		return fmt.Sprintf("%s rebalanced %s%s", h.group, between(h.clock, h.Polled.From, h.Polled.Until), h.cause())
 	case h.isDeployment() && h.MayHaveRun && h.Why != nil:
 		return fmt.Sprintf("%s rebalanced %d times %s as %s, probably because %s", h.group, len(h.Steps), when,
 			h.turnover(), human.Escape(*h.Why))
@@ -90,6 +92,8 @@ func (h *headline) event() string {
 
 func (h *headline) cause() string {
 	switch {
+	case h.Why == nil && h.Polled != nil && h.Steps[0].Cause != nil:
+		return " for a reason that polling does not show"
 	case h.Why == nil:
 		return " for a reason that is not known yet"
 	case h.Confidence != nil && *h.Confidence == "likely":

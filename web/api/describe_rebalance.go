@@ -15,6 +15,9 @@ func (r *Rebalance) Describe(t *display.Text) sentence.RebalanceLines {
 	if text := membersText(r); text != "" {
 		lines.Members = []string{text}
 	}
+	if r.PolledEpochs > 1 {
+		lines.Members = append(lines.Members, sentence.PolledEpochs(r.PolledEpochs, r.Type == "classic"))
+	}
 	if r.CompletedAt == nil && r.SupersededBy == nil {
 		lines.Waiting = waitingLines(r)
 	}

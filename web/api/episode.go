@@ -45,6 +45,8 @@ type Episode struct {
 	ProtocolType string `json:"protocolType,omitempty"`
 	// Steps lists the episode's rebalances, oldest first.
 	Steps []Step `json:"steps"`
+	// Polled is present if the steps were found by polling. Restarts, durations and idle time are then not determined.
+	Polled *Polled `json:"polled,omitempty"`
 }
 
 // Step summarizes one rebalance in an episode.
@@ -103,7 +105,10 @@ func newEpisode(e *rebalance.Episode) Episode {
 	if last.Unfinished {
 		out.CompletedAt, out.DurationMs = nil, nil
 	}
-	if first.RecordsMissing || last.RecordsMissing {
+	if first.Polled != nil {
+		out.Polled = &Polled{Time(first.Polled.From), Time(last.StartedAt)}
+	}
+	if first.RecordsMissing || last.RecordsMissing || first.Polled != nil {
 		out.DurationMs = nil
 	}
 	for _, r := range e.Rebalances {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -62,7 +61,7 @@ func GroupNotCurrent(v *pipeline.View, id string, now time.Time) []NotCurrent {
 	f := v.Freshness(now)
 	if g, ok := v.Group(id); ok {
 		f = f.OfPartition(g.Partition)
-	} else if number, ok := groups.PartitionIn(v.Image, id); ok {
+	} else if number, ok := v.PartitionOf(id); ok {
 		f = f.OfPartition(number)
 	}
 	return NewNotCurrent(v, f)

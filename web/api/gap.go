@@ -29,7 +29,7 @@ func FindGaps(list []Rebalance) []Gap {
 			gap.ToEpoch = r.Epoch - 1
 		}
 		// The older rebalance may come from another sidecar, and may then lie inside the range that r spans.
-		if older := previous[r.Group]; older != nil && older.Epoch < r.Epoch &&
+		if older := previous[r.Group]; older != nil && older.Epoch >= 0 && older.Epoch < r.Epoch &&
 			(older.Type == r.Type || older.Epoch > r.PreviousEpoch) {
 			gap.FromEpoch = older.Epoch + 1
 		}

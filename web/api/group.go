@@ -15,14 +15,15 @@ type Group struct {
 	Type string `json:"type"`
 	// State is the group state, under Kafka's name.
 	State string `json:"state"`
-	// Epoch is the group epoch, or the generation of a classic group.
+	// Epoch is the group epoch, or the generation of a classic group. It is -1 if polling does not reveal it.
 	Epoch int32 `json:"epoch"`
 	// AssignmentEpoch is the epoch of the target assignment.
 	AssignmentEpoch int32 `json:"assignmentEpoch"`
 	// Coordinator is the broker that leads the group's partition of __consumer_offsets, or null if there is no known
 	// leader.
 	Coordinator *kafka.NodeID `json:"coordinator"`
-	// OffsetsPartition is the partition of __consumer_offsets that stores the group.
+	// OffsetsPartition is the partition of __consumer_offsets that stores the group. It is -1 for a polled group if that
+	// topic is not visible.
 	OffsetsPartition int32 `json:"offsetsPartition"`
 	// Assignor is the name of the group's assignor, or null if it is unknown.
 	Assignor *string `json:"assignor"`
@@ -56,6 +57,9 @@ type Group struct {
 	TopicHashes []GroupTopicHash `json:"topicHashes,omitempty"`
 	// ReadAt is the position in both logs that the entry reflects.
 	ReadAt ReadAt `json:"readAt"`
+	// Polled is present if the group is polled instead of read from __consumer_offsets. It then has no stored hash, its
+	// members have no state, and a classic group has no leader.
+	Polled *GroupPoll `json:"polled,omitempty"`
 	// Diagnosis lists what is wrong with the group now. Sidecars of earlier releases omit it.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Lag is absent if the group has no committed offsets, or if the sidecar does not report lag.
@@ -155,7 +159,7 @@ type MetadataHash struct {
 	//   - drift: no metadata image explains the stored hash.
 	Verdict topichash.Verdict `json:"verdict"`
 	// Reason is set only if the verdict is unknown. It is olderThanHistory, behindCoordinator, notStoredYet, noMembers,
-	// noMetadata, notPolled or tooManyMixes.
+	// noMetadata, notPolled, tooManyMixes or, for a polled group, notReported.
 	Reason *string `json:"reason"`
 	// Since is when the coordinator's hash became outdated, if the verdict is pending or stale.
 	Since *Time `json:"since"`
@@ -238,6 +242,7 @@ func NewGroup(v *pipeline.View, g *pipeline.Group) *Group {
 	}
 	describeClients(out, v, g)
 	n.ofType(out, g, partition.ClockBehind)
+	out.markPolled(v, g)
 	return out
 }
 
@@ -248,10 +253,10 @@ func metadataHash(v *pipeline.View, g *pipeline.Group) MetadataHash {
 		Reason:  text(g.Answer.Reason),
 		Since:   timeOf(g.Answer.Since),
 	}
-	if g.Hash != nil {
+	if g.Hash != nil && !g.Polled {
 		h.Stored, h.StoredAtEpoch = new(Hash(g.Hash.Value)), new(g.Hash.Epoch)
 	}
-	if g.Answer.Verdict != topichash.None && v.MetadataKnown() {
+	if g.Answer.Verdict != topichash.None && v.MetadataKnown() && g.MembersProblem() == "" {
 		h.Computed, h.ComputedAtOffset = new(Hash(g.Answer.Computed)), Offset(v.Image.Provenance().Offset)
 	}
 	return h

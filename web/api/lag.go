@@ -99,7 +99,8 @@ type PartitionLag struct {
 	// EndOffset is the partition's high watermark, or null if it is unknown.
 	EndOffset *int64 `json:"endOffset"`
 	Lag
-	// CommittedAt is when the committed offset last changed, or null if that is unknown.
+	// CommittedAt is when the committed offset last changed, or null if that is unknown. For a polled group, it is when
+	// a poll first saw the offset, which may have been committed much earlier.
 	CommittedAt *Time `json:"committedAt"`
 	// AgeAtCommitMs is the age of the oldest uncommitted message at that time, or null if it is unknown.
 	AgeAtCommitMs *int64 `json:"ageAtCommitMs"`

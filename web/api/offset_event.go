@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -61,6 +62,8 @@ type OffsetEvent struct {
 	// Messages is the total distance that the offsets moved. For a rewind it is a lower bound, because a consumer
 	// advances before it commits. It is null unless the kind is rewound or skipped.
 	Messages *int64 `json:"messages"`
+	// Polled is present if the event was found by comparing polls. It is the range in which the first change happened.
+	Polled *Polled `json:"polled,omitempty"`
 }
 
 // These are the possible values of OffsetEvent.Kind.
@@ -100,6 +103,10 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 	change := sentence.OffsetChange{
 		From: sentence.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
 		Changes: e.Changes, Distance: e.Distance, RecordOffset: int64(e.RecordOffset),
+		Polled: kafka.IsPolled(e.RecordOffset),
+	}
+	if change.Polled {
+		out.Confidence, out.Polled = string(rebalance.Likely), &Polled{Time(e.PolledFrom), Time(e.First)}
 	}
 	var words sentence.Diagnosis
 	switch {
@@ -128,7 +135,7 @@ const chargeWindowMs = 60_000
 func chargedRebalance(list []*rebalance.Rebalance, e *groups.OffsetEvent) *rebalance.Rebalance {
 	// The epoch alone is ambiguous, because a re-created group repeats the epochs of its predecessor.
 	i := slices.IndexFunc(list, func(r *rebalance.Rebalance) bool { return !r.Replaced && r.ID.Offset < e.RecordOffset })
-	if i < 0 || e.Kind == groups.OffsetsRemoved || e.Oscillates() {
+	if i < 0 || e.Kind == groups.OffsetsRemoved || e.Oscillates() || list[i].Polled != nil {
 		return nil
 	}
 	if r := list[i]; r.Epoch == e.Epoch && e.First-max(r.StartedAt, r.CompletedAt) <= chargeWindowMs {

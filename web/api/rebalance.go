@@ -97,6 +97,12 @@ type Rebalance struct {
 	// ReplacedLog is true if the offsets of the rebalance and its evidence refer to a log that has since been replaced,
 	// for example because __consumer_offsets was re-created or lost records.
 	ReplacedLog bool `json:"replacedLog,omitempty"`
+	// Polled is present if the rebalance was found by comparing two polls. Its other times are then the ends of the polls
+	// that saw each step, it has no durations, cost or hash, and the epochs of a classic group are -1.
+	Polled *Polled `json:"polled,omitempty"`
+	// PolledEpochs is the number of epochs between those polls, of which only the net effect is known. For a classic group
+	// it is an estimate from the generations that members report. It is absent if it is unknown.
+	PolledEpochs int32 `json:"polledEpochs,omitempty"`
 }
 
 // Cause is one reason for a rebalance. The primary cause is listed first.
@@ -249,6 +255,7 @@ func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
 	for i := range r.Members {
 		out.Members = append(out.Members, n.rebalanceMember(r, &r.Members[i]))
 	}
+	out.markPolled(r)
 	return out
 }
 

@@ -36,6 +36,8 @@ type Summary struct {
 	TopicLags map[string]Lag `json:"topicLags,omitempty"`
 	// ReadAt is the position in both logs that the entry reflects.
 	ReadAt ReadAt `json:"readAt"`
+	// Polled is the same as [Group.Polled].
+	Polled *GroupPoll `json:"polled,omitempty"`
 }
 
 // NewSummary summarizes g as of v. The lag l may be nil.
@@ -44,7 +46,7 @@ func NewSummary(v *pipeline.View, g *pipeline.Group, l *lag.Group) *Summary {
 		Group: g.ID, Type: g.Type.String(), Assignor: text(g.Assignor), State: string(g.CurrentState()),
 		Members:     len(g.Members),
 		Coordinator: Node(g.Coordinator), Verdict: g.Answer.Verdict, OutdatedTopics: g.Answer.Outdated,
-		Lag: NewGroupLag(l), ReadAt: readAt(v, g),
+		Lag: NewGroupLag(l), ReadAt: readAt(v, g), Polled: newGroupPoll(v, g),
 	}
 	if g.Classic != nil {
 		s.ProtocolType = g.Classic.ProtocolType

@@ -22,7 +22,7 @@ type GroupTopicHash struct {
 
 // topicHashes fills in the group's per-topic hashes and its hash under the KIP scheme.
 func topicHashes(out *Group, v *pipeline.View, g *pipeline.Group) {
-	if g.Answer.Verdict == topichash.None || !v.MetadataKnown() {
+	if g.Answer.Verdict == topichash.None || !v.MetadataKnown() || g.MembersProblem() != "" {
 		return
 	}
 	topics, kip := NewTopics(v), []topichash.NamedHash{}

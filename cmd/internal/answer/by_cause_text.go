@@ -91,7 +91,7 @@ func shownNames(t *display.Text, list []string) string {
 // causedRow returns the table row for rebalance r. The row does not repeat the rebalance's cause.
 func causedRow(t *display.Text, r *api.Rebalance) []string {
 	first := &r.Causes[0]
-	row := []string{human.Name(r.Group), fmt.Sprintf("%s %d", epochWord(r), r.Epoch), t.Format(int64(r.StartedAt)), outcome(t, r)}
+	row := []string{human.Name(r.Group), epochText(epochWord(r), r.Epoch), t.Format(int64(r.StartedAt)), outcome(t, r)}
 	note := ""
 	if first.Confidence == "likely" {
 		note = t.Yellow("(likely)")

@@ -27,6 +27,9 @@ func episode(t *display.Text, e *api.Episode, word string) {
 	first, last := &e.Steps[0], &e.Steps[len(e.Steps)-1]
 	line := fmt.Sprintf("%s   %s", t.Bold(fmt.Sprintf("%ss %d to %d", word, first.Epoch, last.Epoch)),
 		t.Format(int64(e.StartedAt)))
+	if e.Polled != nil {
+		line = t.Bold(human.Count(len(e.Steps), "step")) + "   " + polledText(t, e.Polled)
+	}
 	if e.DurationMs != nil {
 		line += "   " + sentence.Took(*e.DurationMs, e.DurationPartial)
 	}
@@ -34,7 +37,7 @@ func episode(t *display.Text, e *api.Episode, word string) {
 	var rows [][]string
 	for i := range e.Steps {
 		s := &e.Steps[i]
-		rows = append(rows, []string{fmt.Sprintf("%s %d", word, s.Epoch), t.Format(int64(s.StartedAt)), stepText(t, s)})
+		rows = append(rows, []string{epochText(word, s.Epoch), t.Format(int64(s.StartedAt)), stepText(t, s)})
 	}
 	t.Table("  ", rows)
 	if text := e.Cost.Describe(); text != "" {

@@ -80,8 +80,12 @@ func head(t *display.Text, g *api.Group) {
 	coordinator := "no coordinator"
 	if g.Coordinator != nil {
 		coordinator = "coordinator: " + broker(g.Coordinator)
-	} else if withoutMetadata(g.NotCurrent) {
+	} else if withoutMetadata(g.NotCurrent) || g.OffsetsPartition < 0 {
 		coordinator = "coordinator: not known yet"
+	}
+	if g.Polled != nil {
+		polledHead(t, g, coordinator)
+		return
 	}
 	t.Printf("%s   %s group   %s   epoch %d   %s, %s%s\n", t.Bold(human.Name(g.Group)), human.Name(g.Type), coordinator, g.Epoch,
 		state(t, g.State), human.Count(len(g.Members), "member"), generationText(t, g))
@@ -110,7 +114,10 @@ func rebalanceHead(t *display.Text, r *api.Rebalance) string {
 	if ago := t.Ago(int64(r.StartedAt)); ago != "" {
 		at += " (" + ago + ")"
 	}
-	line := fmt.Sprintf("%s   %s", t.Bold(fmt.Sprintf("%s %d", epochWord(r), r.Epoch)), at)
+	if r.Polled != nil {
+		at = polledText(t, r.Polled)
+	}
+	line := fmt.Sprintf("%s   %s", t.Bold(epochText(epochWord(r), r.Epoch)), at)
 	if text := outcome(t, r); text != "" {
 		line += "   " + text
 	}

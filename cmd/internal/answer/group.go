@@ -44,6 +44,10 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 	}
 	for i := range g.Regexes {
 		r := &g.Regexes[i]
+		if g.Polled != nil {
+			add("regex", fmt.Sprintf("%s  ->  at least %s", human.Name(r.Expression), names(r.Topics)))
+			continue
+		}
 		add("regex", fmt.Sprintf("%s  ->  %s   resolved at metadata offset %s", human.Name(r.Expression),
 			orDash(names(r.Topics)), number(r.MetadataOffset)))
 	}
@@ -61,6 +65,10 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 		add("anomalies", t.Yellow(fmt.Sprintf("%d, most recently at offset %s: %s", a.Count, number(a.Last.Offset),
 			human.Escape(a.Last.Reason))))
 	}
+	if g.Polled != nil {
+		add("polled", pollLines(t, g.Polled)...)
+		return out
+	}
 	add("read up to", fmt.Sprintf("metadata offset %[1]s, %[4]s-%[3]d offset %[2]s",
 		number(g.ReadAt.MetadataOffset), number(g.ReadAt.Offset), g.OffsetsPartition, kafka.OffsetsTopic))
 	return out
@@ -69,6 +77,10 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 func hashLines(g *api.Group) []string {
 	h := &g.MetadataHash
 	switch {
+	case g.Polled != nil && h.Computed != nil:
+		return []string{number(h.Computed) + " computed; the stored hash is not known"}
+	case g.Polled != nil && g.Type != "classic":
+		return []string{"not known"}
 	case h.Stored == nil && h.Computed == nil:
 		return []string{"none"}
 	case h.Stored == nil:

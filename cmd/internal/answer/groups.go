@@ -2,7 +2,6 @@ package answer
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
@@ -78,12 +77,12 @@ func bold(t *display.Text, cells []string) []string {
 func groupRow(t *display.Text, g *api.Group) []string {
 	h := &g.MetadataHash
 	row := []string{
-		human.Name(g.Group), human.Name(g.Type), state(t, g.State), strconv.Itoa(len(g.Members)), strconv.Itoa(int(g.Epoch)),
+		human.Name(g.Group), human.Name(g.Type), state(t, g.State), memberCount(g), knownNumber(g, g.Epoch),
 		broker(g.Coordinator), t.Verdict(string(h.Verdict)),
 	}
 	if t.Wide {
 		row[6] = verdictCell(t, h)
-		row = append(row, number(h.Stored), number(h.Computed), strconv.Itoa(int(g.OffsetsPartition)),
+		row = append(row, number(h.Stored), number(h.Computed), knownNumber(g, g.OffsetsPartition),
 			orDash(names(g.SubscribedTopics)))
 	}
 	return row

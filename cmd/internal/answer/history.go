@@ -111,7 +111,7 @@ func (h *History) lines(t *display.Text, events []Event) {
 		case e.Change != nil:
 			changeLines(t, e.Change)
 		case e.offsets != nil:
-			line(t, e.At, recordText(e.offsets.ID), t.Yellow(human.Escape(e.offsets.Summary)))
+			line(t, e.At, offsetEventWhere(e.offsets), t.Yellow(human.Escape(e.offsets.Summary)))
 			beneath(t, e.At, human.Escape(e.offsets.Detail))
 		default:
 			rebalanceLine(t, e.Rebalance)
@@ -184,7 +184,10 @@ func triggeredText(t *display.Text, list []api.SetOff) string {
 }
 
 func rebalanceLine(t *display.Text, r *api.Rebalance) {
-	what := fmt.Sprintf("%s  %s %d", t.Bold(human.Name(r.Group)), epochWord(r), r.Epoch)
+	what := fmt.Sprintf("%s  %s", t.Bold(human.Name(r.Group)), epochText(epochWord(r), r.Epoch))
+	if r.Polled != nil {
+		what += "  " + t.Dim(polledText(t, r.Polled))
+	}
 	if text := outcome(t, r); text != "" {
 		what += "  " + text
 	}
@@ -216,6 +219,9 @@ func rebalanceLine(t *display.Text, r *api.Rebalance) {
 
 // whereText returns the log position of a rebalance's epoch bump record, taken from the end of the rebalance ID.
 func whereText(r *api.Rebalance) string {
+	if r.Polled != nil {
+		return "polled"
+	}
 	where := recordText(r.ID)
 	if where != "" && r.ReplacedLog {
 		where += "*"

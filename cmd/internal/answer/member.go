@@ -34,6 +34,9 @@ func members(t *display.Text, g *api.Group) {
 
 func memberRow(t *display.Text, g *api.Group, m *api.Member) []string {
 	epoch := strconv.Itoa(int(m.MemberEpoch))
+	if g.Type == "classic" {
+		epoch = knownNumber(g, m.MemberEpoch)
+	}
 	if m.MemberEpoch != g.Epoch {
 		epoch = t.Yellow(epoch)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/display"
@@ -97,7 +96,7 @@ func section(t *display.Text, groups []*api.Group) {
 	for _, g := range groups {
 		own := &g.MetadataHash
 		row := []string{
-			human.Name(g.Group), human.Name(g.Type), broker(g.Coordinator), strconv.Itoa(int(g.Epoch)),
+			human.Name(g.Group), human.Name(g.Type), broker(g.Coordinator), knownNumber(g, g.Epoch),
 			number(own.Stored), number(own.Computed),
 		}
 		if h.Since != nil {

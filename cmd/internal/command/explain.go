@@ -140,7 +140,8 @@ func (f *explainFlags) explain(
 		e.Diagnosis = e.Now.Diagnosis
 	}
 	e.Unanswered = e.Now == nil && e.Partial()
-	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch {
+	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch &&
+		(e.Now.Polled == nil || e.Now.Epoch >= 0) {
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",
 			human.Name(group), f.epoch, e.Now.Epoch)
 	}

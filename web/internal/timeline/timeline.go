@@ -89,6 +89,9 @@ func (b *builder) addRebalances(list []*rebalance.Rebalance) {
 // when the next rebalance starts.
 func extent(r, next *rebalance.Rebalance) (from, until int64) {
 	from, until = r.StartedAt, r.CompletedAt
+	if r.Polled != nil {
+		return from, from // the times of two polls are not a duration
+	}
 	if r.SeenAt > 0 {
 		from = min(from, r.SeenAt)
 	}

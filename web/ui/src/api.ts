@@ -172,6 +172,7 @@ export interface Episode {
   cost?: Cost;
   protocolType?: string;
   steps: Array<Step>;
+  polled?: Polled;
 }
 
 export interface Error {
@@ -245,6 +246,7 @@ export interface Group {
   outdatedTopics?: Array<string>;
   topicHashes?: Array<GroupTopicHash>;
   readAt: ReadAt;
+  polled?: GroupPoll;
   diagnosis?: Diagnosis;
   lag?: GroupLag;
   classic?: Classic;
@@ -288,6 +290,13 @@ export interface GroupLag {
   dormant?: boolean;
   partitions?: Array<PartitionLag>;
   history?: Array<LagSample>;
+}
+
+export interface GroupPoll {
+  from: string | null;
+  until: string | null;
+  membersProblem?: string;
+  offsetsProblem?: string;
 }
 
 export interface GroupTopicHash {
@@ -551,6 +560,7 @@ export interface OffsetEvent {
   to: number | null;
   changes: number;
   messages: number | null;
+  polled?: Polled;
 }
 
 export interface OffsetsPartition {
@@ -750,6 +760,8 @@ export interface Rebalance {
   pauses?: Array<Pause>;
   traceId: string | null;
   replacedLog?: boolean;
+  polled?: Polled;
+  polledEpochs?: number;
 }
 
 export interface RebalanceMember {
@@ -884,6 +896,7 @@ export interface Summary {
   lag?: GroupLag;
   topicLags?: Record<string, Lag>;
   readAt: ReadAt;
+  polled?: GroupPoll;
 }
 
 export interface Takeovers {

@@ -6,7 +6,7 @@ import { ask, explain } from "../server";
 import { Timeline } from "../timeline/timeline";
 import { callers, dated, host, named, partitions, shown, spaced, span } from "../words";
 import { LagByPartition, memberLagColumn } from "./lag";
-import { epochWord } from "./rebalance";
+import { epochText } from "./rebalance";
 
 export function Group() {
   const id = param("id") ?? "";
@@ -28,7 +28,7 @@ export function Group() {
               {({ lanes: [lane], offsetEvents }) => (
                 <>
                   {g && <Facts g={g} words={words} />}
-                  {g && <Members {...g} />}
+                  {g && !g.polled?.membersProblem && <Members {...g} />}
                   {g?.lag?.partitions && <LagByPartition members={g.members} partitions={g.lag.partitions} />}
                   {offsetEvents && <OffsetEvents events={offsetEvents} />}
                   {lane && <Rebalances {...lane} />}
@@ -71,17 +71,24 @@ const Standing = (g: api.Group) => (
   <>
     <State of={g.state} lastKnown={Boolean(g.notCurrent)} />
     <Badge>{g.type} group</Badge>
+    {g.epoch >= 0 && <Badge>{epochText(g.type, g.epoch)}</Badge>}
     <Badge>
-      {epochWord(g.type)} {g.epoch}
-    </Badge>
-    <Badge>
-      {withoutMetadata(g)
+      {withoutMetadata(g) || (g.coordinator === null && g.offsetsPartition < 0)
         ? "coordinator not known yet"
         : g.coordinator === null
           ? "no coordinator"
           : `coordinator: broker ${g.coordinator}`}
     </Badge>
     {g.classic?.generationAt && !g.classic.rebalancing && <span class="dim">as of {dated(g.classic.generationAt)}</span>}
+    {g.polled && <span class="dim">{g.polled.from ? `polled at ${dated(g.polled.from)}` : "not polled yet"}</span>}
+    {[g.polled?.membersProblem, g.polled?.offsetsProblem].map(
+      (problem) =>
+        problem && (
+          <Badge key={problem} tone="warn">
+            {shown(problem)}
+          </Badge>
+        ),
+    )}
   </>
 );
 
@@ -189,7 +196,7 @@ const Rebalances = ({ group, rebalances }: api.Lane) => (
       empty="Only the count is retained."
       columns={{
         Time: (r) => <a href={href("rebalance", { group, id: r.id })}>{dated(r.from)}</a>,
-        Epoch: (r) => r.epoch,
+        Epoch: (r) => (r.epoch < 0 ? "–" : r.epoch),
         Cause: (r) => spaced(r.cause),
         Duration: (r) => (!r.until ? "in progress" : r.until === r.from ? "–" : span(Date.parse(r.until) - Date.parse(r.from))),
         "Paused for": (r) => (r.unreadMs ? span(r.unreadMs) : "–"),

@@ -86,8 +86,9 @@ function List(all: api.Groups) {
             Type: (g) => g.type,
             Protocol: (g) => shown(protocolOf(g).join(", ")) || "–",
             State: (g) => <State of={g.state} lastKnown={lastKnown} />,
-            Members: (g) => number(g.members),
-            Coordinator: (g) => (g.coordinator === null ? (withoutMetadata(all) ? "not known" : "none") : `broker ${g.coordinator}`),
+            Members: (g) => (g.polled?.membersProblem ? "not known" : number(g.members)),
+            Coordinator: (g) =>
+              g.coordinator === null ? (withoutMetadata(all) || g.polled ? "not known" : "none") : `broker ${g.coordinator}`,
             Verdict: (g) => <Verdict of={g.verdict} lastKnown={lastKnown} />,
             Lag: (g) => <Lag of={g.lag} />,
           }}

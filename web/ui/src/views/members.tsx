@@ -43,6 +43,24 @@ const pauseRow = (p: api.Pause): Row => ({
 
 const endOf = (m: api.RebalanceMember) => (m.after ? (m.durationMs ?? Number.MAX_VALUE) : -1);
 
+const PolledMembers = ({ rows }: { rows: Row[] }) => (
+  <div class="gantt">
+    <p class="dim">This rebalance was found by polling, so per-member timings are not available.</p>
+    <Table
+      label="Members"
+      rows={rows}
+      columns={{
+        Member: (row) => (
+          <>
+            {row.name} <small>{row.detail}</small>
+          </>
+        ),
+        Details: (row) => row.did,
+      }}
+    />
+  </div>
+);
+
 export function Gantt({ r, now }: { r: api.Rebalance; now: string }) {
   // For a classic group, the log records only the end of the rebalance.
   const begin = r.completedAt && r.durationMs ? Date.parse(r.completedAt) - r.durationMs : Date.parse(r.startedAt);
@@ -52,6 +70,7 @@ export function Gantt({ r, now }: { r: api.Rebalance; now: string }) {
   const end = Math.max(begin + 1, ...rows.map((row) => row.to ?? 0), r.completedAt || r.supersededBy ? 0 : Date.parse(now));
   const x = scaleLinear([Math.min(begin, ...rows.map((row) => row.from)), end], [0, 100]);
   const timed = (row: Row) => row.to !== row.from || r.type !== "classic";
+  if (r.polled) return <PolledMembers rows={rows} />;
   return (
     <div class="gantt">
       {r.type === "classic" ? (

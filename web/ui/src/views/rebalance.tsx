@@ -18,14 +18,15 @@ export function Rebalance() {
   );
 }
 
-export const epochWord = (type: string) => (type === "classic" ? "generation" : "epoch");
+const epochWord = (type: string) => (type === "classic" ? "generation" : "epoch");
+
+/** Names an epoch or generation. Polling does not reveal the generation of a classic group. */
+export const epochText = (type: string, epoch: number) => (epoch < 0 ? `new ${epochWord(type)}` : `${epochWord(type)} ${epoch}`);
 
 const Standing = (r: api.Rebalance) => (
   <>
-    <Badge>
-      {epochWord(r.type)} {r.epoch}
-    </Badge>
-    <Badge>{dated(r.startedAt)}</Badge>
+    <Badge>{epochText(r.type, r.epoch)}</Badge>
+    <Badge>{r.polled ? `polled, between ${dated(r.polled.from)} and ${dated(r.polled.until)}` : dated(r.startedAt)}</Badge>
     {r.durationMs !== null && (
       <Badge>
         took {r.durationPartial && "at least "}
@@ -204,7 +205,7 @@ const Steps = ({ steps, advice, r }: api.Episode & { r: api.Rebalance }) => (
       columns={{
         Rebalance: (s) => (
           <a href={href("rebalance", { group: r.group, id: s.id })} aria-current={s.id === r.id}>
-            {epochWord(r.type)} {s.epoch}
+            {epochText(r.type, s.epoch)}
           </a>
         ),
         Time: (s) => clock(s.startedAt),

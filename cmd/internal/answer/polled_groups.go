@@ -1,0 +1,71 @@
+package answer
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// epochText names a rebalance by its epoch or generation. Polling does not reveal the generation of a classic group.
+func epochText(word string, epoch int32) string {
+	if epoch == -1 {
+		return "new " + word
+	}
+	return fmt.Sprintf("%s %d", word, epoch)
+}
+
+// knownNumber formats a number of g, or returns "-" if polling does not reveal it.
+func knownNumber(g *api.Group, n int32) string {
+	if g.Polled != nil && n < 0 {
+		return "-"
+	}
+	return strconv.Itoa(int(n))
+}
+
+func membersKnown(g *api.Group) bool { return g.Polled == nil || g.Polled.MembersProblem == "" }
+
+// memberCount formats the number of g's members, or returns "-" if it is unknown.
+func memberCount(g *api.Group) string {
+	if !membersKnown(g) {
+		return "-"
+	}
+	return strconv.Itoa(len(g.Members))
+}
+
+// polledHead prints the first line of a polled group's description.
+func polledHead(t *display.Text, g *api.Group, coordinator string) {
+	t.Printf("%s   %s group   %s   ", t.Bold(human.Name(g.Group)), human.Name(g.Type), coordinator)
+	if g.Epoch >= 0 {
+		t.Printf("epoch %d   ", g.Epoch)
+	}
+	members := "members not known"
+	if membersKnown(g) {
+		members = human.Count(len(g.Members), "member")
+	}
+	t.Printf("%s, %s (polled)\n", state(t, g.State), members)
+}
+
+// pollLines states when a group was last polled, and which requests failed.
+func pollLines(t *display.Text, p *api.GroupPoll) []string {
+	lines := []string{"not yet since the sidecar started"}
+	if p.From != nil {
+		lines[0] = t.Format(int64(*p.From))
+	}
+	for _, problem := range []string{p.MembersProblem, p.OffsetsProblem} {
+		if problem != "" {
+			lines = append(lines, t.Yellow(human.Escape(problem)))
+		}
+	}
+	return lines
+}
+
+// offsetEventWhere returns the position of an offset event's first record, or "polled" if it has none.
+func offsetEventWhere(e *api.OffsetEvent) string {
+	if e.Polled != nil {
+		return "polled"
+	}
+	return recordText(e.ID)
+}

@@ -59,7 +59,7 @@ func classicCoordinators(v *pipeline.View) map[kafka.NodeID]bool {
 	ids := make(map[kafka.NodeID]bool)
 	for g := range v.GroupsFrom("") {
 		if g.Type == groups.Classic && (len(g.Members) > 0 || g.Rebalancing != nil) && g.Coordinator != kafka.NoNode &&
-			v.Answers(g) {
+			v.Answers(g) && !g.Polled {
 			ids[g.Coordinator] = true
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/sidecar/internal/grouppoll"
 	"github.com/kraftside/kraftside/sidecar/internal/metadatapoll"
 )
 
@@ -120,6 +121,12 @@ func awaitReplay(ctx context.Context, view func() *pipeline.View) (waited bool) 
 func (s *Sidecar) groupsSource() interface {
 	Run(context.Context, offsetslog.Sink) error
 } {
+	if chosen := s.sources.Load(); chosen != nil && chosen.pollsGroups {
+		return grouppoll.New(grouppoll.Config{
+			Client: s.clients.brokers, ClusterID: s.ClusterID(), Interval: s.config.Poll.Interval,
+			Image: func() *image.MetadataImage { return s.View().Image }, ReadShard: s.pipeline.ReadShard,
+		})
+	}
 	if s.config.Offsets.Source == config.OffsetsDir {
 		return offsetslog.NewDir(offsetslog.DirConfig{
 			LogDirs:         s.offsetsDirs(),

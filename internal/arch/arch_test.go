@@ -158,9 +158,12 @@ var layers = map[string]layer{
 	"sidecar/internal/metadatapoll": {
 		why:     "polls brokers for the metadata, and converts the differences to metadata records",
 		imports: []string{"internal/kafkaclient", "internal/pause", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
+	"sidecar/internal/grouppoll": {
+		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
+		imports: []string{"internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "sidecar/internal/access", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag"}},

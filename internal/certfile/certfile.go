@@ -155,6 +155,22 @@ func KeyPair(content []byte, storePassword, keyPassword string) (*tls.Certificat
 	return &pair, err
 }
 
+// JoinPEM returns the certificates in certPEM followed by the keys in keyPEM, as input for KeyPair. Either argument may
+// hold both kinds of block, as when the certificate and the key are in one file.
+func JoinPEM(certPEM, keyPEM []byte) (joined []byte) {
+	for _, block := range pemBlocks(certPEM) {
+		if block.Type == certificateBlock {
+			joined = append(joined, pem.EncodeToMemory(block)...)
+		}
+	}
+	for _, block := range pemBlocks(keyPEM) {
+		if block.Type != certificateBlock {
+			joined = append(joined, pem.EncodeToMemory(block)...)
+		}
+	}
+	return joined
+}
+
 const (
 	certificateBlock = "CERTIFICATE"
 	keyBlock         = "PRIVATE KEY"

@@ -97,7 +97,7 @@ func (a *Access) keyPair() (*tls.Certificate, error) {
 	if t.KeystoreFile == "" {
 		cert, certErr := fileOrText(t.CertFile, t.CertText)
 		key, keyErr := fileOrText(t.KeyFile, t.KeyText)
-		content = slices.Concat(textfile.Decode(cert), []byte("\n"), textfile.Decode(key))
+		content = certfile.JoinPEM(cert, key)
 		settings, err = []string{"tls.cert-file", "tls.key-file"}, cmp.Or(certErr, keyErr)
 	}
 	if err != nil {

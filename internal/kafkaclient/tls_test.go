@@ -3,6 +3,7 @@ package kafkaclient
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -53,6 +54,22 @@ func TestCommonNameUnderNameConstraints(t *testing.T) {
 	certificate, _, _ := ca.sign(func(c *x509.Certificate) { c.Subject.CommonName, c.DNSNames = "kafka-1", nil })
 	err := New("kafka", config.Security{}, "").verify([]*x509.Certificate{certificate.Leaf}, ca.pool(), "kafka-1")
 	require.ErrorAs(t, err, new(x509.HostnameError))
+}
+
+func TestKeyPairHasEachCertificateOnce(t *testing.T) {
+	ca, f := newAuthority(t), newFiles(t)
+	leaf, cert, key := ca.sign(nil)
+	chain := slices.Concat(cert, ca.pem())
+	both := f.write("both.pem", slices.Concat(chain, key))
+	for name, c := range map[string]config.TLS{
+		"one file":            {CertFile: both, KeyFile: both},
+		"chain in a key file": {CertFile: f.write("chain.pem", chain), KeyFile: both},
+		"key store":           {KeystoreFile: both},
+	} {
+		pair, err := New("kafka", config.Security{TLS: c}, "").keyPair()
+		require.NoError(t, err, name)
+		require.Equal(t, [][]byte{leaf.Certificate[0], ca.cert.Raw}, pair.Certificate, name)
+	}
 }
 
 func TestCheckFilesNamesWhatTheUserSet(t *testing.T) {

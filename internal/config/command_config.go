@@ -22,6 +22,7 @@ type commandConfig struct {
 	*keys
 	kafka      *Kafka
 	properties map[string]string
+	librdkafka bool // the file uses librdkafka's names
 	errs       []error
 }
 
@@ -37,7 +38,8 @@ func (k *keys) loadCommandConfig(to *Kafka) error {
 	if c.properties, err = clientprops.Parse(text); err != nil {
 		return fmt.Errorf("%s: %w", to.CommandConfig, err)
 	}
-	to.PropertyNames = make(map[string]string)
+	to.PropertyNames, to.PropertiesFile = make(map[string]string), to.CommandConfig
+	c.librdkafka = isLibrdkafka(c.properties)
 	if c.properties["config.providers"] != "" {
 		c.failf("config.providers is not supported: put the values in this file, or in KRAFTSIDE_ environment variables")
 	}
@@ -46,6 +48,10 @@ func (k *keys) loadCommandConfig(to *Kafka) error {
 	protocol = strings.ToUpper(protocol)
 	if !slices.Contains([]string{"", "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}, protocol) {
 		c.failf("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
+	}
+	c.suggest("sasl.mechanism", "sasl.mechanism")
+	if strings.HasSuffix(protocol, "SSL") || to.TLS == (TLS{Enabled: Auto}) { // no other setting has enabled TLS
+		c.suggest("tls.enabled", "security.protocol")
 	}
 	// As in Kafka's clients, the protocol decides which other properties apply.
 	if to.TLS.Enabled == On || to.TLS.Enabled == Auto && strings.HasSuffix(protocol, "SSL") {
@@ -86,6 +92,7 @@ func (c *commandConfig) isSet(settings ...string) bool {
 func (c *commandConfig) apply(setting string, names ...string) {
 	value, name := c.take(names...)
 	c.set(setting, name, value)
+	c.suggest(setting, names...)
 }
 
 // set sets a setting under kafka to the value of the named property, unless the value is empty or the setting is set.
@@ -118,6 +125,8 @@ func (c *commandConfig) tls() {
 	c.inline(&t.CAText, "tls.ca-file", "ssl.truststore.certificates", "ssl.ca.pem")
 	c.apply("tls.ca-password", "ssl.truststore.password")
 	if !c.isSet("tls.cert-file", "tls.key-file", "tls.keystore-file") {
+		c.suggest("tls.cert-file", "ssl.keystore.certificate.chain", "ssl.certificate.location")
+		c.suggest("tls.key-file", "ssl.keystore.key", "ssl.key.location")
 		c.apply("tls.keystore-file", "ssl.keystore.location")
 		c.apply("tls.cert-file", "ssl.certificate.location")
 		c.apply("tls.key-file", "ssl.key.location")
@@ -191,6 +200,7 @@ func (c *commandConfig) oauth() {
 	default:
 		c.set("sasl.token-url", name, endpoint)
 	}
+	c.suggest("sasl.token-url", "sasl.oauthbearer.token.endpoint.url")
 	c.apply("sasl.scope", "sasl.oauthbearer.scope", jaasPrefix+"scope", jaasPrefix+"oauth.scope")
 	extensions, name := c.take("sasl.oauthbearer.extensions")
 	for _, key := range slices.Sorted(maps.Keys(c.properties)) {

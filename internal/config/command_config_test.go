@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -165,6 +166,25 @@ func TestCommandConfigErrors(t *testing.T) {
 	require.ErrorContains(t, err, "controllers.sasl.username is not set", "the SCRAM password must not go to the token endpoint")
 	_, err = load(t, "kafka: {security.protocol: SSL}", nil)
 	require.ErrorContains(t, err, "kafka.command-config")
+}
+
+// Each error appears once, and names properties instead of settings.
+func TestErrorsNameClientProperties(t *testing.T) {
+	const ssl, plain = "security.protocol=SSL\n", "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\n"
+	for properties, want := range map[string]string{
+		plain:                                  "sasl.mechanism in FILE is PLAIN but the JAAS option username in FILE is not set",
+		plain + "sasl.username=u":              "sasl.mechanism in FILE is PLAIN but sasl.password in FILE is not set",
+		ssl + "ssl.keystore.key=k":             "ssl.keystore.certificate.chain in FILE and ssl.keystore.key in FILE must be set together",
+		ssl + "ssl.key.location=k":             "ssl.certificate.location in FILE and ssl.key.location in FILE must be set together",
+		ssl + "ssl.truststore.location=absent": "ssl.truststore.location in FILE: open absent: no such file or directory",
+	} {
+		c, err := loadProperties(t, properties)
+		if err == nil {
+			err = c.Readable()
+		}
+		require.Error(t, err, properties)
+		require.Equal(t, want, regexp.MustCompile(`\S+client\.properties`).ReplaceAllString(err.Error(), "FILE"))
+	}
 }
 
 func TestKerberosAndAWSConflicts(t *testing.T) {

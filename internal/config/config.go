@@ -125,8 +125,7 @@ func (c *Config) complete() {
 func (c *Config) Validate() error {
 	return errors.Join(
 		c.validateMetadata(),
-		c.Kafka.validate("kafka"),
-		c.Controllers.validate("controllers"),
+		c.validateSecurity(),
 		c.validateGroups(),
 		c.validatePoll(),
 		c.validateLag(),

@@ -47,19 +47,10 @@ type Kafka struct {
 type Security struct {
 	TLS  TLS
 	SASL SASL
-	// PropertyNames maps each setting that Kafka.CommandConfig provided, such as tls.ca-file, to its name there.
-	PropertyNames map[string]string
-}
-
-// NameOf returns the name under which the user knows a setting in the section with the given prefix.
-func (s *Security) NameOf(prefix, setting string) string {
-	if name := s.PropertyNames[setting]; name != "" {
-		return name
-	}
-	if strings.HasSuffix(setting, "password") { // passwords have no flag or YAML key
-		return variable(prefix + "." + setting)
-	}
-	return prefix + "." + setting
+	// PropertyNames maps settings, such as tls.ca-file, to the property in PropertiesFile that provides them, or that
+	// would provide them if it were added. PropertiesFile is Kafka.CommandConfig.
+	PropertyNames  map[string]string
+	PropertiesFile string
 }
 
 // TLS configures client TLS. Its files are reread for every connection.
@@ -154,6 +145,7 @@ func (t *TLS) decide() {
 
 // inherit fills in the unset values of s from another Security, where the values are compatible.
 func (s *Security) inherit(from *Security) {
+	own := s.present()
 	if t := &s.TLS; *t == (TLS{Enabled: Auto}) {
 		*t = from.TLS
 	} else if t.decide(); t.Enabled == On {
@@ -168,6 +160,7 @@ func (s *Security) inherit(from *Security) {
 		}
 	}
 	s.SASL.inherit(&from.SASL)
+	s.inheritNames(from, own)
 }
 
 func (a *SASL) inherit(from *SASL) {
@@ -206,25 +199,36 @@ var validExtension = regexp.MustCompile(`^[A-Za-z]+=[!-~]+$`)
 
 func (a *SASL) hasPassword() bool { return a.PasswordFile != "" || a.Password != "" }
 
-func (s *Security) validate(prefix string) error {
-	return errors.Join(s.TLS.validate(prefix+".tls"), s.SASL.validate(prefix+".sasl"))
+// validateSecurity validates the TLS and SASL settings. It does not repeat an error that the controllers inherited.
+func (c *Config) validateSecurity() error {
+	brokers, controllers := &c.Kafka.Security, &c.Controllers
+	errs := []error{brokers.validateTLS("kafka"), brokers.validateSASL("kafka")}
+	if controllers.TLS != brokers.TLS {
+		errs = append(errs, controllers.validateTLS("controllers"))
+	}
+	if errs[1] == nil || controllers.SASL.Mechanism != brokers.SASL.Mechanism {
+		errs = append(errs, controllers.validateSASL("controllers"))
+	}
+	return errors.Join(errs...)
 }
 
-func (t *TLS) validate(prefix string) error {
-	switch {
+func (s *Security) validateTLS(prefix string) error {
+	set := func(key string) string { return s.NameOf(prefix, "tls."+key) }
+	switch t := &s.TLS; {
 	case t.Enabled == Off && *t != (TLS{Enabled: Off}):
-		return fmt.Errorf("%s.enabled is false but other %s settings are set: enable TLS or remove them", prefix,
-			prefix)
+		return fmt.Errorf("%s.tls.enabled is false but other %s.tls settings are set: enable TLS or remove them",
+			prefix, prefix)
 	case (t.CertFile == "" && t.CertText == "") != (t.KeyFile == "" && t.KeyText == ""):
-		return fmt.Errorf("%s.cert-file and %s.key-file must be set together", prefix, prefix)
+		return fmt.Errorf("%s and %s must be set together", set("cert-file"), set("key-file"))
 	case t.KeystoreFile != "" && (t.CertFile != "" || t.CertText != ""):
-		return fmt.Errorf("%s.keystore-file and %s.cert-file are both set: use only one", prefix, prefix)
+		return fmt.Errorf("%s and %s are both set: use only one", set("keystore-file"), set("cert-file"))
 	}
 	return nil
 }
 
-func (a *SASL) validate(prefix string) error {
-	set := func(key string) string { return prefix + "." + key }
+func (s *Security) validateSASL(prefix string) error {
+	a := &s.SASL
+	set := func(key string) string { return s.NameOf(prefix, "sasl."+key) }
 	if a.Mechanism != OAuthBearer && (a.TokenURL != "" || a.Scope != "" || len(a.Extensions) > 0) {
 		return fmt.Errorf("%s, %s and %s apply only if %s is %s", set("token-url"), set("scope"), set("extensions"),
 			set("mechanism"), OAuthBearer)
@@ -235,7 +239,7 @@ func (a *SASL) validate(prefix string) error {
 	switch a.Mechanism {
 	case NoSASL:
 		if a.Username != "" || a.hasPassword() || a.TokenFile != "" {
-			return fmt.Errorf("credentials are set under %s but %s is none: specify the mechanism that they are for",
+			return fmt.Errorf("credentials are set under %s.sasl but %s is none: specify the mechanism that they are for",
 				prefix, set("mechanism"))
 		}
 	case OAuthBearer:
@@ -243,7 +247,7 @@ func (a *SASL) validate(prefix string) error {
 		case a.TokenFile != "" && a.TokenURL != "":
 			return fmt.Errorf("%s and %s are both set: use only one", set("token-file"), set("token-url"))
 		case a.TokenURL != "":
-			return a.validatePassword(set)
+			return s.validatePassword(set)
 		case a.TokenFile == "":
 			return fmt.Errorf("%s is %s but neither %s nor %s is set: specify where the token comes from",
 				set("mechanism"), a.Mechanism, set("token-file"), set("token-url"))
@@ -253,22 +257,24 @@ func (a *SASL) validate(prefix string) error {
 				set("mechanism"), a.Mechanism)
 		}
 	default:
-		return a.validatePassword(set)
+		return s.validatePassword(set)
 	}
 	return nil
 }
 
 // validatePassword validates the settings for mechanisms that use a username and password.
-func (a *SASL) validatePassword(set func(string) string) error {
-	switch {
+func (s *Security) validatePassword(set func(string) string) error {
+	switch a := &s.SASL; {
 	case a.Username == "":
 		return fmt.Errorf("%s is %s but %s is not set", set("mechanism"), a.Mechanism, set("username"))
+	case !a.hasPassword() && s.IsProperty("sasl.password"):
+		return fmt.Errorf("%s is %s but %s is not set", set("mechanism"), a.Mechanism, set("password"))
 	case !a.hasPassword():
 		return fmt.Errorf("%s is %s but no password is set: set %s or the environment variable %s",
-			set("mechanism"), a.Mechanism, set("password-file"), variable(set("password")))
+			set("mechanism"), a.Mechanism, set("password-file"), set("password"))
 	case a.PasswordFile != "" && a.Password != "":
 		return fmt.Errorf("%s and the environment variable %s are both set: use only one",
-			set("password-file"), variable(set("password")))
+			set("password-file"), set("password"))
 	case a.TokenFile != "":
 		return fmt.Errorf("%s is %s, which does not use a token: remove %s", set("mechanism"), a.Mechanism,
 			set("token-file"))

@@ -114,7 +114,9 @@ func (a *SASL) validateKerberosAndAWS(set func(string) string) error {
 
 // kerberos applies the options of Java's Krb5LoginModule, and librdkafka's sasl.kerberos properties.
 func (c *commandConfig) kerberos() {
+	c.suggest("sasl.kerberos.service-name", "sasl.kerberos.service.name")
 	c.apply("sasl.kerberos.service-name", "sasl.kerberos.service.name", jaasPrefix+"serviceName")
+	c.suggest("sasl.kerberos.keytab-file", jaasPrefix+"keyTab", "sasl.kerberos.keytab")
 	isTrue := func(option string) bool {
 		value, _ := c.take(jaasPrefix + option)
 		return strings.EqualFold(value, "true")

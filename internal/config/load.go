@@ -73,14 +73,16 @@ func NewLoader(to *pflag.FlagSet) *Loader {
 // Readable checks that the configured files can be opened. The error has one line per failure.
 func (c *Config) Readable() error {
 	var errs []error
+	seen := make(map[string]bool) // the controllers may inherit a client property
 	for _, s := range c.settings() {
-		path := shown(s.value)
-		if s.value.form() != fileForm || path == "" {
+		name, path := c.nameOf(s.key), shown(s.value)
+		if s.value.form() != fileForm || path == "" || seen[name] {
 			continue
 		}
+		seen[name] = true
 		f, err := os.Open(path)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", s.key, err))
+			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 			continue
 		}
 		_ = f.Close() // nothing was written

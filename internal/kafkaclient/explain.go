@@ -91,7 +91,7 @@ func (a *Access) adviseHandshake(err error) string {
 	case errors.As(err, &record), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET),
 		errors.Is(err, context.DeadlineExceeded):
 		return "the listener does not appear to use TLS: " +
-			"use the address of a TLS listener, or set " + a.set("tls.enabled") + " to false"
+			"use the address of a TLS listener, or set " + a.tlsSetting(false)
 	}
 	return a.adviseAlert(err)
 }
@@ -105,8 +105,11 @@ func (a *Access) adviseAlert(err error) string {
 	}
 	if strings.Contains(op.Err.Error(), "certificate") {
 		if !a.security.TLS.HasCertificate() {
-			return "the listener requires a client certificate " +
-				"(mTLS): set " + a.set("tls.cert-file") + " and " + a.set("tls.key-file")
+			settings := a.set("tls.cert-file") + " and " + a.set("tls.key-file")
+			if a.security.IsProperty("tls.keystore-file") {
+				settings = a.set("tls.keystore-file")
+			}
+			return "the listener requires a client certificate (mTLS): set " + settings
 		}
 		setting := "tls.cert-file"
 		if a.security.TLS.KeystoreFile != "" {
@@ -127,8 +130,11 @@ func (a *Access) adviseLogin(err error) string {
 		return fmt.Sprintf("the listener does not support %s: set %s to one of its sasl.enabled.mechanisms",
 			s.Mechanism, a.set("sasl.mechanism"))
 	case errors.Is(err, kerr.IllegalSaslState):
-		return "the listener does not use SASL: " +
-			"use the address of a SASL listener, or set " + a.set("sasl.mechanism") + " to none"
+		change := a.set("sasl.mechanism") + " to none"
+		if a.security.IsProperty("sasl.mechanism") {
+			change = a.protocolProperty(a.security.TLS.Enabled == config.On, false)
+		}
+		return "the listener does not use SASL: use the address of a SASL listener, or set " + change
 	case !errors.Is(err, kerr.SaslAuthenticationFailed):
 		return ""
 	case s.UsesIAM():
@@ -144,8 +150,12 @@ func (a *Access) adviseLogin(err error) string {
 		return "authentication failed: check that the token in " + a.set("sasl.token-file") + " has not expired and " +
 			"was issued for this cluster"
 	}
-	return fmt.Sprintf("authentication as %q failed: check the username and password, "+
-		"and that the user has %s credentials", s.Username, s.Mechanism)
+	credentials := "the username and password"
+	if a.security.IsProperty("sasl.password") {
+		credentials = "the username and " + a.set("sasl.password")
+	}
+	return fmt.Sprintf("authentication as %q failed: check %s, and that the user has %s credentials",
+		s.Username, credentials, s.Mechanism)
 }
 
 // adviseClosed returns advice for a connection that was closed before any response. Kafka closes the connection if a
@@ -163,15 +173,42 @@ func (a *Access) adviseClosed(err error) string {
 	case strings.Contains(first.Error(), "api versions") && a.security.TLS.Enabled == config.Off:
 		return a.adviseTLS()
 	case a.security.SASL.Mechanism == config.NoSASL:
+		change := a.set("sasl.mechanism")
+		if a.security.IsProperty("sasl.mechanism") {
+			change = a.protocolProperty(a.security.TLS.Enabled == config.On, true) + ", and add the SASL properties"
+		}
 		return "the server closed the connection on the first request: " +
-			"if the listener requires authentication, set " + a.set("sasl.mechanism")
+			"if the listener requires authentication, set " + change
 	}
 	return ""
 }
 
 func (a *Access) adviseTLS() string {
-	return "the listener appears to require TLS: set " + a.set("tls.enabled") + ", or use the address of a listener " +
+	return "the listener appears to require TLS: set " + a.tlsSetting(true) + ", or use the address of a listener " +
 		"without TLS"
+}
+
+// tlsSetting returns the setting and value that enable or disable TLS, to follow the word "set".
+func (a *Access) tlsSetting(enable bool) string {
+	switch {
+	case a.security.IsProperty("tls.enabled"):
+		return a.protocolProperty(enable, a.security.SASL.Mechanism != config.NoSASL)
+	case enable:
+		return a.set("tls.enabled")
+	}
+	return a.set("tls.enabled") + " to false"
+}
+
+// protocolProperty returns the client property and value that select a security protocol, to follow the word "set".
+func (a *Access) protocolProperty(useTLS, useSASL bool) string {
+	protocol := "PLAINTEXT"
+	if useTLS {
+		protocol = "SSL"
+	}
+	if useSASL {
+		protocol = "SASL_" + protocol
+	}
+	return "security.protocol in " + a.security.PropertiesFile + " to " + protocol
 }
 
 func (a *Access) set(setting string) string { return a.security.NameOf(a.prefix, setting) }

@@ -78,5 +78,7 @@ func TestCheckFilesNamesWhatTheUserSet(t *testing.T) {
 	require.Equal(t, []string{"kafka.tls.ca-file and KRAFTSIDE_KAFKA_TLS_CA_PASSWORD: " + dir +
 		"trust.p12: read the PKCS12 file: the password is wrong or missing"}, New("kafka", s, "").CheckFiles())
 	s.TLS.CAPassword, s.PropertyNames = "storepass", map[string]string{"tls.ca-file": "ssl.truststore.location"}
-	require.Equal(t, []string{"ssl.truststore.location: read as a PKCS12 trust store"}, New("kafka", s, "").CheckFiles())
+	s.PropertiesFile = "client.properties"
+	require.Equal(t, []string{"ssl.truststore.location in client.properties: read as a PKCS12 trust store"},
+		New("kafka", s, "").CheckFiles())
 }

@@ -90,7 +90,7 @@
   for: 5m
   labels: {severity: page}
   annotations:
-    summary: The sidecar {{ $labels.instance }} is not following the metadata log
+    summary: The sidecar {{ $labels.instance }} is not receiving metadata updates
     description: "Its view of topics and brokers is outdated. Run: curl http://{{ $labels.instance }}/readyz"
 - alert: KraftsideDrift
   expr: sum by (kafka_cluster, type) (kraftside_group_verdicts{verdict="drift"}) > 0

@@ -155,7 +155,7 @@ spec:
             description: 'Its view of topics and brokers is outdated. Run: curl http://{{ $labels.instance
               }}/readyz'
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMetadataTailStopped.md
-            summary: The sidecar {{ $labels.instance }} is not following the metadata log
+            summary: The sidecar {{ $labels.instance }} is not receiving metadata updates
           expr: max by (kafka_cluster, instance) (kraftside_metadata_lag_seconds) > 60 or max
             by (kafka_cluster, instance) (kraftside_metadata_problem) > 0
           for: 5m

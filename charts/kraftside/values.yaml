@@ -48,7 +48,8 @@ kafka:
   # -- Broker listeners (host:port). With `source: dir`, the sidecar queries its local broker for how much of the log is
   # committed, by default at localhost:9092 (localhost:29092 with koperator). This requires no ACLs.
   bootstrap: []
-  # -- Controller listeners (host:port).
+  # -- Controller listeners (host:port). Required with `source: quorum`. If empty, the standalone pod uses the best
+  # access level that the cluster allows (see docs/access-levels.md).
   controllers: []
 
 # Storage for data that survives container restarts: the state of both logs and the rebalance history.
@@ -73,7 +74,7 @@ state:
   storageClass: ""
 
 # -- Names of Secrets to mount at /etc/kraftside-secrets/NAME. Refer to their files in `config` for passwords, keys and
-# certificates.
+# certificates, or for a client.properties file (`config.kafka.command-config`).
 secrets: []
 
 # Sidecars query each other, so that any one of them can serve results for the whole cluster.
@@ -132,7 +133,7 @@ extraVolumeMounts: []
 
 # A Strimzi KafkaUser for reading the logs over the network. It has only the ACLs listed in docs/permissions.md.
 kafkaUser:
-  # -- Create the KafkaUser.
+  # -- Create the KafkaUser. If kafka.controllers is empty, it gets the ACLs for polling instead of ClusterAction.
   enabled: false
   # -- Authentication type: tls or scram-sha-512. The operator creates a Secret named after the release, which you can
   # mount with `secrets`.
@@ -141,13 +142,22 @@ kafkaUser:
   describe: false
 
 standalone:
-  # -- Run a single kraftside pod, separate from the brokers, that serves the whole cluster. Requires the addresses
-  # under `kafka`.
+  # -- Run a single kraftside pod, separate from the brokers, that serves the whole cluster. Requires
+  # kafka.bootstrap.
   enabled: false
   # -- Size of the volume for the store. If empty, an emptyDir is used.
   storage: 1Gi
   # -- UID of the pod and group ID of its volume. If 0, the chart sets neither. Use 0 on OpenShift, which assigns both.
   user: 65532
+  # The pod's ServiceAccount, which is needed only for cloud credentials, such as IAM authentication to Amazon MSK.
+  serviceAccount:
+    # -- Create a ServiceAccount for the pod. It has no Kubernetes permissions.
+    create: false
+    # -- Name of the ServiceAccount to create or use. If empty, a created ServiceAccount has the name of the
+    # StatefulSet, and otherwise the pod uses the namespace's default ServiceAccount.
+    name: ""
+    # -- Annotations for the created ServiceAccount, such as eks.amazonaws.com/role-arn for IRSA.
+    annotations: {}
   # -- Pod annotations.
   podAnnotations: {}
   # -- Additional pod labels.
@@ -222,7 +232,8 @@ networkPolicy:
   # -- NetworkPolicy peers that select the brokers and controllers for egress from the standalone pod. If empty, any
   # destination is allowed on the ports of their addresses.
   kafkaTo: []
-  # -- Additional broker and controller ports, if the pod ports differ from the ports in their addresses.
+  # -- Additional broker and controller ports, if the advertised ports or the pod ports differ from the ports in the
+  # addresses under `kafka`.
   kafkaPorts: []
   # -- Ports that the cluster DNS pods listen on. Use 5353 on OpenShift.
   dnsPorts: [53]
@@ -231,6 +242,9 @@ networkPolicy:
   otlpTo: []
   # -- OTLP receiver ports.
   otlpPorts: [4317, 4318]
+  # -- Additional egress rules for the standalone pod, in NetworkPolicy format. Authentication needs one to reach AWS
+  # STS, the EKS Pod Identity agent, a Kerberos KDC or an OAuth token endpoint.
+  extraEgress: []
 
 podDisruptionBudget:
   # -- Create a PodDisruptionBudget for the standalone pod. It always allows eviction, so it never blocks a node drain.

@@ -13,7 +13,7 @@ func TestRefused(t *testing.T) {
 		`{cluster: x, injection: {mode: none}}`: "nothing to install",
 		`{flavour: custom}`:                     "custom.labels is empty",
 		`{cluster: x, source: quorum}`:          "source=quorum requires kafka.bootstrap and kafka.controllers",
-		`{injection: {mode: none}, standalone: {enabled: true}}`:                                                             "standalone mode requires kafka.bootstrap and kafka.controllers",
+		`{injection: {mode: none}, standalone: {enabled: true}}`:                                                             "standalone mode requires kafka.bootstrap",
 		`{cluster: x, injection: {mod: policy}}`:                                                                             "additional properties 'mod' not allowed",
 		`{cluster: x, flavour: strimsi}`:                                                                                     "value must be one of",
 		`{cluster: x, image: {digest: sha256:abc}}`:                                                                          "does not match pattern",
@@ -46,6 +46,8 @@ func TestRefused(t *testing.T) {
 		`{cluster: x, flavour: cfk, networkPolicy: {enabled: true}}`:                               "networkPolicy.enabled would cut the brokers off from their clients",
 		`{cluster: x, networkPolicy: {enabled: true, brokersIsolated: false}}`:                     "set networkPolicy.brokersIsolated to true",
 		`{cluster: x, ports: {admin: 0}, networkPolicy: {adminFrom: [{podSelector: {}}]}}`:         "networkPolicy.adminFrom is set, but the Admin API endpoint is disabled because ports.admin is 0",
+		`{cluster: x, standalone: {serviceAccount: {name: a, annotations: {b: c}}}}`:               "requires standalone.serviceAccount.create",
+		`{cluster: x, networkPolicy: {extraEgress: [{port: 443}]}}`:                                "additional properties 'port' not allowed",
 		`{cluster: x, networkPolicy: {httpFrom: [{}]}}`:                                            "minProperties",
 	} {
 		_, err := render(t, values)

@@ -10,7 +10,9 @@ either standalone or a sidecar target. */}}
   "log" (dict "format" "json") -}}
 {{- /* In sidecar mode, the local broker reports how much of its log is committed. */ -}}
 {{- $_ := set $config "kafka" (dict "bootstrap" (fromYamlArray (include "kraftside.bootstrap" .root))) -}}
-{{- if or (eq $v.source "quorum") (eq .target "standalone") -}}
+{{- if and (eq .target "standalone") (not $v.kafka.controllers) -}}
+{{- /* With no source configured, kraftside chooses the best access level that the cluster allows. */ -}}
+{{- else if or (eq $v.source "quorum") (eq .target "standalone") -}}
 {{- $_ := set $config "metadata" (dict "source" "quorum" "controllers" $v.kafka.controllers) -}}
 {{- else -}}
 {{- $_ := set $config "metadata" (dict "source" "dir") -}}

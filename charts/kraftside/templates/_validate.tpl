@@ -68,8 +68,12 @@
 {{- if and $v.kafkaUser.enabled (eq $v.source "dir") (not $v.standalone.enabled) }}
 {{- fail "kafkaUser is not needed: with source=dir, the sidecar makes no requests that require ACLs" }}
 {{- end }}
-{{- if and $v.standalone.enabled (or (not $v.kafka.bootstrap) (not $v.kafka.controllers)) }}
-{{- fail "standalone mode requires kafka.bootstrap and kafka.controllers" }}
+{{- if and $v.standalone.enabled (not $v.kafka.bootstrap) }}
+{{- fail "standalone mode requires kafka.bootstrap: set it to the address of at least one broker" }}
+{{- end }}
+{{- $account := $v.standalone.serviceAccount | default dict }}
+{{- if and $account.annotations (not $account.create) }}
+{{- fail "standalone.serviceAccount.annotations requires standalone.serviceAccount.create: the chart does not modify an existing ServiceAccount" }}
 {{- end }}
 {{- if and (eq $v.injection.mode "kyverno") (not (.Capabilities.APIVersions.Has "policies.kyverno.io/v1/MutatingPolicy")) }}
 {{- fail "injection.mode=kyverno requires Kyverno with MutatingPolicy in policies.kyverno.io/v1" }}

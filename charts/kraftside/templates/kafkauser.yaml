@@ -15,15 +15,19 @@ spec:
   authorization:
     type: simple
     acls:
+      {{- /* Without controllers, the metadata is polled, which requires Describe instead of ClusterAction. */}}
+      {{- $polls := not .Values.kafka.controllers }}
+      {{- if not $polls }}
       - resource: {type: cluster}
         operations: [ClusterAction]
+      {{- end }}
       - resource: {type: topic, name: __consumer_offsets, patternType: literal}
         operations: [Read]
-      {{- if .Values.kafkaUser.describe }}
+      {{- if or $polls .Values.kafkaUser.describe }}
       - resource: {type: cluster}
         operations: [Describe, DescribeConfigs]
       - resource: {type: topic, name: "*", patternType: literal}
-        operations: [Describe]
+        operations: [Describe{{ if $polls }}, DescribeConfigs{{ end }}]
       - resource: {type: group, name: "*", patternType: literal}
         operations: [Describe]
       {{- end }}

@@ -7,6 +7,12 @@
 {{ $ports | uniq | toJson }}
 {{- end -}}
 
+{{/* The broker and controller ports that the standalone pod may connect to, as a YAML list. */}}
+{{- define "kraftside.kafkaPorts" -}}
+{{- $v := .Values -}}
+{{ concat (fromYamlArray (include "kraftside.portsOf" (concat $v.kafka.bootstrap $v.kafka.controllers))) $v.networkPolicy.kafkaPorts | uniq | toJson }}
+{{- end -}}
+
 {{/* NetworkPolicy ingress rules for the HTTP API and the Admin API endpoint. */}}
 {{- define "kraftside.askers" -}}
 {{- with .Values.networkPolicy.httpFrom -}}
@@ -76,7 +82,7 @@ spec:
         - {protocol: TCP, port: {{ . }}}
         {{- end }}
     - ports:
-        {{- range concat (fromYamlArray (include "kraftside.portsOf" (concat $v.kafka.bootstrap $v.kafka.controllers))) $n.kafkaPorts | uniq }}
+        {{- range fromYamlArray (include "kraftside.kafkaPorts" .) }}
         - {protocol: TCP, port: {{ . }}}
         {{- end }}
       {{- with $n.kafkaTo }}
@@ -93,12 +99,16 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}
+    {{- with $n.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 ---
 {{ end -}}
 {{- if and (eq $v.flavour "strimzi") $v.cluster (ne (toString $n.brokersIsolated) "false") (or $v.standalone.enabled (eq $v.source "quorum")) -}}
 {{- /* Strimzi's policies allow only its own pods to reach the controllers and some broker listeners. These rules are
-additive. */ -}}
+additive. A rule without ports would open every port, so a role without addresses gets no policy. */ -}}
 {{- range $role, $addresses := dict "controller" $v.kafka.controllers "broker" $v.kafka.bootstrap -}}
+{{- if $addresses -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -130,5 +140,6 @@ spec:
         {{- end }}
 ---
 {{ end -}}
+{{- end -}}
 {{- end -}}
 {{- end }}

@@ -1,5 +1,24 @@
 {{- if .Values.standalone.enabled -}}
 {{- $v := .Values -}}
+{{- /* The value is missing after `helm upgrade --reuse-values` from an earlier release. */ -}}
+{{- $account := $v.standalone.serviceAccount | default dict -}}
+{{- $accountName := $account.name -}}
+{{- if $account.create -}}
+{{- $accountName = $accountName | default (include "kraftside.fullname" .) -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $accountName | quote }}
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "kraftside.labels" . | nindent 4 }}
+  {{- with $account.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+{{ end -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -40,6 +59,10 @@ spec:
       labels:
         {{- mergeOverwrite (deepCopy $v.standalone.podLabels) (fromYaml (include "kraftside.labels" .)) | toYaml | nindent 8 }}
     spec:
+      {{- with $accountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      {{- /* IRSA and EKS Pod Identity mount their own tokens. */}}
       automountServiceAccountToken: false
       {{- range $field, $value := pick $v.standalone "priorityClassName" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
       {{- if $value }}

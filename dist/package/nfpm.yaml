@@ -7,8 +7,8 @@ version_schema: none
 maintainer: kraftside <kraftside@users.noreply.github.com>
 description: |
   Explains Kafka consumer group rebalances
-  A sidecar for Apache Kafka 4.x in KRaft mode. It reads the local broker's logs and reports why a group rebalanced,
-  naming the member or metadata change and the record that proves it.
+  A sidecar for Apache Kafka. It reads the local broker's logs, or connects to a bootstrap address, and reports why a
+  group rebalanced, naming the member or metadata change and the evidence for it.
 homepage: https://github.com/kraftside/kraftside
 license: Apache-2.0
 section: admin

@@ -80,7 +80,7 @@ func (s *state) assign(a offsetslog.Assignment) {
 	if a.Known {
 		s.switchSource(a.Polled)
 	}
-	if !a.Known || len(a.Partitions) == 0 {
+	if !a.Known || len(a.Partitions) == 0 && !a.Polled {
 		return
 	}
 	for _, number := range slices.Sorted(maps.Keys(s.followed.logs)) {

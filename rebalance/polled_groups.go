@@ -26,6 +26,8 @@ type Polled struct {
 type polledStep struct {
 	Topics []string `cbor:"Topics"` // the topics whose changes may be a cause
 	Proof  Evidence `cbor:"Proof"`
+	// Notice is how long the group may take to notice a change other than of racks, in milliseconds.
+	Notice int64 `cbor:"Notice"`
 	// Racks is set if a change of replica racks may be a cause.
 	Racks bool `cbor:"Racks"`
 }
@@ -181,7 +183,16 @@ func (x *extractor) polledTopics() {
 	slices.Sort(topics)
 	x.b.Polled = &polledStep{
 		Topics: slices.Compact(topics), Proof: x.proof,
-		Racks: !explained && (after.Type != groups.Classic || rejoinsOnRacks(before)),
+		Notice: longestSession, Racks: !explained,
+	}
+	if after.Type == groups.Classic { // the leader notices changes, and not the coordinator
+		x.b.Polled.Notice, x.b.Polled.Racks = metadataMaxAge, !explained && rejoinsOnRacks(before)
+	}
+	if after.Type == groups.Share && assignedCount(before) < assignedCount(after) {
+		x.b.Residual = append(x.b.Residual, Cause{
+			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateInitialized, Partition: -1,
+			Confidence: Likely, Reason: sentence.SeenByPolling, Evidence: []Evidence{x.proof},
+		})
 	}
 }
 
@@ -211,8 +222,7 @@ func (s *settlement) polled() {
 		return
 	}
 	first := len(s.causes)
-	// A classic group's leader notices a change with its next metadata refresh, and a coordinator does so sooner.
-	s.polledChanges(step, step.Proof.PolledFrom-metadataMaxAge, func(c Cause) bool { return c.Field != FieldRacks })
+	s.polledChanges(step, step.Proof.PolledFrom-step.Notice, func(c Cause) bool { return c.Field != FieldRacks })
 	if len(s.causes) == 0 && step.Racks {
 		// A coordinator notices a rack change only when it next computes the topic's hash, which can be days later.
 		s.polledChanges(step, 1, func(c Cause) bool { return c.Field == FieldRacks })
@@ -232,7 +242,7 @@ func (s *settlement) polledChanges(step *polledStep, since int64, wanted func(Ca
 		s.classicTopic(&classicStep{Since: min(max(since, s.lastCited(name)), s.b.time), Time: s.b.time}, name)
 	}
 	s.causes = append(s.causes[:first], slices.DeleteFunc(s.causes[first:], func(c Cause) bool {
-		return !wanted(c) || s.predatesGroup(&c)
+		return !wanted(c) || !s.mayBeCause(&c)
 	})...)
 }
 
@@ -251,36 +261,44 @@ func (s *settlement) lastCited(topic string) (at int64) {
 	return at
 }
 
-// predatesGroup reports whether the group had already taken the topic change behind c into account at the earlier poll.
-// That is so if the change precedes the previous rebalance, or if the earlier assignment had the topic's partitions.
-func (s *settlement) predatesGroup(c *Cause) bool {
+// mayBeCause reports whether the topic change behind c may have caused the polled rebalance. That is not so if the group
+// had taken the change into account before, or if its new assignment still does not reflect the change.
+func (s *settlement) mayBeCause(c *Cause) bool {
 	t := s.b.track
 	i := t.index(s.b.id)
 	if i < 0 || len(c.Evidence) == 0 {
-		return true
+		return false
 	}
-	r := t.rebalances[i]
-	if c.Field != FieldRacks && len(c.After) > 0 && !r.OfTasks() {
-		next := int32(0) // the lowest partition that the change added
-		if c.Field == FieldPartitions {
-			next = int32(numberIn(c.Before))
-		}
-		for j := range r.Members {
-			for p := range slots(r.Members[j].Before) {
-				// A classic assignment has no topic IDs, so it does not show whether a topic was re-created.
-				if (p.id == c.TopicID || p.topic == c.Topic && c.Field != FieldID) && p.partition >= next {
-					return true
-				}
-			}
-		}
-	}
-	last := &c.Evidence[len(c.Evidence)-1]
+	r, last := t.rebalances[i], &c.Evidence[len(c.Evidence)-1]
 	changed := max(last.Timestamp, last.PolledUntil)
-	if i > 0 && t.rebalances[i-1].Polled != nil {
-		return changed < t.rebalances[i-1].Polled.From
+	switch {
+	case c.Field == FieldRacks:
+		// An earlier rebalance does not prove that the coordinator has noticed, but makes the change an unlikely cause.
+		p := s.e.partitions[t.partition]
+		return (i == 0 || changed >= t.rebalances[i-1].StartedAt) && (p == nil || p.gap == nil || changed >= p.gap.Until)
+	case len(c.After) == 0 || r.OfTasks() || r.Type == groups.Classic && c.Field == FieldID:
+		return i == 0 || changed >= t.rebalances[i-1].StartedAt // the assignments do not show these changes
 	}
-	p := s.e.partitions[t.partition]
-	return c.Field == FieldRacks && p != nil && p.gap != nil && changed < p.gap.Until
+	var before, after bool
+	for j := range r.Members {
+		before, after = before || c.addedAny(r.Members[j].Before), after || c.addedAny(r.Members[j].After)
+	}
+	// Other groups may bump their epoch before they can assign the new partitions.
+	return !before && (after || r.Type != groups.Classic)
+}
+
+// addedAny reports whether an assignment has a partition that the creation or growth of a topic, c, added.
+func (c *Cause) addedAny(assignment []groups.TopicPartitions) bool {
+	first := int32(0)
+	if c.Field == FieldPartitions {
+		first = int32(numberIn(c.Before))
+	}
+	for p := range slots(assignment) {
+		if (p.id == c.TopicID && !p.id.IsZero() || p.topic == c.Topic) && p.partition >= first {
+			return true
+		}
+	}
+	return false
 }
 
 // summarizePolled sets the description and the member counts of an episode that starts with a polled rebalance. Polls

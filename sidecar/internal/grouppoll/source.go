@@ -140,8 +140,10 @@ func (s *Source) partitionCount(r *round) int32 {
 	if len(s.partitions) > 0 {
 		return int32(len(s.partitions))
 	}
-	if count := storedCount(s.sink.Resume(0)); count > 0 {
-		return count
+	if s.round == 1 {
+		if count := storedCount(s.sink.Resume(0)); count > 0 {
+			return count
+		}
 	}
 	const maxPostponed = 2
 	switch {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -187,6 +189,58 @@ func TestClassicGroupCaughtRebalancing(t *testing.T) {
 	r := c.rebalances("g")[0]
 	require.Equal(t, []any{api.Time(stableAt), int32(-1), int32(0)}, []any{r.Polled.From, r.Epoch, r.PolledEpochs})
 	require.Empty(t, c.causes("first"), "its earlier members are unknown")
+}
+
+func TestCooperativeStepsAreOneEpisode(t *testing.T) {
+	c := newCluster(t, nil)
+	c.classic("g", 3, members{"a": {0, 1}})
+	c.poll()
+	all := c.classic("g", 4, members{"a": {0}, "b": nil}).classic.Members
+	revoking := kmsg.ConsumerMemberMetadata{
+		Version: 2, Topics: []string{"orders"}, Generation: 4,
+		OwnedPartitions: []kmsg.ConsumerMemberMetadataOwnedPartition{{Topic: "orders", Partitions: []int32{0, 1}}},
+	}
+	all[slices.IndexFunc(all, func(m kmsg.DescribeGroupsResponseGroupMember) bool { return m.MemberID == "a" })].
+		ProtocolMetadata = revoking.AppendTo(nil)
+	c.poll()
+	c.classic("g", 5, members{"a": {0}, "b": {1}})
+	c.settle()
+	require.Len(t, c.causes("g"), 2)
+	episodes := api.NewGroupEpisodes(c.pipeline.View(), "g")
+	require.Len(t, episodes, 1)
+	e := episodes[0]
+	require.Equal(t, []any{"b (10.0.0.1) joined", 1, (*int64)(nil)}, []any{*e.Why, e.Moved, e.DurationMs})
+}
+
+func TestTopicChangeThatTheAssignmentLacksIsNoCause(t *testing.T) {
+	c := newCluster(t, nil)
+	c.classic("g", 3, members{"a": {0, 1}})
+	c.poll()
+	c.addPartition(ordersID, 2)
+	c.classic("g", 4, members{"a": {0, 1}})
+	c.settle()
+	c.classic("g", 5, members{"a": {0, 1, 2}})
+	c.settle()
+	require.Equal(t, []string{"the cause is unknown", "topic orders grew from 2 to 3 partitions"}, c.causes("g"))
+}
+
+func TestRackChange(t *testing.T) {
+	c := newCluster(t, nil)
+	set := func(epoch int32) {
+		c.consumer("consumer", epoch, members{"a": {0, 1}})
+		c.classic("classic", epoch, members{"a": {0, 1}})
+		c.settle()
+	}
+	set(5)
+	c.pending = []string{`RegisterBrokerRecord {"brokerId":0,"fenced":false,"rack":"rack-9"}`}
+	c.settle()
+	c.clock.Add(time.Hour.Milliseconds())
+	set(6)
+	set(7)
+	causes := c.causes("consumer")
+	require.Contains(t, causes[0], "rack-9")
+	require.Equal(t, "the cause is unknown", causes[1], "the change has been attributed already")
+	require.Equal(t, "the cause is unknown", c.causes("classic")[0], "its members have no rack")
 }
 
 func TestStaticMemberIsReplacedWithoutRebalance(t *testing.T) {
@@ -423,6 +477,19 @@ func TestHistorySurvivesChangesOfSource(t *testing.T) {
 	c.settle()
 	require.Equal(t, []int32{1, 2, -1}, history())
 	require.Empty(t, c.pipeline.View().Freshness(c.now()))
+}
+
+func TestStoredLogWithoutGroupsToPoll(t *testing.T) {
+	c := newCluster(t, nil)
+	c.poll()
+	c.readLog(2, c.clock.Load())
+	for range 2 {
+		c.restart()
+		c.settle()
+		require.Nil(t, c.group("g"))
+		require.Len(t, c.rebalances("g"), 1)
+		require.Empty(t, c.pipeline.View().Freshness(c.now()))
+	}
 }
 
 func TestRequestsAreBatchedAndBounded(t *testing.T) {

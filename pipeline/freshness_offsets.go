@@ -21,7 +21,11 @@ func (v *View) offsetsObstacles(now time.Time) (all Freshness) {
 		o := Obstacle{What: "the partitions of " + kafka.OffsetsTopic + " are not known yet", Do: retryAdvice}
 		if a.Problem != nil {
 			o = problemObstacle(a.Problem, now)
-			o.What = kafka.OffsetsTopic + ": " + o.What
+			if a.Polled {
+				o.What = "poll the groups: " + o.What
+			} else {
+				o.What = kafka.OffsetsTopic + ": " + o.What
+			}
 		}
 		if !a.Known {
 			o.Effect, o.Since = Unknown, time.Time{}
@@ -33,6 +37,9 @@ func (v *View) offsetsObstacles(now time.Time) (all Freshness) {
 	}
 	partitions := v.FollowedPartitions()
 	if o, loading := loadingObstacle(partitions, now); loading {
+		if v.Assignment.Polled {
+			o.What, o.Do = "the first poll of the groups has not finished", "wait"
+		}
 		all = append(all, o)
 	}
 	return append(all, v.partitionObstacles(partitions, now)...)
@@ -123,6 +130,9 @@ func (v *View) partitionObstacles(partitions []Partition, now time.Time) (all Fr
 	}
 	for c, o := range merged {
 		o.What, o.Do = fmt.Sprintf("%s, partitions %v: %s", kafka.OffsetsTopic, numbers[c], c.what), c.do
+		if v.Assignment.Polled { // the partitions may be only an assumption
+			o.What = "poll the groups: " + c.what
+		}
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b Obstacle) int { return cmp.Compare(a.What, b.What) })

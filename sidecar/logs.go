@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"log/slog"
 
 	"github.com/kraftside/kraftside/pipeline"
@@ -11,6 +12,7 @@ import (
 type transitions struct {
 	metadata string
 	groups   map[int32]string
+	poll     string // why polling the groups fails
 	loading  map[int32]bool
 	store    string
 }
@@ -43,8 +45,27 @@ func (t *transitions) note(log *slog.Logger, v *pipeline.View) {
 			report(log, "metadata log", problem, "offset", at.Offset)
 		}
 	}
+	if v.Assignment.Polled {
+		t.polledGroups(log, v)
+		return
+	}
 	for i := range v.Partitions {
 		t.partition(log, &v.Partitions[i])
+	}
+}
+
+// polledGroups logs only the first problem of a poll, because a failed request usually affects many partitions.
+func (t *transitions) polledGroups(log *slog.Logger, v *pipeline.View) {
+	first, problem := v.Assignment.Problem, ""
+	for i := range v.Partitions {
+		first = cmp.Or(first, v.Partitions[i].Problem)
+	}
+	if first != nil {
+		problem = first.Error()
+	}
+	if problem != t.poll {
+		t.poll = problem
+		report(log, "groups", problem)
 	}
 }
 

@@ -138,7 +138,11 @@ func (t *Rebalances) logEnd(r *rebalance.Rebalance) {
 }
 
 func (t *Rebalances) names(r *rebalance.Rebalance) []any {
-	return []any{"group", human.Escape(r.Group), "type", r.Type.String(), "epoch", r.Epoch, "started", timestamp(r.StartedAt)}
+	all := []any{"group", human.Escape(r.Group), "type", r.Type.String(), "epoch", r.Epoch}
+	if r.Polled != nil {
+		return append(all, "polled.from", timestamp(r.Polled.From), "polled.until", timestamp(r.StartedAt))
+	}
+	return append(all, "started", timestamp(r.StartedAt))
 }
 
 func (t *Rebalances) outcome(r *rebalance.Rebalance) []any {

@@ -20,6 +20,8 @@ type GroupAdvice struct {
 	Remedies []Remedy `json:"remedies"`
 	// ReadAt is the position in both logs that the entry reflects.
 	ReadAt ReadAt `json:"readAt"`
+	// Polled is true if the group is polled. Most remedies depend on pauses and timeouts, which polling does not show.
+	Polled bool `json:"polled,omitempty"`
 }
 
 // Remedy is a setting that would have avoided rebalances, or made them cheaper.
@@ -54,7 +56,7 @@ func NewGroupAdvice(v *pipeline.View, g *pipeline.Group, since int64) *GroupAdvi
 	if len(list) == 0 {
 		return nil
 	}
-	out := &GroupAdvice{Group: g.ID, Rebalances: len(list), Remedies: []Remedy{}, ReadAt: readAt(v, g)}
+	out := &GroupAdvice{Group: g.ID, Rebalances: len(list), Remedies: []Remedy{}, ReadAt: readAt(v, g), Polled: g.Polled}
 	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
 	session, _ := configs.Group(g.Coordinator, g.ID, g.Type.String()+".session.timeout.ms")
 	for _, r := range rebalance.Remedies(g.Group, list, session) {

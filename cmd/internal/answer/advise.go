@@ -18,6 +18,8 @@ type Advice struct {
 	Remedies   []api.Remedy `json:"remedies"` // highest cost first
 	// Findings lists current problems: all of them for one group, and otherwise the worst of up to 10 groups.
 	Findings []api.GroupFinding `json:"findings,omitempty"`
+	// Polled is true if some of the groups are polled, so that most remedies could not be checked.
+	Polled bool `json:"polled,omitempty"`
 	Scope
 	// Period names the time range, as the end of a sentence.
 	Period string `json:"-"`
@@ -28,6 +30,7 @@ func NewAdvice(groups []api.GroupAdvice, period string, s Scope) *Advice {
 	a := &Advice{Groups: len(groups), Remedies: []api.Remedy{}, Scope: s, Period: period}
 	for i := range groups {
 		a.Rebalances += groups[i].Rebalances
+		a.Polled = a.Polled || groups[i].Polled
 		a.Remedies = append(a.Remedies, groups[i].Remedies...)
 	}
 	slices.SortStableFunc(a.Remedies, func(x, y api.Remedy) int { return cmp.Compare(y.Cost.TotalMs, x.Cost.TotalMs) })
@@ -50,6 +53,8 @@ func (a *Advice) Text(t *display.Text) {
 	found := "the logs show no setting that would have helped"
 	if n := len(a.Remedies); n > 0 {
 		found = human.Count(n, "setting") + " would have helped"
+	} else if a.Polled {
+		found = "polling does not show whether a setting would have helped"
 	}
 	t.Printf("%s in %s %s: %s\n", human.Count(a.Rebalances, "rebalance"), human.Count(a.Groups, "group"), a.Period, found)
 	for i := range a.Remedies {

@@ -186,7 +186,7 @@ func triggeredText(t *display.Text, list []api.SetOff) string {
 func rebalanceLine(t *display.Text, r *api.Rebalance) {
 	what := fmt.Sprintf("%s  %s", t.Bold(human.Name(r.Group)), epochText(epochWord(r), r.Epoch))
 	if r.Polled != nil {
-		what += "  " + t.Dim(polledText(t, r.Polled))
+		what += "  " + t.Dim("after "+t.Format(int64(r.Polled.From)))
 	}
 	if text := outcome(t, r); text != "" {
 		what += "  " + text

@@ -187,7 +187,7 @@ func (d *diagnosis) checkAssignedTopics() {
 			sentence.AssignedToNonSubscriber(d.ID, unwanted, members))
 	}
 	// The next heartbeat normally replaces the assignment. The topic may also be newer than the metadata read so far.
-	if outdated != nil && d.Hash != nil && d.now-d.Hash.Timestamp > minute && d.now-d.Answer.Since > minute {
+	if outdated != nil && !d.topicsHidden && d.Hash != nil && d.now-d.Hash.Timestamp > minute && d.now-d.Answer.Since > minute {
 		ids, members := describeMembers(slices.Compact(outdated))
 		d.add(Finding{Kind: topicDeleted, Severity: Warning, Confidence: rebalance.Likely, Members: ids},
 			sentence.AssignedTopicDeleted(d.ID, members))

@@ -1,9 +1,11 @@
 package lag
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -240,6 +243,7 @@ func (t *Tracker) takeGroup(
 	} else {
 		fault.Point("lag", of.ID)
 		commits, problem = t.commits(commits, v, of, t.roundAt)
+		problem = cmp.Or(problem, hiddenTopic(v, of.Group, commits))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -255,6 +259,22 @@ func (t *Tracker) takeGroup(
 		g.history.add(g.at, measured)
 	}
 	return commits
+}
+
+// hiddenTopic returns why a group's lag is unknown if polled metadata may omit one of its topics for lack of an ACL, and
+// "" otherwise. The topic would be taken for deleted, and its lag for zero.
+func hiddenTopic(v *pipeline.View, g *groups.Group, commits []commit) string {
+	if !v.Image.Provenance().Polled() {
+		return ""
+	}
+	for i := range commits {
+		name := commits[i].Topic
+		if _, listed := v.Image.Topics().ByName(name); !listed &&
+			(v.Metadata.TopicsHidden || slices.Contains(g.SubscribedTopics, name)) {
+			return sentence.LagTopicHidden(name)
+		}
+	}
+	return ""
 }
 
 // group returns the state of a group, creating it if necessary, and marks it as seen in this round.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
@@ -131,7 +132,7 @@ func (s *settlement) classic() {
 	first := len(s.causes)
 	if step.Since > 0 {
 		for _, name := range step.Topics {
-			s.classicTopic(step, name)
+			s.topicChanges(name, s.e.past.AsOf(step.Since), s.e.past.AsOf(step.Time))
 		}
 	}
 	s.causes = append(s.causes[:first], slices.DeleteFunc(s.causes[first:], step.ignores)...)
@@ -154,7 +155,7 @@ func (s *settlement) classic() {
 		})
 	}
 	// Only a metadata log that covers the time shows that no topic changed.
-	if len(s.causes) == first && !s.endsEarly() && !s.startsLate(step) {
+	if len(s.causes) == first && !s.endsEarly() && !s.startsLate(step) && !s.changedAroundGeneration(step) {
 		s.causes = append(s.causes, Cause{
 			Kind: ClassicRebalance, Confidence: Likely, Partition: -1, Evidence: []Evidence{step.Proof},
 			Reason:  sentence.ClassicNotRecorded,
@@ -176,6 +177,16 @@ const metadataMaxAge = 300_000
 func (s *settlement) startsLate(step *classicStep) bool {
 	oldest := s.e.past.Oldest().Provenance()
 	return oldest.Offset >= 0 && oldest.AppendTime > max(step.Since, step.Time-metadataMaxAge)
+}
+
+// changedAroundGeneration reports whether a subscribed topic changed between the same two polls as the previous
+// generation began. The polls do not show whether that generation already reflected the change.
+func (s *settlement) changedAroundGeneration(step *classicStep) bool {
+	before, after := s.e.past.Before(step.Since), s.e.past.AsOf(step.Since)
+	return before != after && slices.ContainsFunc(step.Topics, func(name string) bool {
+		versions := s.e.Hashes.Versions(name)
+		return topichash.InEffect(versions, before.Provenance().Offset) != topichash.InEffect(versions, after.Provenance().Offset)
+	})
 }
 
 // givenLate returns the topics that a classic group already subscribed to in the previous generation, but whose
@@ -219,9 +230,25 @@ func (s *settlement) ended(first int) {
 	s.causes = append(grown, s.causes[:first]...)
 }
 
+// classicTopic adds the changes to a topic that may have happened in the period of step. A topic's creation and its later
+// changes are separate causes, because the group may have reacted to the creation already.
 func (s *settlement) classicTopic(step *classicStep, name string) {
-	versions := s.e.Hashes.Versions(name)
 	since, until := s.e.past.Before(step.Since), s.e.past.AsOf(step.Time)
+	if _, existed := since.Topics().ByName(name); !existed {
+		for _, v := range s.e.Hashes.Versions(name) {
+			if at := v.From.Offset; v.Exists && at > since.Provenance().Offset && at <= until.Provenance().Offset {
+				s.topicChanges(name, since, s.e.past.At(at))
+				since = s.e.past.At(at)
+				break
+			}
+		}
+	}
+	s.topicChanges(name, since, until)
+}
+
+// topicChanges adds a cause for each difference in a topic between two retained images.
+func (s *settlement) topicChanges(name string, since, until *image.MetadataImage) {
+	versions := s.e.Hashes.Versions(name)
 	was := versions[topichash.InEffect(versions, since.Provenance().Offset)]
 	s.compare(name, topicVersion{
 		From: was.From.Offset, Exists: was.Exists, Hash: was.Hash, state: stateIn(since, name),

@@ -171,6 +171,8 @@ func (s *settlement) unknown() Cause {
 		c.Reason = sentence.PolledNoDifference
 	case s.b.Classic != nil && s.endsEarly():
 		c.Reason = sentence.MetadataNotReadYet
+	case s.b.Classic != nil && s.changedAroundGeneration(s.b.Classic):
+		c.Reason = sentence.ChangedAroundGeneration
 	case s.b.Classic != nil:
 		c.Reason = sentence.BeforeRetainedHistory
 	case step == nil || step.HadBefore && step.Before == step.Q.Hash:

@@ -325,8 +325,11 @@ func mergeSources(current, archived []*Rebalance) []*Rebalance {
 	logged := slices.DeleteFunc(slices.Concat(current, archived), func(r *Rebalance) bool { return r.Polled != nil })
 	all := slices.Clone(current)
 	for _, old := range archived {
-		if !slices.ContainsFunc(all, func(r *Rebalance) bool { return r.ID == old.ID && r.StartedAt == old.StartedAt }) &&
-			!slices.ContainsFunc(logged, old.spans) {
+		again := slices.IndexFunc(all, func(r *Rebalance) bool { return r.ID == old.ID && r.StartedAt == old.StartedAt })
+		switch {
+		case again >= 0 && old.Explained():
+			all[again] = old // the metadata history that explained it is gone
+		case again < 0 && !slices.ContainsFunc(logged, old.spans):
 			all = append(all, old)
 		}
 	}

@@ -66,3 +66,13 @@ func UncheckedHiddenTopics(topics []string) string {
 	return "whether these topics exist, because kraftside lacks DESCRIBE on some topics: " +
 		human.And(human.Limit(human.Names(topics), human.MaxListed))
 }
+
+// ChangedAroundGeneration explains why the cause of a classic group's rebalance is unknown if polls cannot order a topic
+// change and the previous generation.
+const ChangedAroundGeneration = "a subscribed topic changed at about the time of the previous generation, " +
+	"and polling does not show which came first"
+
+// LagTopicHidden explains why the lag is unknown for a group that has offsets in a topic that polls do not show.
+func LagTopicHidden(topic string) string {
+	return "the brokers do not list topic " + human.Name(topic) + "; if it exists, grant kraftside DESCRIBE on it"
+}

@@ -13,6 +13,8 @@ func TestPolledMetadataGolden(t *testing.T) {
 		"PolledBrokerUp":          {PolledBrokerUp(2, 0), PolledBrokerUp(2, 3)},
 		"TopicMayBeHidden":        {TopicMayBeHidden},
 		"HashMatchesNoPoll":       {HashMatchesNoPoll},
+		"ChangedAroundGeneration": {ChangedAroundGeneration},
+		"LagTopicHidden":          {LagTopicHidden("orders")},
 		"UncheckedHiddenTopics":   {UncheckedHiddenTopics([]string{"orders", "refunds"})},
 	})
 }

@@ -162,6 +162,10 @@ func clocksOff(v *pipeline.View) (list []ClockOff) {
 // assumedMinISR returns the message that Kafka's default min.insync.replicas is assumed, with the reason that no broker
 // reported the actual value.
 func assumedMinISR(v *pipeline.View) string {
+	if v.Image.Provenance().Polled() {
+		return "assuming min.insync.replicas of 1 for topics whose settings are not known; " +
+			"kraftside needs DESCRIBE_CONFIGS on the topics"
+	}
 	why := "no broker's configuration has been fetched"
 	if v.Untold != nil {
 		why = v.Untold.Error()

@@ -22,6 +22,8 @@ type Completeness struct {
 	// NotCurrent lists the reasons why the data is not current. It is absent if the data of every sidecar that
 	// contributed is current.
 	NotCurrent []NotCurrent `json:"notCurrent,omitempty"`
+	// PolledMetadata is present if the metadata is polled. It covers the time between the last two polls.
+	PolledMetadata *Polled `json:"polledMetadata,omitempty"`
 }
 
 // Missing is a sidecar that did not respond, or did not cover every partition that its broker leads. It can be the
@@ -43,7 +45,7 @@ type Missing struct {
 func NewCompleteness(v *pipeline.View, now time.Time) Completeness {
 	c := Completeness{
 		Missing: []Missing{}, Loading: NewLoading(v, now), OffsetsPartitions: []int32{},
-		NotCurrent: NewNotCurrent(v, v.Freshness(now)),
+		NotCurrent: NewNotCurrent(v, v.Freshness(now)), PolledMetadata: polledImage(v.Image),
 	}
 	if !v.Assignment.Known {
 		c.Missing = append(c.Missing, Missing{Broker: v.NodeID, Error: NotKnown(v)})
@@ -75,6 +77,7 @@ func NotKnown(v *pipeline.View) string {
 func (c *Completeness) Add(other Completeness) {
 	c.Missing = append(list(c.Missing), other.Missing...)
 	c.Loading = append(c.Loading, other.Loading...)
+	c.PolledMetadata = cmp.Or(c.PolledMetadata, other.PolledMetadata)
 	c.NotCurrent = JoinNotCurrent(c.NotCurrent, other.NotCurrent)
 	c.OffsetsPartitions = append(list(c.OffsetsPartitions), other.OffsetsPartitions...)
 	slices.SortFunc(c.Missing, func(a, b Missing) int { return cmp.Compare(a.Broker, b.Broker) })

@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -27,6 +28,14 @@ func (p *Polled) SortOffset(logged kafka.Offset) kafka.Offset {
 func polledChange(e *history.Entry) *Polled {
 	if from, until, ok := e.Polled(); ok {
 		return &Polled{Time(from), Time(until)}
+	}
+	return nil
+}
+
+// polledImage returns the time between the last two polls that m is built from, or nil if m is from the log.
+func polledImage(m *image.MetadataImage) *Polled {
+	if at := m.Provenance(); at.Polled() {
+		return &Polled{Time(at.AppendTime), Time(kafka.PollTime(at.Offset))}
 	}
 	return nil
 }

@@ -277,9 +277,7 @@ func NewMetadataStatus(v *pipeline.View, source string, now time.Time) MetadataS
 	if at.Epoch >= 0 {
 		m.Epoch = new(at.Epoch)
 	}
-	if at.Polled() {
-		m.Polled = &Polled{Time(at.AppendTime), Time(kafka.PollTime(at.Offset))}
-	} else if at.AppendTime > 0 {
+	if m.Polled = polledImage(v.Image); m.Polled == nil && at.AppendTime > 0 {
 		m.WrittenAt = timeOf(at.AppendTime)
 	}
 	if lag, ok := MetadataLag(v, now); ok {

@@ -22,6 +22,8 @@ type Scope struct {
 	Missing    []api.Missing    `json:"missing"`
 	Loading    []api.Loading    `json:"loading,omitempty"`
 	NotCurrent []api.NotCurrent `json:"notCurrent,omitempty"`
+	// PolledMetadata is set if the result is based on polled metadata.
+	PolledMetadata *api.Polled `json:"polledMetadata,omitempty"`
 	// Committed is false for results from files, whose last records may not be committed. It is omitted for results
 	// from sidecars, which only read committed records.
 	Committed *bool `json:"committed,omitempty"`
@@ -35,7 +37,7 @@ type Scope struct {
 // NewScope returns the scope of a result with completeness c. files is true if the result was read from log files
 // instead of from sidecars.
 func NewScope(c *api.Completeness, files bool) Scope {
-	s := Scope{Missing: c.Missing, Loading: c.Loading, NotCurrent: c.NotCurrent}
+	s := Scope{Missing: c.Missing, Loading: c.Loading, NotCurrent: c.NotCurrent, PolledMetadata: c.PolledMetadata}
 	if s.Missing == nil {
 		s.Missing = []api.Missing{}
 	}

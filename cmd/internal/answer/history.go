@@ -97,12 +97,24 @@ func (h *History) Text(t *display.Text) {
 		return e.Change != nil && e.Change.ReplacedLog > 0 && e.Change.Polled == nil ||
 			e.Rebalance != nil && e.Rebalance.ReplacedLog
 	}) {
-		t.Printf("%s\n", t.Dim("* offset in a log that has since been replaced"))
+		t.Printf("%s\n", t.Dim(replacedLegend(shown)))
 	}
 	h.lines(t, shown)
 	for _, g := range h.Gaps {
 		t.Printf("%s\n", gapText(t, &g))
 	}
+}
+
+// replacedLegend explains the mark on the offsets that may not refer to the current logs.
+func replacedLegend(events []Event) string {
+	if slices.ContainsFunc(events, func(e Event) bool { return e.Change != nil && changesSource(e.Change) }) {
+		return "* offset from before kraftside changed its source"
+	}
+	return "* offset in a log that has since been replaced"
+}
+
+func changesSource(c *api.Change) bool {
+	return len(c.Changes) > 0 && c.Changes[0].Kind == "sourceChanged"
 }
 
 func (h *History) lines(t *display.Text, events []Event) {
@@ -152,9 +164,10 @@ func changeLines(t *display.Text, c *api.Change) {
 			continue
 		}
 		switch {
+		case changesSource(c):
 		case c.Polled != nil && c.Snapshot:
 			text = fmt.Sprintf("at some point after %s: %s", t.Format(int64(c.Polled.From)), text)
-		case c.Polled != nil && c.Changes[0].Kind != "sourceChanged":
+		case c.Polled != nil:
 			text += t.Dim(" (within " + human.Millis(int64(c.Polled.Until-c.Polled.From)) + ")")
 		case c.Snapshot:
 			text = fmt.Sprintf("at some point after offset %d: %s", c.FromOffset, text)

@@ -97,6 +97,11 @@ func (w *Whatif) Text(t *display.Text) {
 		t.Printf("\n")
 		t.Sentence("", human.Escape(w.Assumed), 0)
 	}
+	if p := w.PolledMetadata; p != nil {
+		t.Printf("\n")
+		t.Sentence("", "this prediction uses metadata polled at "+t.Format(int64(p.Until))+". It omits any topics that "+
+			"ACLs hide, and covers the controller quorum only if status shows the voters", 0)
+	}
 }
 
 // possible prints the groups that may or may not rebalance, depending on the timing of heartbeats. If many of these

@@ -211,6 +211,7 @@ export interface Explanation {
   loading?: Array<Loading>;
   offsetsPartitions: Array<number>;
   notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
 }
 
 export interface Finding {
@@ -312,6 +313,7 @@ export interface Groups {
   loading?: Array<Loading>;
   offsetsPartitions: Array<number>;
   notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
   next?: string;
 }
 
@@ -586,6 +588,7 @@ export interface OneTopic {
   loading?: Array<Loading>;
   offsetsPartitions: Array<number>;
   notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
 }
 
 export interface OpenRebalance {
@@ -928,6 +931,7 @@ export interface Timeline {
   loading?: Array<Loading>;
   offsetsPartitions: Array<number>;
   notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
 }
 
 export interface TimelineChange {
@@ -959,6 +963,7 @@ export interface TopicList {
   loading?: Array<Loading>;
   offsetsPartitions: Array<number>;
   notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
   next?: string;
 }
 
@@ -1003,6 +1008,7 @@ export interface Whatif {
   loading?: Array<Loading>;
   offsetsPartitions: Array<number>;
   notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
   next?: string;
 }
 

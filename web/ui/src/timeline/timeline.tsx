@@ -162,7 +162,7 @@ const Chosen = ({ changes }: { changes: Change[] }) => (
       columns={{
         Time: (c) => dated(c.from),
         Change: summaryOf,
-        Offset: (c) => c.offset,
+        Offset: (c) => (c.offset < 0 ? "polled" : c.offset),
         Effect: (c) => (
           <>
             {effectOf(c) || <span class="dim">triggered none of the rebalances shown</span>}

@@ -54,12 +54,13 @@ const Observed = (p: { tone: Tone; current: boolean; text: string }) =>
   p.current ? <Badge tone={p.tone}>{p.text}</Badge> : <Badge>{p.text} (last known)</Badge>;
 
 function Overview(known: Known) {
-  const { kafka, clusterId } = known.status;
+  const { kafka, clusterId, access } = known.status;
   const brokers = useAnswer([], () => ask<api.BrokerList>("brokers"));
   return (
     <>
       <p>
-        {count(kafka.brokers, "broker")}, metadata.version {kafka.metadataVersion ?? "not known"}, cluster ID{" "}
+        {count(kafka.brokers, "broker")},{" "}
+        {access?.zooKeeper ? "ZooKeeper mode" : `metadata.version ${kafka.metadataVersion ?? "not known"}`}, cluster ID{" "}
         <code>{shown(clusterId ?? "not known")}</code>
       </p>
       <Card title="Brokers">

@@ -13,6 +13,7 @@ export const Sidecars = ({ status }: { status: Answer<api.Status> }) => (
             <Who {...s} />
           </Card>
           <Asked {...s} />
+          {s.access && <Access {...s.access} />}
         </>
       )}
     </Answered>
@@ -90,15 +91,19 @@ function Asked({ metadata: m, groups, store, lag, notCurrent }: api.Status) {
   return (
     <Card title="This sidecar">
       <dl>
-        <dt>metadata log</dt>
+        <dt>{m.polled ? "metadata" : "metadata log"}</dt>
         <dd>
-          {m.offset === null ? "not read yet" : `at offset ${number(m.offset)}`}
+          {m.offset === null ? "not read yet" : m.polled ? `polled ${dated(m.polled.until)}` : `at offset ${number(m.offset)}`}
           {m.writtenAt && `, written ${dated(m.writtenAt)}`}
           {m.silentSince && `; no response since ${dated(m.silentSince)}`}
         </dd>
-        <dt>offsets topic</dt>
+        <dt>{groups.source === "poll" ? "groups" : "offsets topic"}</dt>
         <dd>
-          {unreadable ? "not known to be current" : `${count(groups.partitions.length, "partition")}, ${count(behind, "record")} behind`}
+          {unreadable
+            ? "not known to be current"
+            : groups.source === "poll"
+              ? "polled"
+              : `${count(groups.partitions.length, "partition")}, ${count(behind, "record")} behind`}
         </dd>
         <dt>store</dt>
         <dd>{store ? shown(store.reason ?? `${number(Math.ceil(store.bytes / 1024))} KiB`) : "none: history is lost on restart"}</dd>
@@ -120,3 +125,22 @@ function Asked({ metadata: m, groups, store, lag, notCurrent }: api.Status) {
     </Card>
   );
 }
+
+const levels: Record<string, string> = {
+  full: "Full: both logs are read.",
+  offsetsTopic: "Offsets topic: metadata is polled, and groups are read from __consumer_offsets.",
+  polling: "Polling: groups and their offsets are polled.",
+};
+
+const Access = ({ level, missing }: api.Access) => (
+  <Card title="Access level">
+    <p>{levels[level] ?? shown(level)}</p>
+    {missing.map((one) => (
+      <p key={one.what}>
+        {shown(one.what)}
+        {one.do && <br />}
+        {one.do && <code>{shown(one.do)}</code>}
+      </p>
+    ))}
+  </Card>
+);

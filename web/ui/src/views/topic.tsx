@@ -108,7 +108,7 @@ const Identity = ({ topicId, hash }: api.Topic) => (
         <>
           <dt>last change</dt>
           <dd>
-            {dated(hash.since.timestamp)}, {hash.since.record} at offset {hash.since.offset}
+            {dated(hash.since.timestamp)}, {hash.since.offset === -1 ? "polled" : `${hash.since.record} at offset ${hash.since.offset}`}
           </dd>
         </>
       )}

@@ -102,7 +102,7 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 		if u := s.sources.Load(); u != nil && u.report.Provisional {
 			delay = provisionalInterval
 		}
-		if pause.For(ctx, delay) != nil {
+		if s.looking && s.sources.Load() != nil || pause.For(ctx, delay) != nil {
 			return nil
 		}
 	}
@@ -116,8 +116,8 @@ func (s *Sidecar) quorumToProbe() *metadatalog.QuorumConfig {
 	return s.clients.quorumConfig(nil, s.snapshotDir())
 }
 
-// reportUnreachable reports that no source can be chosen. old is the previous problem, or nil.
-func (s *Sidecar) reportUnreachable(err error, old *metadatalog.Problem) *metadatalog.Problem {
+// unreachable describes the failure to check the access level.
+func (s *Sidecar) unreachable(err error) *metadatalog.Problem {
 	p := &metadatalog.Problem{
 		Kind: metadatalog.Unreachable, Node: kafka.NoNode, Since: time.Now(), Attempts: 1,
 		Err:    fmt.Errorf("connect to %s: %w", strings.Join(s.config.Kafka.Bootstrap, ", "), refusal.Short(err)),
@@ -126,6 +126,12 @@ func (s *Sidecar) reportUnreachable(err error, old *metadatalog.Problem) *metada
 	if refusal.IsLogin(err) {
 		p.Kind = metadatalog.NotAuthorized
 	}
+	return p
+}
+
+// reportUnreachable reports that no source can be chosen. old is the previous problem, or nil.
+func (s *Sidecar) reportUnreachable(err error, old *metadatalog.Problem) *metadatalog.Problem {
+	p := s.unreachable(err)
 	if old != nil {
 		p.Since, p.Attempts = old.Since, old.Attempts+1
 	}
@@ -163,14 +169,14 @@ func (u *sources) describe(c *config.Config) *api.Access {
 		unused = append(unused, access.Groups, access.Offsets) // the log has every group, and reports its own problems
 	}
 	if !u.pollsMetadata {
-		unused = append(unused, access.TopicConfigs, access.Reassignments)
+		unused = append(unused, access.MetadataLog, access.TopicConfigs, access.Reassignments)
 	}
 	for _, check := range u.report.Checks {
 		if check.Problem != "" && !slices.Contains(unused, check.Data) {
 			a.Missing = append(a.Missing, api.Reason{What: check.What(), Do: check.Do(c.Kafka.Bootstrap[0], c.Kafka.User())})
 		}
 	}
-	if wanted := connectionsPerBroker*u.report.Brokers + 1; wanted > c.Poll.MaxConnections {
+	if wanted := connectionsPerBroker*u.report.Brokers + 1; c.MayPoll() && wanted > c.Poll.MaxConnections {
 		a.Missing = append(a.Missing, api.Reason{
 			What: fmt.Sprintf("%d brokers share %d connections, which delays updates", u.report.Brokers, c.Poll.MaxConnections),
 			Do:   fmt.Sprintf("set poll.max-connections to %d, if the cluster's quota allows it", wanted),

@@ -71,6 +71,7 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 		if leaders := s.lag.Round(ctx); s.scope == pipeline.Local {
 			interval = max(interval, time.Duration(leaders)*peerSpacing)
 		}
+		s.lagRounds.Add(1)
 		if pause.For(ctx, max(interval-time.Since(began), interval/4)) != nil {
 			return
 		}

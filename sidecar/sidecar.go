@@ -72,6 +72,8 @@ type Sidecar struct {
 	logs         transitions
 	extraReasons func() []api.Reason // additional reasons for not being ready; may be nil
 	follows      bool                // started by Follow, and therefore running in a container
+	looking      bool                // started by Look, and therefore without listeners and export
+	lagRounds    atomic.Int64
 	wrongNodeID  atomic.Pointer[api.Reason]
 	locateErr    error // why the log directory was not found at startup, or nil
 

@@ -47,6 +47,9 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"the log directory check":        restartOnError(s.awaitLocation),
 		"the store directory check":      restartOnError(s.awaitStore),
 	}
+	if s.looking {
+		delete(tasks, "the HTTP listener")
+	}
 	if s.exporter != nil {
 		tasks["the export loop"] = s.export
 	}

@@ -35,9 +35,19 @@ func (p *Progress) Add(n int64, what string) {
 		return
 	}
 	p.done += n
+	if !p.out.Now().Before(p.next) {
+		p.Show(fmt.Sprintf("%3d%% %s", 100*p.done/max(1, p.total, p.done), what))
+	}
+}
+
+// Show replaces the progress line with a description of the current step.
+func (p *Progress) Show(step string) {
+	if p == nil {
+		return
+	}
 	if now := p.out.Now(); !now.Before(p.next) {
 		p.next, p.drawn = now.Add(progressPause), true
-		fmt.Fprintf(p.out.Err, "\r\x1b[K%3d%% %s", 100*p.done/max(1, p.total, p.done), human.Escape(what))
+		fmt.Fprintf(p.out.Err, "\r\x1b[K%s", human.Escape(step))
 	}
 }
 

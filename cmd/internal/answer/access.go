@@ -2,6 +2,8 @@ package answer
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
@@ -22,5 +24,22 @@ func accessText(t *display.Text, a *api.Access) {
 		if m.Do != "" {
 			t.Printf("    %s\n", human.Escape(m.Do))
 		}
+	}
+}
+
+// CheckedAccess prints the output of `config check --connect`. allowed names the data that can be read.
+func CheckedAccess(t *display.Text, a *api.Access, allowed []string) {
+	connected := "connected"
+	if a.ZooKeeper {
+		connected += " to a cluster in ZooKeeper mode"
+	}
+	if len(allowed) > 0 {
+		connected += "; can read " + human.And(allowed)
+	}
+	t.Printf("%s\n\n", connected)
+	accessText(t, a)
+	if slices.ContainsFunc(a.Missing, func(m api.Reason) bool { return strings.HasPrefix(m.Do, "kafka-acls.sh") }) {
+		t.Printf("\nWith allow.everyone.if.no.acl.found=true, as on Amazon MSK, a resource's first ACL locks out all other " +
+			"principals.\n")
 	}
 }

@@ -22,6 +22,8 @@ type Status struct {
 	*api.Status
 	// Committed is as in Scope.
 	Committed *bool `json:"committed,omitempty"`
+	// OneShot is set if the command read the cluster itself, so that there is no sidecar to describe.
+	OneShot bool `json:"-"`
 }
 
 // NewStatus wraps s for printing. files is true if s was read from log files instead of from sidecars.
@@ -83,12 +85,12 @@ func (a *Status) Text(t *display.Text) {
 	a.recent(t)
 	t.Printf("\n")
 	var rows [][]string
-	if a.Committed == nil {
+	if a.Committed == nil && !a.OneShot {
 		rows = append(rows, []string{"sidecars", a.answering(t)})
 	}
 	rows = append(rows, a.groupRows(t)...)
 	t.Fit("", slices.Concat(rows, a.lagRows(t), a.logRows(t)))
-	if a.Committed == nil {
+	if a.Committed == nil && !a.OneShot {
 		t.Printf("\n")
 		t.Fit("", a.sidecars(t))
 		a.reasons(t)
@@ -321,6 +323,9 @@ func (a *Status) logRows(t *display.Text) [][]string {
 			human.Size(s.Bytes), human.Size(s.Size)))})
 	}
 	rows = append(rows, voterLagRows(a.Health, t.Wide)...)
+	if a.OneShot {
+		return rows
+	}
 	return append(rows, []string{"store", storeText(t, a.Store)})
 }
 
@@ -473,7 +478,11 @@ func peerRow(t *display.Text, name string, p *api.PeerStatus, domain string) []s
 	if !p.Ready && len(p.Answers) == 0 && p.Counts.Groups == 0 {
 		answers, groups = "-", "-"
 	}
-	return []string{name, host, ready, number(p.MetadataOffset), lag, answers, groups, human.Name(p.Version)}
+	metadata := number(p.MetadataOffset)
+	if isPolled(p.MetadataOffset) {
+		metadata = "polled"
+	}
+	return []string{name, host, ready, metadata, lag, answers, groups, human.Name(p.Version)}
 }
 
 // reasons prints why any sidecars are not ready, and how to fix that.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"reflect"
@@ -8,11 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/sidecar"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 func configCommand(out *display.Output) *cobra.Command {
@@ -30,6 +34,9 @@ func configCommand(out *display.Output) *cobra.Command {
 // checkedConfig is the output of `config check`.
 type checkedConfig struct {
 	Settings []config.Setting `json:"settings"`
+	// Access and Allowed are set only with --connect.
+	Access  *api.Access `json:"access,omitempty"`
+	Allowed []string    `json:"allowed,omitempty"`
 }
 
 func configCheckCommand(out *display.Output) *cobra.Command {
@@ -38,18 +45,23 @@ func configCheckCommand(out *display.Output) *cobra.Command {
 		Short: "Print the effective configuration and the source of each value",
 		Long: `config check loads the configuration exactly as run does: from FILE, KRAFTSIDE_… environment variables and
 flags. It prints every setting with the file line, variable or flag that set it. Secrets are redacted. It does not start
-the sidecar or open any connections. It decodes the certificates and credentials for Kafka. A missing or invalid file is
+the sidecar. It decodes the certificates and credentials for Kafka. A missing or invalid file is
 only a note, because the sidecar may run on another host. FILE may also be a Kafka client's .properties file.
+
+With --connect, it queries the cluster, and prints what the cluster allows, the resulting access level, and the ACL
+commands for what is missing, instead of the settings. Exit code 1 means that run could not read the cluster.
 
 In JSON output, the source of a value is default, file, environment, flag or settings (derived from other settings).
 
 Exit code 2 means that run would reject the configuration. Each error is printed on its own line.`,
 		Example: `  kraftside config check /etc/kraftside.yaml
-  kraftside config check kraftside.yaml --log.level debug -o json`,
+  kraftside config check kraftside.yaml --log.level debug -o json
+  kraftside config check --connect --bootstrap-server HOST:9092 --command-config client.properties`,
 		Args: takes(0, 1, "specify at most one file"),
 	}
 	c.Flags().SortFlags = false
 	c.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveDefault)
+	connect := c.Flags().Bool("connect", false, "query the cluster, and report the access level and any missing ACLs")
 	settings := config.NewLoader(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if len(args) == 1 {
@@ -64,17 +76,32 @@ Exit code 2 means that run would reject the configuration. Each error is printed
 		if err != nil {
 			return cli.ForEach(cli.BadUsage, "config check", err)
 		}
+		if *connect {
+			return checkConnection(c.Context(), out, explained)
+		}
 		text, err := explained.Text()
 		if err != nil {
 			return cli.Errorf(cli.Failed, "config check: %w", err)
 		}
-		if err := out.Print(&checkedConfig{explained.Settings()}, func(t *display.Text) { t.Printf("%s", text) }); err != nil {
+		if err := out.Print(&checkedConfig{Settings: explained.Settings()}, func(t *display.Text) { t.Printf("%s", text) }); err != nil {
 			return err
 		}
 		noteFiles(out, explained.Config)
 		return nil
 	}
 	return c
+}
+
+// checkConnection prints what the configured cluster allows.
+func checkConnection(ctx context.Context, out *display.Output, explained *config.Explained) error {
+	noteFiles(out, explained.Config)
+	access, allowed, err := sidecar.CheckAccess(ctx, explained.Config, programVersion())
+	if err != nil {
+		return cli.Errorf(cli.Failed, "config check: %w", err)
+	}
+	return out.Print(&checkedConfig{explained.Settings(), access, allowed}, func(t *display.Text) {
+		answer.CheckedAccess(t, access, allowed)
+	})
 }
 
 // noteFiles prints a note for each configured file that cannot be read or decoded, and for ignored client properties.

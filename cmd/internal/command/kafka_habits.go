@@ -57,6 +57,5 @@ func kafkaFlagHint(c *cobra.Command, flag string) string {
 	if c.Flag("server") == nil || !config.IsKafkaFlag(strings.TrimPrefix(flag, "--")) {
 		return ""
 	}
-	return "; this command queries a sidecar, not Kafka: pass " + flag +
-		" to kraftside run, and specify that sidecar with --server"
+	return "; pass " + flag + " to kraftside run, and specify that sidecar with --server"
 }

@@ -30,7 +30,7 @@ func TestKafkaHabits(t *testing.T) {
 			"--http.trust-loopback", "false", "--kafka.tls.enabled", "true"})
 	require.Contains(t, runArgs(append([]string{"explain", "--utc", "true"}, files...)).stderr, "group true")
 	require.Contains(t, runArgs([]string{"whatif", "--reassignment-json-file", "absent.json"}).stderr, "open absent.json")
-	require.Contains(t, runArgs([]string{"status", "--bootstrap-server", "a:1"}).stderr, "to kraftside run")
+	require.Contains(t, runArgs([]string{"status", "--bootstrap-controller", "c:1"}).stderr, "to kraftside run")
 }
 
 func TestZooKeeperLogDirectory(t *testing.T) {

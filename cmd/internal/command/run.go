@@ -26,6 +26,9 @@ func runCommand(out *display.Output) *cobra.Command {
 		Long: `run follows a cluster's metadata log and groups, records what it observes in a local store, and serves the
 results over HTTP. It stops on SIGTERM or SIGINT.
 
+With only --bootstrap-server, and --command-config for a secured cluster, run uses the best access level that the
+cluster allows, and polls for whatever it cannot read from the logs.
+
 Every setting can be a flag, a key in the YAML file given by --config, or an environment variable: --store.dir is
 KRAFTSIDE_STORE_DIR. Flags override the environment, which overrides the file.
 
@@ -33,7 +36,8 @@ With --follow-config, configuration changes are applied within seconds, and an i
 /readyz instead of stopping the process. Use it in a sidecar container, because the broker pod is not ready while that
 container is down. If kafka.bootstrap is on localhost, kraftside waits for that address to accept connections before
 opening its own ports, so that it cannot take a port from a broker that starts later.`,
-		Example: `  kraftside run --kafka.bootstrap localhost:9092 \
+		Example: `  kraftside run --bootstrap-server HOST:9092 --command-config client.properties
+  kraftside run --kafka.bootstrap localhost:9092 \
       --metadata.controllers localhost:9093 --store.dir /var/lib/kraftside
   kraftside run --config /etc/kraftside.yaml`,
 		Args: takes(0, 0, "expected no arguments"),

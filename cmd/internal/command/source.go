@@ -21,12 +21,13 @@ import (
 
 const sourceHelp = `The command queries the sidecars given by --target or --server, which in turn query their peers. With
 --metadata-dir and --offsets-dir, it reads Kafka's log files (or copies of them) instead. This needs neither a sidecar
-nor a running cluster, but the last records may be uncommitted.
+nor a running cluster, but the last records may be uncommitted. With --bootstrap-server, it reads the cluster once
+itself, which needs no sidecar but shows less history.
 
 Exit code 6 means that the output is incomplete or not current: a sidecar did not respond, is still loading, or cannot
 read from Kafka.`
 
-// querier is the interface for querying a data source, which is either a set of sidecars or a set of log files.
+// querier is the interface for querying a data source, which is a set of sidecars, a set of log files or a cluster.
 type querier interface {
 	Status(ctx context.Context) (*api.Status, error)
 	Groups(ctx context.Context, q ask.Query) (*api.Groups[api.Group], error)
@@ -46,7 +47,8 @@ type querier interface {
 // source holds the flags that select a command's data source.
 type source struct {
 	sidecarFlags
-	dirs files.Dirs
+	dirs    files.Dirs
+	oneShot oneShotFlags
 }
 
 // addFlags adds the flags for querying sidecars or reading files.
@@ -57,6 +59,7 @@ func (s *source) addFlags(c *cobra.Command) {
 		"read the metadata log from `DIR`: __cluster_metadata-0, or any directory of its segments and snapshots")
 	f.StringSliceVar(&s.dirs.Offsets, "offsets-dir", nil,
 		"read groups from `DIR`: a __consumer_offsets-N directory or its parent; can be repeated")
+	s.oneShot.addFlags(f)
 	s.completeNames(c)
 }
 
@@ -66,7 +69,8 @@ func (s *source) isFiles() bool { return s.dirs.Metadata != "" || len(s.dirs.Off
 // openSource is an open data source.
 type openSource struct {
 	querier
-	files *files.Files // nil when querying sidecars
+	files *files.Files // nil unless reading files
+	notes []string
 	// end returns the time at which the data ends: the newest record of log files, or the playback position of the demo.
 	// It returns the zero time for a live cluster.
 	end func() time.Time
@@ -74,6 +78,12 @@ type openSource struct {
 
 // open reads the log files or connects to the sidecars.
 func (s *source) open(out *display.Output) (*openSource, error) {
+	switch {
+	case len(s.oneShot.bootstrap) > 0:
+		return s.openCluster(out)
+	case s.oneShot.commandConfig != "":
+		return nil, cli.Errorf(cli.BadUsage, "%s: --command-config requires --bootstrap-server", s.command.Name())
+	}
 	if s.isFiles() {
 		for _, flag := range []string{"server", "target"} {
 			if s.command.Flags().Changed(flag) {
@@ -85,13 +95,27 @@ func (s *source) open(out *display.Output) (*openSource, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &openSource{querier: f, files: f, end: func() time.Time { return f.Newest }}, nil
+		return &openSource{querier: f, files: f, notes: f.Notes, end: func() time.Time { return f.Newest }}, nil
 	}
 	client, err := s.connect()
 	if err != nil {
 		return nil, err
 	}
 	return &openSource{querier: client, end: client.RecordingTime}, nil
+}
+
+// openCluster reads the cluster without a sidecar.
+func (s *source) openCluster(out *display.Output) (*openSource, error) {
+	for _, flag := range []string{"server", "target", "metadata-dir", "offsets-dir"} {
+		if s.command.Flags().Changed(flag) {
+			return nil, cli.Errorf(cli.BadUsage, "%s: --%s cannot be combined with --bootstrap-server", s.command.Name(), flag)
+		}
+	}
+	client, note, err := s.oneShot.connect(s.command, out)
+	if err != nil {
+		return nil, err
+	}
+	return &openSource{querier: client, notes: []string{note}, end: func() time.Time { return time.Time{} }}, nil
 }
 
 // openForGroups is like open, but requires --offsets-dir when reading files, because the metadata log has no groups.
@@ -116,10 +140,8 @@ func (a *openSource) print(
 }
 
 func (a *openSource) printNotes(out *display.Output, beside ...error) error {
-	if a.files != nil {
-		for _, note := range a.files.Notes {
-			fmt.Fprintf(out.Err, "kraftside: note: %s\n", human.Escape(note))
-		}
+	for _, note := range a.notes {
+		fmt.Fprintf(out.Err, "kraftside: note: %s\n", human.Escape(note))
 	}
 	return a.failed(beside...)
 }

@@ -48,7 +48,9 @@ why any sidecar is not ready.
 				if err != nil {
 					return nil, err
 				}
-				return answer.NewStatus(status, a.files != nil), nil
+				shown := answer.NewStatus(status, a.files != nil)
+				shown.OneShot = len(s.oneShot.bootstrap) > 0
+				return shown, nil
 			}
 			if watch {
 				ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGTERM, syscall.SIGINT)

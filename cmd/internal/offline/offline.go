@@ -75,6 +75,6 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 	} else {
 		f.missing = unreadPartitions(f.view)
 	}
-	f.client, err = ask.New(ask.Config{Servers: []string{"http://files"}, Transport: inProcess{server}})
+	f.client, err = ask.InProcess(server)
 	return f, err
 }

@@ -70,8 +70,8 @@ type Check struct {
 
 // consequences says what is lost without each kind of data.
 var consequences = map[Data]string{
-	Topics:        "other topics are missing, and so is the consumer lag on them",
-	Groups:        "other groups are missing",
+	Topics:        "topics without an ACL are missing if polled, and their consumer lag is unknown",
+	Groups:        "groups without an ACL are missing",
 	Offsets:       "groups are polled, so brief rebalances can be missed and no hash is verified",
 	MetadataLog:   "metadata is polled, so brief changes can be missed and metadata causes are at most likely",
 	TopicConfigs:  "retention and min.insync.replicas are unknown",
@@ -79,9 +79,13 @@ var consequences = map[Data]string{
 	Reassignments: "a partition that is being reassigned counts as under-replicated",
 }
 
-// What describes a failed check and its consequence in one sentence.
+// What describes a failed check and its consequence.
 func (c *Check) What() string {
-	return fmt.Sprintf("cannot read %s: %s; %s", c.Data, c.Problem, consequences[c.Data])
+	text := fmt.Sprintf("cannot read %s: %s; %s", c.Data, c.Problem, consequences[c.Data])
+	if c.ACL == metadataLogACL {
+		text += ". ClusterAction gives full control of the cluster, so prefer a sidecar that reads the broker's disk"
+	}
+	return text
 }
 
 // Do returns the command or advice that fixes a failed check, or "". user is the SASL username, or "" if the principal

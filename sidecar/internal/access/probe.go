@@ -59,8 +59,9 @@ func Probe(ctx context.Context, client *kgo.Client, quorum *metadatalog.QuorumCo
 		p.Checks = append(p.Checks, p.checkMetadataLog(ctx, *quorum))
 	}
 	p.check(ctx, TopicConfigs, "--operation DescribeConfigs --topic '*'", func(ctx context.Context) error {
-		err := p.describeConfigs(ctx, kmsg.ConfigResourceTypeTopic, kafkaclient.ProbeName)
-		if errors.Is(err, kerr.InvalidTopicException) || errors.Is(err, kerr.UnknownTopicOrPartition) {
+		// This request never creates a topic, and an illegal name would make the broker log a stack trace.
+		err := p.describeConfigs(ctx, kmsg.ConfigResourceTypeTopic, "kraftside-access-check")
+		if errors.Is(err, kerr.UnknownTopicOrPartition) {
 			return nil
 		}
 		return err

@@ -1,10 +1,15 @@
-package offline
+package ask
 
 import (
 	"bytes"
 	"io"
 	"net/http"
 )
+
+// InProcess returns a client that queries a handler in the same process.
+func InProcess(handler http.Handler) (*Client, error) {
+	return New(Config{Servers: []string{"http://files"}, Transport: inProcess{handler}})
+}
 
 // inProcess is an http.RoundTripper that passes requests directly to a handler in the same process.
 type inProcess struct{ handler http.Handler }

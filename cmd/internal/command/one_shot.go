@@ -1,0 +1,78 @@
+package command
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kraftside/kraftside/cmd/internal/ask"
+	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/sidecar"
+)
+
+// oneShotFlags holds the flags that make a command read the cluster itself instead of querying a sidecar.
+type oneShotFlags struct {
+	bootstrap     []string
+	commandConfig string
+}
+
+func (o *oneShotFlags) addFlags(f *pflag.FlagSet) {
+	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "read the cluster once through the broker at `HOST:PORT`, "+
+		"without a sidecar")
+	f.StringVar(&o.commandConfig, "command-config", "", "client properties `FILE` for --bootstrap-server")
+}
+
+// config returns the configuration for reading the cluster. It ignores the environment variables that do not concern
+// the connection, because they may be meant for a sidecar on the same host.
+func (o *oneShotFlags) config() (*config.Config, error) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	settings := config.NewLoader(flags)
+	args := []string{
+		"--kafka.bootstrap=" + strings.Join(o.bootstrap, ","), "--admin.listen=", "--http.allow-anonymous",
+		"--lag.interval=500ms",
+	}
+	if o.commandConfig != "" {
+		args = append(args, "--kafka.command-config="+o.commandConfig)
+	}
+	if err := flags.Parse(args); err != nil {
+		return nil, err
+	}
+	return settings.Load(slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		return !strings.HasPrefix(variable, "KRAFTSIDE_KAFKA_") && !strings.HasPrefix(variable, "KRAFTSIDE_POLL_")
+	}))
+}
+
+// connect reads the cluster, and returns a client for the result and a note on its limits.
+func (o *oneShotFlags) connect(c *cobra.Command, out *display.Output) (client *ask.Client, note string, err error) {
+	cfg, err := o.config()
+	if err != nil {
+		return nil, "", cli.ForEach(cli.BadUsage, c.Name(), err)
+	}
+	progress := out.NewProgress(0)
+	handler, err := sidecar.Look(c.Context(), cfg, programVersion(), progress.Show)
+	progress.Clear()
+	if err != nil {
+		return nil, "", cli.Errorf(cli.Failed, "%s: %w", c.Name(), err)
+	}
+	if client, err = ask.InProcess(handler); err != nil {
+		return nil, "", err
+	}
+	status, err := client.Status(c.Context())
+	if err != nil {
+		return nil, "", err
+	}
+	lost := "rebalances that compaction has removed"
+	switch {
+	case status.Access == nil:
+	case status.Access.Level == "polling":
+		lost = "past rebalances, earlier metadata changes, or how long offsets have been unchanged"
+	case status.Access.Level == "offsetsTopic":
+		lost = "earlier metadata changes, or " + lost
+	}
+	return client, "a single look cannot show lag trends, " + lost + "; kraftside run records them", nil
+}

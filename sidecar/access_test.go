@@ -1,0 +1,38 @@
+package sidecar
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/sidecar/internal/access"
+)
+
+// A running sidecar moves to a better level as soon as it can, and never to a worse one that an outage might explain.
+func TestSourcesNeverDegrade(t *testing.T) {
+	c := config.Default()
+	c.Offsets.Source = config.OffsetsAuto
+	polling, topic := &access.Report{}, &access.Report{ReadsOffsets: true}
+	full := &access.Report{ReadsOffsets: true, Controllers: []string{"c:1"}}
+	noGroupYet := &access.Report{ReadsOffsets: true, Provisional: true}
+	for name, change := range map[string]struct {
+		from, to *access.Report
+		restarts bool
+	}{
+		"READ is granted":           {polling, topic, true},
+		"CLUSTER_ACTION is granted": {topic, full, true},
+		"nothing changes":           {topic, topic, false},
+		"the controllers are down":  {full, topic, false},
+		"READ is revoked":           {topic, polling, false},
+		"the topic appears":         {noGroupYet, topic, false},
+		"the topic is hidden":       {noGroupYet, polling, true},
+	} {
+		require.Equal(t, change.restarts, chooseSources(c, change.to).replaces(chooseSources(c, change.from)), name)
+	}
+
+	c = config.Default()
+	c.Metadata.Controllers = []string{"c:1"}
+	require.False(t, c.MayPoll())
+	require.Equal(t, access.Full, chooseSources(c, polling).level(), "configured sources are kept")
+}

@@ -60,7 +60,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -109,6 +109,9 @@ simulate: ## run the seeded pipeline simulation on all recorded clusters (SEEDS=
 
 situations: ## check kraftside's output against Kafka's own tools in 30 operational scenarios (30 minutes; REPORT=file for the full output)
 	$(TEST) -tags $(TAGS),e2e -count 1 -v ./test/situations $(if $(REPORT),-report $(abspath $(REPORT)))
+
+access: ## check the three access levels on real Kafka, and measure their traffic (15 minutes; REPORT=file for the output of every command)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/access $(if $(REPORT),-report $(abspath $(REPORT)))
 
 reports: ## reproduce 48 reported problems with real clients on real Kafka, and check the headline of explain (REPORT=file for the results, LOGS=zip file for the logs)
 	$(TEST) -tags $(TAGS),e2e -count 1 -parallel 8 -run TestReports ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))

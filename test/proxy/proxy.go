@@ -21,6 +21,24 @@ type Proxy struct {
 	conns   map[net.Conn]bool
 	ports   map[int32]int32 // maps a Kafka server's port to the proxy's
 	errs    []error
+	traffic Traffic
+}
+
+// Traffic describes what has passed through a Proxy.
+type Traffic struct {
+	// Bytes counts both directions.
+	Bytes int64
+	// Opened is the number of new connections, and MostOpen the most that were open at one time.
+	Opened, MostOpen int
+}
+
+// TakeTraffic returns the traffic since the previous call.
+func (p *Proxy) TakeTraffic() Traffic {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := p.traffic
+	p.traffic = Traffic{MostOpen: len(p.conns)}
+	return t
 }
 
 // New returns a Proxy without listeners. Its listeners and connections are closed when the test ends.
@@ -95,6 +113,7 @@ func (p *Proxy) serve(client net.Conn, address string, forward func(client, serv
 	p.mu.Lock()
 	refused := p.resets > 0
 	p.conns[client] = true
+	p.traffic.Opened, p.traffic.MostOpen = p.traffic.Opened+1, max(p.traffic.MostOpen, len(p.conns))
 	p.mu.Unlock()
 	defer func() {
 		p.mu.Lock()
@@ -129,5 +148,9 @@ type stallable struct {
 
 func (c stallable) Read(b []byte) (int, error) {
 	defer c.proxy.awaitFlow()
-	return c.Conn.Read(b)
+	n, err := c.Conn.Read(b)
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	c.proxy.traffic.Bytes += int64(n)
+	return n, err
 }

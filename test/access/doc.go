@@ -1,0 +1,3 @@
+// Package access checks the three access levels against real Kafka, with ACLs that enforce each level (make access).
+// The tests need the e2e build tag, Java and Maven.
+package access

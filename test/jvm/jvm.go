@@ -34,6 +34,7 @@ const Oldest = "4.0.2"
 // 4.x clients and tools work with 3.x brokers.
 const (
 	Kafka39 = "3.9.1"
+	Kafka37 = "3.7.2"
 	Kafka36 = "3.6.2"
 	Kafka33 = "3.3.2"
 )

@@ -142,6 +142,9 @@ func (c *Cluster) layOut() error {
 			c.controllers = append(c.controllers, n)
 		} else {
 			n.id, n.role, n.logDirs = firstBroker+int32(len(c.brokers)), roleBroker, c.config.LogDirs
+			if c.config.ZooKeeper {
+				n.mode = zooKeeperMode
+			}
 			if r := len(c.brokers); r < len(c.config.Racks) {
 				n.rack = c.config.Racks[r]
 			}

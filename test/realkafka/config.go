@@ -64,7 +64,7 @@ func (c Config) withDefaults() Config {
 	} else if c.Controllers == 0 {
 		c.Controllers = 3
 	}
-	c.StaticQuorum = c.StaticQuorum || before(c.Version, "3.9")
+	c.StaticQuorum = c.StaticQuorum || c.ZooKeeper || before(c.Version, "3.9")
 	if c.Brokers == 0 {
 		c.Brokers = 3
 	}
@@ -177,7 +177,7 @@ func (c *Cluster) properties(n *node) map[string]string {
 	} else {
 		p["listener.security.protocol.map"] = plainMap
 	}
-	if c.config.ZooKeeper {
+	if n.mode != kraftMode {
 		c.useZooKeeper(n, p)
 	}
 	maps.Copy(p, c.config.Properties)

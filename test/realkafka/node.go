@@ -40,6 +40,7 @@ type node struct {
 	id          int32
 	role        string
 	rack        string
+	mode        mode
 	dir         string
 	directoryID string // controllers only: the voter's directory ID
 	port        int

@@ -103,7 +103,7 @@ func (c *Cluster) AddBroker(options ...StartOption) (int32, error) {
 		return 0, err
 	}
 	n := &node{id: firstBroker + int32(len(c.brokers)), role: roleBroker, logDirs: c.config.LogDirs, port: ports[0]}
-	n.dir = filepath.Join(c.dir, n.name())
+	n.mode, n.dir = c.brokers[0].mode, filepath.Join(c.dir, n.name())
 	if err := os.MkdirAll(n.dir, 0o755); err != nil {
 		return 0, err
 	}

@@ -36,6 +36,7 @@ var (
 type Delta struct {
 	base, next *image.MetadataImage
 	snapshot   bool
+	migrated   bool          // the delta copies the metadata from ZooKeeper
 	builder    image.Builder // valid until Apply
 
 	first       [1]image.TopicRef // initial backing array of touched; enough for most deltas
@@ -119,6 +120,10 @@ func (d *Delta) Image() *image.MetadataImage { return d.next }
 
 // IsSnapshot reports whether the delta replays a snapshot, which replaces the whole image.
 func (d *Delta) IsSnapshot() bool { return d.snapshot }
+
+// RestartsHistory reports whether the delta brings in state without the changes that led to it. That is true of a
+// snapshot, and of the metadata that a migration copies from ZooKeeper.
+func (d *Delta) RestartsHistory() bool { return d.snapshot || d.migrated }
 
 func conflict(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrConflict, fmt.Sprintf(format, args...))

@@ -3,6 +3,7 @@ package delta
 import (
 	"iter"
 	"slices"
+	"strconv"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
@@ -34,6 +35,9 @@ const (
 	CredentialChanged ChangeKind = "credentialChanged" // Resource, Name (mechanism), Old, New ("set" or empty)
 	VotersChanged     ChangeKind = "votersChanged"     // Old, New (voter IDs)
 	ControllerElected ChangeKind = "controllerElected" // Broker (controller ID), New (epoch)
+	// MigratedFromZooKeeper stands for all the topics and settings that a migration copied (KIP-866). New is the number
+	// of topics, and Partitions is the number of partitions.
+	MigratedFromZooKeeper ChangeKind = "migratedFromZooKeeper"
 	// LogReplaced does not come from a record. It means that a different metadata log has replaced the previous one or,
 	// if New is set, that the log diverges from that offset onward.
 	LogReplaced ChangeKind = "logReplaced"
@@ -55,9 +59,14 @@ func (c *Change) OfBroker() bool {
 // Events yields the same changes as Changes, plus broker lifecycle events, partitions that lost or regained a leader,
 // and setting changes. Its cost is proportional to the number of records. A broker outage is reported as one event with
 // partition counts, not as one event per partition. reported is the configuration that the brokers reported, and may be
-// nil.
+// nil. A migration from ZooKeeper is a single event.
 func (d *Delta) Events(reported *brokerconfig.Told) iter.Seq[Change] {
 	return func(yield func(Change) bool) {
+		if d.migrated {
+			t := d.next.Topics()
+			yield(Change{Kind: MigratedFromZooKeeper, New: strconv.Itoa(t.NumTopics()), Partitions: t.NumPartitions()})
+			return
+		}
 		partitions := d.partitionEvents(brokerconfig.Configs{Log: d.next.Configs(), Told: reported}.MinISR())
 		brokers := d.brokerEvents(partitions) // must run first: it removes the partition events that it accounts for
 		for _, events := range []iter.Seq[Change]{

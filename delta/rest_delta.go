@@ -14,7 +14,9 @@ import (
 // which the loader handles.
 func (d *Delta) replayRest(m record.Message) error {
 	switch r := m.(type) {
-	case *record.NoOpRecord, *record.ZkMigrationStateRecord:
+	case *record.NoOpRecord:
+	case *record.ZkMigrationStateRecord:
+		d.replayMigrationState(r.ZkMigrationState)
 	case *record.BeginTransactionRecord, *record.EndTransactionRecord, *record.AbortTransactionRecord:
 	case *record.FeatureLevelRecord:
 		return d.replayFeature(r)
@@ -42,6 +44,23 @@ func (d *Delta) replayRest(m record.Message) error {
 		return fmt.Errorf("%w: %s", ErrUnknownRecord, m.Type().RecordName())
 	}
 	return nil
+}
+
+// These are the states of a migration from ZooKeeper (ZkMigrationState) in which the metadata has been copied.
+const (
+	zkMigration     = 1
+	zkPostMigration = 3
+)
+
+// replayMigrationState detects the delta that brings in the metadata from ZooKeeper. In the log, the controller enters
+// the migration state at the end of the transaction that copies the metadata (KIP-866). Every later snapshot repeats
+// the state, so a snapshot counts only if the base image precedes the copy.
+func (d *Delta) replayMigrationState(state int8) {
+	if d.snapshot {
+		d.migrated = (state == zkMigration || state == zkPostMigration) && d.base.Topics().NumTopics() == 0
+	} else if state == zkMigration {
+		d.migrated = true
+	}
 }
 
 // kraftVersion is the name of a feature that the Raft quorum manages itself, and that the image therefore omits.

@@ -1,6 +1,10 @@
 package delta
 
-import "github.com/kraftside/kraftside/internal/sentence"
+import (
+	"strconv"
+
+	"github.com/kraftside/kraftside/internal/sentence"
+)
 
 // Summary returns a human-readable description of the change. It contains text from the log, so the caller must escape
 // the result before displaying it.
@@ -91,6 +95,9 @@ func (c *Change) settingText() string {
 		return sentence.ChangeLogReplaced(c.New)
 	case SourceChanged:
 		return sentence.ChangeSource(c.New == "poll")
+	case MigratedFromZooKeeper:
+		topics, _ := strconv.Atoi(c.New) // Events writes a number
+		return sentence.ChangeMigratedFromZooKeeper(topics, c.Partitions)
 	case AclCreated:
 		return sentence.ChangeACLCreated(c.New)
 	case AclDeleted:

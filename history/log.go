@@ -61,6 +61,8 @@ func (l *Log) Follow(d *delta.Delta) *Entry {
 	e := l.entry(d, from)
 	if e.Snapshot {
 		l.Skipped = e.Time
+	} else if d.RestartsHistory() { // the changes in ZooKeeper are missing
+		l.Horizon = max(l.Horizon, e.Time)
 	}
 	if begins {
 		e.beginLog(l.diverged)

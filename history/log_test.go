@@ -202,3 +202,34 @@ func FuzzRestore(f *testing.F) {
 		}
 	})
 }
+
+// A migration from ZooKeeper is one change, whether it is read from the log or from a snapshot that replaces it.
+func TestMigrationIsOneChange(t *testing.T) {
+	var copied []record.Message
+	for n := range 5000 {
+		copied = append(copied, topic(n))
+	}
+	copied = append(copied, &record.ZkMigrationStateRecord{ZkMigrationState: 1})
+	for _, fromSnapshot := range []bool{false, true} {
+		c, l := newCluster(t), New(DefaultLimits)
+		past := NewPast(c.image, DefaultPast)
+		require.Nil(t, l.Follow(c.next(1, &record.ZkMigrationStateRecord{ZkMigrationState: 2})))
+		var d *delta.Delta
+		if fromSnapshot {
+			d = c.snapshot(9000, copied...)
+		} else {
+			d = c.next(2, copied...)
+		}
+		e := l.Follow(d)
+		require.Equal(t, []delta.Change{{Kind: delta.MigratedFromZooKeeper, New: "5000"}}, e.Changes)
+		require.Zero(t, e.More)
+		past.Follow(d)
+		require.Same(t, c.image, past.Oldest())
+		require.Empty(t, past.Sources("topic-1"), "the migration did not create the topic")
+
+		// Later snapshots repeat the migration state.
+		e = l.Follow(c.snapshot(10_000, append(copied, topic(5000))...))
+		require.Len(t, e.Changes, 1)
+		require.Equal(t, delta.TopicCreated, e.Changes[0].Kind)
+	}
+}

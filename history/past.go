@@ -88,7 +88,7 @@ func (p *Past) Follow(d *delta.Delta) {
 	if d.Image() == p.image {
 		return
 	}
-	if d.IsSnapshot() {
+	if d.RestartsHistory() {
 		p.restart(d.Image())
 		return
 	}

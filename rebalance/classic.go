@@ -173,8 +173,12 @@ func (s *settlement) endsEarly() bool { return s.e.past.Clock()+Skew < s.b.time 
 const metadataMaxAge = 300_000
 
 // startsLate reports whether the retained metadata history may start too late to contain the topic change that caused a
-// classic group's new generation.
+// classic group's new generation. Metadata without any topic, not even __consumer_offsets, means that the topics were
+// still in ZooKeeper.
 func (s *settlement) startsLate(step *classicStep) bool {
+	if s.e.past.AsOf(step.Time+Skew).Topics().NumTopics() == 0 {
+		return true
+	}
 	oldest := s.e.past.Oldest().Provenance()
 	return oldest.Offset >= 0 && oldest.AppendTime > max(step.Since, step.Time-metadataMaxAge)
 }

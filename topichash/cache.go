@@ -96,10 +96,10 @@ func (c *Cache) Unsubscribe(name string) {
 
 // OnMetadataUpdate evicts the hashes that the delta invalidates. It returns the subscribed topics that were changed or
 // deleted. A coordinator marks the groups that subscribe to those topics for refresh (requestMetadataRefresh in
-// KIP-1101). A snapshot restarts the history, because the changes before the snapshot are unknown.
+// KIP-1101). A snapshot or a migration restarts the history, because the earlier changes are unknown.
 func (c *Cache) OnMetadataUpdate(d *delta.Delta) (touched []string) {
 	c.past.Follow(d)
-	if d.IsSnapshot() {
+	if d.RestartsHistory() {
 		for _, t := range c.topics {
 			t.begin(c.Image().Provenance())
 			c.changed[t.Name] = struct{}{}

@@ -163,6 +163,12 @@ func ChangeLogReplaced(offset string) string {
 	return "the metadata log was truncated to offset " + offset + " because the controllers are running with an older copy of their data"
 }
 
+// ChangeMigratedFromZooKeeper returns a message stating that a controller copied the cluster metadata from ZooKeeper.
+func ChangeMigratedFromZooKeeper(topics, partitions int) string {
+	return fmt.Sprintf("the cluster metadata was migrated from ZooKeeper to KRaft: %s with %s",
+		human.Count(topics, "topic"), human.Count(partitions, "partition"))
+}
+
 // ChangeACLCreated returns a message stating that an ACL was created. acl must already be formatted.
 func ChangeACLCreated(acl string) string { return "new ACL: " + acl }
 

@@ -55,6 +55,8 @@ type MetadataChange struct {
 	//   - leaderEmptied: the new leader's disk was replaced, so records may be lost.
 	//   - minIsrLost, minIsrBack: partitions fell below min.insync.replicas, or recovered.
 	//   - credentialChanged: a SCRAM credential changed. Secrets are never included.
+	//   - migratedFromZooKeeper: a controller copied all topics and settings from ZooKeeper (KIP-866).
+	//     [MetadataChange.After] is the number of topics.
 	//   - logReplaced: the controllers were reformatted, or restored from a backup. The log diverges from the offset in
 	//     [MetadataChange.After].
 	//   - sourceChanged: kraftside switched between the metadata log and polling.
@@ -140,7 +142,7 @@ func metadataChange(c *delta.Change, summary string) MetadataChange {
 	switch c.Kind {
 	case delta.FeatureChanged, delta.ConfigChanged, delta.QuotaChanged, delta.AclCreated, delta.AclDeleted,
 		delta.CredentialChanged,
-		delta.VotersChanged, delta.ControllerElected, delta.LogReplaced, delta.SourceChanged:
+		delta.VotersChanged, delta.ControllerElected, delta.LogReplaced, delta.SourceChanged, delta.MigratedFromZooKeeper:
 		m.Before, m.After = orNothing(c.Old), orNothing(c.New)
 		if c.Topic != "" {
 			m.Topic = &c.Topic

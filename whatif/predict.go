@@ -87,6 +87,7 @@ func (p *Plan) predictKnown(g Group) (*Prediction, bool) {
 			out.Max += out.Moves.Stopped
 		}
 	}
+	out, concerned = w.inPreview(out, concerned)
 	if !concerned || w.end == "" {
 		return out, concerned
 	}

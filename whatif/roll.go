@@ -14,6 +14,7 @@ import (
 // These metadata.version levels are used to infer a broker's Kafka version from the highest level that the broker
 // supports.
 const (
+	newest39   = 21 // 3.9-IV0
 	newest40   = 25 // 4.0-IV3
 	supports41 = 26 // 4.1-IV0
 	supports42 = 28 // 4.2-IV0
@@ -22,6 +23,14 @@ const (
 	// groups require in that release. Such brokers can be distinguished from 4.2 brokers only by a group's records.
 	newest41 = 29
 )
+
+// kafka3Levels maps each Kafka 3.x release to the range of the highest metadata.version level that its brokers support.
+var kafka3Levels = map[string][2]int16{
+	"3.3": {4, 7}, "3.4": {8, 8}, "3.5": {9, 11}, "3.6": {12, 14}, "3.7": {15, 19}, "3.8": {20, 20}, "3.9": {21, newest39},
+}
+
+// oldestIn4 is 3.3-IV3, the lowest finalized metadata.version level with which Kafka 4.x starts.
+const oldestIn4 = 7
 
 // supported returns the highest metadata.version that a broker supports, or 0 if it advertises none.
 func supported(broker *image.Broker) int16 {
@@ -35,15 +44,39 @@ func supported(broker *image.Broker) int16 {
 
 // upgrade adds a rolling upgrade of the brokers that run Kafka version c.From to a later version.
 func (b *builder) upgrade(c *Change) error {
+	if levels, ok := kafka3Levels[c.From]; ok {
+		if err := b.allows4(); err != nil {
+			return err
+		}
+		return b.roll("Kafka "+c.From, levels[0], levels[1], newest40, sentence.PlanCoordinatorRuns("4.0", true))
+	}
 	switch c.From {
 	case "4.0":
-		return b.roll("Kafka 4.0", 1, newest40, supports41, sentence.PlanCoordinatorRuns("4.1", true))
+		return b.roll("Kafka 4.0", newest39+1, newest40, supports41, sentence.PlanCoordinatorRuns("4.1", true))
 	case "4.1":
 		return b.roll("Kafka 4.1", supports41, newest41, newest41+1, sentence.PlanCoordinatorRuns("4.2", true))
 	}
 	return invalid("cannot predict an upgrade from %.20q: "+
-		"the version change itself bumps group epochs only when upgrading from 4.0 or 4.1",
+		"specify 3.3 to 3.9, 4.0 or 4.1; upgrades from later versions do not bump group epochs",
 		c.From)
+}
+
+// allows4 returns an error unless the brokers of a Kafka 3.x cluster would be able to start on Kafka 4.x.
+func (b *builder) allows4() error {
+	kraft := false
+	for broker := range b.image().Cluster().Brokers() {
+		if broker.IsMigratingZkBroker {
+			return invalid("%s", sentence.PlanUpgradeDuringMigration(broker.ID))
+		}
+		kraft = kraft || supported(broker) > 0
+	}
+	if !kraft {
+		return invalid("%s", sentence.PlanUpgradeUnknownVersion)
+	}
+	if level := b.image().Features().MetadataVersion(); level > 0 && level < oldestIn4 {
+		return invalid("%s", sentence.PlanUpgradeNeedsMetadataVersion)
+	}
+	return nil
 }
 
 // downgrade adds a rolling downgrade to Kafka 4.0 of the brokers that run a later version.

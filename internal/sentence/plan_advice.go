@@ -77,6 +77,28 @@ func PlanResetApplication(streamsProtocol bool) string {
 		reset + ", which deletes its internal topics and therefore its state"
 }
 
+// These clauses concern groups that use the consumer protocol on Kafka 3.x.
+const (
+	PlanPreviewComparesRacks = "the KIP-848 preview in Kafka 3.x also compares the replica racks of each partition"
+	PlanPreviewNotUpgradable = "the group uses the KIP-848 preview, and Kafka 4.x rejects its members " +
+		"until group.version is finalized"
+	PlanLeavePreview = "first switch the members to group.protocol=classic"
+)
+
+// These messages explain why an upgrade from Kafka 3.x is rejected.
+const (
+	PlanUpgradeUnknownVersion = "the brokers' Kafka version is unknown, because none of them reports a metadata.version; " +
+		"a cluster in ZooKeeper mode must migrate to KRaft before it can run Kafka 4.x"
+	PlanUpgradeNeedsMetadataVersion = "Kafka 4.x requires metadata.version 3.3-IV3 or later; " +
+		"first run kafka-features.sh upgrade --metadata 3.3"
+)
+
+// PlanUpgradeDuringMigration returns a message stating that a ZooKeeper-mode broker blocks an upgrade to Kafka 4.x.
+func PlanUpgradeDuringMigration(broker kafka.NodeID) string {
+	return fmt.Sprintf("broker %d still runs in ZooKeeper mode, which Kafka 4.x does not have; "+
+		"finish the migration to KRaft first", broker)
+}
+
 // PlanDowngradeImpossible returns a message stating that the brokers cannot be downgraded to Kafka 4.0, because that
 // version cannot read the given metadata.version.
 func PlanDowngradeImpossible(metadataVersion string) string {

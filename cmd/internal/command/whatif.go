@@ -94,7 +94,7 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 		brokerParser(whatif.UnregisterBroker))
 	flag("move-coordinator", "N=BROKER",
 		"make BROKER, which must be in the ISR, the leader of __consumer_offsets partition N (`N=BROKER`)", parseMove)
-	flag("upgrade-from", "VERSION", "upgrade the brokers from Kafka `VERSION` (4.0 or 4.1) to any later version",
+	flag("upgrade-from", "VERSION", "upgrade the brokers from Kafka `VERSION` (3.3 to 4.1) to a later 4.x version",
 		func(text string) (whatif.Change, error) {
 			return whatif.Change{Kind: whatif.Upgrade, From: withoutPatchVersion(text)}, nil
 		})

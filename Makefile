@@ -6,6 +6,7 @@ FUZZTIME    ?= 20s
 KAFKA       ?= 4.4.0
 E2E         ?= ./admin/internal/acl ./internal/clientprops ./internal/kafkaclient ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorddemo ./test/jaeger ./test/e2e
 OLDER       ?= 4.0.2,4.1.2,4.2.1,4.3.1
+KAFKA3      ?= 3.3.2,3.6.2,3.7.2,3.9.1
 BENCHFLAGS  ?=
 CLUSTERS    ?= 2
 SEED        ?= 1
@@ -60,7 +61,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -97,6 +98,13 @@ e2e-auth: ## run the live tests of Kerberos and AWS IAM, which make e2e also run
 
 e2e-older: ## run the live tests that depend on the Kafka version on older versions, one version at a time (OLDER)
 	for version in $(subst $(comma), ,$(OLDER)); do $(MAKE) e2e KAFKA=$$version E2E='$(VERSIONED)' || exit; done
+
+e2e-kafka3: ## run the live tests on Kafka 3.x, including ZooKeeper mode and a migration to KRaft (15 minutes; KAFKA3)
+	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA3) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 1 \
+		-run '^Test(Kafka3|RealQuorum|RealDirectories)$$' ./test/realkafka ./metadatalog ./cmd/internal/command
+
+record-kafka3: ## re-record the Kafka 3.x logs that make test replays (10 minutes)
+	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA3) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '^TestKafka3$$' ./cmd/internal/command -record-kafka3
 
 record-scenarios: ## re-record the scenarios that make test replays, on every Kafka version (20 minutes)
 	for version in $(subst $(comma), ,$(OLDER)) $(KAFKA); do \

@@ -79,18 +79,21 @@ func (c *Checker) check(g *pipeline.Group) Report {
 	d := &c.current
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
-		topicsHidden: c.view.Metadata.TopicsHidden,
-		rebalances:   c.view.Rebalances(g.ID), offsets: d.offsets[:0],
+		noMetadata: !c.view.MetadataKnown(), topicsHidden: c.view.Metadata.TopicsHidden,
+		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0],
 	}
 	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
 	// exception: the metadata proves it, and it is the reason why the group's partition cannot be read.
-	if c.freshness.Metadata() == pipeline.Current {
+	if c.freshness.Metadata() == pipeline.Current && !d.noMetadata {
 		d.checkCoordinator()
 	}
 	if fresh := c.freshness.OfPartition(g.Partition); max(fresh.Metadata(), fresh.Offsets()) != pipeline.Current {
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedNotCurrent)
 		d.qualifyPolled()
 		return d.Report
+	}
+	if d.noMetadata {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedNoMetadata)
 	}
 	if problem := g.MembersProblem(); problem != "" {
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedMembers(problem))
@@ -124,8 +127,10 @@ func (c *Checker) offsetsRetention(coordinator kafka.NodeID) int64 {
 // diagnosis holds the facts about one group, and the report that the checks build from them.
 type diagnosis struct {
 	*pipeline.Group
-	now          int64
-	topics       *image.TopicsImage
+	now    int64
+	topics *image.TopicsImage
+	// noMetadata is true if only __consumer_offsets was read from files. topics is then empty.
+	noMetadata   bool
 	topicsHidden bool // a topic that the metadata lacks may exist
 	availability availability
 	rebalances   []*rebalance.Rebalance // newest first

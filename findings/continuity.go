@@ -96,7 +96,10 @@ func (d *diagnosis) unlessDormant(severity Severity) Severity {
 
 // checkEvent reports an irregular change of offsets, if it is recent and no newer event of its kind has been reported.
 func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
-	if _, exists := d.topics.ByName(e.Topic); !exists || !d.subscribes(e.Topic) || d.now-d.tookEffect(e) > eventWindow {
+	// Without metadata, removed offsets may belong to a deleted topic.
+	_, exists := d.topics.ByName(e.Topic)
+	mayExist := exists || d.noMetadata && e.Kind != groups.OffsetsRemoved
+	if !mayExist || !d.subscribes(e.Topic) || d.now-d.tookEffect(e) > eventWindow {
 		return
 	}
 	f := Finding{Severity: Warning, Since: e.First}

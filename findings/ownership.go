@@ -29,6 +29,9 @@ func (d *diagnosis) checkOwnership() {
 
 // checkTopics checks that the subscribed topics exist.
 func (d *diagnosis) checkTopics() {
+	if d.noMetadata {
+		return
+	}
 	internal := d.internalTopics()
 	var missing, missingInternal []string
 	for _, name := range d.SubscribedTopics {
@@ -171,7 +174,7 @@ func (d *diagnosis) checkAssignedTopics() {
 	for _, m := range d.Members {
 		for i := range m.Assigned {
 			switch t := &m.Assigned[i]; {
-			case topicName(d.topics, t) == "":
+			case topicName(d.topics, t) == "" && !d.noMetadata:
 				outdated = append(outdated, m)
 			// Only a classic group's leader can make this mistake. A Kafka Streams assignment is not listed by topic.
 			case m.Classic != nil && m.Classic.Streams == nil && len(m.SubscribedTopics) > 0 && len(t.Partitions) > 0 &&

@@ -71,6 +71,9 @@ func (k AnomalyKind) String() string {
 	return "anomaly " + strconv.Itoa(int(k))
 }
 
+// earlyAccessReason is the reason of the UnknownVersion anomaly for a record that matches record.IsEarlyAccess.
+const earlyAccessReason = "the KIP-848 early access records of Kafka 3.7 are not supported"
+
 // NoType is the value of Anomaly.Type when the record's key is too short to contain a record type.
 const NoType record.Type = -1
 
@@ -100,6 +103,15 @@ const recentAnomalies = 16
 type Anomalies struct {
 	Counts [anomalyKinds]int64 // indexed by AnomalyKind
 	Recent []Anomaly           // most recent anomalies, oldest first
+}
+
+// UnsupportedRecords returns the reason why the group's members are unknown if its records have an unsupported version.
+// Otherwise it returns "".
+func (g *Group) UnsupportedRecords() string {
+	if a := g.LastAnomaly; a != nil && a.Kind == UnknownVersion && len(g.Members) == 0 {
+		return a.Reason
+	}
+	return ""
 }
 
 // groupAnomalies holds a group's anomaly count and its latest anomaly. It is immutable.

@@ -152,6 +152,9 @@ type SubscribedTopic struct {
 	Name       string
 	TopicID    kafka.TopicID
 	Partitions int32
+	// RacksDigest is a checksum of the partitions' replica racks, or 0 if none are recorded. Only the KIP-848 preview in
+	// Kafka 3.x records them.
+	RacksDigest uint64
 }
 
 // Member is a member of a group.

@@ -1,6 +1,9 @@
 package groups
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -309,12 +312,24 @@ func (s *Shard) setSubscription(g *group, topics []record.TopicMetadata) {
 	list := make([]SubscribedTopic, len(topics))
 	for i := range topics {
 		t := &topics[i]
-		list[i] = SubscribedTopic{Name: t.TopicName, TopicID: t.TopicID, Partitions: t.NumPartitions}
+		list[i] = SubscribedTopic{Name: t.TopicName, TopicID: t.TopicID, Partitions: t.NumPartitions, RacksDigest: racksDigest(t)}
 	}
 	slices.SortFunc(list, func(a, b SubscribedTopic) int { return strings.Compare(a.Name, b.Name) })
 	g.modern.subscription = list
 	s.put()
 	s.changed(g)
+}
+
+// racksDigest returns SubscribedTopic.RacksDigest. Kafka writes partitions and racks in hash table order, so the digest
+// is a sum.
+func racksDigest(t *record.TopicMetadata) (sum uint64) {
+	for _, p := range t.PartitionMetadata {
+		for _, rack := range p.Racks {
+			digest := sha256.Sum256(fmt.Appendf(nil, "%d %s", p.Partition, rack))
+			sum += binary.BigEndian.Uint64(digest[:])
+		}
+	}
+	return sum
 }
 
 func (s *Shard) subscriptionTombstone(g *group) {

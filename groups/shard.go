@@ -130,7 +130,11 @@ func (s *Shard) replayGroup() {
 	if s.cur.Value != nil {
 		if value, _, err = s.decoder.Value(key.Type(), s.cur.Value); err != nil {
 			s.out.Group = key.Owner()
-			s.undecodable(UndecodableValue, key.Owner(), err)
+			if record.IsEarlyAccess(key.Type(), s.cur.Value) {
+				s.anomaly(UnknownVersion, key.Owner(), earlyAccessReason)
+			} else {
+				s.undecodable(UndecodableValue, key.Owner(), err)
+			}
 			return
 		}
 	}

@@ -109,6 +109,9 @@ func (g *Group) writeParts(b *strings.Builder) {
 		b.WriteString("  subscription metadata")
 		for _, t := range g.Subscription {
 			fmt.Fprintf(b, " %s/%s/%d", word(t.Name), t.TopicID, t.Partitions)
+			if t.RacksDigest != 0 {
+				fmt.Fprintf(b, "/racks=%x", t.RacksDigest)
+			}
 		}
 		b.WriteByte('\n')
 	}

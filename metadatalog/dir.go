@@ -381,6 +381,9 @@ func FindDir(dir string) (Location, error) {
 		}
 	}
 	if at.Dir == "" {
+		if meta, err := logdir.ReadMeta(dir); err == nil && meta.FromZooKeeper {
+			return at, fmt.Errorf("%s: %w", dir, logdir.ErrZooKeeper)
+		}
 		return at, fmt.Errorf("%s: %w", dir, errNoLog)
 	}
 	meta, err := logdir.ReadMeta(filepath.Dir(at.Dir))

@@ -37,6 +37,8 @@ func classifyDir(err error) (ProblemKind, string) {
 		return Corrupt, "check the broker's disk, or read the metadata log from the controller quorum"
 	case errors.Is(err, logdir.ErrFormat):
 		return Corrupt, "check the file"
+	case errors.Is(err, logdir.ErrZooKeeper):
+		return Unreadable, "in ZooKeeper mode, set metadata.source to poll; otherwise check the path"
 	case errors.Is(err, errNoLog), errors.Is(err, fs.ErrNotExist):
 		return Unreadable, "check the path; a broker keeps its metadata log in metadata.log.dir, " +
 			"or else in the first entry of log.dirs"

@@ -29,10 +29,13 @@ func (v *View) PartitionOf(group string) (int32, bool) {
 	if a := &v.Assignment; a.Polled && len(a.Partitions) > 0 {
 		return groups.PartitionFor(group, int32(len(a.Partitions))), true
 	}
+	if g, ok := v.Group(group); ok && !v.MetadataKnown() && v.Metadata.Offline {
+		return g.Partition, true // only __consumer_offsets was read from files
+	}
 	return groups.PartitionIn(v.Image, group)
 }
 
-// MembersProblem returns why the members of a polled group are unknown or outdated, or "" if they are current.
+// MembersProblem returns why the members of a group are unknown or outdated, or "" if they are current.
 func (g *Group) MembersProblem() string {
 	switch {
 	case g.poll != nil && g.poll.MembersProblem != "":
@@ -40,7 +43,7 @@ func (g *Group) MembersProblem() string {
 	case g.Undescribed():
 		return sentence.NotDescribedYet
 	}
-	return ""
+	return g.UnsupportedRecords()
 }
 
 // OffsetsProblem returns why the committed offsets of a polled group are unknown or outdated, or "" if they are current.

@@ -102,6 +102,9 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 	if n.RecordsMissing {
 		b.Broken = sentence.EarlierRecordsMissing
 	}
+	if reason := after.UnsupportedRecords(); reason != "" {
+		b.Broken = reason
+	}
 	n.Members = membersOf(op.before, after)
 	n.handOver(op.before, after)
 	x := &extractor{

@@ -33,7 +33,7 @@ type hashStep struct {
 // no hash.
 func (x *extractor) hash() {
 	before, after := x.op.before, x.op.after
-	if after.Type == groups.Classic || after.Hash.None {
+	if after.Type == groups.Classic || after.Hash.None || after.UnsupportedRecords() != "" {
 		return
 	}
 	step := &hashStep{Q: hashQuery{

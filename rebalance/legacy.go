@@ -91,6 +91,10 @@ func (x *extractor) compareLegacy(name string, a, b *groups.SubscribedTopic, pro
 		c.Before, c.After = []string{a.TopicID.String()}, []string{b.TopicID.String()}
 		c.Summary = sentence.TopicWasRecreated(name)
 		step.Removed, step.Created = a.TopicID, b.TopicID
+	case a.Partitions == b.Partitions && b.RacksDigest == 0:
+		return // after an upgrade from Kafka 3.x, racks are no longer recorded
+	case a.Partitions == b.Partitions:
+		c.Field, c.TopicID, c.Summary = FieldRacks, b.TopicID, sentence.ReplicaRacksChanged(name, false, nil)
 	default:
 		c.Field, c.TopicID = FieldPartitions, b.TopicID
 		c.Before, c.After = number(int(a.Partitions)), number(int(b.Partitions))

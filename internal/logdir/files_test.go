@@ -79,7 +79,7 @@ func TestReadMeta(t *testing.T) {
 			Meta{ClusterID: "c:1A", NodeID: 3, DirectoryID: kafka.UUID{15: 1}}, "",
 		},
 		"node 0, no directory id, CRLF": {"version = 1\r\nnode.id : 0\r\ncluster.id=\tx\\=y \r\n", Meta{ClusterID: "x=y "}, ""},
-		"zookeeper":                     {"version=0\nbroker.id=1\ncluster.id=x\n", Meta{}, "the broker uses ZooKeeper"},
+		"zookeeper":                     {"version=0\nbroker.id=1\ncluster.id=x\n", Meta{ClusterID: "x", NodeID: 1, FromZooKeeper: true}, ""},
 		"no node":                       {"version=1\ncluster.id=x\n", Meta{}, `invalid node.id ""`},
 		"negative node":                 {"version=1\ncluster.id=x\nnode.id=-1", Meta{}, `invalid node.id "-1"`},
 		"no cluster":                    {"version=1\nnode.id=1", Meta{}, "cluster.id is missing"},

@@ -13,19 +13,18 @@ import (
 // maxProperties is the maximum size, in bytes, of a meta.properties or partition.metadata file.
 const maxProperties = 64 << 10
 
-// ErrZooKeeper is wrapped by the error that ReadMeta returns for the log directory of a ZooKeeper-mode broker.
-var ErrZooKeeper = errors.New("the broker uses ZooKeeper, so it has no metadata log; kraftside requires KRaft")
-
 // Meta holds a log directory's meta.properties, which identifies its cluster and node.
 type Meta struct {
 	ClusterID string
 	NodeID    kafka.NodeID
 	// DirectoryID is the ID of the directory itself, or zero if none is recorded.
 	DirectoryID kafka.UUID
+	// FromZooKeeper is true if a ZooKeeper-mode broker created the directory. The file keeps its version 0 after a
+	// migration to KRaft, so only the absence of a metadata log shows that the broker still uses ZooKeeper.
+	FromZooKeeper bool
 }
 
-// ReadMeta reads meta.properties from a broker's log directory. It accepts version 1, which KRaft writes, and rejects
-// version 0, which ZooKeeper-mode brokers write.
+// ReadMeta reads meta.properties from a broker's log directory.
 func ReadMeta(logDir string) (Meta, error) {
 	path := filepath.Join(logDir, "meta.properties")
 	content, err := readSmall(path, maxProperties)
@@ -39,18 +38,25 @@ func ReadMeta(logDir string) (Meta, error) {
 	return m, nil
 }
 
+// ErrZooKeeper explains why a log directory that a ZooKeeper-mode broker created has no metadata log.
+var ErrZooKeeper = errors.New("no metadata log found: the broker uses ZooKeeper, " +
+	"or was migrated to KRaft and keeps that log in another directory")
+
 func parseMeta(properties map[string]string) (m Meta, err error) {
-	if v := properties["version"]; v == "0" {
-		return m, ErrZooKeeper
-	} else if v != "1" {
-		return m, fmt.Errorf("unsupported version %.20q, expected 1 (KRaft)", v)
+	key := "node.id"
+	switch v := properties["version"]; v {
+	case "0":
+		key, m.FromZooKeeper = "broker.id", true
+	case "1":
+	default:
+		return m, fmt.Errorf("unsupported version %.20q, expected 0 or 1", v)
 	}
-	id, err := strconv.ParseInt(properties["node.id"], 10, 32)
+	id, err := strconv.ParseInt(properties[key], 10, 32)
 	if err != nil || id < 0 {
-		return m, fmt.Errorf("invalid node.id %.20q", properties["node.id"])
+		return m, fmt.Errorf("invalid %s %.20q", key, properties[key])
 	}
 	m.NodeID, m.ClusterID = kafka.NodeID(id), properties["cluster.id"]
-	if m.ClusterID == "" {
+	if m.ClusterID == "" && !m.FromZooKeeper { // it is optional in version 0
 		return m, fmt.Errorf("cluster.id is missing")
 	}
 	if directory, ok := properties["directory.id"]; ok {

@@ -58,6 +58,7 @@ func someMembers(members []GroupMember) string {
 // These are the descriptions of conditions that could not be checked, and the reasons why consumer lag is unknown.
 const (
 	UncheckedNotCurrent      = "most conditions (the sidecar's data is not current)"
+	UncheckedNoMetadata      = "topics, partitions and the coordinator (the metadata log was not read)"
 	UncheckedMinISR          = "min.insync.replicas (no broker has reported its value)"
 	UncheckedTopology        = "the topology (the coordinator may still be creating its internal topics)"
 	UncheckedShareAssignment = "the assignment (the coordinator may still be initializing share partitions)"

@@ -11,6 +11,7 @@ var (
 func TestFindingGolden(t *testing.T) {
 	requireGolden(t, "finding", samples{
 		"UncheckedNotCurrent":      {UncheckedNotCurrent},
+		"UncheckedNoMetadata":      {UncheckedNoMetadata},
 		"UncheckedMinISR":          {UncheckedMinISR},
 		"UncheckedTopology":        {UncheckedTopology},
 		"UncheckedShareAssignment": {UncheckedShareAssignment},

@@ -35,7 +35,7 @@ type PartitionCoverage struct {
 // NewCoverage returns the coverage of v's history, for one group or, if group is empty, for all groups. History that
 // the sidecar has not read is complete only from now on.
 func NewCoverage(v *pipeline.View, group string, now time.Time) *Coverage {
-	if !v.MetadataKnown() {
+	if !v.MetadataKnown() && !v.Metadata.Offline { // files may hold the groups alone
 		return newCoverage(now.UnixMilli(), nil)
 	}
 	since := make(map[int32]int64)

@@ -172,7 +172,7 @@ func (h *headline) delay() string {
 // headline.impact already states whether the group caught up. unknown is true if no sidecar reported the group.
 func (h *headline) state(g *Group, unknown bool) string {
 	switch {
-	case unknown:
+	case unknown, g != nil && g.State == "Unknown":
 		return "The group's current state is not known"
 	case g == nil:
 		return "The group no longer exists"

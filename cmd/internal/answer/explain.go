@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -82,13 +83,15 @@ func head(t *display.Text, g *api.Group) {
 		coordinator = "coordinator: " + broker(g.Coordinator)
 	} else if withoutMetadata(g.NotCurrent) || g.OffsetsPartition < 0 {
 		coordinator = "coordinator: not known yet"
+	} else if g.ReadAt.MetadataOffset == nil {
+		coordinator = "coordinator: unknown"
 	}
 	if g.Polled != nil {
 		polledHead(t, g, coordinator)
 		return
 	}
 	t.Printf("%s   %s group   %s   epoch %d   %s, %s%s\n", t.Bold(human.Name(g.Group)), human.Name(g.Type), coordinator, g.Epoch,
-		state(t, g.State), human.Count(len(g.Members), "member"), generationText(t, g))
+		state(t, g.State), membersText(g), generationText(t, g))
 }
 
 // generationText returns a note on how recent a classic group's state is. __consumer_offsets records only completed
@@ -326,6 +329,8 @@ func hashText(h *api.HashChange) string {
 		return text
 	case *h.Computed == h.After:
 		return text + " (verified)"
+	case *h.Computed == 0 && h.Verdict == topichash.Unknown: // the metadata has none of the topics
+		return text + " (not verified)"
 	}
 	text += fmt.Sprintf(" (kraftside computes %s: %s", number(h.Computed), human.Name(string(h.Verdict)))
 	if h.Reason != nil {

@@ -25,7 +25,12 @@ func knownNumber(g *api.Group, n int32) string {
 	return strconv.Itoa(int(n))
 }
 
-func membersKnown(g *api.Group) bool { return g.Polled == nil || g.Polled.MembersProblem == "" }
+func membersKnown(g *api.Group) bool {
+	if g.Polled == nil {
+		return g.State != "Unknown" // the group's records are not supported
+	}
+	return g.Polled.MembersProblem == ""
+}
 
 // memberCount formats the number of g's members, or returns "-" if it is unknown.
 func memberCount(g *api.Group) string {
@@ -41,11 +46,14 @@ func polledHead(t *display.Text, g *api.Group, coordinator string) {
 	if g.Epoch >= 0 {
 		t.Printf("epoch %d   ", g.Epoch)
 	}
-	members := "members not known"
-	if membersKnown(g) {
-		members = human.Count(len(g.Members), "member")
+	t.Printf("%s, %s (polled)\n", state(t, g.State), membersText(g))
+}
+
+func membersText(g *api.Group) string {
+	if !membersKnown(g) {
+		return "members not known"
 	}
-	t.Printf("%s, %s (polled)\n", state(t, g.State), members)
+	return human.Count(len(g.Members), "member")
 }
 
 // pollLines states when a group was last polled, and which requests failed.

@@ -125,7 +125,11 @@ func (a *Status) cluster(t *display.Text) {
 		name = t.Bold(human.Name(*a.Cluster)) + "   " + name
 	}
 	if a.unread() {
-		t.Printf("%s   %s\n", name, t.Yellow("metadata not known yet"))
+		state := "metadata not known yet"
+		if a.Committed != nil { // files
+			state = "no metadata log"
+		}
+		t.Printf("%s   %s\n", name, t.Yellow(state))
 		return
 	}
 	mode := "metadata version " + a.metadataVersion()

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
 	groups "github.com/kraftside/kraftside/groups/record"
@@ -156,6 +157,9 @@ func decodeKeyed[T recordType, K interface {
 	}
 	value, version, err := decodeValue(key.Type(), r.Value)
 	if err != nil {
+		if t, ok := any(key.Type()).(groups.Type); ok && groups.IsEarlyAccess(t, r.Value) {
+			err = fmt.Errorf("%w: Kafka 3.7 wrote it in the early access release of KIP-848", groups.ErrUnknownVersion)
+		}
 		e.fail(err, r)
 		e.rawKey = nil
 		return

@@ -218,8 +218,9 @@ func (s *search) addPartitions(dir string, log Log) error {
 		}
 	}
 	if len(s.found) == before {
-		if _, err := logdir.ReadMeta(dir); log == Metadata && errors.Is(err, logdir.ErrZooKeeper) {
-			return cli.Errorf(cli.NotFound, "read %s: %w", dir, logdir.ErrZooKeeper)
+		if meta, err := logdir.ReadMeta(dir); log == Metadata && err == nil && meta.FromZooKeeper {
+			return cli.Errorf(cli.NotFound, "read %s: %w; --offsets-dir alone is enough to read the groups",
+				dir, logdir.ErrZooKeeper)
 		}
 		return cli.Errorf(cli.NotFound, "read %s: found no segments, snapshots or partitions of %s; "+
 			"specify a directory from Kafka's log.dirs, or one of its subdirectories",

@@ -25,6 +25,9 @@ func (f *Files) Groups(ctx context.Context, q ask.Query) (*api.Groups[api.Group]
 
 // Verify returns the groups whose hash verdict is neither "match" nor "none", sorted by ID.
 func (f *Files) Verify(ctx context.Context) (*api.Groups[api.Group], error) {
+	if f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
 	return f.groups(f.client.Verify(ctx))
 }
 
@@ -46,6 +49,9 @@ func (f *Files) Advice(ctx context.Context, since time.Time, group string) (*api
 
 // Whatif predicts the effect of changes on each group.
 func (f *Files) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error) {
+	if f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
 	answer, err := f.client.Whatif(ctx, changes)
 	if err == nil {
 		answer.Missing = f.missing
@@ -55,6 +61,9 @@ func (f *Files) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whati
 
 // Topics returns all topics, sorted by name. They are built lazily, because there may be a million.
 func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness, error) {
+	if f.noMetadata != nil {
+		return nil, nil, f.noMetadata
+	}
 	has := api.NewCompleteness(f.view, f.Newest)
 	has.Missing = f.missing
 	return func(yield func(api.Topic) bool) {
@@ -73,6 +82,9 @@ func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness,
 
 // Topic returns one topic.
 func (f *Files) Topic(ctx context.Context, name string) (*api.OneTopic, error) {
+	if f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
 	answer, err := f.client.Topic(ctx, name)
 	if err == nil {
 		answer.Missing = f.missing
@@ -138,6 +150,9 @@ func (f *Files) Coverage(ctx context.Context, group string) (*api.Coverage, erro
 
 // Changes returns the metadata changes since the given time. A non-empty topic selects only that topic's changes.
 func (f *Files) Changes(ctx context.Context, since time.Time, topic string) (*api.ChangeList, error) {
+	if topic != "" && f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
 	answer, err := f.client.Changes(ctx, since, topic)
 	if err == nil {
 		answer.Missing = f.missing

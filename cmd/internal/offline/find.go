@@ -20,7 +20,7 @@ import (
 
 // found holds the log files that were located for reading.
 type found struct {
-	metadata  *logfile.Partition
+	metadata  *logfile.Partition   // nil if only the groups are read
 	offsets   []*logfile.Partition // one replica of each partition, sorted by partition
 	clusterID string               // empty if no log directory identifies the cluster
 	bytes     int64
@@ -28,25 +28,24 @@ type found struct {
 
 // find locates the metadata log and the __consumer_offsets partitions.
 func find(d Dirs) (*found, error) {
-	if d.Metadata == "" {
-		return nil, cli.Errorf(cli.BadUsage,
-			"--metadata-dir is required with --offsets-dir, because group hashes are computed from the metadata log")
-	}
 	var f found
-	partitions, err := logfile.Find([]string{d.Metadata}, logfile.Metadata)
+	var metadataErr, err error
+	if d.Metadata != "" {
+		f.metadata, metadataErr = findMetadata(d.Metadata)
+	}
+	f.offsets, err = findOffsets(d.Offsets)
+	// A ZooKeeper-mode broker's directory may be given for both logs, although it holds only the groups.
+	if metadataErr != nil && (len(f.offsets) == 0 || !errors.Is(metadataErr, logdir.ErrZooKeeper)) {
+		return nil, metadataErr
+	}
 	if err != nil {
 		return nil, err
 	}
-	f.metadata = partitions[0]
-	if info, err := os.Stat(d.Metadata); err == nil && !info.IsDir() || f.metadata.Log != logfile.Metadata {
-		return nil, cli.Errorf(cli.BadUsage,
-			"--metadata-dir: %s is not a metadata log directory; expected a directory such as __cluster_metadata-0",
-			d.Metadata)
+	partitions := slices.Clone(f.offsets)
+	if f.metadata != nil {
+		partitions = append(partitions, f.metadata)
 	}
-	if f.offsets, err = findOffsets(d.Offsets); err != nil {
-		return nil, err
-	}
-	for _, p := range append(slices.Clone(f.offsets), f.metadata) {
+	for _, p := range partitions {
 		for _, file := range p.Files {
 			f.bytes += file.Size
 		}
@@ -55,6 +54,19 @@ func find(d Dirs) (*found, error) {
 		}
 	}
 	return &f, nil
+}
+
+// findMetadata returns the metadata log in dir.
+func findMetadata(dir string) (*logfile.Partition, error) {
+	partitions, err := logfile.Find([]string{dir}, logfile.Metadata)
+	if err != nil {
+		return nil, err
+	}
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() || partitions[0].Log != logfile.Metadata {
+		return nil, cli.Errorf(cli.BadUsage,
+			"--metadata-dir: %s is not a metadata log directory; expected a directory such as __cluster_metadata-0", dir)
+	}
+	return partitions[0], nil
 }
 
 // findOffsets searches dirs and returns one replica of each __consumer_offsets partition.
@@ -146,6 +158,7 @@ func (f *found) checkCluster(logDir string) error {
 		return nil
 	case err != nil:
 		return err
+	case meta.ClusterID == "": // old ZooKeeper-mode brokers did not record it
 	case f.clusterID == "":
 		f.clusterID = meta.ClusterID
 	case f.clusterID != meta.ClusterID:

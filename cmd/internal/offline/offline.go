@@ -7,10 +7,13 @@ package offline
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
+	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web"
@@ -20,7 +23,7 @@ import (
 // Dirs names the broker or controller log directories to read, which may be copies.
 type Dirs struct {
 	// Metadata is __cluster_metadata-0, any other directory of metadata segments and snapshots, or a log directory that
-	// contains the metadata log.
+	// contains the metadata log. If it is empty, only the groups are read.
 	Metadata string
 	// Offsets are __consumer_offsets-N directories, or log directories that contain them. If a partition has several
 	// replicas, the most up-to-date one is read.
@@ -39,6 +42,8 @@ type Files struct {
 	client  *ask.Client
 	view    *pipeline.View
 	missing []api.Missing
+	// noMetadata is the error of the queries that need the metadata log, or nil if that log was read.
+	noMetadata error
 }
 
 // Open reads the files, showing progress on out. It returns an error only if there is no usable data.
@@ -70,9 +75,19 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 	}
 	f := &Files{view: r.View(), Newest: r.now()}
 	f.Notes, f.Damage = classifyErrors(unread)
-	if len(d.Offsets) == 0 {
+	switch {
+	case len(d.Offsets) == 0:
 		f.Notes = append(f.Notes, "groups are not shown without --offsets-dir")
-	} else {
+	case found.metadata == nil:
+		why := "--metadata-dir was not given"
+		if d.Metadata != "" {
+			why = "--metadata-dir has none (the broker uses ZooKeeper, or keeps that log in another directory)"
+		}
+		f.noMetadata = cli.Errorf(cli.BadUsage, "this query needs the metadata log, but %s", why)
+		f.Notes = append(f.Notes, fmt.Sprintf("the metadata log was not read, because %s. Topics, brokers and hashes are "+
+			"unknown, and the results cover only the %s of %s in --offsets-dir",
+			why, human.Count(len(found.offsets), "partition"), kafka.OffsetsTopic))
+	default:
 		f.missing = unreadPartitions(f.view)
 	}
 	f.client, err = ask.InProcess(server)

@@ -41,7 +41,13 @@ func (r *replay) run(ctx context.Context, f *found) (unread []error, err error) 
 		}
 		unread = flatten(err)
 	}
-	err = metadatalog.ReadDir(f.metadata.Dir, kafka.UnknownOffset, metadataSink{r.MetadataSink(), r})
+	if f.metadata != nil {
+		err = metadatalog.ReadDir(f.metadata.Dir, kafka.UnknownOffset, metadataSink{r.MetadataSink(), r})
+	} else {
+		err = r.MetadataSink().Progress(metadatalog.Progress{
+			Leader: kafka.NoNode, HighWatermark: kafka.UnknownOffset, Offline: true,
+		})
+	}
 	if err != nil && r.View().Image.Provenance().Offset < 0 {
 		return nil, withExitCode(err) // no metadata at all, so no query can succeed
 	}

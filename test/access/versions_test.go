@@ -45,10 +45,10 @@ func TestBootstrapOnly(t *testing.T) {
 				s.stop(t)
 
 				began = time.Now()
-				out, notes, err := kraftside(t, append([]string{"status"}, w.connection(level)...)...)
+				out, notes, err := kraftside(t, append([]string{"groups"}, w.connection(level)...)...)
 				require.NoError(t, err)
 				require.Contains(t, out, "billing-classic")
-				t.Logf("level %s: one-shot status after %.1f s\n%s%s", level, time.Since(began).Seconds(), out, notes)
+				t.Logf("level %s: one-shot groups after %.1f s\n%s%s", level, time.Since(began).Seconds(), out, notes)
 			}
 
 			s := startSidecar(t, w.connection(offsetsTopic)...)

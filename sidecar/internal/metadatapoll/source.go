@@ -9,6 +9,7 @@
 package metadatapoll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -211,7 +212,7 @@ func (s *Source) problem(err error, start time.Time, old *metadatalog.Problem) *
 	case errors.Is(err, errWrongCluster):
 		p.Kind, p.Advice = metadatalog.WrongCluster, "set kafka.bootstrap to brokers in this cluster"
 	case refusal.IsLogin(err):
-		p.Kind, p.Advice = metadatalog.NotAuthorized, refusal.CheckLogin
+		p.Kind, p.Advice = metadatalog.NotAuthorized, cmp.Or(advice, refusal.CheckLogin)
 	case errors.Is(err, errOutdated), errors.Is(err, errNoBrokers), errors.As(err, new(*kerr.Error)):
 		p.Kind, p.Advice = metadatalog.BadAnswer, "if this persists, check the broker's log"
 	case advice != "":

@@ -118,7 +118,7 @@ simulate: ## run the seeded pipeline simulation on all recorded clusters (SEEDS=
 situations: ## check kraftside's output against Kafka's own tools in 30 operational scenarios (30 minutes; REPORT=file for the full output)
 	$(TEST) -tags $(TAGS),e2e -count 1 -v ./test/situations $(if $(REPORT),-report $(abspath $(REPORT)))
 
-access: ## check the three access levels on real Kafka, and measure their traffic (15 minutes; REPORT=file for the output of every command)
+access: ## check the three access levels on real Kafka, and measure their traffic (9 minutes; REPORT=file for the output of every command)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/access $(if $(REPORT),-report $(abspath $(REPORT)))
 
 reports: ## reproduce 48 reported problems with real clients on real Kafka, and check the headline of explain (REPORT=file for the results, LOGS=zip file for the logs)

@@ -33,6 +33,9 @@ func (p *Plan) predictPolled(g Group) (*Prediction, bool) {
 			out.Min = min(out.Min, least.Min)
 		}
 	}
+	if out.Bump == Certain {
+		out.Bump = Likely
+	}
 	return out, true
 }
 

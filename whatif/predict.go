@@ -27,6 +27,8 @@ type Bump string
 const (
 	// Certain means that the epoch is bumped regardless of heartbeat timing.
 	Certain Bump = "certain"
+	// Likely takes the place of Certain for a polled group, which may have changed since the last poll.
+	Likely Bump = "likely"
 	// IfHeartbeatFallsInside means that the epoch is bumped only if a member heartbeats between certain steps.
 	// Otherwise the coordinator sees no difference. For a classic group, it means that the outcome depends on the
 	// clients.

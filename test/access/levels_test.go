@@ -105,6 +105,9 @@ func TestLevels(t *testing.T) {
 			text, notes, err := kraftside(t, append(strings.Fields(command), w.connection(level)...)...)
 			require.NoError(t, err)
 			assert.Contains(t, notes, "a single look cannot")
+			if strings.HasPrefix(command, "whatif") {
+				assert.Equal(t, level == polling, strings.Contains(text, "will probably rebalance"), text)
+			}
 			fmt.Fprintf(&transcript, "=== %s, one-shot: %s\n%s%s\n", level, command, text, notes)
 		}
 		text, _, err := kraftside(t, append([]string{"config", "check", "--connect"}, w.connection(level)...)...)

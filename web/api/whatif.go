@@ -40,6 +40,7 @@ type Prediction struct {
 	Members int `json:"members"`
 	// Bump predicts whether the group will rebalance:
 	//   - certain: yes, whenever its members send heartbeats.
+	//   - likely: the same, for a group that is only known from polling.
 	//   - ifHeartbeatFallsInside: only if a heartbeat arrives between the steps of the plan. For a classic group, it
 	//     depends on the clients.
 	//   - atNextEvent: later, when a subscribed topic's metadata changes or the coordinator moves.

@@ -61,7 +61,11 @@ func (w *Whatif) Text(t *display.Text) {
 	total := human.Count(len(w.Groups)+w.Unaffected, "group")
 	stopped := w.stopped(t)
 	w.outages(t)
-	switch certain := w.of(whatif.Certain); {
+	switch certain, likely := w.of(whatif.Certain), w.of(whatif.Likely); {
+	case len(likely) > 0:
+		blankLine(t)
+		t.Printf("%s\n", t.Bold(fmt.Sprintf("%d of %s will probably rebalance:", len(certain)+len(likely), total)))
+		t.Table("  ", predictionRows(t, append(certain, likely...)))
 	case len(certain) > 0:
 		blankLine(t)
 		t.Printf("%s\n", t.Bold(fmt.Sprintf("%d of %s will rebalance:", len(certain), total)))
@@ -248,7 +252,7 @@ func outcomeText(p *api.Prediction) string {
 		return "-"
 	case f.After == nil && f.Before == nil:
 		return "final hash not known"
-	case f.After == nil && p.Bump == whatif.Certain:
+	case f.After == nil && (p.Bump == whatif.Certain || p.Bump == whatif.Likely):
 		return "hash changes, value not known yet"
 	case f.After == nil:
 		return "hash may change"

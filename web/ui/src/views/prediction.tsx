@@ -9,6 +9,7 @@ import { places } from "./cluster";
 const fates = [
   { tone: "bad", words: "will shut down", has: (p: api.Prediction) => p.ends },
   { tone: "bad", words: "will rebalance", has: (p: api.Prediction) => p.bump === "certain" },
+  { tone: "bad", words: "will probably rebalance", has: (p: api.Prediction) => p.bump === "likely" },
   { tone: "warn", words: "may rebalance", has: (p: api.Prediction) => p.bump === "ifHeartbeatFallsInside" },
   { tone: "warn", words: "will rebalance later", has: (p: api.Prediction) => p.bump === "atNextEvent" },
   { tone: "good", words: "will not rebalance", has: () => true },

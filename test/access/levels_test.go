@@ -258,8 +258,13 @@ func (w *world) changeLevels(t *testing.T, store string, transcript *strings.Bui
 		}
 		s := startSidecar(t, args...)
 		s.awaitReady(t)
-		history, err := s.text(t, "history", "-o", "wide")
-		require.NoError(t, err)
+		var history string
+		await.Until(t, "the change of source is durable, and therefore in the history", func() (err error) {
+			if history, err = s.text(t, "history", "-o", "wide"); err == nil && !strings.Contains(history, "kraftside switched") {
+				err = fmt.Errorf("%s", history)
+			}
+			return err
+		})
 		fmt.Fprintf(transcript, "=== history after a change to level %s\n%s\n", level, history)
 		assert.Len(t, regexp.MustCompile(`metadata \d+\* +topic growth grew`).FindAllString(history, -1), 1, level)
 		var all struct{ Rebalances []api.Rebalance }

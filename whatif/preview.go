@@ -8,8 +8,8 @@ import (
 // Kafka 3.7 to 3.9 have a preview of the consumer protocol (KIP-848), which is disabled by default. Its coordinator
 // compares replica racks as well as topic IDs and partition counts, and Kafka supports no upgrade from it.
 
-// inPreview adjusts a prediction for a consumer group whose coordinator runs Kafka 3.x. Its arguments and results are
-// like those of acrossReleases.
+// inPreview adjusts a prediction for a consumer group whose coordinator runs Kafka 3.x. It takes and returns the
+// prediction so far, and whether the plan affects the group.
 func (w *walk) inPreview(out *Prediction, concerned bool) (*Prediction, bool) {
 	if w.g.Type != groups.Consumer || !w.hasMembers() && w.g.LastAnomaly == nil { // 3.7's member records are anomalies
 		return out, concerned

@@ -90,11 +90,11 @@ func (s *Source) list(ctx context.Context, r *round) error {
 	})
 }
 
-// describe queries each broker about the groups that of returns for it, and applies the results as they arrive.
-func (s *Source) describe(ctx context.Context, r *round, of func(kafka.NodeID) []listing) error {
+// describe queries each broker about its groups, as given by groupsOf, and applies the results as they arrive.
+func (s *Source) describe(ctx context.Context, r *round, groupsOf func(kafka.NodeID) []listing) error {
 	return r.eachBroker(ctx, func(ctx context.Context, id kafka.NodeID, then func(func() error)) error {
 		c := coordinator{broker: s.config.Client.Broker(int(id))}
-		for chunk := range slices.Chunk(of(id), groupsPerRequest) {
+		for chunk := range slices.Chunk(groupsOf(id), groupsPerRequest) {
 			results, err := c.query(ctx, chunk, s.committedPartitions)
 			if err != nil {
 				return err

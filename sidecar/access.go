@@ -48,6 +48,16 @@ func chooseSources(c *config.Config, r *access.Report) *sources {
 
 func (u *sources) level() access.Level { return access.LevelOf(u.pollsMetadata, u.pollsGroups) }
 
+// recheck returns the sources that a later report allows. The controllers are not checked again while the metadata log
+// is in use, so their addresses are carried over.
+func (u *sources) recheck(c *config.Config, r *access.Report) *sources {
+	later := *r
+	if !u.pollsMetadata {
+		later.Controllers = u.report.Controllers
+	}
+	return chooseSources(c, &later)
+}
+
 // replaces reports whether u should take the place of the sources in use. A source is never replaced by a worse one,
 // because an outage may look like a refusal. The exception is a source that was chosen without evidence.
 func (u *sources) replaces(old *sources) bool {
@@ -94,10 +104,12 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 			s.sources.Store(chooseSources(s.config, report))
 			s.logAccess()
 			close(s.sourcesChosen)
-		case chooseSources(s.config, report).replaces(old):
-			return errAccessChanged
 		default:
-			s.sources.Store(&sources{report, old.pollsMetadata, old.pollsGroups})
+			next := old.recheck(s.config, report)
+			if next.replaces(old) {
+				return errAccessChanged
+			}
+			s.sources.Store(&sources{next.report, old.pollsMetadata, old.pollsGroups})
 		}
 		if u := s.sources.Load(); u != nil && u.report.Provisional {
 			delay = provisionalInterval

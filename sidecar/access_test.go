@@ -36,3 +36,13 @@ func TestSourcesNeverDegrade(t *testing.T) {
 	require.False(t, c.MayPoll())
 	require.Equal(t, access.Full, chooseSources(c, polling).level(), "configured sources are kept")
 }
+
+func TestGroupsUpgradeWhileLogIsRead(t *testing.T) {
+	c := config.Default()
+	c.Offsets.Source = config.OffsetsAuto
+	old := chooseSources(c, &access.Report{Controllers: []string{"c:1"}})
+	next := old.recheck(c, &access.Report{ReadsOffsets: true})
+	require.True(t, next.replaces(old))
+	require.Equal(t, access.Full, next.level())
+	require.False(t, old.recheck(c, &access.Report{}).replaces(old))
+}

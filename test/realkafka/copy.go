@@ -1,6 +1,7 @@
 package realkafka
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -42,6 +43,26 @@ func copyEntry(from, to string, e fs.DirEntry) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(copied, source)
-	return errors.Join(err, copied.Close())
+	return errors.Join(copySparse(copied, source), copied.Close())
+}
+
+// copySparse copies a file, and leaves a hole for each block of zeros. Kafka preallocates 20 MB of indexes per partition
+// as sparse files, so a plain copy of a small cluster's log directories would take more than a gigabyte.
+func copySparse(to *os.File, from io.Reader) error {
+	var block, zeros [16 << 10]byte
+	for size := int64(0); ; {
+		n, err := from.Read(block[:])
+		if !bytes.Equal(block[:n], zeros[:n]) {
+			if _, err := to.WriteAt(block[:n], size); err != nil {
+				return err
+			}
+		}
+		size += int64(n)
+		if err == io.EOF {
+			return to.Truncate(size)
+		}
+		if err != nil {
+			return err
+		}
+	}
 }

@@ -1,8 +1,10 @@
 package realkafka
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -39,4 +41,20 @@ func TestCopyDir(t *testing.T) {
 	close(stop)
 	<-ended
 	require.ErrorIs(t, CopyDir(filepath.Join(from, "nowhere"), to), os.ErrNotExist)
+}
+
+func TestCopyDirKeepsHoles(t *testing.T) {
+	from, to := t.TempDir(), t.TempDir()
+	index := make([]byte, 10<<20)
+	copy(index, "first entry")
+	copy(index[5<<20-3:], "second entry")
+	require.NoError(t, os.WriteFile(filepath.Join(from, "0.index"), index, 0o600))
+
+	require.NoError(t, CopyDir(from, to))
+	copied, err := os.ReadFile(filepath.Join(to, "0.index"))
+	require.NoError(t, err)
+	require.True(t, bytes.Equal(index, copied))
+	info, err := os.Stat(filepath.Join(to, "0.index"))
+	require.NoError(t, err)
+	require.Less(t, info.Sys().(*syscall.Stat_t).Blocks*512, int64(1<<20))
 }

@@ -3,9 +3,7 @@
 package e2e
 
 import (
-	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -67,35 +65,12 @@ func kcat(t *testing.T) (program, libraries string) {
 	if program, err := exec.LookPath("kcat"); err == nil {
 		return program, ""
 	}
-	dir, err := jvm.Cached("kcat", func(dir string) error {
-		if err := download(t.Context(), dir, "apt-get", "download", "kcat", "librdkafka1", "libyajl2"); err != nil {
-			return fmt.Errorf("kcat is not installed, and could not be extracted from Debian's packages: %w", err)
-		}
-		packages, err := filepath.Glob(filepath.Join(dir, "*.deb"))
-		if err != nil {
-			return err
-		}
-		for _, p := range packages {
-			if err := download(t.Context(), dir, "dpkg-deb", "--extract", p, dir); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	require.NoError(t, err)
+	dir, err := jvm.DebianPackages(t.Context(), "kcat", "kcat", "librdkafka1", "libyajl2")
+	require.NoError(t, err, "kcat is not installed")
 	found, err := filepath.Glob(filepath.Join(dir, "usr", "lib", "*-linux-gnu"))
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	return filepath.Join(dir, "usr", "bin", "kcat"), found[0]
-}
-
-func download(ctx context.Context, dir, command string, args ...string) error {
-	cmd := exec.CommandContext(ctx, command, args...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", command, err, out)
-	}
-	return nil
 }
 
 // run returns a command's output, with loopback addresses replaced by HOST.

@@ -32,15 +32,10 @@ func mitKerberos(t *testing.T) string {
 	if _, err := exec.LookPath("krb5kdc"); err == nil {
 		return ""
 	}
-	dir, err := jvm.Cached("krb5", func(dir string) error {
-		if err := download(t.Context(), dir, "sh", "-c", `apt-get download krb5-kdc krb5-admin-server krb5-user \
-			libkrb5-3 libkrb5support0 libk5crypto3 libgssapi-krb5-2 libgssrpc4 libkdb5-10 libkadm5srv-mit12 \
-			libverto1 libverto-libev1 libev4 libss2 && for p in *.deb; do dpkg-deb --extract "$p" . || exit; done`); err != nil {
-			return fmt.Errorf("krb5kdc is not installed, and could not be extracted from Debian's packages: %w", err)
-		}
-		return nil
-	})
-	require.NoError(t, err)
+	dir, err := jvm.DebianPackages(t.Context(), "krb5", "krb5-kdc", "krb5-admin-server", "krb5-user", "libkrb5-3",
+		"libkrb5support0", "libk5crypto3", "libgssapi-krb5-2", "libgssrpc4", "libkdb5-10", "libkadm5srv-mit12",
+		"libverto1", "libverto-libev1", "libev4", "libss2")
+	require.NoError(t, err, "krb5kdc is not installed")
 	return dir
 }
 

@@ -23,22 +23,8 @@ func promtool(t *testing.T) string {
 	if program, err := exec.LookPath("promtool"); err == nil {
 		return program
 	}
-	dir, err := jvm.Cached("promtool", func(dir string) error {
-		if err := run(dir, "apt-get", "download", "prometheus"); err != nil {
-			return fmt.Errorf("promtool is not installed, and could not be extracted from Debian's prometheus package: %w", err)
-		}
-		packages, err := filepath.Glob(filepath.Join(dir, "*.deb"))
-		if err != nil {
-			return err
-		}
-		for _, p := range packages {
-			if err := run(dir, "dpkg-deb", "--extract", p, dir); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	require.NoError(t, err)
+	dir, err := jvm.DebianPackages(t.Context(), "promtool", "prometheus")
+	require.NoError(t, err, "promtool is not installed")
 	return filepath.Join(dir, "usr", "bin", "promtool")
 }
 

@@ -103,11 +103,14 @@ func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, no
 		// An offset in an open transaction is not in effect yet, and clients commit -1 to mean no offset.
 		if o := &t.offsets[i]; o.ProducerID < 0 && o.Offset >= 0 {
 			at := min(now, o.CommitTimestamp+home.ClockBehind.Milliseconds())
+			// A stuck consumer may keep committing the same offset, which must not look like progress to a new tracker.
+			movedAt := min(at, cmp.Or(o.UnchangedSince, o.CommitTimestamp)+home.ClockBehind.Milliseconds())
 			if g.Polled { // the commit time is unknown, and the first poll that saw the offset is its upper bound
 				at = min(now, o.UnchangedSince)
+				movedAt = at
 			}
 			list = append(list, commit{
-				Partition: Partition{o.Topic, o.Partition}, id: o.TopicID, mark: mark{at, o.Offset}, recordedAt: at,
+				Partition: Partition{o.Topic, o.Partition}, id: o.TopicID, mark: mark{movedAt, o.Offset}, recordedAt: at,
 			})
 		}
 	}

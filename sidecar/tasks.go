@@ -2,6 +2,7 @@ package sidecar
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/fault"
@@ -52,6 +53,9 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 	}
 	if s.exporter != nil {
 		tasks["the export loop"] = s.export
+	}
+	if s.notifies() {
+		maps.Copy(tasks, s.notifyTasks())
 	}
 	return tasks
 }

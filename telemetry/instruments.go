@@ -94,6 +94,7 @@ var counted = []instrument{
 	{"kraftside.rebalances", "", true, "Explained rebalances, by primary cause."},
 	{"kraftside.otlp.requests", "", true, "Requests to OTLP receivers, by result."},
 	{"kraftside.admin.requests", "", true, "Requests to the Admin API endpoint, by API and result."},
+	{"kraftside.notifications", "", true, "Notification messages, by output and result: sent, failed (will be retried), dropped (rejected, or undeliverable for an hour), suppressed (delayed by a limit)."},
 }
 
 var timed = []instrument{
@@ -117,7 +118,7 @@ func (m *Meter) register(meter metric.Meter) (err error) {
 		m.gauges[i.name] = observe
 	}
 	var failed error
-	for i, to := range []*metric.Int64Counter{&m.requests, &m.connects, &m.rebalances, &m.exports, &m.adminRequests} {
+	for i, to := range []*metric.Int64Counter{&m.requests, &m.connects, &m.rebalances, &m.exports, &m.adminRequests, &m.notifications} {
 		*to, failed = meter.Int64Counter(counted[i].name, metric.WithUnit(counted[i].unit), metric.WithDescription(counted[i].description))
 		err = errors.Join(err, failed)
 	}

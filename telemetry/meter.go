@@ -81,6 +81,7 @@ type Meter struct {
 	connects metric.Int64Counter
 
 	adminRequests metric.Int64Counter
+	notifications metric.Int64Counter
 
 	rebalances metric.Int64Counter
 	exports    metric.Int64Counter

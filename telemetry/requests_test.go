@@ -36,6 +36,7 @@ func count(m *Meter) {
 	controllers.OnBrokerE2E(kgo.BrokerMetadata{}, 55, kgo.BrokerE2E{})
 	m.OnAdminRequest("Metadata", "answered")
 	m.OnAdminRequest("Metadata", "ended")
+	m.OnNotifications("webhook", "sent", 1)
 	m.exports.Add(context.Background(), 1, metric.WithAttributes(exportAttributes(signalTraces, accepted)...))
 	reporter := NewRebalances(RebalanceOptions{Meter: m, Log: slog.New(slog.DiscardHandler), Answers: func(int32) bool { return true }})
 	reporter.OnRebalance(&rebalance.Rebalance{Type: groups.Consumer, StartedAt: 1000})

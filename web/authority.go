@@ -65,7 +65,7 @@ func (s *Server) withView(h handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		v := s.o.View()
 		if fromPeer(r) {
-			own := summarize(v, s.o.Now())
+			own := s.summarize(v)
 			writeMetadata(w.Header(), own)
 			v = v.Ceding(own.Lost(readMetadata(r.Header, kafka.NoNode)))
 		}

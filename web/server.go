@@ -69,6 +69,8 @@ type Options struct {
 	TraceURL string
 	// Events is the source for /v1/events. If it is nil, no events are streamed.
 	Events *Events
+	// Notifies is true if the sidecar sends notifications. See Server.ReportsCluster.
+	Notifies bool
 	// Metrics serves /metrics. It is nil if there are no metrics.
 	Metrics http.Handler
 

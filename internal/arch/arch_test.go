@@ -55,6 +55,9 @@ var layers = map[string]layer{
 	"internal/kafkaclient": {
 		why:     "connections to brokers and controllers: TLS, authentication and advice on failures",
 		imports: []string{"internal/certfile", "internal/config", "internal/textfile"}},
+	"internal/notify": {
+		why:     "decides when alerts fire and resolve, and delivers them to Alertmanager and a webhook",
+		imports: []string{"internal/config", "internal/pause", "internal/textfile"}},
 	"internal/consumerprotocol": {
 		why:     "inspects the encoding of classic consumers' subscriptions and assignments",
 		imports: []string{"internal/wire"}, pure: true},
@@ -161,9 +164,12 @@ var layers = map[string]layer{
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
 		imports: []string{"internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
+	"sidecar/internal/alerts": {
+		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
+		imports: []string{"internal/config", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag"}},

@@ -19,6 +19,10 @@ type Metadata struct {
 	Current bool `json:"current"`
 	// Leaders holds the leader of each __consumer_offsets partition, indexed by partition number.
 	Leaders []Leader `json:"leaders"`
+	// Notifies is true if the sidecar sends notifications, and BrokerUp if its broker is neither fenced nor shutting
+	// down. They are set only in responses.
+	Notifies bool `json:"notifies,omitempty"`
+	BrokerUp bool `json:"brokerUp,omitempty"`
 }
 
 // Leader is the leader of a __consumer_offsets partition, or kafka.NoNode, and the partition's leader epoch.
@@ -35,6 +39,21 @@ func (m *Metadata) Fresher(o *Metadata) bool {
 		return m.Offset > o.Offset
 	case m.Current != o.Current:
 		return m.Current
+	}
+	return m.Broker < o.Broker
+}
+
+// ReportsBefore reports whether m's sidecar takes precedence over o's in sending notifications about the cluster. Unlike
+// Fresher, it ignores the offset, which changes twice per second. A sidecar whose broker is down yields, so that it does
+// not take over the alert about that broker just before the broker returns.
+func (m *Metadata) ReportsBefore(o *Metadata) bool {
+	switch {
+	case m.Notifies != o.Notifies:
+		return m.Notifies
+	case m.Current != o.Current:
+		return m.Current
+	case m.Current && m.BrokerUp != o.BrokerUp:
+		return m.BrokerUp
 	}
 	return m.Broker < o.Broker
 }

@@ -36,6 +36,7 @@ type Config struct {
 	Admin       Admin
 	Peers       Peers
 	Telemetry   Telemetry
+	Notify      Notify
 	Log         Log
 }
 
@@ -58,7 +59,11 @@ func Default() *Config {
 		Admin: Admin{Listen: "127.0.0.1:9192", SASL: AdminSASL{Tokens: AdminTokens{Claim: "sub"}},
 			MaxStaleness: 5 * time.Second},
 		Telemetry: Telemetry{SlowAfter: time.Minute, OTLP: OTLP{MaxAge: time.Hour}},
-		Log:       Log{Level: "info", Format: "text"},
+		Notify: Notify{
+			Webhook: Webhook{Format: WebhookJSON, MaxPerHour: 60}, Severity: "critical", For: 2 * time.Minute,
+			Pause: 30 * time.Second,
+		},
+		Log: Log{Level: "info", Format: "text"},
 	}
 }
 
@@ -97,6 +102,8 @@ func (c *Config) sections() []section {
 			c.Peers.settings()},
 		{"telemetry", "Rebalance metrics, traces and logs: see [metrics.md](metrics.md) and [traces.md](traces.md).",
 			c.Telemetry.settings()},
+		{"notify", "Notifications, which are off until a receiver has a URL: see [notifications.md](notifications.md).",
+			c.Notify.settings()},
 		{"log", "Logging to standard error.", c.Log.settings()},
 	}
 }
@@ -132,5 +139,6 @@ func (c *Config) Validate() error {
 		c.History.validate(),
 		c.HTTP.validate(),
 		c.validateAdmin(),
+		c.Notify.validate(),
 	)
 }

@@ -121,6 +121,15 @@ func (l *Loader) load(environ []string) (*Config, map[string]Origin, error) {
 	return c, origins, nil
 }
 
+// LoadNotify is like Load, but does not require the settings that only a sidecar needs.
+func (l *Loader) LoadNotify(environ []string) (*Config, error) {
+	c, _, err := l.read(environ)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.Notify.validate()
+}
+
 // HTTPListen returns http.listen on a best-effort basis, even if other settings are invalid.
 func (l *Loader) HTTPListen(environ []string) string {
 	c, _, _ := l.read(environ) // Load reports the errors

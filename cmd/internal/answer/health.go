@@ -92,14 +92,11 @@ func supportText(nodes []string) string {
 // countText returns a sentence about the partitions in n, using the singular or plural predicate as appropriate. The
 // sentence names the partition if there is only one. Otherwise it gives the count and names the first partition.
 func countText(n *api.PartitionCount, singular, plural string) string {
-	first := "1 partition"
+	s := sentence.PartitionSample{Count: n.Count}
 	if len(n.First) > 0 {
-		first = partitionName(&n.First[0])
+		s.Topic, s.Number = n.First[0].Topic, n.First[0].Partition
 	}
-	if n.Count == 1 {
-		return first + " " + singular
-	}
-	return fmt.Sprintf("%d partitions %s, including %s", n.Count, plural, first)
+	return s.Describe(singular, plural)
 }
 
 func partitionName(p *api.NamedPartition) string {

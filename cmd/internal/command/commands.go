@@ -18,6 +18,7 @@ func commands(out *display.Output) []*cobra.Command {
 	all := []*cobra.Command{
 		runCommand(out),
 		configCommand(out),
+		notifyCommand(out),
 		demoCommand(out),
 		targetCommand(out),
 		uiCommand(out),

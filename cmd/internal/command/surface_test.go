@@ -92,6 +92,7 @@ var calls = []struct {
 		"config check plan.json", "config check --metadata.controllers c:9093 --kafka.bootstrap b:9092 -o json",
 		"config check nowhere", "config", "config chek",
 	}},
+	{"notify test", sentSamples{}, []string{"notify test", "notify", "notify test --notify.webhook.url-file nowhere -o json"}},
 	{"preflight", kube.Preflight{},
 		[]string{"preflight --flavour none", "preflight --flavour custom", "preflight --kubeconfig nowhere"}},
 	{"upgrade-in-place", kube.Upgrade{}, []string{"upgrade-in-place"}},
@@ -142,7 +143,7 @@ func addCommand(all surface.Promises, c *cobra.Command) {
 		all.Add(name, "also called "+alias)
 	}
 	settings := pflag.NewFlagSet("", pflag.ContinueOnError)
-	if c.Name() == "run" || c.CommandPath() == "kraftside config check" {
+	if c.Name() == "run" || c.CommandPath() == "kraftside config check" || c.CommandPath() == "kraftside notify test" {
 		config.NewLoader(settings) // settings have their own surface test
 	}
 	add := func(f *pflag.Flag) {

@@ -126,6 +126,23 @@ telemetry:
     endpoint: ""
     protocol:
     max-age: 1h
+notify:
+  alertmanager:
+    url-file: ""
+    token-file: ""
+  webhook:
+    url-file: ""
+    token-file: ""
+    format: json
+    max-per-hour: 60
+  ca-file: ""
+  ui-url: ""
+  severity: critical
+  for: 2m
+  pause: 30s
+  groups:
+    include: ""
+    exclude: ""
 log:
   level: info
   format: text

@@ -1,0 +1,98 @@
+// Package notify delivers alerts to Alertmanager and to a webhook. Its caller decides what is wrong. This package decides
+// when an alert fires and resolves, and remembers that across restarts. docs/notifications.md describes the behavior
+// and the formats.
+package notify
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// Class is the category of an alert, and its alertname label in Alertmanager.
+type Class string
+
+// These are the classes of alerts.
+const (
+	Finding Class = "KraftsideFinding" // a current problem with a group
+	Cluster Class = "KraftsideCluster" // a current problem with the cluster
+	// Pause is a past rebalance episode. It fires without a delay, and the webhook receives no resolution.
+	Pause Class = "KraftsideRebalancePause"
+	test  Class = "KraftsideTest"
+)
+
+// Key identifies an alert. Every sidecar derives the same key for the same problem.
+type Key struct {
+	Class   Class  `json:"class"`
+	Cluster string `json:"cluster"`
+	Kind    string `json:"kind"`
+	Group   string `json:"group,omitempty"`
+	Broker  string `json:"broker,omitempty"`
+}
+
+// Alert describes a problem as it was last observed. It is stored as JSON.
+type Alert struct {
+	Key
+	// Episode is the ID of the first rebalance of a Pause.
+	Episode string `json:"episode,omitempty"`
+	// Severity is "critical", "warning" or "info".
+	Severity   string `json:"severity"`
+	Confidence string `json:"confidence,omitempty"`
+	Summary    string `json:"summary"`
+	Evidence   string `json:"evidence,omitempty"`
+	Remedy     string `json:"remedy,omitempty"`
+	URL        string `json:"url"`
+	// Since is when the problem began, or zero if that is unknown.
+	Since time.Time `json:"since"`
+	// MinDuration is how long the problem must last, if that is longer than notify.for.
+	MinDuration time.Duration `json:"-"`
+	// Unchecked is the number of conditions that the diagnosis of a Finding could not check. A later diagnosis that
+	// checks fewer conditions does not prove that the finding has ended.
+	Unchecked int `json:"unchecked,omitempty"`
+}
+
+// id returns the ID of the alert's messages.
+func (a *Alert) id() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", []string{a.Cluster, a.Kind, a.Group, a.Broker, a.Episode}))
+	return hex.EncodeToString(sum[:12])
+}
+
+// rank returns a number that grows with the severity.
+func rank(severity string) int {
+	return slices.Index([]string{"info", "warning", "critical"}, severity)
+}
+
+// message is a state of an alert that is waiting for delivery.
+type message struct {
+	Alert
+	// Severities lists every severity at which the alert has fired, lowest first.
+	Severities []string  `json:"severities"`
+	Resolved   bool      `json:"resolved,omitempty"`
+	At         time.Time `json:"at"`
+	// Suppressed is the number of other alerts that the rate limit was delaying at that time.
+	Suppressed int `json:"suppressed,omitempty"`
+}
+
+// mention matches the words with which chat services notify a whole channel.
+var mention = regexp.MustCompile(`(?i)@(channel|here|everyone|all)\b`)
+
+// withoutMentions escapes channel-wide mentions in text, which may contain names from Kafka.
+func withoutMentions(text string) string { return mention.ReplaceAllString(text, `\u0040$1`) }
+
+// truncate shortens text to at most limit bytes, and marks the cut with an ellipsis.
+func truncate(text string, limit int) string {
+	const ellipsis = "…"
+	if text = strings.ToValidUTF8(text, "\uFFFD"); len(text) <= limit {
+		return text
+	}
+	end := limit - len(ellipsis)
+	for !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + ellipsis
+}

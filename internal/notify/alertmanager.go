@@ -1,0 +1,61 @@
+package notify
+
+import (
+	"maps"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// postableAlert is an element of the request body of Alertmanager's POST /api/v2/alerts.
+type postableAlert struct {
+	Labels       map[string]string `json:"labels"`
+	Annotations  map[string]string `json:"annotations"`
+	StartsAt     time.Time         `json:"startsAt"`
+	EndsAt       time.Time         `json:"endsAt"`
+	GeneratorURL string            `json:"generatorURL"`
+}
+
+// alertmanagerBody converts messages to one alert per severity, because the severity is part of an alert's identity in
+// Alertmanager. Resolving the lower severity on escalation would announce a recovery. Firing alerts end at expiry unless
+// they are posted again.
+func alertmanagerBody(batch []*message, expiry time.Time) (alerts []postableAlert) {
+	for _, m := range batch {
+		alert := postableAlert{
+			Annotations: asText(map[string]string{
+				"summary": m.Summary, "description": m.Evidence, "remedy": m.Remedy, "confidence": m.Confidence,
+			}),
+			StartsAt: m.Since.UTC(), EndsAt: expiry.UTC(), GeneratorURL: m.URL,
+		}
+		if m.Resolved {
+			alert.EndsAt = m.At.UTC()
+		}
+		for _, severity := range m.Severities {
+			alert.Labels = asText(map[string]string{
+				"alertname": string(m.Class), "cluster": m.Cluster, "kind": m.Kind, "severity": severity,
+				"group": m.Group, "broker": m.Broker,
+			})
+			alerts = append(alerts, alert)
+		}
+	}
+	return alerts
+}
+
+// asText removes the empty values and escapes markup in the others. Alertmanager's templates copy labels and
+// annotations into chat messages without escaping them.
+func asText(values map[string]string) map[string]string {
+	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
+	for name, value := range values {
+		values[name] = withoutMentions(strings.ReplaceAll(value, "<", `\u003C`))
+	}
+	return values
+}
+
+// alertsEndpoint returns the URL for posting alerts, given either that URL or Alertmanager's base URL.
+func alertsEndpoint(base *url.URL) *url.URL {
+	const path = "/api/v2/alerts"
+	if strings.HasSuffix(base.Path, path) {
+		return base
+	}
+	return base.JoinPath(path)
+}

@@ -1,0 +1,110 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/human"
+)
+
+// webhookMessage is the request body of the json format. Its fields are public API.
+type webhookMessage struct {
+	Version    int        `json:"version"`
+	ID         string     `json:"id"`
+	Status     string     `json:"status"`
+	Cluster    string     `json:"cluster"`
+	Group      string     `json:"group,omitempty"`
+	Broker     string     `json:"broker,omitempty"`
+	Kind       string     `json:"kind"`
+	Severity   string     `json:"severity"`
+	Confidence string     `json:"confidence,omitempty"`
+	Summary    string     `json:"summary"`
+	Evidence   string     `json:"evidence,omitempty"`
+	Remedy     string     `json:"remedy,omitempty"`
+	URL        string     `json:"url"`
+	StartsAt   time.Time  `json:"startsAt"`
+	EndsAt     *time.Time `json:"endsAt,omitempty"`
+	Suppressed int        `json:"suppressed"`
+}
+
+func (m *message) highestSeverity() string { return m.Severities[len(m.Severities)-1] }
+
+func jsonBody(m *message) webhookMessage {
+	body := webhookMessage{
+		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Kind: m.Kind,
+		Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary, Evidence: m.Evidence,
+		Remedy: m.Remedy, URL: m.URL, StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,
+	}
+	if m.Resolved {
+		body.Status, body.EndsAt = "resolved", new(m.At.UTC().Truncate(time.Second))
+	}
+	return body
+}
+
+// slackMessage is the request body of a Slack incoming webhook. Slack shows Text in notifications, and Blocks in the
+// channel.
+type slackMessage struct {
+	Text   string       `json:"text"`
+	Mrkdwn bool         `json:"mrkdwn"`
+	Blocks []slackBlock `json:"blocks"`
+}
+
+type slackBlock struct {
+	Type     string      `json:"type"`
+	Text     *slackText  `json:"text,omitempty"`     // of a section
+	Elements []slackText `json:"elements,omitempty"` // of a context
+}
+
+type slackText struct {
+	Type     string `json:"type"`
+	Text     string `json:"text"`
+	Emoji    *bool  `json:"emoji,omitempty"`    // valid only for plain_text
+	Verbatim bool   `json:"verbatim,omitempty"` // valid only for mrkdwn
+}
+
+// maxSlackText is Slack's limit on the length of a text object. It rejects the whole message if one is longer.
+const maxSlackText = 3000
+
+// slackEscaper escapes Slack's control characters, which start links and mentions.
+var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+func slackEscape(text string) string {
+	return truncate(slackEscaper.Replace(withoutMentions(text)), maxSlackText)
+}
+
+func plainText(text string) slackText {
+	return slackText{Type: "plain_text", Text: slackEscape(text), Emoji: new(false)}
+}
+
+func slackBody(m *message) slackMessage {
+	paragraphs := []string{strings.ToUpper(m.highestSeverity()) + ": " + m.Summary}
+	if m.Resolved {
+		paragraphs[0] = "RESOLVED (no longer true): " + m.Summary
+	} else {
+		if m.Evidence != "" {
+			paragraphs = append(paragraphs, "Evidence: "+m.Evidence)
+		}
+		if m.Remedy != "" {
+			paragraphs = append(paragraphs, "Fix: "+m.Remedy)
+		}
+	}
+	if m.Suppressed > 0 {
+		paragraphs = append(paragraphs, fmt.Sprintf("The rate limit is delaying %s. Run kraftside status for an overview.",
+			human.Count(m.Suppressed, "other alert")))
+	}
+	body := slackMessage{Text: slackEscape(paragraphs[0])}
+	for _, p := range paragraphs {
+		body.Blocks = append(body.Blocks, slackBlock{Type: "section", Text: new(plainText(p))})
+	}
+	details := fmt.Sprintf("cluster %s, %s", human.Name(m.Cluster), m.Kind)
+	if m.Confidence == "likely" {
+		details += " (likely)"
+	}
+	footer := slackBlock{Type: "context", Elements: []slackText{plainText(details + ", id " + m.id())}}
+	if link := "<" + slackEscaper.Replace(m.URL) + "|Open in kraftside>"; len(link) <= maxSlackText {
+		footer.Elements = append(footer.Elements, slackText{Type: "mrkdwn", Text: link, Verbatim: true})
+	}
+	body.Blocks = append(body.Blocks, footer)
+	return body
+}

@@ -1,0 +1,121 @@
+// Package alerts decides which problems a sidecar sends notifications about. Each problem has one sender and one alert:
+// the owner of a group reports the group, one sidecar reports the cluster, and the effects of a broker outage on groups
+// are not reported separately. Times are Unix milliseconds.
+package alerts
+
+import (
+	"context"
+	"net/url"
+	"regexp"
+	"time"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const minute = 60_000
+
+// Rules holds the settings and data sources from which alerts are derived. It is not safe for concurrent use.
+type Rules struct {
+	Config *config.Notify
+	// UIURL is the URL of the web UI, with a trailing slash.
+	UIURL string
+	// Started is the time before which rebalances are not reported.
+	Started time.Time
+	// Checker returns a checker for the groups in a view.
+	Checker func(*pipeline.View, time.Time) *findings.Checker
+	// Health returns the cluster's health, or nil if it cannot be computed.
+	Health func(*pipeline.View) *api.Health
+	// ReportsCluster reports whether this sidecar is the one that reports cluster problems. It may query the peers.
+	ReportsCluster func(context.Context) bool
+	// Diagnosis returns a group's diagnosis from its owner. It returns nil without an error if the group does not exist.
+	Diagnosis func(ctx context.Context, group string) (*api.Diagnosis, error)
+
+	// confirmedByOwner holds, for each alert about a group that has moved, since when the new owner reports the finding.
+	// Each observation starts a new map, and copies the entries that still hold.
+	confirmedByOwner map[notify.Key]time.Time
+}
+
+// Observation holds the problems that one view shows.
+type Observation struct {
+	// Active lists the problems for which this sidecar may start an alert.
+	Active []notify.Alert
+
+	*Rules
+	view             *pipeline.View
+	cluster          string
+	now              time.Time
+	freshness        pipeline.Freshness
+	checker          *findings.Checker
+	outages          outages
+	include, exclude *regexp.Regexp // nil if not set
+	// previouslyConfirmed is the previous observation's confirmedByOwner.
+	previouslyConfirmed map[notify.Key]time.Time
+	// clusterProblems holds the severity of each cluster problem, including those that another alert or sidecar reports.
+	// It is nil if they are unknown.
+	clusterProblems map[notify.Key]findings.Severity
+}
+
+// Observe finds the problems in v, which must omit the groups that another sidecar owns. cluster is the value of the
+// cluster label.
+func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, now time.Time) *Observation {
+	o := &Observation{
+		Rules: r, view: v, cluster: cluster, now: now, freshness: v.Freshness(now), checker: r.Checker(v, now),
+		outages: recentOutages(v, now.UnixMilli()), include: compile(r.Config.Include), exclude: compile(r.Config.Exclude),
+	}
+	o.previouslyConfirmed, r.confirmedByOwner = r.confirmedByOwner, make(map[notify.Key]time.Time)
+	if found := o.clusterAlerts(); len(found) > 0 && r.ReportsCluster(ctx) {
+		o.Active = found
+	}
+	for g := range v.GroupsFrom("") {
+		if v.Answers(g) && o.selects(g.ID) {
+			o.Active = append(o.Active, o.groupAlerts(g)...)
+		}
+	}
+	return o
+}
+
+// Status says what became of a firing alert that is not in Active. It may query a peer, until ctx is done.
+func (o *Observation) Status(ctx context.Context, a *notify.Alert) notify.Status {
+	switch {
+	case a.Cluster != o.cluster:
+		return notify.Transferred
+	case a.Class == notify.Cluster:
+		return o.clusterStatus(a)
+	case !o.selects(a.Group):
+		return notify.Transferred
+	case a.Class == notify.Pause:
+		return o.pauseStatus(a)
+	}
+	return o.findingStatus(ctx, a)
+}
+
+func compile(expression string) *regexp.Regexp {
+	if expression == "" {
+		return nil
+	}
+	return regexp.MustCompile(expression) // validated when the configuration was loaded
+}
+
+func (o *Observation) selects(group string) bool {
+	return (o.include == nil || o.include.MatchString(group)) && (o.exclude == nil || !o.exclude.MatchString(group))
+}
+
+// link returns the URL of a view of the web UI.
+func (o *Observation) link(view string, params url.Values) string {
+	if len(params) == 0 {
+		return o.UIURL + "#/" + view
+	}
+	return o.UIURL + "#/" + view + "?" + params.Encode()
+}
+
+// timeOf converts Unix milliseconds to a time. 0 means unknown in both forms.
+func timeOf(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms)
+}

@@ -1,0 +1,65 @@
+package sidecar
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/sidecar/internal/alerts"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const (
+	// Alerts are evaluated every alertInterval, or every alertSpacing per group if that is longer, since each
+	// evaluation diagnoses every group.
+	alertInterval    = 5 * time.Second
+	alertSpacing     = 2 * time.Millisecond
+	maxAlertInterval = time.Minute
+)
+
+func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.looking }
+
+// notifyTasks returns the loops that evaluate and deliver alerts. They only read views, so they cannot delay the pipeline.
+func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
+	n := notify.New(notify.Options{
+		Config: &s.config.Notify, Version: s.version, Dir: s.config.Store.Dir, Log: s.log, Count: s.meter.OnNotifications,
+	})
+	rules := &alerts.Rules{
+		Config: &s.config.Notify, UIURL: notify.UIURL(s.config), Started: n.Started(), Health: s.healthOf,
+		ReportsCluster: s.server.handler.ReportsCluster, Diagnosis: s.server.handler.Diagnosis,
+		Checker: func(v *pipeline.View, now time.Time) *findings.Checker {
+			return findings.NewChecker(v, now, s.commits, s.lag)
+		},
+	}
+	tasks := map[string]func(context.Context){"alert evaluation": func(ctx context.Context) { s.evaluateAlerts(ctx, rules, n) }}
+	for name, send := range n.Senders() {
+		tasks["the "+name+" sender"] = send
+	}
+	return tasks
+}
+
+func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
+	for pause.For(ctx, min(max(alertInterval, time.Duration(s.View().NumGroups())*alertSpacing), maxAlertInterval)) == nil {
+		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
+		if cluster == "" {
+			continue // the labels would change once the ID is known
+		}
+		v := s.server.handler.OwnedView()
+		o := rules.Observe(ctx, v, cluster, time.Now())
+		// Alerts whose owner has not responded by then are checked in the next evaluation.
+		lookups, cancel := context.WithTimeout(ctx, alertInterval)
+		n.Update(o.Active, func(a *notify.Alert) notify.Status { return o.Status(lookups, a) })
+		cancel()
+	}
+}
+
+// healthOf returns the cluster's health, or nil if the health check is quarantined.
+func (s *Sidecar) healthOf(v *pipeline.View) (h *api.Health) {
+	s.guard.Retry(fault.Subject{Component: fault.Health}, func() { h = api.NewHealth(v, s.health.Of(v.Image, v.BrokerConfigs)) })
+	return h
+}

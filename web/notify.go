@@ -1,0 +1,54 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// ReportsCluster reports whether this sidecar is the one that sends notifications about the cluster. It queries the
+// peers, and may block for Peers.Timeout. A peer that does not respond is ignored, so a message may be repeated but is
+// not lost.
+func (s *Server) ReportsCluster(ctx context.Context) bool {
+	v := s.o.View()
+	own, outranked := s.summarize(v), false
+	s.peers.send(ctx, v, "/v1/brokers", nil, maxPageBytes, nil).each(func(a answer) (more bool, _ error) {
+		outranked = a.err == nil && a.metadata.ReportsBefore(own)
+		return !outranked, nil
+	})
+	return !outranked
+}
+
+// Diagnosis returns a group's diagnosis from the sidecar that owns the group. It returns nil without an error if the
+// group does not exist, and an error if no current diagnosis is available. It may block for Peers.Timeout.
+func (s *Server) Diagnosis(ctx context.Context, group string) (*api.Diagnosis, error) {
+	r, err := http.NewRequestWithContext(context.WithValue(ctx, viewKey{}, s.o.View()), http.MethodGet, "/", nil)
+	if err != nil {
+		return nil, err
+	}
+	encoded, err := s.findGroup(r, group)
+	if f, failed := errors.AsType[*failure](err); failed && f.code == codeNotFound {
+		return nil, nil
+	}
+	var g api.Group
+	if err == nil {
+		err = json.Unmarshal(encoded, &g)
+	}
+	if err == nil && (g.Diagnosis == nil || len(g.NotCurrent) > 0) {
+		return nil, errors.New("the group's sidecar has no current diagnosis")
+	}
+	return g.Diagnosis, err
+}
+
+// summarize returns the summary of v's metadata, including this sidecar's eligibility to report cluster problems.
+func (s *Server) summarize(v *pipeline.View) *authority.Metadata {
+	m := summarize(v, s.o.Now())
+	b, registered := v.Image.Cluster().Broker(v.NodeID)
+	m.Notifies, m.BrokerUp = s.o.Notifies, registered && !b.Fenced && !b.InControlledShutdown
+	return m
+}

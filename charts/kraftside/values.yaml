@@ -86,6 +86,29 @@ peers:
   # -- Key in the Secret that contains the token.
   tokenKey: token
 
+# Notifications are off until a receiver has a URL (see docs/notifications.md). Set thresholds and group filters under
+# `config.notify`.
+notify:
+  # -- Name of the Secret that contains the keys named below.
+  secret: ""
+  alertmanager:
+    # -- Base URL of each Alertmanager replica. They are stored in the ConfigMap, so use urlKey if they contain a
+    # password.
+    urls: []
+    # -- Key in the Secret that contains the URLs, one per line, instead of `urls`.
+    urlKey: ""
+    # -- Key in the Secret that contains a bearer token.
+    tokenKey: ""
+  webhook:
+    # -- Key in the Secret that contains the webhook URL.
+    urlKey: ""
+    # -- Key in the Secret that contains a bearer token.
+    tokenKey: ""
+    # -- Format of the request body: json or slack.
+    format: json
+  # -- URL of the web UI, used in links.
+  uiUrl: ""
+
 # -- Additional `kraftside run` settings, in the format of its YAML configuration file. They override the settings that
 # the chart generates.
 config: {}
@@ -243,7 +266,8 @@ networkPolicy:
   # -- OTLP receiver ports.
   otlpPorts: [4317, 4318]
   # -- Additional egress rules for the standalone pod, in NetworkPolicy format. Authentication needs one to reach AWS
-  # STS, the EKS Pod Identity agent, a Kerberos KDC or an OAuth token endpoint.
+  # STS, the EKS Pod Identity agent, a Kerberos KDC or an OAuth token endpoint, and notifications to reach their
+  # receivers.
   extraEgress: []
 
 podDisruptionBudget:

@@ -81,6 +81,30 @@ func TestOwnSettings(t *testing.T) {
 	require.Equal(t, "REPLICATION-9091", c.Peers.Listener, "every Strimzi broker has this listener, on the pod's own address")
 }
 
+// The notify values become settings whose files are mounted, and add nothing to the configuration by default.
+func TestNotifySettings(t *testing.T) {
+	values := `{cluster: prod, config: {notify: {severity: warning}}, notify: {secret: hooks, uiUrl: "https://k.example",
+		alertmanager: {urls: ["http://am-0:9093", "http://am-1:9093"], tokenKey: am}, webhook: {urlKey: url, format: slack}}}`
+	sidecar, _ := injected(t, newPolicy(t, values).admit(t, brokerPod(t, "strimzi")))
+	want := config.Default().Notify
+	want.Alertmanager = config.Receiver{URLFile: "/etc/kraftside/alertmanager-urls", TokenFile: "/etc/kraftside-secrets/hooks/am"}
+	want.Webhook.URLFile, want.Webhook.Format = "/etc/kraftside-secrets/hooks/url", config.WebhookSlack
+	want.UIURL, want.Severity = "https://k.example", "warning"
+	require.Equal(t, want, configuration(t, values, sidecar).Notify)
+	require.Equal(t, "/etc/kraftside-secrets/hooks", sidecar.VolumeMounts[1].MountPath)
+
+	files := func(values string) map[string]string {
+		objects, err := render(t, values)
+		require.NoError(t, err)
+		var m corev1.ConfigMap
+		typed(t, one(t, objects, "ConfigMap"), &m)
+		return m.Data
+	}
+	require.Equal(t, "http://am-0:9093\nhttp://am-1:9093", files(values)["alertmanager-urls"])
+	require.Len(t, files(`{cluster: prod}`), 1)
+	require.NotContains(t, files(`{cluster: prod}`)["kraftside.yaml"], "notify")
+}
+
 // Secrets and extra volumes are mounted. The state can be stored on an existing pod volume or on a volume claim.
 func TestVolumes(t *testing.T) {
 	for values, want := range map[string]string{

@@ -26,7 +26,36 @@ either standalone or a sidecar target. */}}
 {{- with $v.peers.tokenSecret -}}
 {{- $_ := set $config "http" (dict "token-file" (printf "/etc/kraftside-secrets/%s/%s" . $v.peers.tokenKey)) -}}
 {{- end -}}
+{{- with fromYaml (include "kraftside.notify" .root) -}}
+{{- $_ := set $config "notify" . -}}
+{{- end -}}
 {{ mergeOverwrite $config (deepCopy $v.config) | toYaml }}
+{{- end -}}
+
+{{/* The notify section of the configuration file, as YAML. It is empty if there is no receiver, so that older images
+accept the file. `helm upgrade --reuse-values` from an older chart leaves .Values.notify unset or incomplete. */}}
+{{- define "kraftside.notify" -}}
+{{- $v := .Values.notify | default dict -}}
+{{- $notify := dict -}}
+{{- range $name := list "alertmanager" "webhook" -}}
+{{- $values := get $v $name | default dict -}}
+{{- $receiver := dict -}}
+{{- range $setting, $key := dict "url-file" $values.urlKey "token-file" $values.tokenKey -}}
+{{- if $key -}}
+{{- $_ := set $receiver $setting (printf "/etc/kraftside-secrets/%s/%s" $v.secret $key) -}}
+{{- end -}}
+{{- end -}}
+{{- if $values.urls -}}
+{{- $_ := set $receiver "url-file" "/etc/kraftside/alertmanager-urls" -}}
+{{- end -}}
+{{- if $receiver -}}
+{{- $_ := set $notify $name (merge $receiver (pick $values "format")) -}}
+{{- end -}}
+{{- end -}}
+{{- if and $notify $v.uiUrl -}}
+{{- $_ := set $notify "ui-url" $v.uiUrl -}}
+{{- end -}}
+{{ toYaml $notify }}
 {{- end -}}
 
 {{/* The bootstrap brokers, as a YAML list. Defaults to the local broker. */}}
@@ -47,6 +76,9 @@ metadata:
 data:
   kraftside.yaml: |
     {{- include "kraftside.config" . | nindent 4 }}
+{{- with dig "alertmanager" "urls" list (.root.Values.notify | default dict) }}
+  alertmanager-urls: {{ join "\n" . | quote }}
+{{- end }}
 {{- end -}}
 
 {{- define "kraftside.configName" -}}

@@ -29,7 +29,7 @@ Broker pods never get that default (see kraftside.validate).
 
 {{/* The names of the Secrets to mount, as a YAML list. */}}
 {{- define "kraftside.secrets" -}}
-{{ append .Values.secrets .Values.peers.tokenSecret | compact | uniq | toYaml }}
+{{ concat .Values.secrets (list .Values.peers.tokenSecret (.Values.notify | default dict).secret) | compact | uniq | toYaml }}
 {{- end -}}
 
 {{/* Policies are cluster-scoped, so the name must be unique across namespaces. */}}

@@ -78,4 +78,13 @@
 {{- if and (eq $v.injection.mode "kyverno") (not (.Capabilities.APIVersions.Has "policies.kyverno.io/v1/MutatingPolicy")) }}
 {{- fail "injection.mode=kyverno requires Kyverno with MutatingPolicy in policies.kyverno.io/v1" }}
 {{- end }}
+{{- $notify := .Values.notify | default dict -}}
+{{- range $name := list "alertmanager" "webhook" -}}
+{{- if and (or (dig $name "urlKey" "" $notify) (dig $name "tokenKey" "" $notify)) (not $notify.secret) -}}
+{{- fail (printf "notify.%s names a key in a Secret: set notify.secret to the Secret's name" $name) -}}
+{{- end -}}
+{{- end -}}
+{{- if and (dig "alertmanager" "urls" list $notify) (dig "alertmanager" "urlKey" "" $notify) -}}
+{{- fail "notify.alertmanager.urls and notify.alertmanager.urlKey are both set: remove one of them" -}}
+{{- end -}}
 {{- end -}}

@@ -61,7 +61,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial soak members-check judge exporter bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial soak members-check judge exporter exporters bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -151,6 +151,10 @@ judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, startin
 
 exporter: ## compare the series that kafka_exporter collects from brokers and from sidecars (EXPORTER=path to kafka_exporter)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestAdminClients ./test/e2e -kafka $(KAFKA) -kafka-exporter $(if $(EXPORTER),$(abspath $(EXPORTER)),kafka_exporter)
+
+exporters: ## compare the CPU, memory and scrape time with other lag exporters (15 minutes; KMINION and EXPORTER=paths to their binaries; BENCHFLAGS)
+	$(GO) run ./test/bench/cost -groups 1000,10000 -members 0 -for 105s -kminion $(or $(KMINION),kminion) \
+		-kafka-exporter $(or $(EXPORTER),kafka_exporter) $(BENCHFLAGS)
 
 web/ui/node_modules: web/ui/package-lock.json
 	cd web/ui && npm ci --ignore-scripts --no-audit --no-fund && touch node_modules

@@ -81,7 +81,11 @@ func populate(ctx context.Context, clients []*kgo.Client, n int) (*load, error) 
 
 func memberID(i int) string { return fmt.Sprintf("member-%d", i) }
 
+// join creates a group: by joining its members or, if it has none, by committing offsets.
 func join(ctx context.Context, g *group) error {
+	if *members == 0 {
+		return g.Commit(ctx, 0)
+	}
 	for i := range *members {
 		if err := g.Join(ctx, memberID(i)); err != nil {
 			return err
@@ -96,7 +100,9 @@ func (l *load) start(ctx context.Context) (stopped func() error) {
 	var running errgroup.Group
 	running.Go(func() error { return l.producer.run(ctx) })
 	running.Go(func() error { return l.each(ctx, *commitEvery, l.commit) })
-	running.Go(func() error { return l.each(ctx, *rebalanceEvery, rebalance) })
+	if *members > 0 {
+		running.Go(func() error { return l.each(ctx, *rebalanceEvery, rebalance) })
+	}
 	return running.Wait
 }
 

@@ -16,6 +16,9 @@
 //
 // CPU time depends on other load on the machine. To compare binaries, list them in -programs. They run concurrently
 // against the same broker, and each gets its own column.
+//
+// With -kminion or -kafka-exporter, the command instead compares the sidecars with those lag exporters (make exporters).
+// All run side by side without OTLP export, and each is scraped every 15 seconds.
 package main
 
 import (
@@ -44,6 +47,9 @@ var (
 	commitEvery    = flag.Duration("commit-every", 5*time.Second, "interval between each group's offset commits; the default matches Kafka consumers")
 	rebalanceEvery = flag.Duration("rebalance-every", 30*time.Minute, "interval at which a member of each group leaves and rejoins, causing two rebalances")
 	warmUp         = flag.Duration("warm-up", 20*time.Second, "warm-up period before measuring")
+	kminion        = flag.String("kminion", "", "kminion binary to compare with")
+	kafkaExporter  = flag.String("kafka-exporter", "", "kafka_exporter binary to compare with")
+	runs           = flag.Int("runs", 3, "number of runs per group count, in a comparison with other exporters")
 	duration       = flag.Duration("for", 90*time.Second, "duration of the measurement")
 )
 
@@ -76,7 +82,17 @@ func measureAll(ctx context.Context) error {
 			return fmt.Errorf("-groups: %q is not a valid group count", count)
 		}
 		below := filepath.Join(dir, count)
-		f, err := measureGroups(ctx, below, n)
+		if *kminion+*kafkaExporter != "" {
+			if err := compareExporters(ctx, below, n); err != nil {
+				return fmt.Errorf("%d groups: %w", n, err)
+			}
+			continue
+		}
+		var f []figures
+		err = withGroups(ctx, below, n, func(cluster *realkafka.Cluster, l *load) (err error) {
+			f, err = measureGroups(ctx, below, cluster, l)
+			return err
+		})
 		if err != nil {
 			return errors.Join(fmt.Errorf("%d groups: %w", n, err), table(all))
 		}
@@ -85,8 +101,8 @@ func measureAll(ctx context.Context) error {
 	return table(all)
 }
 
-// measureGroups measures each binary against a broker with n groups.
-func measureGroups(ctx context.Context, dir string, n int) (f []figures, err error) {
+// withGroups calls measure while a broker with n groups is running.
+func withGroups(ctx context.Context, dir string, n int, measure func(*realkafka.Cluster, *load) error) (err error) {
 	progress("%d groups: starting Kafka", n)
 	cluster, err := realkafka.Run(filepath.Join(dir, "kafka"), realkafka.Config{Controllers: 1, Brokers: 1, JavaOptions: realkafka.AsDeployed("1g"), Properties: map[string]string{
 		"offsets.topic.num.partitions": "50",
@@ -97,20 +113,25 @@ func measureGroups(ctx context.Context, dir string, n int) (f []figures, err err
 		"group.consumer.session.timeout.ms":     "3600000",
 	}})
 	if err != nil {
-		return f, err
+		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 	clients := make([]*kgo.Client, maxInFlight) // a broker handles each connection's requests serially
 	for i := range clients {
 		if clients[i], err = kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner())); err != nil {
-			return f, err
+			return err
 		}
 		defer clients[i].Close()
 	}
 	l, err := populate(ctx, clients, n)
 	if err != nil {
-		return f, err
+		return err
 	}
+	return measure(cluster, l)
+}
+
+// measureGroups measures each binary against the cluster.
+func measureGroups(ctx context.Context, dir string, cluster *realkafka.Cluster, l *load) (f []figures, err error) {
 	var subjects []*subject
 	for i, binary := range strings.Split(*programs, ",") {
 		s := &subject{store: filepath.Join(dir, fmt.Sprint("store-", i)), kafka: filepath.Join(dir, "kafka"), load: l}
@@ -150,6 +171,9 @@ func underLoad(ctx context.Context, l *load, subjects []*subject) ([]figures, er
 }
 
 func table(all []figures) error {
+	if len(all) == 0 {
+		return nil
+	}
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	row := func(name string, cell func(f figures) string) {
 		fmt.Fprint(w, name, "\t")

@@ -54,19 +54,29 @@ func Start(ctx context.Context, binary string, flags ...string) (*Sidecar, error
 	if err != nil {
 		return nil, err
 	}
-	s := &Sidecar{HTTP: fmt.Sprintf("127.0.0.1:%d", ports[0]), Admin: fmt.Sprintf("127.0.0.1:%d", ports[1]), ended: make(chan struct{})}
+	s := &Sidecar{HTTP: fmt.Sprintf("127.0.0.1:%d", ports[0]), Admin: fmt.Sprintf("127.0.0.1:%d", ports[1])}
 	all := append([]string{"run", "--http.listen", s.HTTP, "--admin.listen", s.Admin, "--log.level", "warn"}, flags...)
-	s.cmd = exec.CommandContext(ctx, binary, all...)
-	s.cmd.Stderr = os.Stderr
-	if err := s.cmd.Start(); err != nil {
-		return nil, err
+	cmd := exec.CommandContext(ctx, binary, all...)
+	cmd.Stderr = os.Stderr
+	return s, s.start(cmd)
+}
+
+// StartOther starts another program that serves HTTP at the given address, so that it can be measured like a sidecar.
+func StartOther(cmd *exec.Cmd, address string) (*Sidecar, error) {
+	s := &Sidecar{HTTP: address}
+	return s, s.start(cmd)
+}
+
+func (s *Sidecar) start(cmd *exec.Cmd) error {
+	if err := cmd.Start(); err != nil {
+		return err
 	}
-	s.Pid = s.cmd.Process.Pid
+	s.cmd, s.Pid, s.ended = cmd, cmd.Process.Pid, make(chan struct{})
 	go func() {
 		s.err = s.cmd.Wait()
 		close(s.ended)
 	}()
-	return s, nil
+	return nil
 }
 
 // Stop interrupts the sidecar and waits for it to exit. It returns an error unless the exit is clean.

@@ -1,0 +1,163 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kraftside/kraftside/test/bench/process"
+	"github.com/kraftside/kraftside/test/realkafka"
+)
+
+// exporter is a program in one of its modes, and its results.
+type exporter struct {
+	name  string
+	start func(ctx context.Context, dir string) (*process.Sidecar, error)
+
+	// These hold one value per run.
+	cpu, peakMiB, scrapeMs, series []float64
+}
+
+// exporters returns the sidecars, and the other programs that were given. The first of -programs also runs with
+// per-partition series.
+func exporters(cluster *realkafka.Cluster) (all []*exporter) {
+	sidecar := func(name, binary string, flags ...string) {
+		all = append(all, &exporter{name: name, start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
+			kafka := process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap())
+			return process.Start(ctx, binary, slices.Concat(kafka, []string{"--store.dir", dir}, flags)...)
+		}})
+	}
+	for i, binary := range strings.Split(*programs, ",") {
+		if sidecar(filepath.Base(binary), binary); i == 0 {
+			sidecar(filepath.Base(binary)+", per partition", binary, "--lag.metrics.partitions", "kafka-exporter")
+		}
+	}
+	other := func(name, binary string, configure func(cmd *exec.Cmd, host, port string)) {
+		if binary == "" {
+			return
+		}
+		all = append(all, &exporter{name: name, start: func(ctx context.Context, _ string) (*process.Sidecar, error) {
+			ports, err := realkafka.FreePorts(1)
+			if err != nil {
+				return nil, err
+			}
+			cmd, host, port := exec.CommandContext(ctx, binary), "127.0.0.1", fmt.Sprint(ports[0])
+			configure(cmd, host, port)
+			return process.StartOther(cmd, net.JoinHostPort(host, port))
+		}})
+	}
+	for _, mode := range []string{"adminApi", "offsetsTopic"} {
+		other("kminion, "+mode, *kminion, func(cmd *exec.Cmd, host, port string) {
+			cmd.Env = []string{
+				"KAFKA_BROKERS=" + cluster.Bootstrap()[0], "MINION_CONSUMERGROUPS_SCRAPEMODE=" + mode,
+				"EXPORTER_HOST=" + host, "EXPORTER_PORT=" + port,
+			}
+		})
+	}
+	other("kafka_exporter", *kafkaExporter, func(cmd *exec.Cmd, host, port string) {
+		cmd.Args = append(cmd.Args, "--kafka.server", cluster.Bootstrap()[0], "--web.listen-address", net.JoinHostPort(host, port))
+	})
+	return all
+}
+
+// compareExporters prints the medians of each exporter for n groups. Each run has a new broker and new processes.
+func compareExporters(ctx context.Context, dir string, n int) error {
+	var results []*exporter
+	for run := range *runs {
+		err := withGroups(ctx, dir, n, func(cluster *realkafka.Cluster, l *load) error {
+			all := exporters(cluster)
+			if run == 0 {
+				results = all
+			}
+			for i, e := range all {
+				results[i].start = e.start
+			}
+			return sideBySide(ctx, dir, l, results)
+		})
+		if err := errors.Join(err, os.RemoveAll(dir)); err != nil {
+			return err
+		}
+	}
+	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS, MiB\tscrape, ms\tseries\tCPU in each run\n", n)
+	for _, e := range results {
+		fmt.Fprintf(w, "%s\t%.2f\t%.0f\t%.0f\t%.0f\t%.2f\n", e.name, 100*median(e.cpu), median(e.peakMiB), median(e.scrapeMs),
+			median(e.series), percentages(e.cpu))
+	}
+	return w.Flush()
+}
+
+// sideBySide runs all exporters under load, and appends one result to each.
+func sideBySide(ctx context.Context, dir string, l *load, all []*exporter) error {
+	ctx, cancel := context.WithCancel(ctx) // kills the processes
+	defer cancel()
+	processes := make([]*process.Sidecar, len(all))
+	for i, e := range all {
+		p, err := e.start(ctx, filepath.Join(dir, fmt.Sprint("store-", i)))
+		if err == nil {
+			defer p.Stop() // the exit status is irrelevant, and not every exporter handles the signal
+			err = p.Await(ctx, 5*time.Minute, time.Second, "/metrics")
+		}
+		if err != nil {
+			return fmt.Errorf("start %s: %w", e.name, err)
+		}
+		processes[i] = p
+	}
+	loaded, stopLoad := context.WithCancel(ctx)
+	stopped := l.start(loaded)
+	progress("warming up for %s, and then measuring for %s", *warmUp, *duration)
+	var measuring errgroup.Group
+	for i, e := range all {
+		measuring.Go(func() error {
+			// Stagger the scrapes, so that they compete less for the CPU.
+			time.Sleep(*warmUp + scrapeEvery*time.Second*time.Duration(i)/time.Duration(len(all)))
+			return e.measure(ctx, processes[i])
+		})
+	}
+	err := measuring.Wait()
+	stopLoad()
+	return errors.Join(err, stopped())
+}
+
+// measure scrapes a process for the duration of a run. A scrape that overruns the interval delays the next one.
+func (e *exporter) measure(ctx context.Context, p *process.Sidecar) error {
+	before, err := p.Usage()
+	if err != nil {
+		return err
+	}
+	var scrapes []float64
+	var body []byte
+	began, tick := time.Now(), time.Tick(scrapeEvery*time.Second)
+	for ; time.Since(began) < *duration; <-tick {
+		at := time.Now()
+		if body, err = p.Get(ctx, "/metrics"); err != nil {
+			return fmt.Errorf("scrape %s: %w", e.name, err)
+		}
+		scrapes = append(scrapes, float64(time.Since(at).Milliseconds()))
+	}
+	after, err := p.Usage()
+	e.cpu = append(e.cpu, float64(after.CPU-before.CPU)/float64(time.Since(began)))
+	e.peakMiB, e.scrapeMs = append(e.peakMiB, float64(after.Peak)/(1<<20)), append(e.scrapeMs, median(scrapes))
+	e.series = append(e.series, float64(bytes.Count(body, []byte("\n"))-bytes.Count(body, []byte("\n#"))-1))
+	return err
+}
+
+func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
+
+func percentages(fractions []float64) (all []float64) {
+	for _, f := range fractions {
+		all = append(all, 100*f)
+	}
+	return all
+}

@@ -1,7 +1,6 @@
 package rebalance
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -200,9 +199,14 @@ func givenLate(before, after *groups.Group) (topics []string) {
 	if before == nil || before.Type != groups.Classic || isConnect(after) {
 		return nil
 	}
-	was := topicsOf(slices.Collect(maps.Keys(assignedIn(before))))
-	for _, name := range topicsOf(slices.Collect(maps.Keys(assignedIn(after)))) {
-		if !slices.Contains(was, name) && slices.Contains(before.SubscribedTopics, name) {
+	was := assignedTopics(before)
+	unassigned := slices.DeleteFunc(slices.Clone(before.SubscribedTopics), func(name string) bool { return was[name] })
+	if len(unassigned) == 0 {
+		return nil
+	}
+	is := assignedTopics(after)
+	for _, name := range unassigned {
+		if is[name] {
 			topics = append(topics, name)
 		}
 	}

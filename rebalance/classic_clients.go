@@ -1,9 +1,7 @@
 package rebalance
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
@@ -44,18 +42,9 @@ func delayed(before, after *groups.Group) []slot {
 	return tasksOnlyIn(after, before)
 }
 
-// tasksOnlyIn returns the tasks that are assigned in generation g but not in other.
-func tasksOnlyIn(g, other *groups.Group) (list []slot) {
-	assigned := assignedIn(other)
-	for s := range assignedIn(g) {
-		if !assigned[s] {
-			list = append(list, s)
-		}
-	}
-	slices.SortFunc(list, func(a, b slot) int {
-		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
-	})
-	return list
+// tasksOnlyIn returns the tasks that are assigned in generation g but not in other, sorted.
+func tasksOnlyIn(g, other *groups.Group) []slot {
+	return slices.Compact(slices.Collect(slots(outside(assignedIn(g), assignedIn(other)))))
 }
 
 func connectTasks(list []slot) (tasks []sentence.ConnectTask) {
@@ -73,8 +62,7 @@ func classicDeparture(m *groups.Member, after *groups.Group) (d sentence.Classic
 		d.StreamsSessionMs = m.SessionTimeoutMs
 	}
 	if d.DelayMs = delayOf(after); d.DelayMs > 0 {
-		_, held := split(m.Assigned, assignedIn(after))
-		d.HeldTasks = connectTasks(slices.Collect(slots(held)))
+		d.HeldTasks = connectTasks(slices.Collect(slots(outside(m.Assigned, assignedIn(after)))))
 	}
 	return d
 }
@@ -106,12 +94,17 @@ func memberIDs(g *groups.Group) (ids []string) {
 	return ids
 }
 
-func topicsOf(list []slot) (names []string) {
-	for _, s := range list {
-		names = append(names, s.topic)
+// assignedTopics returns the names of the topics that classic group g's members are assigned.
+func assignedTopics(g *groups.Group) map[string]bool {
+	names := make(map[string]bool)
+	for _, m := range g.Members {
+		for i := range m.Assigned {
+			if len(m.Assigned[i].Partitions) > 0 {
+				names[m.Assigned[i].Topic] = true
+			}
+		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return names
 }
 
 func without(list, others []string) []string {

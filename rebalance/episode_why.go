@@ -79,7 +79,7 @@ func (c *Cause) endsConnectDelay() bool { return c.Kind == FollowUp && c.Advice 
 
 // member returns the member with the given ID. If the rebalance has no such member, only the ID is set.
 func (r *Rebalance) member(id string) *Member {
-	if i, there := slices.BinarySearchFunc(r.Members, id, byMemberID); there {
+	if i, there := r.findMember(id); there {
 		return &r.Members[i]
 	}
 	return &Member{MemberID: id}
@@ -112,7 +112,7 @@ func (r *Rebalance) holdsTasksOf(worker *Member) bool {
 	}
 	held := worker.Before
 	for i := range r.Members {
-		_, held = split(held, setOf(r.Members[i].After))
+		held = outside(held, setOf(r.Members[i].After))
 	}
 	return len(held) > 0
 }
@@ -127,7 +127,7 @@ func (r *Rebalance) slowestRevoker() (*Member, int64) {
 		}
 	}
 	if r.Type != groups.Classic && r.Polled == nil && last != nil && last.ReconciledAt-r.StartedAt >= longWait {
-		if i, there := slices.BinarySearchFunc(r.Members, last.WaitedFor[0].MemberID, byMemberID); there {
+		if i, there := r.findMember(last.WaitedFor[0].MemberID); there {
 			return &r.Members[i], last.ReconciledAt - r.StartedAt
 		}
 	}

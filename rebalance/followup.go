@@ -15,29 +15,20 @@ import (
 // generation leaves unassigned. Those members rejoin immediately, so that the next generation can assign the
 // partitions.
 func released(g *groups.Group) (list []Wait) {
+	if !slices.ContainsFunc(g.Members, func(m *groups.Member) bool { return len(m.Classic.Owned) > 0 }) {
+		return nil
+	}
 	assigned := assignedIn(g)
 	for _, m := range g.Members {
-		w := Wait{MemberID: m.ID}
-		for s := range slots(m.Classic.Owned) {
-			if !assigned[s] {
-				w.add(s)
-			}
-		}
-		if len(w.Partitions) > 0 {
-			list = append(list, w)
+		if unassigned := outside(m.Classic.Owned, assigned); len(unassigned) > 0 {
+			list = append(list, Wait{MemberID: m.ID, Partitions: unassigned})
 		}
 	}
 	return list
 }
 
-func assignedIn(g *groups.Group) map[slot]bool {
-	assigned := make(map[slot]bool)
-	for _, m := range g.Members {
-		for s := range slots(m.Assigned) {
-			assigned[s] = true
-		}
-	}
-	return assigned
+func assignedIn(g *groups.Group) slotSet {
+	return setOfEach(g.Members, func(m *groups.Member) []groups.TopicPartitions { return m.Assigned })
 }
 
 // joinsAgain reports whether the members of g's generation were instructed to rejoin for a follow-up rebalance, because
@@ -62,27 +53,35 @@ func (r *Rebalance) handOver(before, after *groups.Group) {
 		return
 	}
 	r.Continues = max(before.Epoch, 0) // a polled generation is unknown
-	for _, m := range after.Members {
-		i, _ := slices.BinarySearchFunc(r.Members, m.ID, byMemberID)
-		gets := slotsOf(m.Assigned)
-		for _, w := range given {
-			if taken := w.of(gets); len(taken.Partitions) > 0 && w.MemberID != m.ID {
-				r.Members[i].WaitedFor = append(r.Members[i].WaitedFor, taken)
+	takers := r.takersOf(given, after)
+	for _, w := range given {
+		for s := range slots(w.Partitions) {
+			for _, m := range takers[s] {
+				if m.MemberID == w.MemberID {
+					continue
+				}
+				if n := len(m.WaitedFor); n == 0 || m.WaitedFor[n-1].MemberID != w.MemberID {
+					m.WaitedFor = append(m.WaitedFor, Wait{MemberID: w.MemberID})
+				}
+				m.WaitedFor[len(m.WaitedFor)-1].add(s)
 			}
 		}
 	}
 	r.Moved = r.handedOver() + len(delayed(before, after))
 }
 
-// of returns a copy of w that contains only the partitions in the given set.
-func (w *Wait) of(set slotSet) Wait {
-	part := Wait{MemberID: w.MemberID}
-	for s := range slots(w.Partitions) {
-		if set.has(s) {
-			part.add(s)
+// takersOf returns the elements of r.Members to which generation g assigns each of the given partitions.
+func (r *Rebalance) takersOf(given []Wait, g *groups.Group) map[slot][]*Member {
+	set := setOfEach(given, func(w Wait) []groups.TopicPartitions { return w.Partitions })
+	takers := make(map[slot][]*Member)
+	for _, m := range g.Members {
+		for s := range slots(within(m.Assigned, set)) {
+			if taker := r.member(m.ID); !slices.Contains(takers[s], taker) {
+				takers[s] = append(takers[s], taker)
+			}
 		}
 	}
-	return part
+	return takers
 }
 
 // handedOver returns the number of partitions that members received after other members had revoked them.

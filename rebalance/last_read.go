@@ -48,22 +48,29 @@ func (x *extractor) groupCommit() int64 {
 // commitTimes returns the last commit time, in Unix milliseconds, for each partition that a member consumes. It does
 // not resolve topic names through the metadata log, which may not have been read that far.
 func (x *extractor) commitTimes(m *groups.Member) (times []int64) {
-	for o := range x.shard.OffsetsOf(x.op.group, m.Assigned) {
-		times = append(times, o.CommitTimestamp)
+	if m.Classic == nil { // a classic assignment has no topic IDs
+		for o := range x.shard.OffsetsOf(x.op.group, m.Assigned) {
+			times = append(times, o.CommitTimestamp)
+		}
 	}
 	if len(times) > 0 {
 		return times
 	}
-	for s := range slots(consumedBy(m)) {
-		topics := nonEmpty(s.topic)
+	for _, t := range consumedBy(m) {
+		topics := []string{t.Topic}
 		switch {
 		case m.Streams != nil:
-			topics = x.op.before.Streams.Inputs(s.topic)
-		case s.topic == "" && len(m.SubscribedTopics) == 1 && m.SubscribedRegex == "":
+			topics = x.op.before.Streams.Inputs(t.Topic)
+		case t.Topic == "" && len(m.SubscribedTopics) == 1 && m.SubscribedRegex == "":
 			topics = m.SubscribedTopics // the committed offsets have no topic ID
+		case t.Topic == "":
+			continue
 		}
+		times = slices.Grow(times, len(topics)*len(t.Partitions))
 		for _, topic := range topics {
-			times = append(times, x.shard.CommittedAt(x.op.group, topic, s.partition))
+			for _, partition := range t.Partitions {
+				times = append(times, x.shard.CommittedAt(x.op.group, topic, partition))
+			}
 		}
 	}
 	return times
@@ -75,7 +82,7 @@ func (t *track) resumedAt(list []groups.TopicPartitions) (at int64) {
 	set := setOf(list)
 	for _, r := range slices.Backward(t.rebalances) {
 		for i := range r.Pauses {
-			if p := &r.Pauses[i]; p.Until > at && anyIn(p.Partitions, set) {
+			if p := &r.Pauses[i]; p.Until > at && set.hasAny(p.Partitions) {
 				at = p.Until
 			}
 		}

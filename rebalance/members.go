@@ -32,7 +32,6 @@ func (x *extractor) members() {
 	}
 	for _, c := range x.diff.changed {
 		was, is := c[0], c[1]
-		proof := x.proofOf(kind, false, is.ID)
 		if !slices.Equal(was.SubscribedTopics, is.SubscribedTopics) {
 			if last := x.track.current(); last != nil && is.SubscribedRegex == "" {
 				x.b.Subscribed = last.StartedAt
@@ -40,14 +39,14 @@ func (x *extractor) members() {
 			x.recorded(Cause{
 				Kind: SubscriptionChanged, Member: is.ID, Before: was.SubscribedTopics, After: is.SubscribedTopics,
 				Summary: sentence.MemberResubscribed(memberName(is)),
-			}, proof...)
+			}, x.proofOf(kind, false, is.ID)...)
 		}
 		if was.SubscribedRegex != is.SubscribedRegex {
 			x.recorded(Cause{
 				Kind: RegexChanged, Member: is.ID, Before: nonEmpty(was.SubscribedRegex),
 				After:   nonEmpty(is.SubscribedRegex),
 				Summary: sentence.MemberChangedRegex(memberName(is)),
-			}, proof...)
+			}, x.proofOf(kind, false, is.ID)...)
 		}
 	}
 }
@@ -186,16 +185,15 @@ func (x *extractor) departure(m *groups.Member, proof []Evidence) departure {
 		}
 	}
 	for _, r := range x.track.rebalances {
-		for i := range r.Members {
-			if r.Members[i].MemberID != m.ID || r.RecordsMissing {
-				continue
-			}
-			alive(r.Members[i].ReconciledAt)
-			// The coordinator checks for changes only on a heartbeat, so a bump of a single-member group proves that
-			// the member was alive.
-			if r.Members[i].Joined || len(r.Members) == 1 {
-				alive(r.StartedAt)
-			}
+		i, found := r.findMember(m.ID)
+		if !found || r.RecordsMissing {
+			continue
+		}
+		alive(r.Members[i].ReconciledAt)
+		// The coordinator checks for changes only on a heartbeat, so a bump of a single-member group proves that the
+		// member was alive.
+		if r.Members[i].Joined || len(r.Members) == 1 {
+			alive(r.StartedAt)
 		}
 	}
 	if last := x.track.current(); last != nil && last.Open() &&

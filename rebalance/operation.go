@@ -27,8 +27,10 @@ type operationRecord struct {
 	offset    kafka.Offset
 	kind      record.Type
 	tombstone bool
-	name      string         // the member ID or regular expression in the key
-	was       *groups.Member // for a current assignment record, the member's previous state
+	name      string // the member ID or regular expression in the key
+	// was and is are the member's state before a current assignment record and after the operation, or nil if there is no
+	// such member. See lookUpMembers.
+	was, is *groups.Member
 }
 
 // isOffset reports whether key is the key of an offset commit.
@@ -118,17 +120,27 @@ func (o *operation) follows(kind record.Type, tombstone bool) bool {
 func (o *operation) add(r *groups.Record, kind record.Type, rest []byte, shard *groups.Shard) {
 	row := operationRecord{offset: r.Offset, kind: kind, tombstone: r.Value == nil}
 	p := placeOf(kind, row.tombstone)
-	if p == opening || p == current {
-		if name, _, ok := text(rest); ok {
-			row.name = string(name)
-		}
-	}
+	name, _, _ := text(rest)
 	if p == current {
-		row.was = shard.Member(o.group, row.name)
+		row.was = shard.Member(o.group, string(name))
+	}
+	if row.was != nil {
+		row.name = row.was.ID // saves an allocation
+	} else if p == opening || p == current {
+		row.name = string(name)
 	}
 	o.closing = o.closing || p == epoch || len(o.records) == 0 && p != opening
 	o.records = append(o.records, row)
 	o.next = r.Offset + 1
+}
+
+// lookUpMembers sets the is field of the current assignment records. The shard must have replayed the whole operation.
+func (o *operation) lookUpMembers(shard *groups.Shard) {
+	for i := range o.records {
+		if r := &o.records[i]; placeOf(r.kind, r.tombstone) == current {
+			r.is = shard.Member(o.group, r.name)
+		}
+	}
 }
 
 // epochRecord returns the record that stores the epoch, or nil if there is none.
@@ -213,12 +225,20 @@ func (p *Partition) Before(r *groups.Record) {
 		p.End()
 	}
 	if !p.inOp {
-		if p.op.group != string(group) {
-			p.op.group = string(group)
-		}
-		p.begin(p.op.group, r, kind)
+		p.begin(p.groupID(group), r, kind)
 	}
 	p.op.add(r, kind, rest, p.shard)
+}
+
+// groupID converts the group ID in a record key to a string, if possible without allocating.
+func (p *Partition) groupID(id []byte) string {
+	if p.op.group == string(id) {
+		return p.op.group
+	}
+	if t := p.e.groups[string(id)]; t != nil && t.current() != nil {
+		return t.current().Group
+	}
+	return string(id)
 }
 
 // begin starts a coordinator operation with record r. The group's previous state is saved only if the operation may

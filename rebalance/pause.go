@@ -1,7 +1,6 @@
 package rebalance
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
@@ -66,6 +65,8 @@ func (x *extractor) pauses() {
 func (x *extractor) classicPauses(before, after *groups.Group) {
 	n, at, kept, since := x.n, x.op.timestamp, keptIn(after), x.generationAt()
 	waited := at // since when the group has been waiting for a stopped member
+	pauses := make([]Pause, 0, len(before.Members))
+	left := make(map[*groups.Member]bool)
 	for _, m := range x.diff.left {
 		last := x.lastRead(m, since)
 		p := x.stopped(m, last, PauseLeft)
@@ -73,23 +74,25 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 			p.timedOut(reason, timeout, at)
 			waited = min(waited, p.From)
 		}
-		_, p.Partitions = split(p.Partitions, kept)
-		n.pause(p)
+		p.Partitions = outside(p.Partitions, kept)
+		pauses, left[m] = append(pauses, p), true
 	}
 	for _, m := range before.Members {
-		if _, lost := split(m.Assigned, kept); len(lost) > 0 && !slices.Contains(x.diff.left, m) {
+		if lost := outside(m.Assigned, kept); len(lost) > 0 && !left[m] {
 			last := x.lastRead(m, since)
 			last.final = last.final || last.commit >= waited
 			p := x.stopped(m, last, PauseRejoined)
 			p.Partitions, p.Member = lost, ""
-			n.pause(p)
+			pauses = append(pauses, p)
 		}
 	}
 	assigned := assignedIn(after)
 	for _, m := range before.Members {
-		owned, _ := split(m.Assigned, kept)
-		n.revoke(owned, assigned, at)
+		if lost := outside(within(m.Assigned, kept), assigned); len(lost) > 0 {
+			pauses = append(pauses, n.revocation(lost, at))
+		}
 	}
+	n.pause(pauses...)
 	n.resume(assigned, at)
 }
 
@@ -98,30 +101,27 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 var eagerAssignors = []string{"range", "roundrobin", "sticky"}
 
 // keptIn returns the partitions that members did not revoke when they joined classic group g's current generation.
-func keptIn(g *groups.Group) map[slot]bool {
-	kept := make(map[slot]bool)
-	if !slices.Contains(eagerAssignors, g.Assignor) {
-		for _, m := range g.Members {
-			maps.Copy(kept, setOf(m.Classic.Owned))
-		}
+func keptIn(g *groups.Group) slotSet {
+	if slices.Contains(eagerAssignors, g.Assignor) {
+		return nil
 	}
-	return kept
+	return setOfEach(g.Members, func(m *groups.Member) []groups.TopicPartitions { return m.Classic.Owned })
 }
 
 // followPauses starts and ends consumption pauses as members of a non-classic group start revoking partitions or are
 // assigned new partitions. The coordinator records both events when it responds to a heartbeat.
-func (e *Explainer) followPauses(t *track, shard *groups.Shard, op *operation) {
+func (e *Explainer) followPauses(t *track, op *operation) {
 	for i := range op.records {
 		record := &op.records[i]
 		if placeOf(record.kind, record.tombstone) != current {
 			continue
 		}
-		had, has := consumedBy(record.was), consumedBy(shard.Member(op.group, record.name))
+		had, has := consumedBy(record.was), consumedBy(record.is)
 		if slices.EqualFunc(had, has, sameSlots) {
 			continue
 		}
 		n, assigned := t.edit(t.current()), setOf(has)
-		n.revoke(had, assigned, op.timestamp)
+		n.pause(n.revocation(outside(had, assigned), op.timestamp))
 		n.resume(assigned, op.timestamp)
 		e.changed[op.group] = struct{}{}
 	}
@@ -138,21 +138,23 @@ func consumedBy(m *groups.Member) []groups.TopicPartitions {
 	return m.Assigned
 }
 
-// revoke starts a consumption pause for the partitions in owned that are not in assigned. The pause starts at the given
-// time, in Unix milliseconds.
-func (r *Rebalance) revoke(owned []groups.TopicPartitions, assigned map[slot]bool, at int64) {
-	_, lost := split(owned, assigned)
-	r.pause(Pause{Partitions: lost, Reason: PauseRevoked, Epoch: r.Epoch, From: at, Earliest: at})
+// revocation returns a consumption pause for partitions that were revoked at the given time, in Unix milliseconds.
+func (r *Rebalance) revocation(revoked []groups.TopicPartitions, at int64) Pause {
+	return Pause{Partitions: revoked, Reason: PauseRevoked, Epoch: r.Epoch, From: at, Earliest: at}
 }
 
 // resume ends the consumption pauses of the assigned partitions at the given time, in Unix milliseconds.
-func (r *Rebalance) resume(assigned map[slot]bool, at int64) {
+func (r *Rebalance) resume(assigned slotSet, at int64) {
+	ends := func(p Pause) bool { return p.Until == 0 && assigned.hasAny(p.Partitions) }
+	if !slices.ContainsFunc(r.Pauses, ends) {
+		return
+	}
 	var others, ended []Pause
 	for _, p := range r.Pauses {
-		if p.Until == 0 && anyIn(p.Partitions, assigned) {
+		if ends(p) {
 			part := p
 			part.Until = max(at, p.From) // a new coordinator's clock may be behind
-			part.Partitions, p.Partitions = split(p.Partitions, assigned)
+			part.Partitions, p.Partitions = within(p.Partitions, assigned), outside(p.Partitions, assigned)
 			ended = append(ended, part)
 		}
 		if len(p.Partitions) > 0 {
@@ -160,9 +162,7 @@ func (r *Rebalance) resume(assigned map[slot]bool, at int64) {
 		}
 	}
 	r.Pauses = others
-	for _, p := range ended {
-		r.pause(p)
-	}
+	r.pause(ended...)
 }
 
 // These constants control the merging of pauses. Once a rebalance has manyPauses pauses, those that lie within
@@ -173,24 +173,46 @@ const (
 	alikeWithin = 1000
 )
 
-// pause adds p to the rebalance's pauses. It copies the slice of pauses, because published versions of the rebalance
-// share that slice.
-func (r *Rebalance) pause(p Pause) {
-	if len(p.Partitions) == 0 || p.Until == p.Earliest {
-		return
+// pause adds pauses to the rebalance. It copies the slice of pauses, because published versions of the rebalance share
+// that slice.
+func (r *Rebalance) pause(pauses ...Pause) {
+	var all []Pause
+	merged := make(map[int][][]groups.TopicPartitions) // the partition lists to combine, by index in all
+	for _, p := range pauses {
+		if len(p.Partitions) == 0 || p.Until == p.Earliest {
+			continue
+		}
+		if all == nil {
+			all = append(make([]Pause, 0, len(r.Pauses)+1), r.Pauses...)
+		}
+		i := indexAlike(all, &p)
+		if i < 0 {
+			all = append(all, p)
+			continue
+		}
+		if merged[i] == nil {
+			merged[i] = append(merged[i], all[i].Partitions)
+		}
+		merged[i], all[i].Earliest = append(merged[i], p.Partitions), min(all[i].Earliest, p.Earliest)
 	}
-	near := func(a, b int64) bool { return a == b || len(r.Pauses) >= manyPauses && distance(a, b) < alikeWithin }
-	i := slices.IndexFunc(r.Pauses, func(o Pause) bool {
-		return o.Reason == p.Reason && o.Member == p.Member && o.Epoch == p.Epoch &&
-			near(o.From, p.From) && near(o.Until, p.Until)
-	})
-	if i < 0 {
-		r.Pauses = append(slices.Clip(r.Pauses), p)
-		return
+	for i, lists := range merged {
+		all[i].Partitions = union(lists...)
 	}
-	r.Pauses = slices.Clone(r.Pauses)
-	o := &r.Pauses[i]
-	o.Partitions, o.Earliest = union(o.Partitions, p.Partitions), min(o.Earliest, p.Earliest)
+	if all != nil {
+		r.Pauses = all
+	}
+}
+
+// indexAlike returns the index of the first of the pauses that p can be merged into, or -1.
+func indexAlike(pauses []Pause, p *Pause) int {
+	near := func(a, b int64) bool { return a == b || len(pauses) >= manyPauses && distance(a, b) < alikeWithin }
+	for i := range pauses {
+		if o := &pauses[i]; o.Member == p.Member && o.Reason == p.Reason && o.Epoch == p.Epoch &&
+			near(o.From, p.From) && near(o.Until, p.Until) {
+			return i
+		}
+	}
+	return -1
 }
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }
@@ -214,50 +236,4 @@ func only(pauses []Pause, wanted func(*Pause) bool) (list []Pause) {
 		}
 	}
 	return list
-}
-
-func setOf(list []groups.TopicPartitions) map[slot]bool {
-	set := make(map[slot]bool)
-	for s := range slots(list) {
-		set[s] = true
-	}
-	return set
-}
-
-func anyIn(list []groups.TopicPartitions, set map[slot]bool) bool {
-	for s := range slots(list) {
-		if set[s] {
-			return true
-		}
-	}
-	return false
-}
-
-// split separates the partitions that are in set from those that are not.
-func split(list []groups.TopicPartitions, set map[slot]bool) (in, out []groups.TopicPartitions) {
-	for s := range slots(list) {
-		if set[s] {
-			in = appendSlot(in, s)
-		} else {
-			out = appendSlot(out, s)
-		}
-	}
-	return in, out
-}
-
-// union merges two disjoint partition lists into a new list.
-func union(a, b []groups.TopicPartitions) []groups.TopicPartitions {
-	both := slices.Clone(a)
-	for _, t := range b {
-		i := slices.IndexFunc(both, func(o groups.TopicPartitions) bool {
-			return o.TopicID == t.TopicID && o.Topic == t.Topic
-		})
-		if i < 0 {
-			both = append(both, t)
-			continue
-		}
-		both[i].Partitions = slices.Concat(both[i].Partitions, t.Partitions)
-		slices.Sort(both[i].Partitions)
-	}
-	return both
 }

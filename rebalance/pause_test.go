@@ -16,7 +16,7 @@ func TestManyPauses(t *testing.T) {
 		return appendSlot(nil, slot{topic: "orders", partition: int32(n)})
 	}
 	for n := range int64(1000) {
-		r.revoke(one(n), nil, 10_000+5*n)
+		r.pause(r.revocation(one(n), 10_000+5*n))
 	}
 	for n := range int64(1000) {
 		r.resume(setOf(one(n)), 15_000+5*n)

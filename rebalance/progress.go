@@ -2,10 +2,10 @@ package rebalance
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // membersOf returns every member that was in the group before or after an epoch bump, sorted by ID. A static member
@@ -72,7 +72,11 @@ func newMember(m *groups.Member) Member {
 	}
 }
 
-func byMemberID(m Member, id string) int { return compare(m.MemberID, id) }
+// findMember returns the index in r.Members of the member with the given ID, and whether there is one.
+func (r *Rebalance) findMember(id string) (int, bool) {
+	// slices.BinarySearchFunc would copy a Member for each comparison.
+	return sort.Find(len(r.Members), func(i int) int { return compare(id, r.Members[i].MemberID) })
+}
 
 // ownedBy returns a member's partitions or active tasks, including any pending revocation.
 func ownedBy(m *groups.Member) []groups.TopicPartitions {
@@ -118,8 +122,9 @@ func (e *Explainer) progress(p *Partition, op *operation) {
 	if r == nil || !r.Open() || r.ID.Partition != p.shard.Partition() {
 		return
 	}
+	op.lookUpMembers(p.shard)
 	if r.PausesKnown {
-		e.followPauses(t, p.shard, op)
+		e.followPauses(t, op)
 		r = t.current()
 	}
 	if op.reports() {
@@ -145,7 +150,7 @@ func (e *Explainer) progress(p *Partition, op *operation) {
 		slices.ContainsFunc(g.Members, func(m *groups.Member) bool { return m.Epoch < r.Epoch }) {
 		return // a poll shows a share group's target assignment only once the members have it
 	}
-	t.pending = t.editMembers(r).advance(g, op.timestamp)
+	t.pending = t.editMembers(r).advance(p.shard, g, op.timestamp)
 	e.advance(t)
 }
 
@@ -183,11 +188,11 @@ func (t *track) reported(shard *groups.Shard, op *operation, r *Rebalance) (chan
 		return false
 	}
 	for i := range op.records {
-		now := shard.Member(op.group, op.records[i].name)
+		now := op.records[i].is
 		if now == nil || !reached(now, r) && !awaitsRelease(now) {
 			continue // the member still has partitions to revoke
 		}
-		at, there := slices.BinarySearchFunc(r.Members, op.records[i].name, byMemberID)
+		at, there := r.findMember(now.ID)
 		if !there || r.Members[at].ReconciledAt > 0 {
 			continue
 		}
@@ -209,7 +214,7 @@ func (t *track) reported(shard *groups.Shard, op *operation, r *Rebalance) (chan
 
 // advance updates r with g's target assignment and the progress of all members. It returns the number of current
 // members that have not yet reached the rebalance's epoch.
-func (r *Rebalance) advance(g *groups.Group, at int64) (pending int) {
+func (r *Rebalance) advance(shard *groups.Shard, g *groups.Group, at int64) (pending int) {
 	first := r.TargetAt == 0
 	if first {
 		r.TargetAt = at
@@ -236,7 +241,7 @@ func (r *Rebalance) advance(g *groups.Group, at int64) (pending int) {
 			// A classic group stores its assignment only after all members have joined.
 			m.ReconciledAt = at
 		case awaitsRelease(now):
-			m.wait(now, g.Members)
+			m.wait(now, othersOf(shard, r, now))
 			pending++
 		default:
 			pending++
@@ -278,7 +283,7 @@ func (m *Member) wait(current *groups.Member, others []*groups.Member) {
 
 // waitsOf returns the other members that own partitions in m's target assignment.
 func waitsOf(m *groups.Member, others []*groups.Member) (waits []Wait) {
-	mine := slotsOf(targetOf(m))
+	mine := setOf(targetOf(m))
 	for _, o := range others {
 		if o.ID == m.ID {
 			continue
@@ -297,46 +302,6 @@ func waitsOf(m *groups.Member, others []*groups.Member) (waits []Wait) {
 }
 
 func (w *Wait) add(s slot) { w.Partitions = appendSlot(w.Partitions, s) }
-
-func appendSlot(list []groups.TopicPartitions, s slot) []groups.TopicPartitions {
-	if n := len(list); n > 0 && list[n-1].TopicID == s.id && list[n-1].Topic == s.topic {
-		list[n-1].Partitions = append(list[n-1].Partitions, s.partition)
-		return list
-	}
-	return append(list, groups.TopicPartitions{TopicID: s.id, Topic: s.topic, Partitions: []int32{s.partition}})
-}
-
-// slot identifies one partition or task.
-type slot struct {
-	id        kafka.TopicID
-	topic     string
-	partition int32
-}
-
-// slotSet is a set of partitions or tasks (slots), indexed by partition number.
-type slotSet map[int32][]slot
-
-func slotsOf(list []groups.TopicPartitions) slotSet {
-	set := make(slotSet)
-	for s := range slots(list) {
-		set[s.partition] = append(set[s.partition], s)
-	}
-	return set
-}
-
-func (l slotSet) has(s slot) bool { return slices.Contains(l[s.partition], s) }
-
-func slots(list []groups.TopicPartitions) func(yield func(slot) bool) {
-	return func(yield func(slot) bool) {
-		for i := range list {
-			for _, p := range list[i].Partitions {
-				if !yield(slot{list[i].TopicID, list[i].Topic, p}) {
-					return
-				}
-			}
-		}
-	}
-}
 
 // owners holds the indexes of the members that own a partition before and after an epoch bump.
 type owners struct{ before, after []int }
@@ -391,8 +356,4 @@ func kept(members []Member, keeps []bool, partitions map[slot]struct{}) (n int) 
 		}
 	}
 	return n
-}
-
-func sameSlots(a, b groups.TopicPartitions) bool {
-	return a.TopicID == b.TopicID && a.Topic == b.Topic && slices.Equal(a.Partitions, b.Partitions)
 }

@@ -2,7 +2,6 @@ package rebalance
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -109,13 +108,9 @@ func (r *Rebalance) adviceFacts(g *groups.Group, index *pauseIndex) advice.Rebal
 
 // eagerPauses returns the pauses of the partitions that members revoked in order to rejoin, and were assigned again.
 func (r *Rebalance) eagerPauses() (pauses []Pause) {
-	sameOwner := make(map[slot]bool)
-	for i := range r.Members {
-		both, _ := split(r.Members[i].Before, setOf(r.Members[i].After))
-		maps.Copy(sameOwner, setOf(both))
-	}
+	sameOwner := setOfEach(r.Members, func(m Member) []groups.TopicPartitions { return within(m.Before, setOf(m.After)) })
 	for _, p := range PausesOf(r) {
-		p.Partitions, _ = split(p.Partitions, sameOwner)
+		p.Partitions = within(p.Partitions, sameOwner)
 		if p.Reason == PauseRejoined && len(p.Partitions) > 0 && p.Until > p.From {
 			pauses = append(pauses, p)
 		}
@@ -148,7 +143,7 @@ func (x *pauseIndex) owner(p *Pause) *Member {
 		if r.Epoch != p.Epoch {
 			continue
 		}
-		if i, found := slices.BinarySearchFunc(r.Members, p.Member, byMemberID); found {
+		if i, found := r.findMember(p.Member); found {
 			return &r.Members[i]
 		}
 	}

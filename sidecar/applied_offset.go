@@ -28,7 +28,7 @@ func (s *Sidecar) pollAppliedOffset(ctx context.Context) {
 			end = kafka.UnknownOffset + 1
 		}
 		s.applied.Store(int64(end) - 1)
-		if pause.For(ctx, appliedInterval) != nil {
+		if pause.About(ctx, appliedInterval) != nil {
 			return
 		}
 	}

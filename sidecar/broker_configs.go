@@ -24,8 +24,10 @@ import (
 
 const (
 	// configsInterval is how often to check for brokers that need to be queried. The check itself sends no requests.
-	configsInterval = time.Second / 4
-	configsTimeout  = 5 * time.Second
+	// Until the first query, it runs every firstConfigsInterval, because reading the groups waits for that query.
+	configsInterval      = time.Second
+	firstConfigsInterval = time.Second / 10
+	configsTimeout       = 5 * time.Second
 	// A failed query is retried after configsRetry, and the delay then doubles up to configsMaxRetry.
 	configsRetry    = 5 * time.Second
 	configsMaxRetry = 20 * time.Minute
@@ -54,10 +56,12 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 			}
 			s.queryBrokerConfigs(ctx, b, queries[b.ID], v.Image.Provenance().Polled())
 		}
+		interval := firstConfigsInterval
 		if len(queries) > 0 {
 			first()
+			interval = configsInterval
 		}
-		if pause.For(ctx, configsInterval) != nil {
+		if pause.About(ctx, interval) != nil {
 			return
 		}
 	}

@@ -72,7 +72,7 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 			interval = max(interval, time.Duration(leaders)*peerSpacing)
 		}
 		s.lagRounds.Add(1)
-		if pause.For(ctx, max(interval-time.Since(began), interval/4)) != nil {
+		if pause.About(ctx, max(interval-time.Since(began), interval/4)) != nil {
 			return
 		}
 	}
@@ -80,7 +80,7 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 
 // pollShareOffsets polls the offsets of the share groups that this sidecar is responsible for.
 func (s *Sidecar) pollShareOffsets(ctx context.Context) {
-	for s.lag != nil && s.clients.shares != nil && pause.For(ctx, max(sharesInterval, s.config.Lag.Interval)) == nil {
+	for s.lag != nil && s.clients.shares != nil && pause.About(ctx, max(sharesInterval, s.config.Lag.Interval)) == nil {
 		v, byCoordinator := s.View(), make(map[kafka.NodeID][]string)
 		for g := range v.GroupsFrom("") {
 			if g.Type == groups.Share && g.Coordinator != kafka.NoNode && v.Answers(g) {

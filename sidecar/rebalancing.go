@@ -32,7 +32,7 @@ func (s *Sidecar) pollCoordinators(ctx context.Context) {
 		return
 	}
 	next, answered := make(map[kafka.NodeID]time.Time), make(map[kafka.NodeID]time.Time)
-	for pause.For(ctx, rebalancingInterval) == nil {
+	for pause.About(ctx, rebalancingInterval) == nil {
 		for id := range classicCoordinators(s.View()) {
 			if time.Now().Before(next[id]) {
 				continue

@@ -21,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -346,6 +347,9 @@ func (s *Sidecar) tick(ctx context.Context) {
 		s.logs.note(s.log, s.pipeline.View())
 		if s.store != nil {
 			s.logs.noteStore(s.log, s.store.Status())
+		}
+		if again >= time.Second {
+			again = time.Until(pause.Align(time.Now().Add(again)))
 		}
 		timer := time.NewTimer(again)
 		select {

@@ -29,7 +29,7 @@ type suspension struct {
 func (s *suspension) watch(ctx context.Context) {
 	s.setRunning(time.Now())
 	defer s.setRunning(time.Time{})
-	for pause.For(ctx, time.Second) == nil {
+	for pause.About(ctx, time.Second) == nil {
 		s.since(time.Now())
 	}
 }

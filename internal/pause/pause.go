@@ -23,6 +23,18 @@ func For(ctx context.Context, d time.Duration) error {
 	}
 }
 
+// Align rounds t to the nearest whole second. Periodic tasks use it to wake up together, because waking an idle process
+// costs more than most of them do.
+func Align(t time.Time) time.Time { return t.Add(t.Round(time.Second).Sub(t)) } // Add keeps the monotonic clock
+
+// About is like For, but if d is at least a second, it sleeps up to half a second more or less: see Align.
+func About(ctx context.Context, d time.Duration) error {
+	if d >= time.Second {
+		d = time.Until(Align(time.Now().Add(d)))
+	}
+	return For(ctx, d)
+}
+
 // Backoff returns the delay after the given number of consecutive failures. The least and most arguments are the
 // initial and maximum delays, and the delay grows by a factor of 1.5 per failure. jitter must return values in [0, 1).
 // It varies the delay by up to 20% either way, so that a cluster's sidecars do not retry in lockstep.

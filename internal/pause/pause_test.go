@@ -24,3 +24,16 @@ func TestFor(t *testing.T) {
 		require.ErrorIs(t, For(ctx, 0), context.DeadlineExceeded)
 	})
 }
+
+func TestAbout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now() // a whole second
+		for _, step := range []struct{ sleep, end time.Duration }{
+			{300 * time.Millisecond, 300 * time.Millisecond}, {time.Second, time.Second},
+			{1900 * time.Millisecond, 3 * time.Second}, {2 * time.Second, 5 * time.Second},
+		} {
+			require.NoError(t, About(t.Context(), step.sleep))
+			require.Equal(t, step.end, time.Since(began))
+		}
+	})
+}

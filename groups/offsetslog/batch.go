@@ -40,6 +40,8 @@ type Batch struct {
 	record  recordbatch.Record
 	begun   bool
 	err     error
+	// groupRecords counts the records read so far that are not offset commits.
+	groupRecords int
 }
 
 // NewBatch wraps a record batch, for use by sources outside this package. The decoder must not be used for anything
@@ -86,6 +88,9 @@ func (b *Batch) Read(e *Entry) bool {
 
 func (b *Batch) data(e *Entry) {
 	e.Key, e.Value = b.record.Key, b.record.Value
+	if len(e.Key) < 2 || e.Key[0] != 0 || e.Key[1] > 1 { // offset commits have record type 0 or 1
+		b.groupRecords++
+	}
 	if b.batch.IsTransactional() {
 		e.ProducerID = b.batch.ProducerID
 	}

@@ -43,6 +43,10 @@ const (
 	// costs a synced store commit, so a few large responses are cheaper than many small ones.
 	busyInterval = 250 * time.Millisecond
 	busyBytes    = 64 << 10
+	// commitsInterval replaces both once steadyResponses responses in a row have held only offset commits. Nothing waits
+	// for a single commit, and on most clusters the cost of a request exceeds the cost of replaying its response.
+	commitsInterval = time.Second
+	steadyResponses = 10
 	// maxWait is how long a broker may delay an empty fetch response.
 	maxWait = 500 * time.Millisecond
 	// responseTimeout is how long a response may take, in addition to any such delay.
@@ -62,6 +66,7 @@ type Kafka struct {
 	brokers    map[kafka.NodeID]*broker
 	metadata   metadata
 	turn       int
+	records    []byte // the batches that are being delivered
 
 	// responses carries response handlers to Run's goroutine, which is the only one that accesses the fields above.
 	responses chan func() error
@@ -90,6 +95,8 @@ type broker struct {
 	sent      time.Time
 	notBefore time.Time
 	failures  int
+	// onlyCommits counts the consecutive responses that held offset commits and no other records.
+	onlyCommits int
 }
 
 // NewKafka returns a Kafka source. It sends no requests until Run is called.
@@ -190,7 +197,7 @@ func (k *Kafka) sortedBrokers() []*broker {
 // sendTo sends the next request to broker b if one is due, and returns the time at which to check again.
 func (k *Kafka) sendTo(ctx context.Context, b *broker, now time.Time) (due time.Time) {
 	due = now.Add(time.Hour)
-	var ready []*kafkaPartition
+	ready := make([]*kafkaPartition, 0, len(k.partitions))
 	starting := false
 	for _, p := range k.partitions {
 		if p.leader != b.id {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
@@ -136,6 +137,7 @@ func (k *Kafka) fetchRequest(partitions []*kafkaPartition, wait time.Duration) *
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(wait.Milliseconds()), 1, k.budget.most(fetchBytes)
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = kafka.OffsetsTopic, k.metadata.topic
+	topic.Partitions = make([]kmsg.FetchRequestTopicPartition, 0, len(partitions))
 	for _, p := range partitions {
 		rp := kmsg.NewFetchRequestTopicPartition()
 		rp.Partition, rp.CurrentLeaderEpoch = p.id, int32(p.leaderEpoch)
@@ -169,7 +171,7 @@ func (k *Kafka) fetched(b *broker, asked []*kafkaPartition, offsets []kafka.Offs
 		}
 	}
 	k.budget.spend(bytes, time.Now())
-	moved, again := false, false
+	moved, again, groupRecords := false, false, k.groupRecords
 	for i, p := range asked {
 		if !k.leads(b, p) || p.startDue || p.next != offsets[i] {
 			continue // the leader or position changed in the meantime
@@ -182,13 +184,20 @@ func (k *Kafka) fetched(b *broker, asked []*kafkaPartition, offsets []kafka.Offs
 			moved, again = true, again || p.behind
 		}
 	}
+	if b.onlyCommits++; !moved || k.groupRecords != groupRecords {
+		b.onlyCommits = 0
+	}
+	isCaughtUp := !slices.ContainsFunc(asked, func(p *kafkaPartition) bool { return p.behind })
 	switch {
 	case again && resp.ThrottleMillis == 0:
 		b.notBefore = time.Time{}
 	case !moved:
 		// A healthy broker delays an empty response. Avoid a busy loop if this one does not.
 		b.notBefore = later(b.notBefore, b.sent.Add(maxWait))
-	case bytes >= busyBytes && !slices.ContainsFunc(asked, func(p *kafkaPartition) bool { return p.behind }):
+	case isCaughtUp && b.onlyCommits >= steadyResponses:
+		// Fetch just before the periodic tasks run, so that consumer lag is computed from recent commits.
+		b.notBefore = later(b.notBefore, pause.Align(b.sent.Add(commitsInterval)).Add(-tailInterval))
+	case isCaughtUp && bytes >= busyBytes:
 		b.notBefore = later(b.notBefore, b.sent.Add(busyInterval))
 	}
 	return nil
@@ -239,7 +248,10 @@ func (k *Kafka) handlePartition(p *kafkaPartition, b *broker, rp *kmsg.FetchResp
 // deliverBatches passes the record batches in rest that are below the high watermark, end, to the sink. rest comes from
 // a Fetch response and may end with a partial batch.
 func (k *Kafka) deliverBatches(p *kafkaPartition, rest []byte, end kafka.Offset) error {
-	for len(rest) > 0 {
+	// A sink's per-partition scratch state still points to the last records that it saw. Without the copy, each
+	// partition would keep a whole response alive.
+	k.records = append(k.records[:0], rest...)
+	for rest = k.records; len(rest) > 0; {
 		batch, after, err := recordbatch.Split(rest)
 		switch {
 		case errors.Is(err, recordbatch.ErrPartial):

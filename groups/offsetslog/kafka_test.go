@@ -328,6 +328,51 @@ func TestKafkaFetchesABusyLogLessOften(t *testing.T) {
 	}
 }
 
+func TestKafkaFetchesSteadyCommitsOncePerSecond(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.createTopic(1)
+		r := w.start(newRecorder(), nil)
+		r.after(soon)
+		responses := func(key string, d time.Duration) (n int) {
+			for range d / (20 * time.Millisecond) {
+				w.produce(0, key+"=x")
+				n += min(1, len(r.after(20*time.Millisecond)))
+			}
+			return n
+		}
+		const commit, groupRecord = "\x00\x01", "\x00\x02"
+		responses(commit, soon)
+		require.Equal(t, 5, responses(commit, 5*time.Second))
+		responses(groupRecord, time.Second)
+		require.InDelta(t, int(time.Second/tailInterval), responses(groupRecord, time.Second), 1)
+
+		responses(commit, soon)
+		r.after(soon)
+		require.Equal(t, 1, responses(commit, 20*time.Millisecond), "a commit on a quiet log is not delayed")
+	})
+}
+
+// A sink may keep pointers to the records that it saw last, which must not keep their responses in memory.
+func TestKafkaDeliversFromOneBuffer(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.createTopic(1)
+		sink, keys := newRecorder(), make(map[*byte]bool)
+		sink.onAppend = func(b *Batch) error {
+			var e Entry
+			b.Read(&e)
+			keys[&e.Key[0]] = true
+			return nil
+		}
+		r := w.start(sink, nil)
+		for range 5 {
+			w.produce(0, "a=1")
+			r.after(soon)
+		}
+		require.EqualValues(t, 5, sink.progress(0).Next)
+		require.Len(t, keys, 1)
+	})
+}
+
 func TestKafkaTombstonesAreNotEmptyValues(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.createTopic(1)

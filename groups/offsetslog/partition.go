@@ -40,6 +40,8 @@ type reader struct {
 	budget          budget
 	decoder         recordbatch.Decoder
 	batch           Batch
+	// groupRecords counts the delivered records that are not offset commits.
+	groupRecords int
 }
 
 // follow returns the state for a partition that the source is about to read, with the resume position from the sink.
@@ -67,8 +69,8 @@ func (r *reader) follow(id int32, topic kafka.TopicID) *partition {
 
 func (r *reader) tooOld(p *partition) bool {
 	away := time.Since(p.caughtUp)
-	// A gap shorter than one fetch is not an absence, and looking up the retention takes time.
-	if r.deleteRetention == nil || away < maxWait {
+	// The time between two fetches is not an absence, and looking up the retention takes time.
+	if r.deleteRetention == nil || away < 2*commitsInterval {
 		return false
 	}
 	limit := r.deleteRetention()
@@ -119,6 +121,7 @@ func (r *reader) deliver(p *partition, b *recordbatch.Batch) error {
 	}
 	p.next, p.epoch = b.NextOffset(), b.LeaderEpoch
 	p.at.Bytes += int64(b.Size)
+	r.groupRecords += r.batch.groupRecords
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 // These sizes configure Pebble and bound an idle sidecar's memory use: one active memtable, one being flushed, and the
 // block cache. The store is read only once, at startup.
 const (
-	memTableBytes   = 4 << 20
+	memTableBytes   = 1 << 20
 	blockCacheBytes = 2*memTableBytes + 1<<20 // Pebble reserves the memtables from the cache
 	blockBytes      = 32 << 10
 	openFiles       = 64

@@ -50,6 +50,9 @@ opening its own ports, so that it cannot take a port from a broker that starts l
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
 		defer forceExitAfterLimit(ctx, os.Exit)()
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(gcPercent)
+		}
 		if *follow {
 			sidecar.Follow(ctx, following(settings, out.Err))
 			return nil
@@ -65,6 +68,10 @@ opening its own ports, so that it cannot take a port from a broker that starts l
 	}
 	return c
 }
+
+// gcPercent is the garbage collector's headroom over the live heap. A sidecar allocates so little that collecting more
+// often than by default costs almost no CPU time.
+const gcPercent = 40
 
 // stopLimit is the shutdown deadline. Shutdown takes about a second unless the disk hangs.
 const stopLimit = 15 * time.Second

@@ -149,7 +149,7 @@ judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, startin
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 4h -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED) \
 		$(if $(PLANS),-plans $(PLANS)) $(if $(SCORES),-scores $(abspath $(SCORES)))
 
-exporter: ## compare the series that kafka_exporter collects from brokers and from sidecars (EXPORTER=path to kafka_exporter)
+exporter: ## compare the series that kafka_exporter collects from brokers with those it collects from sidecars, and with kraftside's own (EXPORTER=path to kafka_exporter)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestAdminClients ./test/e2e -kafka $(KAFKA) -kafka-exporter $(if $(EXPORTER),$(abspath $(EXPORTER)),kafka_exporter)
 
 exporters: ## compare the CPU, memory and scrape time with other lag exporters (15 minutes; KMINION and EXPORTER=paths to their binaries; BENCHFLAGS)

@@ -97,14 +97,19 @@ func (s *Sidecar) leader(id kafka.NodeID) *logends.Leader {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.leaders[id] == nil {
-		reader, sidecars := logends.Reader(e.disk), 1
-		if e.disk == nil {
-			reader = logends.NewBroker(id, s.clients.queries.Broker(int(id)))
-		}
+		sidecars := 1
 		if !s.isOurs(id) {
 			sidecars = s.View().Image.Cluster().NumBrokers()
 		}
-		e.leaders[id] = logends.NewLeader(reader, s.config.Lag.Interval, sidecars)
+		e.leaders[id] = logends.NewLeader(s.endsReader(id), s.config.Lag.Interval, sidecars)
 	}
 	return e.leaders[id]
+}
+
+// endsReader returns a reader for the offsets of the partitions that a broker leads.
+func (s *Sidecar) endsReader(id kafka.NodeID) logends.Reader {
+	if s.ends.disk != nil {
+		return s.ends.disk
+	}
+	return logends.NewBroker(id, s.clients.queries.Broker(int(id)))
 }

@@ -57,7 +57,15 @@ func (s *Sidecar) lagSeries() telemetry.LagSeries {
 		return regexp.MustCompile(expression) // validated when the configuration was loaded
 	}
 	m := &s.config.Lag.Metrics
-	return telemetry.LagSeries{Worst: m.Worst, Groups: compile(m.Groups), Topics: compile(m.Topics)}
+	series := telemetry.LagSeries{
+		Worst: m.Worst, Groups: compile(m.Groups), Topics: compile(m.Topics),
+		Partitions: m.Partitions != config.PartitionsNone, MaxPartitions: m.MaxPartitions,
+	}
+	if m.Partitions == config.PartitionsKafkaExporter {
+		offsets := &topicOffsets{interval: s.config.Lag.Interval, newReader: s.endsReader}
+		series.KafkaExporter = &telemetry.KafkaExporter{Bootstrap: s.config.Kafka.Bootstrap, Offsets: offsets.read}
+	}
+	return series
 }
 
 // trackLag runs the lag tracker's polling rounds until ctx is done.

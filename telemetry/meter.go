@@ -4,7 +4,7 @@
 //
 // State metrics are read from the latest view at scrape time, and events are counted as they happen. Cardinality is
 // bounded. No label identifies a client, and groups and topics appear in labels only if they have a problem or were
-// selected in the configuration, up to a limit.
+// selected in the configuration, up to a limit. The optional per-partition series bypass the registry (stream.go).
 //
 // A trace is a pure function of the rebalance and of settings that all sidecars in a cluster share. The exporter leaves
 // each rebalance in an outbox until it is accepted, so each is sent at least once, and always as the same bytes.
@@ -117,9 +117,9 @@ const maxScrapes = 4
 // Handler serves the metrics in the OpenMetrics format if the client accepts it, and otherwise in the Prometheus
 // format.
 func (m *Meter) Handler() http.Handler {
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
+	return m.withPartitions(promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
 		EnableOpenMetrics: true, MaxRequestsInFlight: maxScrapes, Timeout: 10 * time.Second,
-	})
+	}))
 }
 
 // Shutdown releases the meter's resources. The meter cannot be used afterward.

@@ -101,6 +101,15 @@ func allFamilies(t *testing.T, cluster string) map[string]*dto.MetricFamily {
 	m, _ := newMeter(t, func(o *Options) { o.ClusterName = cluster })
 	count(m)
 	all := families(t, troubleMeter(t, cluster))
+	for _, series := range []LagSeries{nativeSeries(100), exporterSeries(100)} {
+		streaming := threeBrokersMeter(t, kafka.NoNode, series, map[string]int{"a": 1})
+		streaming.o.ClusterName = cluster
+		for name, family := range families(t, streaming) {
+			if streamedLine.MatchString(name + "\n") {
+				all[name] = family
+			}
+		}
+	}
 	maps.Copy(all, families(t, m))
 	return all
 }
@@ -160,7 +169,8 @@ func TestDocument(t *testing.T) {
 			rows = append(rows, row(name, family)+"\n")
 		}
 	}
-	require.Len(t, rows, len(observed)+len(counted)+len(timed))
+	streamed := []gauge{partitionLag, partitionTimeLag, partitionCommitted, omittedPairs, omittedPartitions}
+	require.Len(t, rows, len(observed)+len(counted)+len(timed)+len(streamed))
 	slices.Sort(rows)
 	file := filepath.Join("..", "docs", "metrics.md")
 	page, err := os.ReadFile(file)

@@ -18,6 +18,12 @@ type LagSeries struct {
 	// Groups matches the groups that always get series. Topics matches the topics that get a series for each group that
 	// consumes them. A nil expression matches nothing.
 	Groups, Topics *regexp.Regexp
+	// Partitions enables series for each group and partition, for up to MaxPartitions such pairs.
+	Partitions    bool
+	MaxPartitions int
+	// KafkaExporter, if set, gives those series kafka_exporter's names and labels, and adds its broker and topic series
+	// for up to MaxPartitions partitions.
+	KafkaExporter *KafkaExporter
 }
 
 const (

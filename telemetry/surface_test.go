@@ -20,13 +20,13 @@ import (
 )
 
 // anyText matches the labels whose values are free-form rather than enumerated.
-var anyText = regexp.MustCompile(`^(group|topic|kafka_cluster|cluster_id|metadata_version|node_id|version|goversion)$`)
+var anyText = regexp.MustCompile(`^(group|topic|partition|id|address|consumergroup|kafka_cluster|cluster_id|metadata_version|node_id|version|goversion)$`)
 
 // TestSurfaceMetrics checks the compatibility of the metrics, their labels and the label values.
 func TestSurfaceMetrics(t *testing.T) {
 	all := make(surface.Promises)
 	for name, family := range allFamilies(t, "prod-1") {
-		if strings.HasPrefix(name, "kraftside_") {
+		if strings.HasPrefix(name, "kraftside_") || strings.HasPrefix(name, "kafka_") {
 			all.Add(name, strings.ToLower(family.GetType().String()))
 			for _, metric := range family.Metric {
 				addLabels(all, name, metric)

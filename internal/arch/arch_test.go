@@ -154,7 +154,7 @@ var layers = map[string]layer{
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
-		imports: []string{"findings", "health", "lag", "internal/pause", "metadatalog", "groups/offsetslog", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
+		imports: []string{"findings", "health", "lag", "internal/pause", "metadatalog", "groups/offsetslog", "image", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
 	"sidecar/internal/access": {
 		why:     "finds out what a cluster lets kraftside read, and which ACLs are missing",
 		imports: []string{"internal/kafkaclient", "internal/refusal", "metadatalog"}},

@@ -52,7 +52,9 @@ func Default() *Config {
 		Groups:  Groups{MaxBytesPerSecond: 10 * MiB},
 		Offsets: Offsets{Source: OffsetsKafka},
 		Poll:    Poll{Interval: 2 * time.Second, MaxRequestsPerSecond: 50, MaxConnections: 16},
-		Lag:     Lag{Source: LagAuto, Interval: 2 * time.Second, Metrics: LagMetrics{Worst: 20}},
+		Lag: Lag{Source: LagAuto, Interval: 2 * time.Second, Metrics: LagMetrics{
+			Worst: 20, Partitions: PartitionsNone, MaxPartitions: 100_000,
+		}},
 		Store:   Store{MaxBytes: 512 * MiB, MinFree: 64 * MiB, OnMismatch: SetAside},
 		History: History{MaxAge: 30 * 24 * time.Hour},
 		HTTP:    HTTP{Listen: ":9464", TrustLoopback: true},

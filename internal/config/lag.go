@@ -17,6 +17,16 @@ const (
 	LagNone  LagSource = "none"
 )
 
+// PartitionSeries selects the metric names of the per-partition lag series.
+type PartitionSeries string
+
+// These are the possible values of PartitionSeries.
+const (
+	PartitionsNone          PartitionSeries = "none"
+	PartitionsKraftside     PartitionSeries = "kraftside"
+	PartitionsKafkaExporter PartitionSeries = "kafka-exporter"
+)
+
 // Lag configures consumer lag monitoring and its metrics.
 type Lag struct {
 	Source   LagSource
@@ -28,12 +38,15 @@ type Lag struct {
 type LagMetrics struct {
 	Worst          int
 	Groups, Topics string // regular expressions; empty matches nothing
+	Partitions     PartitionSeries
+	MaxPartitions  int
 }
 
 const (
-	minLagInterval = time.Second / 2
-	maxLagInterval = time.Minute
-	maxWorst       = 1000
+	minLagInterval     = time.Second / 2
+	maxLagInterval     = time.Minute
+	maxWorst           = 1000
+	maxPartitionSeries = 10_000_000
 )
 
 func (l *Lag) settings() []setting {
@@ -50,6 +63,12 @@ func (l *Lag) settings() []setting {
 			"groups whose ID matches this regular expression (RE2, unanchored) always get time series, up to 1,000"},
 		{"metrics.topics", expression(&l.Metrics.Topics), "topics whose name matches this regular expression get " +
 			"time series for each group that consumes them, up to 1,000"},
+		{"metrics.partitions", choice(&l.Metrics.Partitions, PartitionsNone, PartitionsKraftside, PartitionsKafkaExporter),
+			"export time series for each group and partition. kraftside: with kraftside's metric names. " +
+				"kafka-exporter: with kafka_exporter's names and labels, including its broker and topic series"},
+		{"metrics.max-partitions", count(&l.Metrics.MaxPartitions, maxPartitionSeries),
+			"maximum number of group-partition pairs that one sidecar exports, and of partitions with topic series. " +
+				"Groups and topics that do not fit are omitted entirely"},
 	}
 }
 
@@ -69,6 +88,8 @@ func (c *Config) validateLag() error {
 	case l.Interval < minLagInterval || l.Interval > maxLagInterval:
 		return fmt.Errorf("lag.interval: %v is not between %v and %s", l.Interval, minLagInterval,
 			durationText(maxLagInterval))
+	case l.Source == LagNone && l.Metrics.Partitions != PartitionsNone:
+		return errors.New("lag.metrics.partitions is set but lag.source is none: set lag.source to auto, kafka or dir")
 	case l.Source == LagKafka && len(c.Kafka.Bootstrap) == 0:
 		return errors.New("lag.source is kafka but kafka.bootstrap is not set: specify at least one broker address")
 	case l.Source == LagDir && c.Metadata.Dir == "" && len(c.Offsets.Dirs) == 0:

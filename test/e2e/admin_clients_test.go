@@ -64,6 +64,7 @@ func TestAdminClients(t *testing.T) {
 		s.compareTools(t, address, lagTool)
 		s.compareExporter(t, address)
 	})
+	t.Run("kafka_exporter series", s.compareSeries)
 	store := t.TempDir() // must outlive the subtest, as the sidecar does
 	t.Run("one port", func(t *testing.T) {
 		s.asked = s.sidecar("self", store, func(c *config.Config) {

@@ -79,6 +79,8 @@ lag:
     worst: 20
     groups: ""
     topics: ""
+    partitions: none
+    max-partitions: 100000
 store:
   dir: ""
   max-bytes: 512MiB

@@ -3,8 +3,8 @@ package groups
 // CommittedAt returns the time of a group's last offset commit for a partition, in Unix milliseconds, or 0 if there is
 // none. It ignores offsets in open transactions.
 func (s *Shard) CommittedAt(id, topic string, partition int32) int64 {
-	if g := s.groups[id]; g != nil && g.offsets[topic] != nil {
-		if c, ok := g.offsets[topic].get(partition); ok {
+	if g := s.groups[id]; g != nil && g.offsets.of([]byte(topic)) != nil {
+		if c, ok := g.offsets.of([]byte(topic)).get(partition); ok {
 			return c.commitTimestamp
 		}
 	}

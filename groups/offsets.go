@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"sort"
 	"strings"
 	"unique"
 
@@ -122,7 +123,7 @@ func (t *topicOffsets) remove(partition int32) {
 	}
 }
 
-// all yields the offsets in unspecified order.
+// all yields the offsets in the slice by ascending partition, and then those in the map in unspecified order.
 func (t *topicOffsets) all(yield func(int32, committed)) {
 	for p, c := range t.dense {
 		if c.recordOffset >= 0 {
@@ -149,17 +150,31 @@ func (t *topicOffsets) detailOf(old *offsetDetail, v *record.OffsetCommitValue) 
 	return t.detail
 }
 
+// groupOffsets holds a group's offsets, sorted by topic name. Most groups have a few topics, for which a map would take
+// more memory than the offsets.
+type groupOffsets []*topicOffsets
+
+// search returns the position of a topic, or where to insert it.
+func (o groupOffsets) search(name []byte) (i int, found bool) {
+	i = sort.Search(len(o), func(i int) bool { return o[i].name.Value() >= string(name) })
+	return i, i < len(o) && o[i].name.Value() == string(name)
+}
+
+// of returns the offsets for a topic, or nil.
+func (o groupOffsets) of(name []byte) *topicOffsets {
+	if i, found := o.search(name); found {
+		return o[i]
+	}
+	return nil
+}
+
 // topic returns the group's offsets for a topic, creating the entry if necessary.
 func (g *group) topic(name []byte) *topicOffsets {
-	t := g.offsets[string(name)]
-	if t == nil {
-		t = &topicOffsets{name: unique.Make(string(name))}
-		if g.offsets == nil {
-			g.offsets = make(map[string]*topicOffsets, 1)
-		}
-		g.offsets[t.name.Value()] = t
+	i, found := g.offsets.search(name)
+	if !found {
+		g.offsets = slices.Insert(g.offsets, i, &topicOffsets{name: unique.Make(string(name))})
 	}
-	return t
+	return g.offsets[i]
 }
 
 // offsetKey is the decoded key of an offset commit record. Record types 0 and 1 have the same key fields. The byte
@@ -280,7 +295,7 @@ func (s *Shard) topicOf(g *group, k offsetKey) *topicOffsets {
 	if t := s.lastOffsets; t != nil && t.name.Value() == string(k.topic) {
 		return t
 	}
-	s.lastOffsets = g.offsets[string(k.topic)]
+	s.lastOffsets = g.offsets.of(k.topic)
 	return s.lastOffsets
 }
 
@@ -315,7 +330,7 @@ func (s *Shard) offsetCommitKey(group, topic string, partition int32) []byte {
 
 // offsetTombstone removes a partition's committed offset and its pending offsets in all open transactions.
 func (s *Shard) offsetTombstone(g *group, k offsetKey) {
-	if t := g.offsets[string(k.topic)]; t != nil && t.has(k.partition) {
+	if t := g.offsets.of(k.topic); t != nil && t.has(k.partition) {
 		old, _ := t.get(k.partition)
 		t.remove(k.partition)
 		removal := committed{offset: -1, recordOffset: s.cur.Offset, since: s.cur.Timestamp}
@@ -323,7 +338,8 @@ func (s *Shard) offsetTombstone(g *group, k offsetKey) {
 		s.out.Change |= OffsetsChanged
 		s.dropRecord(s.offsetKey(k))
 		if t.size == 0 {
-			delete(g.offsets, t.name.Value())
+			i, _ := g.offsets.search(k.topic)
+			g.offsets = slices.Delete(g.offsets, i, i+1)
 			s.lastOffsets = nil
 		}
 	}
@@ -344,10 +360,15 @@ func (s *Shard) AppendOffsets(out []CommittedOffset, id string) []CommittedOffse
 	if g == nil {
 		return out
 	}
-	for topic, t := range g.offsets {
+	isSorted := g.pending == 0
+	for _, t := range g.offsets {
 		t.all(func(p int32, c committed) {
-			out = append(out, c.export(topic, p, noProducer))
+			out = append(out, c.export(t.name.Value(), p, noProducer))
 		})
+		isSorted = isSorted && len(t.sparse) == 0
+	}
+	if isSorted {
+		return out
 	}
 	if g.pending > 0 {
 		out = s.appendPending(out, g)
@@ -367,11 +388,11 @@ func (s *Shard) OffsetsOf(id string, of []TopicPartitions) iter.Seq[CommittedOff
 		if g == nil || len(of) == 0 {
 			return
 		}
-		for topic, t := range g.offsets {
+		for _, t := range g.offsets {
 			for i := range of {
 				for _, p := range of[i].Partitions {
 					c, ok := t.get(p)
-					if ok && c.of(of[i].TopicID) && !yield(c.export(topic, p, noProducer)) {
+					if ok && c.of(of[i].TopicID) && !yield(c.export(t.name.Value(), p, noProducer)) {
 						return
 					}
 				}

@@ -144,7 +144,7 @@ func TestSparsePartitions(t *testing.T) {
 	o := modelOffset{offset: 5}
 	s.Replay(&Record{Offset: 1, ProducerID: noProducer, Key: k.bytes(t), Value: o.bytes(t)})
 	require.Len(t, s.Offsets("g"), 1)
-	require.Empty(t, s.groups["g"].offsets["t"].dense)
+	require.Empty(t, s.groups["g"].offsets.of([]byte("t")).dense)
 }
 
 // commits returns a log with one offset commit for each combination of group, topic and partition.

@@ -162,7 +162,7 @@ func (s *Shard) restoreOffset(pending bool) error {
 	}
 	g := s.slot(string(k.group))
 	if pending {
-		s.addPending(g, g.offsets[string(k.topic)], k, v)
+		s.addPending(g, g.offsets.of(k.topic), k, v)
 		return nil
 	}
 	t := g.topic(k.topic)

@@ -21,7 +21,7 @@ type group struct {
 	takeovers  []Takeovers // classic groups only
 	view       *Group      // cached result of Freeze; nil if stale
 
-	offsets map[string]*topicOffsets
+	offsets groupOffsets
 	pending int // number of offsets in open transactions
 }
 

@@ -23,9 +23,13 @@ const (
 // pointers, so thousands of rows per second create no work for the garbage collector.
 type held struct {
 	data   []byte
-	rows   []heldRow          // for duplicate keys, the later row wins
-	newest map[uint64]heldRow // indexed by key hash
+	rows   []heldRow        // for duplicate keys, the later row wins
+	newest map[uint32]int32 // index of the last row with a given key hash
 	since  time.Time
+	// next is the index after the row that was written last. A group commits its partitions in the same order each time,
+	// so checking that row first saves most lookups. It is not checked if rows may have duplicate keys.
+	next          int
+	hasDuplicates bool
 }
 
 // heldRow is the position of a row in held.data. A row with an empty value is a deletion.
@@ -35,21 +39,36 @@ var heldSeed = maphash.MakeSeed()
 
 // put stores a copy of a row.
 func (h *held) put(key, value []byte, now time.Time) {
-	hash := maphash.Bytes(heldSeed, key)
-	if r := h.newest[hash]; int(r.end-r.value) == len(value) && bytes.Equal(h.data[r.key:r.value], key) {
-		copy(h.data[r.value:], value)
+	if !h.hasDuplicates && h.next < len(h.rows) && h.overwrite(h.next, key, value) {
 		return
 	}
-	if h.newest == nil {
-		h.newest = make(map[uint64]heldRow)
+	hash := uint32(maphash.Bytes(heldSeed, key))
+	i, found := h.newest[hash]
+	if found && h.overwrite(int(i), key, value) {
+		return
+	}
+	if h.hasDuplicates = h.hasDuplicates || found; h.newest == nil {
+		h.newest = make(map[uint32]int32)
 	}
 	if len(h.rows) == 0 {
 		h.since = now
 	}
 	at := len(h.data)
 	h.data = append(append(h.data, key...), value...)
-	r := heldRow{int32(at), int32(at + len(key)), int32(len(h.data))}
-	h.rows, h.newest[hash] = append(h.rows, r), r
+	h.newest[hash] = int32(len(h.rows))
+	h.rows = append(h.rows, heldRow{int32(at), int32(at + len(key)), int32(len(h.data))})
+	h.next = len(h.rows)
+}
+
+// overwrite replaces the value of row i if the row has the given key and a value of the same length.
+func (h *held) overwrite(i int, key, value []byte) bool {
+	r := h.rows[i]
+	if int(r.end-r.value) != len(value) || !bytes.Equal(h.data[r.key:r.value], key) {
+		return false
+	}
+	copy(h.data[r.value:], value)
+	h.next = i + 1
+	return true
 }
 
 // mayWait reports whether there are buffered rows that are not yet due to be written. The partitions' due times are
@@ -68,6 +87,6 @@ func (h *held) moveTo(b batch) {
 		}
 		b.put(h.data[r.key:r.value], value)
 	}
-	h.data, h.rows = h.data[:0], h.rows[:0]
+	h.data, h.rows, h.hasDuplicates = h.data[:0], h.rows[:0], false
 	clear(h.newest)
 }

@@ -1,6 +1,8 @@
 package store
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -49,5 +51,23 @@ func TestOffsetsAreHeldBack(t *testing.T) {
 			require.Equal(t, "new", string(crash(3)["1 -1\x00\x01\x01"].Value))
 			require.NoError(t, w.store.Close())
 		})
+	}
+}
+
+// Whatever the order and length of the writes, the last row of each key holds its last value.
+func TestHeldRowsMatchAMap(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 500 {
+		var h held
+		want, got := map[string]string{}, map[string]string{}
+		for i := range 40 {
+			key, value := fmt.Sprint((i+random.IntN(2))%4), fmt.Sprint(random.IntN(100))
+			h.put([]byte(key), []byte(value), time.Time{})
+			want[key] = value
+		}
+		for _, r := range h.rows {
+			got[string(h.data[r.key:r.value])] = string(h.data[r.value:r.end])
+		}
+		require.Equal(t, want, got)
 	}
 }

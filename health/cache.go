@@ -6,69 +6,84 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // Cache memoizes the Health of the newest image for frequent callers. It is safe for concurrent use.
 //
 // Scanning ten million partitions takes seconds, and in a cluster of that size some topic changes between any two
-// metrics scrapes. The cache therefore keeps counts per block of topics and rescans only the blocks that changed.
-// TestCacheIsOf checks that it returns the same result as Of.
+// metrics scrapes. The cache therefore keeps counts per block of topics. For each partition that changed, it subtracts
+// the old state from the counts and adds the new state. A broker that stops or starts thus costs time in proportion to
+// its replicas. TestCacheIsOf checks that the cache returns the same result as Of.
 type Cache struct {
 	mu       sync.Mutex
 	of       *image.MetadataImage
 	reported *brokerconfig.Told
 	health   *Health
+	blocks   []block // in the order of TopicsImage.Blocks
+	seen     usage
+	// evaluated is the number of partition evaluations in the last update. Tests use it to check the cost of a change.
+	evaluated int
+}
+
+// block is a block of topics and its problems.
+type block struct {
+	image.TopicBlock
 	// counts omits partition names. With a replication factor of 1, each block would hold five names per broker.
-	counts map[image.TopicBlock]*findings
+	counts *findings
+}
+
+// usage maps each broker that has had a replica to the log directories of its replicas. It never forgets an entry.
+type usage map[kafka.NodeID]map[kafka.UUID]bool
+
+func (u usage) add(id kafka.NodeID, directory kafka.UUID) {
+	if u[id] == nil {
+		u[id] = make(map[kafka.UUID]bool)
+	}
+	u[id][directory] = true
 }
 
 // Of returns the Health of an image. The result is shared and must not be modified.
 func (c *Cache) Of(m *image.MetadataImage, reported *brokerconfig.Told) *Health {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.invalidate(m, reported) || c.of.Topics() != m.Topics() || c.of.Features() != m.Features() {
+	old := c.of
+	if old == nil || c.reported != reported || old.Topics() != m.Topics() || old.Cluster() != m.Cluster() ||
+		old.Configs() != m.Configs() || old.Features() != m.Features() {
 		c.of = nil // if the walk panics, the next call starts from scratch
 		fault.Point("health", "")
-		c.health = c.sum(m, reported).health(m)
+		c.health = c.update(old, m, reported).health(m)
 	}
 	c.of, c.reported = m, reported
 	return c.health
 }
 
-// invalidate drops the cached counts that broker or configuration changes have made obsolete, and reports whether it
-// dropped any.
-func (c *Cache) invalidate(m *image.MetadataImage, reported *brokerconfig.Told) (forgot bool) {
-	if c.of == nil || c.reported != reported || c.of.Cluster() != m.Cluster() {
-		c.counts = nil
-		return true
+// update converts the cached counts from image old, which may be nil, to image m, and returns their sum.
+func (c *Cache) update(old, m *image.MetadataImage, reported *brokerconfig.Told) *findings {
+	var change *change
+	if old != nil {
+		change = newChange(old, m, c.reported, reported, c.seen)
 	}
-	// Topics are often created with their own configs, but only min.insync.replicas matters here.
-	for changed := range brokerconfig.MinISRChanges(c.of.Configs(), m.Configs()) {
-		if changed.Type != image.TopicConfig {
-			c.counts = nil
-			return true
-		}
-		if block, ok := m.Topics().BlockOf(changed.Name); ok {
-			delete(c.counts, block)
-			forgot = true
-		}
+	if change == nil {
+		c.blocks, c.seen = nil, make(usage)
 	}
-	return forgot
-}
-
-// sum returns the partition problem counts for image m, added up over all topic blocks. It replaces the cache's
-// contents with the counts for those blocks.
-func (c *Cache) sum(m *image.MetadataImage, reported *brokerconfig.Told) *findings {
-	w, sum, counts := newWalk(m, reported), new(findings), make(map[image.TopicBlock]*findings, len(c.counts))
-	for block := range m.Topics().Blocks() {
-		f := c.counts[block]
-		if f == nil || sum.wantsNamesOf(f) {
-			f = w.through(block.Topics)
+	w, sum, blocks := newWalk(m, reported), new(findings), make([]block, 0, len(c.blocks))
+	w.seen = c.seen
+	for topics := range m.Topics().Blocks() {
+		b := block{TopicBlock: topics}
+		if at := len(blocks); at < len(c.blocks) {
+			b.counts = change.apply(c.blocks[at], topics)
 		}
-		sum.take(f)
-		counts[block] = f
+		if b.counts == nil || sum.wantsNamesOf(b.counts) {
+			b.counts = w.through(topics.Topics)
+		}
+		sum.take(b.counts)
+		blocks = append(blocks, b)
 	}
-	c.counts = counts
+	c.blocks = blocks
+	if c.evaluated = w.evaluated; change != nil {
+		c.evaluated += change.before.evaluated + change.between.evaluated + change.after.evaluated
+	}
 	return sum
 }
 
@@ -95,9 +110,16 @@ func (f *findings) wantsNamesOf(other *findings) (wants bool) {
 	return wants
 }
 
-// take merges other into f and clears the partition names in other.
+// take merges other into f. It clears the partition names in other, and the entries of brokers that no longer count.
 func (f *findings) take(other *findings) {
-	f.partitions.AssumedMinISR = f.partitions.AssumedMinISR || other.partitions.AssumedMinISR
+	f.assumed += other.assumed
+	for id, r := range other.restarts {
+		if r.affected == 0 {
+			delete(other.restarts, id)
+		} else {
+			f.restart(id).affected += r.affected
+		}
+	}
 	f.pairs(other, func(own, others *Partitions) {
 		own.Count += others.Count
 		own.First = append(own.First, others.First[:min(len(others.First), maxNamed-len(own.First))]...)

@@ -3,9 +3,6 @@
 package health
 
 import (
-	"iter"
-	"slices"
-
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -83,131 +80,10 @@ type Node struct {
 
 const maxNamed = 5
 
-func (p *Partitions) add(topic string, number int32) {
-	p.Count++
-	if len(p.First) < maxNamed {
-		p.First = append(p.First, Partition{Topic: topic, Number: number})
-	}
-}
-
 // Of computes the Health of an image by scanning all partitions. reported is the configuration reported by the brokers
 // and may be nil.
 func Of(m *image.MetadataImage, reported *brokerconfig.Told) *Health {
 	return newWalk(m, reported).through(m.Topics().All()).health(m)
-}
-
-// findings holds the partition problems found in a set of topics.
-type findings struct {
-	partitions Health // only the partition fields are set
-	restarts   map[kafka.NodeID]*Restart
-}
-
-// restart returns the entry that accumulates the impact of stopping a broker, creating the entry if needed.
-func (f *findings) restart(id kafka.NodeID) *Restart {
-	if f.restarts[id] == nil {
-		if f.restarts == nil {
-			f.restarts = make(map[kafka.NodeID]*Restart)
-		}
-		f.restarts[id] = &Restart{Broker: id}
-	}
-	return f.restarts[id]
-}
-
-// health returns the Health of image m. f must cover all topics in m.
-func (f *findings) health(m *image.MetadataImage) *Health {
-	h := f.partitions
-	for b := range m.Cluster().Brokers() {
-		if !runs(b) {
-			h.Down = append(h.Down, b.ID)
-		}
-		if r := f.restarts[b.ID]; r != nil {
-			h.Restarts = append(h.Restarts, *r)
-		}
-	}
-	h.Upgrade = upgrade(m)
-	return &h
-}
-
-func runs(b *image.Broker) bool { return b != nil && !b.Fenced && !b.InControlledShutdown }
-
-type walk struct {
-	configs *brokerconfig.MinISR
-	brokers map[kafka.NodeID]*image.Broker
-	found   *findings
-	topic   image.Topic
-	minISR  int // of the current partition
-}
-
-func newWalk(m *image.MetadataImage, reported *brokerconfig.Told) *walk {
-	w := &walk{
-		configs: brokerconfig.Configs{Log: m.Configs(), Told: reported}.MinISR(),
-		brokers: make(map[kafka.NodeID]*image.Broker),
-	}
-	for b := range m.Cluster().Brokers() {
-		w.brokers[b.ID] = b
-	}
-	return w
-}
-
-func (w *walk) through(topics iter.Seq[image.Topic]) *findings {
-	w.found = new(findings)
-	for w.topic = range topics {
-		for number, p := range w.topic.Partitions() {
-			w.partition(number, p)
-		}
-	}
-	return w.found
-}
-
-func (w *walk) partition(number int32, p *image.Partition) {
-	h, name := &w.found.partitions, w.topic.Name()
-	known := false
-	w.minISR, known = w.configs.Needed(name, p)
-	h.AssumedMinISR = h.AssumedMinISR || !known && len(p.Replicas) > 1
-	if p.Leader == kafka.NoNode {
-		h.Leaderless.add(name, number)
-		if n := h.Leaderless.Count; n <= maxNamed {
-			named := &h.Leaderless.First[n-1]
-			named.Mends, named.AfterCrash = w.recovery(p)
-		}
-	}
-	if len(p.Isr) < len(p.Replicas)-len(p.AddingReplicas) {
-		h.UnderReplicated.add(name, number)
-	}
-	if len(p.Isr) < w.minISR || p.Leader == kafka.NoNode {
-		h.UnderMinISR.add(name, number)
-		if name == kafka.OffsetsTopic {
-			h.OffsetsUnderMinISR.add(name, number)
-		}
-	}
-	if slices.ContainsFunc(p.AddingReplicas, func(id kafka.NodeID) bool { return !runs(w.brokers[id]) }) {
-		h.Waiting.add(name, number)
-	}
-	for i, id := range p.Replicas {
-		if b := w.brokers[id]; runs(b) && i < len(p.Directories) && b.HasLost(p.Directories[i]) {
-			h.OfflineDirectory.add(name, number)
-			break
-		}
-	}
-	w.restart(number, p)
-}
-
-// restart records how partition p would be affected if one more of its brokers stopped.
-func (w *walk) restart(number int32, p *image.Partition) {
-	left := len(p.Isr) - 1
-	if left >= w.minISR || left < 0 {
-		return
-	}
-	for _, id := range p.Isr {
-		if !runs(w.brokers[id]) {
-			continue
-		}
-		if r := w.found.restart(id); left == 0 {
-			r.Leaderless.add(w.topic.Name(), number)
-		} else if len(p.Isr) >= w.minISR { // otherwise it is already below the minimum
-			r.BelowMinISR.add(w.topic.Name(), number)
-		}
-	}
 }
 
 // upgrade determines how far metadata.version can be raised, from the ranges that the nodes support.

@@ -41,3 +41,62 @@ func (b TopicBlock) Topics(yield func(Topic) bool) {
 		}
 	}
 }
+
+// Without yields the topic and number of each partition of b that other does not hold unchanged. It compares packed
+// rows without decoding them, so it may also yield unchanged partitions, but then other.Without(b) yields them too.
+// If other is the zero TopicBlock, it yields every partition.
+func (b TopicBlock) Without(other TopicBlock) iter.Seq2[Topic, int32] {
+	return func(yield func(Topic, int32) bool) {
+		var none vectorNode
+		others := other.node
+		if others == nil || !b.dirs.agrees(other.dirs) {
+			others = &none
+		}
+		for n, leaf := range &b.node.leaves {
+			for i := 0; leaf != nil && leaf != others.leaves[n] && i < leafRows; i++ {
+				topic, before := Topic{row: leaf.rows[i], dirs: b.dirs}, topicRow{}
+				if others.leaves[n] != nil {
+					before = others.leaves[n].rows[i]
+				}
+				if topic.row.data != "" && !topic.without(&before, yield) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// without yields the partitions of t whose rows differ from those in other, and reports whether to continue.
+func (t Topic) without(other *topicRow, yield func(Topic, int32) bool) bool {
+	sameTopic := other.data != "" && other.id() == t.ID() && other.name() == t.Name()
+	yieldChanged := func(key uint32, c chunk) bool {
+		var before chunk
+		if sameTopic {
+			before = other.chunk(key)
+		}
+		if c == "" || c == before {
+			return true
+		}
+		l, common := c.layout(), 0
+		if before != "" && before.layout() == l {
+			common = before.rows()
+		}
+		for i, size := 0, l.size(); i < c.rows(); i++ {
+			row := c.row(i, size)
+			unchanged := i < common && row[0] != rowWide && row == before.row(i, size)
+			if !unchanged && row[0] != rowAbsent && !yield(t, int32(key*chunkRows)+int32(i)) {
+				return false
+			}
+		}
+		return true
+	}
+	if !yieldChanged(0, t.row.first()) {
+		return false
+	}
+	for _, c := range t.row.extraChunks() {
+		if !yieldChanged(c.key, c.rows) {
+			return false
+		}
+	}
+	return true
+}

@@ -88,6 +88,29 @@ func (t *directoryTable) directory(broker kafka.NodeID, s dirSlot) kafka.UUID {
 	return t.of(broker)[s]
 }
 
+// agrees reports whether every slot that both tables have assigned refers to the same directory in both, so that equal
+// rows describe equal partitions. Only tables that were built from different snapshots can disagree.
+func (t *directoryTable) agrees(u *directoryTable) bool {
+	if t == u {
+		return true
+	}
+	agree := func(a, b []kafka.UUID) bool {
+		n := min(len(a), len(b))
+		return slices.Equal(a[:n], b[:n])
+	}
+	for id := range min(len(t.dense), len(u.dense)) {
+		if !agree(t.dense[id].known, u.dense[id].known) {
+			return false
+		}
+	}
+	for id, known := range t.sparse {
+		if !agree(known, u.sparse[id]) {
+			return false
+		}
+	}
+	return true
+}
+
 // with returns a table that maps broker to dirs. It modifies t in place if w owns t, and a copy otherwise.
 func (t *directoryTable) with(broker kafka.NodeID, dirs []kafka.UUID, w owner) *directoryTable {
 	if t.owner != w {

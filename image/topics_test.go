@@ -157,9 +157,11 @@ func TestTopicsMatchModel(t *testing.T) {
 			for range g.IntN(40) {
 				step(t, g, &b, want)
 			}
+			before := img
 			img = b.Build()
 			requireModel(t, want, img)
 			if g.oneIn(5) {
+				requireDifference(t, before, img)
 				history = append(history, version{img, want.clone()})
 			}
 		}
@@ -167,6 +169,32 @@ func TestTopicsMatchModel(t *testing.T) {
 			requireModel(t, v.want, v.img)
 		}
 	}
+}
+
+// requireDifference checks that the partitions that TopicBlock.Without skips are the same in both images, which must
+// have at most one block.
+func requireDifference(t *testing.T, a, b *TopicsImage) {
+	skipped := func(img, other *TopicsImage) map[string]string {
+		var others TopicBlock
+		for others = range other.Blocks() {
+		}
+		all, key := make(map[string]string), func(t Topic, n int32) string { return fmt.Sprint(t.ID(), t.Name(), "/", n) }
+		for block := range img.Blocks() {
+			for topic := range block.Topics {
+				for number, p := range topic.Partitions() {
+					all[key(topic, number)] = fmt.Sprint(*p)
+				}
+			}
+			for topic, number := range block.Without(others) {
+				require.NotEmpty(t, all[key(topic, number)])
+				delete(all, key(topic, number))
+			}
+		}
+		return all
+	}
+	require.Equal(t, skipped(a, b), skipped(b, a))
+	require.Empty(t, skipped(b, emptyTopics))
+	require.Len(t, skipped(b, b), b.NumPartitions())
 }
 
 // step applies one random operation to both the builder and the model.

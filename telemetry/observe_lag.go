@@ -67,8 +67,8 @@ func (r *reading) lag(v *pipeline.View, fresh pipeline.Freshness, tracker *lag.T
 	for _, state := range lag.States {
 		r.set("kraftside.lag.groups", float64(all.states[state]), "state", state.String())
 	}
-	slices.SortStableFunc(all.behind, worseFirst)
-	for i := range all.behind[:min(len(all.behind), r.meter.o.LagSeries.Worst)] {
+	all.keepWorst(r.meter.o.LagSeries.Worst)
+	for i := range all.behind {
 		r.groupLag(&all.behind[i])
 	}
 	r.setGroups("kraftside.group.lost.messages", all.lost)
@@ -89,6 +89,12 @@ func (all *lagTally) add(g *lag.Group) {
 	if g.LossIn != lag.None && g.LossIn < lossHorizon.Milliseconds() {
 		all.losing = append(all.losing, groupValue{g.ID, inSeconds(g.LossIn)})
 	}
+}
+
+// keepWorst sorts the groups that are behind, and keeps the first n.
+func (all *lagTally) keepWorst(n int) {
+	slices.SortStableFunc(all.behind, worseFirst)
+	all.behind = all.behind[:min(len(all.behind), n)]
 }
 
 // worseFirst orders groups by descending time lag. Dormant groups sort last, because they would otherwise crowd out the
@@ -115,6 +121,9 @@ func (r *reading) selectSeries(g *lag.Group, all *lagTally) {
 		r.groupLag(g)
 	case g.State > lag.KeepsUp:
 		all.behind = append(all.behind, lag.Group{ID: g.ID, Lag: g.Lag, Dormant: g.Dormant})
+		if len(all.behind) > 2*series.Worst { // every group may be behind
+			all.keepWorst(series.Worst)
+		}
 	}
 	if series.Topics == nil {
 		return

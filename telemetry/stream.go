@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+	"sync/atomic"
 
 	"github.com/klauspost/compress/gzip"
 
@@ -22,7 +22,8 @@ type streamer struct {
 	meter    *Meter
 	registry http.Handler
 	scrapes  chan struct{} // one element per scrape in progress
-	buffers  sync.Pool     // of *scrapeBuffers
+	// idle holds the buffers of the last scrape. The garbage collector would empty a sync.Pool between two scrapes.
+	idle atomic.Pointer[scrapeBuffers]
 }
 
 // withPartitions adds the per-partition series to the responses of the registry's handler, if they are enabled.
@@ -53,11 +54,11 @@ func (s *streamer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "too many concurrent scrapes; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	b, _ := s.buffers.Get().(*scrapeBuffers)
+	b := s.idle.Swap(nil)
 	if b == nil {
 		b = new(scrapeBuffers)
 	}
-	defer s.buffers.Put(b)
+	defer s.idle.Store(b)
 
 	b.registry.reset(w.Header())
 	s.registry.ServeHTTP(&b.registry, asPlainText(r))

@@ -84,13 +84,13 @@ func (p *Partition) loadingEffect() Currency {
 // loadingObstacle returns a single Obstacle that summarizes the partitions that are still loading, or false if there
 // are none. It skips partitions that cannot be read because of a problem, since waiting will not make them load.
 func loadingObstacle(partitions []Partition, now time.Time) (o Obstacle, found bool) {
-	loading, percent, longest := 0, 0, time.Duration(-1)
+	loading := 0
 	for i := range partitions {
 		p := &partitions[i]
 		if !p.Loading || p.Problem != nil {
 			continue
 		}
-		loading, percent, longest = loading+1, percent+int(p.Percent()), max(longest, p.Remaining(now))
+		loading++
 		if p.Answers {
 			o.Partitions, o.Effect = append(o.Partitions, p.Partition), max(o.Effect, p.loadingEffect())
 		}
@@ -98,10 +98,11 @@ func loadingObstacle(partitions []Partition, now time.Time) (o Obstacle, found b
 	if loading == 0 {
 		return o, false
 	}
+	percent, left := loadProgress(partitions, now)
 	o.What = fmt.Sprintf("%d of %d partitions of %s are loading: %d%% read",
-		loading, len(partitions), kafka.OffsetsTopic, percent/loading)
-	if longest >= 0 {
-		o.What += fmt.Sprintf(", about %s left", human.Seconds(longest.Milliseconds()))
+		loading, len(partitions), kafka.OffsetsTopic, percent)
+	if left >= 0 {
+		o.What += fmt.Sprintf(", about %s left", human.Seconds(left.Milliseconds()))
 	}
 	o.Do = "wait; until then their groups are omitted or shown in their last known state"
 	return o, true

@@ -117,7 +117,7 @@ func (k *Kafka) fetch(ctx context.Context, b *broker, ready []*kafkaPartition, d
 	b.markSent()
 	k.goRequest(ctx, wait+responseTimeout, func(ctx context.Context) func() error {
 		resp, err := req.RequestWith(ctx, k.config.Client.Broker(int(b.id)))
-		return func() error { return k.fetched(b, ready, offsets, resp, err) }
+		return func() error { return k.fetched(b, ready, offsets, wait, resp, err) }
 	})
 	return now.Add(time.Hour)
 }
@@ -152,7 +152,9 @@ func (k *Kafka) fetchRequest(partitions []*kafkaPartition, wait time.Duration) *
 // fetched handles the response to a Fetch request for the given partitions and offsets. It ignores any partition whose
 // leader changed or that was restarted while the request was in flight, because the returned data no longer continues
 // from the partition's position.
-func (k *Kafka) fetched(b *broker, asked []*kafkaPartition, offsets []kafka.Offset, resp *kmsg.FetchResponse, err error) error {
+func (k *Kafka) fetched(
+	b *broker, asked []*kafkaPartition, offsets []kafka.Offset, wait time.Duration, resp *kmsg.FetchResponse, err error,
+) error {
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}
@@ -187,13 +189,17 @@ func (k *Kafka) fetched(b *broker, asked []*kafkaPartition, offsets []kafka.Offs
 	if b.onlyCommits++; !moved || k.groupRecords != groupRecords {
 		b.onlyCommits = 0
 	}
-	isCaughtUp := !slices.ContainsFunc(asked, func(p *kafkaPartition) bool { return p.behind })
+	isCaughtUp := true // including the partitions that the rate limit kept out of this request
+	for _, p := range k.partitions {
+		isCaughtUp = isCaughtUp && !(p.leader == b.id && p.behind)
+	}
 	switch {
 	case again && resp.ThrottleMillis == 0:
 		b.notBefore = time.Time{}
 	case !moved:
-		// A healthy broker delays an empty response. Avoid a busy loop if this one does not.
-		b.notBefore = later(b.notBefore, b.sent.Add(maxWait))
+		// A healthy broker delays an empty response. Avoid a busy loop if this one does not. The wait is shorter than
+		// maxWait if loading partitions are due to continue.
+		b.notBefore = later(b.notBefore, b.sent.Add(cmp.Or(wait, maxWait)))
 	case isCaughtUp && b.onlyCommits >= steadyResponses:
 		// Fetch just before the periodic tasks run, so that consumer lag is computed from recent commits.
 		b.notBefore = later(b.notBefore, pause.Align(b.sent.Add(commitsInterval)).Add(-tailInterval))

@@ -120,7 +120,7 @@ func TestKafkaLoadIsRateLimited(t *testing.T) {
 		sink.quiet = true
 		r := w.start(sink, func(c *KafkaConfig) { c.BytesPerSecond = 1 << 20 })
 		percent := -1.0
-		for i := range 7 {
+		for i := range 6 {
 			r.after(time.Second)
 			w.produce(0, "a=1")
 			r.after(300 * time.Millisecond)
@@ -134,11 +134,12 @@ func TestKafkaLoadIsRateLimited(t *testing.T) {
 				passed := time.Since(p.Since)
 				require.InDelta(t, 10, (left + passed).Seconds(), 3)
 			}
+			require.InEpsilon(t, batches*len(value), p.Bytes+p.BytesLeft, 0.01)
 			require.LessOrEqual(t, p.Bytes, int64(time.Since(p.Since).Seconds()*(1<<20))+2*fetchBytes)
 		}
-		r.after(5 * time.Second)
+		r.after(1300 * time.Millisecond)
 		p := sink.progress(1)
-		require.False(t, p.Loading)
+		require.False(t, p.Loading, "the tenth and last fetch is due after 9 s; waiting for the loaded partition must not delay it")
 		require.Equal(t, kafka.Offset(batches), p.Next)
 		require.Zero(t, p.Remaining(time.Now()))
 		require.Zero(t, p.Lag())

@@ -29,6 +29,9 @@ type partition struct {
 	restartedAt time.Time
 	notBefore   time.Time // earliest time for the next attempt
 	failures    int
+	// settledNext and settledBytes are next and at.Bytes after the previous read.
+	settledNext  kafka.Offset
+	settledBytes int64
 }
 
 // reader holds the sink and the settings that all of a source's partitions share.
@@ -106,7 +109,8 @@ func (p *partition) startsAt(offset kafka.Offset) {
 func (r *reader) begin(p *partition, end kafka.Offset) error {
 	p.started = true
 	p.at.Loading, p.at.LoadStart, p.at.LoadEnd = true, p.next, end
-	p.at.Bytes, p.at.Unreadable, p.at.Since = 0, 0, time.Now()
+	p.at.Bytes, p.at.BytesLeft, p.at.Unreadable, p.at.Since = 0, 0, 0, time.Now()
+	p.settledNext, p.settledBytes = p.next, 0
 	return r.sink.Start(Start{Partition: p.id, TopicID: p.topic, Offset: p.next, Reason: p.reason})
 }
 
@@ -133,8 +137,12 @@ func (r *reader) settle(p *partition, end kafka.Offset) error {
 		p.caughtUp = time.Now()
 	}
 	if p.next >= p.at.LoadEnd {
-		p.at.Loading = false
+		p.at.Loading, p.at.BytesLeft = false, 0
+	} else if p.next > p.settledNext {
+		perOffset := float64(p.at.Bytes-p.settledBytes) / float64(p.next-p.settledNext)
+		p.at.BytesLeft = max(1, int64(perOffset*float64(p.at.LoadEnd-p.next)))
 	}
+	p.settledNext, p.settledBytes = p.next, p.at.Bytes
 	return r.report(p)
 }
 

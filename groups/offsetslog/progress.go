@@ -26,6 +26,9 @@ type Progress struct {
 	// Bytes is the number of bytes read since Start. Since is the time of that call.
 	Bytes int64
 	Since time.Time
+	// BytesLeft estimates the bytes up to LoadEnd, from the bytes per offset in the latest read. It is too low while the
+	// compacted part of a log is being read, and 0 if there is no estimate or the partition has loaded.
+	BytesLeft int64
 	// Unreadable is the number of batches since Start in which unreadable records were skipped.
 	Unreadable int
 	// Problem describes why the source cannot read the partition, or is nil.

@@ -33,7 +33,7 @@ type OffsetsPartition struct {
 	Loading bool `json:"loading"`
 	// Percent is the loading progress. It is set while the partition is loading.
 	Percent *int `json:"percent,omitempty"`
-	// RemainingMs is the estimated time to finish loading. It is set once an estimate is possible.
+	// RemainingMs is the estimated time until the sidecar has loaded all partitions. It is set once an estimate is possible.
 	RemainingMs *int64 `json:"remainingMs,omitempty"`
 	// Problem is set if the partition cannot be read.
 	Problem *GroupsProblem `json:"problem,omitempty"`
@@ -68,6 +68,7 @@ func LeaderOf(m *image.MetadataImage, partition int32) kafka.NodeID {
 // NewOffsetsPartitions returns the status of the followed partitions of __consumer_offsets at the given time.
 func NewOffsetsPartitions(v *pipeline.View, now time.Time) []OffsetsPartition {
 	all := []OffsetsPartition{}
+	_, left := v.LoadProgress(now)
 	for _, p := range OffsetsPartitions(v) {
 		o := OffsetsPartition{
 			Partition: p.Partition, Role: RoleFollows, Offset: Offset(p.Next - 1), EndOffset: Offset(p.End),
@@ -77,7 +78,7 @@ func NewOffsetsPartitions(v *pipeline.View, now time.Time) []OffsetsPartition {
 			o.Role = RoleAnswers
 		}
 		if p.Loading {
-			o.Percent, o.RemainingMs = new(int(p.Percent())), remaining(&p, now)
+			o.Percent, o.RemainingMs = new(int(p.Percent())), remaining(left)
 		}
 		all = append(all, o)
 	}
@@ -94,8 +95,7 @@ func newGroupsProblem(p *offsetslog.Problem) *GroupsProblem {
 	}
 }
 
-func remaining(p *pipeline.Partition, now time.Time) *int64 {
-	left := p.Remaining(now)
+func remaining(left time.Duration) *int64 {
 	if left < 0 {
 		return nil
 	}
@@ -111,7 +111,7 @@ type Loading struct {
 	Partition int32 `json:"partition"`
 	// Percent is the loading progress.
 	Percent int `json:"percent"`
-	// RemainingMs is the estimated time to finish loading, or null if unknown.
+	// RemainingMs is the estimated time until the sidecar has loaded all partitions, or null if unknown.
 	RemainingMs *int64 `json:"remainingMs"`
 	// Problem is set if the partition cannot be read.
 	Problem *GroupsProblem `json:"problem,omitempty"`
@@ -119,11 +119,12 @@ type Loading struct {
 
 // NewLoading lists the partitions that v is responsible for and that are loading at the given time.
 func NewLoading(v *pipeline.View, now time.Time) (all []Loading) {
+	_, left := v.LoadProgress(now)
 	for _, p := range OffsetsPartitions(v) {
 		if p.Loading && p.Answers {
 			all = append(all, Loading{
 				Broker: Node(v.NodeID), Partition: p.Partition, Percent: int(p.Percent()),
-				RemainingMs: remaining(&p, now), Problem: newGroupsProblem(p.Problem),
+				RemainingMs: remaining(left), Problem: newGroupsProblem(p.Problem),
 			})
 		}
 	}

@@ -144,6 +144,8 @@ type GroupsStatus struct {
 	Source *string `json:"source"`
 	// Partitions lists the partitions of __consumer_offsets that the sidecar follows.
 	Partitions []OffsetsPartition `json:"partitions"`
+	// LoadedPercent is the progress of all partitions together. It is absent unless a partition is loading.
+	LoadedPercent *int `json:"loadedPercent,omitempty"`
 	// Counts tallies the groups that this sidecar serves. Add the counts of its peers to cover the cluster.
 	Counts Counts `json:"counts"`
 	// Problem is the error that prevents the sidecar from determining which partitions to follow.
@@ -169,10 +171,14 @@ func NewStoreStatus(s store.Status) *StoreStatus {
 
 // NewGroupsStatus returns the status of the __consumer_offsets reader. It leaves Counts unset.
 func NewGroupsStatus(v *pipeline.View, source string, now time.Time) GroupsStatus {
-	return GroupsStatus{
+	s := GroupsStatus{
 		Scope: v.Scope, Source: text(source), Partitions: NewOffsetsPartitions(v, now),
 		Problem: newGroupsProblem(v.Assignment.Problem),
 	}
+	if percent, _ := v.LoadProgress(now); percent < 100 {
+		s.LoadedPercent = &percent
+	}
+	return s
 }
 
 // KafkaStatus describes the cluster according to its metadata.

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -351,7 +352,7 @@ func (a *Status) groupsTail(t *display.Text) string {
 		}
 		switch {
 		case p.Loading && (p.Problem == nil || *percent(&p) > 0): // a partition that fails before any progress is not loading
-			loading = append(loading, api.Loading{Percent: *percent(&p), RemainingMs: p.RemainingMs})
+			loading = append(loading, api.Loading{Percent: *cmp.Or(a.Groups.LoadedPercent, percent(&p)), RemainingMs: p.RemainingMs})
 		case p.EndOffset == nil || p.Problem != nil:
 			unknown = true
 		case p.Offset == nil:

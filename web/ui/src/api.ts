@@ -329,6 +329,7 @@ export interface GroupsStatus {
   scope: string;
   source: string | null;
   partitions: Array<OffsetsPartition>;
+  loadedPercent?: number;
   counts: Counts;
   problem?: GroupsProblem;
 }

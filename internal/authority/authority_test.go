@@ -11,7 +11,8 @@ import (
 
 func TestDecide(t *testing.T) {
 	before, after := []Leader{{1, 0}, {2, 0}, {2, 0}}, []Leader{{1, 0}, {1, 1}, {1, 1}}
-	fresh := Sidecar{Metadata{1, 20, true, after}, []int32{0, 1, 2}}
+	leaderless := []Leader{{1, 0}, {2, 1}, {kafka.NoNode, 1}}
+	fresh := Sidecar{Metadata{Broker: 1, Offset: 20, Current: true, Leaders: after}, []int32{0, 1, 2}}
 	for name, c := range map[string]struct {
 		one, two           Sidecar
 		cluster            kafka.NodeID
@@ -19,22 +20,22 @@ func TestDecide(t *testing.T) {
 		superseded, needed bool    // sidecar 2
 	}{
 		"a tie goes to the lower broker ID": {
-			one:     Sidecar{Metadata{1, 10, true, before}, []int32{0}},
-			two:     Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			one:     Sidecar{Metadata{Broker: 1, Offset: 10, Current: true, Leaders: before}, []int32{0}},
+			two:     Sidecar{Metadata{Broker: 2, Offset: 10, Current: true, Leaders: before}, []int32{1, 2}},
 			cluster: 1, needed: true,
 		},
 		"current metadata wins a tie": {
-			one:     Sidecar{Metadata{1, 10, false, before}, []int32{0}},
-			two:     Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			one:     Sidecar{Metadata{Broker: 1, Offset: 10, Current: false, Leaders: before}, []int32{0}},
+			two:     Sidecar{Metadata{Broker: 2, Offset: 10, Current: true, Leaders: before}, []int32{1, 2}},
 			cluster: 2, needed: true,
 		},
 		"all partitions moved": {
-			one: fresh, two: Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			one: fresh, two: Sidecar{Metadata{Broker: 2, Offset: 10, Current: true, Leaders: before}, []int32{1, 2}},
 			cluster: 1, rejected: []int32{1, 2}, superseded: true,
 		},
 		"one partition lost its leader": {
-			one:     Sidecar{Metadata{1, 20, true, []Leader{{1, 0}, {2, 1}, {kafka.NoNode, 1}}}, []int32{0}},
-			two:     Sidecar{Metadata{2, 10, true, before}, []int32{1, 2}},
+			one:     Sidecar{Metadata{Broker: 1, Offset: 20, Current: true, Leaders: leaderless}, []int32{0}},
+			two:     Sidecar{Metadata{Broker: 2, Offset: 10, Current: true, Leaders: before}, []int32{1, 2}},
 			cluster: 1, rejected: []int32{2}, needed: true,
 		},
 		"a peer without leader epochs is behind": {
@@ -47,8 +48,8 @@ func TestDecide(t *testing.T) {
 			cluster: 1, needed: true,
 		},
 		"the topic was re-created": {
-			one:     Sidecar{Metadata{1, 10, false, after}, []int32{0, 1, 2}},
-			two:     Sidecar{Metadata{2, 30, true, before}, []int32{1, 2}},
+			one:     Sidecar{Metadata{Broker: 1, Offset: 10, Current: false, Leaders: after}, []int32{0, 1, 2}},
+			two:     Sidecar{Metadata{Broker: 2, Offset: 30, Current: true, Leaders: before}, []int32{1, 2}},
 			cluster: 2, needed: true,
 		},
 	} {

@@ -161,7 +161,7 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 
 // describe writes the group's lag to out, reusing the memory of out.Partitions.
 func (g *group) describe(id string, out *Group) {
-	list := out.Partitions[:0]
+	list := slices.Grow(out.Partitions[:0], len(g.readStates))
 	if g.problem == "" {
 		for i := range g.readStates {
 			if r := &g.readStates[i]; !r.unused() {

@@ -205,7 +205,7 @@ func (t *Tracker) log(v *pipeline.View, c *commit) *log {
 	l := t.logs[c.Partition]
 	if l == nil {
 		topic, ok := v.Image.Topics().ByName(c.Topic)
-		if !ok || c.Number < 0 || int(c.Number) >= topic.NumPartitions() {
+		if !ok || c.Number < 0 || !topic.Partition(c.Number, new(image.Partition)) {
 			return nil
 		}
 		l = &log{Partition: c.Partition, id: topic.ID(), leader: kafka.NoNode}

@@ -98,11 +98,12 @@ func (t *Tracker) findUncommitted(g *group, v *pipeline.View, of *groups.Group) 
 			continue
 		}
 		first, _ := g.search(Partition{name, 0})
-		if last := first + topic.NumPartitions() - 1; last >= 0 && last < len(g.readStates) &&
+		count := topic.NumPartitions() // takes linear time
+		if last := first + count - 1; last >= 0 && last < len(g.readStates) &&
 			g.readStates[last].log.Topic == name {
 			continue // the usual case: every partition has a committed offset
 		}
-		for number := int32(0); int(number) < topic.NumPartitions() && len(g.uncommitted) < maxUncommitted; number++ {
+		for number := int32(0); int(number) < count && len(g.uncommitted) < maxUncommitted; number++ {
 			p := Partition{name, number}
 			i, isTracked := slices.BinarySearchFunc(g.uncommitted, p,
 				func(u uncommitted, p Partition) int { return u.log.Compare(p) })

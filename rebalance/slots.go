@@ -150,19 +150,31 @@ func outside(list []groups.TopicPartitions, set slotSet) []groups.TopicPartition
 func filter(list []groups.TopicPartitions, set slotSet, inSet bool) (out []groups.TopicPartitions) {
 	for i := range list {
 		t := &list[i]
-		others := set.partitions(keyOf(t))
-		var wanted []int32
-		if len(others) == 0 && !inSet {
-			wanted = t.Partitions
-		}
-		for j := 0; j < len(t.Partitions) && len(others) > 0; j++ {
-			if inSorted(others, t.Partitions[j]) == inSet {
-				wanted = append(wanted, t.Partitions[j])
-			}
-		}
-		if len(wanted) > 0 {
+		if wanted := filterSorted(t.Partitions, set.partitions(keyOf(t)), inSet); len(wanted) > 0 {
 			out = append(out, groups.TopicPartitions{TopicID: t.TopicID, Topic: t.Topic, Partitions: wanted})
 		}
 	}
 	return out
+}
+
+// filterSorted returns the partitions that are in set if inSet is true, and the others if it is false. Both lists are
+// sorted. It skips ahead in both, because one is often a member's few partitions and the other the whole group's.
+func filterSorted(partitions, set []int32, inSet bool) (wanted []int32) {
+	if len(set) == 0 && !inSet {
+		return partitions
+	}
+	for len(partitions) > 0 {
+		next, found := slices.BinarySearch(set, partitions[0])
+		run := len(partitions) // how many leading partitions share the result
+		if set = set[next:]; found {
+			run = 1
+		} else if len(set) > 0 {
+			run, _ = slices.BinarySearch(partitions, set[0])
+		}
+		if found == inSet {
+			wanted = append(wanted, partitions[:run]...)
+		}
+		partitions = partitions[run:]
+	}
+	return wanted
 }

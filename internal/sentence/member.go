@@ -2,6 +2,7 @@ package sentence
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/human"
@@ -33,15 +34,25 @@ func MemberInBrief(m GroupMember) string { return m.brief(0) }
 // MembersInBrief returns short names for members that appear in the same sentence. Members that would otherwise have
 // the same name also get a prefix of their member IDs.
 func MembersInBrief(members ...GroupMember) []string {
+	alike := make(map[GroupMember][]GroupMember)
+	for _, m := range members {
+		alike[m.Key()] = append(alike[m.Key()], m)
+	}
+	idLengths := make(map[GroupMember]int)
+	for _, list := range alike {
+		// After sorting, the ID that shares the longest prefix with a member's ID is next to it.
+		slices.SortFunc(list, func(a, b GroupMember) int {
+			return cmp.Or(slices.Compare(a.uniqueID(), b.uniqueID()), strings.Compare(a.ID, b.ID))
+		})
+		list = slices.Compact(list)
+		for i := 1; i < len(list); i++ {
+			length := max(shortIDLength, commonPrefixLength(list[i-1].uniqueID(), list[i].uniqueID())+1)
+			idLengths[list[i-1]], idLengths[list[i]] = max(idLengths[list[i-1]], length), length
+		}
+	}
 	names := make([]string, len(members))
 	for i, m := range members {
-		idLength := 0
-		for _, other := range members {
-			if other.ID != m.ID && other.Key() == m.Key() {
-				idLength = max(idLength, shortIDLength, commonPrefixLength(m.uniqueID(), other.uniqueID())+1)
-			}
-		}
-		names[i] = m.brief(idLength)
+		names[i] = m.brief(idLengths[m])
 	}
 	return names
 }

@@ -112,16 +112,33 @@ func (h *History) hasPause(e *episode.Episode, matches func(Pause) bool) bool {
 	})
 }
 
+// owners returns the keys of the members whose departures started the matching pauses of an episode.
+func owners[K comparable](h *History, e *episode.Episode, matches func(Pause) bool, key func(sentence.GroupMember) K) map[K]bool {
+	keys := make(map[K]bool)
+	for _, r := range h.Rebalances[e.First:e.End] {
+		for _, p := range r.Pauses {
+			if matches(p) {
+				keys[key(p.Owner)] = true
+			}
+		}
+	}
+	return keys
+}
+
 // affectedMembers collects the members that a remedy concerns, and the longest time any of them took. A process that
 // had several member IDs is listed once.
 type affectedMembers struct {
+	listed  map[sentence.GroupMember]bool
 	members []sentence.GroupMember
 	longest int64
 }
 
 func (c *affectedMembers) add(m sentence.GroupMember, ms int64) {
-	if key := m.Key(); !slices.Contains(c.members, key) {
-		c.members = append(c.members, key)
+	if c.listed == nil {
+		c.listed = make(map[sentence.GroupMember]bool)
+	}
+	if key := m.Key(); !c.listed[key] {
+		c.members, c.listed[key] = append(c.members, key), true
 	}
 	c.longest = max(c.longest, ms)
 }

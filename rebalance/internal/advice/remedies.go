@@ -6,7 +6,6 @@ import (
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
-	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
 // restarts recommends static membership for rebalances caused by member restarts.
@@ -44,11 +43,11 @@ func (h *History) slowMembers() Remedy {
 	var slow affectedMembers
 	for i := range h.Episodes {
 		e, found := &h.Episodes[i], false
+		timedOut := owners(h, e, func(p Pause) bool { return p.PollTimedOut }, sentence.GroupMember.Key)
 		for n := range e.Members {
 			history := &e.Members[n]
 			m := &history.Member
-			timedOut := h.hasPause(e, func(p Pause) bool { return p.PollTimedOut && p.Owner.Key() == m.Key() })
-			if history.Returns > 0 && (timedOut || history.Held) && m.Poll.Ms >= h.PollMs && m.Poll.IsPollInterval &&
+			if history.Returns > 0 && (timedOut[m.Key()] || history.Held) && m.Poll.Ms >= h.PollMs && m.Poll.IsPollInterval &&
 				!e.CoordinatorChanged {
 				slow.add(m.GroupMember, int64(m.Poll.Ms)+history.LongestAway)
 				found = true
@@ -72,10 +71,10 @@ func (h *History) slowHandlers() Remedy {
 	var slow affectedMembers
 	for i := range h.Episodes {
 		e, found := &h.Episodes[i], false
+		timedOut := owners(h, e, h.isCurrentSessionTimeout, sentence.GroupMember.Key)
 		for n := range e.Members {
 			history := &e.Members[n]
-			timedOut := func(p Pause) bool { return h.isCurrentSessionTimeout(p) && p.Owner.Key() == history.Member.Key() }
-			if !e.CoordinatorChanged && history.MayHaveStalled() && h.hasPause(e, timedOut) {
+			if !e.CoordinatorChanged && history.MayHaveStalled() && timedOut[history.Member.Key()] {
 				slow.add(history.Member.GroupMember, h.Session.Ms+history.LongestAway)
 				found = true
 			}
@@ -94,12 +93,12 @@ func (h *History) lateStaticMembers() Remedy {
 	var late affectedMembers
 	for i := range h.Episodes {
 		e, found := &h.Episodes[i], false
+		timedOut := owners(h, e, h.isCurrentSessionTimeout, func(m sentence.GroupMember) string { return m.InstanceID })
 		for n := range e.Members {
 			history := &e.Members[n]
 			instance := history.Member.InstanceID
-			timedOut := func(p Pause) bool { return h.isCurrentSessionTimeout(p) && p.Owner.InstanceID == instance }
 			unreleased := func(r Rebalance) bool { return slices.Contains(r.Unreleased, instance) }
-			if history.Returns > 0 && instance != "" && !history.Held && !e.CoordinatorChanged && h.hasPause(e, timedOut) &&
+			if history.Returns > 0 && instance != "" && !history.Held && !e.CoordinatorChanged && timedOut[instance] &&
 				!slices.ContainsFunc(h.Rebalances[e.First:e.End], unreleased) {
 				where = h.session(history.Member.SessionMs > 0)
 				late.add(history.Member.GroupMember, history.LongestAway)
@@ -133,10 +132,11 @@ func (h *History) deadMembers(raised bool) Remedy {
 	var dead affectedMembers
 	for n := range h.Episodes {
 		e := &h.Episodes[n]
+		back := cameBack(e)
 		for i := e.First; i < e.End && !e.CoordinatorChanged; i++ {
 			var pauses []Pause
 			for _, p := range h.Rebalances[i].Pauses {
-				if h.isCurrentSessionTimeout(p) && p.Owner.ID != "" && p.Owner.InstanceID == "" && !cameBack(e, p.Owner) {
+				if h.isCurrentSessionTimeout(p) && p.Owner.ID != "" && p.Owner.InstanceID == "" && !back[p.Owner.Key()] {
 					dead.add(p.Owner, 0)
 					pauses, where = append(pauses, p), h.session(p.OwnerIsClassic)
 				}
@@ -152,12 +152,16 @@ func (h *History) deadMembers(raised bool) Remedy {
 	return r
 }
 
-// cameBack reports whether a member that timed out rejoined during episode e, and may not have stopped at all. A shorter
-// session timeout would remove such a member more often.
-func cameBack(e *episode.Episode, m sentence.GroupMember) bool {
-	return slices.ContainsFunc(e.Members, func(h turnover.History) bool {
-		return h.Member.Key() == m.Key() && h.MayHaveStalled()
-	})
+// cameBack returns the keys of the members that rejoined during episode e, and may not have stopped at all. A shorter
+// session timeout would remove such members more often.
+func cameBack(e *episode.Episode) map[sentence.GroupMember]bool {
+	keys := make(map[sentence.GroupMember]bool)
+	for i := range e.Members {
+		if h := &e.Members[i]; h.MayHaveStalled() {
+			keys[h.Member.Key()] = true
+		}
+	}
+	return keys
 }
 
 // eagerAssignor recommends cooperative rebalancing for partitions that were paused although they kept their owner.

@@ -66,7 +66,8 @@ type Episode struct {
 	// Idle is how long the group was empty during the episode.
 	Idle int64
 
-	steps []Step // the input of Split from First to End
+	steps   []Step           // the input of Split from First to End
+	tracker turnover.Tracker // builds Members
 }
 
 const (
@@ -116,7 +117,7 @@ func (e *Episode) isDeployedWith(s *Step) bool {
 	last := &e.steps[len(e.steps)-1]
 	return s.FollowsUp || canMigrate(last.Type, s.Type) && s.MembershipOnly && e.steps[0].MembershipOnly &&
 		s.StartedAt-max(last.StartedAt, last.CompletedAt) <= deploymentWindow &&
-		!slices.ContainsFunc(s.Left, func(m Leaver) bool { return e.Members.IsNewcomer(m.ID) })
+		!slices.ContainsFunc(s.Left, func(m Leaver) bool { return e.tracker.IsNewcomer(m.ID) })
 }
 
 // canMigrate reports whether a group can have both types during one deployment: the types are equal, or are classic
@@ -145,15 +146,16 @@ func (e *Episode) trackMembers(preceding []Step, s *Step) {
 		d.Held = n >= 1 && m.FailedToRevoke
 		d.SessionMs, d.PollExpired, d.CoordinatorChange = m.ExpiredSessionMs, m.PollExpired, m.CoordinatorChange
 		e.CoordinatorChanged = e.CoordinatorChanged || m.CoordinatorChange != ""
-		e.Members.Leave(m.Member, d)
+		e.tracker.Leave(m.Member, d)
 	}
 	for _, m := range s.Joined {
-		e.Members.Join(m, s.StartedAt)
+		e.tracker.Join(m, s.StartedAt)
 	}
 }
 
 // summarize derives the counts, the description and the advice from the episode's steps and members.
 func (e *Episode) summarize() {
+	e.Members = e.tracker.Members
 	for i := 1; i < len(e.steps); i++ {
 		if previous, s := &e.steps[i-1], &e.steps[i]; previous.EmptiesGroup {
 			e.Idle += max(s.CompletedAt, s.StartedAt) - previous.StartedAt

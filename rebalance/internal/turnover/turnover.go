@@ -60,17 +60,74 @@ type History struct {
 	notSlow        bool // the session expired in every departure
 }
 
-// Members holds the history of every member that joined or left. The zero value is empty.
+// Members holds the history of every member that joined or left.
 type Members []History
 
-// Leave records that member m left the group. For each rebalance, call Leave for all departures before calling Join.
-func (t *Members) Leave(m Member, d Departure) {
-	i := slices.IndexFunc(*t, func(h History) bool { return h.present && h.Member.ID == m.ID })
-	if i < 0 {
-		i = len(*t)
-		*t = append(*t, History{maxSilence: Unbounded, maxPollGap: Unbounded})
+// Tracker builds Members from the joins and departures of an episode. The zero value is empty.
+type Tracker struct {
+	Members Members
+	// index holds the ascending indexes in Members under each key, because thousands of members may join or leave.
+	index map[key][]int
+}
+
+// key is a value by which a History can be found.
+type key struct {
+	kind       keyKind
+	name, host string
+}
+
+type keyKind uint8
+
+const (
+	presentID keyKind = iota
+	absentID
+	absentInstance
+	absentClientOnHost
+	absentClient
+)
+
+// absentKeys returns the ways to recognize member m when it returns, most reliable first. A restarted container may have
+// a different address.
+func absentKeys(m *Member) []key {
+	keys := append(make([]key, 0, 4), key{kind: absentID, name: m.ID})
+	if m.InstanceID != "" {
+		keys = append(keys, key{kind: absentInstance, name: m.InstanceID})
 	}
-	h := &(*t)[i]
+	return append(keys, key{absentClientOnHost, m.ClientID, m.Host}, key{kind: absentClient, name: m.ClientID})
+}
+
+func presentKey(id string) key { return key{kind: presentID, name: id} }
+
+// list adds Members[i] to the index under the given keys.
+func (t *Tracker) list(i int, keys ...key) {
+	if t.index == nil {
+		t.index = make(map[key][]int)
+	}
+	for _, k := range keys {
+		at, _ := slices.BinarySearch(t.index[k], i)
+		t.index[k] = slices.Insert(t.index[k], at, i)
+	}
+}
+
+// unlist undoes list.
+func (t *Tracker) unlist(i int, keys ...key) {
+	for _, k := range keys {
+		at, _ := slices.BinarySearch(t.index[k], i)
+		t.index[k] = slices.Delete(t.index[k], at, at+1)
+	}
+}
+
+// Leave records that member m left the group. For each rebalance, call Leave for all departures before calling Join.
+func (t *Tracker) Leave(m Member, d Departure) {
+	i := len(t.Members)
+	if found := t.index[presentKey(m.ID)]; len(found) > 0 {
+		i = found[0]
+		t.unlist(i, presentKey(m.ID))
+	} else {
+		t.Members = append(t.Members, History{maxSilence: Unbounded, maxPollGap: Unbounded})
+	}
+	t.list(i, absentKeys(&m)...)
+	h := &t.Members[i]
 	h.Member, h.present, h.since = m, false, d.At
 	h.last, h.expired, h.notSlow = d, h.expired || d.SessionMs > 0, (h.notSlow || h.Returns == 0) && d.SessionMs > 0
 	h.Held = (h.Held || h.Returns == 0) && d.Held
@@ -79,13 +136,15 @@ func (t *Members) Leave(m Member, d Departure) {
 
 // Join records that a member joined at the given time, in Unix milliseconds. The member is either new or returning
 // after a departure.
-func (t *Members) Join(m Member, at int64) {
-	for _, same := range sameMember {
-		i := slices.IndexFunc(*t, func(h History) bool { return !h.present && same(h.Member, m) })
-		if i < 0 {
+func (t *Tracker) Join(m Member, at int64) {
+	for _, k := range absentKeys(&m) {
+		if len(t.index[k]) == 0 {
 			continue
 		}
-		h := &(*t)[i]
+		i := t.index[k][0]
+		h := &t.Members[i]
+		t.unlist(i, absentKeys(&h.Member)...)
+		t.list(i, presentKey(m.ID))
 		alive := m.ID == h.Member.ID
 		h.mixed = h.mixed || h.Returns > 0 && alive != h.alive
 		if h.alive = alive; !alive && m.Host != h.Member.Host {
@@ -97,38 +156,38 @@ func (t *Members) Join(m Member, at int64) {
 		}
 		return
 	}
-	*t = append(*t, History{Member: m, new: true, present: true, maxSilence: Unbounded, maxPollGap: Unbounded})
+	t.list(len(t.Members), presentKey(m.ID))
+	t.Members = append(t.Members, History{Member: m, new: true, present: true, maxSilence: Unbounded, maxPollGap: Unbounded})
 }
 
-// sameMember lists the ways to recognize a returning member, most reliable first. A restarted container may have a
-// different address.
-var sameMember = []func(a, b Member) bool{
-	func(a, b Member) bool { return a.ID == b.ID },
-	func(a, b Member) bool { return a.InstanceID != "" && a.InstanceID == b.InstanceID },
-	func(a, b Member) bool { return a.ClientID == b.ClientID && a.Host == b.Host },
-	func(a, b Member) bool { return a.ClientID == b.ClientID },
+// IsNewcomer reports whether a current member first joined during the episode.
+func (t *Tracker) IsNewcomer(id string) bool {
+	return slices.ContainsFunc(t.index[presentKey(id)], func(i int) bool { return t.Members[i].new })
 }
 
 // PairReplacements matches departed members with replacements that joined before they left, as in a deployment that
 // starts the new container first. Each pair then counts as one restarted member.
 func (t *Members) PairReplacements() {
-	for i := 0; i < len(*t); i++ {
-		old := &(*t)[i]
-		if old.new || old.present {
-			continue
-		}
-		n := slices.IndexFunc(*t, func(h History) bool {
-			return h.new && h.present && h.Member.ClientID == old.Member.ClientID
-		})
-		if n < 0 {
-			continue
-		}
-		old.present = true
-		*t = slices.Delete(*t, n, n+1)
-		if n < i {
-			i--
+	replaced := make(map[string]int) // newcomers that replace a departed member, by client ID
+	newcomers := make(map[string]int)
+	for i := range *t {
+		if h := &(*t)[i]; h.new && h.present {
+			newcomers[h.Member.ClientID]++
 		}
 	}
+	for i := range *t {
+		if h := &(*t)[i]; !h.new && !h.present && replaced[h.Member.ClientID] < newcomers[h.Member.ClientID] {
+			h.present = true
+			replaced[h.Member.ClientID]++
+		}
+	}
+	*t = slices.DeleteFunc(*t, func(h History) bool {
+		replaces := h.new && h.present && replaced[h.Member.ClientID] > 0
+		if replaces {
+			replaced[h.Member.ClientID]--
+		}
+		return replaces
+	})
 }
 
 // Count returns the numbers of members that restarted, joined and left. A member that joined and then left again is not
@@ -157,11 +216,6 @@ func (t Members) JoinedAndLeft() (joined, left []sentence.GroupMember) {
 		}
 	}
 	return joined, left
-}
-
-// IsNewcomer reports whether a current member first joined during the episode.
-func (t Members) IsNewcomer(id string) bool {
-	return slices.ContainsFunc(t, func(h History) bool { return h.new && h.present && h.Member.ID == id })
 }
 
 // AnyReturned reports whether any member rejoined.

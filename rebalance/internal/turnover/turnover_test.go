@@ -18,13 +18,13 @@ func member(id, client, host string) Member {
 func at(ms int64) Departure { return Departure{At: ms, MaxSilence: Unbounded, MaxPollGap: Unbounded} }
 
 func TestReplacementThatJoinsFirstIsARestart(t *testing.T) {
-	var all Members
+	var all Tracker
 	all.Join(member("new", "app", "b"), 1000)
 	all.Join(member("extra", "other", "c"), 1000)
 	all.Leave(member("old", "app", "a"), at(2000))
 	require.True(t, all.IsNewcomer("new"))
-	all.PairReplacements()
-	restarted, joined, left := all.Count()
+	all.Members.PairReplacements()
+	restarted, joined, left := all.Members.Count()
 	require.Equal(t, []int{1, 1, 0}, []int{restarted, joined, left})
 }
 
@@ -39,11 +39,11 @@ func TestOutages(t *testing.T) {
 		{"new member ID in a classic group", member("2", "app", "a"), true, true},
 		{"new host in a classic group", member("2", "app", "b"), true, false},
 	} {
-		var all Members
+		var all Tracker
 		all.Leave(member("1", "app", "a"), at(1000))
 		all.Join(c.back, 9000)
-		_, mayHaveRun := all.Outages(c.classic)
+		_, mayHaveRun := all.Members.Outages(c.classic)
 		require.Equal(t, c.mayHaveRun, mayHaveRun, c.name)
-		require.Equal(t, int64(8000), all[0].Absence(c.classic).LongestMs, c.name)
+		require.Equal(t, int64(8000), all.Members[0].Absence(c.classic).LongestMs, c.name)
 	}
 }

@@ -178,8 +178,10 @@ func (p *partitions) add(topic string, numbers ...int32) {
 	(*p)[topic] = append((*p)[topic], numbers...)
 }
 
+// contains reports whether p, which must be sorted, has the given partition.
 func (p partitions) contains(topic string, number int32) bool {
-	return slices.Contains(p[topic], number)
+	_, found := slices.BinarySearch(p[topic], number)
+	return found
 }
 
 // sorted sorts and deduplicates each topic's partition numbers in place, and returns p.
@@ -202,7 +204,7 @@ func topicName(topics *image.TopicsImage, t *groups.TopicPartitions) string {
 	return ""
 }
 
-// owners returns the members that are assigned any of the given partitions.
+// owners returns the members that are assigned any of the given partitions, which must be sorted.
 func (d *diagnosis) owners(p partitions) (owners []*groups.Member) {
 	for _, m := range d.Members {
 		if slices.ContainsFunc(m.Assigned, func(t groups.TopicPartitions) bool {

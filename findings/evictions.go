@@ -22,15 +22,7 @@ func (d *diagnosis) checkEvictions() {
 	if len(d.rebalances) < evictionDepartures || d.now-d.rebalances[0].StartedAt > evictionsEnd || d.has(crashLoop) {
 		return
 	}
-	var all []sentence.Evictions // ordered by their last departure, newest first
-	for _, r := range d.rebalances {
-		for i := range r.Members {
-			if m := &r.Members[i]; m.Left && d.now-r.StartedAt <= stormWindow && !followsCoordinatorChange(r, m) {
-				all = d.addDeparture(all, r, m)
-			}
-		}
-	}
-	for _, e := range all {
+	for _, e := range d.departuresByClient() {
 		if e.Departures < evictionDepartures || e.Timeouts < evictionTimeouts || d.now-e.Last > evictionsEnd {
 			continue
 		}
@@ -44,24 +36,46 @@ func (d *diagnosis) checkEvictions() {
 	}
 }
 
-// addDeparture counts that member m left in rebalance r, which is older than all rebalances counted so far.
-func (d *diagnosis) addDeparture(all []sentence.Evictions, r *rebalance.Rebalance, m *rebalance.Member) []sentence.Evictions {
-	client := m.Identity().Key()
-	i := slices.IndexFunc(all, func(e sentence.Evictions) bool { return e.Client == client })
-	if i < 0 {
-		i, all = len(all), append(all, sentence.Evictions{Client: client, Last: r.StartedAt, Classic: m.SessionTimeoutMs > 0})
-	}
-	e := &all[i]
-	e.Departures, e.First = e.Departures+1, r.StartedAt
-	for _, p := range r.Pauses {
-		if p.Member == m.MemberID && p.Epoch == r.Epoch && p.Timeout > 0 {
-			if e.Timeouts++; e.Timeouts == 1 {
-				e.TimeoutMs, e.Slow = p.Timeout, p.Reason == rebalance.PauseSlow
+// departuresByClient counts each client's departures within stormWindow. The result is ordered by the last departure,
+// newest first.
+func (d *diagnosis) departuresByClient() (all []sentence.Evictions) {
+	index := make(map[sentence.GroupMember]int)
+	for _, r := range d.rebalances {
+		if d.now-r.StartedAt > stormWindow {
+			continue
+		}
+		timeouts := timeoutsOf(r)
+		for i := range r.Members {
+			m := &r.Members[i]
+			if !m.Left || followsCoordinatorChange(r, m) {
+				continue
 			}
-			break
+			client := m.Identity().Key()
+			if _, counted := index[client]; !counted {
+				index[client] = len(all)
+				all = append(all, sentence.Evictions{Client: client, Last: r.StartedAt, Classic: m.SessionTimeoutMs > 0})
+			}
+			e := &all[index[client]]
+			e.Departures, e.First = e.Departures+1, r.StartedAt
+			if p := timeouts[m.MemberID]; p != nil {
+				if e.Timeouts++; e.Timeouts == 1 {
+					e.TimeoutMs, e.Slow = p.Timeout, p.Reason == rebalance.PauseSlow
+				}
+			}
 		}
 	}
 	return all
+}
+
+// timeoutsOf returns the first pause of each member that rebalance r removed because of a timeout, by member ID.
+func timeoutsOf(r *rebalance.Rebalance) map[string]*rebalance.Pause {
+	timeouts := make(map[string]*rebalance.Pause)
+	for i := range r.Pauses {
+		if p := &r.Pauses[i]; p.Epoch == r.Epoch && p.Timeout > 0 && timeouts[p.Member] == nil {
+			timeouts[p.Member] = p
+		}
+	}
+	return timeouts
 }
 
 // followsCoordinatorChange reports whether a member timed out because its coordinator moved, which is not its fault.

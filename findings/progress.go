@@ -203,6 +203,7 @@ func (d *diagnosis) findStarved() {
 			d.starved.add(p.Topic, p.Number)
 		}
 	}
+	d.starved.sorted()
 }
 
 // checkStall reports the stalled partitions that no earlier finding accounts for.

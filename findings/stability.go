@@ -2,6 +2,7 @@ package findings
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -44,8 +45,10 @@ func (d *diagnosis) checkOpenRebalance() {
 		var waitedFor []string
 		for _, m := range r.Members {
 			member := sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
-			i := slices.IndexFunc(d.Members, func(old *groups.Member) bool { return old.ID == m.MemberID })
-			if i < 0 {
+			i, known := slices.BinarySearchFunc(d.Members, m.MemberID, func(old *groups.Member, id string) int {
+				return strings.Compare(old.ID, id)
+			})
+			if !known {
 				wait.Joining = append(wait.Joining, member)
 				continue
 			}

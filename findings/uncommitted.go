@@ -48,12 +48,13 @@ func (d *diagnosis) checkFirstCommit() {
 	var deliveredAt, messages int64
 	inDoubt := false
 	for _, m := range d.Members {
+		busy := d.worksOffBacklog(m)
 		d.eachAssigned(m, func(partition lag.Partition, _ *lag.PartitionLag) {
 			switch u := d.uncommittedState(partition); {
 			case u == nil || u.Messages < 0:
 				inDoubt = true
 			case u.Committed || u.Messages == 0 || !d.isUnexplained(partition):
-			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning && !d.worksOffBacklog(m):
+			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning && !busy:
 				delivered.add(u.Topic, u.Number)
 				deliveredAt = max(deliveredAt, u.DeliveredAt)
 			default:
@@ -63,8 +64,8 @@ func (d *diagnosis) checkFirstCommit() {
 		})
 	}
 	if delivered != nil {
-		ids, owners := describeMembers(d.owners(delivered))
-		d.add(Finding{Kind: neverCommitted, Severity: Warning, Partitions: delivered.sorted(), Members: ids, Since: deliveredAt},
+		ids, owners := describeMembers(d.owners(delivered.sorted()))
+		d.add(Finding{Kind: neverCommitted, Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt},
 			sentence.ReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners, len(d.offsets) > 0))
 		return
 	}

@@ -37,8 +37,9 @@ const (
 	maxPeerRequests = 64
 
 	// maxPeerBytes limits the size of one peer's response. Peers stay within their share of maxPageBytes unless a
-	// single group exceeds it.
-	maxPeerBytes = 16 << 20
+	// single group exceeds it. A group of 2,000 members that consume 20,000 partitions takes 8 MB, and more than twice
+	// that if each member lists 200 subscribed topics.
+	maxPeerBytes = 64 << 20
 )
 
 // peer is the sidecar of a broker.

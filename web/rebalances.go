@@ -81,13 +81,16 @@ func (w *rebalancesQuery) own(v *pipeline.View, group string) ([]api.Rebalance, 
 		if !w.has(r) {
 			continue
 		}
+		if len(list) == w.last {
+			break
+		}
 		one := api.NewRebalance(v, r)
 		encoded, err := json.Marshal(one)
 		if err != nil {
 			return nil, err
 		}
 		bytes += len(encoded)
-		if len(list) == w.last || len(list) > 0 && bytes > w.bytes {
+		if len(list) > 0 && bytes > w.bytes {
 			break
 		}
 		list = append(list, one)

@@ -76,8 +76,13 @@ func waitingLines(r *Rebalance) []string {
 	if r.TargetAt == nil {
 		return []string{"for a target assignment"}
 	}
-	done, staying := 0, 0
+	done, staying, total := 0, 0, 0
 	var lines []string
+	add := func(line func() string) { // memberText searches all members, so only the listed lines are built
+		if total++; total <= human.MaxListed {
+			lines = append(lines, line())
+		}
+	}
 	for i := range r.Members {
 		m := &r.Members[i]
 		switch {
@@ -87,8 +92,10 @@ func waitingLines(r *Rebalance) []string {
 			done++
 		case len(m.WaitedFor) > 0:
 			for _, w := range m.WaitedFor {
-				lines = append(lines, fmt.Sprintf("for %s to revoke %s, which will go to %s",
-					memberText(r, w.MemberID), r.assignmentText(w.Partitions), human.Name(m.MemberID)))
+				add(func() string {
+					return fmt.Sprintf("for %s to revoke %s, which will go to %s",
+						memberText(r, w.MemberID), r.assignmentText(w.Partitions), human.Name(m.MemberID))
+				})
 			}
 		}
 		staying++
@@ -96,12 +103,12 @@ func waitingLines(r *Rebalance) []string {
 	if len(lines) == 0 {
 		for i := range r.Members {
 			if m := &r.Members[i]; m.After != nil && m.ReconciledAt == nil {
-				lines = append(lines, "for "+memberText(r, m.MemberID))
+				add(func() string { return "for " + memberText(r, m.MemberID) })
 			}
 		}
 	}
-	if more := len(lines) - human.MaxListed; more > 0 {
-		lines = append(lines[:human.MaxListed], "for "+human.Count(more, "other"))
+	if more := total - human.MaxListed; more > 0 {
+		lines = append(lines, "for "+human.Count(more, "other"))
 	}
 	if len(lines) > 0 {
 		lines[len(lines)-1] += fmt.Sprintf("; %d of %d members have finished", done, staying)

@@ -96,7 +96,7 @@ func newOpenRebalance(v *pipeline.View, r *rebalance.Rebalance) OpenRebalance {
 	}
 	n := names{v.Image.Topics()}
 	for _, id := range slices.Sorted(maps.Keys(holders)) {
-		w := WaitedFor{MemberID: id, ClientHost: hostOf(r, id), Partitions: &Assignment{}}
+		w := WaitedFor{MemberID: id, Partitions: &Assignment{}}
 		for _, wait := range holders[id] {
 			for topic, partitions := range n.assignment(wait.Partitions) {
 				(*w.Partitions)[topic] = append((*w.Partitions)[topic], partitions...)
@@ -107,10 +107,13 @@ func newOpenRebalance(v *pipeline.View, r *rebalance.Rebalance) OpenRebalance {
 	if len(holders) == 0 && r.TargetAt > 0 {
 		// No member has partitions to revoke. These members just have not sent a heartbeat yet.
 		for _, id := range late {
-			o.WaitedFor = append(o.WaitedFor, WaitedFor{MemberID: id, ClientHost: hostOf(r, id)})
+			o.WaitedFor = append(o.WaitedFor, WaitedFor{MemberID: id})
 		}
 	}
 	o.WaitedFor = o.WaitedFor[:min(len(o.WaitedFor), maxWaitedFor)]
+	for i := range o.WaitedFor {
+		o.WaitedFor[i].ClientHost = hostOf(r, o.WaitedFor[i].MemberID)
+	}
 	return o
 }
 

@@ -61,7 +61,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial soak members-check judge exporter exporters bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial notifications soak members-check judge exporter exporters bench generate record-demo image image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -120,6 +120,9 @@ situations: ## check kraftside's output against Kafka's own tools in 30 operatio
 
 access: ## check the three access levels on real Kafka, and measure their traffic (9 minutes; REPORT=file for the output of every command)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/access $(if $(REPORT),-report $(abspath $(REPORT)))
+
+notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (13 minutes; logs go to bin/notifications)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
 reports: ## reproduce 48 reported problems with real clients on real Kafka, and check the headline of explain (REPORT=file for the results, LOGS=zip file for the logs)
 	$(TEST) -tags $(TAGS),e2e -count 1 -parallel 8 -run TestReports ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))

@@ -228,6 +228,7 @@ var layers = map[string]layer{
 	"test/reports/members":              {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
 	"test/reports/expect":               {why: "the findings that the live groups in test/reports and their recording must get", imports: []string{"*"}, testing: true},
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},
+	"test/notifications":                {why: "counts notifications at a real Alertmanager during incidents on real Kafka (make notifications)", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
 	"test/soak":                         {why: "checks the sidecars against real Kafka during random faults (make soak)", imports: []string{"*"}, testing: true},
 	"test/proxy":                        {why: "forwards loopback connections, so that tests can observe or cut them", imports: []string{"*"}, testing: true},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/test/await"
@@ -105,7 +106,8 @@ func TestNotifications(t *testing.T) {
 	s.crashSidecar(standbyBroker)
 	time.Sleep(quietPeriod)
 
-	described, err := s.Admin().DescribeGroups(await.Context(t), poisonedGroup)
+	// A new client is needed, because the cluster's client has cached the failed broker as the coordinator.
+	described, err := kadm.NewClient(s.newClient(t.Context())).DescribeGroups(await.Context(t), poisonedGroup)
 	require.NoError(t, err)
 	require.Len(t, described[poisonedGroup].Members, 1, "the stuck consumer must follow its coordinator, or the finding ends")
 

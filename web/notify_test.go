@@ -3,6 +3,7 @@ package web
 import (
 	"net/http"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -20,6 +21,7 @@ func TestOneSidecarReportsTheCluster(t *testing.T) {
 					ids = append(ids, id)
 				}
 			}
+			synctest.Wait() // ReportsCluster returns without waiting for every peer
 			return ids
 		}
 		require.Equal(t, []kafka.NodeID{2}, reporters(2, 3, 4), "all brokers are fenced")

@@ -170,16 +170,6 @@ func (s Set) Name() string {
 	return s.Names()[0]
 }
 
-// Named is the inverse of Set.Names. It returns Unknown if no name is recognized.
-func Named(names ...string) (s Set) {
-	for one, p := range Unknown.all() {
-		if slices.Contains(names, p.name) {
-			s |= one
-		}
-	}
-	return s.Narrow(Unknown)
-}
-
 // With returns the libraries in s that have feature f. ok is false if there are none.
 func (s Set) With(f Feature) (with Set, ok bool) {
 	for one, p := range s.all() {

@@ -89,9 +89,7 @@ func TestSettings(t *testing.T) {
 	require.NotContains(t, KafkaGo.PartitionDiscovery(), "metadata")
 	require.Contains(t, Unknown.PartitionDiscovery(), "WatchPartitionChanges")
 	require.NotContains(t, Java.PartitionDiscovery(), "kafka-go")
-	for s := Set(1); s <= Unknown; s++ {
-		require.Equal(t, s, Named(s.Names()...))
-	}
+	require.Equal(t, []string{"Java", "franz-go"}, (Java | FranzGo).Names())
 }
 
 func TestMigrationBlockers(t *testing.T) {

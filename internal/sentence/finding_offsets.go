@@ -234,7 +234,7 @@ func FallingBehind(group string, partitions map[string][]int32, r Rates, canScal
 	d := Diagnosis{
 		Summary:  human.Name(group) + " is falling behind in " + somePartitions(partitions) + ", with a lag of " + human.Seconds(r.AgeMs),
 		Evidence: r.evidence(),
-		Remedy:   "Speed up processing, or add partitions. More members alone will not help, because each partition has its own already.",
+		Remedy:   "Speed up processing, or add partitions. More members alone will not help, because every partition already has its own member.",
 	}
 	if canScale {
 		d.Remedy = "Add members, or speed up processing."

@@ -26,5 +26,5 @@ func PlanHashNeedsRacks(topic string) string {
 // PlanHashNeedsTopicID returns a message stating that a hash cannot be predicted because the controller chooses the ID
 // of the new topic.
 func PlanHashNeedsTopicID(topic string) string {
-	return fmt.Sprintf("the controller chooses the id of topic %s", human.Name(topic))
+	return fmt.Sprintf("the controller chooses the ID of topic %s", human.Name(topic))
 }

@@ -26,7 +26,7 @@ type exporter struct {
 	start func(ctx context.Context, dir string) (*process.Sidecar, error)
 
 	// These hold one value per run.
-	cpu, peakMiB, scrapeMs, series []float64
+	cpu, peakMiB, mappedMiB, scrapeMs, series []float64
 }
 
 // exporters returns the sidecars, and the other programs that were given. The first of -programs also runs with
@@ -90,10 +90,10 @@ func compareExporters(ctx context.Context, dir string, n int) error {
 		}
 	}
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS, MiB\tscrape, ms\tseries\tCPU in each run\n", n)
+	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS, MiB\tof which mapped\tscrape, ms\tseries\tCPU in each run\n", n)
 	for _, e := range results {
-		fmt.Fprintf(w, "%s\t%.2f\t%.0f\t%.0f\t%.0f\t%.2f\n", e.name, 100*median(e.cpu), median(e.peakMiB), median(e.scrapeMs),
-			median(e.series), percentages(e.cpu))
+		fmt.Fprintf(w, "%s\t%.2f\t%.0f\t%.0f\t%.0f\t%.0f\t%.2f\n", e.name, 100*median(e.cpu), median(e.peakMiB),
+			median(e.mappedMiB), median(e.scrapeMs), median(e.series), percentages(e.cpu))
 	}
 	return w.Flush()
 }
@@ -149,6 +149,7 @@ func (e *exporter) measure(ctx context.Context, p *process.Sidecar) error {
 	after, err := p.Usage()
 	e.cpu = append(e.cpu, float64(after.CPU-before.CPU)/float64(time.Since(began)))
 	e.peakMiB, e.scrapeMs = append(e.peakMiB, float64(after.Peak)/(1<<20)), append(e.scrapeMs, median(scrapes))
+	e.mappedMiB = append(e.mappedMiB, float64(after.Mapped)/(1<<20))
 	e.series = append(e.series, float64(bytes.Count(body, []byte("\n"))-bytes.Count(body, []byte("\n#"))-1))
 	return err
 }

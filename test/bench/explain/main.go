@@ -95,7 +95,7 @@ func measure(ctx context.Context, m mix, runs int) error {
 func show(what string, all []replayed) time.Duration {
 	slices.SortFunc(all, func(a, b replayed) int { return cmp.Compare(a.cpu, b.cpu) })
 	median := all[len(all)/2].cpu
-	fmt.Printf("  %-8s %5d ms (%d to %d), %.2f million records a second\n", what, median.Milliseconds(),
+	fmt.Printf("  %-8s %5d ms (%d to %d), %.2f million records per second\n", what, median.Milliseconds(),
 		all[0].cpu.Milliseconds(), all[len(all)-1].cpu.Milliseconds(), float64(all[0].records)/median.Seconds()/1e6)
 	return median
 }

@@ -18,6 +18,7 @@ type Usage struct {
 	CPU      time.Duration // cumulative CPU time
 	Resident int64         // current resident memory, in bytes
 	Peak     int64         // peak resident memory, in bytes
+	Mapped   int64         // the part of Resident that is mapped from files, mostly from the binary
 }
 
 // Usage returns the sidecar's resource usage so far.
@@ -41,7 +42,7 @@ func (s *Sidecar) Usage() (u Usage, err error) {
 	if err != nil {
 		return u, err
 	}
-	u.Resident, u.Peak = status["VmRSS"]*1024, status["VmHWM"]*1024
+	u.Resident, u.Peak, u.Mapped = status["VmRSS"]*1024, status["VmHWM"]*1024, status["RssFile"]*1024
 	return u, nil
 }
 

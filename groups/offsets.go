@@ -49,8 +49,8 @@ type offsetDetail struct {
 	topicID  kafka.TopicID
 }
 
-// topicOffsets holds a group's offsets for one topic. Partitions up to the first gap are stored in a slice and the rest
-// in a map, so memory is proportional to the number of offsets rather than to the highest partition number.
+// topicOffsets holds a group's offsets for one topic. Partitions up to twice the number of offsets are stored in a slice
+// and the rest in a map, so memory is proportional to the number of offsets rather than to the highest partition number.
 type topicOffsets struct {
 	name   unique.Handle[string] // interned across all groups
 	dense  []committed
@@ -69,6 +69,10 @@ func (t *topicOffsets) get(partition int32) (committed, bool) {
 }
 
 func (t *topicOffsets) put(partition int32, c committed) {
+	// A client may commit only partition 9999 of a topic, which must not grow the slice that far.
+	if p := int(partition); p >= len(t.dense) && p <= 2*t.size {
+		t.extend(p + 1)
+	}
 	if uint32(partition) < uint32(len(t.dense)) {
 		if t.dense[partition].recordOffset < 0 {
 			t.size++
@@ -76,33 +80,31 @@ func (t *topicOffsets) put(partition int32, c committed) {
 		t.dense[partition] = c
 		return
 	}
-	// A client may commit only partition 9999 of a topic, which must not grow the slice that far.
-	if int(partition) != len(t.dense) {
-		if t.sparse == nil {
-			t.sparse = make(map[int32]committed)
-		}
-		before := len(t.sparse)
-		t.sparse[partition] = c
-		t.size += len(t.sparse) - before
-		return
+	if t.sparse == nil {
+		t.sparse = make(map[int32]committed)
 	}
-	t.dense = append(t.dense, c)
-	t.size++
-	t.absorb()
+	before := len(t.sparse)
+	t.sparse[partition] = c
+	t.size += len(t.sparse) - before
 }
 
-// absorb moves offsets from the map to the slice once the gap in the partition numbers before them has been filled.
-func (t *topicOffsets) absorb() {
-	for len(t.sparse) > 0 {
+// extend grows the slice to at least n partitions, and moves their offsets out of the map.
+func (t *topicOffsets) extend(n int) {
+	for {
 		next := int32(len(t.dense))
 		c, ok := t.sparse[next]
+		if !ok && len(t.dense) >= n {
+			break
+		}
 		if !ok {
-			return
+			c.recordOffset = kafka.UnknownOffset
 		}
 		t.dense = append(t.dense, c)
 		delete(t.sparse, next)
 	}
-	t.sparse = nil
+	if len(t.sparse) == 0 {
+		t.sparse = nil
+	}
 }
 
 func (t *topicOffsets) has(partition int32) bool {

@@ -147,6 +147,23 @@ func TestSparsePartitions(t *testing.T) {
 	require.Empty(t, s.groups["g"].offsets.of([]byte("t")).dense)
 }
 
+// A partition without a commit must not keep the partitions after it in the map, which is several times slower.
+func TestGapsKeepOffsetsDense(t *testing.T) {
+	s := NewShard(0, Options{})
+	for round := range 2 {
+		for p := int32(99); p > 0; p-- {
+			k, o := modelKey{"g", "t", p}, modelOffset{offset: int64(round)}
+			s.Replay(&Record{Offset: 1, ProducerID: noProducer, Key: k.bytes(t), Value: o.bytes(t)})
+		}
+	}
+	offsets := s.Offsets("g")
+	require.Len(t, offsets, 99)
+	for i, o := range offsets {
+		require.Equal(t, [2]int64{int64(i + 1), 1}, [2]int64{int64(o.Partition), o.Offset})
+	}
+	require.Nil(t, s.groups["g"].offsets.of([]byte("t")).sparse)
+}
+
 // commits returns a log with one offset commit for each combination of group, topic and partition.
 func commits(tb testing.TB, groups, topics, partitions int, metadata string) (out []Record) {
 	for g := range groups {

@@ -3,6 +3,7 @@
 package notifications
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -106,10 +107,7 @@ func TestNotifications(t *testing.T) {
 	s.crashSidecar(standbyBroker)
 	time.Sleep(quietPeriod)
 
-	// A new client is needed, because the cluster's client has cached the failed broker as the coordinator.
-	described, err := kadm.NewClient(s.newClient(t.Context())).DescribeGroups(await.Context(t), poisonedGroup)
-	require.NoError(t, err)
-	require.Len(t, described[poisonedGroup].Members, 1, "the stuck consumer must follow its coordinator, or the finding ends")
+	require.Equal(t, 1, s.countMembers(poisonedGroup), "the stuck consumer must follow its coordinator, or the finding ends")
 
 	logf(t, "restarting broker %d", failingBroker)
 	restartedAt := time.Now()
@@ -236,6 +234,18 @@ func (s *scenario) awaitCoordinator(group string, id int32) {
 		return found.Err
 	})
 	logf(s.t, "broker %d coordinates group %s", id, group)
+}
+
+// countMembers returns the number of members in a classic group. It uses a new client, which has no failed
+// coordinator in its cache, and retries because that client may first try a failed broker.
+func (s *scenario) countMembers(group string) (members int) {
+	admin := kadm.NewClient(s.newClient(s.t.Context()))
+	await.Until(s.t, "a broker describes group "+group, func() error {
+		described, err := admin.DescribeGroups(s.t.Context(), group)
+		members = len(described[group].Members)
+		return errors.Join(err, described.Error())
+	})
+	return members
 }
 
 // awaitAffectedGroups waits until each affected group has a critical finding that would be sent if it stood alone.

@@ -106,7 +106,7 @@ func sideBySide(ctx context.Context, dir string, l *load, all []*exporter) error
 	for i, e := range all {
 		p, err := e.start(ctx, filepath.Join(dir, fmt.Sprint("store-", i)))
 		if err == nil {
-			defer p.Stop() // the exit status is irrelevant, and not every exporter handles the signal
+			defer p.Stop() // the exit status is irrelevant, and not every exporter exits cleanly
 			err = p.Await(ctx, 5*time.Minute, time.Second, "/metrics")
 		}
 		if err != nil {

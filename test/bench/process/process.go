@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/kraftside/kraftside/test/realkafka"
@@ -79,10 +80,11 @@ func (s *Sidecar) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// Stop interrupts the sidecar and waits for it to exit. It returns an error unless the exit is clean.
+// Stop terminates the sidecar and waits for it to exit. It returns an error unless the exit is clean. It sends SIGTERM,
+// because the children of a shell's background job ignore SIGINT unless they handle it.
 func (s *Sidecar) Stop() error {
 	s.client.CloseIdleConnections()
-	if err := s.cmd.Process.Signal(os.Interrupt); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := s.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
 	<-s.ended

@@ -24,7 +24,7 @@ type instrument struct {
 var observed = []instrument{
 	{"kraftside.build.info", "", false, "Always 1. The labels give the kraftside and Go versions."},
 	{"kraftside.cluster.info", "", false, "Always 1. The labels describe the cluster and this sidecar's role in it."},
-	{"kraftside.ready", "", false, "1 if /readyz answers 200, else 0."},
+	{"kraftside.ready", "", false, "1 if /readyz returns 200, otherwise 0."},
 	{"kraftside.panics", "", true, "Panics that the sidecar recovered from, by component."},
 	{"kraftside.quarantined", "", false, "Partitions, groups or tasks that are quarantined after repeated panics, by component."},
 	{"kraftside.brokers", "", false, "Registered brokers, including fenced brokers."},

@@ -99,7 +99,8 @@ func commandsPage() string {
 	b.WriteString("\n### Connection flags\n\nThese flags [select the sidecars to query](cli.md#targets-and-servers). " +
 		"Environment variables are in parentheses.\n")
 	writeFlags(&b, connection.Flags(), nil)
-	b.WriteString("\n### File flags\n\nThese flags make a command [read log files](cli.md#reading-files) instead.\n")
+	b.WriteString("\n### File flags\n\nThese flags make a command [read log files](cli.md#reading-files) or " +
+		"[the cluster itself](cli.md#without-a-sidecar) instead.\n")
 	writeFlags(&b, both.Flags(), groups[:1])
 	for _, c := range root.Commands() {
 		writeCommand(&b, c, groups)

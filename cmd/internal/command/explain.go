@@ -30,11 +30,14 @@ func explainCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "explain {GROUP | --all}",
 		GroupID: live,
-		Short:   "Explain why a group rebalanced, with the records that prove it",
-		Long: `explain shows why a group rebalanced: the member, topic, partition or rack that changed, and the record that
-proves it. A cause that no record proves is marked as likely, followed by the reasoning. If a later event made the
-coordinator notice the change, that event is shown as the trigger. The output also shows how long the rebalance took,
-which members delayed it, and how long each partition was paused.
+		Short:   "Explain what is wrong with a group, and why it rebalanced",
+		Long: `explain first shows a group's current problems, such as a stuck partition or a crash loop, each with its
+evidence and fix.
+
+It then shows why the group rebalanced: the member, topic, partition or rack that changed, and the record that proves
+it. A cause that no record proves is marked as likely, followed by the reasoning. If a later event made the coordinator
+notice the change, that event is shown as the trigger. The output also shows how long the rebalance took, which members
+delayed it, and how long each partition was paused.
 
 With --all, it explains the rebalances of all groups, and combines those caused by the same metadata change. Text output
 then shows 10 changes with 20 rebalances each; -o wide shows all of them. Other rebalances are counted by kind of cause,

@@ -24,9 +24,9 @@ func statusCommand(out *display.Output) *cobra.Command {
 		GroupID: live,
 		Short:   "Show cluster health, consumer lag and rebalances in progress",
 		Long: `status shows a one-screen summary, with the worst problems first: offline and under-replicated partitions,
-brokers that are down or unsafe to restart, and coordinators whose clock is off by a minute or more. It then lists
-rebalances in progress, the groups with the most consumer lag, groups that rebalanced more than once in 15 minutes, and
-recent metadata changes.
+brokers that are down or unsafe to restart, and coordinators whose clock is off by a minute or more. It also lists the
+groups that need attention, rebalances in progress, the groups with the most consumer lag, groups that rebalanced more
+than once in 15 minutes, and recent metadata changes.
 
 The last part shows which sidecars are responding, how far each has read the metadata log and __consumer_offsets, and
 why any sidecar is not ready.

@@ -3,7 +3,9 @@ package pipeline
 import (
 	"encoding/binary"
 	"iter"
+	"time"
 
+	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -31,6 +33,16 @@ func (c *coordinator) is(p *image.Partition) bool {
 // increased by only 1.
 func (c *coordinator) keepsCache(p *image.Partition, snapshot bool) bool {
 	return c.leader == p.Leader && c.leaderEpoch < p.LeaderEpoch && (!snapshot || c.leaderEpoch+1 == p.LeaderEpoch)
+}
+
+// replaces returns the time of c's election if a source still fetches the partition from an earlier leader, and zero
+// otherwise. Polled metadata is too coarse to date an election, so it proves nothing.
+func (c coordinator) replaces(p *offsetslog.Progress) time.Time {
+	isFetching := p.Leader != kafka.NoNode && !p.OnDisk && !p.Since.IsZero()
+	if !isFetching || p.Leader == c.leader || p.LeaderEpoch >= c.leaderEpoch || c.loaded.Polled() {
+		return time.Time{}
+	}
+	return time.UnixMilli(c.loaded.AppendTime) // long ago if the election predates the history
 }
 
 // findCoordinators updates the group coordinators from the newest image, which has the given provenance. A new

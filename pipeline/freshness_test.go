@@ -23,7 +23,7 @@ func threePartitions(t *testing.T) *webtest.Cluster {
 		`TopicRecord {"name":"__consumer_offsets","topicId":"$9"}`,
 		`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[1,2],"isr":[1,2],"leader":1}`,
 		`PartitionRecord {"topicId":"$9","partitionId":1,"replicas":[1,2],"isr":[1,2],"leader":1}`,
-		`PartitionRecord {"topicId":"$9","partitionId":2,"replicas":[1,2],"isr":[1,2],"leader":2}`,
+		`PartitionRecord {"topicId":"$9","partitionId":2,"replicas":[1,2],"isr":[1,2],"leader":2,"leaderEpoch":0}`,
 	)
 	for partition, group := range []string{"c", "a", "b"} {
 		c.Groups(int32(partition), `3 {"groupId":"`+group+`"} {"epoch":1}`)
@@ -49,6 +49,21 @@ func TestFreshnessIsPerPartition(t *testing.T) {
 	require.Equal(t, pipeline.Current, f.Metadata())
 	require.Equal(t, pipeline.Outdated, f.OfPartition(1).Offsets())
 	require.Equal(t, pipeline.Current, f.OfPartition(0).Offsets())
+}
+
+// A broker that resumes after a freeze claims to lead its old partitions, and reports no new records.
+func TestReadingFromAFormerLeaderIsOutdated(t *testing.T) {
+	c := threePartitions(t)
+	readFrom := func(leader kafka.NodeID, epoch kafka.Epoch) pipeline.Currency {
+		c.GroupsProgress(offsetslog.Progress{Partition: 2, Leader: leader, LeaderEpoch: epoch, Since: c.Now()})
+		return c.View().Freshness(c.Now()).OfPartition(2).Offsets()
+	}
+	c.Metadata(`PartitionChangeRecord {"topicId":"$9","partitionId":2,"leader":1}`)
+	require.Equal(t, pipeline.Current, readFrom(2, 0), "the source has time to follow an election")
+	c.Wait(6 * time.Second)
+	require.Equal(t, pipeline.Outdated, readFrom(2, 0))
+	require.Equal(t, pipeline.Current, readFrom(1, 1))
+	require.Equal(t, pipeline.Current, readFrom(2, 2), "the source may learn of an election before the image does")
 }
 
 func TestFilesAreNeverOutdated(t *testing.T) {

@@ -94,6 +94,8 @@ type Partition struct {
 	CompleteSince int64
 
 	topicID kafka.TopicID
+	// leaderReplaced is when the broker that the partition is fetched from lost its leadership, or zero if it has not.
+	leaderReplaced time.Time
 }
 
 // newView returns a view of the state, or nil if nothing has changed since the last view.
@@ -126,6 +128,7 @@ func (s *state) newView() *View {
 	for _, number := range slices.Sorted(maps.Keys(s.followed.logs)) {
 		p := s.followed.logs[number].status()
 		p.Answers, p.Coordinator = s.answers(number), s.verdicts.leader(number)
+		p.leaderReplaced = s.verdicts.coordinators[number].replaces(&p.Progress)
 		p.CompleteSince = s.followed.logs[number].bumps.Coverage().Since
 		v.Partitions = append(v.Partitions, p)
 		if events := s.followed.logs[number].offsetEvents(); events != nil {

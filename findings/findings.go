@@ -67,8 +67,8 @@ const (
 var kinds = []Kind{
 	coordinatorUnavailable, partitionsOffline, underMinISR, openTransaction, rebalanceWaiting, topicMissing,
 	topologyInvalid, notSubscribed, topicDeleted, partitionsUnassigned, instanceIDConflict, crashLoop, messagesLost,
-	recordsDropped, offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog, commitsOneShort, stuck,
-	neverCommitted, noConsumers, memberTimeouts, rebalanceStorm, retentionRisk, offsetsExpiring,
+	recordsDropped, memberTimeouts, offsetsOscillate, offsetsRewound, offsetsSkipped, offsetsRemoved, aheadOfLog,
+	commitsOneShort, stuck, neverCommitted, noConsumers, rebalanceStorm, retentionRisk, offsetsExpiring,
 	hotPartition, fallingBehind, behind, unevenAssignment, subscriptionsDiffer, idleMembers, offsetResetApplied,
 	commitsWithoutMembers,
 }

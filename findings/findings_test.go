@@ -237,6 +237,13 @@ var cases = map[string]struct {
 			r.Pauses = []rebalance.Pause{{Reason: rebalance.PauseSilent, Timeout: 10 * second}}
 		}
 	}, []string{"warning memberTimeouts"}},
+	"timeouts precede the rewind that they cause": {func(d *diagnosis) {
+		d.depart("a", "a", "a")
+		for _, r := range d.rebalances[:2] {
+			r.Pauses = []rebalance.Pause{{Reason: rebalance.PauseSilent, Timeout: 10 * second}}
+		}
+		d.event(groups.OffsetsRewound, minute, 1, true)
+	}, []string{"warning memberTimeouts", "warning offsetsRewound"}},
 	"crash loop before the first commit": {func(d *diagnosis) {
 		d.offsets, d.lag = nil, nil
 		d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9}}

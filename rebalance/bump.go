@@ -174,7 +174,12 @@ func (o *operation) converts() bool {
 	if o.after.Type == groups.Classic && len(o.after.Members) > 0 && o.has(record.TypeConsumerGroupMetadata, true) {
 		return true // even if the previous state is missing
 	}
-	return o.before != nil && o.before.Type != o.after.Type && len(o.before.Members) > 0
+	if o.before == nil || len(o.before.Members) == 0 {
+		// The classic group's members, whose record is missing, are carried over before the new member joins.
+		return o.after.Type == groups.Consumer && o.has(record.TypeGroupMetadata, true) &&
+			slices.ContainsFunc(o.after.Members, func(m *groups.Member) bool { return m.ClassicProtocol })
+	}
+	return o.before.Type != o.after.Type
 }
 
 // convert records that op converted the group to another protocol. The conversion becomes a cause of the group's next

@@ -163,9 +163,9 @@ func (s *settlement) classic() {
 	}
 }
 
-// endsEarly reports whether the part of the metadata log that has been read ends before the epoch bump, by more than
-// the clock tolerance Skew.
-func (s *settlement) endsEarly() bool { return s.e.past.Clock()+Skew < s.b.time }
+// endsEarly reports whether the part of the metadata log that has been read ends before the epoch bump. It allows
+// no clock tolerance, because a group leader can react to a topic change within a second.
+func (s *settlement) endsEarly() bool { return s.e.past.Clock() < s.b.time }
 
 // metadataMaxAge is the default metadata.max.age.ms, which is the maximum time in milliseconds that a group leader
 // takes to notice a topic change.

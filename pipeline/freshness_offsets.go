@@ -146,10 +146,10 @@ func (v *View) partitionObstacle(p *Partition, now time.Time) (o Obstacle, found
 		o = problemObstacle(p.Problem, now)
 		o.Effect = max(o.Effect, p.loadingEffect())
 		return o, true
-	case !p.leaderReplaced.IsZero() && now.Sub(p.leaderReplaced) > gracePeriod:
+	case !p.Loading && !p.leaderReplaced.IsZero() && now.Sub(p.leaderReplaced) > gracePeriod:
 		// A broker that was frozen or cut off keeps serving its old log until it learns of the election.
 		return Obstacle{
-			Effect: max(Outdated, p.loadingEffect()), Do: retryAdvice,
+			Effect: Outdated, Do: retryAdvice,
 			What: fmt.Sprintf("kraftside still reads from broker %d, which is no longer the leader", p.Leader),
 		}, true
 	case p.OnDisk && p.Answers && !v.replicaInSync(p):

@@ -147,7 +147,7 @@ func TestSparsePartitions(t *testing.T) {
 	require.Empty(t, s.groups["g"].offsets.of([]byte("t")).dense)
 }
 
-// A partition without a commit must not keep the partitions after it in the map, which is several times slower.
+// A partition without a commit must not keep the partitions after it in the map, which is slower.
 func TestGapsKeepOffsetsDense(t *testing.T) {
 	s := NewShard(0, Options{})
 	for round := range 2 {

@@ -216,6 +216,7 @@ var layers = map[string]layer{
 	"dist/image":    {why: "builds the container image as an OCI layout without Docker; a separate module"},
 
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},
+	"test/kraftsidebin":                 {why: "builds the kraftside binary for tests that run it", testing: true},
 	"test/realkafka":                    {why: "starts real Kafka brokers on loopback", imports: []string{"*"}, testing: true},
 	"test/docs":                         {why: "checks the links in the documentation", testing: true},
 	"test/fields":                       {why: "sets every field of a struct, so that a test can name a field that was missed", testing: true},

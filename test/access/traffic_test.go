@@ -19,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/proxy"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
@@ -45,7 +46,7 @@ type observed struct {
 
 // TestTraffic measures what each level costs the cluster, and checks it against the default budget.
 func TestTraffic(t *testing.T) {
-	binary(t)
+	kraftsidebin.Path(t)
 	c := realkafka.Start(t, realkafka.Config{
 		Version: jvm.Newest, Controllers: 1, Brokers: 3, JavaOptions: []string{"-Xmx512m"},
 		Properties: map[string]string{"offsets.topic.num.partitions": "50"},

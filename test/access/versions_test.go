@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -92,7 +93,7 @@ func (s *sidecar) awaitLag(t *testing.T, group string, messages int64) {
 // TestFindsControllers checks that the full level needs no controller address if the controllers are reachable, and
 // that a cluster without groups is not mistaken for one that hides __consumer_offsets.
 func TestFindsControllers(t *testing.T) {
-	binary(t)
+	kraftsidebin.Path(t)
 	c := realkafka.Start(t, realkafka.Config{Version: jvm.Newest, Controllers: 1, Brokers: 1})
 	status := startSidecar(t, "--bootstrap-server", c.Bootstrap()[0]).awaitReady(t)
 	require.Equal(t, &api.Access{Level: full, Missing: []api.Reason{}}, status.Access)

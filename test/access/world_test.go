@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
@@ -19,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -39,7 +39,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T, c realkafka.Config) *world {
-	binary(t) // compiling must not compete with Kafka
+	kraftsidebin.Path(t) // compiling must not compete with Kafka
 	c.Security = &realkafka.Security{Protocol: "SASL_SSL", Users: map[string]string{}}
 	for _, user := range levels {
 		c.Security.Users[user] = "secret"
@@ -89,25 +89,10 @@ func (w *world) createTopic(t *testing.T, name string, partitions int32) {
 	require.NoError(t, err)
 }
 
-func binary(t *testing.T) string {
-	path, err := buildOnce()
-	require.NoError(t, err)
-	return path
-}
-
-var buildOnce = sync.OnceValues(func() (string, error) {
-	const path = "../../bin/e2e/kraftside"
-	build := exec.Command("go", "build", "-tags", "grpcnotrace,detectors", "-ldflags", "-w", "-o", path, "../../cmd/kraftside")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
-	}
-	return filepath.Abs(path)
-})
-
 // kraftside runs a command, and returns its standard output and standard error. Findings are not an error.
 func kraftside(t *testing.T, args ...string) (out, notes string, err error) {
 	var stderr strings.Builder
-	cmd := exec.CommandContext(t.Context(), binary(t), args...)
+	cmd := exec.CommandContext(t.Context(), kraftsidebin.Path(t), args...)
 	cmd.Stderr = &stderr
 	stdout, err := cmd.Output()
 	if exit := new(exec.ExitError); err != nil && (!errors.As(err, &exit) || exit.ExitCode() != 3) {
@@ -127,7 +112,7 @@ func startSidecar(t *testing.T, args ...string) *sidecar {
 	log, err := os.Create(s.log)
 	require.NoError(t, err)
 	defer log.Close()
-	s.cmd = exec.Command(binary(t), append([]string{"run", "--http.listen", "127.0.0.1:0", "--admin.listen="}, args...)...)
+	s.cmd = exec.Command(kraftsidebin.Path(t), append([]string{"run", "--http.listen", "127.0.0.1:0", "--admin.listen="}, args...)...)
 	s.cmd.Stderr = log
 	jvm.DieWithParent(s.cmd)
 	require.NoError(t, s.cmd.Start())

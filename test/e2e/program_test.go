@@ -5,14 +5,13 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 )
 
 // program is the kraftside binary.
@@ -21,28 +20,7 @@ type program struct {
 	env  []string // in addition to the test's environment
 }
 
-func build(t testing.TB) program {
-	path, err := buildOnce()
-	require.NoError(t, err)
-	return program{path: path}
-}
-
-// buildOnce builds the kraftside binary and returns its path. The path is fixed, so that go build can skip linking if
-// nothing changed.
-var buildOnce = sync.OnceValues(func() (string, error) {
-	// Listing the command's sources makes them inputs of go test's result cache.
-	for _, dir := range []string{"../../cmd", "../../internal"} {
-		if err := filepath.WalkDir(dir, func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {
-			return "", err
-		}
-	}
-	const path = "../../bin/e2e/kraftside"
-	out, err := exec.Command("go", "build", "-tags", "grpcnotrace,detectors", "-ldflags", "-w", "-o", path, "../../cmd/kraftside").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
-	}
-	return filepath.Abs(path)
-})
+func build(t testing.TB) program { return program{path: kraftsidebin.Path(t)} }
 
 // output runs a command that must succeed, and returns its standard output.
 func (p program) output(t testing.TB, args ...string) string {

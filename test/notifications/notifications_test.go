@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -140,7 +141,7 @@ func startScenario(t *testing.T) *scenario {
 		webhook:      newReceiver(t, "the webhook", decodeWebhook),
 	}
 	// Compile first, so that the compiler does not compete with Kafka.
-	binary, alertmanager := buildSidecar(t), startAlertmanager(t, logDir, s.alertmanager.url)
+	binary, alertmanager := kraftsidebin.Path(t), startAlertmanager(t, logDir, s.alertmanager.url)
 	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Properties: map[string]string{
 		"auto.create.topics.enable":               "false",
 		"offsets.topic.num.partitions":            fmt.Sprint(offsetsPartitions),

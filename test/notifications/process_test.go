@@ -53,14 +53,6 @@ type sidecar struct {
 	store string
 }
 
-func buildSidecar(t *testing.T) string {
-	binary := filepath.Join(t.TempDir(), "kraftside")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,detectors", "-ldflags", "-w",
-		"-o", binary, "../../cmd/kraftside").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return binary
-}
-
 // startSidecars starts one sidecar per broker, with env as its environment. Sidecar N listens on 127.0.0.N.
 func (s *scenario) startSidecars(binary string, env ...string) {
 	port := freePort(s.t)

@@ -22,6 +22,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -39,9 +40,7 @@ func newTestCluster(t *testing.T, properties map[string]string) *testCluster {
 }
 
 func newTestClusterOf(t *testing.T, brokers int, properties map[string]string) *testCluster {
-	s := &testCluster{program: filepath.Join(t.TempDir(), "kraftside")}
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,detectors", "-o", s.program, "../../cmd/kraftside").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	s := &testCluster{program: kraftsidebin.Path(t)}
 	properties["metadata.log.max.record.bytes.between.snapshots"] = "100000000" // keep the whole log, which is read again at the end
 	properties["auto.create.topics.enable"] = "false"
 	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: brokers, Properties: properties})

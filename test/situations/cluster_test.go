@@ -20,6 +20,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
@@ -51,9 +52,7 @@ type source struct {
 const localBroker = 1
 
 func newTestCluster(t *testing.T, config realkafka.Config) *testCluster {
-	s := &testCluster{t: t, program: filepath.Join(t.TempDir(), "kraftside")}
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,detectors", "-o", s.program, "../../cmd/kraftside").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	s := &testCluster{t: t, program: kraftsidebin.Path(t)}
 	s.Cluster = realkafka.Start(t, config)
 	s.tools = newTools(t, jvm.Newest)
 	s.startAll()

@@ -90,7 +90,7 @@ func compareExporters(ctx context.Context, dir string, n int) error {
 		}
 	}
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS, MiB\tof which mapped\tscrape, ms\tseries\tCPU in each run\n", n)
+	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS, MiB\tmapped at the end\tscrape, ms\tseries\tCPU in each run\n", n)
 	for _, e := range results {
 		fmt.Fprintf(w, "%s\t%.2f\t%.0f\t%.0f\t%.0f\t%.0f\t%.2f\n", e.name, 100*median(e.cpu), median(e.peakMiB),
 			median(e.mappedMiB), median(e.scrapeMs), median(e.series), percentages(e.cpu))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"path/filepath"
 	"runtime"
-	"syscall"
 	"time"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
@@ -13,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/bench/process"
 )
 
 // replayed is the result of a replay.
@@ -39,7 +39,7 @@ func replay(ctx context.Context, dir string, explain bool) (r replayed, err erro
 		return r, err
 	}
 	runtime.GC()
-	before := cpu()
+	before := process.OwnCPU()
 	if err := offsetslog.ReadFiles(ctx, []string{filepath.Join(dir, offsetsPartition)}, p.GroupsSink()); err != nil {
 		return r, err
 	}
@@ -47,7 +47,7 @@ func replay(ctx context.Context, dir string, explain bool) (r replayed, err erro
 		return r, err
 	}
 	p.Finish()
-	r.cpu = cpu() - before
+	r.cpu = process.OwnCPU() - before
 	r.records = p.Stats().GroupRecords
 	for _, partition := range p.View().Partitions {
 		for _, n := range partition.Anomalies.Counts {
@@ -82,11 +82,4 @@ func markRead(sink offsetslog.Sink) error {
 		return err
 	}
 	return sink.Append(offsetslog.NewBatch(0, &batch, new(recordbatch.Decoder)))
-}
-
-// cpu returns the CPU time that the process has used so far.
-func cpu() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only on an invalid argument
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -62,4 +63,14 @@ func (s *Sidecar) status() (map[string]int64, error) {
 		}
 	}
 	return values, nil
+}
+
+// OwnCPU returns the CPU time that the calling process and its finished children have used.
+func OwnCPU() (total time.Duration) {
+	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+		var u syscall.Rusage
+		_ = syscall.Getrusage(who, &u) // fails only on an invalid argument
+		total += time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	}
+	return total
 }

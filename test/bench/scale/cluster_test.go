@@ -112,7 +112,7 @@ func manyGroups(tb testing.TB, n int) *cluster {
 	return c
 }
 
-// largeGroup returns a cluster with one group of n members and ten partitions per member. All members join at once, one
+// largeGroup returns a cluster with one group of n members and ten partitions per member. All members join together, one
 // leaves, one joins, and then half of them are replaced. The last rebalance of a KIP-848 group is still in progress.
 func largeGroup(tb testing.TB, n int, assignor string) *cluster {
 	g := &group{cluster: newCluster(tb, 10*n), id: largeID, assignor: assignor}

@@ -14,7 +14,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"text/tabwriter"
 	"time"
@@ -121,21 +120,11 @@ func measure(run func() (bytes int)) cost {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	began := cpu()
+	began := process.OwnCPU()
 	bytes := run()
-	took := cpu() - began
+	took := process.OwnCPU() - began
 	runtime.ReadMemStats(&after)
 	return cost{took, int(after.TotalAlloc - before.TotalAlloc), bytes}
-}
-
-// cpu returns the CPU time that the process and its finished children have used.
-func cpu() (total time.Duration) {
-	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
-		var u syscall.Rusage
-		_ = syscall.Getrusage(who, &u) // fails only on an invalid argument
-		total += time.Duration(u.Utime.Nano() + u.Stime.Nano())
-	}
-	return total
 }
 
 func liveHeap() float64 {
@@ -159,9 +148,9 @@ func compare(b *testing.B, n int, build func(testing.TB, int) *cluster) {
 	var heap [2]float64
 	var built [2]time.Duration
 	for i, size := range []int{n, 10 * n} {
-		before, began := liveHeap(), cpu()
+		before, began := liveHeap(), process.OwnCPU()
 		sidecars[i] = serve(build(b, size))
-		built[i], heap[i] = cpu()-began, liveHeap()-before
+		built[i], heap[i] = process.OwnCPU()-began, liveHeap()-before
 	}
 	fmt.Fprintf(out, "\n%d and %d\tms\t\t\tMB allocated\t\t\tkB of output\n", n, 10*n)
 	row := func(name string, run func(*sidecar) int) {

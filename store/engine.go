@@ -10,9 +10,10 @@ import (
 )
 
 // These sizes configure Pebble and bound an idle sidecar's memory use: one active memtable, one being flushed, and the
-// block cache. The store is read only once, at startup.
+// block cache. The store is read only once, at startup. With smaller memtables, compactions fall behind when thousands
+// of groups rebalance together.
 const (
-	memTableBytes   = 1 << 20
+	memTableBytes   = 2 << 20
 	blockCacheBytes = 2*memTableBytes + 1<<20 // Pebble reserves the memtables from the cache
 	blockBytes      = 32 << 10
 	openFiles       = 64
@@ -72,7 +73,7 @@ func (e *engine) options(cache *pebble.Cache, maxBytes int64) *pebble.Options {
 	// Writes are spread across the key space, so a compaction rewrites most of the store, and there are no reads in the
 	// meantime that would benefit. Compaction is therefore delayed until flushed files could use up the size limit's
 	// slack. Pebble starts compacting at half of this threshold.
-	o.L0CompactionThreshold = int(min(max(maxBytes/4/memTableBytes, 4), 32))
+	o.L0CompactionThreshold = int(min(max(maxBytes/4/memTableBytes, 4), 64))
 	o.L0StopWritesThreshold = 3 * o.L0CompactionThreshold
 	o.Experimental.TombstoneDenseCompactionThreshold = -1 // these compactions only speed up reads
 	o.Levels[0].BlockSize = blockBytes                    // inherited by the lower levels

@@ -69,8 +69,8 @@ opening its own ports, so that it cannot take a port from a broker that starts l
 	return c
 }
 
-// gcPercent is the garbage collector's headroom over the live heap. A sidecar allocates so little that collecting more
-// often than by default costs almost no CPU time.
+// gcPercent is the garbage collector's headroom over the live heap. It is below Go's default, because a sidecar's
+// memory is reserved in every broker pod, while the extra collections take little CPU time unless many groups rebalance.
 const gcPercent = 40
 
 // stopLimit is the shutdown deadline. Shutdown takes about a second unless the disk hangs.

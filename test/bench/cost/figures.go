@@ -26,7 +26,6 @@ type figures struct {
 	log            float64 // growth of __consumer_offsets, in bytes per second
 	store          float64 // size on disk
 	full           float64 // size on disk with a full rebalance history
-	growth         float64 // store growth per rebalance
 	series         int
 	spans          float64 // per second
 	otlp           float64 // bytes per second
@@ -182,7 +181,10 @@ const (
 	// keptRebalances and keptOfGroup are the store's retention limits, in total and per group.
 	keptRebalances = 10_000
 	keptOfGroup    = 50
-	fillTimeout    = 5 * time.Minute
+	// fillBatch is how many rebalances fill triggers before it waits for the sidecars. A sidecar that falls behind by
+	// more than telemetry.otlp.max-age does not count the rebalances.
+	fillBatch   = 1000
+	fillTimeout = 5 * time.Minute
 )
 
 // fill rebalances the groups until the stores reach their retention limit, and records their sizes.
@@ -195,17 +197,22 @@ func fill(ctx context.Context, l *load, subjects []*subject, all []figures) (err
 	}
 	n := min(keptRebalances, keptOfGroup*len(l.groups))
 	progress("%d rebalances", n)
-	if err := l.rebalances(ctx, n); err != nil {
-		return err
+	for from := 0; from < n; from += fillBatch {
+		to := min(from+fillBatch, n)
+		if err := l.rebalances(ctx, from, to); err != nil {
+			return err
+		}
+		for i, s := range subjects {
+			if err := s.awaitExplained(ctx, &before[i], to, &all[i]); err != nil {
+				return err
+			}
+		}
 	}
-	for i, s := range subjects {
-		err = errors.Join(err, s.awaitFull(ctx, &before[i], n, &all[i]))
-	}
-	return err
+	return nil
 }
 
-// awaitFull waits until n more rebalances are explained, and records the size of the store.
-func (s *subject) awaitFull(ctx context.Context, before *counters, n int, f *figures) error {
+// awaitExplained waits until n more rebalances are explained than in before, and records the size of the store.
+func (s *subject) awaitExplained(ctx context.Context, before *counters, n int, f *figures) error {
 	for late := time.Now().Add(fillTimeout); ; time.Sleep(time.Second) {
 		after, err := s.read(ctx)
 		if err != nil {
@@ -213,7 +220,6 @@ func (s *subject) awaitFull(ctx context.Context, before *counters, n int, f *fig
 		}
 		if after.rebalances >= before.rebalances+float64(n) {
 			f.full = float64(after.storeBytes)
-			f.growth = float64(after.storeBytes-before.storeBytes) / float64(n)
 			return nil
 		}
 		if time.Now().After(late) {

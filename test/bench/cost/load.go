@@ -132,11 +132,11 @@ func (l *load) commit(ctx context.Context, g *group) error {
 	return err
 }
 
-// rebalances triggers n rebalances in total, spread round-robin over the groups.
-func (l *load) rebalances(ctx context.Context, n int) error {
+// rebalances triggers the rebalances numbered [from, to), which are spread round-robin over the groups in pairs.
+func (l *load) rebalances(ctx context.Context, from, to int) error {
 	rebalancing, ctx := errgroup.WithContext(ctx)
 	rebalancing.SetLimit(maxInFlight)
-	for i := range (n + 1) / 2 {
+	for i := from / 2; i < (to+1)/2; i++ {
 		rebalancing.Go(func() error { return rebalance(ctx, l.groups[i%len(l.groups)]) })
 	}
 	return rebalancing.Wait()

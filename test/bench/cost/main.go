@@ -192,7 +192,6 @@ func table(all []figures) error {
 	row("offsets topic growth, kB/s", func(f figures) string { return fmt.Sprintf("%.1f", f.log/1e3) })
 	row("store, MiB", func(f figures) string { return mebi(f.store) })
 	row("store with full history, MiB", func(f figures) string { return mebi(f.full) })
-	row("store growth until then, MiB/h", func(f figures) string { return mebi(f.growth * f.rebalances * 3600) })
 	row("series", func(f figures) string { return strconv.Itoa(f.series) })
 	row("spans per rebalance", func(f figures) string { return fmt.Sprintf("%.1f", f.spans/f.rebalances) })
 	row("spans/h", func(f figures) string { return fmt.Sprintf("%.0f", f.spans*3600) })

@@ -155,7 +155,7 @@ judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, startin
 exporter: ## compare the series that kafka_exporter collects from brokers with those it collects from sidecars, and with kraftside's own (EXPORTER=path to kafka_exporter)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestAdminClients ./test/e2e -kafka $(KAFKA) -kafka-exporter $(if $(EXPORTER),$(abspath $(EXPORTER)),kafka_exporter)
 
-exporters: ## compare the CPU, memory and scrape time with other lag exporters (15 minutes; KMINION and EXPORTER=paths to their binaries; BENCHFLAGS)
+exporters: ## compare the CPU, memory and scrape time with other lag exporters (20 minutes; KMINION and EXPORTER=paths to their binaries; BENCHFLAGS)
 	$(GO) run ./test/bench/cost -groups 1000,10000 -members 0 -for 105s -kminion $(or $(KMINION),kminion) \
 		-kafka-exporter $(or $(EXPORTER),kafka_exporter) $(BENCHFLAGS)
 
@@ -222,7 +222,7 @@ workflows: ## check the GitHub Actions workflows
 fuzz: ## run every fuzz test for FUZZTIME (20s) each
 	GO=$(GO) .ci/fuzz $(FUZZTIME)
 
-bench: ## benchmark the metadata image against Kafka's implementation, and regenerate the plots in docs/performance.md (35 minutes; BENCHFLAGS)
+bench: ## benchmark the metadata image against Kafka's implementation, and regenerate the plots in docs/performance.md (25 minutes; BENCHFLAGS)
 	$(GO) run ./test/bench/compare $(BENCHFLAGS)
 
 bench-smoke: ## run the benchmark on a small cluster, to check that it still works

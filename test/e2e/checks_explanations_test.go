@@ -58,7 +58,8 @@ func asLogged(v *pipeline.View, group string, list []api.Rebalance) []api.Rebala
 			r := *kept
 			r.SeenAt, r.Recovery = 0, nil
 			logged := api.NewRebalance(v, &r)
-			list[i].DurationMs, list[i].Cost, list[i].Pauses = logged.DurationMs, logged.Cost, logged.Pauses
+			list[i].DurationMs, list[i].DurationPartial = logged.DurationMs, logged.DurationPartial
+			list[i].Cost, list[i].Pauses = logged.Cost, logged.Pauses
 		}
 	}
 	return list

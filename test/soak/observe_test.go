@@ -5,9 +5,12 @@ package soak
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,14 +32,16 @@ func (s *soak) observe(g *tasks) {
 				f(ctx)
 			})
 		}
-		isrs := map[string][]int32{}
+		var partitions map[string]sampledPartition
 		poll(func(ctx context.Context) {
 			resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, broker)
 			if err != nil || !s.oracle.advance(resp) {
-				clear(isrs)
+				partitions = nil
 				return
 			}
-			s.oracle.record(cluster, id, clusterFacts(resp, isrs))
+			var f facts
+			f, partitions = clusterFacts(resp, partitions)
+			s.oracle.record(cluster, id, f)
 		})
 		previous := map[string]span{}
 		poll(func(ctx context.Context) {
@@ -87,10 +92,19 @@ func brokerDown(id int32) string         { return fmt.Sprintf("broker %d is down
 func leaderlessWithout(id int32) string  { return fmt.Sprintf("leaderless without broker %d", id) }
 func underMinISRWithout(id int32) string { return fmt.Sprintf("under min ISR without broker %d", id) }
 
-// clusterFacts returns the facts in a broker's response. isrs holds the ISRs in its previous response, and is updated.
-// Replicas join and leave an ISR one at a time, so the facts also cover the ISRs that may have existed in between.
-func clusterFacts(resp *kmsg.MetadataResponse, isrs map[string][]int32) facts {
-	f := facts{}
+// sampledPartition is a partition's state in one Metadata response.
+type sampledPartition struct {
+	isr   []int32
+	facts facts
+}
+
+// clusterFacts returns the facts in a broker's response, and the partitions to pass as previous with its next response.
+// previous is nil if the preceding request failed.
+//
+// The facts cover every state that may have existed between the two responses. Partitions change one at a time, so a
+// count can rise and fall again between samples, and replicas join and leave an ISR one at a time.
+func clusterFacts(resp *kmsg.MetadataResponse, previous map[string]sampledPartition) (facts, map[string]sampledPartition) {
+	f, current := facts{}, map[string]sampledPartition{}
 	var up []int32
 	for _, b := range resp.Brokers {
 		up = append(up, b.NodeID)
@@ -102,24 +116,65 @@ func clusterFacts(resp *kmsg.MetadataResponse, isrs map[string][]int32) facts {
 		for _, p := range topic.Partitions {
 			name := fmt.Sprint(*topic.Topic, "-", p.Partition)
 			one := partitionFacts(p.Replicas, p.ISR, up, p.Leader < 0)
-			if previous, known := isrs[name]; known {
-				for _, id := range p.Replicas {
-					if was := slices.Contains(previous, id); was != slices.Contains(p.ISR, id) {
-						between := without(previous, id)
-						if !was {
-							between = append(between, id)
-						}
-						one.widen(partitionFacts(p.Replicas, between, up, len(between) == 0))
+			current[name] = sampledPartition{p.ISR, maps.Clone(one)}
+			before, existed := previous[name]
+			if previous != nil {
+				one.widen(before.facts)
+			}
+			for _, id := range p.Replicas {
+				if was := slices.Contains(before.isr, id); existed && was != slices.Contains(p.ISR, id) {
+					between := without(before.isr, id)
+					if !was {
+						between = append(between, id)
 					}
+					one.widen(partitionFacts(p.Replicas, between, up, len(between) == 0))
 				}
 			}
-			isrs[name] = p.ISR
 			for quantity, n := range one {
 				f.add(quantity, n.low, n.high)
 			}
 		}
 	}
-	return f
+	for name, before := range previous {
+		if _, exists := current[name]; !exists {
+			for quantity, n := range before.facts {
+				f.add(quantity, 0, n.high)
+			}
+		}
+	}
+	return f, current
+}
+
+func TestClusterFactsCoverStatesBetweenSamples(t *testing.T) {
+	// response has a partition for each ISR. The first partition has three replicas, and the second has two.
+	response := func(isrs ...[]int32) *kmsg.MetadataResponse {
+		topic := kmsg.MetadataResponseTopic{Topic: new("orders")}
+		for i, isr := range isrs {
+			topic.Partitions = append(topic.Partitions, kmsg.MetadataResponseTopicPartition{
+				Partition: int32(i), Leader: 3, Replicas: [][]int32{{1, 2, 3}, {1, 3}}[i], ISR: isr,
+			})
+		}
+		return &kmsg.MetadataResponse{
+			Brokers: []kmsg.MetadataResponseBroker{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}},
+			Topics:  []kmsg.MetadataResponseTopic{topic},
+		}
+	}
+	var previous map[string]sampledPartition
+	for _, step := range []struct {
+		name string
+		isrs [][]int32
+		want span
+	}{
+		{"first sample", [][]int32{{2, 3}, {3}}, exactly(1)},
+		{"broker 1 rejoins both ISRs, in either order", [][]int32{{1, 2, 3}, {1, 3}}, span{0, 2}},
+		{"no change", [][]int32{{1, 2, 3}, {1, 3}}, exactly(1)},
+		{"a partition is deleted, and an ISR shrinks", [][]int32{{2, 3}}, span{0, 2}},
+		{"a partition is created, and an ISR expands", [][]int32{{1, 2, 3}, {1, 3}}, span{0, 2}},
+	} {
+		var f facts
+		f, previous = clusterFacts(response(step.isrs...), previous)
+		assert.Equal(t, step.want, f[underMinISRWithout(3)], step.name)
+	}
 }
 
 func partitionFacts(replicas, isr, up []int32, leaderless bool) facts {

@@ -29,10 +29,11 @@ var build = sync.OnceValues(func() (string, error) {
 		}
 	}
 	// The path is fixed, so that go build can skip linking if nothing changed.
-	const path = "../../bin/e2e/kraftside"
-	cmd := exec.Command("go", "build", "-tags", "grpcnotrace,detectors", "-ldflags", "-w", "-o", path, "../../cmd/kraftside")
+	const path = "bin/e2e/kraftside"
+	// -C selects the main module, since test/kube is a module of its own.
+	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,detectors", "-ldflags", "-w", "-o", path, "./cmd/kraftside")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
 	}
-	return filepath.Abs(path)
+	return filepath.Abs("../../" + path)
 })

@@ -14,6 +14,9 @@ const (
 	silenceTimeout = 4 * time.Second
 	// silenceInterval is how often the quorum is queried after that.
 	silenceInterval = 5 * time.Second
+	// confirmTimeout is how long the bound must keep advancing for old records to be attributed to clock skew. It leaves
+	// time for one query of the quorum.
+	confirmTimeout = silenceInterval + 2*boundInterval
 )
 
 // silence holds the state for distinguishing an idle metadata log from a local copy that has fallen behind. A broker
@@ -21,8 +24,11 @@ const (
 // when the log is idle. Without this check, stale metadata would go unnoticed.
 type silence struct {
 	advancedAt time.Time // when the bound last advanced
+	resumedAt  time.Time // when the first bound arrived, or the bound last advanced after a silence
 	queriedAt  time.Time
-	// unconfirmed is set from the first bound until the bound advances or the quorum responds.
+	// unconfirmed is set from resumedAt until the quorum responds or the bound has kept advancing for confirmTimeout.
+	// A single advance proves nothing, because a broker that was frozen or cut off first applies old records. Record
+	// timestamps alone cannot decide either, because the controller's clock may be behind.
 	unconfirmed bool
 	// highWatermark is the highest value that the quorum has reported. since is the start of the silence if the quorum
 	// is not responding, and zero otherwise.
@@ -32,14 +38,21 @@ type silence struct {
 }
 
 // trackSilence processes the committed offset or error that the Bound returned. If the offset has not advanced for too
-// long, it queries the quorum for its high watermark.
+// long, or has only reached old records, it queries the quorum for its high watermark.
 func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) {
 	s, now := &d.silence, time.Now()
-	if s.advancedAt.IsZero() || end > d.end {
-		*s = silence{advancedAt: now, highWatermark: kafka.UnknownOffset, unconfirmed: d.end < 0}
+	switch advanced := end > d.end; {
+	case s.advancedAt.IsZero() || advanced && d.end < 0:
+		*s = silence{advancedAt: now, resumedAt: now, unconfirmed: true, highWatermark: kafka.UnknownOffset}
 		return
+	case advanced && now.Sub(s.advancedAt) >= silenceTimeout:
+		s.advancedAt, s.resumedAt, s.unconfirmed, s.since = now, now, true, time.Time{}
+		return
+	case advanced:
+		s.advancedAt, s.since = now, time.Time{}
+		s.unconfirmed = s.unconfirmed && now.Sub(s.resumedAt) < confirmTimeout
 	}
-	if d.config.HighWatermark == nil || now.Sub(s.advancedAt) < silenceTimeout && !d.mayBeAbandoned() ||
+	if d.config.HighWatermark == nil || now.Sub(s.advancedAt) < silenceTimeout && !d.mayBeBehind() ||
 		now.Sub(s.queriedAt) < silenceInterval {
 		d.reportSilence(failed)
 		return
@@ -59,16 +72,18 @@ func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) 
 	d.reportSilence(failed)
 }
 
-// mayBeAbandoned reports whether the log had already ended in an old record when reading began, as on the disk of a
-// dead broker, and nothing has shown yet that the log is merely idle.
-func (d *Dir) mayBeAbandoned() bool {
-	return d.silence.unconfirmed && d.config.HighWatermark != nil && d.delivered.Offset >= d.end && d.lastTime > 0 &&
-		time.Since(time.UnixMilli(d.lastTime)) > silenceTimeout
+// mayBeBehind reports whether the log ends in an old record, as on the disk of a dead broker or of a broker that is
+// catching up, and nothing has shown yet that the log is merely idle.
+func (d *Dir) mayBeBehind() bool {
+	last := time.UnixMilli(d.lastTime)
+	arrivedLate := d.lastTime > 0 && d.silence.resumedAt.Sub(last) > 2*boundInterval
+	return d.silence.unconfirmed && d.config.HighWatermark != nil && d.delivered.Offset >= d.end && arrivedLate &&
+		time.Since(last) > silenceTimeout
 }
 
 // silentSince returns the value of Progress.SilentSince.
 func (d *Dir) silentSince() time.Time {
-	if d.mayBeAbandoned() {
+	if d.mayBeBehind() {
 		return time.UnixMilli(d.lastTime)
 	}
 	return d.silence.since

@@ -77,7 +77,7 @@ func (v *View) behindText() string {
 	case m.HighWatermark == kafka.UnknownOffset:
 		return "the high watermark of the metadata log is not known yet"
 	case !m.SilentSince.IsZero():
-		return "the controller quorum is not responding"
+		return "the controller quorum has not confirmed that the metadata is current"
 	default:
 		return fmt.Sprintf("the metadata log has been read up to offset %d, %s behind",
 			m.Delivered.Offset-1, human.Count(m.Lag(), "record"))

@@ -132,10 +132,6 @@ func (s *state) backfill(q *backfillRequest, got *backfillResponse) (copied int,
 
 // adoptPartition applies one partition's part of a page, and advances has.Below.
 func (s *state) adoptPartition(l *groupLog, has *inventory, c *partitionCopy) (copied int, err error) {
-	// Otherwise a rebalance that is in progress here could be replaced, and its end would never be reported.
-	if l.at.Offset < c.Next && len(c.Rebalances)+len(c.OffsetEvents) > 0 {
-		return 0, errPeerAhead
-	}
 	attempted := s.outbox.attempts(l.Partition()) // a retry must send the same bytes (invariant 9)
 	for _, offset := range slices.Backward(slices.Sorted(maps.Keys(c.Rebalances))) {
 		id := rebalance.ID{ClusterID: s.explainer.ClusterID, TopicID: has.TopicID, Partition: l.Partition(), Offset: offset}
@@ -143,9 +139,19 @@ func (s *state) adoptPartition(l *groupLog, has *inventory, c *partitionCopy) (c
 		if err != nil {
 			return copied, err
 		}
-		if has.Below = min(has.Below, offset); !attempted[offset] && l.bumps.Adopt(r, c.CompleteSince) {
+		has.Below = min(has.Below, offset)
+		switch {
+		case attempted[offset] || offset >= l.at.Offset:
+		case l.at.Offset < c.Next && s.endsOpenRebalance(r):
+			// The end may be in the records that are still unread, and would never be reported. Only this rebalance
+			// waits, because a sidecar that reads a busy partition from disk is always a few seconds behind its peers.
+			has.deferred = true
+		case l.bumps.Adopt(r, c.CompleteSince):
 			copied++
 		}
+	}
+	if has.deferred && !c.More {
+		return copied, errPeerAhead
 	}
 	// The peer vouches for the gap only if it has read past it, and no other gap has appeared since the first page.
 	if c.More || c.CompleteSince >= has.CompleteSince || c.Next < has.gapEnd || l.bumps.Coverage().GapEnd != has.gapEnd {
@@ -158,6 +164,13 @@ func (s *state) adoptPartition(l *groupLog, has *inventory, c *partitionCopy) (c
 	l.bumps.Filled(c.CompleteSince)
 	s.viewBuilder.changed = true
 	return copied, nil
+}
+
+// endsOpenRebalance reports whether adopting r would replace or supersede a rebalance that is in progress here.
+func (s *state) endsOpenRebalance(r *rebalance.Rebalance) bool {
+	return slices.ContainsFunc(s.explainer.Group(r.Group), func(own *rebalance.Rebalance) bool {
+		return own.Open() && !own.Replaced && own.ID.Offset <= r.ID.Offset
+	})
 }
 
 // adoptChanges applies the metadata changes in a page, and advances q.ChangesBelow. The changes are not passed to

@@ -38,6 +38,8 @@ type inventory struct {
 	Held          map[kafka.Offset]rebalance.Detail `cbor:"Held"`
 
 	gapEnd kafka.Offset // the sender's rebalance.Coverage.GapEnd when it requested the first page
+	// deferred is set if the sender has left a rebalance for a later round, because it had not read far enough.
+	deferred bool
 }
 
 // backfillResponse is one page of the history that the sender of a backfillRequest lacks.

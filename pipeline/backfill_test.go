@@ -84,15 +84,46 @@ func TestBackfillOffsetEvents(t *testing.T) {
 	require.Equal(t, peer.p.View().OffsetEvents(0), c.p.View().OffsetEvents(0))
 }
 
-func TestBackfillWaitsUntilCaughtUp(t *testing.T) {
+// A sidecar that reads a busy partition from disk never catches up with its peers.
+func TestBackfillWhileBehind(t *testing.T) {
 	peer, c := newSidecar(t), newSidecar(t)
 	peer.rejoin("g", 1)
 	c.skipTo(peer)
-	peer.write(0, offset("g", 0, 6))
+	peer.rejoin("g", 2)
+	peer.catchUp()
+	copied, _, err := c.backfillFrom(peer)
+	require.NoError(t, err)
+	require.Equal(t, 1, copied)
+	require.Len(t, c.p.View().Rebalances("g"), 1, "the sidecar will read generation 2 itself")
+	require.EqualValues(t, 1, c.p.View().Rebalances("g")[0].Epoch)
+	require.Zero(t, c.p.View().Partitions[0].CompleteSince)
+}
+
+// A sidecar must read the end of an open rebalance itself, or it would never export that rebalance.
+func TestBackfillDefersOpenRebalances(t *testing.T) {
+	peer, c := newSidecar(t), newSidecar(t)
+	peer.rejoin("missed", 1)
+	c.skipTo(peer)
+	for _, s := range []*cluster{peer, c} {
+		s.write(0, member("open"), epoch("open", 2, s.fresh("orders")), target("open", 2), reached("open", "m", 2))
+		s.write(0, memberNamed("open", "n"), epoch("open", 3, s.fresh("orders")), target("open", 3), reached("open", "n", 3))
+		s.catchUp()
+	}
+	peer.write(0, reached("open", "m", 3))
+	peer.catchUp()
+	require.False(t, peer.p.View().Rebalances("open")[0].Open())
+
 	_, _, err := c.backfillFrom(peer)
 	require.ErrorIs(t, err, errPeerAhead)
-	require.Empty(t, c.p.View().Rebalances("g"))
+	require.True(t, c.p.View().Rebalances("open")[0].Open())
+	require.Len(t, c.p.View().Rebalances("missed"), 1)
 	require.Positive(t, c.p.View().Partitions[0].CompleteSince)
+
+	c.write(0, reached("open", "m", 3))
+	_, _, err = c.backfillFrom(peer)
+	require.NoError(t, err)
+	require.Len(t, c.p.Pending(10), 1)
+	require.Zero(t, c.p.View().Partitions[0].CompleteSince)
 }
 
 // A sidecar that loses its store rereads rebalances that it has already exported. Its peers remember how far it got.

@@ -95,7 +95,7 @@ func (s *soak) judge(e *exchange) (result outcome, evidence []string) {
 		w, tolerance := s.windowFor(c.subject, e)
 		wrong := c.contradictions(w.facts)
 		switch {
-		case len(wrong) > 0 && w.complete && !s.coordinatorMayLag(c, w, e):
+		case len(wrong) > 0 && w.complete && !c.fellBetweenSamples(w):
 			result = violation
 			evidence = append(evidence, fmt.Sprintf("%s, with a tolerance of %s: %s", c.subject, tolerance,
 				strings.Join(wrong, ", ")))
@@ -106,13 +106,16 @@ func (s *soak) judge(e *exchange) (result outcome, evidence []string) {
 	return result, evidence
 }
 
-// coordinatorMayLag reports whether a claim may reflect records that a former coordinator committed, and that the new
-// one does not describe yet. A new leader starts with the high watermark that it had as a follower, which cannot
-// advance while the partition is under min ISR.
-func (s *soak) coordinatorMayLag(c claim, w window, e *exchange) bool {
-	_, hasEpoch := w.facts["epoch"]
-	health := s.oracle.window(cluster, e.sent, e.received.Add(lookahead))
-	return hasEpoch && c.facts["epoch"].low > w.facts["epoch"].high && health.facts["under min ISR"].high > 0
+// fellBetweenSamples reports whether the claim describes an epoch that began and ended between two samples, and
+// contradicts Kafka only in its members, which the oracle has therefore not seen.
+func (c claim) fellBetweenSamples(w window) bool {
+	epoch, known := c.facts["epoch"]
+	if !known || slices.Contains(w.epochs, epoch.low) {
+		return false
+	}
+	c.facts, c.partial = maps.Clone(c.facts), true
+	maps.DeleteFunc(c.facts, func(name string, _ span) bool { return strings.HasPrefix(name, hasMember) })
+	return len(c.contradictions(w.facts)) == 0
 }
 
 // windowFor returns what Kafka said about a subject around the time of an exchange, and the tolerance that it used.

@@ -45,8 +45,9 @@ func (s *soak) observe(g *tasks) {
 		})
 		previous := map[string]span{}
 		poll(func(ctx context.Context) {
+			caughtUp := caughtUpPartitions(ctx, broker)
 			for _, group := range groupIDs {
-				if !s.oracle.coordinates(id, group) {
+				if !s.oracle.coordinates(id, group) || !caughtUp[groups.PartitionFor(group, offsetsPartitions)] {
 					continue
 				}
 				if f := describe(ctx, broker, id, group); f != nil {
@@ -59,6 +60,30 @@ func (s *soak) observe(g *tasks) {
 			}
 		})
 	}
+}
+
+// caughtUpPartitions reports which partitions of __consumer_offsets the broker leads with a high watermark that has
+// reached the start of its leader epoch. Until then, ListOffsets fails (KIP-207), and the broker describes its groups as
+// of the high watermark that it had as a follower, which may omit records that the former leader committed.
+func caughtUpPartitions(ctx context.Context, broker *kgo.Broker) (caughtUp [offsetsPartitions]bool) {
+	topic := kmsg.ListOffsetsRequestTopic{Topic: kafka.OffsetsTopic}
+	for number := range int32(offsetsPartitions) {
+		p := kmsg.NewListOffsetsRequestTopicPartition()
+		p.Partition, p.Timestamp = number, -1 // the latest offset
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.Topics = append(req.Topics, topic)
+	resp, err := req.RequestWith(ctx, broker)
+	if err != nil {
+		return caughtUp
+	}
+	for _, topic := range resp.Topics {
+		for _, p := range topic.Partitions {
+			caughtUp[p.Partition] = p.ErrorCode == 0
+		}
+	}
+	return caughtUp
 }
 
 // advance records the leaders of __consumer_offsets. It returns false if another broker has already reported newer
@@ -199,6 +224,9 @@ func without(ids []int32, id int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(other int32) bool { return other == id })
 }
 
+// hasMember is the prefix of the facts about a group's members.
+const hasMember = "has member "
+
 // groupFacts returns the facts about a group that exists. Kafka does not report the generation of a classic group.
 func groupFacts(kind, state string, coordinator, epoch int32, members []string) facts {
 	f := facts{}
@@ -210,7 +238,7 @@ func groupFacts(kind, state string, coordinator, epoch int32, members []string) 
 		f.add("epoch", int(epoch), int(epoch))
 	}
 	for _, id := range members {
-		f.count("has member "+id, true)
+		f.count(hasMember+id, true)
 	}
 	return f
 }

@@ -82,7 +82,8 @@ func (o *oracle) record(subject string, broker int32, f facts) {
 type window struct {
 	facts    facts // the range of each quantity; nil if there are no samples
 	brokers  []int32
-	complete bool // there is no gap longer than maxGap
+	epochs   []int // the group epoch of each sample
+	complete bool  // there is no gap longer than maxGap
 }
 
 // window returns what Kafka said about a subject between two times. It includes the preceding sample, which describes
@@ -104,6 +105,7 @@ func (o *oracle) window(subject string, from, to time.Time) (w window) {
 			w.facts = maps.Clone(s.facts)
 		}
 		w.facts.widen(s.facts)
+		w.epochs = append(w.epochs, s.facts["epoch"].low)
 		w.complete, w.brokers, last = w.complete && s.at.Sub(last) < maxGap, append(w.brokers, s.broker), s.at
 	}
 	w.complete = w.complete && to.Sub(last) < maxGap

@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"reflect"
@@ -57,10 +58,23 @@ func (c check) verify(t testing.TB, s *subject) error {
 
 // rebalances returns a group's rebalances from a sidecar, oldest first.
 func rebalances(t testing.TB, address, id string) []api.Rebalance {
+	t.Helper()
+	all, err := tryRebalances(t, address, id)
+	require.NoError(t, err)
+	return all
+}
+
+// tryRebalances is like rebalances, but returns an error if the sidecar is still starting.
+func tryRebalances(t testing.TB, address, id string) ([]api.Rebalance, error) {
+	t.Helper()
+	encoded, err := tryGet(t, address, "/v1/groups/"+id+"/rebalances?last=100")
+	if err != nil {
+		return nil, err
+	}
 	var body api.Rebalances
-	getJSON(t, address, "/v1/groups/"+id+"/rebalances?last=100", &body)
+	require.NoError(t, json.Unmarshal(encoded, &body))
 	slices.Reverse(body.Rebalances)
-	return body.Rebalances
+	return body.Rebalances, nil
 }
 
 func settled(all []api.Rebalance) bool {
@@ -74,13 +88,24 @@ func getJSON(t testing.TB, address, path string, to any) {
 
 func get(t testing.TB, address, path string) []byte {
 	t.Helper()
+	body, err := tryGet(t, address, path)
+	require.NoError(t, err)
+	return body
+}
+
+// tryGet returns an error for status 503, and fails the test for any other server error.
+func tryGet(t testing.TB, address, path string) ([]byte, error) {
+	t.Helper()
 	resp, err := http.Get("http://" + address + path)
 	require.NoError(t, err)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
+	if resp.StatusCode == http.StatusServiceUnavailable {
+		return nil, fmt.Errorf("%s: %s", path, body)
+	}
 	require.Less(t, resp.StatusCode, 500, "%s: %s", path, body)
-	return body
+	return body, nil
 }
 
 func encode(t testing.TB, v any) string {

@@ -132,7 +132,10 @@ func (k *killing) newest() (r api.Rebalance, err error) {
 	if err != nil {
 		return r, err
 	}
-	all := rebalances(k.t, address, k.group)
+	all, err := tryRebalances(k.t, address, k.group)
+	if err != nil {
+		return r, err
+	}
 	if len(all) == 0 {
 		return r, fmt.Errorf("there is no rebalance")
 	}

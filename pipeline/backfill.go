@@ -140,13 +140,13 @@ func (s *state) adoptPartition(l *groupLog, has *inventory, c *partitionCopy) (c
 			return copied, err
 		}
 		has.Below = min(has.Below, offset)
-		switch {
-		case attempted[offset] || offset >= l.at.Offset:
-		case l.at.Offset < c.Next && s.endsOpenRebalance(r):
-			// The end may be in the records that are still unread, and would never be reported. Only this rebalance
-			// waits, because a sidecar that reads a busy partition from disk is always a few seconds behind its peers.
-			has.deferred = true
-		case l.bumps.Adopt(r, c.CompleteSince):
+		if attempted[offset] || offset >= l.at.Offset {
+			continue
+		}
+		// A deferred rebalance does not block the others, because a sidecar that reads a busy partition from disk is
+		// always a few seconds behind its peers.
+		changed, deferred := l.bumps.Adopt(r, c.CompleteSince, l.at.Offset < c.Next)
+		if has.deferred = has.deferred || deferred; changed {
 			copied++
 		}
 	}
@@ -164,13 +164,6 @@ func (s *state) adoptPartition(l *groupLog, has *inventory, c *partitionCopy) (c
 	l.bumps.Filled(c.CompleteSince)
 	s.viewBuilder.changed = true
 	return copied, nil
-}
-
-// endsOpenRebalance reports whether adopting r would replace or supersede a rebalance that is in progress here.
-func (s *state) endsOpenRebalance(r *rebalance.Rebalance) bool {
-	return slices.ContainsFunc(s.explainer.Group(r.Group), func(own *rebalance.Rebalance) bool {
-		return own.Open() && !own.Replaced && own.ID.Offset <= r.ID.Offset
-	})
 }
 
 // adoptChanges applies the metadata changes in a page, and advances q.ChangesBelow. The changes are not passed to

@@ -132,17 +132,23 @@ func (p *Partition) Filled(since int64) {
 
 // Adopt adds another sidecar's record of an ended rebalance to the partition's history, or merges it with the existing
 // record. It takes ownership of r, and reports whether the history changed. completeSince is the other sidecar's
-// Coverage.Since. The partition must have been read at least as far as the other sidecar has read it.
+// Coverage.Since, and behind is true if the other sidecar has read the partition further than this one.
+//
+// While this sidecar is behind, Adopt defers a record that would end a rebalance that is in progress here: the end may
+// be in the unread records, and would then never be reported. Offer a deferred record again later.
 //
 // Neither OnBegin nor OnChange is called, so an adopted rebalance is not exported or counted again.
-func (p *Partition) Adopt(r *Rebalance, completeSince int64) bool {
+func (p *Partition) Adopt(r *Rebalance, completeSince int64, behind bool) (changed, deferred bool) {
 	e, detail := p.e, r.Detail(completeSince)
 	if detail&ended == 0 || len(r.Causes) == 0 || r.ID.Offset < 0 || r.ID.Offset >= p.next || r.StartedAt < e.Horizon {
-		return false
+		return false, false
 	}
 	t := e.track(p.shard.Partition(), r.Group)
 	if t.partition != p.shard.Partition() {
-		return false
+		return false, false
+	}
+	if own := t.current(); behind && own != nil && own.Open() && own.ID.Offset <= r.ID.Offset {
+		return false, true
 	}
 	switch {
 	case detail&recoveryKnown == 0:
@@ -153,11 +159,11 @@ func (p *Partition) Adopt(r *Rebalance, completeSince int64) bool {
 	i, found := slices.BinarySearchFunc(t.rebalances, r.ID.Offset,
 		func(o *Rebalance, offset kafka.Offset) int { return cmp.Compare(o.ID.Offset, offset) })
 	if found && !p.merge(t, i, r, detail) || !found && !e.insert(t, i, r) {
-		return false
+		return false, false
 	}
 	e.changed[r.Group] = struct{}{}
 	e.trim()
-	return true
+	return true, false
 }
 
 // insert retains r at index i of the group's rebalances, unless it is too old for the per-group limit.

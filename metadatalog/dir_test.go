@@ -498,11 +498,11 @@ func TestProblemsOfADirectorySayWhatToDo(t *testing.T) {
 }
 
 // reformat replaces the metadata log with a different log.
-func reformat(t *testing.T, log *logdirtest.Log, time int64, batches int) {
+func reformat(t *testing.T, log *logdirtest.Log, ms int64, batches int) {
 	require.NoError(t, os.RemoveAll(log.Dir))
 	other := logdirtest.New(t, log.Dir, 0)
 	for range batches {
-		other.AppendBatch(recordbatch.Header{LeaderEpoch: 1, ProducerID: -1, BaseTimestamp: time, MaxTimestamp: time}, make([]recordbatch.Record, 1))
+		appendAt(other, time.UnixMilli(ms))
 	}
 }
 

@@ -9,7 +9,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/kraftside/kraftside/test/await"
 )
@@ -116,6 +119,18 @@ func (c claim) fellBetweenSamples(w window) bool {
 	c.facts, c.partial = maps.Clone(c.facts), true
 	maps.DeleteFunc(c.facts, func(name string, _ span) bool { return strings.HasPrefix(name, hasMember) })
 	return len(c.contradictions(w.facts)) == 0
+}
+
+func TestOnlyMembersOfUnsampledEpochsAreExcused(t *testing.T) {
+	w := window{epochs: []int{4, 6}, facts: facts{"exists": exactly(1), "epoch": {4, 6}, hasMember + "a": exactly(1)}}
+	withNewMember := func(epoch, exists int) claim {
+		return claim{facts: facts{"exists": exactly(exists), "epoch": exactly(epoch), hasMember + "b": exactly(1)}}
+	}
+	assert.True(t, withNewMember(5, 1).fellBetweenSamples(w))
+	assert.False(t, withNewMember(6, 1).fellBetweenSamples(w), "the epoch was sampled")
+	assert.False(t, withNewMember(7, 1).fellBetweenSamples(w), "Kafka never reached the epoch")
+	assert.False(t, withNewMember(5, 0).fellBetweenSamples(w), "the claim is also wrong about another quantity")
+	assert.False(t, claim{facts: facts{hasMember + "b": exactly(1)}}.fellBetweenSamples(w), "the claim has no epoch")
 }
 
 // windowFor returns what Kafka said about a subject around the time of an exchange, and the tolerance that it used.

@@ -203,23 +203,29 @@ func fill(ctx context.Context, l *load, subjects []*subject, all []figures) (err
 			return err
 		}
 		for i, s := range subjects {
-			if err := s.awaitExplained(ctx, &before[i], to, &all[i]); err != nil {
+			if err := s.awaitExplained(ctx, &before[i], to); err != nil {
 				return err
 			}
 		}
 	}
+	for i, s := range subjects {
+		after, err := s.read(ctx)
+		if err != nil {
+			return err
+		}
+		all[i].full = float64(after.storeBytes)
+	}
 	return nil
 }
 
-// awaitExplained waits until n more rebalances are explained than in before, and records the size of the store.
-func (s *subject) awaitExplained(ctx context.Context, before *counters, n int, f *figures) error {
+// awaitExplained waits until n more rebalances are explained than in before.
+func (s *subject) awaitExplained(ctx context.Context, before *counters, n int) error {
 	for late := time.Now().Add(fillTimeout); ; time.Sleep(time.Second) {
 		after, err := s.read(ctx)
 		if err != nil {
 			return err
 		}
 		if after.rebalances >= before.rebalances+float64(n) {
-			f.full = float64(after.storeBytes)
 			return nil
 		}
 		if time.Now().After(late) {

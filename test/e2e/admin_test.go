@@ -317,13 +317,7 @@ func (s *adminStage) settle(t *testing.T) {
 		return nil
 	})
 	s.awaitApplied(t, s.away)
-	end := s.metadataEnd(t)
-	eventually(t, "the sidecar has caught up on the metadata log", func() error {
-		if at := s.asked.View().Metadata.Delivered.Offset; at < end {
-			return fmt.Errorf("at offset %d of %d", at, end)
-		}
-		return s.asked.caughtUp()
-	})
+	s.asked.awaitMetadata(t, s.metadataEnd(t))
 }
 
 // nudge makes a group's coordinator write a record. The coordinator lists groups as of the last record in their

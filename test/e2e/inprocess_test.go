@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/sidecar"
 )
 
@@ -114,4 +115,16 @@ func (b *inProcess) caughtUp() error {
 func (b *inProcess) awaitCaughtUp(t testing.TB) {
 	t.Helper()
 	eventually(t, "the sidecar "+b.name+" catches up", b.caughtUp)
+}
+
+// awaitMetadata waits until the sidecar has read the metadata log up to end and is caught up. Use it after a write,
+// when the sidecar may still report no lag because it has not learned the new high watermark.
+func (b *inProcess) awaitMetadata(t testing.TB, end kafka.Offset) {
+	t.Helper()
+	eventually(t, "the sidecar "+b.name+" catches up on the metadata log", func() error {
+		if at := b.View().Metadata.Delivered.Offset; at < end {
+			return fmt.Errorf("at offset %d of %d", at, end)
+		}
+		return b.caughtUp()
+	})
 }

@@ -37,7 +37,7 @@ func (c *fixture) secretsStay(t *testing.T) {
 	require.NoError(t, altered.Error())
 	c.alterConfig(t, kmsg.ConfigResourceTypeBroker, "2", map[string]string{"some.plugin.password": configPassword})
 	token := c.delegationToken(t)
-	c.all.awaitCaughtUp(t)
+	c.all.awaitMetadata(t, c.metadataEnd(t))
 
 	client := sum(salted[:], "Client Key")
 	stored := sha256.Sum256(client)
@@ -53,7 +53,8 @@ func (c *fixture) secretsStay(t *testing.T) {
 		"the HMAC of a token":           token.HMAC,
 		"the HMAC of a token, as ASCII": []byte(base64.StdEncoding.EncodeToString(token.HMAC)),
 	}
-	metadata := copyDir(t, c.MetadataDir(1))
+	// Only the active controller is certain to have an acknowledged record. Brokers fetch it asynchronously.
+	metadata := copyDir(t, c.MetadataDir(c.active(t)))
 	segments, err := filepath.Glob(filepath.Join(metadata, "*.log"))
 	require.NoError(t, err)
 	shown := dumped(t, "json", true, segments...)

@@ -227,8 +227,19 @@ func (o *observer) Progress(p metadatalog.Progress) error {
 	return nil
 }
 
-// requireSameAs compares the delivered batches with the segments in dir.
+// requireSameAs compares the delivered batches with the segments in dir. It waits for missing batches, because the
+// replica in dir may be behind the observer.
 func (o *observer) requireSameAs(t *testing.T, dir string) {
+	await.Until(t, "the replica has every delivered batch", func() error {
+		if same := o.compareBatches(t, dir); same != len(o.batches) {
+			return fmt.Errorf("%s has %d of %d batches", dir, same, len(o.batches))
+		}
+		return nil
+	})
+}
+
+// compareBatches returns how many of the delivered batches are in dir. It fails the test if any of them differs.
+func (o *observer) compareBatches(t *testing.T, dir string) int {
 	segments, err := filepath.Glob(filepath.Join(dir, "*.log"))
 	require.NoError(t, err)
 	same := 0
@@ -249,5 +260,5 @@ func (o *observer) requireSameAs(t *testing.T, dir string) {
 		}
 		require.NoError(t, f.Close())
 	}
-	require.Equal(t, len(o.batches), same, "batches that match the broker's log")
+	return same
 }

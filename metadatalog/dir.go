@@ -24,7 +24,7 @@ type DirConfig struct {
 	ClusterID string
 	Bound     Bound
 	// HighWatermark queries the quorum's high watermark (see QuorumBound.HighWatermark). It is called when the local
-	// log stops advancing. If nil, an idle log is assumed to be up to date.
+	// log stops advancing or its records arrive late. If nil, the log is assumed to be up to date.
 	HighWatermark func(context.Context) (kafka.Offset, error)
 	// StartTime is the append time of the record before Run's start position, in Unix milliseconds, or 0 if unknown. It
 	// is used to detect that the log has been replaced by a different one.
@@ -230,6 +230,7 @@ func (d *Dir) deliver(b *recordbatch.Batch) error {
 		return err
 	}
 	d.delivered, d.lastTime, d.stalled = after(b), b.MaxTimestamp, time.Time{}
+	d.silence.observeDelay(b.MaxTimestamp)
 	if d.unpublished += b.Size; d.unpublished >= publishBytes {
 		return d.publish()
 	}

@@ -3,6 +3,7 @@ package metadatalog
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -30,8 +31,13 @@ type silence struct {
 	// A single advance proves nothing, because a broker that was frozen or cut off first applies old records. Record
 	// timestamps alone cannot decide either, because the controller's clock may be behind.
 	unconfirmed bool
-	// highWatermark is the highest value that the quorum has reported. since is the start of the silence if the quorum
-	// is not responding, and zero otherwise.
+	// delay is the age of the newest record when it was delivered, and minDelay is the lowest delay so far. Both include
+	// the controller's clock skew, so only their difference is meaningful.
+	delay, minDelay time.Duration
+	// reported is the high watermark in the quorum's most recent response.
+	reported kafka.Offset
+	// highWatermark is the highest value that the quorum has reported while the log was silent or behind. since is the
+	// start of the silence if the quorum is not responding, and zero otherwise.
 	highWatermark kafka.Offset
 	since         time.Time
 	cause         error
@@ -43,7 +49,9 @@ func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) 
 	s, now := &d.silence, time.Now()
 	switch advanced := end > d.end; {
 	case s.advancedAt.IsZero() || advanced && d.end < 0:
-		*s = silence{advancedAt: now, resumedAt: now, unconfirmed: true, highWatermark: kafka.UnknownOffset}
+		*s = silence{
+			advancedAt: now, resumedAt: now, unconfirmed: true, minDelay: math.MaxInt64, highWatermark: kafka.UnknownOffset,
+		}
 		return
 	case advanced && now.Sub(s.advancedAt) >= silenceTimeout:
 		s.advancedAt, s.resumedAt, s.unconfirmed, s.since = now, now, true, time.Time{}
@@ -52,24 +60,57 @@ func (d *Dir) trackSilence(ctx context.Context, end kafka.Offset, failed error) 
 		s.advancedAt, s.since = now, time.Time{}
 		s.unconfirmed = s.unconfirmed && now.Sub(s.resumedAt) < confirmTimeout
 	}
-	if d.config.HighWatermark == nil || now.Sub(s.advancedAt) < silenceTimeout && !d.mayBeBehind() ||
-		now.Sub(s.queriedAt) < silenceInterval {
-		d.reportSilence(failed)
-		return
+	switch {
+	case d.config.HighWatermark == nil || now.Sub(s.queriedAt) < silenceInterval:
+	case now.Sub(s.advancedAt) >= silenceTimeout || d.mayBeBehind():
+		d.checkIdle(ctx)
+	case end > d.end:
+		d.checkDelay(ctx, end)
 	}
-	s.queriedAt = now
-	queryCtx, cancel := context.WithTimeout(ctx, boundTimeout)
-	defer cancel()
-	highWatermark, err := d.config.HighWatermark(queryCtx)
-	if err == nil {
-		s.highWatermark, s.since, s.unconfirmed = max(s.highWatermark, highWatermark), time.Time{}, false
-		return
-	}
-	if s.since.IsZero() {
+	d.reportSilence(failed)
+}
+
+// checkIdle queries the quorum to determine whether a log without recent records is idle or behind.
+func (d *Dir) checkIdle(ctx context.Context) {
+	s := &d.silence
+	if s.cause = d.queryQuorum(ctx); s.cause == nil {
+		s.highWatermark, s.since, s.unconfirmed = max(s.highWatermark, s.reported), time.Time{}, false
+	} else if s.since.IsZero() {
 		s.since = s.advancedAt
 	}
-	s.cause = err
-	d.reportSilence(failed)
+}
+
+// checkDelay detects a broker that keeps applying records, but falls behind. A growing delay only triggers a query,
+// because a clock may have changed. The broker is behind if its bound, end, has not reached the reported high watermark
+// by the time of the next query.
+func (d *Dir) checkDelay(ctx context.Context, end kafka.Offset) {
+	s := &d.silence
+	behind := end < s.reported
+	if !behind && s.delay-s.minDelay < silenceTimeout {
+		return
+	}
+	_ = d.queryQuorum(ctx) // after a failure, the previous response is still a lower bound
+	if behind {
+		s.highWatermark = max(s.highWatermark, s.reported)
+	}
+}
+
+// queryQuorum updates silence.reported.
+func (d *Dir) queryQuorum(ctx context.Context) error {
+	d.silence.queriedAt = time.Now()
+	ctx, cancel := context.WithTimeout(ctx, boundTimeout)
+	defer cancel()
+	highWatermark, err := d.config.HighWatermark(ctx)
+	if err == nil {
+		d.silence.reported = highWatermark
+	}
+	return err
+}
+
+// observeDelay records the delivery of a record with the given append time, in Unix milliseconds.
+func (s *silence) observeDelay(appendTime int64) {
+	s.delay = time.Since(time.UnixMilli(appendTime))
+	s.minDelay = min(s.minDelay, s.delay)
 }
 
 // mayBeBehind reports whether the log ends in an old record, as on the disk of a dead broker or of a broker that is

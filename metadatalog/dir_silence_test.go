@@ -120,6 +120,72 @@ func TestDirToleratesControllerClockSkew(t *testing.T) {
 	})
 }
 
+// An overloaded broker can fall behind without ever pausing for silenceTimeout. That must be detected regardless of the
+// controller's clock, and for as long as the broker stays behind.
+func TestDirBrokerFallsBehindGradually(t *testing.T) {
+	for _, skew := range []time.Duration{0, -time.Minute, time.Minute} {
+		bubble(t, func(t *testing.T, log *logdirtest.Log) {
+			var quorum fakeBound
+			d := startConfigured(t, DirConfig{Dir: log.Dir, HighWatermark: quorum.CommittedEnd}, log, Position{}, 0)
+			// step commits one record, lets the broker apply the given number of records, and returns the reported lag.
+			step := func(applied int64) int64 {
+				appendAt(log, time.Now().Add(skew))
+				quorum.end.Add(1)
+				d.bound.end.Add(applied)
+				d.after(500 * time.Millisecond)
+				p := d.sink.progress()
+				return p.Lag()
+			}
+			for range 40 {
+				step(1)
+			}
+			require.LessOrEqual(t, quorum.asked.Load(), int64(1), "a broker that keeps up needs no queries")
+
+			for i := range int64(120) {
+				if lag, behind := step(i%2), time.Duration(i)*250*time.Millisecond; behind >= 10*time.Second {
+					require.Positive(t, lag, "%v behind, with a clock skew of %v", behind, skew)
+				}
+			}
+			for range 120 {
+				require.Positive(t, step(1), "a constant 30 s behind")
+			}
+			require.LessOrEqual(t, quorum.asked.Load(), int64(2*time.Minute/silenceInterval))
+
+			step(61)
+			step(1)
+			queries := quorum.asked.Load()
+			for range 40 {
+				require.Zero(t, step(1))
+			}
+			require.Equal(t, queries, quorum.asked.Load())
+		})
+	}
+}
+
+// After a failover to a controller whose clock is behind, records appear to arrive late. The log stays current, even
+// though the quorum is always slightly ahead of the broker or cannot be queried.
+func TestDirToleratesControllerClockChange(t *testing.T) {
+	for _, quorumResponds := range []bool{true, false} {
+		bubble(t, func(t *testing.T, log *logdirtest.Log) {
+			var quorum fakeBound
+			quorum.end.Store(1)
+			quorum.fails.Store(!quorumResponds)
+			d := startConfigured(t, DirConfig{Dir: log.Dir, HighWatermark: quorum.CommittedEnd}, log, Position{}, 0)
+			for _, skew := range []time.Duration{0, -time.Minute} {
+				for range 60 {
+					appendAt(log, time.Now().Add(skew))
+					quorum.end.Add(1)
+					d.bound.end.Add(1)
+					d.after(500 * time.Millisecond)
+					p := d.sink.progress()
+					require.Zero(t, p.Lag())
+					require.Nil(t, p.Problem)
+				}
+			}
+		})
+	}
+}
+
 // With metadata.max.idle.interval.ms set to 0, every record ends a silence.
 func TestDirSparseLogStaysCurrent(t *testing.T) {
 	bubble(t, func(t *testing.T, log *logdirtest.Log) {

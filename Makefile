@@ -191,9 +191,11 @@ RACE = -tags $(TAGS),detectors,pebblegozstd -race
 race: ## run all tests under the race detector
 	CGO_ENABLED=1 $(TEST) $(RACE) ./...
 
-# The simulation runs on one goroutine, and would take longer than all the other tests together.
+# These tests run on one goroutine, and are very slow under the race detector. make test and make race still run them.
+SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|TopicsMatchModel)$$
+
 race-concurrent: ## run the race detector on the packages that start goroutines
-	CGO_ENABLED=1 $(TEST) $(RACE) -skip '^TestSimulation' $(CONCURRENT)
+	CGO_ENABLED=1 $(TEST) $(RACE) -skip '$(SEQUENTIAL)' $(CONCURRENT)
 
 # Unlike go test, go list skips linking, which the test run would repeat anyway.
 compile-ahead: ## compile the packages for race and fuzz without running any tests

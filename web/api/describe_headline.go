@@ -180,6 +180,8 @@ func (h *headline) state(g *Group, unknown bool) string {
 		return "The group is now empty"
 	case h.CompletedAt == nil:
 		return inProgress
+	case g.Classic != nil && g.Classic.Rebalancing != nil:
+		return "Another rebalance is in progress"
 	case h.Cost != nil && h.Cost.LongestMs > 0 && h.Cost.Recovery != nil:
 		return ""
 	case g.Type == "classic":

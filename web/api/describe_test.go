@@ -63,3 +63,19 @@ func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {
 	require.Equal(t, "No member of g is assigned orders 0. The rebalance is still in progress.",
 		Headline(human.Clock{}, "g", episode, group, false))
 }
+
+// A classic rebalance has no record until it completes, so the newest episode is the previous rebalance.
+func TestHeadlineReportsAnOpenClassicRebalance(t *testing.T) {
+	episode := &Episode{Why: new("a joined"), CompletedAt: new(Time(1)), Steps: make([]Step, 1)}
+	const event = "g rebalanced at 00:00 UTC because a joined. "
+	for summary, want := range map[string]string{
+		"g has been rebalancing for 8 s": "g has been rebalancing for 8 s.",
+		strings.Repeat("long ", 50):      "Another rebalance is in progress.",
+	} {
+		group := &Group{
+			Group: "g", Type: "classic", Members: make([]Member, 1), Classic: &Classic{Rebalancing: &Rebalancing{}},
+			Diagnosis: &Diagnosis{Findings: []Finding{{Kind: "rebalanceWaiting", Severity: "info", Summary: summary}}},
+		}
+		require.Equal(t, event+want, Headline(human.Clock{Now: time.UnixMilli(0)}, "g", episode, group, false))
+	}
+}

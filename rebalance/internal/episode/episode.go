@@ -113,11 +113,13 @@ func merge(steps []Step, first, end int, extends func(*Episode, *Step) bool) (al
 
 // isDeployedWith reports whether step s may be part of the same application deployment as the episode. If s removes a
 // member that first joined during the episode, s is a separate event: the group scaled up and is now losing members.
+// The exception is a step that also readmits an absent member, as when members take turns timing out.
 func (e *Episode) isDeployedWith(s *Step) bool {
 	last := &e.steps[len(e.steps)-1]
+	losesNewcomer := slices.ContainsFunc(s.Left, func(m Leaver) bool { return e.tracker.IsNewcomer(m.ID) })
 	return s.FollowsUp || canMigrate(last.Type, s.Type) && s.MembershipOnly && e.steps[0].MembershipOnly &&
 		s.StartedAt-max(last.StartedAt, last.CompletedAt) <= deploymentWindow &&
-		!slices.ContainsFunc(s.Left, func(m Leaver) bool { return e.tracker.IsNewcomer(m.ID) })
+		(!losesNewcomer || slices.ContainsFunc(s.Joined, e.tracker.IsAbsent))
 }
 
 // canMigrate reports whether a group can have both types during one deployment: the types are equal, or are classic

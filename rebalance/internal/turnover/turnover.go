@@ -46,7 +46,7 @@ type History struct {
 	LongestAway int64  // the longest absence that ended with a return
 	Held        bool   // every departure was due to not revoking partitions in time
 
-	new     bool // not a member at the start of the episode
+	new     bool // joined during the episode, and has not rejoined since
 	present bool
 	since   int64 // when the member last left
 	alive   bool  // it last rejoined with its old member ID, so it kept running
@@ -145,6 +145,7 @@ func (t *Tracker) Join(m Member, at int64) {
 		h := &t.Members[i]
 		t.unlist(i, absentKeys(&h.Member)...)
 		t.list(i, presentKey(m.ID))
+		h.new = false
 		alive := m.ID == h.Member.ID
 		h.mixed = h.mixed || h.Returns > 0 && alive != h.alive
 		if h.alive = alive; !alive && m.Host != h.Member.Host {
@@ -160,9 +161,14 @@ func (t *Tracker) Join(m Member, at int64) {
 	t.Members = append(t.Members, History{Member: m, new: true, present: true, maxSilence: Unbounded, maxPollGap: Unbounded})
 }
 
-// IsNewcomer reports whether a current member first joined during the episode.
+// IsNewcomer reports whether a current member first joined during the episode, and has stayed since.
 func (t *Tracker) IsNewcomer(id string) bool {
 	return slices.ContainsFunc(t.index[presentKey(id)], func(i int) bool { return t.Members[i].new })
+}
+
+// IsAbsent reports whether Join would recognize m as a member that left during the episode.
+func (t *Tracker) IsAbsent(m Member) bool {
+	return slices.ContainsFunc(absentKeys(&m), func(k key) bool { return len(t.index[k]) > 0 })
 }
 
 // PairReplacements matches departed members with replacements that joined before they left, as in a deployment that

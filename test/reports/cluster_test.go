@@ -211,6 +211,19 @@ func (s *reproduction) settle(members int) {
 	})
 }
 
+// awaitRebalancing waits until the sidecar reports that a classic group is waiting for members to rejoin.
+func (s *reproduction) awaitRebalancing() {
+	s.t.Helper()
+	await.Until(s.t, fmt.Sprintf("group %s is rebalancing", s.group), func() error {
+		time.Sleep(300 * time.Millisecond)
+		g, err := s.now()
+		if err == nil && g.State != "PreparingRebalance" {
+			err = fmt.Errorf("the state is %s", g.State)
+		}
+		return err
+	})
+}
+
 // reach waits until the group epoch is at least epoch.
 func (s *reproduction) reach(epoch int32) {
 	s.t.Helper()

@@ -96,10 +96,12 @@ func slow() []report {
 			play: func(s *reproduction) {
 				topic := s.topic("orders", 4)
 				busy := s.java("busy", limit, "60000").do("start", topic)
+				joining := s.java("new", limit, "60000")
 				s.settle(1)
-				busy.do("busy", "50000")
+				busy.do("busy", "55000")
 				time.Sleep(time.Second)
-				s.java("new", limit, "60000").do("start", topic)
+				joining.do("start", topic)
+				s.awaitRebalancing()
 				time.Sleep(12 * time.Second)
 			},
 		},

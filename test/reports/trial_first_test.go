@@ -120,10 +120,11 @@ func firstTrial() []report {
 			not:      []string{`static\s+membership`, `longest\s+restart`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 4)
-				s.produceEvery(time.Second, topic, 1, 1, 1, 1)
 				for _, client := range []string{"app-1", "app-2"} {
 					s.library(kafkaJS, client, offsetReset, "earliest").do("at", "0", "25", "40000").do("start", topic)
 				}
+				s.settle(2) // otherwise the slow message may be in the first batch, and offset 25 is never committed
+				s.produceEvery(time.Second, topic, 1, 1, 1, 1)
 				time.Sleep(25*time.Second + noticeStall)
 			},
 		},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -76,6 +77,18 @@ func (o *oracle) record(subject string, broker int32, f facts) {
 		all = all[1:]
 	}
 	o.samples[subject] = all
+}
+
+// sawEmpty reports whether the group had no members in its latest sample, and that sample is recent.
+func (o *oracle) sawEmpty(group string) bool {
+	now := time.Now()
+	w := o.window(group, now, now)
+	for name := range w.facts {
+		if strings.HasPrefix(name, hasMember) {
+			return false
+		}
+	}
+	return w.facts["exists"].low > 0
 }
 
 // window summarizes the samples of one subject over a period.

@@ -101,7 +101,10 @@ func (s *soak) churn(g *tasks, group string) {
 		case group == quiet && n > 1:
 			return
 		case group == transient && len(members) == 0 && n > 0 && r.IntN(2) == 0:
-			_, _ = s.Admin().DeleteGroup(g.ctx, group)
+			// Leaving can take seconds. A deletion right after it would hide the group's last epoch from the oracle.
+			if s.oracle.sawEmpty(group) {
+				_, _ = s.Admin().DeleteGroup(g.ctx, group)
+			}
 		case len(members) == 0 || group == quiet || group != transient && r.IntN(3) >= len(members)-1:
 			ctx, leave := context.WithCancel(g.ctx)
 			members = append(members, leave)

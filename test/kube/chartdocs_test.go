@@ -14,7 +14,8 @@ import (
 // The chart's README matches the output of `make chart-docs`, and describes every value.
 func TestReadme(t *testing.T) {
 	var said bytes.Buffer
-	cmd := exec.Command("make", "-s", "-C", "../..", "chart-docs", "HELM_DOCS_FLAGS=--dry-run")
+	// Under make test-all, MAKEFLAGS enables the directory messages despite -s.
+	cmd := exec.Command("make", "-s", "--no-print-directory", "-C", "../..", "chart-docs", "HELM_DOCS_FLAGS=--dry-run")
 	cmd.Stderr = &said
 	made, err := cmd.Output()
 	require.NoError(t, err, "%s", said.String())

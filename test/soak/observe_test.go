@@ -227,10 +227,12 @@ func without(ids []int32, id int32) []int32 {
 // hasMember is the prefix of the facts about a group's members.
 const hasMember = "has member "
 
+func coordinatorIs(id int32) string { return fmt.Sprint("coordinator is ", id) }
+
 // groupFacts returns the facts about a group that exists. Kafka does not report the generation of a classic group.
 func groupFacts(kind, state string, coordinator, epoch int32, members []string) facts {
 	f := facts{}
-	for _, name := range []string{"exists", "is " + kind, fmt.Sprint("coordinator is ", coordinator)} {
+	for _, name := range []string{"exists", "is " + kind, coordinatorIs(coordinator)} {
 		f.count(name, true)
 	}
 	f.count("stable", state == "Stable")
@@ -241,6 +243,23 @@ func groupFacts(kind, state string, coordinator, epoch int32, members []string) 
 		f.count(hasMember+id, true)
 	}
 	return f
+}
+
+// absentGroupFacts returns the facts about a group that its coordinator does not know. The group may be created there
+// and move to another coordinator before the next sample.
+func absentGroupFacts(coordinator int32) facts { return facts{coordinatorIs(coordinator): {0, 1}} }
+
+func TestGroupCreatedJustBeforeItsCoordinatorMoves(t *testing.T) {
+	at := func(coordinator int32) claim {
+		return claim{facts: groupFacts("consumer", "Stable", coordinator, 2, []string{"a"})}
+	}
+	sampled := absentGroupFacts(2)
+	assert.Empty(t, claim{}.contradictions(sampled))
+	assert.NotEmpty(t, at(2).contradictions(sampled), "the group never existed")
+
+	sampled.widen(at(1).facts)
+	assert.Empty(t, at(2).contradictions(sampled))
+	assert.NotEmpty(t, at(3).contradictions(sampled), "broker 3 was never the coordinator")
 }
 
 // describe queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic
@@ -294,7 +313,7 @@ func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) f
 	case 0:
 		return groupFacts(kind, state, id, epoch, members)
 	case kerr.GroupIDNotFound.Code:
-		return facts{}
+		return absentGroupFacts(id)
 	}
 	return nil
 }

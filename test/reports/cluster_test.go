@@ -188,16 +188,25 @@ func (s *reproduction) franzGo(client string) *member {
 	return s.member(p)
 }
 
+// awaitGroup polls the sidecar until check accepts the group. condition completes the sentence "group G ...".
+func (s *reproduction) awaitGroup(condition string, check func(*api.Group) error) {
+	s.t.Helper()
+	await.Until(s.t, "group "+s.group+" "+condition, func() error {
+		time.Sleep(300 * time.Millisecond) // dozens of scenarios poll the same sidecar
+		g, err := s.now()
+		if err != nil {
+			return err
+		}
+		return check(&g)
+	})
+}
+
 // settle waits until the group has been stable with the given number of members for two seconds.
 func (s *reproduction) settle(members int) {
 	s.t.Helper()
 	var since time.Time
-	await.Until(s.t, fmt.Sprintf("group %s is stable with %d members", s.group, members), func() error {
-		time.Sleep(300 * time.Millisecond)
-		g, err := s.now()
+	s.awaitGroup(fmt.Sprintf("is stable with %d members", members), func(g *api.Group) error {
 		switch {
-		case err != nil:
-			return err
 		case len(g.Members) != members || members > 0 && g.State != "Stable":
 			since = time.Time{}
 			return fmt.Errorf("%s, %d members", g.State, len(g.Members))
@@ -214,39 +223,30 @@ func (s *reproduction) settle(members int) {
 // awaitRebalancing waits until the sidecar reports that a classic group is waiting for members to rejoin.
 func (s *reproduction) awaitRebalancing() {
 	s.t.Helper()
-	await.Until(s.t, fmt.Sprintf("group %s is rebalancing", s.group), func() error {
-		time.Sleep(300 * time.Millisecond)
-		g, err := s.now()
-		if err == nil && g.State != "PreparingRebalance" {
-			err = fmt.Errorf("the state is %s", g.State)
+	s.awaitGroup("is rebalancing", func(g *api.Group) error {
+		if g.State != "PreparingRebalance" {
+			return fmt.Errorf("the state is %s", g.State)
 		}
-		return err
+		return nil
 	})
 }
 
 // reach waits until the group epoch is at least epoch.
 func (s *reproduction) reach(epoch int32) {
 	s.t.Helper()
-	await.Until(s.t, fmt.Sprintf("group %s is at epoch %d", s.group, epoch), func() error {
-		time.Sleep(300 * time.Millisecond)
-		g, err := s.now()
-		if err == nil && g.Epoch < epoch {
-			err = fmt.Errorf("the epoch is %d", g.Epoch)
+	s.awaitGroup(fmt.Sprintf("is at epoch %d", epoch), func(g *api.Group) error {
+		if g.Epoch < epoch {
+			return fmt.Errorf("the epoch is %d", g.Epoch)
 		}
-		return err
+		return nil
 	})
 }
 
 // tasks waits until count tasks of connector are assigned, and every worker has at least one of them.
 func (s *reproduction) tasks(connector string, count int) {
 	s.t.Helper()
-	await.Until(s.t, "the tasks are assigned to workers", func() error {
+	s.awaitGroup("has assigned the tasks to its workers", func(g *api.Group) error {
 		left := count
-		time.Sleep(300 * time.Millisecond)
-		g, err := s.now()
-		if err != nil {
-			return err
-		}
 		for i := range g.Members {
 			if len(g.Members[i].Assigned[connector]) == 0 {
 				return errors.New("a worker has no task")

@@ -149,7 +149,12 @@ func (d *Dir) round(ctx context.Context) error {
 	if d.end < 0 {
 		return nil
 	}
-	return d.read(ctx)
+	previous := d.lastTime
+	err = d.read(ctx)
+	if d.lastTime != previous && d.lastTime > 0 {
+		d.silence.observeDelay(d.lastTime)
+	}
+	return err
 }
 
 // locate finds the metadata log directory, or records a problem and returns false. Until the directory is found, there
@@ -230,7 +235,6 @@ func (d *Dir) deliver(b *recordbatch.Batch) error {
 		return err
 	}
 	d.delivered, d.lastTime, d.stalled = after(b), b.MaxTimestamp, time.Time{}
-	d.silence.observeDelay(b.MaxTimestamp)
 	if d.unpublished += b.Size; d.unpublished >= publishBytes {
 		return d.publish()
 	}

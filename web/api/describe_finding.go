@@ -67,6 +67,8 @@ func leadingFindings(g *Group, episode *Episode) (problem, remark string) {
 		case f.Kind == "rebalanceStorm" && episode != nil:
 		// Background information must not displace the impact of the rebalance.
 		case f.Background && episode != nil && episode.Cost != nil && episode.Cost.LongestMs > 0:
+		// Nor may an unrelated remark hide that the group is rebalancing again.
+		case f.Severity == string(findings.Info) && f.Kind != "rebalanceWaiting" && episode != nil && g.awaitsRejoin():
 		case f.Severity == string(findings.Info):
 			return "", summaryOf(g, f)
 		default:

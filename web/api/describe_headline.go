@@ -180,7 +180,7 @@ func (h *headline) state(g *Group, unknown bool) string {
 		return "The group is now empty"
 	case h.CompletedAt == nil:
 		return inProgress
-	case g.Classic != nil && g.Classic.Rebalancing != nil:
+	case g.awaitsRejoin():
 		return "Another rebalance is in progress"
 	case h.Cost != nil && h.Cost.LongestMs > 0 && h.Cost.Recovery != nil:
 		return ""
@@ -189,6 +189,9 @@ func (h *headline) state(g *Group, unknown bool) string {
 	}
 	return "The group is stable again"
 }
+
+// awaitsRejoin reports whether g is a classic group with an open rebalance, which no episode includes yet.
+func (g *Group) awaitsRejoin() bool { return g.Classic != nil && g.Classic.Rebalancing != nil }
 
 // between formats a time range to the minute, as "at T" or "between T1 and T2".
 func between(clock human.Clock, from, to Time) string {

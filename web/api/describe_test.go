@@ -68,14 +68,15 @@ func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {
 func TestHeadlineReportsAnOpenClassicRebalance(t *testing.T) {
 	episode := &Episode{Why: new("a joined"), CompletedAt: new(Time(1)), Steps: make([]Step, 1)}
 	const event = "g rebalanced at 00:00 UTC because a joined. "
-	for summary, want := range map[string]string{
-		"g has been rebalancing for 8 s": "g has been rebalancing for 8 s.",
-		strings.Repeat("long ", 50):      "Another rebalance is in progress.",
+	for _, c := range []struct{ kind, summary, want string }{
+		{"rebalanceWaiting", "g has been rebalancing for 8 s", "g has been rebalancing for 8 s."},
+		{"rebalanceWaiting", strings.Repeat("long ", 50), "Another rebalance is in progress."},
+		{"idleMembers", "1 member of g is idle", "Another rebalance is in progress."},
 	} {
 		group := &Group{
 			Group: "g", Type: "classic", Members: make([]Member, 1), Classic: &Classic{Rebalancing: &Rebalancing{}},
-			Diagnosis: &Diagnosis{Findings: []Finding{{Kind: "rebalanceWaiting", Severity: "info", Summary: summary}}},
+			Diagnosis: &Diagnosis{Findings: []Finding{{Kind: c.kind, Severity: "info", Summary: c.summary}}},
 		}
-		require.Equal(t, event+want, Headline(human.Clock{Now: time.UnixMilli(0)}, "g", episode, group, false))
+		require.Equal(t, event+c.want, Headline(human.Clock{Now: time.UnixMilli(0)}, "g", episode, group, false))
 	}
 }

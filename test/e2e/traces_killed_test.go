@@ -47,7 +47,8 @@ func (s *tracing) killed(t *testing.T) {
 		holder, quiet = b, a
 	}
 	holder.holds = true
-	came := accepted(k.recorder, k.group, incomplete, true)
+	epoch := holder.state.MemberEpoch + 1
+	came := accepted(k.recorder, k.group, epoch, incomplete, true)
 	c.beat()
 	k.beat(k.isOpen, holder, c)
 	k.kill() // while the rebalance is open
@@ -58,12 +59,12 @@ func (s *tracing) killed(t *testing.T) {
 	k.beat(func() error { return k.hasReached(quiet) }, holder, c)
 	k.kill() // before the response
 
-	came = accepted(k.recorder, k.group, incomplete, false)
+	came = accepted(k.recorder, k.group, epoch, incomplete, false)
 	k.start()
 	k.awaitThere(came, holder, c, quiet)
 	k.kill() // around the time of the response
 
-	came = accepted(k.recorder, k.group, completion, true)
+	came = accepted(k.recorder, k.group, epoch, completion, true)
 	k.start()
 	holder.holds = false
 	k.settle(holder, quiet, c)
@@ -71,13 +72,14 @@ func (s *tracing) killed(t *testing.T) {
 	k.kill()
 
 	c.leave()
+	epoch++
 	k.beat(func() error { return k.inLog(holder) }, holder)
-	came = accepted(k.recorder, k.group, incomplete, true)
+	came = accepted(k.recorder, k.group, epoch, incomplete, true)
 	k.start()
 	k.awaitThere(came, holder)
 	k.kill()
 	k.settle(holder, quiet) // while the sidecar is down
-	came = accepted(k.recorder, k.group, completion, false)
+	came = accepted(k.recorder, k.group, epoch, completion, false)
 	k.start()
 	k.awaitThere(came, holder, quiet)
 	k.kill()

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/hex"
+	"slices"
 	"sync"
 	"testing"
 
@@ -88,12 +89,16 @@ func attribute(all []*commonpb.KeyValue, key string) string {
 	return ""
 }
 
-// kindOf classifies an export request for the group as "incomplete" or "completion". It returns "" for any other
-// request.
-func kindOf(r *jaeger.Request, group string) string {
+// kindOf classifies an export request for the group's rebalance to the given epoch as "incomplete" or "completion". It
+// returns "" for any other request.
+func kindOf(r *jaeger.Request, group string, epoch int32) string {
 	spans := spansIn(r)
+	isEpoch := func(a *commonpb.KeyValue) bool {
+		return a.Key == "kraftside.rebalance.epoch" && a.Value.GetIntValue() == int64(epoch)
+	}
 	switch {
 	case len(spans) == 0 || attribute(spans[0].Attributes, "messaging.consumer.group.name") != group:
+	case !slices.ContainsFunc(spans[0].Attributes, isEpoch):
 	case attribute(spans[0].Attributes, "kraftside.rebalance.state") == incomplete:
 		return incomplete
 	case len(spans[0].Links) > 0:
@@ -102,13 +107,14 @@ func kindOf(r *jaeger.Request, group string) string {
 	return ""
 }
 
-// accepted returns a channel that is closed once r accepts an export request of the given kind for the group. If held
-// is true, r withholds the response to that request.
-func accepted(r *jaeger.Recorder, group, kind string, held bool) <-chan struct{} {
+// accepted returns a channel that is closed once r accepts an export request of the given kind for the group and epoch.
+// If held is true, r withholds the response to that request. The epoch matters because a restarted sidecar first
+// resends every export that it has not durably marked as sent.
+func accepted(r *jaeger.Recorder, group string, epoch int32, kind string, held bool) <-chan struct{} {
 	came := make(chan struct{})
 	once := sync.OnceFunc(func() { close(came) })
 	r.Answer(func(ctx context.Context, q jaeger.Request) bool {
-		if kindOf(&q, group) != kind {
+		if kindOf(&q, group, epoch) != kind {
 			return true
 		}
 		once()

@@ -98,7 +98,7 @@ func (c *fixture) killed(t *testing.T) {
 		if when == inLoad {
 			require.Less(t, loaded(vector, ends), offsetsPartitions, "number of loaded partitions")
 		}
-		if len(proxy.metadataFetches()) > 0 && len(proxy.groupFetches()) == offsetsPartitions {
+		if sawFirstFetches(proxy) == nil {
 			requireResumed(t, proxy, before) // covers runs that may be killed before they fetch
 		}
 		t.Logf("killed %-32s metadata offset %d, offsets %s", when, vector.Metadata.Offset, nexts(vector))
@@ -210,16 +210,19 @@ func (c *fixture) await(t *testing.T, when moment, random *rand.Rand, dir string
 	return true
 }
 
+// sawFirstFetches returns nil if the proxy has seen all the fetches that requireResumed checks.
+func sawFirstFetches(p *proxy) error {
+	if n, m := len(p.metadataFetches()), len(p.groupFetches()); n < 2 || m < offsetsPartitions {
+		return fmt.Errorf("%d metadata fetches, %d group fetches", n, m)
+	}
+	return nil
+}
+
 // requireResumed waits for a sidecar's first fetches and checks their offsets against its stored offset vector. A nil
 // vector means that nothing was stored.
 func requireResumed(t *testing.T, p *proxy, vector *store.Offsets) {
 	t.Helper()
-	eventually(t, "the first fetches", func() error {
-		if n, m := len(p.metadataFetches()), len(p.groupFetches()); n < 2 || m < offsetsPartitions {
-			return fmt.Errorf("%d metadata fetches, %d group fetches", n, m)
-		}
-		return nil
-	})
+	eventually(t, "the first fetches", func() error { return sawFirstFetches(p) })
 	if vector != nil && vector.Metadata.Offset != kafka.UnknownOffset {
 		requireResumesAt(t, metadatalog.Position{Offset: vector.Metadata.Offset + 1, Epoch: vector.Metadata.Epoch}, p.metadataFetches())
 	} else {

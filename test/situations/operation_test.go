@@ -82,7 +82,14 @@ func (s *testCluster) outages() []situation {
 		{
 			name: "the disk is replaced",
 			reproduce: func() error {
-				return errors.Join(s.StopBroker(3), os.Remove(disk), os.Mkdir(disk, 0o755), s.FormatDisks(3), s.StartBroker(3))
+				if err := errors.Join(s.StopBroker(3), os.Remove(disk), os.Mkdir(disk, 0o755), s.FormatDisks(3), s.StartBroker(3)); err != nil {
+					return err
+				}
+				// If the broker is unfenced before it has reported the replica's new directory, Kafka elects no leader.
+				s.eventually("single-0 has a leader", func() error {
+					return s.run("LeaderElectionCommand", "--election-type UNCLEAN --topic single --partition 0")
+				})
+				return nil
 			},
 			kafka: healthy, history: []string{`broker 3 restarted`}, not: []string{"(is|has been) down", "failed log directory"},
 		},

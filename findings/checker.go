@@ -79,7 +79,7 @@ func (c *Checker) check(g *pipeline.Group) Report {
 	d := &c.current
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
-		noMetadata: !c.view.MetadataKnown(), topicsHidden: c.view.Metadata.TopicsHidden,
+		noMetadata: !c.view.MetadataKnown(), topicsHidden: c.view.Metadata.TopicsHidden, offline: c.view.Metadata.Offline,
 		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0],
 	}
 	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
@@ -132,6 +132,7 @@ type diagnosis struct {
 	// noMetadata is true if only __consumer_offsets was read from files. topics is then empty.
 	noMetadata   bool
 	topicsHidden bool // a topic that the metadata lacks may exist
+	offline      bool // the logs are files that no longer grow, so now does not advance
 	availability availability
 	rebalances   []*rebalance.Rebalance // newest first
 	remedies     []rebalance.Remedy     // computed on first use, see remediesSince

@@ -15,6 +15,9 @@ const (
 	eventWindow = hour
 	// lateCommit is how much older than the previous commit a retried commit may be.
 	lateCommit = 15 * second
+	// rejoinWait is how long a forward jump may still be retracted, because an evicted member committed it and then
+	// rejoined. It covers group.initial.rebalance.delay.ms and the delay of reading from a log directory.
+	rejoinWait = 10 * second
 	// forecastHorizon is how far ahead a loss of messages or offsets is reported.
 	forecastHorizon = 24 * hour
 	// defaultOffsetsRetention is Kafka's default for offsets.retention.minutes.
@@ -121,7 +124,7 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 		if e.HadMembers && d.isWithinOneCommit(e) {
 			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
 		}
-	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
+	case e.Kind == groups.OffsetsAdvancedWhileEmpty && !d.mayBeRetracted(e):
 		f.Kind, f.Confidence, text = offsetsSkipped, rebalance.Likely, sentence.OffsetsSkipped(d.ID, change)
 		if isPolled(e) {
 			f.Severity = Info // a job that runs between two polls looks the same
@@ -135,10 +138,19 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	}
 }
 
+// mayBeRetracted reports whether it is too early to tell a forward reset from the last commit of an evicted member.
+func (d *diagnosis) mayBeRetracted(e *groups.OffsetEvent) bool {
+	return len(d.Members) == 0 && !d.offline && !isPolled(e) && max(d.now-e.Last, e.Last-d.now) < rejoinWait
+}
+
 // isWithinOneCommit reports whether a rewind is no larger than the group's progress between two commits. A commit that a
 // client retries after a coordinator change arrives after newer ones, and looks like such a rewind.
 func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
-	return d.lag != nil && float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*lateCommit/second
+	if d.lag == nil {
+		return false
+	}
+	// However low the rates are now, a commit advances by at least one message.
+	return e.Distance <= e.Changes || float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*lateCommit/second
 }
 
 // tookEffect returns when an event began to affect consumers. For an event in an empty group, that is when the next

@@ -341,6 +341,22 @@ var cases = map[string]struct {
 	"forward reset": {
 		func(d *diagnosis) { d.event(groups.OffsetsAdvancedWhileEmpty, minute, 1, false) }, []string{"warning offsetsSkipped"},
 	},
+	"commit of an evicted member that is about to rejoin": {func(d *diagnosis) {
+		d.Members = nil
+		d.event(groups.OffsetsAdvancedWhileEmpty, 39, 1, false)
+	}, nil},
+	"forward reset of a group that stays empty": {func(d *diagnosis) {
+		d.Members = nil
+		d.event(groups.OffsetsAdvancedWhileEmpty, 10*second, 1, false)
+	}, []string{"warning offsetsSkipped"}},
+	"forward reset at the end of copied log files": {func(d *diagnosis) {
+		d.Members, d.offline = nil, true
+		d.event(groups.OffsetsAdvancedWhileEmpty, 0, 1, false)
+	}, []string{"warning offsetsSkipped"}},
+	"rewind by one message on a quiet topic": {func(d *diagnosis) {
+		d.event(groups.OffsetsRewound, 4*minute, 1, true)
+		d.events[0].To, d.events[0].Distance, d.lag.ReadRate, d.lag.WriteRate = 19, 1, 0, 0
+	}, []string{"info offsetsRewound"}},
 	"restart long after expiry": {func(d *diagnosis) {
 		d.event(groups.OffsetsRemoved, 48*hour, 1, false)
 		d.rebalances[0].StartedAt = now - minute

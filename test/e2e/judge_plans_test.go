@@ -164,7 +164,9 @@ func (j *judge) drawDeleted(topic string) *randomPlan {
 }
 
 func (j *judge) deleteTopic(topic string) *randomPlan {
-	j.rest = 2 * pollingInterval // clients keep trying to commit offsets for the topic this long
+	// Clients retry commits to the deleted topic for one interval before they rejoin: first the leader, and then the other
+	// members. The third interval leaves time for the rebalance itself.
+	j.rest = 3 * pollingInterval
 	return &randomPlan{
 		changes:  []whatif.Change{{Kind: whatif.DeleteTopic, Topic: topic}},
 		carryOut: func() error { return j.tool("TopicCommand --delete --topic %s", topic) },

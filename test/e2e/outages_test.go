@@ -38,6 +38,7 @@ func TestOutages(t *testing.T) {
 	broker := kafka.NodeID(2)
 	w.awaitOutages(t, whatif.Change{Kind: whatif.RestartBroker, Broker: &broker}, "leaderless lone", "underMinIsr pair")
 	require.NoError(t, w.StopBroker(2))
+	w.awaitApplied(t, 2) // the leader enforces a change only once it has applied it
 	require.ErrorIs(t, w.produce(t, "pair"), kerr.NotEnoughReplicas)
 	require.Error(t, w.produce(t, "lone"))
 	require.NoError(t, errors.Join(w.produce(t, "safe"), w.produce(t, "narrow")))
@@ -45,6 +46,7 @@ func TestOutages(t *testing.T) {
 	plan := json.RawMessage(`{"partitions":[{"topic":"narrow","partition":0,"replicas":[2]}]}`)
 	w.awaitOutages(t, whatif.Change{Kind: whatif.Reassign, Plan: plan}, "reassignmentWaits narrow", "underMinIsr narrow")
 	w.reassign(t, "narrow", 0, 2)
+	w.awaitApplied(t, 2)
 	require.ErrorIs(t, w.produce(t, "narrow"), kerr.NotEnoughReplicas)
 	require.NoError(t, w.StartBroker(2))
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
@@ -34,10 +35,14 @@ func TestRealQuorum(t *testing.T) {
 	}
 }
 
+// snapshotBytes is the amount of metadata after which a controller writes a snapshot. No-op records take minutes to
+// reach it, so even after a slow start, no snapshot exists until the test fills the log.
+const snapshotBytes = 100_000
+
 func quorumScenario(t *testing.T, version string) {
 	ctx := await.Context(t)
 	c := realkafka.Start(t, realkafka.Config{Version: version, Brokers: 1, Properties: map[string]string{
-		"metadata.log.max.record.bytes.between.snapshots": "3000",
+		"metadata.log.max.record.bytes.between.snapshots": fmt.Sprint(snapshotBytes),
 	}})
 	first := observe(t, c.ControllerBootstrap(), c.ID)
 	_, err := c.Admin().CreateTopic(ctx, 3, 1, nil, "before")
@@ -55,6 +60,7 @@ func quorumScenario(t *testing.T, version string) {
 	require.NotEqual(t, kafka.NodeID(leader), first.progress().Leader)
 
 	// The leader can redirect to a snapshot only once it has one.
+	fillLog(t, c, "after")
 	first.await(ctx, "a snapshot from the new leader", func() bool { return hasSnapshot(t, c.MetadataDir(int32(first.progress().Leader))) })
 	second := observe(t, c.ControllerBootstrap(), "")
 	second.await(ctx, "the log after a snapshot", func() bool {
@@ -72,6 +78,22 @@ func quorumScenario(t *testing.T, version string) {
 
 	requireProblem(t, c.ControllerBootstrap(), "another-cluster-id", metadatalog.WrongCluster)
 	requireProblem(t, c.Bootstrap(), "", metadatalog.NotController)
+}
+
+// fillLog appends at least snapshotBytes to the metadata log, as changes to a topic's configuration.
+func fillLog(t *testing.T, c *realkafka.Cluster, topic string) {
+	for written, broker := 0, 0; written < snapshotBytes; broker++ {
+		replicas := make([]string, 2000)
+		for partition := range replicas {
+			replicas[partition] = fmt.Sprintf("%d:%d", partition, broker)
+		}
+		value := strings.Join(replicas, ",")
+		change := []kadm.AlterConfig{{Name: "leader.replication.throttled.replicas", Value: &value}}
+		altered, err := c.Admin().AlterTopicConfigs(await.Context(t), change, topic)
+		require.NoError(t, err)
+		require.NoError(t, altered[0].Err)
+		written += len(value)
+	}
 }
 
 func hasSnapshot(t *testing.T, dir string) bool {

@@ -25,6 +25,9 @@ type group struct {
 	problem string // why the group's offsets are unknown
 	// activeAt is the last time at which the group is known to have had a member or committed, even an unchanged offset.
 	activeAt int64
+	// rebalancedAt is the time of the round that first saw the current group epoch, or 0 if the epoch has not changed.
+	rebalancedAt int64
+	epoch        int32
 
 	uncommitted []uncommitted // sorted by topic and partition
 	established bool          // the group had members and committed offsets in the previous round
@@ -51,13 +54,16 @@ func (g *group) subscribes(topic string) bool {
 	return found || g.members == 0 || len(g.topics) == 0
 }
 
-// follow updates g with the current membership and subscriptions from the given group snapshot.
+// follow updates g with the current epoch, membership and subscriptions from the given group snapshot.
 func (g *group) follow(of *groups.Group) {
 	g.topics, g.members = of.SubscribedTopics, len(of.Members)
 	simple := of.Type == groups.Classic && (of.Classic == nil || of.Classic.ProtocolType == "")
 	g.empty = g.members == 0 && !simple
 	if g.members > 0 {
 		g.activeAt = g.at
+	}
+	if g.epoch != of.Epoch {
+		g.epoch, g.rebalancedAt = of.Epoch, g.at
 	}
 }
 

@@ -281,7 +281,7 @@ func hiddenTopic(v *pipeline.View, g *groups.Group, commits []commit) string {
 func (t *Tracker) group(v *pipeline.View, of *groups.Group) *group {
 	g := t.groups[of.ID]
 	if g == nil {
-		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of))}
+		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of)), epoch: of.Epoch}
 		t.groups[of.ID] = g
 	}
 	g.round, g.at = t.round, t.roundAt

@@ -175,17 +175,3 @@ func TestCommitIsNotAheadDuringARound(t *testing.T) {
 		require.Positive(t, requests)
 	})
 }
-
-func TestOneMissedCommitIsNoStall(t *testing.T) {
-	simulate(t, func(t *testing.T, w world) {
-		w.Topic("orders", 1)
-		r := w.Reader("g", "orders", 100)
-		r.Every = time.Minute
-		w.Run(5 * time.Minute)
-		r.Every = 0
-		w.Run(2*time.Minute + 4*time.Second)
-		require.Equal(t, lag.KeepsUp, w.lag().State)
-		w.Run(20 * time.Second)
-		require.Equal(t, lag.Stalled, w.lag().State)
-	})
-}

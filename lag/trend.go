@@ -1,5 +1,7 @@
 package lag
 
+import "math"
+
 const (
 	// rateWindow is the approximate period over which rates are averaged.
 	rateWindow = 2 * minute
@@ -11,8 +13,8 @@ const (
 // because every group looks stalled between commits.
 type pace struct {
 	movedAt int64 // when the committed offset last changed
-	// delays holds how long a message waited for each of the last two commits.
-	delays [2]int64
+	// delays holds how long a message waited for each of the last three commits, in milliseconds.
+	delays [3]int32
 	// The rate is measured from older, which newer replaces every half window. Zero values mean no commit yet.
 	older, newer mark
 }
@@ -21,7 +23,7 @@ type pace struct {
 // commit, in milliseconds. If paused is true, the rate measurement restarts, because the rate before a pause does not
 // predict the rate after it.
 func (p *pace) advance(c mark, delay int64, paused bool) {
-	p.movedAt, p.delays = c.at, [2]int64{delay, p.delays[0]}
+	p.movedAt, p.delays = c.at, [3]int32{int32(min(delay, math.MaxInt32)), p.delays[0], p.delays[1]}
 	switch {
 	case paused || p.older.at == 0:
 		p.older, p.newer = c, c
@@ -30,11 +32,25 @@ func (p *pace) advance(c mark, delay int64, paused bool) {
 	}
 }
 
-// overdueAfter returns how long a message may stay uncommitted, in milliseconds, before the commit is overdue. It uses
-// the shorter of the last two commit delays, because a single long delay indicates an outage, whereas two indicate a
-// long commit interval. One commit may fail, as during a coordinator move, without the next being overdue.
-func (p *pace) overdueAfter() int64 {
-	return max(2*tolerance, 2*min(p.delays[0], p.delays[1])+tolerance)
+// usualDelay estimates the commit interval, in milliseconds, as the median of the last three commit delays. A single
+// long delay indicates an outage, and a single short delay an extra commit, such as the commit before a rebalance.
+func (p *pace) usualDelay() int64 {
+	a, b, c := p.delays[0], p.delays[1], p.delays[2]
+	return int64(max(min(a, b), min(max(a, b), c)))
+}
+
+// overdueAfter returns how long a message may stay uncommitted, in milliseconds, before the commit is overdue. One
+// commit may fail, as during a coordinator move, without the next being overdue.
+func (p *pace) overdueAfter() int64 { return max(2*tolerance, 2*p.usualDelay()+tolerance) }
+
+// rebalanceGrace returns the extra time, in milliseconds, that a group gets to commit a message that has been waiting
+// since the given time. Some clients restart their commit timer whenever they rejoin, so the time before the last
+// rebalance does not count. The grace period is capped, so that a rebalance storm cannot hide a stall.
+func (r *readState) rebalanceGrace(g *group, since int64) int64 {
+	if r.state == Stalled { // only a commit ends a stall
+		return 0
+	}
+	return max(0, min(g.rebalancedAt-since, 2*r.usualDelay()))
 }
 
 func (p *pace) hasRate() bool { return p.older.at > 0 && p.movedAt > p.older.at }
@@ -58,9 +74,10 @@ func (r *readState) classify(g *group) State {
 		return KeepsUp
 	}
 	at, _ := r.written()
-	waited := g.commitsAsOf() - max(r.movedAt, at.likely)
+	since := max(r.movedAt, at.likely)
+	waited := g.commitsAsOf() - since
 	switch {
-	case waited > r.overdueAfter() || g.empty && waited > tolerance:
+	case waited > r.overdueAfter()+r.rebalanceGrace(g, since) || g.empty && waited > tolerance:
 		return Stalled
 	case r.movedAt-at.likely <= tolerance && at.earliest > 0:
 		return KeepsUp

@@ -15,6 +15,10 @@ import (
 
 const retryAdvice = "wait; kraftside keeps retrying"
 
+// checkpointDelay is how long a replica's high watermark takes to reach a sidecar that reads from disk. By default, the
+// broker checkpoints it every 5 s. The file is read once a second, and the last second allows for the replay.
+const checkpointDelay = 7 * time.Second
+
 // offsetsObstacles returns the reasons why the groups are not caught up with __consumer_offsets.
 func (v *View) offsetsObstacles(now time.Time) (all Freshness) {
 	if a := &v.Assignment; a.Problem != nil || !a.Known {
@@ -158,6 +162,12 @@ func (v *View) partitionObstacle(p *Partition, now time.Time) (o Obstacle, found
 			What: fmt.Sprintf("kraftside reads the log directory of broker %d, "+
 				"but that broker is down or its replica is out of sync", p.Replica),
 			Do: "check that broker, or set offsets.source to kafka",
+		}, true
+	case p.Answers && !p.replicaJoined.IsZero() && now.Sub(p.replicaJoined) < checkpointDelay:
+		return Obstacle{
+			Effect: Outdated, Do: "wait a few seconds",
+			What: fmt.Sprintf("broker %d has just joined the ISR, "+
+				"and may not have checkpointed its high watermark yet", p.Replica),
 		}, true
 	}
 	return o, false

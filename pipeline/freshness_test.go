@@ -66,6 +66,43 @@ func TestReadingFromAFormerLeaderIsOutdated(t *testing.T) {
 	require.Equal(t, pipeline.Current, readFrom(2, 2), "the source may learn of an election before the image does")
 }
 
+// A broker can rejoin the ISR and become the leader while its checkpoint file still predates the outage.
+func TestReplicaOnDiskIsOutdatedUntilItsNextCheckpoint(t *testing.T) {
+	for name, test := range map[string]struct {
+		onDisk bool
+		outage string
+		want   pipeline.Currency
+	}{
+		"the local replica rejoins": {true, `"isr":[2],"leader":2`, pipeline.Outdated},
+		"another replica rejoins":   {true, `"isr":[1]`, pipeline.Current},
+		"only the leader changes":   {true, `"leader":2`, pipeline.Current},
+		"the partition is fetched":  {false, `"isr":[2],"leader":2`, pipeline.Current},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := threePartitions(t)
+			change := func(fields string) {
+				c.Metadata(`PartitionChangeRecord {"topicId":"$9","partitionId":1,` + fields + `}`)
+			}
+			currency := func(partition int32) pipeline.Currency {
+				c.GroupsProgress(offsetslog.Progress{Partition: partition, OnDisk: test.onDisk, Replica: 1})
+				return c.View().Freshness(c.Now()).OfPartition(partition).Offsets()
+			}
+			require.Equal(t, pipeline.Current, currency(1), "the replicas of a new partition have missed nothing")
+			change(test.outage)
+			c.Wait(25 * time.Second)
+			change(`"isr":[2,1]`)
+			joined := c.Now()
+			change(`"leader":1`)
+			require.Equal(t, test.want, currency(1))
+			require.Equal(t, pipeline.Current, currency(0))
+			c.Wait(6*time.Second - c.Now().Sub(joined))
+			require.Equal(t, test.want, currency(1))
+			c.Wait(2 * time.Second)
+			require.Equal(t, pipeline.Current, currency(1))
+		})
+	}
+}
+
 func TestFilesAreNeverOutdated(t *testing.T) {
 	c := threePartitions(t)
 	c.MetadataProgress(metadatalog.Progress{HighWatermark: 5000, Offline: true})

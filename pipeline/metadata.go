@@ -92,6 +92,7 @@ type metadataTail struct {
 	replication []metadatalog.Replication
 	refused     error // why replay is stopped at a record, or nil
 	skipped     skippedTypes
+	isrJoins    isrJoins
 	clock       clock // the controllers' clock
 }
 
@@ -145,7 +146,7 @@ func (s *state) followReleases(d *delta.Delta) {
 	}
 }
 
-// followOffsetsTopic tracks leader changes of __consumer_offsets.
+// followOffsetsTopic tracks leader and ISR changes of __consumer_offsets.
 func (s *state) followOffsetsTopic(d *delta.Delta, at image.Provenance) {
 	touched := d.IsSnapshot()
 	for t := range d.TouchedTopics() {
@@ -162,5 +163,6 @@ func (s *state) followOffsetsTopic(d *delta.Delta, at image.Provenance) {
 	}
 	if touched {
 		s.findCoordinators(at)
+		s.metadata.isrJoins = s.metadata.isrJoins.after(d.Image(), s.now)
 	}
 }

@@ -96,6 +96,8 @@ type Partition struct {
 	topicID kafka.TopicID
 	// leaderReplaced is when the broker that the partition is fetched from lost its leadership, or zero if it has not.
 	leaderReplaced time.Time
+	// replicaJoined is when the replica that is read from disk last joined the ISR, or zero if that was not observed.
+	replicaJoined time.Time
 }
 
 // newView returns a view of the state, or nil if nothing has changed since the last view.
@@ -129,6 +131,9 @@ func (s *state) newView() *View {
 		p := s.followed.logs[number].status()
 		p.Answers, p.Coordinator = s.answers(number), s.verdicts.leader(number)
 		p.leaderReplaced = s.verdicts.coordinators[number].replaces(&p.Progress)
+		if p.OnDisk {
+			p.replicaJoined = s.metadata.isrJoins[number][p.Replica]
+		}
 		p.CompleteSince = s.followed.logs[number].bumps.Coverage().Since
 		v.Partitions = append(v.Partitions, p)
 		if events := s.followed.logs[number].offsetEvents(); events != nil {

@@ -163,6 +163,6 @@ func (s *state) followOffsetsTopic(d *delta.Delta, at image.Provenance) {
 	}
 	if touched {
 		s.findCoordinators(at)
-		s.metadata.isrJoins = s.metadata.isrJoins.after(d.Image(), s.now)
+		s.metadata.isrJoins = s.metadata.isrJoins.after(d.Image(), s.isrChangeTime(at))
 	}
 }

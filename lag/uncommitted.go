@@ -35,7 +35,8 @@ type Reset struct {
 	// Count is the number of times, and At is the last time. Count is 0 if that has not been observed.
 	Count int
 	At    int64
-	// Messages is the number of offsets that were in the log at the last time.
+	// Messages is the number of offsets in the log when the last change was noticed. It includes any that were written
+	// between the change and that measurement.
 	Messages int64
 	// First reports that there was no previous owner, because the group or the partition is new.
 	First bool

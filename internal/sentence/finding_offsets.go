@@ -71,12 +71,12 @@ func ReceivedWithoutCommit(
 }
 
 // OffsetResetApplied describes partitions that got a new owner count times while they held messages and had no committed
-// offset. first is set if they had no previous owner.
+// offset. messages is an upper bound. first is set if they had no previous owner.
 func OffsetResetApplied(group string, partitions map[string][]int32, count int, messages int64, first bool) Diagnosis {
 	if first {
 		return Diagnosis{
 			Summary: fmt.Sprintf("%s had no committed offset in %s, so auto.offset.reset decided whether it "+
-				"read or skipped the %s already there",
+				"read or skipped a backlog of up to %s",
 				human.Name(group), somePartitions(partitions), human.Count(messages, "message")),
 			Evidence: "With earliest, nothing was skipped. With latest, the default of most clients, the group " +
 				"started at the log end. No record holds that setting.",
@@ -91,8 +91,8 @@ func OffsetResetApplied(group string, partitions map[string][]int32, count int, 
 	return Diagnosis{
 		Summary: fmt.Sprintf("%s had no committed offset in %s when ownership changed%s, so auto.offset.reset applied",
 			human.Name(group), somePartitions(partitions), times),
-		Evidence: "The log held " + human.Count(messages, "message") + ". With latest, the new owner skipped any that " +
-			"were unprocessed. With earliest, it started over.",
+		Evidence: "The log held up to " + human.Count(messages, "message") + ". With latest, the new owner skipped " +
+			"any that were unprocessed. With earliest, it started over.",
 		Remedy: "If the previous owner received messages there, check why it did not commit. If messages were skipped, " +
 			"configure the client to start at the earliest offset.",
 	}

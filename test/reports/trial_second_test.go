@@ -58,11 +58,14 @@ func secondTrial() []report {
 			not:      []string{`skipped`},
 			play: func(s *reproduction) {
 				topic := s.input("in", 2)
-				s.produceEvery(time.Second, topic, 10, 10)
 				start := func(client string) {
 					s.library(kafkaGo, client, "auto.commit.interval.ms", "1000").do("work", "40").do("start", topic)
 				}
 				start("app-1")
+				// The sidecar must see the group own an empty topic, or it cannot rule out a skipped backlog.
+				s.settle(1)
+				time.Sleep(10 * time.Second)
+				s.produceEvery(time.Second, topic, 10, 10)
 				time.Sleep(time.Minute)
 				start("app-2")
 				time.Sleep(noticeEvent)
@@ -122,7 +125,7 @@ func secondTrial() []report {
 			name: "older-messages", client: "librdkafka", source: "confluentinc/librdkafka#1233",
 			asked:    "why does my consumer receive new messages, but not the 100 that were already in the topic?",
 			expected: "the group had no committed offset, so it started at the end and skipped them; set auto.offset.reset=earliest",
-			says:     []string{`skipped the 100 messages`, `auto\.offset\.reset decided`},
+			says:     []string{`skipped a backlog of up to 100 messages`, `auto\.offset\.reset decided`},
 			text:     []string{`With\s+latest`, `earliest\s+offset`},
 			not:      []string{`regardless\s+of`},
 			play: func(s *reproduction) {

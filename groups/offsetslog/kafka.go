@@ -247,7 +247,9 @@ func (k *Kafka) finishRequest(b *broker, resp kmsg.ThrottleResponse, err error, 
 		if !k.leads(b, p) {
 			continue
 		}
-		p.at.Problem = problemOf(b.id, err).after(p.at.Problem)
+		problem := problemOf(b.id, err)
+		problem.began = b.sent // nothing was read while the request hung
+		p.at.Problem = problem.after(p.at.Problem)
 		if err := k.report(&p.partition); err != nil {
 			return err
 		}

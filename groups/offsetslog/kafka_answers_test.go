@@ -286,3 +286,22 @@ func TestKafkaStartsOverAfterBeingCutOffForTooLong(t *testing.T) {
 		require.Equal(t, []string{"away-too-long at 0", "0 a=1"}, r.after(time.Minute))
 	})
 }
+
+func TestKafkaOutageBeginsWhenTheHungRequestWasSent(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.createTopic(1)
+		r := w.start(newRecorder(), nil)
+		r.after(soon)
+		hung := time.Now()
+		w.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+			w.KeepControl()
+			return nil, nil, true // never respond
+		})
+		for range 2 { // a retry continues the same outage
+			r.after(responseTimeout + 3*time.Second)
+			problem := r.sink.progress(0).Problem
+			require.NotNil(t, problem)
+			require.WithinDuration(t, hung, problem.Began(), time.Second)
+		}
+	})
+}

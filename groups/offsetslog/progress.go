@@ -106,11 +106,11 @@ type Problem struct {
 	// Attempts is the number of failures since the problem began.
 	Attempts int
 
-	began time.Time // start of the earlier problem that this one replaced, or zero
+	began time.Time // start of the outage if it precedes Since, or zero
 }
 
-// Began returns the time at which reading first failed. Unlike Since, it is not reset when one problem replaces
-// another, as happens when a source tries other brokers during an outage.
+// Began returns the time at which reading stopped, which for a fetch that timed out is when it was sent. Unlike Since,
+// it is not reset when one problem replaces another, as happens when a source tries other brokers during an outage.
 func (p *Problem) Began() time.Time {
 	if p.began.IsZero() {
 		return p.Since

@@ -57,6 +57,7 @@ type cluster struct {
 	largest  int // the most groups in one request
 
 	clock    atomic.Int64 // Unix milliseconds
+	latency  atomic.Int64 // milliseconds by which each request advances the clock
 	client   *kgo.Client
 	dir      string
 	store    *store.Store
@@ -78,6 +79,7 @@ func newCluster(t *testing.T, versions *kversion.Versions) *cluster {
 	t.Cleanup(brokers.Close)
 	brokers.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
 		brokers.KeepControl()
+		c.clock.Add(c.latency.Load())
 		resp := c.respond(brokers.CurrentNode(), req)
 		return resp, nil, resp != nil
 	})

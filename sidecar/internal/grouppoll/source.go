@@ -205,7 +205,7 @@ func (s *Source) resume(p *partition, polledAt int64) {
 }
 
 func (s *Source) assign(problem *offsetslog.Problem) error {
-	s.problem = s.continued(s.problem, problem)
+	s.problem = continued(s.problem, problem, s.now())
 	a := offsetslog.Assignment{Known: len(s.partitions) > 0 || problem == nil, Problem: s.problem, Polled: true}
 	for _, p := range s.partitions {
 		a.Partitions = append(a.Partitions, p.number)
@@ -247,7 +247,7 @@ func (s *Source) report(r *round, problems map[int32]*offsetslog.Problem) error 
 	}
 	now := s.now().UnixMilli()
 	for _, p := range s.partitions {
-		if p.problem = s.continued(p.problem, problems[p.number]); p.problem == nil {
+		if p.problem = continued(p.problem, problems[p.number], time.UnixMilli(r.started)); p.problem == nil {
 			// The first batch stores the partition count, which makes the position resumable.
 			if p.until == 0 {
 				if err := s.deliver(p, nil, 0, now); err != nil {
@@ -270,13 +270,14 @@ func (s *Source) report(r *round, problems map[int32]*offsetslog.Problem) error 
 	return nil
 }
 
-// continued returns a copy of problem that continues the outage that old belongs to. Either may be nil.
-func (s *Source) continued(old, problem *offsetslog.Problem) *offsetslog.Problem {
+// continued returns a copy of problem that continues the outage that old belongs to. Either may be nil. began is
+// when the outage began if it is new.
+func continued(old, problem *offsetslog.Problem, began time.Time) *offsetslog.Problem {
 	if problem == nil {
 		return nil
 	}
 	next := *problem
-	next.Since, next.Attempts = s.now(), 1
+	next.Since, next.Attempts = began, 1
 	if old != nil {
 		next.Since, next.Attempts = old.Since, old.Attempts+1
 	}

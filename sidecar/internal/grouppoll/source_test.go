@@ -528,3 +528,16 @@ func TestRunRejectsAnotherCluster(t *testing.T) {
 	cancel()
 	require.ErrorIs(t, c.source.Run(ctx, c.pipeline.GroupsSink()), context.Canceled)
 }
+
+func TestTimeSpentWaitingCountsTowardAnOutage(t *testing.T) {
+	for latency, want := range map[time.Duration]pipeline.Currency{0: pipeline.Current, 10 * time.Second: pipeline.Outdated} {
+		c := newCluster(t, nil)
+		c.classic("g", -1, members{"a": {0}}).coordinator = 1
+		c.settle()
+		c.listCodes[1] = kerr.CoordinatorLoadInProgress.Code
+		c.latency.Store(latency.Milliseconds())
+		c.poll()
+		c.pipeline.Tick(c.now())
+		require.Equal(t, want, c.pipeline.View().Freshness(c.now()).Offsets(), latency)
+	}
+}

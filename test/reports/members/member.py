@@ -29,6 +29,9 @@ def kafka_python(topics: list[str]) -> None:
     from kafka.errors import KafkaError
 
     consumer = KafkaConsumer(*topics, **settings)
+    # Fetch metadata before joining. Late metadata triggers a rejoin, and if poll times out during that rejoin,
+    # kafka-python 3.0.13 never resumes its heartbeats.
+    consumer.topics()
     while not stopped.is_set():
         try:
             polled = consumer.poll(timeout_ms=1000)

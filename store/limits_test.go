@@ -78,6 +78,7 @@ func TestStoreReachesItsLimit(t *testing.T) {
 			s.MaybeCommit(now.Add(-commitDelay))
 			s.MaybeCommit(now)
 			s.await()
+			awaitCompactions(t, s.engine.db)
 			most = max(most, s.Status().Bytes) // Pebble may reclaim space at any time
 			now = now.Add(time.Second)
 		}
@@ -89,7 +90,7 @@ func TestStoreReachesItsLimit(t *testing.T) {
 	fill(400)
 	require.Regexp(t, `^the store in dir uses . MiB, and its limit is 1 MiB \(--store.max-bytes\); kraftside is serving from memory and persisting nothing`, s.Status().Reason)
 	require.Greater(t, most, int64(400<<10))
-	require.Less(t, most, int64(2<<20), "the store stopped in time")
+	require.Less(t, most, s.o.MaxBytes, "the store stopped in time")
 
 	s.o.MaxBytes = 16 << 20
 	for !s.Recoverable() {
@@ -107,6 +108,15 @@ func TestStoreReachesItsLimit(t *testing.T) {
 	require.Equal(t, w.model, model)
 	require.Equal(t, kafka.Offset(1), s.Durable().Partitions[0].Next)
 	require.NoError(t, s.Close())
+}
+
+// awaitCompactions waits until Pebble has finished rewriting files and has deleted the old ones. Until then, its disk
+// usage includes several copies of the same data, and their number depends on goroutine scheduling.
+func awaitCompactions(t *testing.T, db *pebble.DB) {
+	require.Eventually(t, func() bool {
+		m := db.Metrics()
+		return m.Flush.NumInProgress+m.Compact.NumInProgress+m.Table.ZombieCount+m.Table.ObsoleteCount == 0
+	}, time.Minute, time.Millisecond, "Pebble is still compacting")
 }
 
 // If the old and new metadata images may not both fit on the disk, Rebuild deletes the old image first.

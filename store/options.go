@@ -27,7 +27,8 @@ type Options struct {
 	OnMismatch OnMismatch
 	// MaxBytes limits the size of the files, including space that Pebble has not reclaimed yet. Persistence stops at
 	// seven eighths of the limit. The rest is reserved for Pebble, which writes new files before it deletes the old
-	// ones. A database that was set aside does not count. The default is 512 MiB, and the minimum is 32 MiB.
+	// ones. A large compaction can need more than that, and then exceeds the limit until it finishes. A database that
+	// was set aside does not count. The default is 512 MiB, and the minimum is 32 MiB.
 	MaxBytes int64
 	// MinFree is the disk space, in bytes, that must remain free. It also gives Pebble room to rewrite files. The
 	// default is 64 MiB.

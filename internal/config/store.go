@@ -22,7 +22,7 @@ func (s *Store) settings() []setting {
 		{"dir", text(&s.Dir, "DIR"),
 			"store directory, which must not be shared with another process; if unset, all state is lost on restart"},
 		{"max-bytes", size(&s.MaxBytes),
-			"maximum disk usage of the store, including deleted data that has not been reclaimed yet"},
+			"disk usage limit of the store, including unreclaimed space; a compaction can briefly exceed it"},
 		{"min-free", size(&s.MinFree),
 			"minimum free disk space; below it, the store stops writing and /readyz reports the problem"},
 		{"on-mismatch", choice(&s.OnMismatch, SetAside, Fail),

@@ -4,6 +4,7 @@ package metadatalog_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -29,7 +30,7 @@ func TestRealDirectories(t *testing.T) {
 func directoryScenario(t *testing.T, version string) {
 	ctx := await.Context(t)
 	c := realkafka.Start(t, realkafka.Config{Version: version, Controllers: 1, Brokers: 2, Properties: map[string]string{
-		"metadata.log.max.record.bytes.between.snapshots": "3000",
+		"metadata.log.max.record.bytes.between.snapshots": fmt.Sprint(snapshotBytes),
 	}})
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.RequestRetries(0), kgo.DialTimeout(2*time.Second))
 	require.NoError(t, err)
@@ -62,6 +63,9 @@ func directoryScenario(t *testing.T, version string) {
 	both("back", besideBroker, besideController)
 	besideBroker.await(ctx, "the problem to clear", func() bool { return besideBroker.progress().Problem == nil })
 
+	// Trigger the snapshot last. A broker that starts with an empty log downloads the controller's snapshot if there is
+	// one, and then lacks the earlier records.
+	fillLog(t, c, "back")
 	besideBroker.await(ctx, "a snapshot", func() bool { return hasSnapshot(t, c.MetadataDir(broker)) })
 	require.NoError(t, metadatalog.CheckDir(c.LogDir(broker)))
 	later := observeDir(t, c.MetadataDir(broker), "", applied)

@@ -35,7 +35,7 @@ func TestRealQuorum(t *testing.T) {
 	}
 }
 
-// snapshotBytes is the amount of metadata after which a controller writes a snapshot. No-op records take minutes to
+// snapshotBytes is the amount of metadata after which a node writes a snapshot. No-op records take minutes to
 // reach it, so even after a slow start, no snapshot exists until the test fills the log.
 const snapshotBytes = 100_000
 

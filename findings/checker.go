@@ -107,6 +107,7 @@ func (c *Checker) check(g *pipeline.Group) Report {
 		d.lag = &c.groupLag
 	}
 	d.uncommitted, d.tracksLag, d.offsetsRetention = c.lag.Uncommitted(g.ID), c.lag != nil, c.offsetsRetention(g.Coordinator)
+	d.aheadOfMetadata = aheadOfMetadata(g.Group, d.rebalances, c.view.Image)
 	d.run()
 	return d.Report
 }
@@ -137,6 +138,8 @@ type diagnosis struct {
 	rebalances   []*rebalance.Rebalance // newest first
 	remedies     []rebalance.Remedy     // computed on first use, see remediesSince
 	hasRemedies  bool
+
+	aheadOfMetadata bool // the group was assigned a topic that is newer than the metadata
 
 	knowsCommits     bool
 	offsets          []groups.CommittedOffset // sorted by topic and partition

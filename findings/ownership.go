@@ -6,6 +6,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -46,6 +47,8 @@ func (d *diagnosis) checkTopics() {
 	switch all := len(missing) == len(d.SubscribedTopics); {
 	case d.topicsHidden && len(missing)+len(missingInternal) > 0:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedHiddenTopics(slices.Concat(missing, missingInternal)))
+	case d.aheadOfMetadata && len(missing) > 0:
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedNewTopics)
 	case len(missing) > 0 && all:
 		d.add(Finding{Kind: topicMissing, Severity: Critical}, sentence.TopicMissing(d.ID, missing, true))
 	case len(missing) > 0:
@@ -56,6 +59,36 @@ func (d *diagnosis) checkTopics() {
 	case missingInternal != nil || d.Streams != nil && d.State == groups.NotReady && d.Streams.ValidatedTopologyEpoch < 0:
 		d.add(Finding{Kind: topologyInvalid, Severity: Critical}, sentence.TopologyInvalid(d.ID, missingInternal))
 	}
+}
+
+// AheadOfMetadata reports whether group g was assigned a topic that v's metadata is too old to contain. The two are
+// read independently, so this happens briefly when a consumer starts right after its topic is created. A topic's
+// absence from the metadata then does not prove that the topic is missing.
+func AheadOfMetadata(v *pipeline.View, g *pipeline.Group) bool {
+	return aheadOfMetadata(g.Group, v.Rebalances(g.ID), v.Image)
+}
+
+func aheadOfMetadata(g *groups.Group, rebalances []*rebalance.Rebalance, metadata *image.MetadataImage) bool {
+	if len(rebalances) == 0 || max(rebalances[0].StartedAt, rebalances[0].TargetAt) < metadata.Provenance().AppendTime {
+		return false
+	}
+	topics := metadata.Topics()
+	unknown := func(name string) bool {
+		_, exists := topics.ByName(name)
+		return !exists
+	}
+	if g.Type == groups.Streams { // tasks do not name topics, but the group is ready only if all of its topics exist
+		return g.State != groups.NotReady && slices.ContainsFunc(g.SubscribedTopics, unknown)
+	}
+	return slices.ContainsFunc(g.Members, func(m *groups.Member) bool {
+		latest := m.Target // the current assignment may predate the deletion of a topic
+		if g.Type == groups.Classic {
+			latest = m.Assigned
+		}
+		return slices.ContainsFunc(latest, func(t groups.TopicPartitions) bool {
+			return len(t.Partitions) > 0 && unknown(topicName(topics, &t))
+		})
+	})
 }
 
 // internalTopics returns the topics that the coordinator must create for a streams group that is not ready.

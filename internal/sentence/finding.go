@@ -60,6 +60,7 @@ const (
 	UncheckedNotCurrent      = "most conditions (the sidecar's data is not current)"
 	UncheckedNoMetadata      = "topics, partitions and the coordinator (the metadata log was not read)"
 	UncheckedMinISR          = "min.insync.replicas (no broker has reported its value)"
+	UncheckedNewTopics       = "whether the subscribed topics exist (the assignment is newer than the metadata)"
 	UncheckedTopology        = "the topology (the coordinator may still be creating its internal topics)"
 	UncheckedShareAssignment = "the assignment (the coordinator may still be initializing share partitions)"
 	UncheckedCommits         = "offset commits (not available to this server)"

@@ -13,6 +13,7 @@ func TestFindingGolden(t *testing.T) {
 		"UncheckedNotCurrent":      {UncheckedNotCurrent},
 		"UncheckedNoMetadata":      {UncheckedNoMetadata},
 		"UncheckedMinISR":          {UncheckedMinISR},
+		"UncheckedNewTopics":       {UncheckedNewTopics},
 		"UncheckedTopology":        {UncheckedTopology},
 		"UncheckedShareAssignment": {UncheckedShareAssignment},
 		"UncheckedCommits":         {UncheckedCommits},

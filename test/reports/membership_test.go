@@ -83,7 +83,9 @@ func membershipWorkloads() []workload {
 			s.consume(kgo.ConsumeTopics(steady), eager)
 			s.awaitCommits(2)
 			s.every(20*time.Second, func(ctx context.Context) {
-				defer s.consume(kgo.ConsumeTopics(steady), eager).Close()
+				// A new coordinator restores a member whose departure has not completed a rebalance, and waits for its
+				// session to expire. That wait must end within expect.RecoveryTime.
+				defer s.consume(kgo.ConsumeTopics(steady), eager, kgo.SessionTimeout(10*time.Second)).Close()
 				_ = pause.For(ctx, 12*time.Second) // it is closed even if the test has ended
 			})
 		}},

@@ -50,6 +50,9 @@ func TestFindings(t *testing.T) {
 		"broker.session.timeout.ms": "9000", "replica.lag.time.max.ms": "30000", "default.replication.factor": "3",
 		"min.insync.replicas": "2", "transaction.max.timeout.ms": fmt.Sprint(hangingTimeout.Milliseconds()),
 		"group.consumer.max.session.timeout.ms": fmt.Sprint(hangingTimeout.Milliseconds()),
+		// Coordinators must move only during the restart. After a move, kafka-go may rejoin under a new member ID, and
+		// its group then really waits 30 s for the old member.
+		"auto.leader.rebalance.enable": "false",
 		// Kafka's default, so that the outage of one coordinator affects few groups.
 		"offsets.topic.num.partitions": "50",
 		// An empty group's offsets are more than half expired by the end of the test.

@@ -157,6 +157,13 @@ func (s *soak) windowFor(subject string, e *exchange) (w window, tolerance time.
 		tolerance += diskDelay
 		w = s.oracle.window(subject, e.sent.Add(-tolerance), end)
 	}
+	if w.facts != nil {
+		// A crashed broker can be elected until it is fenced. It never describes its groups, so only the metadata shows
+		// that it was their coordinator.
+		elected := maps.Clone(w.facts)
+		maps.Copy(elected, s.oracle.window(leaderOf(subject), e.sent.Add(-tolerance), end).facts)
+		w.facts.widen(elected)
+	}
 	return w, tolerance
 }
 

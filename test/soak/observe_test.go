@@ -42,6 +42,7 @@ func (s *soak) observe(g *tasks) {
 			var f facts
 			f, partitions = clusterFacts(resp, partitions)
 			s.oracle.record(cluster, id, f)
+			s.oracle.recordLeaders(id)
 		})
 		previous := map[string]span{}
 		poll(func(ctx context.Context) {
@@ -105,6 +106,38 @@ func (o *oracle) advance(resp *kmsg.MetadataResponse) bool {
 		}
 	}
 	return false
+}
+
+// recordLeaders samples each group's coordinator from the leaders that a broker has just reported.
+func (o *oracle) recordLeaders(broker int32) {
+	o.mu.Lock()
+	leaders := o.leaders
+	o.mu.Unlock()
+	for _, group := range groupIDs {
+		leader := leaders[groups.PartitionFor(group, offsetsPartitions)]
+		o.record(leaderOf(group), broker, facts{coordinatorIs(leader): exactly(1)})
+	}
+}
+
+func TestCoordinatorThatNeverResponds(t *testing.T) {
+	at := func(coordinator int32) claim {
+		return claim{facts: groupFacts("consumer", "Stable", coordinator, 2, []string{"a"})}
+	}
+	var s soak
+	group := groupIDs[0]
+	s.oracle.record(group, 3, at(3).facts)
+	elect := func(leader int32) facts {
+		s.oracle.leaders[groups.PartitionFor(group, offsetsPartitions)] = leader
+		s.oracle.recordLeaders(3)
+		w, _ := s.windowFor(group, &exchange{sent: time.Now(), received: time.Now()})
+		return w.facts
+	}
+	assert.NotEmpty(t, at(2).contradictions(elect(3)), "broker 2 has not been elected yet")
+	elect(2)
+	sampled := elect(3)
+	assert.Empty(t, at(2).contradictions(sampled))
+	assert.Empty(t, at(3).contradictions(sampled))
+	assert.NotEmpty(t, at(1).contradictions(sampled), "broker 1 was never elected")
 }
 
 func (o *oracle) coordinates(broker int32, group string) bool {

@@ -11,8 +11,11 @@ import (
 	"time"
 )
 
-// cluster is the subject of the facts about brokers and partitions. Every other subject is a group ID.
+// cluster is the subject of the facts about brokers and partitions. A group's subject is its ID.
 const cluster = "the cluster"
+
+// leaderOf returns the subject of the facts about the leader of a group's __consumer_offsets partition.
+func leaderOf(group string) string { return "the leader of " + group }
 
 // maxGap is the longest time without a sample during which Kafka's state is still considered known.
 const maxGap = 2500 * time.Millisecond

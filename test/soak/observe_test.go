@@ -119,25 +119,41 @@ func (o *oracle) recordLeaders(broker int32) {
 	}
 }
 
-func TestCoordinatorThatNeverResponds(t *testing.T) {
+func TestCoordinatorKnownOnlyFromMetadata(t *testing.T) {
+	group := groupIDs[0]
 	at := func(coordinator int32) claim {
 		return claim{facts: groupFacts("consumer", "Stable", coordinator, 2, []string{"a"})}
 	}
-	var s soak
-	group := groupIDs[0]
-	s.oracle.record(group, 3, at(3).facts)
-	elect := func(leader int32) facts {
+	elect := func(s *soak, leader int32) facts {
 		s.oracle.leaders[groups.PartitionFor(group, offsetsPartitions)] = leader
 		s.oracle.recordLeaders(3)
 		w, _ := s.windowFor(group, &exchange{sent: time.Now(), received: time.Now()})
 		return w.facts
 	}
-	assert.NotEmpty(t, at(2).contradictions(elect(3)), "broker 2 has not been elected yet")
-	elect(2)
-	sampled := elect(3)
-	assert.Empty(t, at(2).contradictions(sampled))
-	assert.Empty(t, at(3).contradictions(sampled))
-	assert.NotEmpty(t, at(1).contradictions(sampled), "broker 1 was never elected")
+
+	t.Run("the coordinator never responds", func(t *testing.T) {
+		s := new(soak)
+		s.oracle.record(group, 3, at(3).facts)
+		assert.NotEmpty(t, at(2).contradictions(elect(s, 3)), "broker 2 has not been elected yet")
+		elect(s, 2)
+		sampled := elect(s, 3)
+		assert.Empty(t, at(2).contradictions(sampled))
+		assert.Empty(t, at(3).contradictions(sampled))
+		assert.NotEmpty(t, at(1).contradictions(sampled), "broker 1 was never elected")
+	})
+
+	t.Run("the group is created just before its coordinator moves", func(t *testing.T) {
+		s := new(soak)
+		s.oracle.record(group, 2, facts{})
+		sampled := elect(s, 2)
+		assert.Empty(t, claim{}.contradictions(sampled))
+		assert.NotEmpty(t, at(2).contradictions(sampled), "the group never existed")
+
+		s.oracle.record(group, 1, at(1).facts)
+		sampled = elect(s, 1)
+		assert.Empty(t, at(2).contradictions(sampled))
+		assert.NotEmpty(t, at(3).contradictions(sampled), "broker 3 was never the coordinator")
+	})
 }
 
 func (o *oracle) coordinates(broker int32, group string) bool {
@@ -278,23 +294,6 @@ func groupFacts(kind, state string, coordinator, epoch int32, members []string) 
 	return f
 }
 
-// absentGroupFacts returns the facts about a group that its coordinator does not know. The group may be created there
-// and move to another coordinator before the next sample.
-func absentGroupFacts(coordinator int32) facts { return facts{coordinatorIs(coordinator): {0, 1}} }
-
-func TestGroupCreatedJustBeforeItsCoordinatorMoves(t *testing.T) {
-	at := func(coordinator int32) claim {
-		return claim{facts: groupFacts("consumer", "Stable", coordinator, 2, []string{"a"})}
-	}
-	sampled := absentGroupFacts(2)
-	assert.Empty(t, claim{}.contradictions(sampled))
-	assert.NotEmpty(t, at(2).contradictions(sampled), "the group never existed")
-
-	sampled.widen(at(1).facts)
-	assert.Empty(t, at(2).contradictions(sampled))
-	assert.NotEmpty(t, at(3).contradictions(sampled), "broker 3 was never the coordinator")
-}
-
 // describe queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic
 // group during a rebalance, because its membership is not settled until the rebalance ends.
 func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) facts {
@@ -346,7 +345,7 @@ func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) f
 	case 0:
 		return groupFacts(kind, state, id, epoch, members)
 	case kerr.GroupIDNotFound.Code:
-		return absentGroupFacts(id)
+		return facts{}
 	}
 	return nil
 }

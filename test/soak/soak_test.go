@@ -96,6 +96,12 @@ func properties() map[string]string {
 		"replica.lag.time.max.ms":                 "6000",
 		"leader.imbalance.check.interval.seconds": "10",
 		"log.cleaner.backoff.ms":                  "3000",
+
+		// After a topic deletion, a broker applies no metadata until its group coordinator and then its share coordinator
+		// have written their tombstones. With a dead replica in the ISR, both writes time out. Their sum must stay below
+		// lookahead, or the oracle mistakes the brokers' stale metadata for the truth.
+		"offsets.commit.timeout.ms":          "1000",
+		"share.coordinator.write.timeout.ms": "1000",
 	}
 	for _, kind := range []string{"consumer", "share", "streams"} {
 		p["group."+kind+".heartbeat.interval.ms"] = "1000"

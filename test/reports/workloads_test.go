@@ -226,12 +226,14 @@ func (s *reproduction) assignJob(interval time.Duration, limit int) {
 	client := s.newClient(kgo.ConsumeTopics(steady))
 	offsets := make(kadm.Offsets)
 	s.every(interval, func(ctx context.Context) {
-		// The first poll returns only what was fetched right after the previous commit.
-		batch, cancel := context.WithTimeout(ctx, 2*time.Second)
-		defer cancel()
-		for left := limit; left > 0 && batch.Err() == nil; {
-			for _, r := range client.PollRecords(batch, left).Records() {
+		// A batch ends when both partitions have caught up. With a deadline, a leader change would leave one of them an
+		// interval behind, and the job would not be healthy.
+		began := time.Now()
+		var caughtUp [2]bool
+		for left := limit; left > 0 && caughtUp != [2]bool{true, true} && ctx.Err() == nil; {
+			for _, r := range client.PollRecords(ctx, left).Records() {
 				offsets.AddOffset(r.Topic, r.Partition, r.Offset+1, -1)
+				caughtUp[r.Partition] = r.Timestamp.After(began)
 				left--
 			}
 		}

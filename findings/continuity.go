@@ -97,7 +97,8 @@ func (d *diagnosis) unlessDormant(severity Severity) Severity {
 	return severity
 }
 
-// checkEvent reports an irregular change of offsets, if it is recent and no newer event of its kind has been reported.
+// checkEvent reports an irregular change of offsets, if it is recent. Call it for the newest event first. An older
+// event replaces the finding of its kind only if it is more severe, so that a retried commit does not hide a reset.
 func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	// Without metadata, removed offsets may belong to a deleted topic.
 	_, exists := d.topics.ByName(e.Topic)
@@ -133,6 +134,9 @@ func (d *diagnosis) checkEvent(e *groups.OffsetEvent) {
 	case e.Kind == groups.OffsetsRemoved && !e.HadMembers && len(d.Members) > 0:
 		f.Kind, text = offsetsRemoved, sentence.OffsetsRemoved(d.ID, change)
 	}
+	d.Findings = slices.DeleteFunc(d.Findings, func(newer Finding) bool {
+		return newer.Kind == f.Kind && f.Severity.Compare(newer.Severity) < 0
+	})
 	if f.Kind != "" && !d.has(f.Kind) {
 		d.add(f, text)
 	}

@@ -320,6 +320,16 @@ var cases = map[string]struct {
 	"retried commit": {
 		func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
 	},
+	"retried commit after a reset": {func(d *diagnosis) {
+		d.event(groups.OffsetsRewound, 9*minute, 1, false)
+		d.event(groups.OffsetsRewound, minute, 1, true)
+		d.lag.ReadRate = 1
+	}, []string{"warning offsetsRewound"}},
+	"reset after a retried commit": {func(d *diagnosis) {
+		d.event(groups.OffsetsRewound, 9*minute, 1, true)
+		d.event(groups.OffsetsRewound, minute, 1, false)
+		d.lag.ReadRate = 1
+	}, []string{"warning offsetsRewound"}},
 	"small rewind after a rebalance": {func(d *diagnosis) {
 		d.churn(1, 2)
 		d.event(groups.OffsetsRewound, 0, 1, true)

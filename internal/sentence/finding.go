@@ -64,7 +64,7 @@ const (
 	UncheckedTopology        = "the topology (the coordinator may still be creating its internal topics)"
 	UncheckedShareAssignment = "the assignment (the coordinator may still be initializing share partitions)"
 	UncheckedCommits         = "offset commits (not available to this server)"
-	UncheckedDroppedRecords  = "records dropped after the delivery limit (needs READ on __share_group_state)"
+	UncheckedDroppedRecords  = "records dropped after the delivery limit (__share_group_state was not fully read, or READ on it is denied)"
 	LagNotTracked            = "log end offsets are not available"
 	LagNoOffset              = "no committed offset"
 	LagNoOffsets             = "the group has no committed offsets"

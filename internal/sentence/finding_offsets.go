@@ -380,7 +380,8 @@ func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
 		Summary: fmt.Sprintf("%s probably skipped %s, because its offsets jumped forward while it had no members",
 			human.Name(group), human.Count(c.Distance, "message")),
 		Evidence: c.evidence(),
-		Remedy:   "If this offset reset was unintended, stop the group and reset it to the previous offsets.",
+		Remedy: "If this was an unintended offset reset, stop the group and reset it to the previous offsets. " +
+			"A late commit from an evicted member looks the same, but skips nothing.",
 	}
 }
 

@@ -497,13 +497,14 @@ func TestProblemsOfADirectorySayWhatToDo(t *testing.T) {
 	}
 }
 
-// reformat replaces the metadata log with a different log.
-func reformat(t *testing.T, log *logdirtest.Log, ms int64, batches int) {
+// reformat replaces the metadata log with a different log, which it returns.
+func reformat(t *testing.T, log *logdirtest.Log, ms int64, batches int) *logdirtest.Log {
 	require.NoError(t, os.RemoveAll(log.Dir))
 	other := logdirtest.New(t, log.Dir, 0)
 	for range batches {
 		appendAt(other, time.UnixMilli(ms))
 	}
+	return other
 }
 
 // A Dir must detect that its log was replaced. The replacement starts at offset 0, usually in the same epoch. At first
@@ -518,6 +519,24 @@ func TestDirReadsAnotherLogInTheSamePlace(t *testing.T) {
 		reformat(t, log, 5000, 2)
 		d.bound.end.Store(2)
 		require.Equal(t, []string{"reset", "0..0 epoch 1", "1..1 epoch 1"}, d.after(10*tick))
+	})
+}
+
+// A live replacement log ends at a different position on every poll, because the controller writes a record every
+// 500 ms. A Dir must detect the replacement without waiting for it to reach the length of the old log.
+func TestDirReadsAGrowingLogInTheSamePlace(t *testing.T) {
+	bubble(t, func(t *testing.T, log *logdirtest.Log) {
+		reformat(t, log, 1000, 100)
+		d := startDir(t, log, Position{}, 100)
+		require.Len(t, d.after(tick), 100)
+		replacement := reformat(t, log, 5000, 0)
+		var events []string
+		for range 5 {
+			appendAt(replacement, time.UnixMilli(5000))
+			d.bound.end.Store(int64(replacement.End()))
+			events = append(events, d.after(tick)...)
+		}
+		require.Equal(t, []string{"reset", "0..0 epoch 1", "1..1 epoch 1", "2..2 epoch 1", "3..3 epoch 1", "4..4 epoch 1"}, events)
 	})
 }
 

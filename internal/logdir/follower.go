@@ -50,7 +50,8 @@ type Follower struct {
 	reopens   int
 }
 
-// suspicion is the location of suspected corruption, and the number of consecutive times it was seen.
+// suspicion is the location of suspected corruption, and the number of consecutive times it was seen. For suspected
+// divergence, base is kafka.UnknownOffset.
 type suspicion struct {
 	base     kafka.Offset
 	position int64
@@ -181,11 +182,15 @@ func (f *Follower) corrupt(cause error) error {
 	return &CorruptError{Path: f.segment.path, Position: f.segment.position, Offset: f.next, Err: cause}
 }
 
-// suspect handles apparent corruption, which may only be a write in progress. It returns the error damage once
-// corruption has been seen several times in a row at the same position. Until then it returns ErrWait, so that the
-// bytes are read again.
+// suspect handles apparent corruption or divergence, which may only be a write in progress. It returns the error damage
+// once the same fault has been seen several times in a row. Until then it returns ErrWait, so that the bytes are read
+// again.
 func (f *Follower) suspect(damage error) error {
 	seen := suspicion{base: f.segment.base, position: f.segment.position, seen: 1}
+	if _, diverged := damage.(*DivergedError); diverged {
+		// A replacement log keeps growing, so it may never end at the same position twice.
+		seen.base, seen.position = kafka.UnknownOffset, 0
+	}
 	if f.suspicion.base == seen.base && f.suspicion.position == seen.position {
 		seen.seen += f.suspicion.seen
 	}

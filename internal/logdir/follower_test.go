@@ -287,6 +287,25 @@ func TestFollowSeesThatTheLogIsShorter(t *testing.T) {
 	require.ErrorContains(t, diverged, "the log now ends at offset 1")
 }
 
+func TestFollowDetectsAShorterLogThatKeepsGrowing(t *testing.T) {
+	for _, compacted := range []bool{false, true} {
+		for _, roll := range []bool{false, true} {
+			t.Run(fmt.Sprintf("compacted=%t,roll=%t", compacted, roll), func(t *testing.T) {
+				l := logdirtest.New(t, t.TempDir(), 0)
+				f := follow(t, l, 100, Options{Compacted: compacted})
+				for check := 1; check <= confirmations; check++ {
+					if l.Append(1, "a"); roll {
+						l.Roll()
+					}
+					err := f.Verify()
+					require.ErrorAs(t, err, new(*DivergedError))
+					require.Equal(t, check < confirmations, errors.Is(err, ErrWait), "check %d: %v", check, err)
+				}
+			})
+		}
+	}
+}
+
 func TestFollowChecksTheEpochItResumesFrom(t *testing.T) {
 	l := logdirtest.New(t, t.TempDir(), 0)
 	l.Append(1, "a")

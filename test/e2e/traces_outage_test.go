@@ -54,7 +54,7 @@ func (s *tracing) receiverDown(t *testing.T) {
 		first.beat()
 		c.settle(first)
 		o.scenes, o.members = append(o.scenes, c), append(o.members, first)
-		o.awaitTraces(t, o.refused, o.jaeger, c.group, 1)
+		o.awaitTraces(t, o.refused, o.jaeger, c.group, 1, o.members...)
 	}
 	o.jaeger.Stop()
 	o.began = time.Now()

@@ -116,13 +116,13 @@ func (r *report) lacking(said string) (lacks []string) {
 	}{{first, r.says}, {said, r.text}} {
 		for _, p := range one.patterns {
 			if !regexp.MustCompile(p).MatchString(one.in) {
-				lacks = append(lacks, "it does not say: "+p)
+				lacks = append(lacks, "the output does not match: "+p)
 			}
 		}
 	}
 	for _, p := range r.not {
 		if found := regexp.MustCompile(p).FindString(said); found != "" {
-			lacks = append(lacks, "it says what is not so: "+found)
+			lacks = append(lacks, "the output contains a false statement: "+found)
 		}
 	}
 	return lacks

@@ -41,14 +41,14 @@ func TestLogs(t *testing.T) {
 			without: []string{"files"}, // the files contain only the new log
 		},
 		{
-			name: "the controller is formatted anew",
+			name: "the controller is reformatted",
 			reproduce: func() error {
 				return s.offline(func() error { return errors.Join(s.FormatAgain(3001), s.forgetMetadata()) })
 			},
 			kafka: healthy, history: []string{`a new metadata log began`}, without: []string{"files"},
 		},
 		{
-			name:      "a topic is made in the new log",
+			name:      "a topic is created in the new log",
 			reproduce: func() error { return s.run("TopicCommand", "--create --topic new --replica-assignment 1:2,2:1") },
 			kafka:     healthy, history: []string{`topic new was created`},
 		},

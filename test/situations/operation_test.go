@@ -111,7 +111,7 @@ func (s *testCluster) outages() []situation {
 			kafka: func(f facts) bool { return f.down == "2" }, status: []string{`broker 2 has been down since`}, history: []string{`broker 2 was fenced`},
 			without: []string{"files"}, // they may be the frozen broker's own
 		},
-		{name: "it goes on", reproduce: func() error { return s.Resume(2) }, kafka: healthy, history: []string{`broker 2 was unfenced`}, not: []string{"(is|has been) down"}},
+		{name: "the broker resumes", reproduce: func() error { return s.Resume(2) }, kafka: healthy, history: []string{`broker 2 was unfenced`}, not: []string{"(is|has been) down"}},
 	}
 }
 
@@ -214,7 +214,7 @@ func (s *testCluster) changes() []situation {
 			not:     []string{`hidden-secret`},
 		},
 		{
-			name: "a topic is deleted and made anew",
+			name: "a topic is deleted and re-created",
 			reproduce: func() error {
 				return errors.Join(s.run("TopicCommand", "--delete --topic audit"), s.run("TopicCommand", "--create --topic audit --replica-assignment 2:3,3:2,2:3"))
 			},

@@ -115,7 +115,7 @@ func (s *testCluster) one(t *testing.T, one *situation) {
 		time.Sleep(300 * time.Millisecond)
 	}
 	s.stuck = false
-	s.write("\n## %s\n\n%.0f s until it was brought about.\n", one.name, time.Since(begin).Seconds())
+	s.write("\n## %s\n\nReproduced in %.0f s.\n", one.name, time.Since(begin).Seconds())
 	for _, w := range s.sources {
 		if !slices.Contains(one.without, w.name) {
 			s.checkSource(t, one, w, observed[w], kafka, begin)
@@ -137,13 +137,13 @@ func (s *testCluster) checkSource(t *testing.T, one *situation, w *source, obser
 	}
 	for _, pattern := range one.not {
 		if found := regexp.MustCompile(pattern).FindString(status + history); found != "" {
-			lacks = append(lacks, "it says what is not so: "+found)
+			lacks = append(lacks, "the output contains a false statement: "+found)
 		}
 	}
 	assert.Empty(t, lacks, "%s, from %s\n%s\n%s", one.name, w.name, status, history)
 	f, since, _ := observed.get()
 	k, at, _ := kafka.get()
-	s.write("\n### %s\n\nTold after %.1f s, by Kafka's tools after %.1f s. %s\n", w.name, since.Sub(begin).Seconds(), at.Sub(begin).Seconds(), strings.Join(lacks, "; "))
+	s.write("\n### %s\n\nReported by kraftside after %.1f s, and by Kafka's tools after %.1f s. %s\n", w.name, since.Sub(begin).Seconds(), at.Sub(begin).Seconds(), strings.Join(lacks, "; "))
 	s.write("\n    kafka      %s\n    kraftside  %s\n\n```\n%s\n%s```\n", k, f, status, history)
 }
 
@@ -151,7 +151,7 @@ func lacking(what, text string, patterns []string) (lacks []string) {
 	for _, p := range patterns {
 		// A long line may be wrapped at any space.
 		if !regexp.MustCompile(strings.ReplaceAll(p, " ", `(?: |\n +)`)).MatchString(text) {
-			lacks = append(lacks, what+" does not say: "+p)
+			lacks = append(lacks, what+" does not match: "+p)
 		}
 	}
 	return lacks

@@ -52,7 +52,7 @@ func TestUpgrade(t *testing.T) {
 			kafka: version("4.4-IV2"), history: []string{`metadata.version changed from 4.2-IV1 to 4.4-IV2`}, not: []string{"can be raised", "all nodes support"},
 		},
 		{
-			name: "a voter of the static quorum is away", reproduce: func() error { return s.StopController(3003) },
+			name: "a voter of the static quorum is down", reproduce: func() error { return s.StopController(3003) },
 			kafka: func(f facts) bool { return healthy(f) && f.leader != "" },
 		},
 		s.reopened(),

@@ -255,6 +255,9 @@ func (w *walk) explainGroup(out *Prediction) {
 			if _, grown := w.p.steps[i].grown[name]; grown && w.g.Type == groups.Share {
 				out.Why = add(out.Why, sentence.PlanShareStateInitialized)
 			}
+			if w.p.steps[i].deleted == name && w.g.Type == groups.Share {
+				out.Why = add(out.Why, sentence.PlanShareStateRemoved)
+			}
 		}
 	}
 	if w.internal() > 0 && w.resized() && w.end == "" {

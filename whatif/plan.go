@@ -79,6 +79,8 @@ type step struct {
 	created []string
 	touched map[string]struct{}
 	moved   map[int32]struct{} // __consumer_offsets partitions whose coordinator changes
+	// deleted is the topic that the step deletes, or "".
+	deleted string
 }
 
 // Cluster is the known state of a cluster before a plan.

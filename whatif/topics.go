@@ -129,8 +129,9 @@ func (b *builder) deleteTopic(c *Change) error {
 		return invalid("cannot predict the effect of deleting %s, because it stores all groups", c.Topic)
 	}
 	s := step{
-		after: sentence.PlanTopicDeleted(c.Topic),
-		why:   map[string][]string{c.Topic: {sentence.PlanTopicDeleted(c.Topic)}},
+		after:   sentence.PlanTopicDeleted(c.Topic),
+		why:     map[string][]string{c.Topic: {sentence.PlanTopicDeleted(c.Topic)}},
+		deleted: c.Topic,
 	}
 	return b.step(s, func(r *recorder) { r.add(&record.RemoveTopicRecord{TopicID: t.ID()}) })
 }

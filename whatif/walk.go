@@ -242,6 +242,9 @@ func (w *walk) extra(s *state, stepIndex int) (more int) {
 		if _, grown := step.grown[name]; grown && w.g.Type == groups.Share {
 			more++ // initializing the share partition state causes another bump
 		}
+		if step.deleted == name && w.g.Type == groups.Share {
+			more += max(len(w.g.Members)-1, 1) // any heartbeat before the topic's share state is removed can cause a bump
+		}
 		if w.resizes(name, stepIndex) && w.end == "" {
 			more += w.internal()
 		}

@@ -36,6 +36,8 @@ const (
 	PlanRegexesRefreshed = "the group's regular expressions are resolved again within 10 minutes, " +
 		"which causes another epoch bump"
 
+	PlanShareStateRemoved = "a share group's epoch may be bumped again before the state of the deleted topic is removed"
+
 	PlanShareStateInitialized = "a share group's epoch is bumped again when the state of the new partitions is " +
 		"initialized"
 

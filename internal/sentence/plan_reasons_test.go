@@ -56,6 +56,7 @@ func TestPlanReasons(t *testing.T) {
 		"PlanTransientChange":         {PlanTransientChange},
 		"PlanRegexesOutdated":         {PlanRegexesOutdated},
 		"PlanRegexesRefreshed":        {PlanRegexesRefreshed},
+		"PlanShareStateRemoved":       {PlanShareStateRemoved},
 		"PlanShareStateInitialized":   {PlanShareStateInitialized},
 		"PlanInternalTopicsMissing":   {PlanInternalTopicsMissing},
 		"PlanPatternSuspected":        {PlanPatternSuspected},

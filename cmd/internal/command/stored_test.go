@@ -46,6 +46,8 @@ const dependsOnClient = "the classic group may use franz-go, which does not rejo
 // corrected lists the recorded responses of kraftside releases that were wrong, and may therefore differ now. Each key
 // is the difference as TestStored reports it, up to the first colon after the JSON path. Each value is the reason.
 var corrected = map[string]string{
+	"932d7f5 whatif --delete-topic orders .groups[5].bumps.max":                                    shareStateLags,
+	"0fa273b whatif --delete-topic orders .groups[5].bumps.max":                                    shareStateLags,
 	"0fa273b whatif --delete-topic orders .groups[3].bump":                                         dependsOnClient,
 	"0fa273b whatif --delete-topic orders .groups[3].bumps.min":                                    dependsOnClient,
 	"932d7f5 exports [1].rebalance.durationMs":                                                     onlyTheEnd,
@@ -87,6 +89,7 @@ const (
 	applicationEnds = "a Kafka Streams application stops when its source topic is deleted, which was reported as rebalances"
 	namesAnother    = "the offset pointed to the last record in the batch, which refers to another topic"
 	leaderWatches   = "a classic group's leader watches its topics and rejoins, so the group rebalances"
+	shareStateLags  = "a share group's epoch can be bumped again before the deleted topic's share state is removed"
 )
 
 // TestStored opens each release's store, repeats the queries recorded for that release, and fails if anything is

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -57,9 +58,12 @@ func (x *extractor) shareState() {
 	if len(x.diff.left) > 0 {
 		t.ShareLeft = x.proofOf(record.TypeShareGroupMemberMetadata, true, x.diff.left[0].ID)
 	}
-	switch twice := initializedTwice(x.op.before); {
-	case now == nil:
-	case x.shareStateIsNew() && (before == nil || !samePartitions(before.Initialized, now.Initialized)):
+	if now == nil {
+		return
+	}
+	gained := before == nil || gainsPartitions(before.Initialized, now.Initialized)
+	switch twice, unassigned := initializedTwice(x.op.before), unassignedTopic(x.op.before); {
+	case unassigned != "" && gained && x.shareStateIsNew():
 		x.residual(Cause{
 			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateInitialized,
 		}, t.ShareAt, x.proof)
@@ -67,10 +71,15 @@ func (x *extractor) shareState() {
 		x.residual(Cause{
 			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateOutdated(twice), Topic: twice,
 		}, x.proof)
-	case len(left) > 0 && !assignsInitialized(x.op.before):
+	case len(left) > 0 && unassigned != "":
 		x.residual(Cause{
 			Kind: SharePartitionsInitialized, Summary: sentence.SharesReassigned,
 		}, append(slices.Clone(left), x.proof)...)
+	case unassigned != "" && !gained && x.op.before.AssignmentEpoch == x.op.after.Epoch-1:
+		// The coordinator removes a deleted topic from the share state in a separate operation, which heartbeats can precede.
+		x.residual(Cause{
+			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateUnassigned(unassigned), Topic: unassigned,
+		}, x.proof)
 	}
 }
 
@@ -97,11 +106,11 @@ func initializedTwice(g *groups.Group) string {
 	return ""
 }
 
-// assignsInitialized reports whether every initialized partition of the subscribed topics is in some member's target
-// assignment.
-func assignsInitialized(g *groups.Group) bool {
+// unassignedTopic returns a subscribed topic with an initialized partition that is in no member's target assignment,
+// or "".
+func unassignedTopic(g *groups.Group) string {
 	if g == nil || g.Share == nil {
-		return true // nothing is initialized
+		return "" // nothing is initialized
 	}
 	assigned := make(map[slot]bool)
 	for _, m := range g.Members {
@@ -115,17 +124,20 @@ func assignsInitialized(g *groups.Group) bool {
 		}
 		for _, p := range topic.Partitions {
 			if !assigned[slot{id: topic.TopicID, partition: p}] {
-				return false
+				return topic.Topic
 			}
 		}
 	}
-	return true
+	return ""
 }
 
-func samePartitions(a, b []groups.TopicPartitions) bool {
-	return slices.EqualFunc(a, b, func(a, b groups.TopicPartitions) bool {
-		return a.TopicID == b.TopicID && slices.Equal(a.Partitions, b.Partitions)
-	})
+// gainsPartitions reports whether a share state lists a topic ID with more partitions than it did before.
+func gainsPartitions(before, after []groups.TopicPartitions) bool {
+	counts := make(map[kafka.TopicID]int, len(before))
+	for _, t := range before {
+		counts[t.TopicID] = len(t.Partitions)
+	}
+	return slices.ContainsFunc(after, func(t groups.TopicPartitions) bool { return len(t.Partitions) > counts[t.TopicID] })
 }
 
 // streams adds the causes that are specific to streams groups.

@@ -27,6 +27,12 @@ func ShareStateOutdated(topic string) string {
 		"topic's partitions, which cannot be assigned"
 }
 
+// ShareStateUnassigned describes a share group whose state lists partitions that its latest target assignment omits.
+func ShareStateUnassigned(topic string) string {
+	return "the group's share state listed unassigned partitions of topic " + human.Name(topic) +
+		", which can happen right after a topic is deleted"
+}
+
 // These messages explain why the cause of a rebalance is uncertain or unknown.
 const (
 	ClassicNotRecorded    = "Kafka records only that a classic group completed a rebalance, not why it started"

@@ -8,6 +8,7 @@ func TestGroupCausesGolden(t *testing.T) {
 		"DowngradedFromHash":       {DowngradedFromHash},
 		"UpgradedToValidation":     {UpgradedToValidation},
 		"ShareStateInitialized":    {ShareStateInitialized},
+		"ShareStateUnassigned":     {ShareStateUnassigned("orders")},
 		"ShareStateOutdated":       {ShareStateOutdated("orders")},
 		"SharesReassigned":         {SharesReassigned},
 		"AssignmentConfigured":     {AssignmentConfigured},

@@ -38,7 +38,7 @@ const (
 	ClassicNotRecorded    = "Kafka records only that a classic group completed a rebalance, not why it started"
 	ClassicTopicChanged   = ClassicNotRecorded + "; this change happened after the previous generation"
 	EarlierRecordsMissing = "earlier records of the group are missing, for example because of log compaction"
-	BeforeRetainedHistory = "the cause is older than the retained metadata history"
+	BeforeRetainedHistory = "the cause may be older than the retained metadata history"
 	MetadataNotReadYet    = "the metadata log had not been read up to the time of the epoch bump"
 	NoRecognizedCause     = "the records written with the epoch bump show no cause that kraftside recognizes"
 	HashMatchesNothing    = "the hash that the coordinator stored matches no state of the metadata log"

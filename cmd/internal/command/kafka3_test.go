@@ -131,7 +131,7 @@ func checkMigration(t *testing.T, flags string) {
 	require.Equal(t, []string{"the cluster metadata was migrated from ZooKeeper to KRaft: 2 topics with 8 partitions"},
 		changesOf(t, flags, "migratedFromZooKeeper", "topicCreated", "configChanged"))
 	require.Equal(t, []string{
-		"memberJoined", "memberJoined", "unknown: the cause is older than the retained metadata history", "memberLeft",
+		"memberJoined", "memberJoined", "unknown: the cause may be older than the retained metadata history", "memberLeft",
 		"topic orders grew from 6 to 8 partitions",
 	}, causesOfBilling(t, flags))
 	checkHealthyGroups(t, flags)

@@ -49,7 +49,7 @@ func (c *Cluster) StartLibrdkafka(ctx context.Context, group, clientID string) (
 	cmd := exec.CommandContext(ctx, "python3", program, strings.Join(c.Bootstrap(), ","), group, clientID)
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+packages)
 	jvm.DieWithParent(cmd)
-	p, err := jvm.Converse(cmd, clientID, filepath.Join(c.dir, clientID+".log"))
+	p, err := jvm.Converse(cmd, clientID, c.MemberLog(clientID))
 	if err == nil {
 		c.members = append(c.members, p)
 	}

@@ -44,13 +44,16 @@ func (c *Cluster) StartMember(
 		version, options = jvm.Newest, fastStartOptions
 	}
 	options = append([]string{"-Xmx192m"}, options...)
-	p, err := jvm.StartProcess(ctx, version, program, filepath.Join(c.dir, clientID+".log"), options,
+	p, err := jvm.StartProcess(ctx, version, program, c.MemberLog(clientID), options,
 		append([]string{strings.Join(c.Bootstrap(), ","), group, clientID}, extraArgs...)...)
 	if err == nil {
 		c.members = append(c.members, p)
 	}
 	return p, err
 }
+
+// MemberLog returns the path of the log file of the member with the given client ID.
+func (c *Cluster) MemberLog(clientID string) string { return filepath.Join(c.dir, clientID+".log") }
 
 // Set sets a client property, such as group.instance.id, for the next Start.
 func (m *StreamsMember) Set(key, value string) error {

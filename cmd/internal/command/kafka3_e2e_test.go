@@ -56,15 +56,13 @@ func TestKafka3(t *testing.T) {
 			s := startKafka3(t, realkafka.Config{Version: version, ZooKeeper: true}, "classic")
 			s.play()
 			checkZooKeeper(t, s.copyLogs("3.9-zookeeper"))
-			require.NoError(t, s.BeginMigration())
-			require.NoError(t, s.FinishMigration())
-			s.awaitInSync()
+			rejoins := s.migrate()
 			s.grow(8)
-			checkMigration(t, s.copyLogs("3.9-migrated"))
+			checkMigration(t, s.copyLogs("3.9-migrated"), rejoins)
 			for _, source := range []config.MetadataSource{config.SourceQuorum, config.SourceDir} {
 				server := s.sidecar(source)
 				s.awaitSidecar(server)
-				checkMigration(t, server)
+				checkMigration(t, server, rejoins)
 			}
 		})
 		t.Run("3.9-kip848", func(t *testing.T) {
@@ -256,6 +254,29 @@ func (s *kafka3Scenario) awaitSidecar(server string) {
 		}
 		return settledKafka3(server)
 	})
+}
+
+// migrate migrates the cluster to KRaft, and returns how often billing rebalanced according to its member's log. When
+// the KRaft controller takes over, a broker can briefly report no partitions for orders, which makes the member rejoin.
+func (s *kafka3Scenario) migrate() int {
+	t := s.t
+	assignments := func() int {
+		log, err := os.ReadFile(s.MemberLog("c1"))
+		require.NoError(t, err)
+		return bytes.Count(log, []byte("Successfully synced group"))
+	}
+	before := assignments()
+	require.Positive(t, before, "the member must log its rebalances")
+	require.NoError(t, s.BeginMigration())
+	require.NoError(t, s.FinishMigration())
+	s.awaitInSync()
+	s.awaitAssignment(6)
+	rejoins := assignments() - before
+	t.Logf("rebalances during the migration: %d", rejoins)
+	if *recordKafka3 {
+		require.Zero(t, rejoins, "TestZooKeeperMigration expects no rebalance during the migration; record again")
+	}
+	return rejoins
 }
 
 // upgrade restarts the servers one at a time on the newest Kafka version, and returns how often billing rebalanced.

@@ -126,20 +126,22 @@ func TestKafka3Recordings(t *testing.T) {
 }
 
 // checkMigration checks a cluster that ran the scenario in ZooKeeper mode, migrated to KRaft, and then grew orders to
-// 8 partitions.
-func checkMigration(t *testing.T, flags string) {
+// 8 partitions. rejoins is the number of rebalances during the migration, which no metadata record explains.
+func checkMigration(t *testing.T, flags string, rejoins int) {
 	require.Equal(t, []string{"the cluster metadata was migrated from ZooKeeper to KRaft: 2 topics with 8 partitions"},
 		changesOf(t, flags, "migratedFromZooKeeper", "topicCreated", "configChanged"))
-	require.Equal(t, []string{
-		"memberJoined", "memberJoined", "unknown: the cause may be older than the retained metadata history", "memberLeft",
-		"topic orders grew from 6 to 8 partitions",
-	}, causesOfBilling(t, flags))
+	const unknown = "unknown: the cause may be older than the retained metadata history"
+	require.Equal(t, slices.Concat(
+		[]string{"memberJoined", "memberJoined", unknown, "memberLeft"},
+		slices.Repeat([]string{unknown}, rejoins),
+		[]string{"topic orders grew from 6 to 8 partitions"},
+	), causesOfBilling(t, flags))
 	checkHealthyGroups(t, flags)
 }
 
 func TestZooKeeperMigration(t *testing.T) {
 	dir, flags := unpackKafka3(t, "3.9-migrated")
-	checkMigration(t, flags)
+	checkMigration(t, flags, 0)
 	require.Equal(t, cli.OK, runLine("check "+dir).code)
 }
 

@@ -127,6 +127,27 @@ func expired(at, commit, session, poll int64) (PauseReason, int64) {
 	return PauseLeft, 0
 }
 
+// timerJitter is how far a record's timestamp may be from the deadline of the timer that caused it, in milliseconds.
+const timerJitter = 500
+
+// abandoned reports whether a departed classic member's session expired because its client stopped using the member ID
+// right after joining. A client does that if it crashes on startup, or if a rejected commit makes it join again.
+//
+// Such a member has no commit for expired to measure from. However, every generation restarts the session timers, so
+// the removal is recorded exactly one session timeout per generation later. A clean departure could have the same
+// timing, so there must also be a sign that the group was waiting: the same client joined with a new ID, or a
+// generation was never recorded.
+func (x *extractor) abandoned(m *groups.Member, last lastRead) bool {
+	generations := int64(x.n.Epoch - x.n.PreviousEpoch)
+	deadline := last.since + generations*int64(m.SessionTimeoutMs)
+	if last.commit > 0 || m.SessionTimeoutMs <= 0 || generations < 1 || distance(x.op.timestamp, deadline) > timerJitter {
+		return false
+	}
+	return generations > 1 || slices.ContainsFunc(x.diff.joined, func(successor *groups.Member) bool {
+		return successor.ClientID == m.ClientID && successor.ClientHost == m.ClientHost
+	})
+}
+
 // timedOut records that the pause was caused by a timeout that expired at the given time, and moves the start of the
 // pause to when the timeout began. Both timeout and at are in milliseconds.
 func (p *Pause) timedOut(reason PauseReason, timeout, at int64) {

@@ -73,6 +73,9 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 		if reason, timeout := expired(at, last.commit, int64(m.SessionTimeoutMs), int64(m.RebalanceTimeoutMs)); timeout > 0 {
 			p.timedOut(reason, timeout, at)
 			waited = min(waited, p.From)
+		} else if session := int64(m.SessionTimeoutMs); x.abandoned(m, last) {
+			p.timedOut(PauseSilent, session, since+session)
+			waited = min(waited, p.From)
 		}
 		p.Partitions = outside(p.Partitions, kept)
 		pauses, left[m] = append(pauses, p), true

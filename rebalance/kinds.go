@@ -58,8 +58,8 @@ func (x *extractor) shareState() {
 	if len(x.diff.left) > 0 {
 		t.ShareLeft = x.proofOf(record.TypeShareGroupMemberMetadata, true, x.diff.left[0].ID)
 	}
-	if now == nil {
-		return
+	if now == nil || len(x.b.Recorded) > 0 || len(x.b.Departures) > 0 {
+		return // the causes below are residual, and finding them takes a scan of the whole assignment
 	}
 	gained := before == nil || gainsPartitions(before.Initialized, now.Initialized)
 	switch twice, unassigned := initializedTwice(x.op.before), unassignedTopic(x.op.before); {

@@ -193,7 +193,7 @@ func (s *testCluster) newestFiles() (newest string) {
 
 // run makes a change with one of Kafka's tools, as an operator would.
 func (s *testCluster) run(tool, args string) error {
-	text, err := s.tools.ask(tool, strings.Join(s.Bootstrap(), ","), args)
+	text, err := s.tools.ask(s.tools.changeConfig, tool, strings.Join(s.Bootstrap(), ","), args)
 	if err == nil && strings.Contains(text, "Error") {
 		err = fmt.Errorf("%s %s: %s", tool, args, text)
 	}

@@ -60,14 +60,16 @@ func factsOf(text string) (facts, error) {
 type tools struct {
 	mu      sync.Mutex // the process handles one request at a time
 	process *jvm.Process
-	config  string
+	// queryConfig is a client configuration file with short timeouts, because queries are retried and also run against
+	// a cluster that has lost its quorum. changeConfig keeps Kafka's defaults, because a change cannot be retried safely.
+	queryConfig, changeConfig string
 }
 
 func newTools(t *testing.T, version string) *tools {
 	dir := t.TempDir()
-	k := &tools{config: filepath.Join(dir, "client.properties")}
-	// Use short timeouts, because the tools also run against a cluster that has lost its quorum.
-	require.NoError(t, os.WriteFile(k.config, []byte("default.api.timeout.ms=6000\nrequest.timeout.ms=5000\n"), 0o600))
+	k := &tools{queryConfig: filepath.Join(dir, "query.properties"), changeConfig: filepath.Join(dir, "change.properties")}
+	require.NoError(t, os.WriteFile(k.changeConfig, nil, 0o600))
+	require.NoError(t, os.WriteFile(k.queryConfig, []byte("default.api.timeout.ms=6000\nrequest.timeout.ms=5000\n"), 0o600))
 	var err error
 	k.process, err = jvm.StartProcess(t.Context(), version, "Tools", filepath.Join(dir, "log"), []string{"-XX:TieredStopAtLevel=1", "-Xmx128m"})
 	require.NoError(t, err)
@@ -75,11 +77,11 @@ func newTools(t *testing.T, version string) *tools {
 	return k
 }
 
-// ask runs a tool against bootstrap and returns its output.
-func (k *tools) ask(tool, bootstrap, args string) (string, error) {
-	words := append([]string{tool, "--bootstrap-server", bootstrap, "--command-config", k.config}, strings.Fields(args)...)
+// ask runs a tool against bootstrap with a client configuration file, and returns its output.
+func (k *tools) ask(config, tool, bootstrap, args string) (string, error) {
+	words := append([]string{tool, "--bootstrap-server", bootstrap, "--command-config", config}, strings.Fields(args)...)
 	if tool == "ClusterTool" { // its options come after the subcommand
-		words = append([]string{tool}, append(strings.Fields(args), "--bootstrap-server", bootstrap, "--command-config", k.config)...)
+		words = append([]string{tool}, append(strings.Fields(args), "--bootstrap-server", bootstrap, "--command-config", config)...)
 	}
 	return k.raw(words...)
 }
@@ -102,12 +104,12 @@ var (
 // facts collects the cluster state by querying the brokers, or a sidecar's Admin API endpoint, at bootstrap.
 func (k *tools) facts(bootstrap string) (f facts, err error) {
 	count := func(which string) int {
-		text, failed := k.ask("TopicCommand", bootstrap, "--describe --"+which)
+		text, failed := k.ask(k.queryConfig, "TopicCommand", bootstrap, "--describe --"+which)
 		err = errors.Join(err, failed)
 		return len(partitionLine.FindAllString(text, -1))
 	}
 	find := func(line *regexp.Regexp, tool, args string) string {
-		text, failed := k.ask(tool, bootstrap, args)
+		text, failed := k.ask(k.queryConfig, tool, bootstrap, args)
 		err = errors.Join(err, failed)
 		var found []string
 		for _, match := range line.FindAllStringSubmatch(text, -1) {

@@ -182,9 +182,22 @@ func (s *reproduction) franzGo(client string) *member {
 	require.NoError(s.t, err)
 	cmd := exec.Command(program)
 	cmd.Env = append(os.Environ(), franzGoMember+"="+strings.Join(s.Bootstrap(), ",")+" "+s.group+" "+client)
+	return s.startCommand(cmd, client)
+}
+
+// startCommand runs cmd as a member of the reproduction's group, and prints the member's log if the test fails.
+func (s *reproduction) startCommand(cmd *exec.Cmd, client string) *member {
+	logFile := filepath.Join(s.t.TempDir(), client)
 	jvm.DieWithParent(cmd)
-	p, err := jvm.Converse(cmd, client, filepath.Join(s.t.TempDir(), client))
+	p, err := jvm.Converse(cmd, client, logFile)
 	require.NoError(s.t, err)
+	s.t.Cleanup(func() {
+		if s.t.Failed() {
+			log, err := os.ReadFile(logFile)
+			require.NoError(s.t, err)
+			s.t.Logf("log of member %s:\n%s", client, log)
+		}
+	})
 	return s.member(p)
 }
 

@@ -39,10 +39,7 @@ func (s *reproduction) library(name, client string, settings ...string) *member 
 		cmd.Env = append(os.Environ(), "PYTHONPATH="+dir)
 	}
 	cmd.Args = append(cmd.Args, name, strings.Join(s.Bootstrap(), ","), s.group, client)
-	jvm.DieWithParent(cmd)
-	p, err := jvm.Converse(cmd, client, filepath.Join(s.t.TempDir(), client))
-	s.must(err)
-	m := s.member(p)
+	m := s.startCommand(cmd, client)
 	// sarama's heartbeats share a connection with its fetches, so a long wait makes its session expire.
 	if name != sarama {
 		m.set("fetch.max.wait.ms", "5000")

@@ -29,11 +29,14 @@ def kafka_python(topics: list[str]) -> None:
     from kafka.errors import KafkaError
 
     consumer = KafkaConsumer(*topics, **settings)
-    # Fetch metadata before joining. Late metadata triggers a rejoin, and if poll times out during that rejoin,
-    # kafka-python 3.0.13 never resumes its heartbeats.
-    consumer.topics()
+    has_metadata = False
     while not stopped.is_set():
         try:
+            # Fetch metadata before joining. Late metadata triggers a rejoin, and if poll times out during that rejoin,
+            # kafka-python 3.0.13 never resumes its heartbeats. The fetch fails if it picks a broker that just died.
+            if not has_metadata:
+                consumer.topics()
+                has_metadata = True
             polled = consumer.poll(timeout_ms=1000)
         except KafkaError:  # an uncaught error would end this thread, and the member would silently stop consuming
             logging.exception("poll")

@@ -3,6 +3,7 @@ package storetest
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -46,7 +47,8 @@ func later(key, value []byte) ([]byte, error) {
 	case 'O', 'H', 'C':
 		return more, nil
 	case 'T':
-		if name := string(key[1:]); name == "voters" || name == "skipped-types" || strings.HasPrefix(name, "broker/") {
+		name := string(key[1:])
+		if slices.Contains([]string{"voters", "skipped-types", "horizons"}, name) || strings.HasPrefix(name, "broker/") {
 			return grow(value)
 		}
 		return more, nil

@@ -53,7 +53,8 @@ func newCluster() (*cluster, error) {
 	c.quorum.Elect(1, 0)
 	c.quorum.Advertise(1, l.Addr().String())
 	c.bridges.Go(c.accept)
-	if c.brokers, err = kfake.NewCluster(kfake.NumBrokers(3), kfake.ClusterID(clusterID), kfake.SeedTopics(offsetsPartitions, kafka.OffsetsTopic)); err == nil {
+	// kfake numbers its brokers from 0, and the scenario uses brokers 1 to 3.
+	if c.brokers, err = kfake.NewCluster(kfake.NumBrokers(4), kfake.ClusterID(clusterID), kfake.SeedTopics(offsetsPartitions, kafka.OffsetsTopic)); err == nil {
 		c.client, err = c.newClient()
 	}
 	if err != nil {
@@ -119,6 +120,14 @@ func (c *cluster) metadata(lines ...string) {
 	}
 	c.image = d.Apply(image.Provenance{Offset: c.quorum.Append(values...)})
 	c.quorum.Commit()
+}
+
+// lead makes a fake broker the leader of a __consumer_offsets partition. A sidecar is not ready while the brokers
+// contradict the metadata log.
+func (c *cluster) lead(partition, broker int32) {
+	if err := c.brokers.MoveTopicPartition(kafka.OffsetsTopic, partition, broker); err != nil {
+		c.fail("move a leader", err)
+	}
 }
 
 func (c *cluster) fail(line string, err error) {

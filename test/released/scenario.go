@@ -12,6 +12,8 @@ import (
 // firstRun writes the input for the sidecar's first run, with at least one instance of everything that a cluster can
 // contain.
 func firstRun(ctx context.Context, c *cluster, _ *receiver, s *process.Sidecar) error {
+	c.lead(0, 1)
+	c.lead(1, 2)
 	c.metadata(
 		`FeatureLevelRecord {"name":"metadata.version","featureLevel":33}`,
 		`FeatureLevelRecord {"name":"group.version","featureLevel":1}`,
@@ -104,6 +106,7 @@ func secondRun(ctx context.Context, c *cluster, r *receiver, s *process.Sidecar)
 	if err := c.await(ctx, s, "/readyz"); err != nil {
 		return err
 	}
+	c.lead(1, 3)
 	c.metadata(broker(3, "rack-9"), `PartitionChangeRecord {"topicId":"$9","partitionId":1,"leader":3}`)
 	c.metadata(`PartitionChangeRecord {"topicId":"$1","partitionId":1,"isr":[2,3],"leader":2}`)
 	c.metadata(`TopicRecord {"name":"passing","topicId":"$4"}`, `PartitionRecord {"topicId":"$4","partitionId":0,"replicas":[1],"isr":[1],"leader":1,"leaderEpoch":0}`)

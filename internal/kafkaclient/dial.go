@@ -32,13 +32,13 @@ func (a *Access) dial(ctx context.Context, network, address string) (net.Conn, e
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	if a.security.TLS.Enabled != config.On {
-		return new(net.Dialer).DialContext(ctx, network, address)
+		return dialHost(ctx, network, address)
 	}
 	c, err := a.clientTLS(address)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	conn, err := dialHost(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -140,7 +140,7 @@ func (d *Dir) round(ctx context.Context) error {
 	cancel()
 	if err != nil {
 		kind, advice := classifyBound(err)
-		d.setProblem(kind, err, "reading is paused until the log's committed offset is known: "+advice)
+		d.setProblem(kind, briefDialError(kind, err), "reading is paused until the log's committed offset is known: "+advice)
 	}
 	d.needsVerify, d.brokerDown = d.needsVerify || d.brokerDown && err == nil, err != nil
 	// Committed records stay committed, so keep reading up to the last known bound.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
+	"os"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -59,7 +61,7 @@ func classifyBound(err error) (ProblemKind, string) {
 	case errors.Is(err, errNothingApplied), errors.Is(err, errNotFollowing):
 		return BadAnswer, "the local broker may still be starting; if this persists, check its log"
 	case !errors.As(err, &code):
-		return Unreachable, "check that the local broker is running and reachable from kraftside"
+		return Unreachable, "the local broker may be starting or stopped; if it is running, check kafka.bootstrap"
 	case code.Code == kerr.ClusterAuthorizationFailed.Code:
 		return NotAuthorized, "grant the principal DESCRIBE on the cluster"
 	}
@@ -67,6 +69,20 @@ func classifyBound(err error) (ProblemKind, string) {
 		return kind, advice
 	}
 	return BadAnswer, "if this persists, check the local broker's log"
+}
+
+// briefDialError reduces the error from a Bound of the given kind to its first failed dial, if the broker is unreachable.
+// Each Bound reports its own dial error, which would make a starting broker look like several problems.
+func briefDialError(kind ProblemKind, err error) error {
+	dial, is := errors.AsType[*net.OpError](err)
+	if kind != Unreachable || !is || dial.Op != "dial" || dial.Addr == nil {
+		return err
+	}
+	cause := dial.Err
+	if system, is := errors.AsType[*os.SyscallError](cause); is {
+		cause = system.Err
+	}
+	return fmt.Errorf("the broker at %s is not accepting connections: %w", dial.Addr, cause)
 }
 
 func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }

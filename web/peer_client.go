@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"syscall"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/authority"
@@ -157,7 +158,7 @@ func (a *fanOut) each(take func(answer) (more bool, err error)) []api.Missing {
 		got := <-a.answers // every peer sends exactly one, even on timeout
 		more, err := take(got)
 		if err != nil {
-			missing = append(missing, api.Missing{Broker: got.peer.broker, Host: got.peer.host, Error: err.Error()})
+			missing = append(missing, got.peer.missing(err))
 		}
 		if !more {
 			break
@@ -165,6 +166,18 @@ func (a *fanOut) each(take func(answer) (more bool, err error)) []api.Missing {
 	}
 	slices.SortFunc(missing, func(a, b api.Missing) int { return cmp.Compare(a.Broker, b.Broker) })
 	return missing
+}
+
+// missing describes peer p, a request to which failed with err.
+func (p peer) missing(err error) api.Missing {
+	m := api.Missing{Broker: p.broker, Host: p.host, Error: err.Error()}
+	if m.NotListening = errors.Is(err, syscall.ECONNREFUSED); m.NotListening {
+		m.Error = "no sidecar is listening at " + p.address + " (connection refused)"
+	}
+	if refused, is := errors.AsType[*statusError](err); is {
+		m.Unauthorized = refused.status == http.StatusUnauthorized || refused.status == http.StatusForbidden
+	}
+	return m
 }
 
 // parsed passes each successful response to take, and then decides which sidecar is authoritative for what. claims are
@@ -262,9 +275,15 @@ func (c *client) read(p peer, response *http.Response) ([]byte, error) {
 		return nil, c.explain(p, err)
 	case response.StatusCode != http.StatusOK:
 		refused := &statusError{status: response.StatusCode}
-		var parsed api.Error
+		var parsed struct {
+			api.Error
+			Reasons []api.Reason // from NotReady
+		}
 		if json.Unmarshal(body, &parsed) == nil {
-			refused.body = parsed.Error
+			refused.body = parsed.Error.Error
+		}
+		if len(parsed.Reasons) > 0 {
+			return nil, fmt.Errorf("%.300s", parsed.Reasons[0].What)
 		}
 		return nil, refused
 	case len(body) > maxPeerBytes:

@@ -104,7 +104,8 @@ func TestFaultyPeers(t *testing.T) {
 			s.groups(2, `3 {"groupId":"b"} {"epoch":1}`)
 			s.sidecars[2].faulty = c.handler
 			got := decode[api.Groups[*api.Group]](t, s.sidecars[1].get("/v1/groups"))
-			require.Equal(t, []api.Missing{{Broker: 2, Host: "b2.example", Error: c.want}}, got.Missing)
+			require.Equal(t, []api.Missing{{Broker: 2, Host: "b2.example", Error: c.want, Unauthorized: name == "refuses"}},
+				got.Missing)
 			require.Len(t, got.Groups, 2)
 			require.Equal(t, []int32{0, 2}, got.OffsetsPartitions)
 		}))
@@ -256,7 +257,7 @@ func TestPeerRequestsCarryToken(t *testing.T) {
 	})
 	got := decode[api.Completeness](t, s.sidecars[1].get("/v1/groups"))
 	require.Equal(t, []api.Missing{{Broker: 2, Host: "b2.example", Error: "responded with status 403: only local clients are allowed; " +
-		"remote clients need http.token-file, http.tls.client-ca-file or http.allow-anonymous"}}, got.Missing)
+		"remote clients need http.token-file, http.tls.client-ca-file or http.allow-anonymous", Unauthorized: true}}, got.Missing)
 }
 
 // Once the coordinator's sidecar has responded about a group, the request does not wait for the other peers.

@@ -36,6 +36,10 @@ type Missing struct {
 	Host string `json:"host"`
 	// Error explains why the sidecar's groups are missing.
 	Error string `json:"error"`
+	// NotListening is true if the host refused the connection, as it does if the broker has no sidecar.
+	NotListening bool `json:"notListening,omitempty"`
+	// Unauthorized is true if the sidecar is running, but rejected this sidecar's credentials or lack of them.
+	Unauthorized bool `json:"unauthorized,omitempty"`
 	// Covered is true if no groups are missing, because the broker leads no partition of __consumer_offsets. Only
 	// /v1/status lists such sidecars.
 	Covered bool `json:"covered,omitempty"`

@@ -144,7 +144,7 @@ func (r *route) addSharedResponses(o *openapi3.Operation, s *schemas, c *openapi
 	}
 	if !strings.Contains(r.pattern, " /v1/") {
 		add(503, "NotReady", jsonResponse("The sidecar is not ready. Routes other than `/readyz` return this only "+
-			"while the sidecar is waiting for a usable configuration.", notReady), nil)
+			"while the sidecar is waiting for a usable configuration, or its worker is not running.", notReady), nil)
 		return
 	}
 	add(401, "Unauthorized", jsonResponse("`unauthorized`: the bearer token is missing or invalid.", failure),
@@ -155,7 +155,8 @@ func (r *route) addSharedResponses(o *openapi3.Operation, s *schemas, c *openapi
 		"- `busy`: too many requests or event streams are open.\n"+
 		"- `loading`: the required data is unknown or outdated.\n"+
 		"- `incomplete`: a sidecar or broker that may have the data did not respond.\n\n"+
-		"While the sidecar is waiting for a usable configuration, the body is the same as on `/readyz`.",
+		"While the sidecar is waiting for a usable configuration, or its worker is not running, the body is the same "+
+		"as on `/readyz`.",
 		openapi3.NewSchemaRef("", &openapi3.Schema{OneOf: openapi3.SchemaRefs{failure, notReady}})),
 		openapi3.Headers{"Retry-After": header("The number of seconds to wait, if the code is `busy`.")})
 }

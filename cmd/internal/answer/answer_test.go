@@ -130,7 +130,7 @@ func TestStatusOfUnhealthyCluster(t *testing.T) {
       waiting for a target assignment
 
 sidecars        3 of 3 responding
-groups          3: 1 "Odd\u001B", 2 Stable
+groups          3: 1 "Odd\u001B", 2 Stable; others may exist
 hashes          1 drift
 metadata log    offset 4, lag unknown, from dir, the local broker has applied
                 offset 3

@@ -14,7 +14,6 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -95,30 +94,13 @@ func (a *Status) Text(t *display.Text) {
 		t.Printf("\n")
 		t.Fit("", a.sidecars(t))
 		a.reasons(t)
+		a.rollout(t)
 	}
 	if a.Access != nil {
 		t.Printf("\n")
 		accessText(t, a.Access)
 	}
 }
-
-// groupRows returns the table rows that count the groups by state and by metadata hash verdict.
-func (a *Status) groupRows(t *display.Text) [][]string {
-	counts, current := a.TotalCounts(), len(a.scope().NotCurrent) == 0
-	if counts.Groups == 0 && !current {
-		return [][]string{{"groups", "not known"}}
-	}
-	states, verdicts := statesText(t, counts.States), verdictsText(t, counts.Verdicts)
-	if !current {
-		states, verdicts = states+lastKnown, verdicts+lastKnown
-	}
-	if a.unread() {
-		verdicts = "not known"
-	}
-	return [][]string{{"groups", states}, {"hashes", verdicts}}
-}
-
-const lastKnown = " (last known)"
 
 func (a *Status) cluster(t *display.Text) {
 	name := "cluster " + optional(a.ClusterID)
@@ -253,34 +235,6 @@ func (a *Status) answering(t *display.Text) string {
 // oneVersion reports whether all sidecars run the same kraftside version, which is the case except during an upgrade.
 func (a *Status) oneVersion() bool {
 	return !slices.ContainsFunc(a.Peers, func(p api.PeerStatus) bool { return p.Version != a.Version })
-}
-
-// statesText formats the number of groups in each state.
-func statesText(t *display.Text, counts map[string]int) string {
-	if len(counts) == 0 {
-		return "none"
-	}
-	total := 0
-	var parts []string
-	for _, s := range sortedKeys(counts) {
-		total += counts[s]
-		parts = append(parts, fmt.Sprintf("%d %s", counts[s], state(t, s)))
-	}
-	if len(parts) == 1 {
-		return parts[0]
-	}
-	return fmt.Sprintf("%d: %s", total, strings.Join(parts, ", "))
-}
-
-// verdictsText formats the number of groups with each hash verdict, worst verdict first.
-func verdictsText(t *display.Text, counts map[topichash.Verdict]int) string {
-	var parts []string
-	for _, v := range severity {
-		if n := counts[v]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, t.Verdict(string(v))))
-		}
-	}
-	return orDash(strings.Join(parts, ", "))
 }
 
 // logRows returns the table rows that describe the queried sidecar's store, and how far the sidecar has read the

@@ -504,6 +504,8 @@ export interface Missing {
   broker: number;
   host: string;
   error: string;
+  notListening?: boolean;
+  unauthorized?: boolean;
   covered?: boolean;
 }
 

@@ -3,6 +3,7 @@ package sidecar
 import (
 	"bufio"
 	"context"
+	"log/slog"
 	"net"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
@@ -17,13 +19,20 @@ import (
 // with a broker. In a pod, the sidecar starts before the broker and keeps running while the broker restarts. The
 // sidecar must not take a port that an agent in the broker's JVM needs, or the broker would fail to start.
 func (s *Sidecar) awaitBrokerListener(ctx context.Context) {
-	if !s.follows || !slices.ContainsFunc(s.config.Kafka.Bootstrap, isLoopback) {
+	if s.follows {
+		awaitOtherListener(ctx, s.config, s.log)
+	}
+}
+
+// awaitOtherListener waits until a port other than the sidecar's is listening, if c has a local bootstrap address.
+func awaitOtherListener(ctx context.Context, c *config.Config, log *slog.Logger) {
+	if !slices.ContainsFunc(c.Kafka.Bootstrap, isLoopback) {
 		return
 	}
-	own := []int{portOf(s.config.HTTP.Listen), portOf(s.config.Admin.Listen)}
+	own := []int{portOf(c.HTTP.Listen), portOf(c.Admin.Listen)}
 	for logged := false; !anotherListens(own, "/proc/net/tcp", "/proc/net/tcp6"); logged = true {
 		if !logged {
-			s.log.Info("waiting for the broker to start listening before opening ports")
+			log.Info("waiting for the broker to start listening before opening ports")
 		}
 		if pause.For(ctx, time.Second) != nil {
 			return

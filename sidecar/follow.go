@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -23,6 +24,9 @@ type Following struct {
 	Load func() (*config.Config, error)
 	// Listen is the address on which /healthz and /readyz are served while there is no working configuration.
 	Listen string
+	// Partial returns the valid settings of a configuration that may be invalid. Only the children of the supervisor of
+	// `run --follow-config` call it.
+	Partial func() *config.Config
 	// Every is how often the configuration is reloaded. The default is 5 s.
 	Every   time.Duration
 	Version string
@@ -36,6 +40,10 @@ type Following struct {
 func Follow(ctx context.Context, f Following) {
 	f.Every = cmp.Or(f.Every, 5*time.Second)
 	w := &follower{Following: f, log: f.Log(config.Default())}
+	if role, state := supervisor.Current(); role == supervisor.Standby {
+		w.standBy(ctx, state)
+		return
+	}
 	for ctx.Err() == nil {
 		s, fingerprint, err := w.prepare("")
 		if err != nil {

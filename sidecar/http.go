@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
@@ -38,7 +40,7 @@ func (s *Sidecar) newServer() (*server, error) {
 		Guard:          s.guard,
 		Access: web.Access{
 			TokenFile:        h.TokenFile,
-			TLS:              web.TLSFiles{Cert: h.TLS.CertFile, Key: h.TLS.KeyFile, ClientCA: h.TLS.ClientCAFile},
+			TLS:              tlsFiles(h),
 			AllowAnonymous:   h.AllowAnonymous,
 			DistrustLoopback: !h.TrustLoopback,
 		},
@@ -52,7 +54,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
 		return s.pipeline.ServeBackfill(broker, request, now)
 	}
-	o.Metrics, o.Reasons = s.meter.Handler(), s.reasons
+	o.Metrics, o.Reasons, o.Warnings = s.meter.Handler(), s.reasons, restartWarnings
 	if s.config.Store.Dir != "" {
 		o.Store = s.storeStatus
 	}
@@ -61,6 +63,10 @@ func (s *Sidecar) newServer() (*server, error) {
 		return nil, err
 	}
 	return &server{listening: listening{await: s.awaitBrokerListener}, sidecar: s, handler: handler}, nil
+}
+
+func tlsFiles(h *config.HTTP) web.TLSFiles {
+	return web.TLSFiles{Cert: h.TLS.CertFile, Key: h.TLS.KeyFile, ClientCA: h.TLS.ClientCAFile}
 }
 
 // newMeter creates the sidecar's metrics. Their callbacks run only at scrape time, when the sidecar is fully
@@ -82,6 +88,7 @@ func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 		SlowAfter:     s.config.Telemetry.SlowAfter,
 		Exporter:      func() *telemetry.Exporter { return s.exporter },
 	}
+	_, o.Worker = supervisor.Current()
 	if s.config.Admin.Listen != "" {
 		o.AdminConnections = func() int { return s.admin.server.Connections() }
 	}

@@ -27,6 +27,9 @@ var observed = []instrument{
 	{"kraftside.ready", "", false, "1 if /readyz returns 200, otherwise 0."},
 	{"kraftside.panics", "", true, "Panics that the sidecar recovered from, by component."},
 	{"kraftside.quarantined", "", false, "Partitions, groups or tasks that are quarantined after repeated panics, by component."},
+	{"kraftside.worker.down", "", false, "1 while the worker is not running, by cause: memory, crash, signal or container. Absent while it runs."},
+	{"kraftside.worker.restarts", "", true, "Unexpected stops of the worker since the container started."},
+	{"kraftside.worker.memory_needed", "By", false, "Lower bound on the memory limit that the sidecar needs. Absent unless the worker is down for lack of memory."},
 	{"kraftside.brokers", "", false, "Registered brokers, including fenced brokers."},
 
 	{"kraftside.brokers.down", "", false, "Registered brokers that are fenced or shut down."},

@@ -27,6 +27,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
@@ -41,8 +42,11 @@ type Options struct {
 	ClusterName string
 	// ClusterID returns the cluster ID, or "" while it is unknown.
 	ClusterID func() string
-	View      func() *pipeline.View
-	Stats     func() pipeline.Stats
+	// View returns the latest state. If it is nil, the worker is not running, and the meter reports only that and why.
+	View  func() *pipeline.View
+	Stats func() pipeline.Stats
+	// Worker is the supervisor's record of worker failures. It is zero without a supervisor.
+	Worker supervisor.State
 	// BrokerApplied returns the metadata offset that the local broker has applied, or false if that is unknown. It may
 	// be nil.
 	BrokerApplied func() (kafka.Offset, bool)

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
@@ -110,8 +111,30 @@ func allFamilies(t *testing.T, cluster string) map[string]*dto.MetricFamily {
 			}
 		}
 	}
+	maps.Copy(all, families(t, idleMeter(t, cluster)))
 	maps.Copy(all, families(t, m))
 	return all
+}
+
+// idleMeter returns the meter of a sidecar whose worker has run out of memory.
+func idleMeter(t *testing.T, cluster string) *Meter {
+	m, err := NewMeter(Options{ClusterName: cluster, Worker: supervisor.State{
+		Last: supervisor.Failure{Cause: supervisor.Memory, MemoryNeeded: 64 << 20}, Restarts: 3,
+	}})
+	require.NoError(t, err)
+	return m
+}
+
+// A sidecar without a worker reports why, and nothing about Kafka.
+func TestWorkerDown(t *testing.T) {
+	text, _ := scrape(t, idleMeter(t, ""), "")
+	about := slices.DeleteFunc(strings.Split(strings.TrimSpace(ours(text)), "\n"), func(line string) bool {
+		return strings.Contains(line, "component=")
+	})
+	require.Equal(t, []string{
+		"kraftside_ready 0", `kraftside_worker_down{cause="memory"} 1`,
+		"kraftside_worker_memory_needed_bytes 6.7108864e+07", "kraftside_worker_restarts_total 3",
+	}, about)
 }
 
 // ours keeps only kraftside's samples, dropping the process metrics that libraries add.

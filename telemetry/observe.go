@@ -13,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -53,9 +54,14 @@ func (r *reading) setBool(name string, value bool, labels ...string) {
 
 // observe collects all observable metrics, using a single view for consistency.
 func (m *Meter) observe(r *reading) {
+	r.set("kraftside.build.info", 1, "version", m.o.Version, "goversion", runtime.Version())
+	r.set("kraftside.worker.restarts", float64(m.o.Worker.Restarts))
+	if m.o.View == nil {
+		r.workerDown(m.o.Worker.Last)
+		return
+	}
 	v := m.o.View().Known()
 	fresh := v.Freshness(m.o.Now())
-	r.set("kraftside.build.info", 1, "version", m.o.Version, "goversion", runtime.Version())
 	r.set("kraftside.cluster.info", 1, "cluster_id", m.o.ClusterID(), "node_id", nodeText(v.NodeID),
 		"scope", string(v.Scope), "metadata_version", api.MetadataVersion(v.Image))
 	r.setBool("kraftside.ready", m.o.Ready())
@@ -85,6 +91,15 @@ func (m *Meter) observe(r *reading) {
 		st := m.o.Store()
 		r.set("kraftside.store", float64(st.Bytes))
 		r.setBool("kraftside.store.persisting", st.Persisting)
+	}
+}
+
+// workerDown records why the worker is not running.
+func (r *reading) workerDown(why supervisor.Failure) {
+	r.set("kraftside.ready", 0)
+	r.set("kraftside.worker.down", 1, "cause", string(why.Cause))
+	if why.MemoryNeeded > 0 {
+		r.set("kraftside.worker.memory_needed", float64(why.MemoryNeeded))
 	}
 }
 

@@ -15,3 +15,17 @@ func NotReady(reasons func() []api.Reason) http.Handler {
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { writeReady(w, reasons(), nil) })
 	return mux
 }
+
+// NewStandby returns a Server for a sidecar whose worker is not running. It serves o.Metrics, and responds like
+// NotReady with o.Reasons on all other routes. It uses no other options except o.Access.TLS and o.Log, and fails if a
+// TLS file cannot be used.
+func NewStandby(o Options) (*Server, error) {
+	g, err := newGuard(Access{TLS: o.Access.TLS}) // every response is public
+	if err != nil {
+		return nil, err
+	}
+	routes := http.NewServeMux()
+	routes.Handle("/metrics", o.Metrics)
+	routes.Handle("/", NotReady(o.Reasons))
+	return &Server{o: Options{Log: o.Log, Events: NewEvents()}, guard: g, routes: routes}, nil
+}

@@ -73,6 +73,9 @@ func (s *Server) reasons(v *pipeline.View) []api.Reason {
 // warnings lists the problems that an operator should know about but that do not affect readiness.
 func (s *Server) warnings(v *pipeline.View) []api.Reason {
 	all := s.panicWarnings()
+	if s.o.Warnings != nil {
+		all = append(all, s.o.Warnings()...)
+	}
 	if len(v.SkippedTypes) > 0 {
 		all = append(all, api.Reason{
 			What: fmt.Sprintf("metadata records with the unknown type ids %d were skipped, so results may be incomplete; "+

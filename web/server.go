@@ -54,6 +54,8 @@ type Options struct {
 	Store func() store.Status
 	// Reasons returns additional reasons for not being ready, such as a port in use. It may be nil.
 	Reasons func() []api.Reason
+	// Warnings returns additional problems that do not affect readiness. It may be nil.
+	Warnings func() []api.Reason
 	// Lag returns the consumer lag tracker. Both the function and its result may be nil.
 	Lag func() *lag.Tracker
 	// Commits returns a group's committed offsets. If it is nil, diagnoses report commits as unchecked.

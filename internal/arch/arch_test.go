@@ -28,6 +28,7 @@ var layers = map[string]layer{
 	"internal/fault":             {why: "recovers from panics, and decides which input to quarantine"},
 	"internal/loopback":          {why: "decides which source addresses identify a client on the same host"},
 	"internal/pause":             {why: "sleeps for a duration or until a context is done"},
+	"internal/supervisor":        {why: "keeps the container running: restarts the worker, and stops it before it exhausts the memory"},
 	"internal/refusal":           {why: "classifies the Kafka request errors that the readers of both logs share", pure: true},
 	"internal/pollreport":        {why: "the results of polling the group coordinators that no record can express", pure: true},
 	"internal/authority":         {why: "decides which sidecar is authoritative when several respond", pure: true},
@@ -154,7 +155,7 @@ var layers = map[string]layer{
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
-		imports: []string{"findings", "health", "lag", "internal/pause", "metadatalog", "groups/offsetslog", "image", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
+		imports: []string{"findings", "health", "lag", "internal/pause", "internal/supervisor", "metadatalog", "groups/offsetslog", "image", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
 	"sidecar/internal/access": {
 		why:     "finds out what a cluster lets kraftside read, and which ACLs are missing",
 		imports: []string{"internal/kafkaclient", "internal/refusal", "metadatalog"}},
@@ -169,7 +170,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/config", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag"}},
@@ -231,6 +232,7 @@ var layers = map[string]layer{
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},
 	"test/notifications":                {why: "counts notifications at a real Alertmanager during incidents on real Kafka (make notifications)", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
+	"test/supervision":                  {why: "kills and starves the processes of run --follow-config, and checks that the first one stays up", testing: true},
 	"test/soak":                         {why: "checks the sidecars against real Kafka during random faults (make soak)", imports: []string{"*"}, testing: true},
 	"test/proxy":                        {why: "forwards loopback connections, so that tests can observe or cut them", imports: []string{"*"}, testing: true},
 	"test/browser":                      {why: "drives the web UI in Chromium against the demo, synthetic clusters and real Kafka", imports: []string{"*"}, testing: true},

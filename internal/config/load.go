@@ -130,10 +130,10 @@ func (l *Loader) LoadNotify(environ []string) (*Config, error) {
 	return c, c.Notify.validate()
 }
 
-// HTTPListen returns http.listen on a best-effort basis, even if other settings are invalid.
-func (l *Loader) HTTPListen(environ []string) string {
+// Partial returns the valid settings, even if other settings are invalid.
+func (l *Loader) Partial(environ []string) *Config {
 	c, _, _ := l.read(environ) // Load reports the errors
-	return c.HTTP.Listen
+	return c
 }
 
 // read builds a Config from the defaults, the file, the environment and the flags, without checking for conflicts

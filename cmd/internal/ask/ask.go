@@ -45,6 +45,9 @@ type Config struct {
 	ServerName string
 	// Dial replaces the default dialer, if set.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Next, if set, makes Dial connect to another sidecar, because the current one cannot serve queries. It returns
+	// false if there is none left to try.
+	Next func() bool
 	// Transport replaces the network transport, if set.
 	Transport http.RoundTripper
 }

@@ -27,6 +27,8 @@ type responseError struct {
 	status int
 	body   api.ErrorBody
 	token  string // path of the token file used for the request
+	// reasons is set instead of body by a sidecar that cannot serve any query, such as an idle one.
+	reasons []api.Reason
 }
 
 // These are the sidecar error codes that need special handling.
@@ -42,6 +44,9 @@ const (
 // Error returns the server's message, followed by advice if any applies.
 func (r *responseError) Error() string {
 	text := r.body.Message
+	if len(r.reasons) > 0 {
+		return fmt.Sprintf("query %s: %.1000s; %.1000s", r.server, r.reasons[0].What, r.reasons[0].Do)
+	}
 	if r.body.Code == "" {
 		return fmt.Sprintf(
 			"query %s: unexpected response with HTTP status %d; check that --server points to a sidecar%s", r.server,
@@ -121,6 +126,10 @@ func (c *Client) post(
 			pause.For(ctx, busyPause) == nil {
 			continue
 		}
+		if idle := refused != nil && len(refused.reasons) > 0; idle && c.config.Next != nil && c.config.Next() {
+			c.http.CloseIdleConnections()
+			continue
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -186,9 +195,12 @@ func (c *Client) authorize(r *http.Request) error {
 
 func (c *Client) refused(s *server, status int, body []byte) error {
 	r := &responseError{server: s, status: status, token: c.config.TokenFile}
-	var parsed api.Error
+	var parsed struct {
+		api.Error
+		Reasons []api.Reason
+	}
 	if json.Unmarshal(body, &parsed) == nil {
-		r.body = parsed.Error
+		r.body, r.reasons = parsed.Error.Error, parsed.Reasons
 	}
 	return &cli.Error{Code: r.code(), Err: r}
 }

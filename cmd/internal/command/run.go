@@ -15,6 +15,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/sidecar"
 )
 
@@ -33,9 +35,11 @@ Every setting can be a flag, a key in the YAML file given by --config, or an env
 KRAFTSIDE_STORE_DIR. Flags override the environment, which overrides the file.
 
 With --follow-config, configuration changes are applied within seconds, and an invalid configuration is reported on
-/readyz instead of stopping the process. Use it in a sidecar container, because the broker pod is not ready while that
-container is down. If kafka.bootstrap is on localhost, kraftside waits for that address to accept connections before
-opening its own ports, so that it cannot take a port from a broker that starts later.`,
+/readyz instead of stopping the process. On Linux, the process also becomes a supervisor: it runs the sidecar as a
+worker process, stops that worker before it exhausts the container's memory, and restarts it after any exit. Use this
+flag in a sidecar container, because the broker pod is not ready while that container is down. If kafka.bootstrap is on
+localhost, kraftside waits for the broker to listen before opening its own ports, so that it cannot take a port from a
+broker that starts later.`,
 		Example: `  kraftside run --bootstrap-server HOST:9092 --command-config client.properties
   kraftside run --kafka.bootstrap localhost:9092 \
       --metadata.controllers localhost:9093 --store.dir /var/lib/kraftside
@@ -47,6 +51,9 @@ opening its own ports, so that it cannot take a port from a broker that starts l
 	follow := c.Flags().Bool("follow-config", false,
 		"reload the configuration when it changes; if it is invalid, wait for a fix instead of exiting")
 	c.RunE = func(*cobra.Command, []string) error {
+		if *follow {
+			supervise(settings, out.Err)
+		}
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
 		defer forceExitAfterLimit(ctx, os.Exit)()
@@ -73,18 +80,15 @@ opening its own ports, so that it cannot take a port from a broker that starts l
 // memory is reserved in every broker pod, while the extra collections take little CPU time unless many groups rebalance.
 const gcPercent = 40
 
-// stopLimit is the shutdown deadline. Shutdown takes about a second unless the disk hangs.
-const stopLimit = 15 * time.Second
-
-// forceExitAfterLimit calls exit if the process is still running once stopLimit has elapsed after ctx is done. Calling
-// the returned function cancels the forced exit. A hung sidecar would keep the broker pod terminating, possibly for the
-// broker's whole grace period, and the replacement pod cannot be created until then.
+// forceExitAfterLimit calls exit if the process is still running once the shutdown deadline has elapsed after ctx is
+// done. Calling the returned function cancels the forced exit. A hung sidecar would keep the broker pod terminating,
+// possibly for the broker's whole grace period, and the replacement pod cannot be created until then.
 func forceExitAfterLimit(ctx context.Context, exit func(int)) (cancel func()) {
 	done := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		select {
 		case <-done:
-		case <-time.After(stopLimit):
+		case <-time.After(supervisor.StopLimit):
 			exit(int(cli.Failed))
 		}
 	})
@@ -94,10 +98,32 @@ func forceExitAfterLimit(ctx context.Context, exit func(int)) (cancel func()) {
 	}
 }
 
+// supervise replaces this process with the supervisor, unless it is a child of the supervisor already. In a child, it
+// applies the hard memory limit. If either fails, the sidecar runs without that protection instead of exiting.
+func supervise(settings *config.Loader, logTo io.Writer) {
+	c := config.Default()
+	_ = fault.Catch(func() { c = settings.Partial(os.Environ()) }) // the worker hits the same bug, and it is reported then
+	log := newLog(logTo, &c.Log)
+	if role, _ := supervisor.Current(); role != "" {
+		if budget := supervisor.MemoryBudget(); budget > 0 {
+			// The garbage collector must try harder before the hard limit is reached. A lower GOMEMLIMIT is kept.
+			debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), budget/9*8))
+		}
+		if err := supervisor.LimitMemory(); err != nil {
+			log.Warn("running without a hard memory limit", "error", err)
+		}
+		return
+	}
+	if err := supervisor.Become(supervisor.Options{StateDir: c.Store.Dir, JSONLog: c.Log.Format == "json"}); err != nil {
+		log.Warn("running without a supervisor", "error", err)
+	}
+}
+
 func following(settings *config.Loader, logTo io.Writer) sidecar.Following {
 	return sidecar.Following{
 		Load:    func() (*config.Config, error) { return settings.Load(os.Environ()) },
-		Listen:  settings.HTTPListen(os.Environ()),
+		Listen:  settings.Partial(os.Environ()).HTTP.Listen,
+		Partial: func() *config.Config { return settings.Partial(os.Environ()) },
 		Version: programVersion(),
 		Log:     func(c *config.Config) *slog.Logger { return newLog(logTo, &c.Log) },
 	}

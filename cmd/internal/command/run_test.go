@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -271,7 +272,7 @@ func TestEndAnyway(t *testing.T) {
 		stop()
 		time.Sleep(time.Second)
 		cancel()
-		time.Sleep(stopLimit)
+		time.Sleep(supervisor.StopLimit)
 		synctest.Wait()
 		require.Equal(t, []int{int(cli.Failed)}, codes)
 	})

@@ -42,7 +42,9 @@ type Forwarder struct {
 	mu    sync.Mutex
 	local string          // local address of the forwarded port
 	ended <-chan struct{} // closed when forwarding stops
+	end   func(error)     // stops forwarding
 	tried int             // number of pods tried, used to rotate through them
+	ready int             // number of ready sidecars when forwarding started
 }
 
 // Forward forwards a port to one of a Kafka cluster's sidecars, until ctx is done.
@@ -66,8 +68,21 @@ func (f *Forwarder) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", f.local)
 }
 
+// Next makes Dial connect to another pod. It returns false once every pod has been tried. The kubelet reports an idle
+// sidecar as ready, so only its response shows that it cannot serve queries.
+func (f *Forwarder) Next() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.tried >= f.ready {
+		return false
+	}
+	f.end(net.ErrClosed)
+	return true
+}
+
 func (f *Forwarder) start() error {
 	ready, err := f.c.readySidecars(f.life, f.cluster)
+	f.ready = len(ready)
 	for range min(len(ready), forwardTries) {
 		e := ready[f.tried%len(ready)]
 		f.tried++
@@ -100,7 +115,7 @@ func (f *Forwarder) startTo(e endpoint) error {
 	}
 	ports, err := forwarder.GetPorts()
 	if err == nil {
-		f.local, f.ended = fmt.Sprint("127.0.0.1:", ports[0].Local), ctx.Done()
+		f.local, f.ended, f.end = fmt.Sprint("127.0.0.1:", ports[0].Local), ctx.Done(), end
 	}
 	return err
 }

@@ -45,7 +45,7 @@ func forwardPort(ctx context.Context, k target.Kubernetes, c *ask.Config) error 
 		return err
 	}
 	forwarder, err := cluster.Forward(ctx, k.Cluster)
-	c.Dial = forwarder.Dial
+	c.Dial, c.Next = forwarder.Dial, forwarder.Next
 	return err
 }
 
@@ -106,16 +106,16 @@ func preflightCommand(out *display.Output) *cobra.Command {
 		Long: `preflight looks for problems that could prevent a broker from starting once it has a sidecar. It submits
 copies of the running broker pods to the API server as dry runs and inspects the results, without changing anything.
 The chart must be installed. Until injection.enabled is true, the chart's policy applies only to these copies, which are
-labeled kraftside.io/preflight=true. If a snippet adds the sidecar instead, preflight inspects the running pods. Pods
-annotated with kraftside.io/inject=false are skipped. The checks pass if:
+labeled kraftside.io/preflight=true. In snippet mode, preflight adds the chart's snippet to the copies of pods that have
+no sidecar yet. Pods annotated with kraftside.io/inject=false are skipped. The checks pass if:
 
   permissions     you can get, list, create and patch pods
   brokers         some pods match the selector
   policy          exactly one policy injects the sidecar, and an error in it cannot block pod creation
   dry run         quotas, limit ranges, Pod Security and webhooks accept the pod
-  sidecar         the container has restartPolicy Always
-  QoS class       the pod is no more likely to be evicted than before
-  resources       the sidecar does not share a pod-level limit with the broker
+  sidecar         the container has restartPolicy Always and --follow-config, and no probes
+  QoS class       the class is unchanged, and the sidecar cannot starve the broker of CPU time
+  resources       the sidecar has a memory limit of at least 32 MiB, and shares no limit with the broker
   configuration   the ConfigMap and Secrets exist (their contents are not read)
   volumes         the sidecar's volumes are available wherever the broker's data is
   ports           no other container mentions the sidecar's ports, and they are not 9092 or 9093
@@ -175,13 +175,18 @@ func upgradeInPlaceCommand(out *display.Output) *cobra.Command {
 		GroupID: kubernetes,
 		Short:   "Change the image of running sidecars without restarting brokers",
 		Long: `upgrade-in-place changes the image of the kraftside init container in running broker pods, one pod at a
-time, and changes nothing else. It waits until the sidecar has run the new image for 5 seconds and the pod is Ready. If a
-pod fails, it is rolled back to its previous image and the remaining pods are left unchanged. After an interruption, run
-the command again to resume.
+time. It first runs the image in a temporary pod on the broker's node, and changes nothing if that fails. It then waits
+until the sidecar has run the new image for 5 seconds and the pod is Ready. If a pod fails, it is rolled back to its
+previous image and the remaining pods are left unchanged. After an interruption, run the command again to resume.
 
-A pod is skipped if it is not Ready, is being deleted, has no sidecar, or is on a node older than Kubernetes 1.32.
+Pods whose sidecar is failing are repaired first, and are not rolled back. Any other pod is skipped if it is not Ready,
+is being deleted, has no sidecar, or is on a node older than Kubernetes 1.32. A pod that already runs the same image
+under another name is not restarted.
 
-Update the image in the chart as well, because new pods get their image from the chart.
+The temporary pod requires permission to create and delete pods. If it is rejected, the upgrade continues without it,
+says so, and rolls back a pod whose new container does not start within 30 seconds.
+
+After a successful upgrade, update the image in the chart as well, because new pods get their image from the chart.
 
 In JSON output, a pod's outcome is upgraded, hasIt (already had the image), passedOver (skipped), putBack (rolled back),
 unsettled (has the new image, but is not confirmed healthy) or notReached (not attempted).

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,13 +27,9 @@ func (c *Cluster) onePod(ctx context.Context, name string) (*pod, error) {
 	return newPod(u)
 }
 
-// awaitImage waits until the pod is Ready and its sidecar has been running image for the settle period. before is the
-// pod as it was before the upgrade. The error is errReplaced, ctx's error, or the reason that the pod did not become
-// ready.
-func (c *Cluster) awaitImage(
-	ctx context.Context, before *pod, image string, timeout time.Duration, progress func(string),
-) error {
-	w := &wait{old: before.sidecarStatus(), image: image, back: image == imageOf(before)}
+// await polls the pod that was before until w is satisfied. The error is errReplaced, ctx's error, or the reason that the
+// pod did not become ready.
+func (c *Cluster) await(ctx context.Context, before *pod, w *wait, timeout time.Duration, progress func(string)) error {
 	end := time.Now().Add(timeout)
 	for {
 		p, err := c.onePod(ctx, before.Name)
@@ -59,34 +56,49 @@ func (c *Cluster) awaitImage(
 	}
 }
 
-// wait holds the state that awaitImage keeps while it waits for a pod.
+// wait describes what to wait for after a change to a pod, and holds the state between polls.
 type wait struct {
-	old   corev1.ContainerStatus
-	image string
-	back  bool   // rolling back to the previous image
-	lacks string // the condition that is not yet met
-	id    string // ID of the container that runs the image
-	since time.Time
+	// old is the sidecar's status before its image was changed. Its container must be replaced, unless keeps is set.
+	old corev1.ContainerStatus
+	// keeps is true if any running sidecar container will do. After a rollback, the kubelet keeps the old container if
+	// it had not stopped it yet.
+	keeps bool
+	// failing is true if the sidecar was already failing. Its status then shows that failure until a container starts.
+	failing bool
+	// sidecarOnly is true if the pod does not have to be Ready.
+	sidecarOnly bool
+	// startLimit, if not 0, is how long the pod may have no sidecar container after the old one has stopped.
+	startLimit time.Duration
+
+	lacks   string    // the condition that is not yet met
+	stopped time.Time // when the old container was first seen stopped
+	id      string    // ID of the running container that meets all conditions
+	since   time.Time // when that container first met them
 }
 
 // fatalWaitReasons lists the reasons for a container's Waiting state that will not resolve on their own. ErrImagePull
-// is excluded, because the next attempt may succeed. During a rollback, the reason still refers to the failed image
-// until the kubelet updates the status.
+// is excluded, because the next attempt may succeed.
 var fatalWaitReasons = []string{
 	"ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "CrashLoopBackOff", "CreateContainerConfigError",
 	"CreateContainerError", "RunContainerError",
 }
 
-// look examines the latest state of pod p. It reports whether the pod has been ready, with the same sidecar container
-// running the expected image, for at least the duration settle. It returns an error if the sidecar cannot start.
+// look examines the latest state of pod p. It reports whether the conditions have been met, by the same sidecar
+// container, for at least the duration settle. It returns an error if the sidecar cannot start.
 func (w *wait) look(p *pod, now time.Time, settle time.Duration) (done bool, err error) {
 	s := p.sidecarStatus()
-	if waiting := s.State.Waiting; !w.back && waiting != nil && slices.Contains(fatalWaitReasons, waiting.Reason) {
+	if waiting := s.State.Waiting; !w.failing && waiting != nil && slices.Contains(fatalWaitReasons, waiting.Reason) {
 		return false,
 			fmt.Errorf("the sidecar cannot start: %s", strings.TrimSuffix(waiting.Reason+": "+waiting.Message, ": "))
 	}
 	if w.lacks = w.missing(p, s); w.lacks != "" {
 		w.id = "" // restart the settle period
+		if s.State.Running != nil || w.replaced(s) || w.startLimit == 0 {
+			return false, nil
+		}
+		if w.stopped = cmp.Or(w.stopped, now); now.Sub(w.stopped) > w.startLimit {
+			return false, fmt.Errorf("gave up after %s: %s", human.Duration(w.startLimit), w.lacks)
+		}
 		return false, nil
 	}
 	if w.id != s.ContainerID {
@@ -96,34 +108,32 @@ func (w *wait) look(p *pod, now time.Time, settle time.Duration) (done bool, err
 	return now.Sub(w.since) >= settle, nil
 }
 
-// missing describes the first condition that pod p has yet to meet for the image change to be complete. s is the status
-// of the pod's sidecar. It returns "" if the pod meets every condition.
+// missing describes the first condition that pod p has yet to meet. s is the status of the pod's sidecar. It returns ""
+// if the pod meets every condition.
 func (w *wait) missing(p *pod, s corev1.ContainerStatus) string {
 	switch {
-	case s.State.Running == nil && s.State.Terminated != nil:
+	case s.State.Terminated != nil && !w.replaced(s):
+		// The kubelet stops the old container before it pulls, and may keep reporting that exit while the pull fails.
+		return "the old container has stopped, but the kubelet has not started the new one; " +
+			"kubectl describe pod shows whether it can pull the image"
+	case s.State.Terminated != nil:
 		return fmt.Sprintf("the sidecar exited with code %d", s.State.Terminated.ExitCode)
-	case s.State.Running == nil && s.State.Waiting != nil && s.State.Waiting.Reason != "":
+	case s.State.Waiting != nil && s.State.Waiting.Reason != "":
 		return "the sidecar is waiting: " + s.State.Waiting.Reason
 	case s.State.Running == nil:
 		return "the sidecar is not running"
-	case !w.runs(s):
+	case !w.keeps && !w.replaced(s):
 		return "the sidecar is still running the previous image"
 	case s.Started == nil || !*s.Started || !s.Ready:
 		return "the sidecar is not ready"
+	case w.sidecarOnly:
+		return ""
 	}
 	return p.notReady()
 }
 
-// runs reports whether container status s shows that the kubelet has started the expected sidecar image. Except during
-// a rollback, the image must be running in a new container. Image IDs are compared as well as names, because a
-// container runtime may report a different name than the pod spec has.
-func (w *wait) runs(s corev1.ContainerStatus) bool {
-	_, digest, _ := strings.Cut(w.image, "@")
-	named := sameImage(s.Image, w.image) || digest != "" && strings.HasSuffix(s.ImageID, digest)
-	// If the kubelet had not yet stopped the old container, a rollback does not start a new one.
-	if w.back {
-		return named || s.ImageID == w.old.ImageID
-	}
-	restarted := s.ContainerID != w.old.ContainerID || s.RestartCount != w.old.RestartCount
-	return restarted && (named || s.ImageID != w.old.ImageID)
+// replaced reports whether s describes a container that was created after the change, and therefore has the new image.
+// The image's name and ID cannot show that: a runtime reports the same for two tags of one image.
+func (w *wait) replaced(s corev1.ContainerStatus) bool {
+	return s.ContainerID != w.old.ContainerID || s.RestartCount != w.old.RestartCount
 }

@@ -41,6 +41,8 @@ type Cluster struct {
 	namespace string
 	poll      time.Duration // polling interval
 	settle    time.Duration // how long a container must stay up to count as healthy
+	// untestedStart is how long a broker may be unready while the kubelet pulls an image that could not be tested first.
+	untestedStart time.Duration
 }
 
 // requestTimeout limits each request to the API server. It exceeds the API server's maximum webhook timeout.
@@ -68,7 +70,7 @@ func Connect(a Access) (*Cluster, error) {
 	config.QPS = -1              // requests are sequential, which is enough of a rate limit
 	raw, _ := loaded.RawConfig() // already loaded above
 	c := &Cluster{config: config, context: cmp.Or(a.Context, raw.CurrentContext), namespace: namespace,
-		poll: time.Second, settle: 5 * time.Second}
+		poll: time.Second, settle: 5 * time.Second, untestedStart: 30 * time.Second}
 	if c.objects, err = dynamic.NewForConfig(config); err == nil {
 		c.metadata, err = metadata.NewForConfig(config)
 	}

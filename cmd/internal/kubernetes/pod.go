@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -83,6 +84,26 @@ func (p *pod) sidecarStatus() corev1.ContainerStatus {
 		}
 	}
 	return corev1.ContainerStatus{}
+}
+
+// crashLoopWindow is how soon after a failure a running container may be in a crash loop. Such a container is ready for
+// a few seconds after each restart.
+const crashLoopWindow = time.Minute
+
+// sidecarFailing reports whether the sidecar keeps the pod from being Ready, now or intermittently. A sidecar that is
+// waiting for earlier init containers is not failing.
+func (p *pod) sidecarFailing(now time.Time) bool {
+	switch s := p.sidecarStatus(); {
+	case p.DeletionTimestamp != nil:
+		return false
+	case s.State.Running != nil:
+		last := s.LastTerminationState.Terminated
+		return last != nil && last.ExitCode != 0 && now.Sub(s.State.Running.StartedAt.Time) < crashLoopWindow
+	case s.State.Waiting != nil:
+		return s.State.Waiting.Reason != "PodInitializing" || s.LastTerminationState.Terminated != nil
+	default:
+		return s.State.Terminated != nil
+	}
 }
 
 // notReady returns the reason that the pod is not ready, or "" if it is ready.

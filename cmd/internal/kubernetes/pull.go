@@ -30,7 +30,7 @@ func (e *preflightRun) pull(ctx context.Context) {
 		if _, done := e.pulled[node]; done || node == "" || t.result == nil || t.result.sidecar() == nil {
 			continue
 		}
-		name, err := e.c.startPull(ctx, t)
+		name, err := e.c.startPull(ctx, t.result, node, t.result.sidecar().Image, false)
 		if err != nil {
 			e.pulled[node] = failing(remedy(err), "cannot start a pod on node %s to pull the image: %v", node, err)
 			continue
@@ -39,28 +39,27 @@ func (e *preflightRun) pull(ctx context.Context) {
 	}
 	end := time.Now().Add(PullTimeout)
 	for node, name := range pulls {
-		e.pulled[node] = e.c.awaitPull(ctx, node, name, end)
-		e.c.endPull(ctx, name)
+		e.pulled[node] = e.c.awaitPull(ctx, node, name, end, PullTimeout).finding
 	}
 }
 
-// startPull starts a temporary pod that pulls the sidecar image onto a broker's node. The pod has none of the broker's
-// labels, so that Services do not route clients to it.
-func (c *Cluster) startPull(ctx context.Context, t *trial) (name string, err error) {
-	sidecar, like := t.result.sidecar(), t.result.Spec
+// startPull starts a temporary pod that runs image on a node, with the settings of the sidecar in broker. The pod has
+// none of the broker's labels, so that Services do not route clients to it.
+func (c *Cluster) startPull(ctx context.Context, broker *pod, node, image string, dry bool) (name string, err error) {
+	sidecar, like := broker.sidecar(), broker.Spec
 	deadline := int64(PullTimeout.Seconds())
 	p := &corev1.Pod{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "kraftside-pull-",
 			Labels: map[string]string{"app.kubernetes.io/name": "kraftside-pull"}},
 		Spec: corev1.PodSpec{
-			NodeName: t.pod.Spec.NodeName, RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: &deadline,
+			NodeName: node, RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: &deadline,
 			ServiceAccountName: like.ServiceAccountName, AutomountServiceAccountToken: new(bool),
 			ImagePullSecrets: like.ImagePullSecrets,
 			SecurityContext:  like.SecurityContext, Tolerations: like.Tolerations,
 			RuntimeClassName: like.RuntimeClassName,
 			Containers: []corev1.Container{{
-				Name: containerName, Image: sidecar.Image, ImagePullPolicy: sidecar.ImagePullPolicy,
+				Name: containerName, Image: image, ImagePullPolicy: sidecar.ImagePullPolicy,
 				Args:            []string{"version"},
 				SecurityContext: sidecar.SecurityContext, Resources: sidecar.Resources,
 			}},
@@ -70,28 +69,47 @@ func (c *Cluster) startPull(ctx context.Context, t *trial) (name string, err err
 	if err != nil {
 		return "", err
 	}
-	got, err := c.in(pods).Create(ctx, &unstructured.Unstructured{Object: o}, metav1.CreateOptions{})
+	got, err := c.in(pods).Create(ctx, &unstructured.Unstructured{Object: o}, metav1.CreateOptions{DryRun: dryRun(dry)})
 	if err != nil {
 		return "", err
 	}
 	return got.GetName(), nil
 }
 
-// awaitPull waits for the named image pull pod to finish, and returns the result of the check.
-func (c *Cluster) awaitPull(ctx context.Context, node, name string, end time.Time) finding {
+// dryRun returns the API option for a request that is a dry run if dry is true.
+func dryRun(dry bool) []string {
+	if dry {
+		return []string{metav1.DryRunAll}
+	}
+	return nil
+}
+
+// pulled is the result of running an image on a node.
+type pulled struct {
+	finding
+	// imageID identifies the image's content, if the image ran.
+	imageID string
+	// untried is true if the pod was rejected, which says nothing about the image.
+	untried bool
+}
+
+// awaitPull waits until the named image pull pod finishes or the time end is reached, and then deletes the pod. timeout
+// is the time limit to report.
+func (c *Cluster) awaitPull(ctx context.Context, node, name string, end time.Time, timeout time.Duration) pulled {
+	defer c.endPull(ctx, name)
 	for {
 		p, err := c.onePod(ctx, name)
 		if err == nil {
-			if f, done := pullResult(node, p); done {
-				return f
+			if result, done := pullResult(node, p); done {
+				return result
 			}
 		}
 		if time.Now().After(end) {
-			return failing(pullTodo, "node %s did not pull the image within %s, which would delay the broker's startup",
-				node, human.Duration(PullTimeout))
+			return pulled{finding: failing(pullTodo, "node %s did not pull the image within %s", node,
+				human.Duration(timeout))}
 		}
 		if err := pause.For(ctx, c.poll); err != nil {
-			return unknown("", "the check was interrupted")
+			return pulled{finding: unknown("", "the check was interrupted")}
 		}
 	}
 }
@@ -99,7 +117,7 @@ func (c *Cluster) awaitPull(ctx context.Context, node, name string, end time.Tim
 const pullTodo = "check the chart's image.repository, tag and digest; see docs/image.md for how to get the image " +
 	"onto the nodes"
 
-func pullResult(node string, p *pod) (f finding, done bool) {
+func pullResult(node string, p *pod) (result pulled, done bool) {
 	var s corev1.ContainerStatus
 	if len(p.Status.ContainerStatuses) > 0 {
 		s = p.Status.ContainerStatuses[0]
@@ -107,20 +125,22 @@ func pullResult(node string, p *pod) (f finding, done bool) {
 	image := p.Spec.Containers[0].Image
 	switch waits, ended := s.State.Waiting, s.State.Terminated; {
 	case waits != nil && slices.Contains(fatalWaitReasons, waits.Reason):
-		return failing(pullTodo, "%s cannot be started on node %s: %s", image, node,
-			strings.TrimSuffix(waits.Reason+": "+waits.Message, ": ")), true
+		result.finding = failing(pullTodo, "%s cannot be started on node %s: %s", image, node,
+			strings.TrimSuffix(waits.Reason+": "+waits.Message, ": "))
 	case ended != nil && ended.ExitCode == 0:
-		return passing("%s, pulled and started on the broker's node", image), true
-	case ended != nil:
-		return failing("the image was built for a different platform, or is not a kraftside image: "+pullTodo,
+		result.finding, result.imageID = passing("%s, pulled and started on the broker's node", image), s.ImageID
+	case ended != nil && ended.Reason != "ContainerStatusUnknown": // the kubelet's reason if it never created the container
+		result.finding = failing("the image was built for a different platform, or is not a kraftside image: "+pullTodo,
 			"%s failed on node %s: %s", image, node,
-			strings.TrimSuffix(fmt.Sprintf("exit code %d, %s: %s", ended.ExitCode, ended.Reason, ended.Message),
-				": ")), true
+			strings.TrimSuffix(fmt.Sprintf("exit code %d, %s: %s", ended.ExitCode, ended.Reason, ended.Message), ": "))
 	case p.Status.Phase == corev1.PodFailed:
-		return failing(pullTodo, "node %s rejected a pod with the image: %s", node,
-			strings.TrimSuffix(p.Status.Reason+": "+p.Status.Message, ": ")), true
+		result.finding = failing(pullTodo, "node %s rejected a pod with the image: %s", node,
+			strings.TrimSuffix(p.Status.Reason+": "+p.Status.Message, ": "))
+		result.untried = p.Status.Reason != "DeadlineExceeded"
+	default:
+		return result, false
 	}
-	return finding{}, false
+	return result, true
 }
 
 // endPull deletes the named image pull pod, even if ctx is canceled. If deletion fails, the pod still exits on its own.

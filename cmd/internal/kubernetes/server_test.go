@@ -32,6 +32,8 @@ type apiServer struct {
 	objects map[string]object
 	// denied holds the forbidden operations, such as "get nodes".
 	denied []string
+	// absent is the path of a resource type that the server does not serve.
+	absent string
 	// sidecar is injected into pods with the preflight label, unless it is nil.
 	sidecar object
 	// refusals holds the rejection messages for new pods with and without a sidecar. An empty message accepts the pod.
@@ -57,7 +59,7 @@ func (s *apiServer) connect() *Cluster {
 			`"}}], users: [{name: u}], contexts: [{name: c, context: {cluster: c, user: u, namespace: kafka}}]}`), 0o600))
 	c, err := Connect(Access{Kubeconfig: file})
 	require.NoError(s.t, err)
-	c.poll, c.settle = 5*time.Millisecond, 10*time.Millisecond
+	c.poll, c.settle, c.untestedStart = 5*time.Millisecond, 10*time.Millisecond, 20*time.Millisecond
 	return c
 }
 
@@ -119,6 +121,8 @@ func (s *apiServer) answer(r *http.Request, sent object) (object, int) {
 	switch {
 	case slices.Contains(s.denied, verb+" "+resource):
 		return refusal(http.StatusForbidden, "Forbidden", `cannot `+verb+` resource "`+resource+`"`)
+	case r.URL.Path == s.absent:
+		return refusal(http.StatusNotFound, "NotFound", "the server could not find the requested resource")
 	case resource == "selfsubjectaccessreviews":
 		attributes := sent["spec"].(object)["resourceAttributes"].(object)
 		sent["status"] = object{"allowed": !slices.Contains(s.denied,
@@ -126,6 +130,8 @@ func (s *apiServer) answer(r *http.Request, sent object) (object, int) {
 		return sent, http.StatusCreated
 	case verb == "create" && r.URL.Query().Get("dryRun") == "":
 		return s.startPull(r.URL.Path, sent), http.StatusCreated
+	case verb == "create" && sent["metadata"].(object)["generateName"] != nil: // the dry run of a pull pod
+		return sent, http.StatusCreated
 	case r.Method == http.MethodDelete:
 		delete(s.objects, r.URL.Path)
 		return object{"kind": "Status", "apiVersion": "v1", "status": "Success"}, http.StatusOK

@@ -25,6 +25,7 @@ func runningPod(name, image string) string {
 kind: Pod
 metadata: {name: %s, namespace: kafka, uid: "uid-%s", labels: {strimzi.io/cluster: prod, strimzi.io/broker-role: "true"}}
 spec:
+  nodeName: node
   initContainers: [{name: kraftside, image: "%s", restartPolicy: Always}]
   containers: [{name: kafka, image: strimzi/kafka}]
 status:
@@ -80,8 +81,17 @@ func upgraded(t *testing.T, ctx context.Context, s *apiServer, dry bool, documen
 }
 
 func newServer(t *testing.T) *apiServer {
-	return &apiServer{t: t, objects: map[string]object{}, lists: map[string]int{}}
+	ran := pullStatus(object{"terminated": object{"exitCode": 0}}, "id-"+newImage)
+	return &apiServer{t: t, objects: map[string]object{}, lists: map[string]int{},
+		pulls: map[string]object{"node": ran, "new": ran, "old": ran}}
 }
+
+// pullStatus returns the status of an image pull pod whose container is in the given state.
+func pullStatus(state object, imageID string) object {
+	return object{"containerStatuses": []any{object{"state": state, "imageID": imageID}}}
+}
+
+func (s *apiServer) pod(name string) object { return s.objects["/api/v1/namespaces/kafka/pods/"+name] }
 
 func TestUpgradeInPlace(t *testing.T) {
 	s := newServer(t)
@@ -131,6 +141,8 @@ func TestUpgradeFails(t *testing.T) {
   not attempted   prod-2   kraftside/kraftside:0.1.0
 `)
 	require.Equal(t, []string{"prod-0 " + newImage, "prod-1 " + newImage, "prod-1 " + oldImage}, s.patches)
+	require.Contains(t, got, "leave the chart unchanged")
+	require.NotContains(t, got, "set the image in the chart")
 }
 
 // The upgrade fails if a pod does not become ready in time, whatever the reason.
@@ -174,7 +186,7 @@ func TestUpgradeCrashes(t *testing.T) {
 	s.add(runningPod("prod-0", oldImage))
 	before, err := c.onePod(context.Background(), "prod-0")
 	require.NoError(t, err)
-	w := &wait{old: before.sidecarStatus(), image: newImage}
+	w := &wait{old: before.sidecarStatus()}
 	now := time.Now()
 	for i := range 5 {
 		path := "/api/v1/namespaces/kafka/pods/prod-0"
@@ -201,7 +213,9 @@ func TestUpgradeSkipsIneligiblePods(t *testing.T) {
 	}
 	delete(spec(0), "initContainers")
 	delete(spec(1)["initContainers"].([]any)[0].(object), "restartPolicy")
-	setReady(s.objects["/api/v1/namespaces/kafka/pods/prod-2"], "False")
+	s.pod("prod-2")["status"].(object)["conditions"] = []any{
+		object{"type": "Ready", "status": "False", "message": "containers with unready status: [kafka]"},
+	}
 	s.objects["/api/v1/namespaces/kafka/pods/prod-3"]["metadata"].(object)["deletionTimestamp"] = "2026-01-01T00:00:00Z"
 	u, err := c.UpgradeInPlace(context.Background(), &display.Output{},
 		Change{Brokers: Brokers{Cluster: "prod", Flavour: flavours[0]}, Image: newImage, Timeout: time.Second})
@@ -210,7 +224,7 @@ func TestUpgradeSkipsIneligiblePods(t *testing.T) {
 	require.Equal(t, []UpgradedPod{
 		{"prod-0", PassedOver, "", "", "the pod has no init container kraftside"},
 		{"prod-1", PassedOver, oldImage, oldImage, "init container kraftside does not have restartPolicy Always"},
-		{"prod-2", PassedOver, oldImage, oldImage, "the pod is not Ready: containers with unready status: [kraftside]"},
+		{"prod-2", PassedOver, oldImage, oldImage, "the pod is not Ready: containers with unready status: [kafka]"},
 		{"prod-3", PassedOver, oldImage, oldImage, "the pod is being deleted"},
 	}, u.Pods)
 	require.Empty(t, s.patches)
@@ -222,7 +236,7 @@ func TestUpgradeOnOldNodes(t *testing.T) {
 	s := newServer(t)
 	s.patched = kubelet
 	at := func(node, pod string) string {
-		return strings.Replace(pod, "spec:\n", "spec:\n  nodeName: "+node+"\n", 1)
+		return strings.Replace(pod, "nodeName: node", "nodeName: "+node, 1)
 	}
 	node := func(name, kubelet string) string {
 		return fmt.Sprintf(

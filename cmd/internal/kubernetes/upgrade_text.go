@@ -31,10 +31,20 @@ func (u *Upgrade) Text(t *display.Text) {
 	t.Printf("\n%s\n", u.rest())
 }
 
-// rest returns the closing line of the report: a dry-run notice, or a reminder to also set the image in the chart.
+// rest returns the closing line of the report: what to do after a failure, a dry-run notice, or a reminder to also set
+// the image in the chart.
 func (u *Upgrade) rest() string {
-	if u.DryRun {
-		return "Dry run: the API server validated the change, and nothing was modified."
+	switch {
+	case u.failed && !u.DryRun && u.count(Upgraded)+u.count(Unsettled) > 0:
+		return "The upgrade is incomplete, so leave the chart unchanged. To undo it, rerun the command with the " +
+			"previous image."
+	case u.failed:
+		return "No pod was upgraded, so leave the chart unchanged."
+	case u.DryRun:
+		return "Dry run: the API server validated the change, and nothing was modified. The image was not tested."
+	case u.count(Upgraded)+u.count(HasIt) == 0:
+		return "No pod is confirmed to run this image. Check it with kraftside preflight --pull after you set it in " +
+			"the chart, and before you roll a broker."
 	}
 	return "Also set the image in the chart to " + human.Name(u.Image) + ", because re-created pods always get the " +
 		"chart's image."

@@ -33,7 +33,7 @@ func TestRules(t *testing.T) {
 	require.Equal(t, []string{
 		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown", "KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
 		"KraftsideGroupBehind", "KraftsideMessagesAtRisk", "KraftsideMessagesLost", "KraftsideLagUnknown",
-		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",
+		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideWorkerDown", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",
 	}, names)
 }
 

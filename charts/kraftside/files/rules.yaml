@@ -85,6 +85,14 @@
   annotations:
     summary: Prometheus has no metrics from any kraftside sidecar of this cluster
     description: "No other kraftside alert can fire for this cluster. Run: kraftside status"
+- alert: KraftsideWorkerDown
+  # In a crash loop, some scrapes reach a short-lived worker, which does not report the metric.
+  expr: max by (kafka_cluster, instance, cause) (max_over_time(kraftside_worker_down[5m])) > 0
+  for: 10m
+  labels: {severity: page}
+  annotations:
+    summary: The sidecar {{ $labels.instance }} is idle or keeps restarting ({{ $labels.cause }})
+    description: "No other kraftside alert can fire for the groups that it serves. Run: curl http://{{ $labels.instance }}/readyz"
 - alert: KraftsideMetadataTailStopped
   expr: max by (kafka_cluster, instance) (kraftside_metadata_lag_seconds) > 60 or max by (kafka_cluster, instance) (kraftside_metadata_problem) > 0
   for: 5m

@@ -150,6 +150,19 @@ spec:
           labels:
             severity: page
         -
+          alert: KraftsideWorkerDown
+          annotations:
+            description: 'No other kraftside alert can fire for the groups that it serves. Run:
+              curl http://{{ $labels.instance }}/readyz'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideWorkerDown.md
+            summary: The sidecar {{ $labels.instance }} is idle or keeps restarting ({{ $labels.cause
+              }})
+          expr: max by (kafka_cluster, instance, cause) (max_over_time(kraftside_worker_down[5m]))
+            > 0
+          for: 10m
+          labels:
+            severity: page
+        -
           alert: KraftsideMetadataTailStopped
           annotations:
             description: 'Its view of topics and brokers is outdated. Run: curl http://{{ $labels.instance

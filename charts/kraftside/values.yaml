@@ -12,14 +12,17 @@ brokersNamespace: ""
 
 injection:
   # -- How the sidecar container is added to broker pods. `policy` uses a MutatingAdmissionPolicy and requires
-  # Kubernetes 1.36 or later. `kyverno` installs the same policy as a MutatingPolicy and requires Kyverno. `snippet`
-  # prints configuration in the installation notes for you to pass to the tool that creates the pods. `none` adds no
-  # sidecar.
+  # Kubernetes 1.36 or later, or 1.34 with its beta API enabled. `kyverno` installs the same policy as a MutatingPolicy
+  # and requires Kyverno. `snippet` prints configuration in the installation notes for you to pass to the tool that
+  # creates the pods. `none` adds no sidecar.
   mode: policy
   # -- Enable the injection policy. While this is false, the policy applies only to the pod copies that `kraftside
   # preflight` tests, so you can try a single broker first (see the installation notes). Pods get the container when
   # they are re-created.
   enabled: false
+  # -- Set this with `snippet` if the broker pods have no CPU or memory requests or limits. The sidecar then has none
+  # either, and enforces its memory limit itself, so that the pods stay BestEffort. A policy detects such pods by itself.
+  bestEffort: false
 
 # Used only by the custom flavour.
 custom:
@@ -135,9 +138,10 @@ ports:
 # -- Resource preset: s, m or l, for up to 100, 1,000 or 10,000 groups (see docs/cost.md).
 size: m
 
-# -- CPU and memory (Mi or Gi) requests and limits, which override the `size` preset. In a broker pod with the
-# Guaranteed QoS class, the limits are also used as the requests. An ephemeral-storage limit applies only if the broker
-# pod has one.
+# -- CPU and memory (Mi or Gi) requests and limits. Each amount overrides the `size` preset, and the memory limit must be
+# at least 32Mi. In a broker pod with the Guaranteed QoS class, the limits are also used as the requests. Unless you set
+# requests or a CPU limit, a BestEffort pod stays BestEffort (see docs/broker-risk.md). An ephemeral-storage limit
+# applies only if the broker pod has one.
 resources: {}
 
 # -- (int) UID of the container if neither the broker container nor its pod sets one. If null, the flavour's default is

@@ -41,8 +41,7 @@ func runnable(t *testing.T, flavour, namespace string) *corev1.Pod {
 }
 
 // Broker pods of every flavor run with the sidecar in a restricted namespace, even if the ConfigMap is missing. The
-// sidecar never lowers the pod's QoS class: Guaranteed stays Guaranteed, and BestEffort becomes Burstable because the
-// sidecar requests memory.
+// sidecar keeps the pod's QoS class, unless the values give it requests in a BestEffort pod.
 func TestBeside(t *testing.T) {
 	p := server(t)
 	for _, flavour := range flavours {
@@ -57,7 +56,7 @@ func TestBeside(t *testing.T) {
 			made, err := pods.Create(t.Context(), runnable(t, flavour, ns), strict(false))
 			require.NoError(t, err)
 			want := before.Status.QOSClass
-			if want == corev1.PodQOSBestEffort {
+			if flavour == "custom" { // its values set requests
 				want = corev1.PodQOSBurstable
 			}
 			require.Equal(t, want, made.Status.QOSClass)

@@ -95,3 +95,17 @@ func (p *policy) admit(t *testing.T, pod *corev1.Pod) *corev1.Pod {
 	}
 	return object.(*corev1.Pod)
 }
+
+// The policy uses the newest API version that the cluster serves.
+func TestPolicyAPIVersion(t *testing.T) {
+	const beta = "admissionregistration.k8s.io/v1beta1/MutatingAdmissionPolicy"
+	for want, served := range map[string][]string{"v1": {beta, policyAPI}, "v1beta1": {beta}} {
+		r := newRenderer(t)
+		r.apis = served
+		files, err := r.files(parseValues(t, "{cluster: prod}"))
+		require.NoError(t, err)
+		for _, kind := range []string{"MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding"} {
+			require.Equal(t, "admissionregistration.k8s.io/"+want, one(t, objectsOf(t, files), kind)["apiVersion"])
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
 )
 
@@ -17,7 +18,7 @@ func snippet(t *testing.T, values string) string {
 	t.Helper()
 	_, text, found := strings.Cut(notes(t, values), "broker pods:\n\n")
 	require.True(t, found)
-	text, _, found = strings.Cut(text, "\nTry it")
+	text, _, found = strings.Cut(text, "\nThis command must")
 	require.True(t, found)
 	return strings.ReplaceAll("\n"+text, "\n  ", "\n")
 }
@@ -99,7 +100,9 @@ func TestRenderedWithoutHelm(t *testing.T) {
 func TestSnippetMatchesPolicy(t *testing.T) {
 	for _, flavour := range []string{"bitnami", "cfk", "custom", "koperator"} {
 		t.Run(flavour, func(t *testing.T) {
-			pod := newPolicy(t, in(t, "policy", flavour)).admit(t, brokerPod(t, flavour))
+			pod := brokerPod(t, flavour)
+			pod.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1")}
+			pod = newPolicy(t, in(t, "policy", flavour)).admit(t, pod)
 			want, _ := injected(t, pod)
 			spec := snippetPod(t, flavour, in(t, "snippet", flavour))
 			got := spec.InitContainers[0]

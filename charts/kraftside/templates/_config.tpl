@@ -76,6 +76,13 @@ metadata:
 data:
   kraftside.yaml: |
     {{- include "kraftside.config" . | nindent 4 }}
+{{- if and (eq .root.Values.injection.mode "snippet") (ne .target "standalone") }}
+  {{- /* `kraftside preflight` adds this to copies of the broker pods, so that it can run before the snippet is applied. */}}
+  snippet.json: {{ dict
+    "labels" (fromYaml (include "kraftside.flavour" .root)).labels
+    "container" (fromYaml (include "kraftside.container" (dict "root" .root "target" "snippet")))
+    "volumes" (fromYamlArray (include "kraftside.volumes" .root)) | toJson | quote }}
+{{- end }}
 {{- with dig "alertmanager" "urls" list (.root.Values.notify | default dict) }}
   alertmanager-urls: {{ join "\n" . | quote }}
 {{- end }}

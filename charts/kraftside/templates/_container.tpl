@@ -20,6 +20,10 @@ restartPolicy: Always
 {{- end }}
 env:
   - {name: GOMEMLIMIT, value: {{ include "kraftside.goMemory" $resources.limits.memory }}}
+{{- if and (eq .target "snippet") $v.injection.bestEffort }}
+{{ include "kraftside.bestEffortEnv" $resources.limits.memory | indent 2 }}
+{{- $resources = dict "requests" (omit $resources.requests "cpu" "memory") }}
+{{- end }}
   - {name: KRAFTSIDE_HTTP_LISTEN, value: ":{{ $v.ports.http }}"}
 {{- /* A log directory records the ID of its node. */}}
 {{- if and (eq .target "policy") (not $dir) }}
@@ -148,13 +152,40 @@ broker. */}}
 {{- end -}}
 
 {{/*
+The size preset, overridden by each amount under resources. A request from the preset is lowered to a limit that the
+user has set below it.
+*/}}
+{{- define "kraftside.amounts" -}}
+{{- $given := .Values.resources | default dict -}}
+{{- $all := mergeOverwrite (pick (fromYaml (include "kraftside.size" .)) "requests" "limits") (deepCopy $given) -}}
+{{- range $name, $unit := dict "cpu" "kraftside.millicores" "memory" "kraftside.mebibytes" -}}
+{{- /* --set and YAML turn a whole number of CPUs into a number, and the merge skips a 0. */ -}}
+{{- range $kind, $amounts := $given }}{{ if hasKey ($amounts | default dict) $name }}{{ $_ := set (get $all $kind) $name (toString (get $amounts $name)) }}{{ end }}{{ end -}}
+{{- $exceeds := gt (int (include $unit (get $all.requests $name))) (int (include $unit (get $all.limits $name))) -}}
+{{- if and $exceeds (not (hasKey ($given.requests | default dict) $name)) -}}
+{{- $_ := set $all.requests $name (get $all.limits $name) -}}
+{{- end -}}
+{{- end -}}
+{{ toYaml $all }}
+{{- end -}}
+
+{{/*
+The environment variables that take the place of limits in a BestEffort pod, as a YAML list. A request or a limit would
+make the pod Burstable, which outranks BestEffort controllers for CPU time. Takes the memory limit.
+*/}}
+{{- define "kraftside.bestEffortEnv" -}}
+- {name: SIDECAR_MEMORY_LIMIT, value: {{ include "kraftside.mebibytes" . }}MiB}
+- {name: GOMAXPROCS, value: "2"}
+{{- end -}}
+
+{{/*
 Resource requests and limits. A store on an emptyDir uses the node's disk, which is requested but not limited, because
 the kubelet evicts the whole pod when a limit is exceeded. The policy handles brokers that have such a limit. Takes the
 same dict as kraftside.container.
 */}}
 {{- define "kraftside.resources" -}}
 {{- $v := .root.Values -}}
-{{- $resources := $v.resources | default (pick (fromYaml (include "kraftside.size" .root)) "requests" "limits") | deepCopy -}}
+{{- $resources := fromYaml (include "kraftside.amounts" .root) -}}
 {{- $_ := set $resources "limits" (omit $resources.limits "ephemeral-storage") -}}
 {{- if eq .target "standalone" | ternary (not $v.standalone.storage) (has $v.state.kind (list "emptyDir" "claims")) -}}
 {{- $_ := set $resources.requests "ephemeral-storage" (index $resources.requests "ephemeral-storage" | default (include "kraftside.disk" .root)) -}}

@@ -37,6 +37,20 @@ Broker pods never get that default (see kraftside.validate).
 {{ printf "%s.%s.kraftside.io" (include "kraftside.fullname" .) .Release.Namespace }}
 {{- end -}}
 
+{{/* The newest API version in which the cluster serves MutatingAdmissionPolicy, or nothing if it serves none. */}}
+{{- define "kraftside.policyAPI" -}}
+{{- $served := "" -}}
+{{- range list "admissionregistration.k8s.io/v1beta1" "admissionregistration.k8s.io/v1" -}}
+{{- $served = $.Capabilities.APIVersions.Has (print . "/MutatingAdmissionPolicy") | ternary . $served -}}
+{{- end -}}
+{{ $served }}
+{{- end -}}
+
+{{/* The command that checks the broker pods before they get the sidecar. */}}
+{{- define "kraftside.preflightCommand" -}}
+kraftside preflight --pull -n {{ .Release.Namespace }} --flavour {{ .Values.flavour }}{{ if eq .Values.flavour "custom" }} --container {{ .Values.custom.container }} --selector {{ include "kraftside.labelSelector" .Values.custom.labels }}{{ else }} --cluster {{ .Values.cluster }}{{ end }}
+{{- end -}}
+
 {{/* The label on the pod copies that `kraftside preflight` tests. Brokers never have it. A disabled policy applies
 only to pods with this label. */}}
 {{- define "kraftside.preflightLabel" -}}

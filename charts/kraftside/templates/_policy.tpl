@@ -8,7 +8,11 @@ because an apply configuration cannot set lists such as the arguments.
 {{- $container := fromYaml (include "kraftside.container" (dict "root" . "target" "policy")) -}}
 {{- $limits := $container.resources.limits -}}
 {{- $resources := $container.resources -}}
-{{- $diskLimit := dig "limits" "ephemeral-storage" "" $v.resources | default (include "kraftside.disk" .) -}}
+{{- $given := $v.resources | default dict -}}
+{{- $givenRequests := $given.requests | default dict -}}
+{{- $followsCPURequest := not (hasKey $givenRequests "cpu") -}}
+{{- $followsBestEffort := and $followsCPURequest (not (hasKey $givenRequests "memory")) (not (hasKey ($given.limits | default dict) "cpu")) -}}
+{{- $diskLimit := dig "limits" "ephemeral-storage" "" $given | default (include "kraftside.disk" .) -}}
 {{- $_ := set $container "resources" (printf "cel:variables.guaranteed ? %s : %s"
   (include "kraftside.cel" (dict "value" (dict "requests" (merge (dict) $limits $resources.requests) "limits" $limits)))
   (include "kraftside.cel" (dict "value" $resources))) -}}
@@ -64,6 +68,11 @@ variables:
   {{- /* As in the kubelet, only CPU and memory count, and "1024Mi" equals "1Gi". */}}
   - name: guaranteed
     expression: "variables.containers.all(c, has(c.resources) && has(c.resources.limits) && has(c.resources.requests) && ['cpu', 'memory'].all(r, r in c.resources.limits && r in c.resources.requests && quantity(c.resources.limits[r]).compareTo(quantity(c.resources.requests[r])) == 0))"
+  {{- /* CPU time is shared in proportion to requests, so any request outweighs a broker that has none. */}}
+  - name: noCPURequest
+    expression: "!variables.broker.?resources.?requests.?cpu.hasValue() || !quantity(variables.broker.resources.requests.cpu).isGreaterThan(quantity('0'))"
+  - name: bestEffort
+    expression: "!has(object.spec.resources) && !variables.containers.exists(c, has(c.resources) && ['cpu', 'memory'].exists(r, has(c.resources.requests) && r in c.resources.requests && quantity(c.resources.requests[r]).isGreaterThan(quantity('0')) || has(c.resources.limits) && r in c.resources.limits && quantity(c.resources.limits[r]).isGreaterThan(quantity('0'))))"
   {{- /* The kubelet evicts a pod that exceeds the sum of these limits, whichever container wrote the data. A sum that
 excludes the sidecar would leave no room for the store. */}}
   - name: diskIsLimited
@@ -109,5 +118,13 @@ mutations:
         {{- /* With host networking, declared ports are host ports, and the scheduler would need a node where they are free. */}}
         (has(object.spec.hostNetwork) && object.spec.hostNetwork ? [JSONPatch{op: "remove", path: variables.place + "/ports"}] : []) +
         (variables.diskIsLimited ? [JSONPatch{op: "add", path: variables.place + "/resources/limits/ephemeral-storage", value: {{ toJson $diskLimit }}}] : []) +
+        {{- if $followsCPURequest }}
+        (variables.noCPURequest ? [JSONPatch{op: "add", path: variables.place + "/resources/requests/cpu", value: "0"}] : []) +
+        {{- end }}
+        {{- if $followsBestEffort }}
+        (variables.bestEffort ? ['requests/cpu', 'requests/memory', 'limits/cpu', 'limits/memory'].map(r, JSONPatch{op: "remove", path: variables.place + "/resources/" + r}) + [
+          {{- range $i, $e := fromYamlArray (include "kraftside.bestEffortEnv" $limits.memory) }}{{ if $i }}, {{ end }}JSONPatch{op: "add", path: variables.place + "/env/{{ $i }}", value: {{ include "kraftside.cel" (dict "value" $e) }}}{{ end -}}
+        ] : []) +
+        {{- end }}
         (variables.sharesResources ? ['cpu', 'memory'].map(r, JSONPatch{op: "add", path: variables.place + "/resources/requests/" + r, value: "0"}) : [])
 {{- end -}}

@@ -32,9 +32,12 @@
 {{- if not (regexMatch "^([A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?$" (toString $v.image.tag)) }}
 {{- fail (printf "invalid image.tag %s: expected only letters, digits, underscores, periods and hyphens" (toJson $v.image.tag)) }}
 {{- end }}
-{{- with $v.resources }}
+{{- with fromYaml (include "kraftside.amounts" .) }}
 {{- if or (gt (int (include "kraftside.millicores" .requests.cpu)) (int (include "kraftside.millicores" .limits.cpu))) (gt (int (include "kraftside.mebibytes" .requests.memory)) (int (include "kraftside.mebibytes" .limits.memory))) }}
 {{- fail "resources.requests exceed resources.limits: the API server would reject the broker pods" }}
+{{- end }}
+{{- if lt (int (include "kraftside.mebibytes" .limits.memory)) 32 }}
+{{- fail (printf "resources.limits.memory is %s: the supervisor needs at least 32Mi to keep the container running, and a broker is not ready while its sidecar container is down" .limits.memory) }}
 {{- end }}
 {{- end }}
 {{- range $name, $port := $v.ports }}
@@ -56,8 +59,8 @@
 {{- if and $injects $v.brokersNamespace (ne $v.brokersNamespace .Release.Namespace) }}
 {{- fail (printf "the brokers are in namespace %s: install the chart there, because their pods cannot mount a ConfigMap from namespace %s" $v.brokersNamespace .Release.Namespace) }}
 {{- end }}
-{{- if and (eq $v.injection.mode "policy") (not (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy")) }}
-{{- fail "injection.mode=policy requires Kubernetes 1.36 or later, with MutatingAdmissionPolicy in admissionregistration.k8s.io/v1; on earlier versions, use kyverno or standalone mode" }}
+{{- if and (eq $v.injection.mode "policy") (not (include "kraftside.policyAPI" .)) }}
+{{- fail "injection.mode=policy requires Kubernetes 1.36 or later, or 1.34 with MutatingAdmissionPolicy enabled in admissionregistration.k8s.io/v1beta1; otherwise use snippet, kyverno or standalone mode" }}
 {{- end }}
 {{- if and $injects (eq $v.source "quorum") (or (not $v.kafka.bootstrap) (not $v.kafka.controllers)) }}
 {{- fail "source=quorum requires kafka.bootstrap and kafka.controllers" }}

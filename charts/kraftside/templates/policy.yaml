@@ -1,5 +1,5 @@
 {{- if eq .Values.injection.mode "policy" -}}
-apiVersion: admissionregistration.k8s.io/v1
+apiVersion: {{ include "kraftside.policyAPI" . }}
 kind: MutatingAdmissionPolicy
 metadata:
   name: {{ include "kraftside.policyName" . }}
@@ -8,7 +8,7 @@ metadata:
 spec:
   {{- include "kraftside.policySpec" . | nindent 2 }}
 ---
-apiVersion: admissionregistration.k8s.io/v1
+apiVersion: {{ include "kraftside.policyAPI" . }}
 kind: MutatingAdmissionPolicyBinding
 metadata:
   name: {{ include "kraftside.policyName" . }}

@@ -6,7 +6,8 @@ injection: {mode: none}
 standalone: {enabled: true, storage: ""}
 kafka:
   bootstrap: [my-cluster-kafka-bootstrap:9092]
-  # This name resolves to every pod in the cluster. If the controllers have dedicated pods, naming one is faster:
+  # This name also resolves to the brokers, which drop connections to port 9090. kraftside tries the next address every
+  # 250 ms until a controller responds. To avoid that delay, list the controllers:
   # POD.my-cluster-kafka-brokers.NAMESPACE.svc:9090
   controllers: [my-cluster-kafka-brokers:9090]
 secrets: [my-cluster-cluster-ca-cert, my-cluster-cluster-operator-certs]

@@ -28,6 +28,10 @@ spec:
     - --follow-config
     - --config=/etc/kraftside/kraftside.yaml
     env:
+    - name: SIDECAR_MEMORY_LIMIT
+      value: 1024MiB
+    - name: GOMAXPROCS
+      value: "2"
     - name: GOMEMLIMIT
       value: 853MiB
     - name: KRAFTSIDE_HTTP_LISTEN
@@ -45,13 +49,8 @@ spec:
       name: ks-admin
       protocol: TCP
     resources:
-      limits:
-        cpu: "1"
-        memory: 1Gi
       requests:
-        cpu: 300m
         ephemeral-storage: 1Gi
-        memory: 384Mi
     restartPolicy: Always
     securityContext:
       allowPrivilegeEscalation: false

@@ -24,6 +24,10 @@ spec:
     - --follow-config
     - --config=/etc/kraftside/kraftside.yaml
     env:
+    - name: SIDECAR_MEMORY_LIMIT
+      value: 384MiB
+    - name: GOMAXPROCS
+      value: "2"
     - name: GOMEMLIMIT
       value: 320MiB
     - name: KRAFTSIDE_HTTP_LISTEN
@@ -43,13 +47,8 @@ spec:
       name: ks-admin
       protocol: TCP
     resources:
-      limits:
-        cpu: 500m
-        memory: 384Mi
       requests:
-        cpu: 50m
         ephemeral-storage: 1Gi
-        memory: 160Mi
     restartPolicy: Always
     securityContext:
       allowPrivilegeEscalation: false

@@ -24,6 +24,10 @@ spec:
     - --follow-config
     - --config=/etc/kraftside/kraftside.yaml
     env:
+    - name: SIDECAR_MEMORY_LIMIT
+      value: 192MiB
+    - name: GOMAXPROCS
+      value: "2"
     - name: GOMEMLIMIT
       value: 160MiB
     - name: KRAFTSIDE_HTTP_LISTEN
@@ -43,13 +47,8 @@ spec:
       name: ks-admin
       protocol: TCP
     resources:
-      limits:
-        cpu: 250m
-        memory: 192Mi
       requests:
-        cpu: 20m
         ephemeral-storage: 512Mi
-        memory: 96Mi
     restartPolicy: Always
     securityContext:
       allowPrivilegeEscalation: false

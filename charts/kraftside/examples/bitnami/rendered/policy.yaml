@@ -43,6 +43,10 @@ spec:
       expression: "object.spec.containers + (has(object.spec.initContainers) ? object.spec.initContainers : [])"
     - name: guaranteed
       expression: "variables.containers.all(c, has(c.resources) && has(c.resources.limits) && has(c.resources.requests) && ['cpu', 'memory'].all(r, r in c.resources.limits && r in c.resources.requests && quantity(c.resources.limits[r]).compareTo(quantity(c.resources.requests[r])) == 0))"
+    - name: noCPURequest
+      expression: "!variables.broker.?resources.?requests.?cpu.hasValue() || !quantity(variables.broker.resources.requests.cpu).isGreaterThan(quantity('0'))"
+    - name: bestEffort
+      expression: "!has(object.spec.resources) && !variables.containers.exists(c, has(c.resources) && ['cpu', 'memory'].exists(r, has(c.resources.requests) && r in c.resources.requests && quantity(c.resources.requests[r]).isGreaterThan(quantity('0')) || has(c.resources.limits) && r in c.resources.limits && quantity(c.resources.limits[r]).isGreaterThan(quantity('0'))))"
     - name: diskIsLimited
       expression: "variables.containers.exists(c, has(c.resources) && has(c.resources.limits) && 'ephemeral-storage' in c.resources.limits)"
     - name: sharesResources
@@ -81,6 +85,8 @@ spec:
           (has(variables.broker.securityContext) && has(variables.broker.securityContext.seLinuxOptions) ? [JSONPatch{op: "add", path: variables.place + "/securityContext/seLinuxOptions", value: variables.broker.securityContext.seLinuxOptions}] : []) +
           (has(object.spec.hostNetwork) && object.spec.hostNetwork ? [JSONPatch{op: "remove", path: variables.place + "/ports"}] : []) +
           (variables.diskIsLimited ? [JSONPatch{op: "add", path: variables.place + "/resources/limits/ephemeral-storage", value: "1024Mi"}] : []) +
+          (variables.noCPURequest ? [JSONPatch{op: "add", path: variables.place + "/resources/requests/cpu", value: "0"}] : []) +
+          (variables.bestEffort ? ['requests/cpu', 'requests/memory', 'limits/cpu', 'limits/memory'].map(r, JSONPatch{op: "remove", path: variables.place + "/resources/" + r}) + [JSONPatch{op: "add", path: variables.place + "/env/0", value: {"name": dyn("SIDECAR_MEMORY_LIMIT"), "value": dyn("384MiB")}}, JSONPatch{op: "add", path: variables.place + "/env/1", value: {"name": dyn("GOMAXPROCS"), "value": dyn("2")}}] : []) +
           (variables.sharesResources ? ['cpu', 'memory'].map(r, JSONPatch{op: "add", path: variables.place + "/resources/requests/" + r, value: "0"}) : [])
 ---
 apiVersion: admissionregistration.k8s.io/v1

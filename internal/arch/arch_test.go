@@ -211,7 +211,7 @@ var layers = map[string]layer{
 		imports: []string{"charts", "internal/nearest"}},
 	"cmd/internal/kubernetes": {
 		why:     "inspects and modifies broker pods and their sidecars, using the user's kubeconfig",
-		imports: []string{"internal/pause", "cmd/internal/cli", "internal/display"}},
+		imports: []string{"internal/pause", "internal/supervisor", "cmd/internal/cli", "internal/display"}},
 	"cmd/kraftside": {why: "the kraftside binary", imports: []string{"cmd/internal/command"}},
 	"cmd/sidecar":   {why: "the same binary under its former name", imports: []string{"cmd/internal/command"}},
 	"dist/image":    {why: "builds the container image as an OCI layout without Docker; a separate module"},
@@ -232,7 +232,8 @@ var layers = map[string]layer{
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},
 	"test/notifications":                {why: "counts notifications at a real Alertmanager during incidents on real Kafka (make notifications)", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
-	"test/supervision":                  {why: "kills and starves the processes of run --follow-config, and checks that the first one stays up", testing: true},
+	"test/supervision":                  {why: "kills and starves the processes of run --follow-config, and checks that the first one stays up", imports: []string{"*"}, testing: true},
+	"test/node":                         {why: "runs the chart and three brokers under a real kubelet, in namespaces of their own (make test-node)", testing: true},
 	"test/soak":                         {why: "checks the sidecars against real Kafka during random faults (make soak)", imports: []string{"*"}, testing: true},
 	"test/proxy":                        {why: "forwards loopback connections, so that tests can observe or cut them", imports: []string{"*"}, testing: true},
 	"test/browser":                      {why: "drives the web UI in Chromium against the demo, synthetic clusters and real Kafka", imports: []string{"*"}, testing: true},

@@ -213,3 +213,21 @@ func TestPull(t *testing.T) {
 		})
 	}
 }
+
+// In snippet mode, preflight tests the snippet and pulls the image before any pod has the sidecar.
+func TestPreflightBeforeSnippet(t *testing.T) {
+	p := server(t)
+	for name, bestEffort := range map[string]bool{"before_snippet": true, "before_snippet_burstable": false} {
+		t.Run(name, func(t *testing.T) {
+			ns := p.namespace(t, restricted)
+			objects, err := renderIn(t, ns, valuesWith(t, "cfk", map[string]any{
+				"injection": map[string]any{"mode": "snippet", "bestEffort": bestEffort},
+				"image":     map[string]any{"repository": repository},
+			}))
+			require.NoError(t, err)
+			require.NoError(t, p.create(t, ns, one(t, objects, "ConfigMap"), false))
+			p.startBroker(t, runnable(t, "cfk", ns))
+			golden(t, p.preflightWith(t, "kubeconfig", ns, "cfk", true), "preflight", name+".txt")
+		})
+	}
+}

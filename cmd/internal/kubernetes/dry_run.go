@@ -15,6 +15,8 @@ import (
 // trial is the result of a dry run with a copy of a broker pod.
 type trial struct {
 	pod *pod
+	// snippet is added to the copy. It is nil if the pod has a sidecar, or the chart is not in snippet mode.
+	snippet *snippet
 	// result is the copy as the API server would store it, or nil if it was rejected.
 	result *pod
 	// refusal is the reason that the copy was rejected. plain is the reason that it was also rejected without the
@@ -27,13 +29,16 @@ type trial struct {
 	added, expected bool
 }
 
-// try uses a dry run to find out what would happen if pod p were re-created. If wait is true, it retries for a few
-// seconds until the sidecar is injected, because a new policy takes time to apply. An error means that the API server
-// did not respond.
-func (c *Cluster) try(ctx context.Context, p *pod, wait bool) (*trial, error) {
+// try uses a dry run to find out what would happen if pod p were re-created, with snippet s if that is not nil.
+// If wait is true, it retries for a few seconds until the sidecar is injected, because a new policy takes time to
+// apply. An error means that the API server did not respond.
+func (c *Cluster) try(ctx context.Context, p *pod, s *snippet, wait bool) (*trial, error) {
+	if p.sidecar() != nil {
+		s = nil // the running pod shows the snippet as it was applied
+	}
 	for tries := 1; ; tries++ {
-		t := &trial{pod: p}
-		err := c.dryRun(ctx, t, p.copied(false))
+		t := &trial{pod: p, snippet: s}
+		err := c.dryRun(ctx, t, s.addTo(p.copied(false)))
 		if err == nil && t.refusal != nil {
 			err = c.tryWithout(ctx, t)
 		}
@@ -75,7 +80,7 @@ func (c *Cluster) tryWithout(ctx context.Context, t *trial) error {
 	}
 	small := t.pod.copied(false)
 	shrink(small)
-	if err := c.dryRun(ctx, plain, small); err != nil {
+	if err := c.dryRun(ctx, plain, t.snippet.addTo(small)); err != nil {
 		return err
 	}
 	t.small, t.result = true, plain.result

@@ -86,6 +86,12 @@ func (t *trial) sidecar() finding {
 		return failing("the tool that created the pod uses an older API and drops the field. Do not roll the broker: "+
 			"the sidecar would run as an ordinary init container that never exits, and the broker would not start",
 			"init container %s does not have restartPolicy Always", containerName)
+	case !slices.Contains(slices.Concat(c.Command, c.Args), "--follow-config"):
+		return failing("add it: without the supervisor, every exit of the sidecar makes the broker unready",
+			"init container %s does not run with --follow-config", containerName)
+	case c.StartupProbe != nil || c.ReadinessProbe != nil || c.LivenessProbe != nil:
+		return failing("remove it: a failing probe makes the broker unready", "init container %s has a probe",
+			containerName)
 	case t.added && live:
 		return passing("init container %s with restartPolicy Always; the running pod already has it", containerName)
 	case t.added:
@@ -93,26 +99,6 @@ func (t *trial) sidecar() finding {
 			containerName)
 	}
 	return passing("init container %s with restartPolicy Always, already in the running pod", containerName)
-}
-
-// qosClasses lists the QoS classes in the order in which a node evicts pods that use more resources than they
-// requested.
-var qosClasses = []corev1.PodQOSClass{corev1.PodQOSBestEffort, corev1.PodQOSBurstable, corev1.PodQOSGuaranteed}
-
-// qos checks that adding the sidecar either preserves the pod's QoS class or moves the pod to a class that is evicted
-// later.
-func (t *trial) qos() finding {
-	before, after := t.pod.Status.QOSClass, t.result.Status.QOSClass
-	switch was, is := slices.Index(qosClasses, before), slices.Index(qosClasses, after); {
-	case was < 0 || is < 0:
-		return unknown("", "the API server did not report a QoS class")
-	case is < was:
-		return failing("set limits equal to requests in the chart's resources",
-			"%s becomes %s, which is evicted sooner", before, after)
-	case is > was:
-		return passing("%s becomes %s, which is evicted later", before, after)
-	}
-	return passing("%s, unchanged", before)
 }
 
 // kafkaPorts are Kafka's default broker and controller ports.

@@ -20,6 +20,8 @@ type policy struct {
 	problem string
 	// enabled is true if the policy applies to all broker pods, and false if it applies only to preflight's copies.
 	enabled bool
+	// snippet is the sidecar of a release in snippet mode, or nil. It is looked up only if there is no policy.
+	snippet *snippet
 }
 
 // exists reports whether any injection policy matches the broker pods, in which case their dry-run copies should get
@@ -43,11 +45,19 @@ func (c *Cluster) policy(ctx context.Context, of *pod) (*policy, error) {
 			return nil, err
 		}
 	}
+	if !p.exists() {
+		p.snippet = c.snippet(ctx, of)
+	}
 	return p, nil
 }
 
 func (c *Cluster) admissionPolicies(ctx context.Context, of *pod, p *policy) error {
+	policies, bindings := policies, bindings
 	all, err := list[admissionv1.MutatingAdmissionPolicy](ctx, c.objects.Resource(policies), chartSelector)
+	if isAbsent(err) { // Kubernetes 1.34 and 1.35 can serve the same fields in the beta API
+		policies.Version, bindings.Version = "v1beta1", "v1beta1"
+		all, err = list[admissionv1.MutatingAdmissionPolicy](ctx, c.objects.Resource(policies), chartSelector)
+	}
 	if err != nil {
 		return err
 	}
@@ -147,6 +157,9 @@ func (p *policy) finding(brokers []*pod, trials []*trial) finding {
 		return passing("%s, enabled for all new broker pods", names)
 	case len(p.names) == 1:
 		return passing("%s, not enabled yet: applies only to preflight's copies", names)
+	case p.snippet != nil && slices.ContainsFunc(brokers, func(b *pod) bool { return b.sidecar() == nil }):
+		return passing("no policy is needed: testing the snippet in ConfigMap %s on the pods that lack the sidecar",
+			p.snippet.configMap)
 	case added && p.err == nil:
 		return passing("no policy from the chart; something else injects the sidecar")
 	case added:
@@ -170,6 +183,6 @@ func withoutPolicy(brokers []*pod) finding {
 		return passing("no policy is needed: the pod spec already includes the sidecar")
 	}
 	return failing(
-		"install the chart with injection.mode set to policy or kyverno, or add the sidecar to the pod template",
+		"install the chart in the brokers' namespace, with injection.mode set to policy, kyverno or snippet",
 		"no policy found, and the sidecar is missing from %s", abbreviate(lacking))
 }

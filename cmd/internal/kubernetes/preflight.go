@@ -106,7 +106,7 @@ func permissions(lacking []string, namespace string) finding {
 	if len(lacking) == 0 {
 		return passing("can %s pods", human.And(verbs))
 	}
-	return failing("preflight needs get, list and create, and upgrade-in-place needs get, list and patch: "+
+	return failing("preflight needs get, list and create, and upgrade-in-place also needs patch: "+
 		"use an account with these permissions in the namespace",
 		"cannot %s pods in namespace %s", human.Or(lacking), namespace)
 }
@@ -152,7 +152,7 @@ func (e *preflightRun) run(ctx context.Context, all []*pod, mayNotCreate bool) e
 		return nil
 	}
 	for i, p := range brokers {
-		t, err := e.c.try(ctx, p, i == 0 && policy.exists())
+		t, err := e.c.try(ctx, p, policy.snippet, i == 0 && policy.exists())
 		if err != nil {
 			return failed("dry-run a copy of pod "+p.Name, err)
 		}
@@ -188,7 +188,7 @@ func (e *preflightRun) evaluate(ctx context.Context) {
 		name string
 		of   func(*trial) finding
 	}{
-		{qosCheck, (*trial).qos},
+		{qosCheck, func(t *trial) finding { return t.qos(e.b.Flavour) }},
 		{resourceCheck, (*trial).resources},
 		{configurationCheck, func(t *trial) finding { return e.c.configuration(ctx, t.result) }},
 		{volumeCheck, func(t *trial) finding { return e.volumes(ctx, t) }},

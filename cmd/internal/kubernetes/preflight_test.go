@@ -17,6 +17,7 @@ import (
 //
 //	objects      adds objects, as YAML documents
 //	remove       removes the objects with these paths
+//	absent       sets the API path that the server does not serve
 //	sidecar      sets the injected container, as YAML; empty input disables injection
 //	deny         sets the forbidden operations, one "verb resource" per line
 //	refuse       sets the rejection message for new pods with a sidecar; with "all", for every pod
@@ -35,6 +36,8 @@ func TestPreflight(t *testing.T) {
 				for _, name := range strings.Split(d.Input, "\n") {
 					delete(s.objects, name)
 				}
+			case "absent":
+				s.absent = d.Input
 			case "sidecar":
 				s.sidecar = nil
 				if d.Input != "" {

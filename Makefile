@@ -238,8 +238,13 @@ record-demo: ## re-record the demo data on real Kafka (6 minutes)
 	$(GO) run ./test/recorddemo -o demo/recording.zip
 	$(GO) test ./demo -rewrite
 
-image: ## build the container image in IMAGE_DIR without Docker, as an OCI layout and as archives for docker load (IMAGE_NAME)
-	$(GO) run -C dist/image . -source ../.. -tags $(BESIDE_TAGS) -name $(IMAGE_NAME) -o $(abspath $(IMAGE_DIR))
+BUILD_IMAGE = $(GO) run -C dist/image . -source ../.. -tags $(BESIDE_TAGS) -name $(IMAGE_NAME) -o $(abspath $(IMAGE_DIR))
+
+image: ## build the container image in IMAGE_DIR without Docker, as an OCI layout and as archives for docker load (IMAGE_NAME, IMAGE_PLATFORMS)
+	$(BUILD_IMAGE) -platforms '$(IMAGE_PLATFORMS)'
+
+image-local: ## like image, but only for this machine's architecture, and with the build cache of make build (not reproducible)
+	$(BUILD_IMAGE) -platforms linux/$(shell $(GO) env GOHOSTARCH) -keep-paths
 
 # -count 1 disables the test cache, which does not notice changes to sources
 # outside the test's module.

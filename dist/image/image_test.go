@@ -46,11 +46,11 @@ func TestImage(t *testing.T) {
 	revision := copyOfSources(t, one)
 	require.Equal(t, revision, copyOfSources(t, two))
 	out := filepath.Join(t.TempDir(), "image")
-	digest, err := run(context.Background(), sources{one, tags}, out, loaded)
+	digest, err := run(context.Background(), sources{dir: one, tags: tags}, out, loaded)
 	require.NoError(t, err)
 	t.Setenv("GOFLAGS", "-buildvcs=false")
 	t.Setenv("CGO_ENABLED", "1")
-	again, err := run(context.Background(), sources{two, tags}, filepath.Join(t.TempDir(), "image"), loaded)
+	again, err := run(context.Background(), sources{dir: two, tags: tags}, filepath.Join(t.TempDir(), "image"), loaded)
 	require.NoError(t, err)
 	require.Equal(t, digest.String(), again.String(), "the same sources in two directories")
 
@@ -334,4 +334,16 @@ func TestDockerfile(t *testing.T) {
 		require.Contains(t, last, key+`="`+value+`"`)
 	}
 	require.Contains(t, string(content), "-tags "+tags)
+}
+
+func TestSelectPlatforms(t *testing.T) {
+	for list, want := range map[string][]v1.Platform{
+		"": platforms, "linux/arm64": platforms[1:], "linux/arm64, linux/amd64 linux/amd64": platforms,
+	} {
+		got, err := selectPlatforms(list)
+		require.NoError(t, err)
+		require.Equal(t, want, got, list)
+	}
+	_, err := selectPlatforms("amd64")
+	require.EqualError(t, err, `unknown platform "amd64"; expected one of [linux/amd64 linux/arm64]`)
 }

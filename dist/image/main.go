@@ -28,8 +28,11 @@ func main() {
 	out := flag.String("o", "../../bin/image", "output directory for the OCI image layout; an existing layout is replaced")
 	tags := flag.String("tags", "", "Go build tags for the kraftside binary")
 	imageName := flag.String("name", "kraftside/kraftside", "image name to use in the tar archives, as NAME:TAG")
+	only := flag.String("platforms", "", "platforms to build, such as linux/amd64, separated by commas or spaces (default: all)")
+	keepPaths := flag.Bool("keep-paths", false, "omit -trimpath, which shares the build cache with go build but is not reproducible")
 	flag.Parse()
-	digest, err := run(context.Background(), sources{*source, *tags}, *out, *imageName)
+	s := sources{dir: *source, tags: *tags, platforms: *only, keepPaths: *keepPaths}
+	digest, err := run(context.Background(), s, *out, *imageName)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "image:", err)
 		os.Exit(1)
@@ -44,13 +47,17 @@ func run(ctx context.Context, s sources, out, imageName string) (v1.Hash, error)
 	if err != nil {
 		return v1.Hash{}, err
 	}
+	selected, err := selectPlatforms(s.platforms)
+	if err != nil {
+		return v1.Hash{}, err
+	}
 	temp, err := os.MkdirTemp("", "kraftside-image-")
 	if err != nil {
 		return v1.Hash{}, err
 	}
 	defer os.RemoveAll(temp)
 	var all []variant
-	for _, p := range platforms {
+	for _, p := range selected {
 		program, err := s.compile(ctx, p, filepath.Join(temp, p.Architecture))
 		if err != nil {
 			return v1.Hash{}, err

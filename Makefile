@@ -61,7 +61,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial notifications soak members-check judge exporter exporters bench generate record-demo image image-test dist dist-test chart-docs
+.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube test-node test-cgroup2 race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial notifications soak members-check judge exporter exporters bench generate record-demo image image-local image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -184,6 +184,13 @@ test-kube: ## vet and test the chart on a real control plane, and the container 
 	$(GO) vet -C test/kube -tags kube ./...
 	$(GO) test -C test/kube -tags kube -count 1 -timeout 40m .
 
+test-node: ## run the chart and three brokers under a real kubelet, with failing sidecars (needs root, Debian and micromamba; 20 minutes; DURATION=10m of failures; logs go to bin/node)
+	$(TEST) -tags node -count 1 -v ./test/node $(if $(DURATION),-duration $(DURATION))
+
+test-cgroup2: ## test the supervisor on a kernel with cgroup v2, in a virtual machine (needs Debian on amd64, and root to install QEMU; 4 minutes)
+	command -v qemu-system-x86_64 >/dev/null || apt-get install -qq -y --no-install-recommends qemu-system-x86
+	$(TEST) -tags node -count 1 -v -run '^TestCgroupV2$$' ./test/supervision
+
 # The race detector needs cgo, which would make Pebble use the C implementation of
 # zstd. pebblegozstd keeps the Go implementation that the released binary uses.
 RACE = -tags $(TAGS),detectors,pebblegozstd -race
@@ -205,8 +212,8 @@ compile-ahead: ## compile the packages for race and fuzz without running any tes
 lint: ## run gofmt, go vet and staticcheck, with every build tag
 	@unformatted=$$(gofmt -l .); if [ -n "$$unformatted" ]; then \
 		echo "not formatted, run gofmt -w on:"; echo "$$unformatted"; exit 1; fi
-	$(GO) vet -tags $(TAGS),e2e,detectors ./...
-	$(STATICCHECK) -tags $(TAGS),e2e,detectors ./...
+	$(GO) vet -tags $(TAGS),e2e,detectors,node ./...
+	$(STATICCHECK) -tags $(TAGS),e2e,detectors,node ./...
 	$(GO) vet -C test/kube $(KUBE_FLAGS) -tags kube .
 	$(GO) vet -C test/reports/members .
 	cd test/reports/members && $(STATICCHECK) .

@@ -1,0 +1,110 @@
+//go:build node
+
+package node
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing/fstest"
+
+	"github.com/kraftside/kraftside/test/simquorum"
+)
+
+// These are the images in the cluster. testdata/node.sh and testdata/kafka.yaml also name baseImage.
+const (
+	// baseImage sleeps, which makes it a pause image. It runs the machine's programs if /usr is mounted.
+	baseImage  = "localhost/base:1"
+	repository = "localhost/kraftside"
+	oldImage   = repository + ":old"
+	newImage   = repository + ":new"
+	// aliasImage is a second tag of newImage.
+	aliasImage = repository + ":alias"
+	// crashingImage exits immediately, as a binary for another platform does.
+	crashingImage = repository + ":crashing"
+	// oversizedImage reads a metadata snapshot of 300 MB instead of the broker's metadata log.
+	oversizedImage = repository + ":oversized"
+	// absentImage names a closed port as its registry.
+	absentImage = "127.0.0.1:1/kraftside:absent"
+)
+
+const clusterID = "Cnk3vNk7SpiiE2eSm0TUTg"
+
+// image describes a container image with one layer.
+type image struct {
+	tags, entrypoint []string
+	files            fs.FS
+}
+
+// writeImages writes all images to dir, as archives for ctr images import.
+func writeImages(dir, sidecarPath, busyboxPath string) error {
+	sidecar, err := os.ReadFile(sidecarPath)
+	busybox, otherErr := os.ReadFile(busyboxPath)
+	oversized := filepath.Join(dir, "oversized")
+	err = errors.Join(err, otherErr, simquorum.WriteLargeLogDir(filepath.Join(oversized, "large"), clusterID, 0, 1_000_000))
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(oversized, "kraftside"), sidecar, 0o755); err != nil {
+		return err
+	}
+	link := func(to string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(to), Mode: fs.ModeSymlink} }
+	base := fstest.MapFS{
+		"busybox": {Data: busybox, Mode: 0o755}, "tmp": {Mode: fs.ModeDir | 0o777},
+		"lib": link("usr/lib"), "lib64": link("usr/lib64"),
+	}
+	old := fstest.MapFS{"kraftside": {Data: sidecar, Mode: 0o755}}
+	changed := maps.Clone(old)
+	changed["changed"] = &fstest.MapFile{Mode: 0o644}
+	for i, im := range []image{
+		{[]string{baseImage}, []string{"/busybox", "sh", "-c", "trap exit TERM; /busybox sleep 1d & wait"}, base},
+		{[]string{crashingImage}, []string{"/busybox", "false"}, base},
+		{[]string{oldImage}, []string{"/kraftside"}, old},
+		{[]string{newImage, aliasImage}, []string{"/kraftside"}, changed},
+		{
+			[]string{oversizedImage},
+			[]string{"/kraftside", "--metadata.dir=/large", "--store.dir=/var/lib/kraftside/large"}, os.DirFS(oversized),
+		},
+	} {
+		if err := im.write(filepath.Join(dir, fmt.Sprint(i, ".tar"))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (im image) write(path string) error {
+	layer, err := archive(im.files)
+	if err != nil {
+		return err
+	}
+	type object = map[string]any
+	config, err := json.Marshal(object{
+		"architecture": runtime.GOARCH, "os": "linux",
+		"config": object{"User": "65532", "Entrypoint": im.entrypoint, "Env": []string{"PATH=/usr/bin"}},
+		"rootfs": object{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
+	})
+	manifest, otherErr := json.Marshal([]object{{"Config": "config.json", "RepoTags": im.tags, "Layers": []string{"layer.tar"}}})
+	if err := errors.Join(err, otherErr); err != nil {
+		return err
+	}
+	all, err := archive(fstest.MapFS{
+		"layer.tar": {Data: layer}, "config.json": {Data: config}, "manifest.json": {Data: manifest},
+	})
+	return errors.Join(err, os.WriteFile(path, all, 0o644))
+}
+
+func archive(files fs.FS) ([]byte, error) {
+	var b bytes.Buffer
+	w := tar.NewWriter(&b)
+	err := errors.Join(w.AddFS(files), w.Close())
+	return b.Bytes(), err
+}

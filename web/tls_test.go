@@ -11,6 +11,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
+	"log/slog"
 	"math/big"
 	"net"
 	"net/http"
@@ -19,6 +20,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/web/api"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -184,4 +187,21 @@ func TestPeersWithTLS(t *testing.T) {
 	s.metadata(brokers(3)...)
 	require.Equal(t, []kafka.NodeID{3}, missingOf(t, s.sidecars[1].get("/v1/groups")))
 	require.Equal(t, []kafka.NodeID{1, 2}, missingOf(t, s.sidecars[3].get("/v1/groups")))
+}
+
+// Prometheus and the peers of an idle sidecar keep using TLS.
+func TestStandbyWithTLS(t *testing.T) {
+	a := newTestCA(t)
+	s, err := NewStandby(Options{
+		Access: Access{TLS: a.files(t, 10, "b1.example")}, Log: slog.New(slog.DiscardHandler),
+		Reasons: func() []api.Reason { return []api.Reason{{What: "the sidecar is idle"}} },
+		Metrics: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}),
+	})
+	require.NoError(t, err)
+	address := serve(t, s)
+	for path, want := range map[string]int{"/healthz": 200, "/metrics": 200, "/readyz": 503, "/v1/groups": 503} {
+		status, _, err := fetch(address, &tls.Config{RootCAs: a.pool()}, "https://b1.example"+path)
+		require.NoError(t, err)
+		require.Equal(t, want, status, path)
+	}
 }

@@ -24,10 +24,21 @@ import (
 
 const clusterID = "Cnk3vNk7SpiiE2eSm0TUTg"
 
+// guestBinary is the path of kraftside in the virtual machine of TestCgroupV2, and empty elsewhere.
+var guestBinary = os.Getenv("GUEST_BINARY")
+
+func binary(t *testing.T) string {
+	if guestBinary != "" {
+		return guestBinary
+	}
+	return kraftsidebin.Path(t)
+}
+
 // sidecar is a supervised sidecar of a fake broker.
 type sidecar struct {
 	t            *testing.T
 	dir, address string
+	attributes   *syscall.SysProcAttr // may be nil
 	cmd          *exec.Cmd
 }
 
@@ -55,8 +66,8 @@ func (s *sidecar) start(env ...string) {
 	log, err := os.Create(filepath.Join(s.dir, "log"))
 	require.NoError(s.t, err)
 	defer log.Close()
-	cmd := exec.Command(kraftsidebin.Path(s.t), "run", "--follow-config", "--config=kraftside.yaml")
-	cmd.Dir, cmd.Env, cmd.Stderr, s.cmd = s.dir, env, log, cmd
+	cmd := exec.Command(binary(s.t), "run", "--follow-config", "--config=kraftside.yaml")
+	cmd.Dir, cmd.Env, cmd.Stderr, cmd.SysProcAttr, s.cmd = s.dir, env, log, s.attributes, cmd
 	require.NoError(s.t, cmd.Start())
 	s.t.Cleanup(func() {
 		_, _ = cmd.Process.Kill(), cmd.Wait() // most tests have stopped it
@@ -143,13 +154,23 @@ func TestSnapshotExceedsMemory(t *testing.T) {
 	require.Contains(t, s.await("/metrics", `kraftside_worker_down{cause="memory"} 1`),
 		"kraftside_worker_memory_needed_bytes 5.0331648e+07")
 	require.Contains(t, s.log(), why)
-	status, err := exec.Command(kraftsidebin.Path(t), "status", "--server", s.address).CombinedOutput()
+	status, err := exec.Command(binary(t), "status", "--server", s.address).CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(status), why+"; raise the sidecar's memory limit")
 
 	require.NoError(t, os.RemoveAll(filepath.Join(s.dir, "kafka")))
 	s.configure("cluster-name: changed")
 	s.awaitWorker()
+	s.stop()
+}
+
+// The hard limit counts mapped memory, and must not stop a worker whose resident memory fits. This worker needs
+// about 200 MiB.
+func TestSnapshotFitsInMemory(t *testing.T) {
+	s := newSidecar(t, "metadata: {source: dir, dir: kafka}")
+	require.NoError(t, simquorum.WriteLargeLogDir(filepath.Join(s.dir, "kafka"), clusterID, 0, 400_000))
+	s.start("SIDECAR_MEMORY_LIMIT=288MiB")
+	require.Contains(t, s.await("/metrics", "kraftside_metadata_offset 0"), "kraftside_worker_restarts_total 0")
 	s.stop()
 }
 
@@ -202,5 +223,5 @@ func TestSupervisorMemory(t *testing.T) {
 }
 
 func TestUsageErrorKeepsItsExitCode(t *testing.T) {
-	require.EqualError(t, exec.Command(kraftsidebin.Path(t), "run", "--follow-config", "--no-such-flag").Run(), "exit status 2")
+	require.EqualError(t, exec.Command(binary(t), "run", "--follow-config", "--no-such-flag").Run(), "exit status 2")
 }

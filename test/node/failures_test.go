@@ -47,15 +47,19 @@ func memoryCgroup(t *testing.T, pid int) (dir string, version int) {
 	return "/sys/fs/cgroup" + strings.TrimSpace(strings.TrimPrefix(memberships, "0::")), 2
 }
 
-// pageCache fills a sidecar container with page cache, by reading a file of twice its memory limit from inside its cgroup.
+// pageCache keeps a sidecar container full of page cache for several polls, by reading a file of twice its memory limit
+// from inside its cgroup. The kernel may reclaim the cache at any time, so its size is sampled after every pass.
 func pageCache(t *testing.T) {
 	worker := awaitProcess(t, brokers[0], "worker")
 	cgroup, _ := memoryCgroup(t, worker)
 	file := filepath.Join(stateDir, "segment")
 	must(t, "dd", "if=/dev/zero", "of="+file, "bs=1M", "count=256", "oflag=direct")
-	must(t, "sh", "-ec", `echo $$ >"$0/cgroup.procs"; cat "$1" >/dev/null; sleep 3`, cgroup, file)
-	cached := captured(t, `(?m)^(?:cache|file) (\d+)`, must(t, "cat", cgroup+"/memory.stat"))
-	t.Logf("the container holds %d MiB of page cache", cached>>20)
+	cached := 0
+	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); {
+		stat := must(t, "sh", "-ec", `echo $$ >"$0/cgroup.procs"; cat "$1" >/dev/null; cat "$0/memory.stat"`, cgroup, file)
+		cached = max(cached, captured(t, `(?m)^(?:cache|file) (\d+)`, stat))
+	}
+	t.Logf("the container held up to %d MiB of page cache", cached>>20)
 	require.Greater(t, cached, 64<<20)
 	require.Equal(t, worker, process(brokers[0], "worker"))
 	require.NoError(t, os.Remove(file))

@@ -9,6 +9,10 @@ import (
 // StopLimit is the shutdown deadline. Shutdown takes about a second unless the disk hangs.
 const StopLimit = 15 * time.Second
 
+// WorkerDownMessage is logged after every failure of the worker. upgrade-in-place looks for it in the logs of other
+// releases, so it must not be reworded.
+const WorkerDownMessage = "the worker is not running"
+
 // child is a running worker or standby.
 type child struct {
 	signal func(os.Signal)
@@ -84,7 +88,7 @@ const standbyDelay = time.Minute
 // place, or if the standby exits successfully, which it does when the configuration changes.
 func (l *loop) standBy() {
 	s := &l.state
-	l.log.print("ERROR", "the worker is not running", "cause", s.Last.Cause, "detail", s.Last.Detail,
+	l.log.print("ERROR", WorkerDownMessage, "cause", s.Last.Cause, "detail", s.Last.Detail,
 		"failures", s.Failures, "memory.limit", s.Last.MemoryLimit, "memory.needed", s.Last.MemoryNeeded,
 		"idle", s.Idle, "again.in", time.Until(s.RetryAt).Round(time.Second).String())
 	due := func(m memory) bool {

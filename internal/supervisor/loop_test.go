@@ -58,7 +58,7 @@ func (c *container) start(role Role, state State, _ int64) (child, error) {
 		return child{}, c.startErr
 	}
 	if n := len(c.children); n > 0 && !c.children[n-1].ended {
-		c.t.Error("two children run at once")
+		c.t.Error("two children run concurrently")
 	}
 	p := &process{role: role, state: state, started: time.Now(), exited: make(chan exit, 1)}
 	c.children = append(c.children, p)

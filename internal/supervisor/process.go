@@ -8,7 +8,7 @@ type Options struct {
 	JSONLog bool
 }
 
-// assignment is what a process is told when it is started in a role.
+// assignment holds the role of a process and the inputs for that role. The parent passes it in the environment.
 type assignment struct {
 	Role Role
 	// Options and Overridden are set for the supervisor. Overridden holds the environment variables that its children

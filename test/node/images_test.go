@@ -30,6 +30,8 @@ const (
 	aliasImage = repository + ":alias"
 	// crashingImage exits immediately, as a binary for another platform does.
 	crashingImage = repository + ":crashing"
+	// workerlessImage has a supervisor that cannot start its worker.
+	workerlessImage = repository + ":workerless"
 	// oversizedImage reads a metadata snapshot of 300 MB instead of the broker's metadata log.
 	oversizedImage = repository + ":oversized"
 	// absentImage names a closed port as its registry.
@@ -63,12 +65,13 @@ func writeImages(dir, sidecarPath, busyboxPath string) error {
 	}
 	old := fstest.MapFS{"kraftside": {Data: sidecar, Mode: 0o755}}
 	changed := maps.Clone(old)
-	changed["changed"] = &fstest.MapFile{Mode: 0o644}
+	changed["busybox"] = base["busybox"]
 	for i, im := range []image{
 		{[]string{baseImage}, []string{"/busybox", "sh", "-c", "trap exit TERM; /busybox sleep 1d & wait"}, base},
 		{[]string{crashingImage}, []string{"/busybox", "false"}, base},
 		{[]string{oldImage}, []string{"/kraftside"}, old},
 		{[]string{newImage, aliasImage}, []string{"/kraftside"}, changed},
+		{[]string{workerlessImage}, []string{"/busybox", "env", "SIDECAR_MEMORY_LIMIT=1Mi", "/kraftside"}, changed},
 		{
 			[]string{oversizedImage},
 			[]string{"/kraftside", "--metadata.dir=/large", "--store.dir=/var/lib/kraftside/large"}, os.DirFS(oversized),

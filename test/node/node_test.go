@@ -117,6 +117,11 @@ func badImages(t *testing.T) {
 		require.Empty(t, outages)
 	}
 	require.Equal(t, before, fields(t, sidecarContainer))
+
+	out, _ := upgradeInPlace(t, 1, workerlessImage)
+	require.Contains(t, out, "1 rolled back, 2 not attempted")
+	require.Contains(t, out, "the sidecar's worker failed with the new image")
+	awaitWorking(t)
 }
 
 // repair rolls back two pods that kubectl has given bad images, while the third pod is healthy.

@@ -184,7 +184,8 @@ is being deleted, has no sidecar, or is on a node older than Kubernetes 1.32. A 
 under another name is not restarted.
 
 The temporary pod requires permission to create and delete pods. If it is rejected, the upgrade continues without it,
-says so, and rolls back a pod whose new container does not start within 30 seconds.
+says so, and rolls back a pod whose new container does not start within 30 seconds. A worker that crashes with the new
+image leaves its pod Ready, and is detected only with permission to get pods/log.
 
 After a successful upgrade, update the image in the chart as well, because new pods get their image from the chart.
 

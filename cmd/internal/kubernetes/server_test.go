@@ -45,6 +45,8 @@ type apiServer struct {
 	patches []string
 	// lists counts the list requests for each path.
 	lists map[string]int
+	// logs holds the sidecar container's log, by pod. Reading any other log is forbidden.
+	logs map[string]string
 	// pulls holds the status that a pull pod will get, by node.
 	pulls map[string]object
 }
@@ -96,6 +98,14 @@ func parse(t *testing.T, document string) (o object) {
 func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if path.Base(r.URL.Path) == "log" {
+		log, allowed := s.logs[path.Base(path.Dir(r.URL.Path))]
+		if !allowed {
+			w.WriteHeader(http.StatusForbidden)
+		}
+		_, _ = io.WriteString(w, log) // the client is in this process
+		return
+	}
 	body, _ := io.ReadAll(r.Body) // the client is in this process
 	var sent object
 	if len(body) > 0 {

@@ -123,3 +123,15 @@ func TestUpgradeRerunAfterRepair(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, got, "1 up to date")
 }
+
+// The pod is Ready although the worker crashes, because the supervisor keeps running.
+func TestUpgradeRollsBackACrashingWorker(t *testing.T) {
+	s := withPods(t, "prod-0", "prod-1", "prod-2")
+	s.logs = map[string]string{
+		"prod-0": `{"level":"INFO","msg":"starting kraftside"}`,
+		"prod-1": "panic: x\n" + `{"level":"ERROR","msg":"the worker is not running","cause":"crash"}`,
+	}
+	_, err := upgraded(t, t.Context(), s, false)
+	require.ErrorContains(t, err, "pod prod-1: the sidecar's worker failed with the new image")
+	require.Equal(t, []string{"prod-0 " + newImage, "prod-1 " + newImage, "prod-1 " + oldImage}, s.patches)
+}

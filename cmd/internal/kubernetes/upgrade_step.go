@@ -152,6 +152,9 @@ func (s *upgradeStep) upgrade(ctx context.Context, p *pod, failing bool, test pu
 		return nil
 	}
 	err := s.c.await(ctx, p, w, s.change.Timeout, s.progress)
+	if err == nil && !failing { // a repair has succeeded once the broker can be Ready
+		err = s.c.workerFailure(ctx, p.Name)
+	}
 	switch {
 	case err == nil:
 		if s.pod.Outcome = Upgraded; failing {

@@ -23,6 +23,7 @@ var prosePaths = []string{
 	".changes[].summary",
 	".checks[].seen",
 	".checks[].todo",
+	".diagnosis.unchecked",
 	".ends[].problem",
 	".episode.advice",
 	".episode.steps[].cause",

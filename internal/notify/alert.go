@@ -78,6 +78,12 @@ type message struct {
 	Suppressed int `json:"suppressed,omitempty"`
 }
 
+// supersedes reports whether m sets the state of every Alertmanager alert that old does.
+func (m *message) supersedes(old *message) bool {
+	return old.Key == m.Key &&
+		!slices.ContainsFunc(old.Severities, func(s string) bool { return !slices.Contains(m.Severities, s) })
+}
+
 // mention matches the words with which chat services notify a whole channel.
 var mention = regexp.MustCompile(`(?i)@(channel|here|everyone|all)\b`)
 

@@ -59,6 +59,7 @@ type Notifier struct {
 
 	mu       sync.Mutex
 	firing   map[Key]*incident
+	resolved []*resolution
 	queues   map[string][]*message // has an entry for each enabled output
 	problems map[string]string     // the last logged error, by subject
 }
@@ -111,7 +112,8 @@ func New(o Options) *Notifier {
 func (n *Notifier) Started() time.Time { return n.started }
 
 // Update advances the alerts by one observation. active lists the problems for which this sidecar may start an alert.
-// status is called for each firing alert that is not among them, with its highest severity, and may block.
+// status is called for each firing alert that is not among them, with its highest severity, and for each resolution that
+// is about to be repeated. It may block.
 func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 	// A cluster alert resolves once its problem is less severe, and then starts again. A broker may stay down for weeks
 	// after its partitions have recovered.
@@ -133,6 +135,7 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 	if n.apply(active, statuses, time.Now()) {
 		n.save() // before sending, so that no alert is delivered and then forgotten in a crash
 	}
+	n.repeatResolutions(status)
 	for _, o := range n.outputs {
 		select {
 		case o.wake <- struct{}{}:
@@ -244,6 +247,7 @@ func (n *Notifier) resolve(i *incident, now time.Time) {
 	m := i.message(now)
 	m.Resolved = true
 	n.enqueue(alertmanager, m)
+	n.rememberResolution(m)
 	if i.Announced != "" && i.Class != Pause {
 		n.enqueue(webhook, m)
 	}

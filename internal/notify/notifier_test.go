@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -173,6 +174,37 @@ func TestFiresOnceAndResolves(t *testing.T) {
 		require.Equal(t, []string{"resolved critical g"}, w.received())
 		require.Empty(t, w.firing())
 	})
+}
+
+func TestResolutionsAreRepeated(t *testing.T) {
+	for name, c := range map[string]struct {
+		after func(*world)
+		posts int
+	}{
+		"for five minutes":                 {func(*world) {}, 6},
+		"after a restart":                  {(*world).restart, 6},
+		"not without evidence":             {func(w *world) { w.status = Unknown }, 1},
+		"not over another sidecar's alert": {func(w *world) { w.status = Continues }, 1},
+		"not over a new alert": {func(w *world) {
+			a := stuck("g", "critical")
+			a.Since = time.Now().Add(-time.Hour)
+			w.active = []Alert{a}
+		}, 1},
+	} {
+		simulate(t, func(w *world) {
+			w.active = []Alert{stuck("g", "critical")}
+			w.run(3 * time.Minute)
+			w.active, w.alerts = nil, nil
+			w.run(resolveAfter + 5*time.Second)
+			resolved := w.alerts[0]
+			require.False(t, resolved.EndsAt.After(time.Now()), name)
+			c.after(w)
+			w.run(time.Hour)
+			posts := slices.DeleteFunc(w.alerts, func(a postableAlert) bool { return !a.EndsAt.Equal(resolved.EndsAt) })
+			require.Len(t, posts, c.posts, name)
+			require.Len(t, slices.DeleteFunc(w.received(), func(m string) bool { return m != "resolved critical g" }), 1, name)
+		})
+	}
 }
 
 func TestKnownStartShortensTheWait(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"time"
 
@@ -50,7 +51,10 @@ type output struct {
 func newOutputs(c *config.Notify, version string) (all []*output) {
 	add := func(name string, r config.Receiver, maxBatch int, body func([]*message) any) {
 		if r.Enabled() {
-			to := receiver{Receiver: r, alertmanager: name == alertmanager, caFile: c.CAFile, userAgent: "kraftside/" + version}
+			to := receiver{
+				Receiver: r, alertmanager: name == alertmanager, caFile: c.CAFile, userAgent: "kraftside/" + version,
+				resolve: net.DefaultResolver.LookupNetIP,
+			}
 			all = append(all, &output{name, to, body, maxBatch, make(chan struct{}, 1)})
 		}
 	}
@@ -91,8 +95,9 @@ func (n *Notifier) deliver(ctx context.Context, o *output) {
 		}
 		results := o.post(ctx, o.body(batch))
 		err := cmp.Or(results...)
-		// Alertmanager's replicas deduplicate notifications, so one is enough. The others get the next periodic post.
-		delivered := slices.Contains(results, nil)
+		// Alertmanager's replicas deduplicate notifications, so one is enough. The others get the next periodic post,
+		// of a resolution too.
+		delivered := slices.ContainsFunc(results, accepted)
 		if !delivered && ctx.Err() != nil {
 			return
 		}
@@ -168,7 +173,7 @@ func (n *Notifier) enqueue(name string, m *message) {
 		return
 	}
 	if name == alertmanager { // which needs only the latest state of an alert
-		queue = slices.DeleteFunc(queue, func(old *message) bool { return old.Key == m.Key })
+		queue = slices.DeleteFunc(queue, m.supersedes)
 	}
 	if len(queue) >= maxQueued {
 		queue = slices.Delete(queue, 0, 1)

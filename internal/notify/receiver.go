@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -37,6 +38,7 @@ type receiver struct {
 	alertmanager bool
 	caFile       string
 	userAgent    string
+	resolve      func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	transport    http.RoundTripper // nil outside of tests
 }
 
@@ -71,9 +73,9 @@ func (e *statusError) rejectsMessage() bool {
 func (r *receiver) post(ctx context.Context, body any) []error {
 	urls, urlErr := r.urls()
 	token, tokenErr := r.token()
-	client, clientErr := r.client()
+	transport, transportErr := r.newTransport()
 	encoded, encodeErr := json.Marshal(body)
-	if err := cmp.Or(urlErr, tokenErr, clientErr, encodeErr); err != nil {
+	if err := cmp.Or(urlErr, tokenErr, transportErr, encodeErr); err != nil {
 		return []error{err}
 	}
 	results := make([]error, len(urls))
@@ -82,7 +84,17 @@ func (r *receiver) post(ctx context.Context, body any) []error {
 		if r.alertmanager {
 			u = alertsEndpoint(u)
 		}
-		requests.Go(func() { results[i] = r.request(ctx, client, u, token, encoded) })
+		post := func(via http.RoundTripper) error { return r.request(ctx, via, u, token, encoded) }
+		requests.Go(func() {
+			switch {
+			case r.transport != nil:
+				results[i] = post(r.transport)
+			case r.alertmanager:
+				results[i] = r.postToReplicas(ctx, u, transport, post)
+			default:
+				results[i] = post(transport)
+			}
+		})
 	}
 	requests.Wait()
 	return results
@@ -116,8 +128,8 @@ func readSecret(value config.Secret, file string) (string, error) {
 	return string(content), err
 }
 
-// client returns a client for one request per URL. Requests are too rare to benefit from persistent connections.
-func (r *receiver) client() (*http.Client, error) {
+// newTransport returns a transport for one post. Posts are too rare to benefit from persistent connections.
+func (r *receiver) newTransport() (*http.Transport, error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	if r.caFile != "" {
 		content, err := textfile.Read(r.caFile, maxFileBytes)
@@ -133,17 +145,13 @@ func (r *receiver) client() (*http.Client, error) {
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: roots}
 	}
-	return &http.Client{
-		Transport: cmp.Or[http.RoundTripper](r.transport, transport), Timeout: requestTimeout,
-		// A redirect would turn the POST into a GET, whose success means nothing.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}, nil
+	return transport, nil
 }
 
 // errorCode matches response bodies such as "invalid_blocks". Other bodies may repeat the URL.
 var errorCode = regexp.MustCompile(`^[a-z]{1,20}(_[a-z]{1,20}){1,4}$`)
 
-func (r *receiver) request(ctx context.Context, client *http.Client, u *url.URL, token string, body []byte) error {
+func (r *receiver) request(ctx context.Context, via http.RoundTripper, u *url.URL, token string, body []byte) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), bytes.NewReader(body))
 	if err != nil {
 		return withoutAddress(err)
@@ -152,6 +160,11 @@ func (r *receiver) request(ctx context.Context, client *http.Client, u *url.URL,
 	request.Header.Set("User-Agent", r.userAgent)
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	client := &http.Client{
+		Transport: via, Timeout: requestTimeout,
+		// A redirect would turn the POST into a GET, whose success means nothing.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	response, err := client.Do(request)
 	if err != nil {

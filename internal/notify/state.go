@@ -16,9 +16,10 @@ const stateFile = "notifications.json"
 
 // state is what a Notifier needs in order to neither repeat nor lose messages in a restart.
 type state struct {
-	Started time.Time             `json:"started"`
-	Firing  []*incident           `json:"firing"`
-	Queues  map[string][]*message `json:"queues"`
+	Started  time.Time             `json:"started"`
+	Firing   []*incident           `json:"firing"`
+	Queues   map[string][]*message `json:"queues"`
+	Resolved []*resolution         `json:"resolved,omitempty"`
 }
 
 // load restores the stored state. Without a usable file, current problems fire again.
@@ -49,6 +50,9 @@ func (n *Notifier) load() {
 			return m == nil || len(m.Severities) == 0 || time.Since(m.At) >= maxAge && !m.Resolved
 		})
 	}
+	n.resolved = slices.DeleteFunc(s.Resolved, func(r *resolution) bool {
+		return r == nil || r.Message == nil || len(r.Message.Severities) == 0
+	})
 	if !s.Started.IsZero() && s.Started.Before(n.started) {
 		n.started = s.Started
 	}
@@ -62,7 +66,7 @@ func (n *Notifier) save() {
 	n.saving.Lock()
 	defer n.saving.Unlock()
 	n.mu.Lock()
-	content, err := json.Marshal(state{n.started, slices.Collect(maps.Values(n.firing)), n.queues})
+	content, err := json.Marshal(state{n.started, slices.Collect(maps.Values(n.firing)), n.queues, n.resolved})
 	n.mu.Unlock()
 	if err == nil {
 		err = replaceFile(filepath.Join(n.o.Dir, stateFile), content)

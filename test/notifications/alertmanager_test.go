@@ -46,7 +46,13 @@ func alertmanagerTool(t *testing.T, name string) string {
 // startAlertmanager starts an Alertmanager that forwards each change of each alert to receiver without delay or
 // grouping, and returns its base URL, which contains the secret.
 func startAlertmanager(t *testing.T, logDir, receiver string) string {
-	dir, address := t.TempDir(), fmt.Sprintf("127.0.0.1:%d", freePort(t))
+	address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
+	return startReplica(t, filepath.Join(logDir, "alertmanager.log"), receiver, address, "--cluster.listen-address=")
+}
+
+// startReplica is like startAlertmanager, with the given listen address and cluster flags.
+func startReplica(t *testing.T, log, receiver, address string, cluster ...string) string {
+	dir := t.TempDir()
 	config := filepath.Join(dir, "alertmanager.yml")
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, `
 route:
@@ -61,10 +67,10 @@ receivers:
       - url: %s
         send_resolved: true
 `, receiver), 0o600))
-	p := &process{log: filepath.Join(logDir, "alertmanager.log"), command: []string{
+	p := &process{log: log, command: append([]string{
 		alertmanagerTool(t, "alertmanager"), "--config.file", config, "--storage.path", dir, "--log.level", "debug",
-		"--web.listen-address", address, "--web.route-prefix", "/" + secret, "--cluster.listen-address=",
-	}}
+		"--web.listen-address", address, "--web.route-prefix", "/" + secret,
+	}, cluster...)}
 	p.start(t)
 	t.Cleanup(p.stop)
 	base := "http://" + address + "/" + secret

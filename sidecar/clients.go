@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -55,6 +56,14 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 
 func (c *clients) all() []**kgo.Client {
 	return []**kgo.Client{&c.brokers, &c.queries, &c.shares, &c.quorum}
+}
+
+// setSeeds replaces the bootstrap addresses of all clients.
+func (c *clients) setSeeds(addresses []string) (err error) {
+	for _, client := range c.all() {
+		err = cmp.Or(err, (*client).UpdateSeedBrokers(addresses...))
+	}
+	return err
 }
 
 func (c *clients) close() {

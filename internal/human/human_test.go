@@ -1,8 +1,11 @@
 package human
 
 import (
+	"encoding/json"
+	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 )
@@ -19,13 +22,34 @@ func TestName(t *testing.T) {
 		"\x1b]0;x\a":      `"\u001B]0;x\u0007"`,
 		"\u009b2J":        `"\u009B2J"`,
 		"a\u202eb":        `"a\u202Eb"`,
-		"a\nb":            `"a\nb"`,
+		"a\nb":            `"a\u000Ab"`,
 		"\xff":            "\"\ufffd\"",
 	} {
 		require.Equal(t, want, Name(in))
 	}
 	require.Equal(t, `say "x" in C:\y`, Escape(`say "x" in C:\y`))
 	require.Equal(t, "a\\u000Ab\\u0085\ufffd", Escape("a\nb\u0085\xff"))
+}
+
+func FuzzUnescape(f *testing.F) {
+	for _, name := range []string{"a\nb", "dom\\name\x1b", `say "x"`, "a b\u202e", "\U000E0001\t"} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		Unescape(name)
+		if !utf8.ValidString(name) {
+			return
+		}
+		asJSON, err := json.Marshal(name)
+		require.NoError(t, err)
+		spellings := []string{Name(name), string(asJSON), string(asJSON[1 : len(asJSON)-1])}
+		if !strings.Contains(name, `\u`) { // Escape does not escape backslashes
+			spellings = append(spellings, Escape(name))
+		}
+		for _, typed := range spellings {
+			require.Contains(t, append(Unescape(typed), typed), name, typed)
+		}
+	})
 }
 
 func TestClock(t *testing.T) {

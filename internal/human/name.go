@@ -1,7 +1,10 @@
 package human
 
 import (
+	"encoding/json"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -10,19 +13,45 @@ import (
 )
 
 // Name formats an untrusted name for text output. A plain word is returned unchanged. Anything else becomes a JSON
-// string, so that it can neither control a terminal nor be mistaken for other output.
+// string, so that it can neither control a terminal nor be mistaken for other output. Control characters are spelled as
+// by Escape.
 func Name(s string) string {
 	if s != "" && strings.IndexFunc(s, odd) < 0 && utf8.ValidString(s) {
 		return s
 	}
-	return string(wire.AppendJSONString(nil, s))
+	return `"` + Escape(quoteEscaper.Replace(s)) + `"`
+}
+
+var quoteEscaper = strings.NewReplacer(`"`, `\"`, `\`, `\\`)
+
+var unicodeEscapes = regexp.MustCompile(`(\\u[0-9A-Fa-f]{4})+`)
+
+// Unescape returns the names that typed may stand for, other than itself, if it was copied from Name, Escape, the web UI,
+// an alert or JSON output. A shell may have removed the quotes.
+func Unescape(typed string) (names []string) {
+	decode := func(quoted string) (name string, ok bool) {
+		ok = strings.HasPrefix(quoted, `"`) && json.Unmarshal([]byte(quoted), &name) == nil
+		return name, ok
+	}
+	add := func(name string, ok bool) {
+		if ok && name != typed && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	add(unicodeEscapes.ReplaceAllStringFunc(typed, func(escapes string) string {
+		text, _ := decode(`"` + escapes + `"`) // the pattern allows only valid escapes
+		return text
+	}), true)
+	add(decode(typed))
+	add(decode(`"` + typed + `"`))
+	return names
 }
 
 func odd(r rune) bool {
 	return r == '"' || r == '\\' || unicode.IsSpace(r) || wire.ActsOnTerminal(r)
 }
 
-// Escape replaces every terminal control character in s with a JSON escape sequence. Use it for text that may contain
+// Escape replaces every terminal control character in s with a \uXXXX escape sequence. Use it for text that may contain
 // untrusted names.
 func Escape(s string) string {
 	if strings.IndexFunc(s, wire.ActsOnTerminal) < 0 && utf8.ValidString(s) {
@@ -37,4 +66,14 @@ func Escape(s string) string {
 		b.WriteRune(r) // invalid UTF-8 becomes U+FFFD
 	}
 	return b.String()
+}
+
+var plainWord = regexp.MustCompile(`^[\w.:@/-]+$`)
+
+// ShellWord quotes s so that a POSIX shell takes it literally.
+func ShellWord(s string) string {
+	if plainWord.MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

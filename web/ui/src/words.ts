@@ -31,10 +31,12 @@ export function stamp(at: number | string): string {
 export const clock = (at: number | string) => stamp(at).slice(11, 19);
 export const dated = (at: number | string) => stamp(at).slice(0, 19);
 
-/** Escapes invisible and bidirectional control characters in untrusted text. */
-export const shown = (text: string) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`);
+const escaped = (codeUnit: string) => `\\u${codeUnit.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
 
-export const named = (name: string) => (name.trim() ? shown(name) : JSON.stringify(name));
+/** Escapes invisible and bidirectional control characters in untrusted text, in the notation of the command line. */
+export const shown = (text: string) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => c.split("").map(escaped).join(""));
+
+export const named = (name: string) => (name.trim() ? shown(name) : `"${shown(name)}"`);
 
 /** memberTimedOut becomes "member timed out". */
 export const spaced = (kind: string) => kind.replace(/(?<=[a-z])[A-Z]/g, (c) => ` ${c.toLowerCase()}`);

@@ -1,6 +1,6 @@
 import { accessible, expect, link, next, says, test } from "./common";
 
-const [token, hostile] = ["a-token-of-the-tests", '<img src=x onerror=alert(1)>/../?a=%2F&b#"\\u{202e}'];
+const [token, hostile] = ["a-token-of-the-tests", '<img src=x onerror=alert(1)>/../?a=%2F&b#"\\u202E'];
 
 test.beforeEach(async ({ page }) => {
   await page.goto("");

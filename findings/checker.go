@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -67,9 +66,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 func (r *Report) qualifyPolledMetadata() {
 	for i := range r.Findings {
 		switch f := &r.Findings[i]; f.Kind {
-		case topicMissing, topologyInvalid:
-			f.Confidence, f.Evidence = rebalance.Likely, strings.TrimSpace(f.Evidence+" "+sentence.TopicMayBeHidden)
-		case coordinatorUnavailable, partitionsOffline, underMinISR:
+		case topicMissing, topologyInvalid, coordinatorUnavailable, partitionsOffline, underMinISR:
 			f.Confidence = rebalance.Likely
 		}
 	}
@@ -79,7 +76,7 @@ func (c *Checker) check(g *pipeline.Group) Report {
 	d := &c.current
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
-		noMetadata: !c.view.MetadataKnown(), topicsHidden: c.view.Metadata.TopicsHidden, offline: c.view.Metadata.Offline,
+		noMetadata: !c.view.MetadataKnown(), offline: c.view.Metadata.Offline,
 		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0],
 	}
 	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
@@ -107,6 +104,11 @@ func (c *Checker) check(g *pipeline.Group) Report {
 		d.lag = &c.groupLag
 	}
 	d.uncommitted, d.tracksLag, d.offsetsRetention = c.lag.Uncommitted(g.ID), c.lag != nil, c.offsetsRetention(g.Coordinator)
+	for _, name := range g.SubscribedTopics {
+		if c.view.TopicMayBeHidden(name) {
+			d.hiddenTopics = append(d.hiddenTopics, name)
+		}
+	}
 	d.aheadOfMetadata = aheadOfMetadata(g.Group, d.rebalances, c.view.Image)
 	d.run()
 	return d.Report
@@ -132,8 +134,8 @@ type diagnosis struct {
 	topics *image.TopicsImage
 	// noMetadata is true if only __consumer_offsets was read from files. topics is then empty.
 	noMetadata   bool
-	topicsHidden bool // a topic that the metadata lacks may exist
-	offline      bool // the logs are files that no longer grow, so now does not advance
+	hiddenTopics []string // the subscribed topics that the metadata lacks, but that may exist
+	offline      bool     // the logs are files that no longer grow, so now does not advance
 	availability availability
 	rebalances   []*rebalance.Rebalance // newest first
 	remedies     []rebalance.Remedy     // computed on first use, see remediesSince

@@ -37,16 +37,18 @@ func (d *diagnosis) checkTopics() {
 	var missing, missingInternal []string
 	for _, name := range d.SubscribedTopics {
 		switch _, exists := d.topics.ByName(name); {
-		case exists:
+		case exists, slices.Contains(d.hiddenTopics, name):
 		case slices.Contains(internal, name):
 			missingInternal = append(missingInternal, name)
 		default:
 			missing = append(missing, name)
 		}
 	}
+	if d.hiddenTopics != nil {
+		d.Unchecked = append(d.Unchecked, sentence.UncheckedHiddenTopics(d.hiddenTopics))
+	}
 	switch all := len(missing) == len(d.SubscribedTopics); {
-	case d.topicsHidden && len(missing)+len(missingInternal) > 0:
-		d.Unchecked = append(d.Unchecked, sentence.UncheckedHiddenTopics(slices.Concat(missing, missingInternal)))
+	case d.hiddenTopics != nil && missing == nil && missingInternal == nil:
 	case d.aheadOfMetadata && len(missing) > 0:
 		d.Unchecked = append(d.Unchecked, sentence.UncheckedNewTopics)
 	case len(missing) > 0 && all:
@@ -223,7 +225,7 @@ func (d *diagnosis) checkAssignedTopics() {
 			sentence.AssignedToNonSubscriber(d.ID, unwanted, members))
 	}
 	// The next heartbeat normally replaces the assignment. The topic may also be newer than the metadata read so far.
-	if outdated != nil && !d.topicsHidden && d.Hash != nil && d.now-d.Hash.Timestamp > minute && d.now-d.Answer.Since > minute {
+	if outdated != nil && d.hiddenTopics == nil && d.Hash != nil && d.now-d.Hash.Timestamp > minute && d.now-d.Answer.Since > minute {
 		ids, members := describeMembers(slices.Compact(outdated))
 		d.add(Finding{Kind: topicDeleted, Severity: Warning, Confidence: rebalance.Likely, Members: ids},
 			sentence.AssignedTopicDeleted(d.ID, members))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"iter"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -243,7 +242,7 @@ func (t *Tracker) takeGroup(
 	} else {
 		fault.Point("lag", of.ID)
 		commits, problem = t.commits(commits, v, of, t.roundAt)
-		problem = cmp.Or(problem, hiddenTopic(v, of.Group, commits))
+		problem = cmp.Or(problem, hiddenTopic(v, commits))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -263,14 +262,9 @@ func (t *Tracker) takeGroup(
 
 // hiddenTopic returns why a group's lag is unknown if polled metadata may omit one of its topics for lack of an ACL, and
 // "" otherwise. The topic would be taken for deleted, and its lag for zero.
-func hiddenTopic(v *pipeline.View, g *groups.Group, commits []commit) string {
-	if !v.Image.Provenance().Polled() {
-		return ""
-	}
+func hiddenTopic(v *pipeline.View, commits []commit) string {
 	for i := range commits {
-		name := commits[i].Topic
-		if _, listed := v.Image.Topics().ByName(name); !listed &&
-			(v.Metadata.TopicsHidden || slices.Contains(g.SubscribedTopics, name)) {
+		if name := commits[i].Topic; v.TopicMayBeHidden(name) {
 			return sentence.LagTopicHidden(name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pollreport"
 )
 
 // Progress reports how far a source has read and what, if anything, is blocking it.
@@ -32,8 +33,11 @@ type Progress struct {
 	Replaying bool
 	// Offline is true for files that are no longer written to, which cannot fall behind.
 	Offline bool
-	// TopicsHidden is true if the metadata is polled by a principal that may not describe every topic.
+	// TopicsHidden is true if the metadata is polled by a principal that may not describe every topic. False does not
+	// prove that every topic is listed.
 	TopicsHidden bool
+	// Unlisted holds what the brokers say about the topics that groups use, but polled metadata lacks. It may be nil.
+	Unlisted *pollreport.Topics
 }
 
 // stillReplaying reports whether an initial replay has yet to reach the high watermark.

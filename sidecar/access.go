@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/sidecar/internal/access"
 	"github.com/kraftside/kraftside/web/api"
@@ -163,6 +164,13 @@ func (s *Sidecar) logAccess() {
 			s.log.Warn(m.What, "fix", m.Do)
 		}
 	}
+	for _, note := range a.Notes {
+		if note == access.FirstACLWarning { // it must pass the same log level as the commands
+			s.log.Warn(note)
+		} else {
+			s.log.Info(note)
+		}
+	}
 }
 
 // access describes the access level, or returns nil if it was not checked.
@@ -171,10 +179,11 @@ func (s *Sidecar) access() *api.Access {
 	if u == nil {
 		return nil
 	}
-	return u.describe(s.config)
+	return u.describe(s.config, s.View().Metadata.Unlisted.Denied())
 }
 
-func (u *sources) describe(c *config.Config) *api.Access {
+// describe converts u to its API form. denied holds the topics that groups use, and that the principal may not describe.
+func (u *sources) describe(c *config.Config, denied []string) *api.Access {
 	a := &api.Access{Level: string(u.level()), ZooKeeper: u.report.ZooKeeper, Missing: []api.Reason{}}
 	var unused []access.Data
 	if !u.pollsGroups {
@@ -183,9 +192,20 @@ func (u *sources) describe(c *config.Config) *api.Access {
 	if !u.pollsMetadata {
 		unused = append(unused, access.MetadataLog, access.TopicConfigs, access.Reassignments)
 	}
-	for _, check := range u.report.Checks {
-		if check.Problem != "" && !slices.Contains(unused, check.Data) {
-			a.Missing = append(a.Missing, api.Reason{What: check.What(), Do: check.Do(c.Kafka.Bootstrap[0], c.Kafka.User())})
+	failed := slices.DeleteFunc(slices.Clone(u.report.Checks), func(check access.Check) bool {
+		return check.Problem == "" || slices.Contains(unused, check.Data)
+	})
+	if len(denied) > 0 {
+		failed = slices.Insert(failed, 0, access.DeniedTopics(denied))
+	}
+	if u.pollsMetadata || u.pollsGroups {
+		a.Notes = append(a.Notes, sentence.ListingsMayBeIncomplete(u.pollsMetadata, u.pollsGroups))
+	}
+	for _, check := range failed {
+		do, addsACL := check.Do(&c.Kafka)
+		a.Missing = append(a.Missing, api.Reason{What: check.What(), Do: do})
+		if addsACL && !slices.Contains(a.Notes, access.FirstACLWarning) {
+			a.Notes = slices.Insert(a.Notes, 0, access.FirstACLWarning)
 		}
 	}
 	if wanted := connectionsPerBroker*u.report.Brokers + 1; c.MayPoll() && wanted > c.Poll.MaxConnections {

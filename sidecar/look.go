@@ -13,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/pollreport"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/sidecar/internal/access"
@@ -45,6 +46,9 @@ func Look(ctx context.Context, c *config.Config, version string, progress func(s
 	if err := s.awaitLoaded(ctx, progress); err != nil {
 		return nil, err
 	}
+	if err := s.awaitLookups(ctx); err != nil {
+		return nil, err
+	}
 	progress("measuring consumer lag")
 	// A classic group's rebalance is in no log until it ends.
 	polled, rounds := time.Now(), s.lagRounds.Load()+lookRounds
@@ -61,6 +65,25 @@ func Look(ctx context.Context, c *config.Config, version string, progress func(s
 		}
 	}
 	return s.server.handler, nil
+}
+
+// awaitLookups waits for the poll that finds out whether the groups' unlisted topics exist, if there are any.
+func (s *Sidecar) awaitLookups(ctx context.Context) error {
+	v := s.View()
+	if !v.Image.Provenance().Polled() {
+		return nil
+	}
+	unlisted := s.pipeline.UnlistedTopics(func(name string) bool { return !v.TopicMayBeHidden(name) })
+	isPending := func(name string) bool {
+		v := s.View()
+		return v.TopicMayBeHidden(name) && v.Metadata.Unlisted.Lookup(name) == pollreport.Pending
+	}
+	for limit := time.Now().Add(maxStall); slices.ContainsFunc(unlisted, isPending) && time.Now().Before(limit); {
+		if err := pause.For(ctx, lookInterval); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // lookAtVoters returns the state of the quorum's voters, which pollVoters first queries only after several seconds. It
@@ -147,7 +170,7 @@ func CheckAccess(ctx context.Context, c *config.Config, version string) (a *api.
 	if err := chosen.refused(c); err != nil {
 		return nil, nil, fmt.Errorf("a configured source does not work: %w", err)
 	}
-	return chosen.describe(c), allowed, nil
+	return chosen.describe(c, nil), allowed, nil
 }
 
 // refused returns an error if the cluster refuses a log that configuration c requires.
@@ -158,7 +181,10 @@ func (u *sources) refused(c *config.Config) error {
 		if !required || check.Problem == "" {
 			continue
 		}
-		if do := check.Do(c.Kafka.Bootstrap[0], c.Kafka.User()); do != "" {
+		switch do, addsACL := check.Do(&c.Kafka); {
+		case addsACL:
+			return fmt.Errorf("cannot read %s: %s; %s; to fix: %s", check.Data, check.Problem, access.FirstACLWarning, do)
+		case do != "":
 			return fmt.Errorf("cannot read %s: %s; %s", check.Data, check.Problem, do)
 		}
 		return fmt.Errorf("cannot read %s: %s", check.Data, check.Problem)

@@ -36,7 +36,7 @@ func (s *Sidecar) readMetadata(ctx context.Context) {
 			s.source.Store(new(string(config.SourcePoll)))
 			return metadatapoll.New(metadatapoll.Config{
 				Client: s.clients.brokers, Optional: s.clients.queries, ClusterID: s.ClusterID(),
-				Interval: s.config.Poll.Interval, Advice: s.clients.brokerAccess.Advice,
+				Interval: s.config.Poll.Interval, Unlisted: s.pipeline.UnlistedTopics, Advice: s.clients.brokerAccess.Advice,
 			}).Run(ctx, s.pipeline.PollSink())
 		}
 		sink := s.metadataSink() // before the position, so that a rollback in between invalidates the sink

@@ -52,7 +52,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 	case len(reasons) > 0 && (home.Answers || isLocal(r)):
 		return nil, groupUndecided(reasons, id, nil)
 	case home.Answers:
-		return nil, fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
+		return nil, noGroup(v, id)
 	case isLocal(r):
 		return nil, fail(http.StatusNotFound, codeNotFound,
 			"group %.300q was not found among the groups that this sidecar serves", id)
@@ -83,6 +83,14 @@ func groupPartition(v *pipeline.View, group string) pipeline.Partition {
 		}
 	}
 	return pipeline.Partition{Coordinator: groups.Coordinator(v.Image, number)}
+}
+
+// noGroup returns the error for a group that current data does not have. Polls omit the groups that ACLs hide.
+func noGroup(v *pipeline.View, id string) error {
+	if v.Assignment.Polled {
+		return fail(http.StatusNotFound, codeNotFound, "no group %.300q that kraftside may describe", id)
+	}
+	return fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
 }
 
 // groupUndecided returns the error for a group that was not found but may still exist, because the sidecar's data is

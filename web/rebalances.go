@@ -147,19 +147,19 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
 	out.Gaps = api.FindGaps(out.Rebalances)
 	if !isLocal(r) && !out.Exists && len(out.Rebalances) == 0 {
-		return nil, unknownGroup(&out)
+		return nil, unknownGroup(v, &out)
 	}
 	return &out, nil
 }
 
 // unknownGroup returns the error for a group that no sidecar reported. A sidecar that did not respond may still have
 // it.
-func unknownGroup(a *api.Rebalances) error {
+func unknownGroup(v *pipeline.View, a *api.Rebalances) error {
 	if len(a.NotCurrent) > 0 {
 		return groupUndecided(a.NotCurrent, a.Group, a.Missing)
 	}
 	if len(a.Missing)+len(a.Loading) == 0 {
-		return fail(http.StatusNotFound, codeNotFound, "no group %.300q", a.Group)
+		return noGroup(v, a.Group)
 	}
 	f := fail(http.StatusServiceUnavailable, codeIncomplete,
 		"group %.300q was not found, but the search was incomplete (sidecars not responding: %d, partitions still loading: %d)",

@@ -30,7 +30,7 @@ var layers = map[string]layer{
 	"internal/pause":             {why: "sleeps for a duration or until a context is done"},
 	"internal/supervisor":        {why: "keeps the container running: restarts the worker, and stops it before it exhausts the memory"},
 	"internal/refusal":           {why: "classifies the Kafka request errors that the readers of both logs share", pure: true},
-	"internal/pollreport":        {why: "the results of polling the group coordinators that no record can express", pure: true},
+	"internal/pollreport":        {why: "the results of polling that no record can express", pure: true},
 	"internal/authority":         {why: "decides which sidecar is authoritative when several respond", pure: true},
 	"internal/nearest":           {why: "suggests the closest match for a misspelled name", pure: true},
 	"internal/textfile":          {why: "reads hand-edited text files, including files saved on Windows"},
@@ -70,7 +70,7 @@ var layers = map[string]layer{
 	"metadatalog/record": {why: "metadata record types and control records (generated)", imports: []string{"internal/wire"}, pure: true},
 	"metadatalog": {
 		why:     "reads the metadata log from a quorum, a log directory or a file, and yields committed batches only",
-		imports: []string{"internal/pause", "internal/refusal", "metadatalog/record", "internal/recordbatch", "internal/logdir"}},
+		imports: []string{"internal/pollreport", "internal/pause", "internal/refusal", "metadatalog/record", "internal/recordbatch", "internal/logdir"}},
 	"image": {
 		why:     "an immutable, compact image of the cluster metadata",
 		imports: []string{"metadatalog/record", "internal/wire"}, pure: true},
@@ -158,10 +158,10 @@ var layers = map[string]layer{
 		imports: []string{"findings", "health", "lag", "internal/pause", "internal/supervisor", "metadatalog", "groups/offsetslog", "image", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
 	"sidecar/internal/access": {
 		why:     "finds out what a cluster lets kraftside read, and which ACLs are missing",
-		imports: []string{"internal/kafkaclient", "internal/refusal", "metadatalog"}},
+		imports: []string{"internal/config", "internal/kafkaclient", "internal/refusal", "metadatalog"}},
 	"sidecar/internal/metadatapoll": {
 		why:     "polls brokers for the metadata, and converts the differences to metadata records",
-		imports: []string{"internal/kafkaclient", "internal/pause", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
+		imports: []string{"internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
 		imports: []string{"internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
@@ -170,7 +170,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/config", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag"}},

@@ -122,9 +122,9 @@ func APIVersions(ctx context.Context, broker kmsg.Requestor) (*kmsg.ApiVersionsR
 // ProbeName is a resource name that tests for a wildcard ACL. It is not a legal topic name, so no request can create it.
 const ProbeName = "kraftside access check"
 
-// DescribesAllTopics returns an authorization error unless the principal may describe arbitrary topics. A topic listing
-// silently omits the topics that the principal may not describe.
-func DescribesAllTopics(ctx context.Context, broker kmsg.Requestor) error {
+// ProbeTopics returns an authorization error if the principal may not describe a made-up topic. Success does not
+// prove that a topic listing is complete: an ACL on a real topic may still hide that topic.
+func ProbeTopics(ctx context.Context, broker kmsg.Requestor) error {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: new(ProbeName)}}
 	resp, err := req.RequestWith(ctx, broker)

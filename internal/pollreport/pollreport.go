@@ -1,4 +1,4 @@
-// Package pollreport defines the results of polling the group coordinators that no __consumer_offsets record can
+// Package pollreport defines the results of polling the brokers and group coordinators that no record can
 // express. A report is never stored, because the next poll replaces it. Times are Unix milliseconds.
 package pollreport
 

@@ -54,8 +54,25 @@ func PolledBrokerUp(broker kafka.NodeID, recovered int) string {
 		human.Plural(recovered, "partition has", "partitions have"))
 }
 
-// TopicMayBeHidden is added to the evidence of a finding about a topic that polled metadata lacks.
-const TopicMayBeHidden = "Metadata is polled, so a topic also looks missing if kraftside lacks DESCRIBE on it."
+// ListingsMayBeIncomplete warns that polls do not show what ACLs hide. It covers topics, groups or both.
+func ListingsMayBeIncomplete(topics, groups bool) string {
+	what := "topics and groups"
+	if !groups {
+		what = "topics"
+	} else if !topics {
+		what = "groups"
+	}
+	return "lists and counts omit any " + what + " that kraftside may not describe, because brokers hide them without an error"
+}
+
+// PartitionCountsPartial qualifies partition counts that come from polled metadata. denied reports that some topics are
+// known to be hidden.
+func PartitionCountsPartial(denied bool) string {
+	if denied {
+		return "partition counts are lower bounds, because kraftside may not describe every topic"
+	}
+	return "partition counts omit any topics that ACLs hide from kraftside"
+}
 
 // HashMatchesNoPoll explains why the cause of a rebalance is unknown if no polled metadata yields the stored hash.
 const HashMatchesNoPoll = "the hash that the coordinator stored matches no polled metadata; " +
@@ -63,7 +80,7 @@ const HashMatchesNoPoll = "the hash that the coordinator stored matches no polle
 
 // UncheckedHiddenTopics explains why it is unknown whether subscribed topics exist.
 func UncheckedHiddenTopics(topics []string) string {
-	return "whether these topics exist, because kraftside lacks DESCRIBE on some topics: " +
+	return "whether these topics exist, because the brokers do not list them, and kraftside may lack DESCRIBE on them: " +
 		human.And(human.Limit(human.Names(topics), human.MaxListed))
 }
 

@@ -38,7 +38,7 @@ type world struct {
 	dir string
 }
 
-func newWorld(t *testing.T, c realkafka.Config) *world {
+func newWorldWithoutACLs(t *testing.T, c realkafka.Config) *world {
 	kraftsidebin.Path(t) // compiling must not compete with Kafka
 	c.Security = &realkafka.Security{Protocol: "SASL_SSL", Users: map[string]string{}}
 	for _, user := range levels {
@@ -58,6 +58,14 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
 ssl.truststore.location=%s/trust.jks
 ssl.truststore.password=storepass
 `, user, w.dir), 0o600))
+	}
+	return w
+}
+
+// newWorld returns a world in which each level's user has the ACLs of that level.
+func newWorld(t *testing.T, c realkafka.Config) *world {
+	w := newWorldWithoutACLs(t, c)
+	for _, user := range levels {
 		w.allow(t, user, kadm.NewACLs().Topics("*").Groups("*").Operations(kadm.OpDescribe))
 	}
 	for _, user := range []string{full, offsetsTopic} {

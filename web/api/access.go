@@ -11,6 +11,9 @@ type Access struct {
 	ZooKeeper bool `json:"zooKeeper,omitempty"`
 	// Missing lists what the sidecar cannot read. [Reason.Do] is the ACL command or setting that helps, or is empty.
 	Missing []Reason `json:"missing"`
+	// Notes holds caveats, each as a sentence without a final period: what polls cannot see, and the risk of the ACL
+	// commands in [Access.Missing]. Show them wherever those commands are shown.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // SetAccess sets s.Access, and replaces the configured group source auto with the source that was chosen.

@@ -43,6 +43,9 @@ type Health struct {
 	// Assumed is set if min.insync.replicas is unknown for some topics. It states the assumed value and the reason, as
 	// a sentence without a final period.
 	Assumed string `json:"assumed,omitempty"`
+	// Partial is set if the metadata is polled, so that the partition counts omit the topics that ACLs hide. It is a
+	// sentence without a final period.
+	Partial string `json:"partial,omitempty"`
 }
 
 // BrokerDown is a registered broker that is not serving.
@@ -128,6 +131,9 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 	out.ClocksOff = clocksOff(v)
 	if h.AssumedMinISR {
 		out.Assumed = assumedMinISR(v)
+	}
+	if v.Image.Provenance().Polled() {
+		out.Partial = sentence.PartitionCountsPartial(v.Metadata.TopicsHidden)
 	}
 	since := downSince(v, h.Down)
 	for _, id := range h.Down {

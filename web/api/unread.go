@@ -23,7 +23,8 @@ type MissingTopic struct {
 func NewSingleGroup(v *pipeline.View, g *pipeline.Group) *Group {
 	out := NewGroup(v, g)
 	names{v.Image.Topics()}.unread(out, g.Group)
-	if v.Metadata.TopicsHidden || !v.MetadataKnown() || findings.AheadOfMetadata(v, g) {
+	out.MissingTopics = slices.DeleteFunc(out.MissingTopics, func(m MissingTopic) bool { return v.TopicMayBeHidden(m.Topic) })
+	if !v.MetadataKnown() || findings.AheadOfMetadata(v, g) {
 		out.MissingTopics = nil // they may exist
 	}
 	topicHashes(out, v, g)

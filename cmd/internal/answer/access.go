@@ -2,7 +2,6 @@ package answer
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/display"
@@ -25,6 +24,9 @@ func accessText(t *display.Text, a *api.Access) {
 			t.Printf("    %s\n", human.Escape(m.Do))
 		}
 	}
+	for _, note := range a.Notes {
+		t.Sentence("  note: ", human.Escape(note), 8)
+	}
 }
 
 // CheckedAccess prints the output of `config check --connect`. allowed names the data that can be read.
@@ -34,12 +36,13 @@ func CheckedAccess(t *display.Text, a *api.Access, allowed []string) {
 		connected += " to a cluster in ZooKeeper mode"
 	}
 	if len(allowed) > 0 {
-		connected += "; can read " + human.And(allowed)
+		// The JSON values "all topics" and "all groups" name a check, which does not prove that nothing is hidden.
+		var names []string
+		for _, data := range allowed {
+			names = append(names, strings.TrimPrefix(data, "all "))
+		}
+		connected += "; can read " + human.And(names)
 	}
 	t.Printf("%s\n\n", connected)
 	accessText(t, a)
-	if slices.ContainsFunc(a.Missing, func(m api.Reason) bool { return strings.HasPrefix(m.Do, "kafka-acls.sh") }) {
-		t.Printf("\nWith allow.everyone.if.no.acl.found=true, as on Amazon MSK, a resource's first ACL locks out all other " +
-			"principals.\n")
-	}
 }

@@ -63,6 +63,9 @@ func (a *Status) problems(t *display.Text) {
 		}
 		bad(fmt.Sprintf("broker %d's clock is %s %s the controllers' clocks; the timestamps of its groups are adjusted accordingly", c.Broker, human.Duration(off), way))
 	}
+	if h.Partial != "" && len(lines) > 0 {
+		lines = append(lines, human.Escape(h.Partial))
+	}
 	if h.Assumed != "" {
 		lines = append(lines, human.Escape(h.Assumed))
 	}

@@ -2,11 +2,7 @@
 // cluster's responses alone, because hosted services refuse requests in many ways and change what they offer.
 package access
 
-import (
-	"fmt"
-	"regexp"
-	"strings"
-)
+import "fmt"
 
 // Level says where the metadata and the groups come from.
 type Level string
@@ -58,6 +54,10 @@ const (
 	Reassignments Data = "reassignments"
 )
 
+// UsedTopics are the topics that groups use. The metadata poller checks them by name, because Probe's made-up name is
+// allowed if resources without ACLs are open to everyone.
+const UsedTopics Data = "the topics of some groups"
+
 // Check is the result of requesting one kind of data.
 type Check struct {
 	Data Data
@@ -71,6 +71,7 @@ type Check struct {
 // consequences says what is lost without each kind of data.
 var consequences = map[Data]string{
 	Topics:        "topics without an ACL are missing if polled, and their consumer lag is unknown",
+	UsedTopics:    "partition counts omit them, and their consumer lag is unknown",
 	Groups:        "groups without an ACL are missing",
 	Offsets:       "groups are polled, so brief rebalances can be missed and no hash is verified",
 	MetadataLog:   "metadata is polled, so brief changes can be missed and metadata causes are at most likely",
@@ -86,27 +87,4 @@ func (c *Check) What() string {
 		text += ". ClusterAction gives full control of the cluster, so prefer a sidecar that reads the broker's disk"
 	}
 	return text
-}
-
-// Do returns the command or advice that fixes a failed check, or "". user is the SASL username, or "" if the principal
-// is not known.
-func (c *Check) Do(bootstrap, user string) string {
-	if c.ACL == "" {
-		return c.Advice
-	}
-	if user == "" {
-		user = "PRINCIPAL"
-	}
-	return fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --command-config admin.properties --add --allow-principal %s %s",
-		shellWord(bootstrap), shellWord("User:"+user), c.ACL)
-}
-
-var plainWord = regexp.MustCompile(`^[\w.:@/-]+$`)
-
-// shellWord quotes s so that a POSIX shell takes it literally.
-func shellWord(s string) string {
-	if plainWord.MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

@@ -49,7 +49,7 @@ func Probe(ctx context.Context, client *kgo.Client, quorum *metadatalog.QuorumCo
 		return nil, err
 	}
 	p.check(ctx, Topics, "--operation Describe --topic '*'", func(ctx context.Context) error {
-		return kafkaclient.DescribesAllTopics(ctx, p.broker)
+		return kafkaclient.ProbeTopics(ctx, p.broker)
 	})
 	p.check(ctx, Groups, "--operation Describe --group '*'", p.describeGroup)
 	if err := p.checkOffsets(required); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 )
@@ -90,8 +91,27 @@ func TestUnofferedRequest(t *testing.T) {
 	require.Contains(t, r.Checks, Check{Data: Reassignments, Problem: "the cluster does not offer the request"})
 }
 
-func TestCommandQuotesNames(t *testing.T) {
-	c := resultOf(Offsets, "--operation Read --topic t", kerr.TopicAuthorizationFailed)
-	require.Equal(t, `kafka-acls.sh --bootstrap-server '[::1]:9092' --command-config admin.properties --add `+
-		`--allow-principal 'User:$(a'\''b)' --operation Read --topic t`, c.Do("[::1]:9092", "$(a'b)"))
+func TestFixMatchesTheAuthorizer(t *testing.T) {
+	const msk = "b-1.prod.abc123.c2.kafka.eu-west-1.amazonaws.com:9098"
+	const iam = "in the IAM policy, allow kafka-cluster:DescribeGroup on arn:aws:kafka:REGION:ACCOUNT:group/CLUSTER/UUID/*"
+	for _, c := range []struct {
+		bootstrap string
+		sasl      config.SASL
+		want      string
+	}{
+		{"[::1]:9092", config.SASL{Mechanism: config.Plain, Username: "$(a'b)"}, `kafka-acls.sh --bootstrap-server '[::1]:9092' ` +
+			`--command-config admin.properties --add --allow-principal 'User:$(a'\''b)' OPTIONS`},
+		{msk, config.SASL{Mechanism: config.ScramSHA512, Username: "u"}, "kafka-acls.sh --bootstrap-server " + msk +
+			" --command-config admin.properties --add --allow-principal User:u OPTIONS"},
+		{"kafka.example:9098", config.SASL{Mechanism: config.AWSMSKIAM}, iam},
+		{msk, config.SASL{Mechanism: config.OAuthBearer}, iam},
+	} {
+		check := resultOf(Groups, "OPTIONS", kerr.GroupAuthorizationFailed)
+		do, addsACL := check.Do(&config.Kafka{Bootstrap: []string{c.bootstrap}, Security: config.Security{SASL: c.sasl}})
+		require.Equal(t, []any{c.want, c.want != iam}, []any{do, addsACL})
+	}
+	for data := range consequences {
+		_, hasAction := iamPermissions[data]
+		require.Equal(t, data != MetadataLog, hasAction, data)
+	}
 }

@@ -3,6 +3,7 @@ package alerts
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
@@ -18,7 +19,10 @@ import (
 // catchUpTime is how long partitions may be under-replicated while all brokers are up, as they are after any restart.
 const catchUpTime = 15 * time.Minute
 
-const metadataUnavailable = "metadataUnavailable"
+const (
+	metadataUnavailable = "metadataUnavailable"
+	quorumDegraded      = "quorumDegraded"
+)
 
 // clusterAlerts returns the alerts for the cluster's problems, and sets o.clusterProblems. Unavailable partitions are
 // reported once: as part of a broker outage if there is one, and otherwise by their most severe problem.
@@ -38,6 +42,9 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	}
 	o.clusterProblems = make(map[notify.Key]findings.Severity)
 	add := func(a notify.Alert, isReported bool) {
+		if h.Partial != "" && a.Kind != quorumDegraded {
+			a.Evidence = strings.TrimSpace(a.Evidence + " The " + h.Partial + ".")
+		}
 		if o.clusterProblems[a.Key] = findings.Severity(a.Severity); !isReported {
 			all = append(all, a)
 		}
@@ -65,7 +72,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 		}
 	}
 	if missing := missingVoters(h.Quorum); len(missing) > 0 {
-		a := o.clusterAlert("quorumDegraded", findings.Warning, sentence.QuorumDegraded(missing, h.Quorum.Majority, len(h.Quorum.Voters)))
+		a := o.clusterAlert(quorumDegraded, findings.Warning, sentence.QuorumDegraded(missing, h.Quorum.Majority, len(h.Quorum.Voters)))
 		add(a, !slices.ContainsFunc(missing, func(id kafka.NodeID) bool {
 			return !slices.ContainsFunc(h.BrokersDown, func(b api.BrokerDown) bool { return b.Broker == id })
 		}))

@@ -17,8 +17,10 @@ import (
 type cluster struct {
 	// replaces is set if the state cannot be described as changes to the previous image.
 	replaces bool
-	brokers  map[kafka.NodeID]*record.RegisterBrokerRecord
-	topics   []topic // sorted by name
+	// mayDisableCreation is set if a Metadata request can name a topic without creating it, which needs version 4.
+	mayDisableCreation bool
+	brokers            map[kafka.NodeID]*record.RegisterBrokerRecord
+	topics             []topic // sorted by name
 	// features holds the finalized feature levels, or nil if this poll did not fetch them.
 	features map[string]int16
 	// configs holds the complete settings of the resources that this poll described.
@@ -34,8 +36,9 @@ type topic struct {
 // newCluster converts a Metadata response. Whatever the response reports as temporarily unknown is taken from base.
 func newCluster(resp *kmsg.MetadataResponse, base *image.MetadataImage) *cluster {
 	c := &cluster{
-		brokers: make(map[kafka.NodeID]*record.RegisterBrokerRecord),
-		configs: make(map[image.ConfigResource]map[string]string),
+		mayDisableCreation: resp.Version >= 4,
+		brokers:            make(map[kafka.NodeID]*record.RegisterBrokerRecord),
+		configs:            make(map[image.ConfigResource]map[string]string),
 	}
 	for _, b := range resp.Brokers {
 		c.brokers[kafka.NodeID(b.NodeID)] = newBroker(b.NodeID, b.Host, b.Port, b.Rack)

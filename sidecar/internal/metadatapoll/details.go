@@ -39,9 +39,7 @@ type details struct {
 	// described holds when the settings of each topic are due again, and groupsDue the same for all groups.
 	described map[kafka.TopicID]time.Time
 	groupsDue time.Time
-	// topicsHidden is the result of the last check of the topic ACLs, which is repeated at aclsDue.
-	topicsHidden bool
-	aclsDue      time.Time
+	unlisted  unlisted
 }
 
 type failure struct {
@@ -58,8 +56,9 @@ func newDetails(client *kgo.Client) *details {
 	return &details{client: client, blocked: make(map[kmsg.Key]failure), versions: make(map[kafka.NodeID]versions)}
 }
 
-// add completes c, which the given broker reported. base is the previous image.
-func (d *details) add(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID) {
+// add completes c, which the given broker reported. base is the previous image, and missing holds the topics that
+// groups use but c lacks.
+func (d *details) add(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID, missing []string) {
 	broker := d.client.Broker(int(via))
 	listed := d.addFencedBrokers(ctx, c, broker)
 	c.addAbsentBrokers(base, !listed && !d.blocked[kmsg.DescribeCluster].refused)
@@ -68,15 +67,7 @@ func (d *details) add(ctx context.Context, c *cluster, base *image.MetadataImage
 	d.addEligibleLeaders(ctx, c, broker)
 	d.addTopicConfigs(ctx, c, broker)
 	d.addGroupConfigs(ctx, c, base, broker)
-	if time.Now().After(d.aclsDue) {
-		d.try(ctx, kmsg.Metadata, func(ctx context.Context) error {
-			err := kafkaclient.DescribesAllTopics(ctx, broker)
-			if err == nil || refusal.IsDenied(err) {
-				d.topicsHidden, d.aclsDue = err != nil, time.Now().Add(refusedInterval)
-			}
-			return err
-		})
-	}
+	d.lookUpUnlisted(ctx, broker, missing, c)
 }
 
 // try calls send, which sends a request with the given key, unless that request has failed recently. It reports whether

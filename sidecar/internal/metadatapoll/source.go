@@ -36,6 +36,8 @@ type Config struct {
 	ClusterID string
 	// Interval is the minimum time between the starts of two polls.
 	Interval time.Duration
+	// Unlisted returns the topics that groups use, and for which listed returns false.
+	Unlisted func(listed func(name string) bool) []string
 	// Advice suggests a fix for a connection error, or returns "".
 	Advice func(error) string
 }
@@ -91,7 +93,8 @@ func (s *Source) Run(ctx context.Context, sink pipeline.PollSink) error {
 			if err := sink.Polled(c.records(base), c.replaces, at); err != nil {
 				return err
 			}
-			s.lastStart, failures, progress.Problem, progress.TopicsHidden = start, 0, nil, s.details.topicsHidden
+			s.lastStart, failures, progress.Problem = start, 0, nil
+			progress.TopicsHidden, progress.Unlisted = s.details.unlisted.hidesTopics(), s.details.unlisted.topics
 			progress.HighWatermark, progress.Delivered.Offset, progress.EndOffset = at.Offset+1, at.Offset+1, at.Offset+1
 		}
 		if err := sink.Progress(progress); err != nil {
@@ -150,7 +153,7 @@ func (s *Source) poll(ctx context.Context, base *image.MetadataImage) (*cluster,
 		c.replaces = c.replaces || c.isOlderThan(base, false)
 	}
 	s.outdated = 0
-	s.details.add(ctx, c, base, s.broker)
+	s.details.add(ctx, c, base, s.broker, s.config.Unlisted(func(name string) bool { return c.topic(name) != nil }))
 	return c, nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -241,27 +242,53 @@ func TestUnexplainedHashIsNoDrift(t *testing.T) {
 	})
 }
 
-func TestMissingTopic(t *testing.T) {
-	for _, hidden := range []bool{false, true} {
+func TestUnlistedTopic(t *testing.T) {
+	for name, c := range map[string]struct {
+		denied  []string
+		options []kfake.Opt
+		missing bool
+	}{
+		"deleted":                      {missing: true},
+		"deleted, under a prefix ACL":  {denied: []string{kafkaclient.ProbeName}, missing: true},
+		"denied by default":            {denied: []string{kafkaclient.ProbeName, "orders"}},
+		"hidden by another user's ACL": {denied: []string{"orders"}},
+		"a request would create it":    {options: []kfake.Opt{kfake.MaxVersions(kversion.V0_10_2())}},
+	} {
 		run(t, func(w *world) {
-			w.hidden = hidden
+			w.denied = c.denied
 			w.startGroup()
 			w.Groups(0, `1 {"group":"g","topic":"orders","partition":0} {"offset":5}`)
 			w.change(func() { w.topics = w.topics[:1] })
+			w.pass(time.Minute)
+			require.Equal(w.t, len(c.denied), w.denials, "%s: brokers log each denial", name)
+			require.Equal(w.t, c.denied != nil, w.View().Metadata.TopicsHidden, name)
 			tracker := lag.New(lag.Options{Pipeline: w.Pipeline})
 			tracker.Round(w.t.Context())
-			require.Equal(w.t, sentence.LagTopicHidden("orders"), tracker.Group("g").Problem)
 			g, _ := w.View().Group("g")
 			report := findings.NewChecker(w.View(), time.Now(), nil, nil).Check(g)
-			if hidden {
-				require.NotContains(w.t, fmt.Sprint(report.Findings), "topicMissing")
-				require.Contains(w.t, fmt.Sprint(report.Unchecked), "lacks DESCRIBE on some topics: orders")
+			require.Equal(w.t, c.missing, len(api.NewSingleGroup(w.View(), g).MissingTopics) > 0, name)
+			if c.missing {
+				require.Equal(w.t, []any{findings.Kind("topicMissing"), rebalance.Likely},
+					[]any{report.Findings[0].Kind, report.Findings[0].Confidence}, name)
 				return
 			}
-			require.Equal(w.t, []any{findings.Kind("topicMissing"), rebalance.Likely},
-				[]any{report.Findings[0].Kind, report.Findings[0].Confidence})
-		})
+			require.Equal(w.t, sentence.LagTopicHidden("orders"), tracker.Group("g").Problem, name)
+			require.Empty(w.t, report.Findings, name)
+			require.Contains(w.t, report.Unchecked, sentence.UncheckedHiddenTopics([]string{"orders"}), name)
+		}, c.options...)
 	}
+}
+
+// The offsets of an empty group are its only reference to a topic.
+func TestHiddenTopicOfEmptyGroup(t *testing.T) {
+	run(t, func(w *world) {
+		w.denied = []string{"refunds"}
+		w.startGroup()
+		w.Groups(0, `1 {"group":"empty","topic":"refunds","partition":0} {"offset":5}`)
+		require.True(w.t, w.View().TopicMayBeHidden("refunds"), "before the lookup")
+		w.pass(2 * interval)
+		require.Equal(w.t, w.denied, w.View().Metadata.Unlisted.Denied())
+	})
 }
 
 // The history continues across a change of source. It neither repeats changes nor reports what polls cannot see as

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/web/webtest"
@@ -35,8 +36,9 @@ type world struct {
 	mu       sync.Mutex
 	racks    map[int32]string // of the running brokers
 	topics   []kmsg.MetadataResponseTopic
-	down     bool                       // Metadata requests fail
-	hidden   bool                       // the principal may describe only some topics
+	down     bool     // Metadata requests fail
+	denied   []string // the topics that the principal may not describe
+	denials  int
 	optional map[kmsg.Key]kmsg.Response // all other optional requests fail
 	requests map[kmsg.Key]int
 }
@@ -119,13 +121,14 @@ func (w *world) respond(q kmsg.Request) kmsg.Response {
 }
 
 func (w *world) fillMetadata(q *kmsg.MetadataRequest, r *kmsg.MetadataResponse) {
-	if len(q.Topics) > 0 {
-		assert.False(w.t, q.AllowAutoTopicCreation)
-		code := kerr.InvalidTopicException.Code
-		if w.hidden {
-			code = kerr.TopicAuthorizationFailed.Code
+	for _, t := range q.Topics {
+		mayCreate := q.AllowAutoTopicCreation || q.Version < 4
+		assert.False(w.t, mayCreate && *t.Topic != kafkaclient.ProbeName, "the request may create %s", *t.Topic)
+		code := kerr.UnknownTopicOrPartition.Code
+		if slices.Contains(w.denied, *t.Topic) {
+			code, w.denials = kerr.TopicAuthorizationFailed.Code, w.denials+1
 		}
-		r.Topics = []kmsg.MetadataResponseTopic{{Topic: q.Topics[0].Topic, ErrorCode: code}}
+		r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: t.Topic, ErrorCode: code})
 	}
 	for id, rack := range w.racks {
 		if !w.down {
@@ -144,7 +147,9 @@ func (w *world) fillMetadata(q *kmsg.MetadataRequest, r *kmsg.MetadataResponse) 
 func (w *world) start() {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
-	source := New(Config{Client: w.client, Optional: w.client, Interval: interval, Advice: func(error) string { return "" }})
+	source := New(Config{
+		Client: w.client, Optional: w.client, Interval: interval, Unlisted: w.UnlistedTopics, Advice: func(error) string { return "" },
+	})
 	running.Go(func() { assert.ErrorIs(w.t, source.Run(ctx, w.PollSink()), context.Canceled) })
 	w.stop = func() {
 		cancel()

@@ -4,6 +4,7 @@ export interface Access {
   level: string;
   zooKeeper?: boolean;
   missing: Array<Reason>;
+  notes?: Array<string>;
 }
 
 export interface Anomalies {
@@ -361,6 +362,7 @@ export interface Health {
   metadataVersion: VersionRange;
   clocksOff?: Array<ClockOff>;
   assumed?: string;
+  partial?: string;
 }
 
 export interface KafkaStatus {

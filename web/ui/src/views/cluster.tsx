@@ -102,6 +102,7 @@ function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
       />
       <p class="dim">
         Each result applies to restarting that broker alone.{health.assumed && ` The results are ${shown(health.assumed)}.`}
+        {health.partial && ` The ${shown(health.partial)}.`}
       </p>
     </>
   );
@@ -127,6 +128,7 @@ function Restart({ health, current, broker }: Known & { broker: number }) {
     !health.quorum && "The quorum's voters are not known.",
     health.quorum?.restartUnknown?.includes(broker) && "The quorum's majority depends on controllers of unknown state.",
     health.assumed && "min.insync.replicas is not known.",
+    health.partial && "ACLs may hide some topics.",
   ];
   return doubts.some(Boolean) ? result("warn", "no known risk", doubts) : result("good", "safe");
 }

@@ -132,7 +132,7 @@ const levels: Record<string, string> = {
   polling: "Polling: groups and their offsets are polled.",
 };
 
-const Access = ({ level, missing }: api.Access) => (
+const Access = ({ level, missing, notes }: api.Access) => (
   <Card title="Access level">
     <p>{levels[level] ?? shown(level)}</p>
     {missing.map((one) => (
@@ -140,6 +140,11 @@ const Access = ({ level, missing }: api.Access) => (
         {shown(one.what)}
         {one.do && <br />}
         {one.do && <code>{shown(one.do)}</code>}
+      </p>
+    ))}
+    {notes?.map((note) => (
+      <p key={note} class="dim">
+        Note: {shown(note)}.
       </p>
     ))}
   </Card>

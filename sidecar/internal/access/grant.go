@@ -1,0 +1,69 @@
+package access
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// FirstACLWarning must accompany every kafka-acls.sh command.
+const FirstACLWarning = "with allow.everyone.if.no.acl.found=true, as on Amazon MSK, a resource's first ACL locks out " +
+	"all other principals, so grant them access first"
+
+// iamPermissions holds the Amazon MSK action and resource that provide each kind of data.
+var iamPermissions = map[Data]struct{ action, resource string }{
+	Topics:        {"DescribeTopic", "topic/CLUSTER/UUID/*"},
+	UsedTopics:    {"DescribeTopic", "topic/CLUSTER/UUID/*"},
+	Groups:        {"DescribeGroup", "group/CLUSTER/UUID/*"},
+	Offsets:       {"DescribeTopic and kafka-cluster:ReadData", "topic/CLUSTER/UUID/" + kafka.OffsetsTopic},
+	TopicConfigs:  {"DescribeTopicDynamicConfiguration", "topic/CLUSTER/UUID/*"},
+	BrokerConfigs: {"DescribeClusterDynamicConfiguration", "cluster/CLUSTER/UUID"},
+	Reassignments: {"DescribeCluster", "cluster/CLUSTER/UUID"},
+}
+
+// Do returns the command or advice that fixes a failed check, or "". addsACL reports that it is a kafka-acls.sh command.
+func (c *Check) Do(k *config.Kafka) (do string, addsACL bool) {
+	if c.ACL == "" {
+		return c.Advice, false
+	}
+	if usesIAM(k) { // Kafka's ACLs have no effect on such a principal
+		p, exists := iamPermissions[c.Data]
+		if !exists {
+			return "", false
+		}
+		return fmt.Sprintf("in the IAM policy, allow kafka-cluster:%s on arn:aws:kafka:REGION:ACCOUNT:%s", p.action, p.resource), false
+	}
+	user := k.User()
+	if user == "" {
+		user = "PRINCIPAL"
+	}
+	return fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --command-config admin.properties --add --allow-principal %s %s",
+		human.ShellWord(k.Bootstrap[0]), human.ShellWord("User:"+user), c.ACL), true
+}
+
+// usesIAM reports whether Amazon MSK authorizes the client by an IAM policy. MSK accepts no other OAUTHBEARER tokens than
+// those of IAM.
+func usesIAM(k *config.Kafka) bool {
+	host, _, _ := net.SplitHostPort(k.Bootstrap[0]) // validated when the configuration was loaded
+	labels := strings.Split(strings.ToLower(host), ".")
+	isMSK := slices.Contains(labels, "amazonaws") && (slices.Contains(labels, "kafka") || slices.Contains(labels, "kafka-serverless"))
+	return k.SASL.Mechanism == config.AWSMSKIAM || k.SASL.Mechanism == config.OAuthBearer && isMSK
+}
+
+// DeniedTopics returns the failed check for topics that groups use, and that the principal may not describe.
+func DeniedTopics(names []string) Check {
+	const maxInCommand = 20
+	acl := "--operation Describe"
+	for _, name := range names[:min(len(names), maxInCommand)] {
+		acl += " --topic " + human.ShellWord(name)
+	}
+	return Check{
+		Data: UsedTopics, ACL: acl,
+		Problem: "not authorized to describe " + human.And(human.Limit(human.Names(names), human.MaxListed)),
+	}
+}

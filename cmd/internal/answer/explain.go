@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -25,6 +26,8 @@ type Explanation struct {
 	Now *api.Group `json:"-"`
 	// Unanswered means that Now is nil only because no sidecar reported the group.
 	Unanswered bool `json:"-"`
+	// Selection says which rebalances were requested, as in "in the last 1 h". It is empty for the most recent ones.
+	Selection string `json:"-"`
 }
 
 // Text prints the headline, and then the rebalances, newest first.
@@ -48,7 +51,7 @@ func (e *Explanation) Text(t *display.Text) {
 		t.Printf("%s   the group no longer exists\n", t.Bold(human.Name(e.Group)))
 	}
 	if len(e.Rebalances) == 0 {
-		t.Printf("\nno rebalances are known for this group\n")
+		t.Printf("\nno rebalances are known %s\n", cmp.Or(e.Selection, "for this group"))
 	}
 	for i := range e.Rebalances {
 		r := &e.Rebalances[i]

@@ -45,7 +45,8 @@ func advise(c *cobra.Command, out *display.Output, s *source, p *period, args []
 	}
 	group := ""
 	if len(args) > 0 {
-		group = args[0]
+		group = a.groupID(c.Context(), args[0])
+		args = []string{group}
 	}
 	problems, err := currentProblems(c.Context(), a, args)
 	if err != nil {

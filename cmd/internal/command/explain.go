@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"os/signal"
 	"syscall"
 	"time"
@@ -80,7 +81,7 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 		if f.all {
 			return f.explainAll(ctx, out, a)
 		}
-		return f.explain(ctx, out, a, args[0])
+		return f.explain(ctx, out, a, a.groupID(ctx, args[0]))
 	}
 	if f.watch {
 		ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGTERM, syscall.SIGINT)
@@ -130,6 +131,12 @@ func (f *explainFlags) explain(
 	e := &answer.Explanation{
 		Group: group, Rebalances: got.Rebalances, Episodes: got.Episodes, Gaps: got.Gaps,
 		Scope: a.scope(&got.Completeness),
+	}
+	switch {
+	case f.since != "":
+		e.Selection = f.text(out)
+	case f.epoch >= 0:
+		e.Selection = fmt.Sprintf("for epoch or generation %d", f.epoch)
 	}
 	if got.Exists {
 		// Followers have the group's history even if the coordinator's sidecar cannot report its current state.

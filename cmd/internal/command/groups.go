@@ -62,7 +62,7 @@ is not available from files.
 				return err
 			}
 			if len(args) == 1 {
-				return showGroup(c, out, a, args[0], form, byLag)
+				return showGroup(c, out, a, a.groupID(c.Context(), args[0]), form, byLag)
 			}
 			list, err := a.Groups(c.Context(), q)
 			if err != nil {

@@ -72,6 +72,7 @@ func (f *historyFlags) run(c *cobra.Command, out *display.Output, s *source) err
 	if err != nil {
 		return err
 	}
+	f.group = a.groupID(c.Context(), f.group)
 	h, err := queryPeriod(a, out, &f.period, func(since time.Time) (*answer.History, error) {
 		return f.history(c.Context(), out, a, since)
 	})

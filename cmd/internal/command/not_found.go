@@ -2,10 +2,12 @@ package command
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -48,4 +50,19 @@ func (a *openSource) checkTopic(ctx context.Context, name string) error {
 		return nil // the topic was deleted
 	}
 	return err
+}
+
+// groupID returns the ID of the group that the user typed, possibly with the escape sequences of kraftside's output. A
+// group that literally has the typed name takes precedence.
+func (a *openSource) groupID(ctx context.Context, typed string) string {
+	others := human.Unescape(typed)
+	if len(others) == 0 {
+		return typed
+	}
+	for _, id := range slices.Insert(others, 0, typed) {
+		if _, err := a.querier.Rebalances(ctx, id, ask.Rebalances{Epoch: -1, Last: 1}); err == nil {
+			return id
+		}
+	}
+	return typed // the command reports the error
 }

@@ -19,11 +19,11 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-const about = `kraftside explains why Apache Kafka groups rebalance, predicts which groups a planned change will rebalance,
-and verifies the state stored by brokers against the metadata log.
+const about = `kraftside diagnoses Apache Kafka consumer groups: it shows why a group is stuck, behind or rebalancing, and
+what fixes it. It also tracks consumer lag, and predicts the impact of a planned change. It never writes to Kafka.
 
-Exit codes: 0 success, 1 failure, 2 usage error, 3 findings reported, 4 not found, 5 corrupt input, 6 incomplete
-result.`
+Exit codes: 0 success, 1 failure, 2 usage error, 3 a check found an impact or a difference (whatif, verify, preflight,
+upgrade-in-place, diff --exit-code), 4 not found, 5 corrupt input, 6 incomplete result.`
 
 // execute runs one command line.
 func execute(args []string, out *display.Output) error {

@@ -85,6 +85,9 @@ func TestAbandonedGroupDoesNotPage(t *testing.T) {
 	require.Equal(t, []string{`lost_messages{group="crashing"} 10`, `lost_messages{group="memberless"} 10`},
 		regexp.MustCompile(`lost_messages\{.*`).FindAllString(text, -1))
 	require.Contains(t, text, `kraftside_group_until_loss_seconds{group="abandoned"} 0`, "the ticket remains")
+	for group, severity := range map[string]string{"abandoned": "info", "crashing": "critical", "memberless": "critical"} {
+		require.Contains(t, text, fmt.Sprintf(`kraftside_group_finding{group=%q,kind="messagesLost",severity=%q} 1`, group, severity))
+	}
 }
 
 // An autoscaler keeps its message lag series while the last offset may be a transaction marker.

@@ -278,7 +278,8 @@ func TestSeriesAreBounded(t *testing.T) {
 	all := families(t, m)
 	require.Len(t, all["kraftside_rebalance_open_seconds"].Metric, maxGroups)
 	require.Len(t, all["kraftside_group_bumps"].Metric, maxGroups)
-	require.Equal(t, before-3+2*maxGroups, series(t, m), "both metrics already had a sample, and the last takeover was recent")
+	require.Equal(t, before-4+2*maxGroups, series(t, m),
+		"both metrics already had a sample, and the last takeover and its finding were recent")
 	for _, metric := range all["kraftside_group_bumps"].Metric {
 		require.GreaterOrEqual(t, metric.GetGauge().GetValue(), 6.0, "the groups with the most bumps were omitted")
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/lag"
@@ -27,6 +28,17 @@ type reading struct {
 	to    metric.Observer
 	// hideZeros omits the series whose value is 0: see basedOn.
 	hideZeros bool
+	// groupLabels holds the label value of each group that has a series, by group ID.
+	groupLabels map[string]string
+}
+
+// groupLabel returns the label value for a group, and notes that the group has a series.
+func (r *reading) groupLabel(id string) string {
+	if r.groupLabels == nil {
+		r.groupLabels = make(map[string]string)
+	}
+	r.groupLabels[id] = human.Escape(id)
+	return r.groupLabels[id]
 }
 
 // basedOn returns a reading for metrics that are derived from data whose freshness is c. Unless the data is current,

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -21,40 +22,59 @@ type findingSeries struct {
 	severity findings.Severity
 }
 
-// findingCounts holds the number of groups that have a finding of each kind and severity. It omits the combinations that
-// no group has, which would otherwise be most of the series. It is safe for concurrent use.
-type findingCounts struct {
+// diagnoses holds the findings of all groups. It must not be modified.
+type diagnoses struct {
+	// counts is the number of groups that have a finding of each kind and severity. It omits the combinations that no
+	// group has, which would otherwise be most of the series.
+	counts map[findingSeries]int
+	// byGroup lists the distinct findings of each group that has any.
+	byGroup map[string][]findingSeries
+}
+
+// diagnosisCache reuses diagnoses between scrapes. It is safe for concurrent use.
+type diagnosisCache struct {
 	mu        sync.Mutex
-	counts    map[findingSeries]int
+	last      diagnoses
 	at, until time.Time
 }
 
-// of returns the counts for view v, which must not be modified. isCurrent reports that all of v is up to date, because
-// groups with outdated data have no findings.
-func (c *findingCounts) of(v *pipeline.View, now time.Time, isCurrent bool, checker *findings.Checker) map[findingSeries]int {
+// of returns the diagnoses for view v. isCurrent reports that all of v is up to date, because groups with outdated data
+// have no findings.
+func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, checker *findings.Checker) diagnoses {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if isCurrent && !now.Before(c.at) && now.Before(c.until) {
-		return c.counts
+		return c.last
 	}
-	c.counts, c.at, c.until = make(map[findingSeries]int), now, now
+	c.last, c.at, c.until = diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries)}, now, now
 	groups := 0
 	for g := range v.GroupsFrom("") {
-		if v.Answers(g) {
-			groups++
-			for _, f := range checker.Check(g).Findings {
-				c.counts[findingSeries{f.Kind, f.Severity}]++
+		if !v.Answers(g) {
+			continue
+		}
+		groups++
+		for _, f := range checker.Check(g).Findings {
+			if s := (findingSeries{f.Kind, f.Severity}); !slices.Contains(c.last.byGroup[g.ID], s) {
+				c.last.counts[s]++
+				c.last.byGroup[g.ID] = append(c.last.byGroup[g.ID], s)
 			}
 		}
 	}
 	if isCurrent && groups > reuseFrom {
 		c.until = now.Add(min(maxReuse, time.Duration(groups)*reusePerGroup))
 	}
-	return c.counts
+	return c.last
 }
 
-func (r *reading) findings(counts map[findingSeries]int) {
-	for s, n := range counts {
+// findings records the finding counts, and the findings of the groups that already have a series in this reading. The
+// alerting rules require both series, so that an alert never contradicts a group's diagnosis.
+func (r *reading) findings(d diagnoses) {
+	for s, n := range d.counts {
 		r.set("kraftside.findings", float64(n), "kind", string(s.kind), "severity", string(s.severity))
+	}
+	for id, label := range r.groupLabels {
+		for _, s := range d.byGroup[id] {
+			r.set("kraftside.group.finding", 1, "group", label, "kind", string(s.kind), "severity", string(s.severity))
+		}
 	}
 }

@@ -23,11 +23,11 @@ func TestCountsOfManyGroupsAreReused(t *testing.T) {
 		}
 		c.Groups(0, lines...)
 	}
-	var counts findingCounts
+	var cache diagnosisCache
 	start := c.Now()
 	missing := func(after time.Duration, isCurrent bool) int {
 		checker := findings.NewChecker(c.View(), c.Now(), nil, nil)
-		return counts.of(c.View(), start.Add(after), isCurrent, checker)[findingSeries{"topicMissing", findings.Critical}]
+		return cache.of(c.View(), start.Add(after), isCurrent, checker).counts[findingSeries{"topicMissing", findings.Critical}]
 	}
 	join("a", 1)
 	require.Equal(t, 1, missing(0, true))

@@ -145,7 +145,7 @@ func (r *reading) selectSeries(g *lag.Group, all *lagTally) {
 func hasMessageLag(l *lag.Lag) bool { return l.State != lag.Unknown || l.Messages > 0 }
 
 func (r *reading) groupLag(g *lag.Group) {
-	id := human.Escape(g.ID)
+	id := r.groupLabel(g.ID)
 	if g.State != lag.Unknown {
 		r.set("kraftside.group.lag", inSeconds(g.Age.Likely), "group", id)
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -85,7 +84,7 @@ func (r *reading) setGroups(name string, all []groupValue) {
 // setFirst is like setGroups, but for values that are already sorted.
 func (r *reading) setFirst(name string, all []groupValue) {
 	for _, one := range all[:min(len(all), maxGroups)] {
-		r.set(name, one.value, "group", human.Escape(one.group))
+		r.set(name, one.value, "group", r.groupLabel(one.group))
 	}
 }
 

@@ -28,8 +28,8 @@ type TLSFiles struct{ Cert, Key, ClientCA string }
 // Tokens configures OAUTHBEARER token validation (BrokerJwtValidator). A token must be signed by one of the keys, be
 // unexpired, and have the expected issuer and audience.
 type Tokens struct {
-	// Keys is the path or URL of a JSON Web Key Set (JWKS). A URL is fetched again when a token names an unknown key,
-	// at most once per minute.
+	// Keys is the path or URL of a JSON Web Key Set (JWKS). A URL is fetched again when its keys are an hour old or a
+	// token names an unknown key, at most once per minute.
 	Keys string
 	// If set, Issuer must equal the iss claim, and Audience must be in the aud claim.
 	Issuer, Audience string

@@ -26,7 +26,10 @@ type TokenConfig struct {
 const (
 	maxKeysBytes = 1 << 20
 	keysTimeout  = 5 * time.Second
-	keysPause    = time.Minute
+	// keysPause is the minimum time between two fetches of the key set.
+	keysPause = time.Minute
+	// keysRefresh is how long a fetched key set is used (sasl.oauthbearer.jwks.endpoint.refresh.ms).
+	keysRefresh = time.Hour
 	// leeway is the allowed clock skew (sasl.oauthbearer.clock.skew.seconds).
 	leeway = 30 * time.Second
 )
@@ -44,9 +47,10 @@ type tokens struct {
 	file *reload.File[*jose.JSONWebKeySet] // nil if the keys are at a URL
 	http *http.Client
 
-	mu        sync.Mutex
-	keys      *jose.JSONWebKeySet // fetched from the URL
-	fetchedAt time.Time
+	mu          sync.Mutex
+	keys        *jose.JSONWebKeySet // fetched from the URL
+	fetchedAt   time.Time           // time of the last successful fetch
+	attemptedAt time.Time           // time of the last fetch, successful or not
 }
 
 func newTokens(o TokenConfig) (t *tokens, err error) {
@@ -55,19 +59,22 @@ func newTokens(o TokenConfig) (t *tokens, err error) {
 		t.Claim = "sub"
 	}
 	if !strings.HasPrefix(o.Keys, "https://") && !strings.HasPrefix(o.Keys, "http://") {
-		t.file, err = reload.Open(parseKeys, o.Keys)
+		if t.file, err = reload.Open(parseKeys, o.Keys); err == nil && len(t.file.Get().Keys) == 0 {
+			err = fmt.Errorf("%s: %w", o.Keys, errNoKeys)
+		}
 	}
 	return t, err
 }
 
 var errNoKeys = errors.New("the key set contains no keys")
 
+// parseKeys parses a JWKS. An empty list of keys is valid, because that is how an issuer revokes its last key.
 func parseKeys(contents ...[]byte) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{}
 	if err := json.Unmarshal(contents[0], set); err != nil {
 		return nil, err
 	}
-	if len(set.Keys) == 0 {
+	if set.Keys == nil {
 		return nil, errNoKeys
 	}
 	return set, nil
@@ -104,22 +111,26 @@ func (t *tokens) check(text string, now time.Time) (name string, expires time.Ti
 var errUnknownKey = errors.New("the token is signed with an unknown key")
 
 // key returns the verification key with the given ID. A token without a key ID is accepted if the key set has only one
-// key.
+// key. As on a broker, the previous keys stay in use while the URL cannot be fetched (RefreshingHttpsJwks).
 func (t *tokens) key(id string, now time.Time) (any, error) {
 	if t.file != nil {
 		return keyOf(t.file.Get(), id)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if key, err := keyOf(t.keys, id); err == nil || now.Sub(t.fetchedAt) < keysPause {
-		return key, err
+	key, unknown := keyOf(t.keys, id)
+	if unknown == nil && now.Sub(t.fetchedAt) < keysRefresh || now.Sub(t.attemptedAt) < keysPause {
+		return key, unknown
 	}
-	t.fetchedAt = now // even if the fetch fails, so that bad tokens cannot trigger a fetch each time
+	t.attemptedAt = now // even if the fetch fails, so that bad tokens cannot trigger a fetch each time
 	set, err := t.fetch()
-	if err != nil {
+	switch {
+	case err != nil && unknown == nil:
+		return key, nil
+	case err != nil:
 		return nil, err
 	}
-	t.keys = set
+	t.keys, t.fetchedAt = set, now
 	return keyOf(set, id)
 }
 

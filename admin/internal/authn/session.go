@@ -57,6 +57,9 @@ func (a *Authenticator) UseCertificate(s *Session, state tls.ConnectionState) {
 
 // Begin starts a SASL exchange. It returns ErrIllegalState if SASL is disabled, an exchange is in progress, or the
 // client is authenticated with a session that never expires. Otherwise the error is nil or ErrUnsupportedMechanism.
+//
+// A client that re-authenticates with another enabled mechanism gets no error, but its session fails, as on a broker
+// (SaslServerAuthenticator.ReauthInfo.saslMechanismUnchanged).
 func (a *Authenticator) Begin(s *Session, mechanism string, credentials *image.ScramImage, now func() time.Time) error {
 	if len(a.mechanisms) == 0 || s.exchange != nil || s.principal != "" && s.expires.IsZero() {
 		return ErrIllegalState
@@ -65,6 +68,10 @@ func (a *Authenticator) Begin(s *Session, mechanism string, credentials *image.S
 	if !ok {
 		s.failed = true
 		return ErrUnsupportedMechanism
+	}
+	if s.principal != "" && mechanism != s.mechanism {
+		s.failed = true
+		return nil
 	}
 	s.mechanism, s.exchange = mechanism, x
 	return nil

@@ -16,7 +16,7 @@ import (
 //   - Broker addresses point to sidecars; see call.address. Like a broker, the sidecar reports an arbitrary live broker
 //     as the controller, because the quorum leader may not be a broker. That broker's address also leads to a sidecar.
 //   - In v0, an empty topic list means all topics. From v1, it means none, and null means all. From v12, a topic may be
-//     requested by ID.
+//     requested by ID. A repeated name or ID is returned once.
 //   - Topics are never auto-created, even if the request allows it.
 //   - A broker omits partitions whose leader lacks the client's listener. That cannot happen here.
 func (c *call) metadata(q *kmsg.MetadataRequest) kmsg.Response {
@@ -34,15 +34,17 @@ func (c *call) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 	if q.Topics == nil || c.version == 0 && len(q.Topics) == 0 {
 		return m.all(r)
 	}
-	asked := map[string]bool{} // deduplicates topics requested by name
+	seen := map[resource]bool{}
 	for i := range q.Topics {
-		if name := q.Topics[i].Topic; name != nil {
-			if asked[*name] {
-				continue
-			}
-			asked[*name] = true
+		t := &q.Topics[i]
+		key := resource{id: t.TopicID}
+		if !m.byID(t) {
+			key = resource{name: *t.Topic}
 		}
-		r.Topics = append(r.Topics, m.requested(&q.Topics[i]))
+		if !seen[key] {
+			seen[key] = true
+			r.Topics = append(r.Topics, m.requested(t))
+		}
 	}
 	return r
 }
@@ -129,10 +131,15 @@ func streamedMetadata(r *kmsg.MetadataResponse) *streamed {
 	return stream(r, &kmsg.MetadataResponse{Version: r.Version}, after)
 }
 
+// byID reports whether an entry of a Metadata request selects its topic by ID, in which case its name is ignored.
+func (m *topicMetadata) byID(q *kmsg.MetadataRequestTopic) bool {
+	return q.Topic == nil || m.c.version >= 10 && q.TopicID != [16]byte{}
+}
+
 // requested returns the metadata of a topic that the request names.
 func (m *topicMetadata) requested(q *kmsg.MetadataRequestTopic) kmsg.MetadataResponseTopic {
 	topics := m.c.view.Image.Topics()
-	if q.Topic == nil || m.c.version >= 10 && q.TopicID != [16]byte{} {
+	if m.byID(q) {
 		t, ok := topics.ByID(q.TopicID)
 		switch {
 		case !ok:

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -88,16 +87,17 @@ func (c *call) groupsComplete() bool {
 	return true
 }
 
-func lower(list []string) []string {
-	out := make([]string, len(list))
-	for i, s := range list {
-		out[i] = strings.ToLower(s)
+// lower returns a filter as a lowercase set, so that a long filter is not scanned for every group.
+func lower(list []string) map[string]bool {
+	out := map[string]bool{}
+	for _, s := range list {
+		out[strings.ToLower(s)] = true
 	}
 	return out
 }
 
-func wanted(filter []string, value string) bool {
-	return len(filter) == 0 || slices.Contains(filter, strings.ToLower(value))
+func wanted(filter map[string]bool, value string) bool {
+	return len(filter) == 0 || filter[strings.ToLower(value)]
 }
 
 // protocolType returns a group's protocol type. For a classic group, it is the type that the clients declared.

@@ -177,6 +177,9 @@ func (c *conn) process(ctx context.Context, h header, a api, body []byte) error 
 			return fmt.Errorf("%w while the metadata log is being replayed: %v", errAccessUnknown, h)
 		}
 	}
+	if err := call.checkAmplification(q); err != nil {
+		return fmt.Errorf("%w: %v", err, h)
+	}
 	response := call.respond(a, q)
 	if response == nil {
 		return fmt.Errorf("%w: %v", errUnanswerable, h)

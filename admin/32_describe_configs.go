@@ -21,7 +21,7 @@ import (
 //     logger levels exist only in the broker's memory.
 //   - A broker describes only itself and the cluster-wide defaults (the empty name), and so does a connection that
 //     represents a broker.
-//   - Sensitive values are null.
+//   - Sensitive values are null. An empty list of config names selects all configs, as a null list does.
 func (c *call) describeConfigs(q *kmsg.DescribeConfigsRequest) *kmsg.DescribeConfigsResponse {
 	r := reply[*kmsg.DescribeConfigsResponse](q)
 	for i := range q.Resources {
@@ -41,7 +41,7 @@ func (c *call) describeResource(
 		return r
 	}
 	for _, e := range c.configsOf(q) {
-		if q.ConfigNames != nil && !slices.Contains(q.ConfigNames, e.Name) {
+		if len(q.ConfigNames) > 0 && !slices.Contains(q.ConfigNames, e.Name) {
 			continue
 		}
 		if !all.IncludeSynonyms {

@@ -91,8 +91,10 @@ func (k configKey) sensitive() bool {
 	return known.kind == kmsg.ConfigTypePassword || record.SensitiveConfig(k.name)
 }
 
-// times converts a synonym's value to the unit of the config that inherits it.
+// times converts a synonym's value to the unit of the config that inherits it. Like Kafka's ConfigDef, it
+// trims the value.
 func (s synonym) times(value string) string {
+	value = strings.TrimSpace(value)
 	if s.factor == 1 {
 		return value
 	}

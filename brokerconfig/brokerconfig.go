@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -102,15 +103,15 @@ type Configs struct {
 
 // Broker returns a broker's effective value for a setting. Dynamic configuration takes precedence, with a per-broker
 // value overriding the cluster-wide one (DynamicBrokerConfig). It returns false if the setting is not in the log and
-// was not reported.
+// was not reported. The value is trimmed, because Kafka stores values as given and trims them when it parses them.
 func (c Configs) Broker(id kafka.NodeID, name string) (string, bool) {
 	for _, broker := range []string{strconv.Itoa(int(id)), ""} {
 		if value, ok := c.Log.Get(image.ConfigResource{Type: image.BrokerConfig, Name: broker}, name); ok {
-			return value, true
+			return strings.TrimSpace(value), true
 		}
 	}
 	if reported := c.Told.Of(id, name); len(reported) > 0 {
-		return reported[0].Value, true
+		return strings.TrimSpace(reported[0].Value), true
 	}
 	return "", false
 }

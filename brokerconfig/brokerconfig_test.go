@@ -112,3 +112,18 @@ func TestMinISRChanges(t *testing.T) {
 	require.Equal(t, want, slices.Collect(brokerconfig.MinISRChanges(two, one)))
 	require.Empty(t, slices.Collect(brokerconfig.MinISRChanges(one, one)))
 }
+
+func TestValuesAreTrimmed(t *testing.T) {
+	c := configs(t, new(brokerconfig.Told).With(1, []brokerconfig.Config{{Name: "offsets.retention.minutes", Value: "60 "}}),
+		`{"resourceType":4,"resourceName":"","name":"min.insync.replicas","value":" 2"}`,
+		`{"resourceType":2,"resourceName":"orders","name":"min.insync.replicas","value":"3\t"}`,
+		`{"resourceType":32,"resourceName":"g","name":"consumer.session.timeout.ms","value":" 50000 "}`)
+	value, _ := c.Broker(1, "offsets.retention.minutes")
+	require.Equal(t, "60", value)
+	for topic, want := range map[string]int{"orders": 3, "other": 2} {
+		n, _ := c.MinISR().Of(topic, 1)
+		require.Equal(t, want, n, topic)
+	}
+	timeout, _ := c.Group(1, "g", "consumer.session.timeout.ms")
+	require.EqualValues(t, 50000, timeout)
+}

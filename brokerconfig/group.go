@@ -22,7 +22,7 @@ func (c Configs) Group(coordinator kafka.NodeID, group, key string) (n int64, kn
 	if !own {
 		value, _ = c.Broker(coordinator, "group."+key)
 	}
-	n, err := strconv.ParseInt(value, 10, 64)
+	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 	if err != nil {
 		return 0, false
 	}

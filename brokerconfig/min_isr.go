@@ -3,6 +3,7 @@ package brokerconfig
 import (
 	"iter"
 	"strconv"
+	"strings"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -97,7 +98,7 @@ func precedes(a, b image.ConfigResource) bool {
 // positive parses a positive integer, and returns 0 for anything else, because Kafka does not allow min.insync.replicas
 // below 1.
 func positive(text string) int {
-	n, err := strconv.Atoi(text)
+	n, err := strconv.Atoi(strings.TrimSpace(text))
 	if err != nil {
 		return 0
 	}

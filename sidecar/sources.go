@@ -5,6 +5,7 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -192,7 +193,7 @@ func (s *Sidecar) deleteRetention() time.Duration {
 	if !ok {
 		return defaultRetention
 	}
-	d, err := time.ParseDuration(value + "ms")
+	d, err := time.ParseDuration(strings.TrimSpace(value) + "ms")
 	if err != nil {
 		return defaultRetention
 	}

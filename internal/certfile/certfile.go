@@ -5,12 +5,14 @@ package certfile
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
@@ -143,16 +145,52 @@ func KeyPair(content []byte, storePassword, keyPassword string) (*tls.Certificat
 	if err != nil {
 		return nil, err
 	}
-	var certs, keys []byte
+	var certs []*pem.Block
+	var keys []byte
 	for _, block := range blocks {
 		if block.Type == certificateBlock {
-			certs = append(certs, pem.EncodeToMemory(block)...)
+			certs = append(certs, block)
 		} else {
 			keys = append(keys, pem.EncodeToMemory(block)...)
 		}
 	}
-	pair, err := tls.X509KeyPair(certs, keys) // also checks that the key belongs to the certificate
-	return &pair, err
+	return pairUp(certs, keys)
+}
+
+// pairUp finds the certificate that belongs to the first key in keyPEM, and builds its chain from the other
+// certificates. A key store lists its certificates in any order, and may also hold unrelated trusted certificates.
+func pairUp(certs []*pem.Block, keyPEM []byte) (*tls.Certificate, error) {
+	var pair tls.Certificate
+	var others []*x509.Certificate
+	var firstErr error
+	for _, block := range certs {
+		if pair.Certificate == nil {
+			var err error
+			if pair, err = tls.X509KeyPair(pem.EncodeToMemory(block), keyPEM); err == nil {
+				continue
+			}
+			firstErr = cmp.Or(firstErr, err)
+		}
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil {
+			others = append(others, c)
+		}
+	}
+	if pair.Certificate == nil {
+		return nil, cmp.Or(firstErr, errors.New("no certificate found"))
+	}
+	leaf, err := x509.ParseCertificate(pair.Certificate[0]) // GODEBUG can leave pair.Leaf unset
+	if err != nil {
+		return nil, err
+	}
+	chain := []*x509.Certificate{leaf}
+	for i := 0; i < len(chain); i++ {
+		for _, c := range others { // a cross-signed CA has several certificates
+			if strings.EqualFold(c.Subject.String(), chain[i].Issuer.String()) && !slices.ContainsFunc(chain, c.Equal) {
+				chain, pair.Certificate = append(chain, c), append(pair.Certificate, c.Raw)
+			}
+		}
+	}
+	return &pair, nil
 }
 
 // JoinPEM returns the certificates in certPEM followed by the keys in keyPEM, as input for KeyPair. Either argument may
@@ -199,12 +237,15 @@ func keyInJKS(content []byte, storePassword, keyPassword string) ([]*pem.Block, 
 }
 
 func keyInPKCS12(content []byte, password string) ([]*pem.Block, error) {
-	key, leaf, others, err := pkcs12.DecodeChain(content, password)
-	if err != nil {
+	key, first, others, err := pkcs12.DecodeChain(content, password)
+	if err != nil && strings.Contains(err.Error(), "exactly one key bag") { // the library has no error value
+		return nil, errors.New("the PKCS12 file has several private keys; copy one to a new file with " +
+			"keytool -importkeystore -srcalias")
+	} else if err != nil {
 		return nil, pkcs12Error(err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
-	blocks := []*pem.Block{{Type: keyBlock, Bytes: der}, {Type: certificateBlock, Bytes: leaf.Raw}}
+	blocks := []*pem.Block{{Type: keyBlock, Bytes: der}, {Type: certificateBlock, Bytes: first.Raw}}
 	for _, c := range others {
 		blocks = append(blocks, &pem.Block{Type: certificateBlock, Bytes: c.Raw})
 	}

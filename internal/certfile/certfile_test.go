@@ -2,6 +2,7 @@ package certfile
 
 import (
 	"bytes"
+	"crypto/x509"
 	"os"
 	"slices"
 	"testing"
@@ -68,4 +69,25 @@ func TestKeyPair(t *testing.T) {
 	require.EqualError(t, err, "the JKS file has no private key")
 	_, err = KeyPair(read(t, "legacy.pem", "cert.pem"), "", "keypass")
 	require.ErrorContains(t, err, "openssl pkcs8")
+}
+
+// As in Java, a key is paired with its certificate wherever that is, and only its issuers are sent along with it.
+func TestKeyPairAmongOtherCertificates(t *testing.T) {
+	for _, file := range []string{"mixed.p12", "mixed.pem"} {
+		pair, err := KeyPair(read(t, file), "storepass", "")
+		require.NoError(t, err, file)
+		var names []string
+		for _, der := range pair.Certificate {
+			c, err := x509.ParseCertificate(der)
+			require.NoError(t, err)
+			names = append(names, c.Subject.CommonName)
+		}
+		require.Equal(t, []string{"leaf", "intermediate", "root"}, names, file)
+	}
+	_, err := KeyPair(JoinPEM(read(t, "cert.pem"), read(t, "mixed.pem")), "", "")
+	require.ErrorContains(t, err, "does not match")
+	_, err = KeyPair(read(t, "key.pem"), "", "")
+	require.EqualError(t, err, "no certificate found")
+	_, err = KeyPair(read(t, "keys.p12"), "storepass", "")
+	require.ErrorContains(t, err, "several private keys")
 }

@@ -121,6 +121,7 @@ func (c *commandConfig) inline(to *Secret, setting string, names ...string) {
 func (c *commandConfig) tls() {
 	t := &c.kafka.TLS
 	c.take("ssl.truststore.type", "ssl.keystore.type") // the content identifies the format
+	c.dropProbe("ssl.ca.location")
 	c.apply("tls.ca-file", "ssl.truststore.location", "ssl.ca.location")
 	c.inline(&t.CAText, "tls.ca-file", "ssl.truststore.certificates", "ssl.ca.pem")
 	c.apply("tls.ca-password", "ssl.truststore.password")
@@ -191,25 +192,83 @@ func (c *commandConfig) sasl() {
 }
 
 func (c *commandConfig) oauth() {
-	c.take("sasl.login.callback.handler.class", "sasl.oauthbearer.method")
+	handler, _ := c.take("sasl.login.callback.handler.class")
+	c.take("sasl.oauthbearer.method")
+	if !c.isSet("sasl.token-url") {
+		path, name := c.take(jaasPrefix + "oauth.access.token.location")
+		c.set("sasl.token-file", name, path)
+	}
 	endpoint, name := c.take("sasl.oauthbearer.token.endpoint.url", jaasPrefix+"oauth.token.endpoint.uri")
 	switch path, isFile := strings.CutPrefix(endpoint, "file:"); {
 	case c.isSet("sasl.token-file", "sasl.token-url"):
+	case endpoint == "":
+		c.rejectHandler(handler)
 	case isFile:
 		c.set("sasl.token-file", name, strings.TrimPrefix(path, "//"))
+	case localAddress.MatchString(endpoint):
+		c.set("sasl.token-url", name, "http://"+endpoint)
 	default:
 		c.set("sasl.token-url", name, endpoint)
 	}
 	c.suggest("sasl.token-url", "sasl.oauthbearer.token.endpoint.url")
 	c.apply("sasl.scope", "sasl.oauthbearer.scope", jaasPrefix+"scope", jaasPrefix+"oauth.scope")
+	if c.kafka.SASL.TokenURL != "" {
+		c.tokenEndpoint()
+	}
 	extensions, name := c.take("sasl.oauthbearer.extensions")
 	for _, key := range slices.Sorted(maps.Keys(c.properties)) {
-		if extension, ok := strings.CutPrefix(key, jaasPrefix+"extension_"); ok {
-			value, _ := c.take(key)
-			extensions, name = extensions+","+extension+"="+value, "sasl.jaas.config"
+		for _, prefix := range []string{"extension_", "oauth.sasl.extension."} {
+			if extension, ok := strings.CutPrefix(key, jaasPrefix+prefix); ok {
+				value, _ := c.take(key)
+				extensions, name = extensions+","+escapeExtension(extension+"="+value), "sasl.jaas.config"
+			}
 		}
 	}
 	c.set("sasl.extensions", name, extensions)
+}
+
+// localAddress matches a URL on this host that has no scheme. librdkafka assumes HTTP for any host, but that guess
+// would send the client secret over the network in plaintext.
+var localAddress = regexp.MustCompile(`^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?(/|$)`)
+
+// rejectHandler reports a login callback handler that gets its tokens by itself, which only a JVM can run.
+func (c *commandConfig) rejectHandler(class string) {
+	const cannotRun = "kraftside cannot run the class in sasl.login.callback.handler.class: "
+	switch {
+	case class == "", strings.HasPrefix(class, "org.apache.kafka."), strings.HasPrefix(class, "io.strimzi."):
+	case strings.HasSuffix(class, ".GcpLoginCallbackHandler"):
+		c.failf(cannotRun + "run Google's local auth server, kafka_gcp_credentials_server.py, set " +
+			`sasl.oauthbearer.token.endpoint.url to http://localhost:14293, and add the JAAS options ` +
+			`clientId="unused" and clientSecret="unused"`)
+	default:
+		c.failf(cannotRun + "set sasl.oauthbearer.token.endpoint.url to a token endpoint, or to file:PATH for a token " +
+			"that another process refreshes")
+	}
+}
+
+// tokenEndpoint applies the token endpoint's audience and trust store. Kafka's handler reads its ssl options from the
+// JAAS line, and Strimzi's handler reads the same options with the prefix "oauth.".
+func (c *commandConfig) tokenEndpoint() {
+	option := func(name string) []string {
+		return []string{jaasPrefix + "ssl.truststore." + name, jaasPrefix + "oauth.ssl.truststore." + name}
+	}
+	c.take(option("type")...)
+	c.dropProbe("https.ca.location")
+	use := func(setting string, names ...string) { // suggests no property, because each handler has its own names
+		value, name := c.take(names...)
+		c.set(setting, name, value)
+	}
+	use("sasl.audience", jaasPrefix+"oauth.audience")
+	use("sasl.token-ca-file", append(option("location"), "https.ca.location")...)
+	c.inline(&c.kafka.SASL.TokenCAText, "sasl.token-ca-file", append(option("certificates"), "https.ca.pem")...)
+	use("sasl.token-ca-password", option("password")...)
+}
+
+// dropProbe removes a librdkafka CA location with the value probe, which selects the system trust store.
+func (c *commandConfig) dropProbe(name string) {
+	if c.properties[name] == "probe" {
+		c.take(name)
+	}
 }
 
 // propertyName matches the names of Kafka properties. Any other key may be part of a secret, as after a lost backslash.

@@ -23,6 +23,8 @@ ssl.truststore.location=trust.jks
 ssl.truststore.password=secret2
 `
 
+const oauthProperties = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n"
+
 func TestCommandConfig(t *testing.T) {
 	scram := SASL{Mechanism: ScramSHA512, Username: "u", Password: "secret1"}
 	trust, off, none := TLS{Enabled: On, CAFile: "trust.jks", CAPassword: "secret2"}, TLS{Enabled: Off}, SASL{Mechanism: NoSASL}
@@ -71,6 +73,41 @@ func TestCommandConfig(t *testing.T) {
 				"sasl.oauthbearer.token.endpoint.url=https://idp/token\nsasl.jaas.config=M required clientId='id' " +
 				"clientSecret='secret1' scope='kafka' extension_logicalCluster='lkc-1' extension_identityPoolId='pool-1';",
 			tls: off, sasl: oauth,
+		},
+		"OAuth with a trust store and commas": {
+			properties: oauthProperties + "sasl.oauthbearer.token.endpoint.url=https://idp\nsasl.jaas.config=M required clientId=id " +
+				"clientSecret=secret1 ssl.truststore.location='idp.p12' ssl.truststore.password=secret2 ssl.truststore.type=PKCS12 " +
+				"extension_identityPoolId='pool-1,pool-2' extension_subject='CN=a, OU=b;c=d';",
+			tls: off, sasl: SASL{
+				Mechanism: OAuthBearer, Username: "id", Password: "secret1", TokenURL: "https://idp", TokenCAFile: "idp.p12",
+				TokenCAPassword: "secret2", Extensions: []string{"identityPoolId=pool-1,pool-2", "subject=CN=a, OU=b;c=d"},
+			},
+		},
+		"Strimzi": {
+			properties: oauthProperties + "sasl.login.callback.handler.class=io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler\n" +
+				"sasl.jaas.config=M required oauth.token.endpoint.uri='https://idp' oauth.client.id=id oauth.client.secret=secret1 " +
+				"oauth.audience=kafka oauth.ssl.truststore.location='idp.p12' oauth.ssl.truststore.password=secret2 " +
+				"oauth.ssl.truststore.type=PKCS12 oauth.sasl.extension.pool=a;",
+			tls: off, sasl: SASL{
+				Mechanism: OAuthBearer, Username: "id", Password: "secret1", TokenURL: "https://idp", Audience: "kafka",
+				TokenCAFile: "idp.p12", TokenCAPassword: "secret2", Extensions: []string{"pool=a"},
+			},
+		},
+		"Strimzi with inline PEM": {
+			properties: oauthProperties + "sasl.jaas.config=M required oauth.token.endpoint.uri='https://idp' oauth.client.id=id " +
+				"oauth.client.secret=secret1 oauth.ssl.truststore.certificates='ca text';",
+			tls: off, sasl: SASL{Mechanism: OAuthBearer, Username: "id", Password: "secret1", TokenURL: "https://idp", TokenCAText: "ca text"},
+		},
+		"Strimzi with a token file": {
+			properties: oauthProperties + "sasl.jaas.config=M required oauth.access.token.location='/run/t' oauth.audience=kafka;",
+			tls:        off, sasl: SASL{Mechanism: OAuthBearer, TokenFile: "/run/t"}, ignored: []string{"sasl.jaas.config oauth.audience"},
+		},
+		"librdkafka with Google's local server": {
+			properties: "security.protocol=SASL_SSL\nsasl.mechanisms=OAUTHBEARER\nsasl.oauthbearer.method=oidc\n" +
+				"sasl.oauthbearer.token.endpoint.url=localhost:14293\nsasl.oauthbearer.client.id=unused\n" +
+				"sasl.oauthbearer.client.secret=unused\nssl.ca.location=probe\nhttps.ca.location=probe",
+			tls:  TLS{Enabled: On},
+			sasl: SASL{Mechanism: OAuthBearer, Username: "unused", Password: "unused", TokenURL: "http://localhost:14293"},
 		},
 		"OAuth token file": {
 			properties: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=file:///run/t",
@@ -157,6 +194,10 @@ func TestCommandConfigErrors(t *testing.T) {
 		"security.protocol=SASL_SSL\nsasl.mechanism=secret1":                                                              "sasl.mechanism is invalid",
 		"config.providers=file": "config.providers is not supported",
 		scramProperties + `sasl.jaas.config=M required password="secret1"`: "sasl.jaas.config: the final semicolon is missing",
+
+		oauthProperties + "sasl.oauthbearer.token.endpoint.url=localhost.example:80":                                     "expected URL",
+		oauthProperties + "sasl.login.callback.handler.class=com.example.secret1":                                        "cannot run the class in sasl.login.callback.handler.class",
+		oauthProperties + "sasl.login.callback.handler.class=com.google.cloud.hosted.kafka.auth.GcpLoginCallbackHandler": "kafka_gcp_credentials_server.py",
 	} {
 		_, err := loadProperties(t, properties)
 		require.ErrorContains(t, err, want)
@@ -213,7 +254,7 @@ func TestControllersInheritKerberos(t *testing.T) {
 func TestFingerprintCoversSecrets(t *testing.T) {
 	c, err := loadProperties(t, scramProperties)
 	require.NoError(t, err)
-	secrets := []*Secret{&c.Kafka.TLS.CAText, &c.Kafka.TLS.CertText, &c.Kafka.TLS.KeyText}
+	secrets := []*Secret{&c.Kafka.TLS.CAText, &c.Kafka.TLS.CertText, &c.Kafka.TLS.KeyText, &c.Kafka.SASL.TokenCAText}
 	for _, s := range c.settings() {
 		if s.isSecret() {
 			secrets = append(secrets, s.value.(*scalar[Secret]).target)
@@ -228,5 +269,24 @@ func TestFingerprintCoversSecrets(t *testing.T) {
 		require.NoError(t, err)
 		require.NotEqual(t, before, after)
 		require.NotContains(t, after, "rotated")
+	}
+}
+
+func TestExtensionSeparators(t *testing.T) {
+	for text, want := range map[string][]string{
+		"a=1,b=2; c=3 d=4,":  {"a=1", "b=2", "c=3", "d=4"},
+		"pool=p-1,p-2, b=2":  {"pool=p-1,p-2", "b=2"},
+		`pool=p-1\,p-2`:      {"pool=p-1,p-2"},
+		`dn=CN=a\, OU=b,c=3`: {"dn=CN=a, OU=b", "c=3"},
+	} {
+		args := []string{"--kafka.sasl.mechanism=OAUTHBEARER", "--kafka.sasl.token-file=t", "--kafka.sasl.extensions", text}
+		c, err := load(t, "kafka: {bootstrap: [a:9092]}", nil, args...)
+		require.NoError(t, err, text)
+		require.Equal(t, want, c.Kafka.SASL.Extensions)
+		effective, err := c.Effective()
+		require.NoError(t, err)
+		c, err = load(t, effective, nil)
+		require.NoError(t, err, text)
+		require.Equal(t, want, c.Kafka.SASL.Extensions, "the effective configuration loads with the same values")
 	}
 }

@@ -83,9 +83,14 @@ type SASL struct {
 	TokenFile    string
 	// TokenURL is an OAuth token endpoint, for which Username and the password are the client ID and secret.
 	TokenURL, Scope string
-	Extensions      []string // KEY=VALUE
-	Kerberos        Kerberos
-	AWS             AWS
+	Audience        string
+	// TokenCAFile holds the CAs that verify TokenURL. TokenCAText is PEM text from Kafka.CommandConfig in its place. If
+	// both are empty, the system trust store applies.
+	TokenCAFile                  string
+	TokenCAText, TokenCAPassword Secret
+	Extensions                   []string // KEY=VALUE
+	Kerberos                     Kerberos
+	AWS                          AWS
 }
 
 func (k *Kafka) settings() []setting {
@@ -103,7 +108,8 @@ func (s *Security) settings() []setting {
 		{"tls.enabled", choice(&t.Enabled, Auto, On, Off),
 			"whether to use TLS; auto enables it if any tls file or name setting is set"},
 		{"tls.ca-file", filePath(&t.CAFile),
-			"PEM, JKS or PKCS12 file of trusted CA certificates; default: the system trust store"},
+			"PEM, JKS or PKCS12 file of trusted CA certificates, or a directory of PEM files; " +
+				"default: the system trust store"},
 		{"tls.ca-password", secret(&t.CAPassword), "password of tls.ca-file, if it is a PKCS12 file"},
 		{"tls.cert-file", filePath(&t.CertFile),
 			"PEM file of the client certificate and any intermediate certificates (mTLS)"},
@@ -128,7 +134,11 @@ func (s *Security) settings() []setting {
 		{"sasl.token-url", endpoint(&a.TokenURL),
 			"OAuth token endpoint for OAUTHBEARER; the username and password are the client ID and secret"},
 		{"sasl.scope", text(&a.Scope, "SCOPE"), "space-separated scopes to request from sasl.token-url"},
-		{"sasl.extensions", words(&a.Extensions, "KEY=VALUE", "", extension),
+		{"sasl.audience", text(&a.Audience, "NAME"), "audience to request from sasl.token-url"},
+		{"sasl.token-ca-file", filePath(&a.TokenCAFile),
+			"trusted CA certificates for sasl.token-url, in any form of tls.ca-file; default: the system trust store"},
+		{"sasl.token-ca-password", secret(&a.TokenCAPassword), "password of sasl.token-ca-file, if it is a PKCS12 file"},
+		{"sasl.extensions", extensions(&a.Extensions),
 			"SASL extensions for OAUTHBEARER, such as logicalCluster=lkc-123"},
 	}, a.Kerberos.settings()...)
 }
@@ -180,6 +190,11 @@ func (a *SASL) inherit(from *SASL) {
 				a.AWS = from.AWS
 			}
 			a.TokenFile, a.TokenURL, a.Scope = from.TokenFile, from.TokenURL, cmp.Or(a.Scope, from.Scope)
+			a.Audience = cmp.Or(a.Audience, from.Audience)
+			if a.TokenCAFile == "" {
+				a.TokenCAFile, a.TokenCAText = from.TokenCAFile, from.TokenCAText
+				a.TokenCAPassword = cmp.Or(a.TokenCAPassword, from.TokenCAPassword)
+			}
 		}
 		if a.Extensions == nil {
 			a.Extensions = from.Extensions
@@ -192,10 +207,28 @@ func (a *SASL) inherit(from *SASL) {
 	}
 }
 
-// extension validates a SASL extension (RFC 7628).
-func extension(s string) (string, bool) { return s, validExtension.MatchString(s) }
+// extensions returns a list setting for SASL extensions (RFC 7628). A value may contain commas, semicolons and spaces,
+// so these separate two items only if KEY= follows. As in librdkafka, a backslash escapes a separator.
+func extensions(target *[]string) value {
+	return &texts{
+		target: target, item: "KEY=VALUE", cut: cutExtensions, escape: escapeExtension,
+		parse: func(s string) (string, bool) { return s, validExtension.MatchString(s) },
+	}
+}
 
-var validExtension = regexp.MustCompile(`^[A-Za-z]+=[!-~]+$`)
+var (
+	validExtension = regexp.MustCompile(`^[A-Za-z]+=[ -~]+$`)
+	// nextExtension matches the last character of an extension, the separators, and the key of the next extension.
+	nextExtension    = regexp.MustCompile(`([^\\,;\s])([,;\s]+)([A-Za-z]+=)`)
+	escapedSeparator = regexp.MustCompile(`\\([,;\s])`)
+)
+
+func cutExtensions(s string) []string {
+	s = nextExtension.ReplaceAllString(strings.Trim(s, ",; \t\r\n"), "$1\n$3")
+	return trimmed(strings.Split(escapedSeparator.ReplaceAllString(s, "$1"), "\n"))
+}
+
+func escapeExtension(s string) string { return nextExtension.ReplaceAllString(s, `$1\$2$3`) }
 
 func (a *SASL) hasPassword() bool { return a.PasswordFile != "" || a.Password != "" }
 
@@ -232,6 +265,9 @@ func (s *Security) validateSASL(prefix string) error {
 	if a.Mechanism != OAuthBearer && (a.TokenURL != "" || a.Scope != "" || len(a.Extensions) > 0) {
 		return fmt.Errorf("%s, %s and %s apply only if %s is %s", set("token-url"), set("scope"), set("extensions"),
 			set("mechanism"), OAuthBearer)
+	}
+	if a.TokenURL == "" && (a.Audience != "" || a.TokenCAFile != "") {
+		return fmt.Errorf("%s and %s apply only if %s is set", set("audience"), set("token-ca-file"), set("token-url"))
 	}
 	if err := a.validateKerberosAndAWS(set); err != nil || a.Mechanism == GSSAPI || a.UsesIAM() {
 		return err

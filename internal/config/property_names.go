@@ -62,7 +62,10 @@ func (c *commandConfig) suggest(setting string, names ...string) {
 
 // present returns the settings of s that have a value, including those that inline PEM text provides.
 func (s *Security) present() (settings []string) {
-	inline := map[string]Secret{"tls.ca-file": s.TLS.CAText, "tls.cert-file": s.TLS.CertText, "tls.key-file": s.TLS.KeyText}
+	inline := map[string]Secret{
+		"tls.ca-file": s.TLS.CAText, "tls.cert-file": s.TLS.CertText, "tls.key-file": s.TLS.KeyText,
+		"sasl.token-ca-file": s.SASL.TokenCAText,
+	}
 	for _, one := range s.settings() {
 		if cmp.Or(shown(one.value), inline[one.key].String()) != "" {
 			settings = append(settings, one.key)

@@ -274,6 +274,8 @@ type texts struct {
 	cut func(string) []string
 	// whole is true if the items of a YAML sequence must not be split further.
 	whole bool
+	// escape, if not nil, writes an item so that cut does not split it.
+	escape func(string) string
 }
 
 // words returns a list setting whose items contain no commas or whitespace.
@@ -341,6 +343,9 @@ func (l *texts) set(items []string) error {
 func (l *texts) node() *yaml.Node {
 	n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for _, s := range *l.target {
+		if l.escape != nil {
+			s = l.escape(s)
+		}
 		n.Content = append(n.Content, textNode(s))
 	}
 	return n

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/config"
 )
 
 // trustedVariable is the environment variable that names the certificate for a child process to verify.
@@ -43,4 +45,29 @@ func TestAuthoritiesOfTheSystem(t *testing.T) {
 	require.True(t, trusts(own, empty))
 	require.True(t, trusts(other, filepath.Dir(other)), "SSL_CERT_FILE alone does not determine the trusted CAs")
 	require.False(t, trusts(other, empty))
+}
+
+func TestCADirectory(t *testing.T) {
+	dir, first, second := t.TempDir(), newAuthority(t), newAuthority(t)
+	a := New("kafka", config.Security{TLS: config.TLS{Enabled: config.On, CAFile: dir}}, "v1")
+	trusted := func() (all []bool) {
+		pool, _, err := a.roots()
+		require.NoError(t, err)
+		for _, ca := range []*authority{first, second} {
+			_, err := ca.cert.Verify(x509.VerifyOptions{Roots: pool})
+			all = append(all, err == nil)
+		}
+		return all
+	}
+	_, _, err := a.roots()
+	require.EqualError(t, err, "kafka.tls.ca-file: "+dir+": no PEM certificate found")
+
+	for name, content := range map[string][]byte{"a.pem": first.pem(), "b.crt": second.pem(), "README": []byte("text")} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o644))
+	}
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "..data"), 0o755))
+	require.NoError(t, os.Symlink("absent", filepath.Join(dir, "broken")))
+	require.Equal(t, []bool{true, true}, trusted())
+	require.NoError(t, os.Symlink("a.pem", filepath.Join(dir, "5ad8a5d6.0")))
+	require.Equal(t, []bool{true, false}, trusted(), "OpenSSL trusts only the files with hashed names")
 }

@@ -68,6 +68,10 @@ func (a *Access) checkLogin() (err error) {
 		err = a.checkKerberosFiles()
 	case s.Mechanism == config.OAuthBearer && s.TokenURL == "":
 		_, err = a.token()
+	case s.Mechanism == config.OAuthBearer:
+		if _, err = a.password(); err == nil {
+			_, err = a.tokenRoots()
+		}
 	case a.mechanism() != nil:
 		_, err = a.password()
 	}

@@ -7,6 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/certfile"
@@ -65,25 +68,61 @@ func (a *Access) verify(chain []*x509.Certificate, roots *x509.CertPool, name st
 // roots returns the trusted CAs and the format that they were in. The pool is nil for the system trust store.
 func (a *Access) roots() (pool *x509.CertPool, format string, err error) {
 	t := &a.security.TLS
-	content, err := fileOrText(t.CAFile, t.CAText)
+	return a.trustStore("tls.ca", t.CAFile, t.CAText, t.CAPassword)
+}
+
+// trustStore reads CAs from path or, if path is empty, from text. The pool is nil if both are empty. setting is the
+// common prefix of the -file and -password settings.
+func (a *Access) trustStore(
+	setting, path string, text, password config.Secret,
+) (pool *x509.CertPool, format string, err error) {
+	content, err := fileOrText(path, text)
+	if info, statErr := os.Stat(path); statErr == nil && info.IsDir() {
+		content, err = readCADirectory(path)
+	}
 	if err == nil && content == nil {
 		return nil, "", nil
 	}
 	var certs []*x509.Certificate
 	if err == nil {
-		certs, err = certfile.Trusted(content, string(t.CAPassword))
-		err = inFile(t.CAFile, err)
+		certs, err = certfile.Trusted(content, string(password))
+		err = inFile(path, err)
 	}
 	if errors.Is(err, certfile.ErrPassword) {
-		return nil, "", a.fileError(err, "tls.ca-file", "tls.ca-password")
+		return nil, "", a.fileError(err, setting+"-file", setting+"-password")
 	} else if err != nil {
-		return nil, "", a.fileError(err, "tls.ca-file")
+		return nil, "", a.fileError(err, setting+"-file")
 	}
 	pool = x509.NewCertPool()
 	for _, c := range certs {
 		pool.AddCert(c)
 	}
 	return pool, certfile.Format(content), nil
+}
+
+// hashedName matches the file names that openssl rehash creates for certificates.
+var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.\d+$`)
+
+// readCADirectory returns the PEM certificates in a directory, and is never nil without an error. If any file has a
+// hashed name, it reads only those files, because OpenSSL, and therefore librdkafka, trusts no others.
+func readCADirectory(dir string) ([]byte, error) {
+	entries, err := os.ReadDir(dir)
+	hashed := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return hashedName.MatchString(e.Name()) })
+	all := []byte{}
+	for _, e := range entries {
+		if hashed && !hashedName.MatchString(e.Name()) {
+			continue
+		}
+		// Subdirectories, broken links and unreadable private keys are common next to certificates.
+		path := filepath.Join(dir, e.Name())
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if content, err := readFile(path); err == nil {
+			all = append(all, certfile.JoinPEM(content, nil)...)
+		}
+	}
+	return all, err
 }
 
 // keyPair returns the client certificate, or nil if none is configured.

@@ -24,6 +24,8 @@ kafka:
     token-file: ""
     token-url: ""
     scope: ""
+    audience: ""
+    token-ca-file: ""
     extensions: []
     kerberos:
       service-name: ""
@@ -55,6 +57,8 @@ controllers:
     token-file: ""
     token-url: ""
     scope: ""
+    audience: ""
+    token-ca-file: ""
     extensions: []
     kerberos:
       service-name: ""

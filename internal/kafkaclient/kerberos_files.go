@@ -12,13 +12,14 @@ import (
 	krbclient "github.com/jcmturner/gokrb5/v8/client"
 	krbconfig "github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/credentials"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 	"golang.org/x/crypto/cryptobyte"
 
 	"github.com/kraftside/kraftside/internal/textfile"
 )
 
-// kerberosFiles holds the contents of krb5.conf, and of the keytab or the ticket cache.
+// kerberosFiles holds the settings in krb5.conf, and the content of the keytab or the ticket cache.
 type kerberosFiles struct{ config, credentials string }
 
 func (a *Access) kerberosConfigFile() string {
@@ -43,7 +44,7 @@ func (a *Access) kerberosCredentials() (path string, settings []string) {
 var cacheType = regexp.MustCompile(`^[A-Z]{3,}:`)
 
 func (a *Access) readKerberosFiles() (kerberosFiles, error) {
-	conf, err := readFile(a.kerberosConfigFile())
+	conf, err := readKerberosConfig(a.kerberosConfigFile())
 	if err != nil {
 		return kerberosFiles{}, a.fileError(err, "sasl.kerberos.config-file")
 	}
@@ -55,7 +56,7 @@ func (a *Access) readKerberosFiles() (kerberosFiles, error) {
 	if err != nil {
 		return kerberosFiles{}, a.fileError(err, settings...)
 	}
-	return kerberosFiles{string(conf), string(content)}, nil
+	return kerberosFiles{conf, string(content)}, nil
 }
 
 // checkKerberosFiles returns an error if the Kerberos files are unusable. It does not contact the KDC.
@@ -85,28 +86,6 @@ func (a *Access) newKerberosClient(files kerberosFiles) (*krbclient.Client, erro
 	return client, nil
 }
 
-var (
-	// unusedDirective matches valid krb5.conf lines that gokrb5 rejects. RHEL's default file has the value fallback.
-	unusedDirective = regexp.MustCompile(`(?m)^[ \t]*(?:include(?:dir)?[ \t]|dns_canonicalize_hostname\b).*$`)
-	dnsLookupKDC    = regexp.MustCompile(`(?m)^\s*dns_lookup_kdc\b`)
-)
-
-func parseKerberosConfig(text string) (conf *krbconfig.Config, err error) {
-	defer func() {
-		if recover() != nil { // gokrb5 panics on some misplaced braces
-			conf, err = nil, errors.New("the file is malformed")
-		}
-	}()
-	conf, err = krbconfig.NewFromString(unusedDirective.ReplaceAllString(text, ""))
-	if _, onlyKerberos4 := errors.AsType[krbconfig.UnsupportedDirective](err); err != nil && !onlyKerberos4 {
-		return nil, err
-	}
-	if !dnsLookupKDC.MatchString(text) {
-		conf.LibDefaults.DNSLookupKDC = true // the default of MIT Kerberos and Java, for a realm without kdc entries
-	}
-	return conf, nil
-}
-
 // clientFromKeytab returns a client for a principal in a keytab. The default is the keytab's first principal.
 func clientFromKeytab(content []byte, principal string, conf *krbconfig.Config) (*krbclient.Client, error) {
 	keys := keytab.New()
@@ -126,8 +105,16 @@ func clientFromKeytab(content []byte, principal string, conf *krbconfig.Config) 
 	}
 	// As Java does, offer only the encryption types for which the keytab has a key.
 	offered := &conf.LibDefaults.DefaultTktEnctypeIDs
+	isSHA1 := func(t int32) bool {
+		return t == etypeID.AES256_CTS_HMAC_SHA1_96 || t == etypeID.AES128_CTS_HMAC_SHA1_96
+	}
+	sha1 := slices.DeleteFunc(slices.Clone(*offered), func(t int32) bool { return !isSHA1(t) })
 	if *offered = slices.DeleteFunc(*offered, func(t int32) bool { return !slices.Contains(types, t) }); len(*offered) == 0 {
 		return nil, errors.New("the keytab has no key of a type in default_tkt_enctypes of krb5.conf")
+	}
+	// The offer also selects the session key, and by default MIT's KDC has no SHA-2 key for its own principal.
+	if !slices.ContainsFunc(*offered, isSHA1) && !slices.Contains(*offered, etypeID.RC4_HMAC) {
+		*offered = append(*offered, sha1...)
 	}
 	at := strings.LastIndex(principal, "@")
 	// Active Directory does not support FAST negotiation, and gokrb5 does not use FAST anyway.

@@ -26,7 +26,7 @@ import (
 const exampleRealm = "EXAMPLE.TEST"
 
 func krb5Conf(kdc string) []byte {
-	return fmt.Appendf(nil, "includedir /etc/krb5.conf.d/\n[libdefaults]\n default_realm = %[1]s\n dns_lookup_kdc = false\n"+
+	return fmt.Appendf(nil, "includedir testdata/absent/\n[libdefaults]\n default_realm = %[1]s\n dns_lookup_kdc = false\n"+
 		" dns_canonicalize_hostname = fallback\n udp_preference_limit = 1\n[realms]\n %[1]s = {\n  kdc = %s\n }\n", exampleRealm, kdc)
 }
 

@@ -52,6 +52,7 @@ func TestKerberos(t *testing.T) {
 	t.Run("client.properties", k.clientProperties)
 	t.Run("ticket expiry and key rotation", k.expiry)
 	t.Run("ticket cache renewal", k.cacheRenewal)
+	t.Run("SHA-2 keys", k.sha2)
 	t.Run("advice", k.advice)
 	t.Run("KDC outage", k.outage)
 }
@@ -166,6 +167,13 @@ func (k *kerberized) cacheRenewal(t *testing.T) {
 	require.Contains(t, a.Advice(k.connect(t, a)), "kinit")
 	k.kdc.run(t, "kinit", "-k", "-t", keytab, "-c", cache, "person")
 	require.NoError(t, k.connect(t, a))
+}
+
+// sha2 uses a keytab that has only the encryption type aes256-sha2 (RFC 8009).
+func (k *kerberized) sha2(t *testing.T) {
+	k.addClient(t, "modern", "")
+	keytab := k.kdc.newKeys(t, "modern", "modern.keytab", "-e aes256-cts-hmac-sha384-192:normal")
+	require.NoError(t, k.connect(t, k.withSettings(t, "keytab-file="+keytab)))
 }
 
 func (k *kerberized) advice(t *testing.T) {

@@ -52,6 +52,12 @@ func (m kerberosMechanism) Authenticate(ctx context.Context, address string) (sa
 	go func() {
 		var r result
 		r.session, r.token, r.err = m.begin(ctx, host)
+		if e, ok := errors.AsType[*kerberosError](r.err); ok && e.tryQualified {
+			dns := net.DefaultResolver
+			if name := qualifiedName(ctx, host, dns.LookupHost, dns.LookupAddr); name != "" {
+				r.session, r.token, r.err = m.begin(ctx, name)
+			}
+		}
 		done <- r
 	}()
 	select {
@@ -71,6 +77,23 @@ func serviceHost(ctx context.Context, address string) (string, error) {
 		}
 	}
 	return strings.ToLower(strings.TrimSuffix(host, ".")), err
+}
+
+// qualifiedName returns the fully qualified form of a short host name, or "". Like Java's PrincipalName, it accepts
+// only a name that extends host, so that a forged DNS response cannot select an unrelated service.
+func qualifiedName(
+	ctx context.Context, host string, forward, reverse func(context.Context, string) ([]string, error),
+) string {
+	addresses, _ := forward(ctx, host) // after a failed lookup, the caller reports its original error
+	for _, address := range addresses {
+		names, _ := reverse(ctx, address)
+		for _, name := range names {
+			if name = strings.ToLower(strings.TrimSuffix(name, ".")); strings.HasPrefix(name, host+".") {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // begin returns the first GSSAPI token for a server, requesting tickets from the KDC if necessary.
@@ -130,7 +153,9 @@ func (m kerberosMechanism) begin(ctx context.Context, host string) (session sasl
 
 // fail remembers and returns the error of a request for a service ticket or, if principal is "", of the login.
 func (k *kerberosLogin) fail(principal string, cause error) error {
-	err := &kerberosError{principal, cause.Error()}
+	err := &kerberosError{principal: principal, cause: cause.Error()}
+	err.tryQualified = strings.Contains(err.cause, unknownService) && k.client != nil &&
+		k.client.Config.LibDefaults.DNSCanonicalizeHostname
 	if _, fromKDC, found := strings.Cut(err.cause, "KRB Error: "); found {
 		err.cause = fromKDC
 	}
@@ -159,6 +184,8 @@ func (k *kerberosLogin) release() {
 type kerberosError struct {
 	principal string // the service principal, or "" if the login failed
 	cause     string
+	// tryQualified is set if the KDC does not know the principal, and krb5.conf allows a DNS lookup of its host.
+	tryQualified bool
 }
 
 func (e *kerberosError) Error() string {

@@ -174,3 +174,17 @@ func TestSilentKDCDoesNotDelayShutdown(t *testing.T) {
 	_, _, err := a.mechanism().Authenticate(ctx, "kafka-1:9092")
 	require.ErrorIs(t, err, context.Canceled)
 }
+
+func TestQualifiedName(t *testing.T) {
+	dns := func(_ context.Context, key string) ([]string, error) {
+		return map[string][]string{
+			"kafka-1": {"192.0.2.1"}, "kafka": {"192.0.2.1"}, "kafka-1.example.test": {"192.0.2.1"},
+			"192.0.2.1": {"other.example.test.", "Kafka-1.Example.Test."},
+		}[key], nil
+	}
+	for host, want := range map[string]string{
+		"kafka-1": "kafka-1.example.test", "kafka": "", "kafka-1.example.test": "", "unknown": "",
+	} {
+		require.Equal(t, want, qualifiedName(t.Context(), host, dns, dns), host)
+	}
+}

@@ -47,7 +47,8 @@ func (m iamMechanism) Authenticate(ctx context.Context, address string) (sasl.Se
 	}
 	region := regionOf(host)
 	id, err := m.aws.get(ctx, func(ctx context.Context) (awsIdentity, time.Time, error) {
-		return loadAWSIdentity(ctx, &m.security.SASL.AWS, region)
+		return loadAWSIdentity(ctx, &m.security.SASL.AWS,
+			cmp.Or(region, regionInName.FindString(strings.ToLower(host))))
 	})
 	if err != nil {
 		return nil, nil, err
@@ -73,6 +74,10 @@ var errNoRegion = errors.New("the broker's host name contains no AWS region, and
 var hostRegion = regexp.MustCompile(
 	`\.([a-z]+(?:-[a-z]+)+-\d+)\.(?:vpce\.)?(?:amazonaws\.|api\.amazonwebservices\.|(?:api|on)\.aws\b)`)
 
+// regionInName matches a region anywhere in a custom domain name. It applies only if no region is configured.
+var regionInName = regexp.MustCompile(
+	`\b[a-z]{2}-(?:gov-)?(?:central|(?:north|south)(?:east|west)?|east|west)-\d\b`)
+
 // regionOf returns the AWS region in a host name, or "".
 func regionOf(host string) string {
 	if m := hostRegion.FindStringSubmatch(strings.ToLower(host)); m != nil {
@@ -87,7 +92,7 @@ func loadAWSIdentity(ctx context.Context, s *config.AWS, brokerRegion string) (a
 	// The session name is part of the principal, which must not change when a connection re-authenticates (KIP-368). By
 	// default, the SDK generates a new name for every request.
 	session := func(configured string) string { return cmp.Or(s.RoleSessionName, configured, softwareName) }
-	c, err := awsconfig.LoadDefaultConfig(ctx,
+	options := []func(*awsconfig.LoadOptions) error{
 		awsconfig.WithSharedConfigProfile(s.Profile),
 		awsconfig.WithDefaultRegion(cmp.Or(s.STSRegion, brokerRegion)),
 		awsconfig.WithLogger(logging.Nop{}),
@@ -97,11 +102,15 @@ func loadAWSIdentity(ctx context.Context, s *config.AWS, brokerRegion string) (a
 		awsconfig.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
 			o.RoleSessionName = session(o.RoleSessionName)
 		}),
-	)
+	}
+	c, err := awsconfig.LoadDefaultConfig(ctx, options...)
 	if err != nil {
 		return awsIdentity{}, time.Time{}, newAWSError(err)
 	}
-	if c.Region == "" {
+	if c.Region == "" { // the instance's region is the last resort, as in Java's DefaultAwsRegionProviderChain
+		c, err = awsconfig.LoadDefaultConfig(ctx, append(options, awsconfig.WithEC2IMDSRegion())...)
+	}
+	if err != nil || c.Region == "" {
 		return awsIdentity{}, time.Time{}, errNoRegion
 	}
 	provider := c.Credentials

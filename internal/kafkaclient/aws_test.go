@@ -335,3 +335,25 @@ func TestRegionOf(t *testing.T) {
 		require.Equal(t, want, regionOf(host), host)
 	}
 }
+
+// Like aws-msk-iam-auth, kraftside finds the region of a custom domain name in that name, or in the instance metadata.
+func TestRegionOfCustomDomain(t *testing.T) {
+	instance := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "60")
+		fmt.Fprint(w, `{"region":"ca-west-1"}`)
+	}))
+	defer instance.Close()
+	for _, c := range []struct{ host, configured, want string }{
+		{"b-1.kafka.example.test", "", "ca-west-1"},
+		{"b-1.msk-ap-southeast-2.example.test", "", "ap-southeast-2"},
+		{"b-1.us-gov-west-1.example.test", "", "us-gov-west-1"},
+		{"b-1.us-east-1.example.test", "eu-west-1", "eu-west-1"},
+	} {
+		isolateAWS(t, append([]string{
+			"AWS_EC2_METADATA_SERVICE_ENDPOINT=" + instance.URL, "AWS_EC2_METADATA_DISABLED=false", "AWS_REGION=" + c.configured,
+		}, staticKeys...)...)
+		_, payload, err := iamAccess(config.AWSMSKIAM, config.AWS{}).mechanism().Authenticate(t.Context(), c.host+":9098")
+		require.NoError(t, err, c.host)
+		require.Contains(t, string(payload), "/"+c.want+"/kafka-cluster/", c.host)
+	}
+}

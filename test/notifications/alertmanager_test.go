@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -47,11 +48,12 @@ func alertmanagerTool(t *testing.T, name string) string {
 // grouping, and returns its base URL, which contains the secret.
 func startAlertmanager(t *testing.T, logDir, receiver string) string {
 	address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
-	return startReplica(t, filepath.Join(logDir, "alertmanager.log"), receiver, address, "--cluster.listen-address=")
+	return startReplica(t, filepath.Join(logDir, "alertmanager.log"), receiver, address, time.Second,
+		"--cluster.listen-address=")
 }
 
-// startReplica is like startAlertmanager, with the given listen address and cluster flags.
-func startReplica(t *testing.T, log, receiver, address string, cluster ...string) string {
+// startReplica is like startAlertmanager, with the given listen address, group_interval and cluster flags.
+func startReplica(t *testing.T, log, receiver, address string, interval time.Duration, cluster ...string) string {
 	dir := t.TempDir()
 	config := filepath.Join(dir, "alertmanager.yml")
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, `
@@ -59,14 +61,14 @@ route:
   receiver: test
   group_by: ['...']
   group_wait: 1s
-  group_interval: 1s
+  group_interval: %v
   repeat_interval: 24h
 receivers:
   - name: test
     webhook_configs:
       - url: %s
         send_resolved: true
-`, receiver), 0o600))
+`, interval, receiver), 0o600))
 	p := &process{log: log, command: append([]string{
 		alertmanagerTool(t, "alertmanager"), "--config.file", config, "--storage.path", dir, "--log.level", "debug",
 		"--web.listen-address", address, "--web.route-prefix", "/" + secret,

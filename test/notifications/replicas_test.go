@@ -28,12 +28,16 @@ import (
 // one page and one resolution.
 func TestClusteredAlertmanagers(t *testing.T) {
 	pager, port, gossip := newReceiver(t, "pager", decodeAlertmanager), freePort(t), freePort(t)
+	// As in Alertmanager's defaults, the group interval exceeds the peer timeout. Otherwise, the second replica would
+	// still be holding the firing alert when the first notifies of the resolution, whatever the client does.
+	const groupInterval, peerTimeout = 7 * time.Second, "--cluster.peer-timeout=2s"
 	var replicas []string
-	for _, n := range []int{1, 2} {
+	for _, n := range []int{2, 3} { // on 127.0.0.1, freePort holds the UDP port that gossip needs
 		replicas = append(replicas, startReplica(t, filepath.Join(t.TempDir(), "log"), pager.url,
-			fmt.Sprintf("127.0.0.%d:%d", n, port), fmt.Sprintf("--cluster.listen-address=127.0.0.%d:%d", n, gossip),
+			fmt.Sprintf("127.0.0.%d:%d", n, port), groupInterval, peerTimeout,
+			fmt.Sprintf("--cluster.listen-address=127.0.0.%d:%d", n, gossip),
 			fmt.Sprintf("--cluster.advertise-address=127.0.0.%d:%d", n, gossip),
-			fmt.Sprintf("--cluster.peer=127.0.0.%d:%d", 3-n, gossip), "--cluster.peer-timeout=3s"))
+			fmt.Sprintf("--cluster.peer=127.0.0.%d:%d", 5-n, gossip)))
 	}
 	awaitMetric := func(series string, atLeast int) {
 		for _, replica := range replicas {
@@ -46,7 +50,7 @@ func TestClusteredAlertmanagers(t *testing.T) {
 		}
 	}
 	awaitMetric("alertmanager_cluster_members", 2)
-	serveHeadlessService(t, [4]byte{127, 0, 0, 1}, [4]byte{127, 0, 0, 2})
+	serveHeadlessService(t, [4]byte{127, 0, 0, 2}, [4]byte{127, 0, 0, 3})
 
 	c := config.Default().Notify
 	c.For, c.Alertmanager.URL = 0, config.Secret(fmt.Sprintf("http://alertmanager-operated.test:%d/%s", port, secret))

@@ -210,6 +210,10 @@ monitoring:
     labels: {}
     # -- TLS settings for scraping, such as `ca` and `serverName`. Setting this or `config.http.tls` selects https.
     tlsConfig: {}
+    # -- Relabeling rules for the targets, for example to add `strimzi_io_cluster` for Strimzi's dashboards.
+    relabelings: []
+    # -- Relabeling rules for the samples, for example to drop the series of some groups or topics.
+    metricRelabelings: []
   serviceMonitor:
     # -- Create a ServiceMonitor instead of a PodMonitor, along with a headless Service for the broker pods.
     enabled: false
@@ -219,6 +223,10 @@ monitoring:
     labels: {}
     # -- TLS settings for scraping, such as `ca` and `serverName`. Setting this or `config.http.tls` selects https.
     tlsConfig: {}
+    # -- Relabeling rules for the targets, for example to add `strimzi_io_cluster` for Strimzi's dashboards.
+    relabelings: []
+    # -- Relabeling rules for the samples, for example to drop the series of some groups or topics.
+    metricRelabelings: []
   dashboard:
     # -- Create a ConfigMap that contains the Grafana dashboard.
     enabled: false

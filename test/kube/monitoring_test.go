@@ -1,8 +1,11 @@
 package kube
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,12 +22,23 @@ func TestRules(t *testing.T) {
 	rule := one(t, objects, "PrometheusRule")
 	require.Equal(t, "prometheus", rule["metadata"].(map[string]any)["labels"].(map[string]any)["release"])
 	var names []string
+	var escapedGroup string
+	groupInTemplate := regexp.MustCompile(`{{[^}]*labels\.group[^}]*}}`)
 	for _, r := range rule["spec"].(map[string]any)["groups"].([]any)[0].(map[string]any)["rules"].([]any) {
 		r := r.(map[string]any)
 		names = append(names, r["alert"].(string))
 		annotations := r["annotations"].(map[string]any)
 		require.NotEmpty(t, annotations["summary"])
 		require.Regexp(t, `Run: (kraftside|curl) `, annotations["description"])
+		if strings.Contains(r["expr"].(string), "group)") {
+			require.Contains(t, r["expr"], "and on (kafka_cluster, group) kraftside_group_finding{")
+		}
+		for _, text := range annotations {
+			for _, use := range groupInTemplate.FindAllString(text.(string), -1) {
+				escapedGroup = cmp.Or(escapedGroup, use)
+				require.Equal(t, escapedGroup, use, "promtool tests the escaping in one rule, and all must use the same")
+			}
+		}
 		page := fmt.Sprintf("docs/runbooks/%s.md", r["alert"])
 		require.Equal(t, "https://github.com/kraftside/kraftside/blob/main/"+page, annotations["runbook_url"])
 		require.FileExists(t, "testdata/"+page)
@@ -121,6 +135,19 @@ func TestMonitorTLS(t *testing.T) {
 			require.Equal(t, c.scheme, endpoint["scheme"], values)
 			require.Equal(t, c.tlsConfig, endpoint["tlsConfig"], values)
 		}
+	}
+}
+
+func TestMonitorRelabelings(t *testing.T) {
+	for value, m := range map[string]struct{ kind, endpoints string }{
+		"podMonitor": {"PodMonitor", "podMetricsEndpoints"}, "serviceMonitor": {"ServiceMonitor", "endpoints"},
+	} {
+		objects, err := render(t, `{cluster: prod, monitoring: {`+value+`: {enabled: true, `+
+			`relabelings: [{targetLabel: strimzi_io_cluster}], metricRelabelings: [{action: drop}]}}}`)
+		require.NoError(t, err)
+		endpoint := one(t, objects, m.kind)["spec"].(map[string]any)[m.endpoints].([]any)[0].(map[string]any)
+		require.Equal(t, []any{map[string]any{"targetLabel": "strimzi_io_cluster"}}, endpoint["relabelings"])
+		require.Equal(t, []any{map[string]any{"action": "drop"}}, endpoint["metricRelabelings"])
 	}
 }
 

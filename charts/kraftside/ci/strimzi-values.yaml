@@ -9,6 +9,10 @@ monitoring:
   podMonitor:
     enabled: true
     labels: {release: prometheus}
+    relabelings:
+      - {action: replace, targetLabel: strimzi_io_cluster, replacement: my-cluster}
+    metricRelabelings:
+      - {action: drop, sourceLabels: [consumergroup], regex: console-consumer-.*}
   rules:
     enabled: true
     labels: {release: prometheus}

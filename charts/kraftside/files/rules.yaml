@@ -1,3 +1,6 @@
+# An alert about a group requires the matching finding, so that it may be stricter than the diagnosis but never
+# contradicts it. Group IDs are untrusted: annotations escape the characters that would end a shell quote, start a flag
+# or start chat markup, in the \uXXXX notation that kraftside's commands accept.
 - alert: KraftsidePartitionsLeaderless
   expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="leader"}) > 0
   for: 2m
@@ -20,47 +23,71 @@
     summary: "{{ $value }} registered brokers are down"
     description: "Restarting other brokers may be unsafe until these brokers are back. Run: kraftside status"
 - alert: KraftsideRebalanceStuck
-  expr: max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600
+  expr: |-
+    max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600
+      and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceWaiting"}
   for: 2m
   labels: {severity: page}
   annotations:
-    summary: Group {{ $labels.group }} has been rebalancing for {{ $value | humanizeDuration }}
-    description: "Some members have not reached their target assignment. Run: kraftside explain {{ $labels.group }}"
+    summary: |-
+      Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has been rebalancing for {{ $value | humanizeDuration }}
+    description: |-
+      Some members have not reached their target assignment. Run: kraftside explain '{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'
 - alert: KraftsideRebalanceStorm
-  expr: max by (kafka_cluster, group) (kraftside_group_bumps) > 20
+  expr: |-
+    max by (kafka_cluster, group) (kraftside_group_bumps) > 20
+      and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceStorm"}
   for: 5m
   labels: {severity: page}
   annotations:
-    summary: Group {{ $labels.group }} has rebalanced {{ $value }} times in 15 minutes
-    description: "The group is in a rebalance storm. Run: kraftside explain {{ $labels.group }} --last 20"
+    summary: |-
+      Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has rebalanced {{ $value }} times in 15 minutes
+    description: |-
+      The group is in a rebalance storm. Run: kraftside explain '{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}' --last 20
 - alert: KraftsideInstanceIdTwice
-  expr: max by (kafka_cluster, group) (kraftside_group_takeovers) >= 5
+  expr: |-
+    max by (kafka_cluster, group) (kraftside_group_takeovers) >= 5
+      and on (kafka_cluster, group) kraftside_group_finding{kind="instanceIdConflict"}
   for: 2m
   labels: {severity: page}
   annotations:
-    summary: Static members of group {{ $labels.group }} have been replaced {{ $value }} times
-    description: "Either two processes share a group.instance.id, or one is in a crash loop. Run: kraftside explain {{ $labels.group }}"
+    summary: |-
+      Static members of group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} have been replaced {{ $value }} times
+    description: |-
+      Either two consumers share a group.instance.id, or one is in a crash loop. Run: kraftside explain '{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'
 - alert: KraftsideGroupBehind
-  expr: max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
+  expr: |-
+    max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
+      and on (kafka_cluster, group) kraftside_group_finding{severity!="info"}
   for: 10m
   labels: {severity: ticket}
   annotations:
-    summary: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind
-    description: "This is the age of the oldest message that the group has not committed. Run: kraftside groups {{ $labels.group }}"
+    summary: |-
+      Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} is {{ $value | humanizeDuration }} behind
+    description: |-
+      This is the age of the oldest message that the group has not committed. Run: kraftside groups '{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'
 - alert: KraftsideMessagesAtRisk
-  expr: min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
+  expr: |-
+    min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
+      and on (kafka_cluster, group) kraftside_group_finding{kind=~"retentionRisk|messagesLost"}
   for: 10m
   labels: {severity: ticket}
   annotations:
-    summary: Group {{ $labels.group }} may lose messages in {{ $value | humanizeDuration }}
-    description: "Retention may delete messages that the group has not committed. Run: kraftside groups {{ $labels.group }}"
+    summary: |-
+      Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} may lose messages in {{ $value | humanizeDuration }}
+    description: |-
+      Retention may delete messages that the group has not committed. Run: kraftside groups '{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'
 - alert: KraftsideMessagesLost
-  expr: max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
+  expr: |-
+    max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
+      and on (kafka_cluster, group) kraftside_group_finding{kind="messagesLost", severity="critical"}
   for: 1m
   labels: {severity: page}
   annotations:
-    summary: Group {{ $labels.group }} has lost {{ $value }} messages
-    description: "Kafka deleted these messages before the group committed them. Run: kraftside groups {{ $labels.group }}"
+    summary: |-
+      Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has lost {{ $value }} messages
+    description: |-
+      Kafka deleted these messages before the group committed them. Run: kraftside groups '{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'
 - alert: KraftsideLagUnknown
   expr: sum by (kafka_cluster) (kraftside_lag_incomplete_groups) > 0
   for: 30m

@@ -16,17 +16,18 @@ import (
 func TestRunbookCommands(t *testing.T) {
 	files, err := filepath.Glob("../../../docs/runbooks/*.md")
 	require.NoError(t, err)
-	command := regexp.MustCompile("(?m)^ {4,}(kraftside .+)$|`(kraftside [^`]+)`|Run: (kraftside [^\"]+)\"")
+	command := regexp.MustCompile("(?m)^ {4,}(kraftside .+)$|`(kraftside [^`]+)`|Run: (kraftside [^\"\n]+)")
+	group := regexp.MustCompile(`{{ \$labels.group [^}]*}}`)
 	for _, file := range append(files, "../../../charts/kraftside/files/rules.yaml") {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
-		found := command.FindAllStringSubmatch(string(text), -1)
+		found := command.FindAllStringSubmatch(group.ReplaceAllString(string(text), "GROUP"), -1)
 		if name := filepath.Base(file); name != "KraftsideMetadataTailStopped.md" { // it uses curl instead
 			require.NotEmpty(t, found, name)
 		}
 		for _, match := range found {
 			line := strings.Join(match[1:], "")
-			words := strings.Fields(strings.NewReplacer("{{ $labels.group }}", "GROUP", " N", " 1").Replace(line))
+			words := strings.Fields(strings.ReplaceAll(line, " N", " 1"))
 			require.NoError(t, parse(words[1:]), "%s: %s", file, line)
 		}
 	}

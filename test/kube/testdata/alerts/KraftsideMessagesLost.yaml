@@ -1,4 +1,5 @@
 # Retention has overtaken payments.
+# The group abandoned has been without members for days, so its findings call for no alert.
 rule_files: [rules.yaml]
 evaluation_interval: 1m
 tests:
@@ -6,6 +7,12 @@ tests:
     input_series:
       - series: kraftside_group_lost_messages{kafka_cluster="prod", group="payments", instance="10.0.0.1:9464"}
         values: 1200x40
+      - series: kraftside_group_finding{kafka_cluster="prod", group="payments", kind="messagesLost", severity="critical", instance="10.0.0.1:9464"}
+        values: 1x40
+      - series: kraftside_group_lost_messages{kafka_cluster="prod", group="abandoned", instance="10.0.0.1:9464"}
+        values: 1200x40
+      - series: kraftside_group_finding{kafka_cluster="prod", group="abandoned", kind="messagesLost", severity="info", instance="10.0.0.1:9464"}
+        values: 1x40
     alert_rule_test:
       - alertname: KraftsideMessagesLost
         eval_time: 0m
@@ -16,5 +23,5 @@ tests:
           - exp_labels: {severity: page, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Group payments has lost 1200 messages
-              description: "Kafka deleted these messages before the group committed them. Run: kraftside groups payments"
+              description: "Kafka deleted these messages before the group committed them. Run: kraftside groups 'payments'"
               runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMessagesLost.md

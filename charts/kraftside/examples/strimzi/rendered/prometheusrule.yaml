@@ -50,34 +50,53 @@ spec:
           alert: KraftsideRebalanceStuck
           annotations:
             description: 'Some members have not reached their target assignment. Run: kraftside
-              explain {{ $labels.group }}'
+              explain ''{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27"
+              "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'''
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideRebalanceStuck.md
-            summary: Group {{ $labels.group }} has been rebalancing for {{ $value | humanizeDuration
-              }}
-          expr: max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600
+            summary: Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27"
+              "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has been rebalancing for {{ $value
+              | humanizeDuration }}
+          expr: |-
+            max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600
+              and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceWaiting"}
           for: 2m
           labels:
             severity: page
         -
           alert: KraftsideRebalanceStorm
           annotations:
-            description: 'The group is in a rebalance storm. Run: kraftside explain {{ $labels.group
-              }} --last 20'
+            description: 'The group is in a rebalance storm. Run: kraftside explain ''{{ $labels.group
+              | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<"
+              "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll
+              "\\[" "\\u005B" }}'' --last 20'
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideRebalanceStorm.md
-            summary: Group {{ $labels.group }} has rebalanced {{ $value }} times in 15 minutes
-          expr: max by (kafka_cluster, group) (kraftside_group_bumps) > 20
+            summary: Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27"
+              "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has rebalanced {{ $value }} times
+              in 15 minutes
+          expr: |-
+            max by (kafka_cluster, group) (kraftside_group_bumps) > 20
+              and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceStorm"}
           for: 5m
           labels:
             severity: page
         -
           alert: KraftsideInstanceIdTwice
           annotations:
-            description: 'Either two processes share a group.instance.id, or one is in a crash
-              loop. Run: kraftside explain {{ $labels.group }}'
+            description: 'Either two consumers share a group.instance.id, or one is in a crash
+              loop. Run: kraftside explain ''{{ $labels.group | reReplaceAll "^-" "\\u002D"
+              | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@"
+              "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'''
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideInstanceIdTwice.md
-            summary: Static members of group {{ $labels.group }} have been replaced {{ $value
-              }} times
-          expr: max by (kafka_cluster, group) (kraftside_group_takeovers) >= 5
+            summary: Static members of group {{ $labels.group | reReplaceAll "^-" "\\u002D"
+              | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@"
+              "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} have
+              been replaced {{ $value }} times
+          expr: |-
+            max by (kafka_cluster, group) (kraftside_group_takeovers) >= 5
+              and on (kafka_cluster, group) kraftside_group_finding{kind="instanceIdConflict"}
           for: 2m
           labels:
             severity: page
@@ -85,10 +104,17 @@ spec:
           alert: KraftsideGroupBehind
           annotations:
             description: 'This is the age of the oldest message that the group has not committed.
-              Run: kraftside groups {{ $labels.group }}'
+              Run: kraftside groups ''{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll
+              "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'''
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideGroupBehind.md
-            summary: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind
-          expr: max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
+            summary: Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27"
+              "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} is {{ $value | humanizeDuration
+              }} behind
+          expr: |-
+            max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
+              and on (kafka_cluster, group) kraftside_group_finding{severity!="info"}
           for: 10m
           labels:
             severity: ticket
@@ -96,11 +122,17 @@ spec:
           alert: KraftsideMessagesAtRisk
           annotations:
             description: 'Retention may delete messages that the group has not committed. Run:
-              kraftside groups {{ $labels.group }}'
+              kraftside groups ''{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll
+              "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'''
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMessagesAtRisk.md
-            summary: Group {{ $labels.group }} may lose messages in {{ $value | humanizeDuration
-              }}
-          expr: min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
+            summary: Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27"
+              "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} may lose messages in {{ $value
+              | humanizeDuration }}
+          expr: |-
+            min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
+              and on (kafka_cluster, group) kraftside_group_finding{kind=~"retentionRisk|messagesLost"}
           for: 10m
           labels:
             severity: ticket
@@ -108,10 +140,16 @@ spec:
           alert: KraftsideMessagesLost
           annotations:
             description: 'Kafka deleted these messages before the group committed them. Run:
-              kraftside groups {{ $labels.group }}'
+              kraftside groups ''{{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll
+              "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }}'''
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMessagesLost.md
-            summary: Group {{ $labels.group }} has lost {{ $value }} messages
-          expr: max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
+            summary: Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27"
+              "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll
+              "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has lost {{ $value }} messages
+          expr: |-
+            max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
+              and on (kafka_cluster, group) kraftside_group_finding{kind="messagesLost", severity="critical"}
           for: 1m
           labels:
             severity: page

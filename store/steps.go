@@ -20,7 +20,7 @@ func (e *engine) migrate(migrations []migration, number uint64) (uint64, error) 
 	if len(migrations) == 0 {
 		return number, nil
 	}
-	return number, e.do(func(db *pebble.DB) error {
+	err := e.do(func(db *pebble.DB) error {
 		format, err := rowsFormat(db)
 		if err != nil {
 			return err
@@ -39,6 +39,7 @@ func (e *engine) migrate(migrations []migration, number uint64) (uint64, error) 
 		}
 		return nil
 	})
+	return number, err // a separate statement, because Go does not specify whether number is read before the call
 }
 
 // rowsFormat returns the format of the rows. Format 1 has no format row.

@@ -73,6 +73,15 @@ func TestKilledInSteps(t *testing.T) {
 	require.Positive(t, changed)
 }
 
+func TestMigrateReturnsTheLastBatchNumber(t *testing.T) {
+	e, err := openEngine(&Options{FS: vfs.NewMem(), MaxBytes: 1 << 30}, "dir", nil)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, e.close()) }()
+	last, err := e.migrate([]migration{addLetter("a"), addLetter("b")}, 7)
+	require.NoError(t, err)
+	require.EqualValues(t, 9, last)
+}
+
 // requireVerdicts checks that the store has the world's verdicts with letters appended, and closes the store.
 func requireVerdicts(t *testing.T, s *Store, w *world, letters, what string) {
 	hashes, err := s.LoadHashes()

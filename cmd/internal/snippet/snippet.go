@@ -55,7 +55,8 @@ func defaults() (map[string]any, error) {
 		return nil, err
 	}
 	var all map[string]any
-	return all, yaml.Unmarshal(raw, &all)
+	err = yaml.Unmarshal(raw, &all)
+	return all, err
 }
 
 // root returns the subset of Helm's template context that the snippet templates use.

@@ -16,7 +16,7 @@ func (e *Explainer) Overtake(now time.Time) {
 	late := false
 	for _, b := range e.waiting {
 		if b.seen.IsZero() {
-			b.seen = now
+			b.seen, b.seenClock = now, e.past.Clock()
 		}
 		if now.Sub(b.seen) >= maxMetadataWait && !e.passed(b.time) {
 			b.setBack(e.past.Clock() - Skew - 1)
@@ -29,16 +29,32 @@ func (e *Explainer) Overtake(now time.Time) {
 	}
 }
 
-// setBack moves the bump's time back to the given time, in Unix milliseconds, so that the bump is evaluated as if its
-// record had been written then.
-func (b *bump) setBack(time int64) {
-	back := max(0, b.time-time)
-	b.time -= back
-	for i := range b.Departures { // these times come from the same clock
-		d := &b.Departures[i]
-		d.Alive, d.Since, d.Committed = max(0, d.Alive-back), max(0, d.Since-back), max(0, d.Committed-back)
+// setBack converts the bump's times from the coordinator's clock to the controllers' clock, so that they can be compared
+// with the metadata log. The bump is assumed to have happened when it was first seen, but no later than latest, in Unix
+// milliseconds. Evidence keeps the timestamps of its records.
+func (b *bump) setBack(latest int64) {
+	back := max(0, b.time-min(b.seenClock, latest))
+	shift := func(times ...*int64) {
+		for _, t := range times {
+			if *t != 0 { // 0 means that the time is unknown
+				*t = max(1, *t-back)
+			}
+		}
 	}
-	if b.Hash != nil {
-		b.Hash.Q.Time, b.Hash.Was.Time = min(b.Hash.Q.Time, time), min(b.Hash.Was.Time, time)
+	b.time -= back
+	shift(&b.Subscribed, &b.OtherRelease)
+	for _, list := range [][]departure{b.Departures, b.Silent} {
+		for i := range list {
+			shift(&list[i].Alive, &list[i].Since, &list[i].Committed)
+		}
+	}
+	if b.Classic != nil {
+		shift(&b.Classic.Since, &b.Classic.Time)
+	}
+	if b.Polled != nil {
+		b.Polled.Notice += back // it is subtracted from a time in the evidence
+	}
+	if b.Hash != nil { // a hash identifies its metadata, so these times only have to bound the search
+		b.Hash.Q.Time, b.Hash.Was.Time = min(b.Hash.Q.Time, latest), min(b.Hash.Was.Time, latest)
 	}
 }

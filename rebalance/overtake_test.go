@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -58,4 +59,53 @@ func TestInactivityWithSkewedClock(t *testing.T) {
 	last := s.e.Group("g")[0]
 	require.True(t, last.Settled)
 	require.Contains(t, last.Causes[0].Reason, "it was alive 10 s earlier")
+}
+
+// A classic group's cause is searched between its two generations, so that period must be converted to the controllers'
+// clock too. A change after the second generation is not a cause.
+func TestClassicGroupWithSkewedClock(t *testing.T) {
+	const ahead = 3_600_000
+	s := newScenario()
+	generation := func(n int, at int64) {
+		s.now = ahead + at
+		s.groups(t, fmt.Sprintf(`2 g {"protocolType":"consumer","generation":%d,"protocol":"range","leader":"c",`+
+			`"currentStateTimestamp":%d,"members":[{"memberId":"c","subscription":"$sub orders"}]}`, n, s.now))
+	}
+	grow := func(partition int, at int64) {
+		s.now = at
+		s.metadata(t, false,
+			fmt.Sprintf(`PartitionRecord {"topicId":"$1","partitionId":%d,"replicas":[1],"isr":[1],"leader":1}`, partition))
+	}
+	overtake := func(at int64) {
+		s.now = at
+		s.metadata(t, false, `NoOpRecord {}`)
+		s.e.Overtake(time.UnixMilli(at))
+	}
+	s.now = 1_000
+	s.metadata(t, false, `TopicRecord {"name":"orders","topicId":"$1"}`)
+	grow(0, 1_000)
+	generation(1, 10_000)
+	overtake(10_500)
+	grow(1, 20_000)
+	generation(2, 30_000)
+	overtake(30_500)
+	grow(2, 50_000)
+	overtake(30_500 + maxMetadataWait.Milliseconds())
+
+	last := s.e.Group("g")[0]
+	require.True(t, last.Settled)
+	require.Equal(t, "topic orders grew from 1 to 2 partitions", last.Causes[0].Summary)
+}
+
+func TestSetBackKeepsIntervals(t *testing.T) {
+	b := bump{time: 1000, seenClock: 100, facts: facts{
+		Subscribed: 910, OtherRelease: 920, Departures: []departure{{Alive: 930, Committed: 930}},
+		Silent: []departure{{Alive: 940}}, Classic: &classicStep{Since: 950, Time: 1000}, Polled: &polledStep{Notice: 5},
+	}}
+	b.setBack(160)
+	require.EqualValues(t, 100, b.time)
+	require.Equal(t, facts{
+		Subscribed: 10, OtherRelease: 20, Departures: []departure{{Alive: 30, Committed: 30}},
+		Silent: []departure{{Alive: 40}}, Classic: &classicStep{Since: 50, Time: 100}, Polled: &polledStep{Notice: 905},
+	}, b.facts)
 }

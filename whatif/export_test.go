@@ -78,3 +78,6 @@ func difference(from, to *image.MetadataImage) (records []record.Message) {
 	}
 	return records
 }
+
+// SetMaxStates changes the number of coordinator states beyond which a prediction falls back to a wider range.
+func SetMaxStates(p *Plan, n int) { p.maxStates = n }

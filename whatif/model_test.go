@@ -3,6 +3,7 @@ package whatif_test
 import (
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -267,6 +268,35 @@ func TestCountsAreInTheRange(t *testing.T) {
 	}
 	for _, bump := range []whatif.Bump{whatif.Certain, whatif.IfHeartbeatFallsInside, whatif.AtNextEvent} {
 		require.Greater(t, seen[bump], 20, "predictions: %v", seen)
+	}
+}
+
+// A prediction that tracks too many coordinator states falls back to a range that contains the exact range.
+func TestTruncatedRangeContainsExactRange(t *testing.T) {
+	for seed := range uint64(400) {
+		r := rand.New(rand.NewPCG(seed, 3))
+		m := newModel(r)
+		for range 20 { // each partition of a reassignment can cause a bump
+			m.topics["y"] = append(m.topics["y"], m.replicas(r))
+		}
+		start := m.image(t)
+		var changes []whatif.Change
+		for range 2 + r.IntN(3) {
+			changes = append(changes, m.change(r))
+		}
+		p, err := whatif.NewPlan(start, changes)
+		require.NoError(t, err)
+		g := groupOf(start, []string{"x", "y", "z"})
+		whatif.SetMaxStates(p, math.MaxInt)
+		exact, affected := p.Predict(g)
+		if !affected {
+			continue
+		}
+		whatif.SetMaxStates(p, 1)
+		wide, affected := p.Predict(g)
+		require.True(t, affected, "seed %d", seed)
+		require.LessOrEqual(t, wide.Min, exact.Min, "seed %d", seed)
+		require.GreaterOrEqual(t, wide.Max, exact.Max, "seed %d", seed)
 	}
 }
 

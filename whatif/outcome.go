@@ -23,9 +23,6 @@ func (w *walk) predict() (*Prediction, bool) {
 		out.Min, out.Max = min(out.Min, n.min), max(out.Max, n.max)
 		ends[s.stored] = struct{}{}
 	}
-	if truncated { // a wide range is always correct, whereas a narrow one might not be
-		out.Min, out.Max = 0, out.Max+len(w.p.steps)
-	}
 	later := w.leavesStaleHash(states)
 	switch {
 	case out.Min > 0:

@@ -46,6 +46,7 @@ type Plan struct {
 	deleted     func() map[string]bool
 	// leadersReturn is set if the controller automatically re-elects preferred leaders.
 	leadersReturn bool
+	maxStates     int // the constant of the same name, which tests lower
 	scratch       []kafka.NodeID
 }
 
@@ -120,6 +121,7 @@ func (c Cluster) Plan(changes []Change) (*Plan, error) {
 		uptimes:       sync.OnceValue(c.uptimes),
 		deleted:       sync.OnceValue(c.deletedTopics),
 		leadersReturn: c.BrokerConfigs.LeadersReturn(c.Image.Cluster()),
+		maxStates:     maxStates,
 	}}
 	for i := range changes {
 		if kind := changes[i].Kind; (kind == Upgrade || kind == Downgrade) && len(changes) > 1 {

@@ -65,6 +65,13 @@ func (s *state) cachedAt(i int) (int, bool) {
 	return int(v) - 1, v > 0
 }
 
+// cachesOtherThan reports whether the coordinator has cached a hash version other than the given one for the group's i-th
+// topic.
+func (s *state) cachesOtherThan(i, version int) bool {
+	cached, ok := s.cachedAt(i)
+	return ok && cached != version
+}
+
 func encode(versions []int) string {
 	b := make([]byte, 0, 2*len(versions))
 	for _, v := range versions {
@@ -222,21 +229,21 @@ func (w *walk) apply(s state, stepIndex int) state {
 
 // extra returns how many additional epoch bumps, beyond the first, the given plan step may cause because its records
 // are written over time or have follow-up effects. The plan has one metadata image per step, but in Kafka a member may
-// heartbeat between any two records.
+// heartbeat between any two records. If s is nil, the result is an upper bound for every coordinator state.
 func (w *walk) extra(s *state, stepIndex int) (more int) {
 	step := &w.p.steps[stepIndex]
 	moments := 0
 	for i, name := range w.names {
-		if !w.sets[s.set][i] && !w.expected[i] {
+		if s != nil && !w.sets[s.set][i] && !w.expected[i] {
 			continue
 		}
 		l := w.timelines[i]
 		changes := l.at[stepIndex] != l.at[stepIndex+1]
-		cached, ok := s.cachedAt(i)
+		outdated := s == nil || s.cachesOtherThan(i, l.at[stepIndex+1])
 		switch {
 		case step.spread && step.parts[name] > 0:
 			moments += step.parts[name] // each partition completes at a different time
-		case step.spread && step.touches(name) && (changes || ok && cached != l.at[stepIndex+1]):
+		case step.spread && step.touches(name) && (changes || outdated):
 			moments++
 		}
 		if _, grown := step.grown[name]; grown && w.g.Type == groups.Share {
@@ -290,11 +297,12 @@ func (w *walk) internal() (n int) {
 }
 
 // maxStates bounds the number of coordinator states tracked per group. Beyond this limit, the prediction falls back to
-// the widest possible range of epoch bump counts.
+// a wider range of epoch bump counts, which is always correct.
 const maxStates = 128
 
 // follow explores all interleavings of plan steps and heartbeats, and returns the resulting coordinator states with
-// their ranges of bump counts. truncated is true if there were too many states to finish.
+// their ranges of bump counts. truncated is true if there were too many states to finish. The ranges then still cover the
+// whole plan.
 func (w *walk) follow() (states map[state]span, truncated bool) {
 	states = make(map[state]span)
 	for _, s := range w.begin() {
@@ -311,11 +319,31 @@ func (w *walk) follow() (states map[state]span, truncated bool) {
 			join(next, w.apply(s, number), n)
 		}
 		states = w.heartbeats(next, number+1)
-		if len(states) > maxStates {
+		if len(states) > w.p.maxStates {
+			rest := w.mostBumpsFrom(number + 1)
+			for s, n := range states {
+				states[s] = span{0, n.max + rest}
+			}
 			return states, true
 		}
 	}
 	return w.settle(states), false
+}
+
+// mostBumpsFrom returns an upper bound on the number of epoch bumps from the given plan step onward, whatever the
+// coordinator's state before that step.
+func (w *walk) mostBumpsFrom(stepIndex int) int {
+	perChange := 1 // for comparing hashes
+	if len(w.g.Regexes) > 0 {
+		perChange++ // for resolving the expressions again
+	}
+	most := perChange // an earlier step may still be pending
+	for number := stepIndex; number < len(w.p.steps); number++ {
+		if w.matters(number) {
+			most += perChange + w.extra(nil, number)
+		}
+	}
+	return most
 }
 
 // matters reports whether the given plan step can affect the group.

@@ -13,7 +13,7 @@ func (e *Episode) firstCause(all []*Rebalance) string {
 	r := e.Rebalances[0]
 	c := &r.Causes[0]
 	subject := r.member(c.Member)
-	holder, waited := r.slowestRevoker()
+	holder, revocationMs := r.slowestRevoker()
 	names := sentence.MembersInBrief(subject.Identity(), holder.Identity())
 	cause := r.briefCause(c, names[0], all)
 	switch shutDown := r.breaksTopology() && e.Rebalances[len(e.Rebalances)-1].emptiesGroup(); {
@@ -21,8 +21,8 @@ func (e *Episode) firstCause(all []*Rebalance) string {
 		return sentence.TopologyBroken("")
 	case shutDown:
 		return sentence.TopologyBroken(cause)
-	case waited > 0:
-		return sentence.SlowToRevoke(cause, names[1], waited)
+	case revocationMs > 0:
+		return sentence.SlowToRevoke(cause, names[1], revocationMs)
 	}
 	return cause
 }
@@ -117,23 +117,46 @@ func (r *Rebalance) holdsTasksOf(worker *Member) bool {
 	return len(held) > 0
 }
 
-// slowestRevoker returns the member that kept other members waiting longest for it to revoke partitions, and the wait
-// in milliseconds. If every wait was shorter than longWait, it returns an empty member and 0.
-func (r *Rebalance) slowestRevoker() (*Member, int64) {
-	var last *Member
+// slowestRevoker returns the member that took longest to revoke partitions that another member was waiting for, and that
+// duration in milliseconds. If no revocation is known to have taken longWait, it returns an empty member and 0.
+func (r *Rebalance) slowestRevoker() (slowest *Member, longest int64) {
+	slowest = new(Member)
+	if r.Type == groups.Classic || r.Polled != nil {
+		return slowest, 0 // neither shows when a member finished revoking
+	}
 	for i := range r.Members {
-		if m := &r.Members[i]; len(m.WaitedFor) > 0 && (last == nil || m.ReconciledAt > last.ReconciledAt) {
-			last = m
+		for _, w := range r.Members[i].WaitedFor {
+			holder := r.member(w.MemberID)
+			if ms := r.revocationTime(holder, w.Partitions); ms >= longWait && ms > longest {
+				slowest, longest = holder, ms
+			}
 		}
 	}
-	if r.Type != groups.Classic && r.Polled == nil && last != nil && last.ReconciledAt-r.StartedAt >= longWait {
-		if i, there := r.findMember(last.WaitedFor[0].MemberID); there {
-			return &r.Members[i], last.ReconciledAt - r.StartedAt
+	return slowest, longest
+}
+
+// revocationTime returns the time in milliseconds from the coordinator's request that m revoke the given partitions until
+// m's acknowledgment, or 0 if it is unknown. It excludes m's wait for the heartbeat that delivers the request, and the
+// new owner's wait for the heartbeat that assigns the partitions.
+func (r *Rebalance) revocationTime(m *Member, partitions []groups.TopicPartitions) int64 {
+	if m.ReconciledAt == 0 || len(m.WaitedFor) > 0 {
+		return 0 // m has not finished, or ReconciledAt includes its own wait for another member
+	}
+	if m.ReconciledAt-r.StartedAt < longWait {
+		return 0 // m did not delay this rebalance, even if it was asked in an earlier one
+	}
+	revoked, requestedAt := setOf(partitions), int64(0)
+	for i := range r.Pauses {
+		if p := &r.Pauses[i]; p.Reason == PauseRevoked && p.From <= m.ReconciledAt && revoked.hasAny(p.Partitions) {
+			requestedAt = max(requestedAt, p.From)
 		}
 	}
-	return new(Member), 0
+	if requestedAt == 0 {
+		return 0
+	}
+	return m.ReconciledAt - requestedAt
 }
 
 // longWait is the minimum time, in milliseconds, that a member must delay a rebalance to be named in the episode's
-// description. Members learn of a rebalance with their next heartbeat, by default within 5 s.
+// description. A member may respond only with its next heartbeat, by default within 5 s.
 const longWait = 6000

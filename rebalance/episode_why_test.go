@@ -60,3 +60,42 @@ func TestWhyMentionsHeldConnectTasks(t *testing.T) {
 	r.Members[0].After = tasks
 	require.Equal(t, "worker left or timed out", Episodes([]*Rebalance{r})[0].Why)
 }
+
+// A member is charged only for the time between the request to revoke and its acknowledgment.
+func TestWhyTimesOnlyTheRevocation(t *testing.T) {
+	const start = 100_000
+	type holder struct {
+		id           string
+		asked, acked int64 // milliseconds after the start
+		waitsItself  bool
+	}
+	for name, c := range map[string]struct {
+		holders []holder
+		want    string
+	}{
+		"the new owner heartbeats late":   {[]holder{{"a", 10, 2000, false}}, "new joined"},
+		"the old owner heartbeats late":   {[]holder{{"a", 4900, 6900, false}}, "new joined"},
+		"the old owner waits for another": {[]holder{{"a", 10, 9000, true}}, "new joined"},
+		"the old owner is slow":           {[]holder{{"a", 3000, 10_000, false}}, "new joined, and a took 7 s to revoke its partitions"},
+		"the second old owner is slow": {
+			[]holder{{"a", 1000, 1100, false}, {"b", 2000, 10_000, false}},
+			"new joined, and b took 8 s to revoke its partitions",
+		},
+	} {
+		r := &Rebalance{
+			Type: groups.Consumer, Epoch: 2, StartedAt: start, Settled: true, Causes: []Cause{{Kind: MemberJoined, Member: "new"}},
+		}
+		joiner := Member{MemberID: "new", ClientID: "new", Joined: true, ReconciledAt: start + 14_000}
+		for i, h := range c.holders {
+			partitions := []groups.TopicPartitions{{Topic: "orders", Partitions: []int32{int32(i)}}}
+			m := Member{MemberID: h.id, ClientID: h.id, ReconciledAt: start + h.acked}
+			if h.waitsItself {
+				m.WaitedFor = []Wait{{MemberID: "other"}}
+			}
+			r.Members, r.Pauses = append(r.Members, m), append(r.Pauses, r.revocation(partitions, start+h.asked))
+			joiner.WaitedFor = append(joiner.WaitedFor, Wait{h.id, partitions})
+		}
+		r.Members = append(r.Members, joiner)
+		require.Equal(t, c.want, Episodes([]*Rebalance{r})[0].Why, name)
+	}
+}

@@ -168,8 +168,8 @@ const AdviseLeavingOnShutdown = "Close the consumer when the process shuts down,
 // count the members, because the headline does that.
 func MembersWereAbsent(r AbsenceReasons) string { return "they " + r.predicate("their") }
 
-// SlowToRevoke returns cause followed by a note that other members waited ms milliseconds for a member to revoke its
-// partitions. The who argument is that member's formatted name.
+// SlowToRevoke returns cause followed by a note that a member took ms milliseconds to revoke its partitions after it was
+// asked to. The who argument is that member's formatted name.
 func SlowToRevoke(cause, who string, ms int64) string {
 	return cause + ", and " + who + " took " + human.Millis(ms) + " to revoke its partitions"
 }

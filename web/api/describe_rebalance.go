@@ -64,7 +64,7 @@ func membersText(r *Rebalance) string {
 		text += fmt.Sprintf("; %s was the slowest, at %s", human.Name(slowest.MemberID), human.Millis(*slowest.DurationMs))
 		if len(slowest.WaitedFor) > 0 {
 			w := &slowest.WaitedFor[0]
-			text += fmt.Sprintf(", because it waited for %s to revoke %s", memberText(r, w.MemberID),
+			text += fmt.Sprintf(", which includes waiting for %s to revoke %s", memberText(r, w.MemberID),
 				r.assignmentText(w.Partitions))
 		}
 	}

@@ -49,7 +49,7 @@ test("three questions of a newcomer", async ({ page }) => {
   await says(page, "Metadata change at that time: broker 1 in rack-1 was unregistered");
   await page.goBack();
   await card(page, "Slowest").getByRole("link").first().click();
-  await says(page, "slowest payments-1 finished after 5.3 s because it waited for payments-2 to revoke orders 3");
+  await says(page, "slowest payments-1 finished after 5.3 s, which includes waiting for payments-2 to revoke orders 3");
 });
 
 test("the poison pill shows in the lag chart, and in the lag of one partition", async ({ page }) => {

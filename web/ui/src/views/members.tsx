@@ -110,7 +110,7 @@ function Slowest({ member, call }: { member?: api.RebalanceMember; call: (id: st
   return (
     <p>
       <Badge tone="warn">slowest</Badge> <strong>{call(member.memberId)}</strong> finished after {span(member.durationMs)}
-      {kept && ` because it waited for ${kept}`}.
+      {kept && `, which includes waiting for ${kept}`}.
     </p>
   );
 }

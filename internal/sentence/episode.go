@@ -75,6 +75,20 @@ type AbsenceReasons struct {
 	SessionMs         int32
 	// AnyClient is set if the client may be one that has no max.poll.interval.ms.
 	AnyClient bool
+	// Various is set if the reasons are for several members, and no single timeout applies to all of them. It excludes
+	// the other reasons, except Restarted.
+	Various bool
+}
+
+// Or returns the reasons that cover both members' absences.
+func (r AbsenceReasons) Or(other AbsenceReasons) AbsenceReasons {
+	sameTimeouts := r.Limit.Ms == other.Limit.Ms && r.SessionMs == other.SessionMs
+	sameExclusiveReason := r.Held == other.Held && r.CoordinatorChange == other.CoordinatorChange
+	r.Various = r.Various || other.Various || !sameExclusiveReason || !sameTimeouts && r.CoordinatorChange == ""
+	r.Restarted, r.Slow = r.Restarted || other.Restarted, r.Slow || other.Slow
+	r.Silent, r.Late = r.Silent || other.Silent, r.Late || other.Late
+	r.AnyClient = r.AnyClient || other.AnyClient
+	return r
 }
 
 // MayHaveRun reports whether any reason other than a restart is possible.
@@ -85,6 +99,12 @@ func (r AbsenceReasons) MayHaveRun() bool {
 // predicate formats the reasons as alternatives, in a phrase that follows the subject of a sentence. possessive is
 // "its" or "their".
 func (r AbsenceReasons) predicate(possessive string) string {
+	if r.Various && r.Restarted {
+		return "restarted or timed out"
+	}
+	if r.Various {
+		return "timed out"
+	}
 	if r.Held {
 		return "did not revoke " + possessive + " partitions within " + r.Limit.String()
 	}

@@ -273,14 +273,20 @@ func (t Members) LongestRestart() (away int64) {
 // running. If any member must have restarted, the episode is treated as a deployment that restarted all of them.
 // classic indicates whether the group uses the classic protocol.
 func (t Members) Outages(classic bool) (r sentence.AbsenceReasons, mayHaveRun bool) {
+	first := true
 	for i := range t {
 		h := &t[i]
 		if h.Returns == 0 {
 			continue
 		}
-		if r = h.reasons(classic); !h.alive && (r.Held || !r.MayHaveRun()) {
+		own := h.reasons(classic)
+		if !h.alive && (own.Held || !own.MayHaveRun()) {
 			return sentence.AbsenceReasons{}, false
 		}
+		if first {
+			r, first = own, false
+		}
+		r = r.Or(own)
 	}
 	return r, r.MayHaveRun()
 }

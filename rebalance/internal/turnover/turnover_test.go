@@ -1,6 +1,7 @@
 package turnover
 
 import (
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -46,4 +47,22 @@ func TestOutages(t *testing.T) {
 		require.Equal(t, c.mayHaveRun, mayHaveRun, c.name)
 		require.Equal(t, int64(8000), all.Members[0].Absence(c.classic).LongestMs, c.name)
 	}
+}
+
+// A timeout is quoted for several members only if it applies to all of them.
+func TestOutagesWithDifferentTimeouts(t *testing.T) {
+	describe := func(sessionsMs ...int32) string {
+		var all Tracker
+		for i, ms := range sessionsMs {
+			m := member(strconv.Itoa(i), "app", "a")
+			m.SessionMs = ms
+			all.Leave(m, at(1000))
+			all.Join(m, 9000)
+		}
+		reasons, mayHaveRun := all.Members.Outages(true)
+		require.True(t, mayHaveRun)
+		return sentence.MembersWereAbsent(reasons)
+	}
+	require.Contains(t, describe(10_000, 10_000), "the session timeout (10 s)")
+	require.Equal(t, "they timed out", describe(10_000, 45_000))
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
-// Takeovers counts how often a new process has replaced a static member of a classic group. A restart is one takeover.
-// Two processes with the same group.instance.id replace each other repeatedly, without starting a new generation. In a
-// consumer group, the coordinator rejects the second process instead, which leaves no record.
+// Takeovers counts how often a new consumer has replaced a static member of a classic group. A restart is one takeover.
+// Two consumers with the same group.instance.id replace each other repeatedly, without starting a new generation. In a
+// consumer group, the coordinator rejects the second consumer instead, which leaves no record.
 //
 // The log does not identify the new process, because the record keeps the client ID and host of the first one.
 type Takeovers struct {

@@ -15,7 +15,7 @@ func adviseReturn(kind groups.Type, m *groups.Member, libraries clients.Set, was
 		session := sentence.Session{GroupType: "classic", ClientSetting: libraries.Describe(clients.SessionTimeout)}
 		return sentence.AdviseLongerSession(session, int64(m.SessionTimeoutMs), awayMs)
 	case m.InstanceID != "" && was.Unreleased && was.Member != m.ID:
-		// After a crash, KIP-848 rejects the new process until the old session expires (UNRELEASED_INSTANCE_ID), so a
+		// After a crash, KIP-848 rejects the new consumer until the old session expires (UNRELEASED_INSTANCE_ID), so a
 		// longer session timeout would prolong the outage.
 	case m.InstanceID != "":
 		return sentence.AdviseLongerSession(sentence.Session{GroupType: "consumer"}, 0, awayMs)

@@ -68,7 +68,7 @@ var observed = []instrument{
 	{"kraftside.rebalances.oldest", "s", false, "Age of the oldest rebalance in progress; 0 if there is none."},
 	{"kraftside.rebalance.open", "s", false, "Age of a rebalance that has been in progress for longer than telemetry.slow-after, by group. Limited to the 50 oldest."},
 	{"kraftside.group.bumps", "", false, "Rebalances in the last 15 minutes, by group. Limited to the top 50 groups with at least 5 rebalances."},
-	{"kraftside.group.takeovers", "", false, "Number of times that a static member was replaced by another process, with at most 5 minutes between replacements, by group. Limited to the top 50 groups with at least 3 replacements."},
+	{"kraftside.group.takeovers", "", false, "Number of times that a static member was replaced by another consumer, with at most 5 minutes between replacements, by group. Limited to the top 50 groups with at least 3 replacements."},
 	{"kraftside.otlp.pending", "", false, "Rebalances waiting to be exported, capped at 64. Absent if export is disabled."},
 	{"kraftside.otlp.oldest", "s", false, "Time since the first attempt to export the oldest waiting rebalance; 0 if there is none. Absent if export is disabled."},
 

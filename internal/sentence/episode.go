@@ -143,7 +143,7 @@ type Absence struct {
 	Reasons          AbsenceReasons // the zero value if the absences had different reasons
 }
 
-// WaitedForPredecessor reports whether a new process joined, and the group then waited for the old one to time out.
+// WaitedForPredecessor reports whether a new consumer joined, and the group then waited for the old one to time out.
 func (a Absence) WaitedForPredecessor() bool {
 	return !a.Gone && a.Returns == 1 && a.LongestMs == 0 && a.ExpiredSessionMs > 0 && a.Reasons.Restarted
 }
@@ -158,7 +158,7 @@ func MemberWasAbsent(who string, a Absence) string {
 	switch {
 	// A member that was replaced within one generation has no measured absence.
 	case a.WaitedForPredecessor():
-		return who + " restarted without leaving the group, which waited for the old process's session timeout (" +
+		return who + " restarted without leaving the group, which waited for the old member's session timeout (" +
 			human.Millis(a.ExpiredSessionMs) + ")"
 	case a.LongestMs == 0 && a.Returns > 1:
 		absence = fmt.Sprintf("rejoined %d times", a.Returns)
@@ -181,7 +181,7 @@ func MemberWasAbsent(who string, a Absence) string {
 }
 
 // AdviseLeavingOnShutdown is the advice for a member whose successor had to wait for its session timeout.
-const AdviseLeavingOnShutdown = "Close the consumer when the process shuts down, so that it leaves the group. Its " +
+const AdviseLeavingOnShutdown = "Close each consumer when the application shuts down, so that it leaves the group. Its " +
 	"successor then does not have to wait for the session timeout."
 
 // MembersWereAbsent returns a clause that lists the possible reasons why several members left and rejoined. It does not

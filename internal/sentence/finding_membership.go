@@ -187,16 +187,16 @@ func SubscriptionsDiffer(group string, bySubscription map[string][]GroupMember) 
 	}
 }
 
-// InstanceIDConflict describes a static member that other processes replaced count times within withinMs. first holds
+// InstanceIDConflict describes a static member that other consumers replaced count times within withinMs. first holds
 // the member as the group recorded it, if it is still in the group.
 func InstanceIDConflict(instanceID string, count, withinMs int64, first []GroupMember) Diagnosis {
 	d := Diagnosis{
-		Summary: fmt.Sprintf("Static member %s was replaced %d times within %s. Either two processes share "+
+		Summary: fmt.Sprintf("Static member %s was replaced %d times within %s. Either two consumers share "+
 			"group.instance.id=%[1]s, or one is in a crash loop", human.Name(instanceID), count, human.Seconds(withinMs)),
-		Remedy: "Search your deployments for this group.instance.id, and give each process its own.",
+		Remedy: "Search your deployments for this group.instance.id, and give each consumer its own. " + instanceIDRules,
 	}
 	if len(first) > 0 {
-		d.Evidence = "The first process was client " + human.Name(first[0].ClientID) + " on " + human.Host(first[0].Host) +
+		d.Evidence = "The first consumer was client " + human.Name(first[0].ClientID) + " on " + human.Host(first[0].Host) +
 			". Kafka does not record the others."
 	}
 	return d

@@ -115,9 +115,15 @@ func AdviseShorterDelay(delay string) string {
 // AdviseStaticMembership returns the advice for members that restart. setting is the client's name for
 // group.instance.id, and longestMs is the duration of the longest restart.
 func AdviseStaticMembership(setting string, longestMs int64) string {
-	return "Use static membership: give each process its own " + setting + ". A restart within the session timeout " +
-		"then causes no rebalance. The longest restart took " + DurationRoundedUp(longestMs) + "."
+	return "Use static membership: give each consumer its own " + setting + ". " + instanceIDRules +
+		" A restart within the session timeout then causes no rebalance. The longest restart took " +
+		DurationRoundedUp(longestMs) + "."
 }
+
+// instanceIDRules follows any advice to set group.instance.id. Spring listeners, Kafka Connect tasks and consumer threads
+// share their process's configuration, and the coordinator fences or rejects all but one consumer with the same ID.
+const instanceIDRules = "The ID must stay the same across restarts. If one process runs several consumers of the group, " +
+	"each needs a different ID, or all but one will fail."
 
 // AdviseStreamsReset is the advice for a stateful Kafka Streams application whose source topic grew.
 const AdviseStreamsReset = "Restart the application with a new application.id, or stop all instances and run " +

@@ -73,7 +73,7 @@ type Group struct {
 	Streams *Streams `json:"streams,omitempty"`
 	// Anomalies is set if the group has records that Kafka would not replay.
 	Anomalies *Anomalies `json:"anomalies,omitempty"`
-	// Takeovers lists the static members of a classic group that were replaced by another process, most frequent first.
+	// Takeovers lists the static members of a classic group that were replaced by another consumer, most frequent first.
 	Takeovers []Takeovers `json:"takeovers,omitempty"`
 	// NotCurrent lists the reasons why the group's data is not current, and is absent if it is current. Lists report it
 	// once, next to the groups.

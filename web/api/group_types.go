@@ -49,13 +49,13 @@ func classicClient(m *groups.ClassicMember) *ClassicClient {
 	return nil
 }
 
-// Takeovers counts how often a static member was replaced by another process. Consecutive takeovers are at most 5
+// Takeovers counts how often a static member was replaced by another consumer. Consecutive takeovers are at most 5
 // minutes apart.
 type Takeovers struct {
 	// InstanceID is the group.instance.id of the static member.
 	InstanceID string `json:"instanceId"`
-	// Count is the number of takeovers. A restart counts as one, and a high count means that two processes share the
-	// ID. The member keeps the client ID and host of the first process, because Kafka records no others.
+	// Count is the number of takeovers. A restart counts as one, and a high count means that two consumers share the
+	// ID. The member keeps the client ID and host of the first consumer, because Kafka records no others.
 	Count int64 `json:"count"`
 	// First is the time of the first takeover.
 	First Time `json:"first"`

@@ -25,3 +25,10 @@ func TestLateHeartbeatIsNotASlowRevocation(t *testing.T) {
 	require.Zero(t, o.code, o.stderr)
 	require.Contains(t, o.stdout, "because payments-1 (127.0.0.1) joined. 3 of 6 partitions were paused")
 }
+
+// A Spring application with two listeners in one group restarts. If both got the same instance ID, one would be fenced.
+func TestListenersNeedAnInstanceIDEach(t *testing.T) {
+	o := runArgs([]string{"advise", "shop-service", "--offsets-dir", extractLogs(t, "testdata/two-listeners.zip")})
+	require.Zero(t, o.code, o.stderr)
+	require.Contains(t, o.stdout, "give each consumer its own group.instance.id. The ID must stay the same across restarts")
+}

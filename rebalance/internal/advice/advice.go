@@ -125,7 +125,7 @@ func owners[K comparable](h *History, e *episode.Episode, matches func(Pause) bo
 	return keys
 }
 
-// affectedMembers collects the members that a remedy concerns, and the longest time any of them took. A process that
+// affectedMembers collects the members that a remedy concerns, and the longest time any of them took. A consumer that
 // had several member IDs is listed once.
 type affectedMembers struct {
 	listed  map[sentence.GroupMember]bool

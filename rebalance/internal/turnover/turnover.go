@@ -253,7 +253,7 @@ func (t Members) Libraries() (s clients.Set) {
 }
 
 // MayHaveStalled reports whether the member rejoined, and may have kept running while it sent no heartbeats. A
-// member that joins with a new ID before its old ID is removed is a new process.
+// member that joins with a new ID before its old ID is removed is a new consumer.
 func (h *History) MayHaveStalled() bool {
 	return h.Returns > 0 && (h.alive || h.mixed || h.LongestAway > 0 && h.reasons(h.Member.SessionMs > 0).Silent)
 }

@@ -85,7 +85,8 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 			return slices.Contains(rejected, e.OffsetsPartition)
 		}))
 	}
-	summarizeOutages(harm.Outages, examined, len(page.Missing) == 0 && !isLocal(r))
+	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
+	summarizeOutages(harm.Outages, examined, !partial && !isLocal(r))
 	writeJSON(w, http.StatusOK, api.Whatif[json.RawMessage]{
 		Harm: harm, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,
 	})
@@ -93,7 +94,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 }
 
 // summarizeOutages sets the summary of each outage. The summaries count the affected groups only if complete is true,
-// which means that examined covers the whole cluster.
+// which means that examined covers the whole cluster and is current.
 func summarizeOutages(outages []api.Outage, examined []api.Examined, complete bool) {
 	var groups map[int32]int
 	if complete {

@@ -39,8 +39,8 @@ type Outage struct {
 	Partitions PartitionCount `json:"partitions"`
 	// Advice says what to do beforehand to avoid the outage.
 	Advice string `json:"advice"`
-	// Summary describes the outage in one sentence without a final period, and counts the affected groups if all
-	// sidecars responded. It is absent in responses from earlier releases.
+	// Summary describes the outage in one sentence without a final period, and counts the affected groups if the
+	// response is complete and current. It is absent in responses from earlier releases.
 	Summary string `json:"summary,omitempty"`
 }
 

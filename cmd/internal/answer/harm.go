@@ -86,7 +86,7 @@ func (w *Whatif) outageText(o *api.Outage) string {
 	for _, p := range o.Partitions.First {
 		facts.Listed = append(facts.Listed, p.Partition)
 	}
-	if len(w.Missing) == 0 {
+	if !w.Partial() {
 		facts.Groups = make(map[int32]int)
 		for _, e := range w.examined {
 			facts.Groups[e.OffsetsPartition] = e.Groups

@@ -1,6 +1,7 @@
 package whatif_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -41,6 +42,7 @@ type scenario struct {
 //	wait seconds=N    advance the clock
 //	whatif            print the groups bumped by the changes, given as one JSON object per line
 //	outages           print the outages caused by the changes, given in the same way
+//	durability        print the durability losses caused by the changes, given in the same way
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		s := &scenario{
@@ -86,6 +88,8 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 		return s.whatif(t, lines)
 	case "outages":
 		return s.outages(t, lines)
+	case "durability":
+		return s.durability(t, lines)
 	default:
 		t.Fatalf("%s: no such command %q", d.Pos, d.Cmd)
 	}
@@ -200,6 +204,20 @@ func (s *scenario) outages(t *testing.T, lines []string) string {
 		return "none\n"
 	}
 	return b.String()
+}
+
+func (s *scenario) durability(t *testing.T, lines []string) string {
+	plan, err := s.plan(t, lines)
+	require.NoError(t, err)
+	var b strings.Builder
+	list, assumed := plan.DurabilityLosses(s.View().BrokerConfigs)
+	for _, l := range list {
+		fmt.Fprintf(&b, "%s %v\n  %s\n", l.Kind, l.First, l.Summary)
+	}
+	if assumed {
+		fmt.Fprintln(&b, "min.insync.replicas is assumed")
+	}
+	return cmp.Or(b.String(), "none\n")
 }
 
 func (s *scenario) whatif(t *testing.T, lines []string) string {

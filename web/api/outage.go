@@ -8,11 +8,14 @@ import (
 	"github.com/kraftside/kraftside/whatif"
 )
 
-// Harm is the impact of planned changes on partition availability. Except for the group counts in summaries, every
-// sidecar reports the same result.
+// Harm is the impact of planned changes on partition availability and durability. Except for the group counts in
+// summaries, every sidecar reports the same result.
 type Harm struct {
 	// Outages lists the partition outages that the plan would cause, most severe first. Every page repeats it.
 	Outages []Outage `json:"outages"`
+	// DurabilityLosses lists the partitions that the plan's reassignments leave with fewer replicas, or with replicas in
+	// fewer racks, most severe first. It is absent if there are none. Every page repeats it.
+	DurabilityLosses []DurabilityLoss `json:"durabilityLosses,omitempty"`
 	// Assumed is set if no broker reported min.insync.replicas. It states the assumed value and the reason, as a
 	// sentence without a final period.
 	Assumed string `json:"assumed,omitempty"`
@@ -44,7 +47,20 @@ type Outage struct {
 	Summary string `json:"summary,omitempty"`
 }
 
-// NewHarm returns the outages that p would cause if applied to v's image.
+// DurabilityLoss is a set of partitions that a plan makes less durable in the same way.
+type DurabilityLoss struct {
+	// Kind is the type of loss. A partition is listed only under the first that applies:
+	//   - replicasBelowMinIsr: the partitions are left with fewer replicas than min.insync.replicas.
+	//   - fewerReplicas: the partitions get a lower replication factor.
+	//   - fewerRacks: the replicas are in fewer racks than before.
+	Kind whatif.DurabilityKind `json:"kind"`
+	// Partitions counts the affected partitions and names at most 50.
+	Partitions PartitionCount `json:"partitions"`
+	// Summary describes the change and its consequences, without a final period.
+	Summary string `json:"summary"`
+}
+
+// NewHarm returns the outages and durability losses that p would cause if applied to v's image.
 func NewHarm(v *pipeline.View, p *whatif.Plan) Harm {
 	ofQuorum, assumedVoters := p.QuorumOutages(QuorumOf(v))
 	ofPartitions, assumed := p.Outages(v.BrokerConfigs)
@@ -52,17 +68,25 @@ func NewHarm(v *pipeline.View, p *whatif.Plan) Harm {
 	h := Harm{Outages: []Outage{}, AssumedVoters: assumedVoters}
 	for i := range list {
 		o := &list[i]
-		out := Outage{
-			Kind: o.Kind, After: o.After, Until: text(o.Until), Partitions: PartitionCount{Count: o.Partitions},
+		h.Outages = append(h.Outages, Outage{
+			Kind: o.Kind, After: o.After, Until: text(o.Until), Partitions: plannedCount(o.Partitions, o.First),
 			Advice: o.Advice,
-		}
-		for _, p := range o.First {
-			out.Partitions.First = append(out.Partitions.First, NamedPartition{Topic: p.Topic, Partition: p.Partition})
-		}
-		h.Outages = append(h.Outages, out)
+		})
 	}
-	if assumed {
+	losses, assumedForLosses := p.DurabilityLosses(v.BrokerConfigs)
+	for _, l := range losses {
+		h.DurabilityLosses = append(h.DurabilityLosses, DurabilityLoss{l.Kind, plannedCount(l.Partitions, l.First), l.Summary})
+	}
+	if assumed || assumedForLosses {
 		h.Assumed = assumedMinISR(v)
 	}
 	return h
+}
+
+func plannedCount(count int, first []whatif.TopicPartition) PartitionCount {
+	out := PartitionCount{Count: count}
+	for _, p := range first {
+		out.First = append(out.First, NamedPartition{Topic: p.Topic, Partition: p.Partition})
+	}
+	return out
 }

@@ -72,6 +72,16 @@ func (w *Whatif) outages(t *display.Text) {
 	}
 }
 
+// durabilityLosses prints each set of partitions that the planned change makes less durable.
+func (w *Whatif) durabilityLosses(t *display.Text) {
+	for i := range w.DurabilityLosses {
+		l := &w.DurabilityLosses[i]
+		blankLine(t)
+		t.Sentence("", t.Yellow(human.Escape(l.Summary)), 0)
+		t.Sentence("  ", partitionsByTopicText(t, &l.Partitions), 2)
+	}
+}
+
 // blankLine prints an empty line, except at the start of the output.
 func blankLine(t *display.Text) {
 	if len(t.Bytes()) > 0 {

@@ -37,8 +37,12 @@ func NewWhatif(a *api.Whatif[api.Prediction], files bool) *Whatif {
 	return w
 }
 
-// Found reports whether the change causes an outage, or may make a group rebalance now or later.
-func (w *Whatif) Found() bool { return len(w.Outages) > 0 || w.bumps() }
+// Found reports whether the change causes an outage, leaves a partition with fewer replicas than min.insync.replicas,
+// or may make a group rebalance now or later.
+func (w *Whatif) Found() bool {
+	belowMinISR := func(l api.DurabilityLoss) bool { return l.Kind == whatif.ReplicasBelowMinISR }
+	return len(w.Outages) > 0 || slices.ContainsFunc(w.DurabilityLosses, belowMinISR) || w.bumps()
+}
 
 func (w *Whatif) bumps() bool {
 	return slices.ContainsFunc(w.Groups, func(p api.Prediction) bool { return p.Bump != whatif.No })
@@ -55,12 +59,13 @@ func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 	return groups
 }
 
-// Text prints the most harmful effects first: applications that shut down, unavailable partitions, and then the groups
-// that are certain to rebalance.
+// Text prints the most harmful effects first: applications that shut down, unavailable partitions, less durable
+// partitions, and then the groups that are certain to rebalance.
 func (w *Whatif) Text(t *display.Text) {
 	total := human.Count(len(w.Groups)+w.Unaffected, "group")
 	stopped := w.stopped(t)
 	w.outages(t)
+	w.durabilityLosses(t)
 	switch certain, likely := w.of(whatif.Certain), w.of(whatif.Likely); {
 	case len(likely) > 0:
 		blankLine(t)

@@ -35,8 +35,9 @@ A change happens in steps, and the steps that a group observes depend on when it
 prediction is therefore a range. Some groups rebalance only if a heartbeat arrives between two steps, and others are
 unaffected until a later event makes their coordinator refresh the metadata.
 
-Exit code 3 means that the change takes something out of service, or that at least one group may rebalance. Exit
-code 2 means that the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
+Exit code 3 means that the change takes something out of service, leaves a partition with fewer replicas than
+min.insync.replicas, or may make at least one group rebalance. Exit code 2 means that the change is not possible, and
+exit code 4 that it names a missing topic, partition or broker.
 
 ` + sourceHelp,
 		Example: `  kraftside whatif --reassign plan.json

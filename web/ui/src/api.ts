@@ -156,6 +156,12 @@ export interface Diagnosis {
   unchecked: Array<string>;
 }
 
+export interface DurabilityLoss {
+  kind: string;
+  partitions: PartitionCount;
+  summary: string;
+}
+
 export interface Episode {
   startedAt: string;
   completedAt: string | null;
@@ -1005,6 +1011,7 @@ export interface WaitedFor {
 
 export interface Whatif {
   outages: Array<Outage>;
+  durabilityLosses?: Array<DurabilityLoss>;
   assumed?: string;
   assumedVoters?: Array<number>;
   groups: Array<Prediction>;

@@ -25,6 +25,11 @@ export function Prediction({ plan }: { plan: api.Change[] }) {
           {w.outages.map((o, i) => (
             <Outage key={i} {...o} />
           ))}
+          {w.durabilityLosses?.map((loss, i) => (
+            <div key={i} class="notice warn">
+              <Lines of={[loss.summary, places(loss.partitions)]} />
+            </div>
+          ))}
           {w.assumedVoters && (
             <p class="notice warn">
               The quorum's majority depends on dedicated controllers ({w.assumedVoters.join(", ")}), and the metadata log does not show

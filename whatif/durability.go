@@ -1,0 +1,151 @@
+package whatif
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/sentence"
+)
+
+// DurabilityKind describes how a reassignment makes partitions less durable.
+type DurabilityKind string
+
+// These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies.
+const (
+	// ReplicasBelowMinISR partitions lose replicas, and are left with fewer than min.insync.replicas.
+	ReplicasBelowMinISR DurabilityKind = "replicasBelowMinIsr"
+	// FewerReplicas partitions get a lower replication factor.
+	FewerReplicas DurabilityKind = "fewerReplicas"
+	// FewerRacks partitions have their replicas in fewer racks than before.
+	FewerRacks DurabilityKind = "fewerRacks"
+)
+
+var durabilityKinds = []DurabilityKind{ReplicasBelowMinISR, FewerReplicas, FewerRacks}
+
+// DurabilityLoss is a set of partitions that a plan makes less durable in the same way.
+type DurabilityLoss struct {
+	Kind DurabilityKind
+	// Partitions is the number of affected partitions. First lists the first of them, ordered by topic and partition.
+	Partitions int
+	First      []TopicPartition
+	// Summary describes the change and its consequences, without a final period.
+	Summary string
+}
+
+// durabilityKey holds everything that a DurabilityLoss says about its partitions.
+type durabilityKey struct {
+	kind DurabilityKind
+	sentence.Redundancy
+}
+
+// supports37 is 3.7-IV0. Since Kafka 3.7, a leader caps min.insync.replicas at the partition's replica count
+// (Partition.effectiveMinIsr).
+const supports37 = 15
+
+// DurabilityLosses returns the partitions that have fewer replicas, or replicas in fewer racks, once the plan's
+// reassignments have completed, most severe first. reported is the configuration reported by the brokers and may be nil.
+// assumed is true if Kafka's default min.insync.replicas was used for a partition that loses replicas.
+func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityLoss, assumed bool) {
+	minISR := brokerconfig.Configs{Log: p.End().Configs(), Told: reported}.MinISR()
+	found := make(map[durabilityKey][]TopicPartition)
+	p.eachReassigned(func(name TopicPartition, was, is *image.Partition) {
+		// A reassignment in progress lists both the old and the new replicas.
+		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
+		key := durabilityKey{FewerReplicas, sentence.Redundancy{Before: len(before), After: len(after)}}
+		if len(after) < len(before) {
+			var known bool
+			key.MinISR, known = minISR.Of(name.Topic, is.Leader)
+			assumed = assumed || !known
+			if len(after) < key.MinISR {
+				key.kind, key.Enforcement = ReplicasBelowMinISR, enforcement(p.End(), after)
+			}
+		} else {
+			key = durabilityKey{FewerRacks, sentence.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}}
+		}
+		if 0 < key.After && key.After < key.Before {
+			found[key] = append(found[key], name)
+		}
+	})
+	for _, key := range slices.SortedFunc(maps.Keys(found), durabilityKey.compare) {
+		names := found[key]
+		list = append(list, DurabilityLoss{
+			Kind: key.kind, Partitions: len(names), First: names[:min(len(names), maxFirst)], Summary: key.summary(len(names)),
+		})
+	}
+	return list, assumed
+}
+
+// eachReassigned calls visit for each existing partition whose replicas the plan changes, ordered by topic and partition.
+func (p *Plan) eachReassigned(visit func(name TopicPartition, was, is *image.Partition)) {
+	touched := make(map[string]struct{})
+	for i := range p.steps {
+		maps.Copy(touched, p.steps[i].touched)
+	}
+	for _, name := range slices.Sorted(maps.Keys(touched)) {
+		before, existed := p.Start().Topics().ByName(name)
+		after, exists := p.End().Topics().ByName(name)
+		if !existed || !exists || before.ID() != after.ID() {
+			continue
+		}
+		var was image.Partition
+		for number, is := range after.Partitions() {
+			if before.Partition(number, &was) && !slices.Equal(was.Replicas, is.Replicas) {
+				visit(TopicPartition{name, number}, &was, is)
+			}
+		}
+	}
+}
+
+// countRacks returns the number of distinct racks of the given brokers, or 0 if the rack of any broker is unknown.
+func countRacks(m *image.MetadataImage, brokers []nodeID) int {
+	var racks []string
+	for _, id := range brokers {
+		rack, ok := m.Cluster().Rack(id)
+		if !ok {
+			return 0
+		}
+		if !slices.Contains(racks, rack) {
+			racks = append(racks, rack)
+		}
+	}
+	return len(racks)
+}
+
+// enforcement returns how the given brokers, any of which may become the leader, treat a min.insync.replicas that exceeds
+// the replica count.
+func enforcement(m *image.MetadataImage, brokers []nodeID) sentence.MinISREnforcement {
+	var capped, strict int
+	for _, id := range brokers {
+		broker, registered := m.Cluster().Broker(id)
+		switch {
+		case !registered || supported(broker) == 0:
+		case supported(broker) >= supports37:
+			capped++
+		default:
+			strict++
+		}
+	}
+	switch len(brokers) {
+	case capped:
+		return sentence.MinISRCapped
+	case strict:
+		return sentence.MinISRStrict
+	}
+	return sentence.MinISRDependsOnVersion
+}
+
+func (k durabilityKey) compare(o durabilityKey) int {
+	return cmp.Or(cmp.Compare(slices.Index(durabilityKinds, k.kind), slices.Index(durabilityKinds, o.kind)),
+		cmp.Compare(k.After, o.After), cmp.Compare(o.Before, k.Before), cmp.Compare(o.MinISR, k.MinISR),
+		cmp.Compare(k.Enforcement, o.Enforcement))
+}
+
+func (k durabilityKey) summary(partitions int) string {
+	if k.kind == FewerRacks {
+		return sentence.PlanFewerRacks(partitions, k.Redundancy)
+	}
+	return sentence.PlanFewerReplicas(partitions, k.Redundancy)
+}

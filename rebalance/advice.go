@@ -12,8 +12,7 @@ func adviseReturn(kind groups.Type, m *groups.Member, libraries clients.Set, was
 	switch {
 	case kind != groups.Consumer && kind != groups.Classic:
 	case m.InstanceID != "" && m.ClassicProtocol:
-		session := sentence.Session{GroupType: "classic", ClientSetting: libraries.Describe(clients.SessionTimeout)}
-		return sentence.AdviseLongerSession(session, int64(m.SessionTimeoutMs), awayMs)
+		return sentence.AdviseLongerSession(libraries.Session(m.RebalanceTimeoutMs), int64(m.SessionTimeoutMs), awayMs)
 	case m.InstanceID != "" && was.Unreleased && was.Member != m.ID:
 		// After a crash, KIP-848 rejects the new consumer until the old session expires (UNRELEASED_INSTANCE_ID), so a
 		// longer session timeout would prolong the outage.

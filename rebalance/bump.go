@@ -21,7 +21,7 @@ type bump struct {
 	seen  time.Time // when Overtake first found it waiting
 	// seenClock is the time that the metadata log had reached then, in Unix milliseconds.
 	seenClock int64
-	gone  bool      // the partition was forgotten, so the result is no longer needed
+	gone      bool // the partition was forgotten, so the result is no longer needed
 	// changes is the value of past.Changes at the last attempt to settle the bump.
 	changes int
 	facts

@@ -61,7 +61,8 @@ func (w *walk) concludeClassic(out *Prediction, leader *watcher) {
 	switch most {
 	case changedForAll:
 		out.Bump, out.Min = Certain, 1
-		out.Why = add(out.Why, sentence.PlanClientRejoins(libraries.Describe(clients.MetadataRefresh)))
+		out.Why = add(out.Why, sentence.PlanClientRejoins(
+			libraries.Describe(clients.MetadataRefresh), libraries.Having(clients.ChecksCachedMetadata)))
 	case changedForSome:
 		out.Why = add(out.Why, sentence.PlanLeaderMayRejoin)
 	case changedBack:

@@ -37,7 +37,8 @@ const (
 	// SendsPollInterval means that the member's rebalance timeout is its poll interval, and that the member leaves the
 	// group when the application does not poll in time.
 	SendsPollInterval Feature = 1 << iota
-	// HeartbeatsBetweenMessages means that the library sends no heartbeat while a message handler runs.
+	// HeartbeatsBetweenMessages means that the library has no background heartbeat, so a slow message handler can delay
+	// its heartbeats.
 	HeartbeatsBetweenMessages
 	// EveryMemberWatches means that any member rejoins when its topics change, not only the group leader. Such a member
 	// also omits topics that do not exist from its subscription.
@@ -49,6 +50,12 @@ const (
 	RejoinsOnDeletion
 	// RejoinsOnRacks means that a classic member with a rack rejoins when the replica racks of its topics change.
 	RejoinsOnRacks
+	// RejectsMixedAssignors means that a consumer cannot be created with both an eager and a cooperative assignor, so a
+	// group cannot switch between them with rolling restarts.
+	RejectsMixedAssignors
+	// ChecksCachedMetadata means that one timer refreshes the metadata and another compares it, each with the period
+	// MetadataRefresh. Noticing a change can therefore take two periods.
+	ChecksCachedMetadata
 
 	rejoinsOnTopics = RejoinsOnGrowth | RejoinsOnCreation | RejoinsOnDeletion
 )
@@ -88,8 +95,8 @@ var profiles = [...]profile{{
 		CooperativeAssignor: "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor",
 	},
 }, {
-	name: "librdkafka", features: SendsPollInterval | EveryMemberWatches | rejoinsOnTopics | RejoinsOnRacks,
-	refreshMs: 300_000,
+	name: "librdkafka", refreshMs: 300_000,
+	features: SendsPollInterval | EveryMemberWatches | rejoinsOnTopics | RejoinsOnRacks | RejectsMixedAssignors,
 	settings: [...]string{
 		InstanceID: "group.instance.id", SessionTimeout: "session.timeout.ms", PollInterval: "max.poll.interval.ms",
 		Rack: "client.rack", MetadataRefresh: "topic.metadata.refresh.interval.ms",
@@ -102,7 +109,7 @@ var profiles = [...]profile{{
 		MetadataRefresh: "kgo.MetadataMaxAge", CooperativeAssignor: "kgo.Balancers(kgo.CooperativeStickyBalancer())",
 	},
 }, {
-	name: "sarama", features: RejoinsOnGrowth, refreshMs: 600_000,
+	name: "sarama", features: RejoinsOnGrowth | ChecksCachedMetadata, refreshMs: 600_000,
 	settings: [...]string{
 		InstanceID: "Consumer.Group.InstanceId", SessionTimeout: "Consumer.Group.Session.Timeout", Rack: "RackID",
 		MetadataRefresh:     "Metadata.RefreshFrequency",
@@ -115,7 +122,7 @@ var profiles = [...]profile{{
 	name: "KafkaJS", features: HeartbeatsBetweenMessages | RejoinsOnGrowth, refreshMs: 300_000,
 	settings: [...]string{SessionTimeout: "sessionTimeout", Rack: "rackId", MetadataRefresh: "metadataMaxAge"},
 }, {
-	name: "kafka-python", features: SendsPollInterval | rejoinsOnTopics, refreshMs: 300_000,
+	name: "kafka-python", features: SendsPollInterval | rejoinsOnTopics | RejectsMixedAssignors, refreshMs: 300_000,
 	settings: [...]string{
 		InstanceID: "group_instance_id", SessionTimeout: "session_timeout_ms", PollInterval: "max_poll_interval_ms",
 		PollRecords: "max_poll_records", Rack: "client_rack", MetadataRefresh: "metadata_max_age_ms",
@@ -190,6 +197,14 @@ func (s Set) Without(f Feature) (names []string) {
 	return names
 }
 
+// Having returns the names of the libraries in s that have feature f.
+func (s Set) Having(f Feature) []string {
+	if with, ok := s.With(f); ok {
+		return with.Names()
+	}
+	return nil
+}
+
 // Any reports whether any library in s has feature f.
 func (s Set) Any(f Feature) bool {
 	_, ok := s.With(f)
@@ -240,6 +255,16 @@ func (s Set) PollLimit(rebalanceTimeoutMs int32) sentence.PollLimit {
 	return l
 }
 
+// Session describes where a classic member configures its session timeout. rebalanceTimeoutMs is the member's rebalance
+// timeout in milliseconds, or 0 if it is unknown.
+func (s Set) Session(rebalanceTimeoutMs int32) sentence.Session {
+	session := sentence.Session{GroupType: "classic", ClientSetting: s.Describe(SessionTimeout)}
+	if s.MayBe(Librdkafka) {
+		session.LibrdkafkaPollMs = int64(rebalanceTimeoutMs)
+	}
+	return session
+}
+
 // PollSettings returns the names of the settings that limit the time between polls, for the libraries in s.
 func (s Set) PollSettings() sentence.PollSettings {
 	names := sentence.PollSettings{Interval: s.Describe(PollInterval)}
@@ -257,7 +282,7 @@ func (s Set) PollSettings() sentence.PollSettings {
 // PartitionDiscovery returns a clause, without a final period, that says how a classic group that uses the libraries in
 // s discovers new partitions. For an unknown library, the clause covers all candidates.
 func (s Set) PartitionDiscovery() string {
-	var d sentence.Discovery
+	d := sentence.Discovery{Slower: s.Having(ChecksCachedMetadata)}
 	var refreshing Set
 	for one, p := range s.all() {
 		if p.watchSetting != "" {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 func subscription(t *testing.T, version int16, userData []byte) []byte {
@@ -89,7 +90,25 @@ func TestSettings(t *testing.T) {
 	require.NotContains(t, KafkaGo.PartitionDiscovery(), "metadata")
 	require.Contains(t, Unknown.PartitionDiscovery(), "WatchPartitionChanges")
 	require.NotContains(t, Java.PartitionDiscovery(), "kafka-go")
+	require.Contains(t, Sarama.PartitionDiscovery(), "two refresh intervals")
+	require.NotContains(t, Java.PartitionDiscovery(), "two refresh intervals")
 	require.Equal(t, []string{"Java", "franz-go"}, (Java | FranzGo).Names())
+}
+
+// Following the advice must not make a library refuse to create its consumer.
+func TestAdviceRespectsClientValidation(t *testing.T) {
+	for _, s := range []Set{Librdkafka, KafkaPython, KafkaPython | Aiokafka} {
+		require.False(t, s.AssignorMigration().MayRoll, s.Names())
+	}
+	for _, s := range []Set{Java, FranzGo, Sarama} {
+		require.Equal(t, sentence.AssignorMigration{MayRoll: true}, s.AssignorMigration(), s.Names())
+	}
+	require.Equal(t, []string{"librdkafka", "kafka-python"}, Unknown.AssignorMigration().MustStop)
+
+	const pollInterval = "max.poll.interval.ms"
+	require.Contains(t, sentence.AdviseLongerSession(Librdkafka.Session(60_000), 45_000, 20_000), pollInterval)
+	require.NotContains(t, sentence.AdviseLongerSession(Librdkafka.Session(300_000), 45_000, 20_000), pollInterval)
+	require.NotContains(t, sentence.AdviseLongerSession(Java.Session(60_000), 45_000, 20_000), pollInterval)
 }
 
 func TestMigrationBlockers(t *testing.T) {

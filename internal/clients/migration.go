@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/consumerprotocol"
+	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // These are the reasons why Kafka refuses to convert a classic group to a consumer group while the group has members
@@ -33,4 +34,13 @@ func (g *Group) MigrationBlockers(policy string) (reasons []string) {
 	}
 	slices.Sort(reasons)
 	return slices.Compact(reasons)
+}
+
+// AssignorMigration describes how the libraries in s that have a cooperative assignor can switch to it.
+func (s Set) AssignorMigration() sentence.AssignorMigration {
+	m := sentence.AssignorMigration{MustStop: s.Having(RejectsMixedAssignors), Librdkafka: s.MayBe(Librdkafka)}
+	for _, p := range s.all() {
+		m.MayRoll = m.MayRoll || p.settings[CooperativeAssignor] != "" && p.features&RejectsMixedAssignors == 0
+	}
+	return m
 }

@@ -45,6 +45,8 @@ type Discovery struct {
 	DefaultMs        int64
 	// OptInLibrary discovers new partitions only if OptInSetting is enabled. Both are empty if it is not a candidate.
 	OptInLibrary, OptInSetting string
+	// Slower lists the candidates that can take two periods to react.
+	Slower []string
 }
 
 // PartitionDiscovery returns a clause that says when a classic group discovers new partitions.
@@ -65,7 +67,16 @@ func PartitionDiscovery(d Discovery) string {
 	if d.OptInLibrary != "" {
 		text += "; " + d.OptInLibrary + " does so " + optIn
 	}
-	return text
+	return text + twoIntervals(d.Slower)
+}
+
+// twoIntervals returns a clause, with its leading separator, for libraries that can take two metadata refresh intervals
+// to react to a change. It returns "" if there are none.
+func twoIntervals(libraries []string) string {
+	if len(libraries) == 0 {
+		return ""
+	}
+	return "; " + human.And(libraries) + " can take two refresh intervals to react"
 }
 
 // ClientLibrary describes a group's client library, given the names of the candidates.
@@ -113,9 +124,9 @@ func BrokerChangedVisibleRacks(broker kafka.NodeID, down bool, topic string) str
 }
 
 // PlanClientRejoins returns a clause stating that a classic group rebalances at its next metadata refresh. setting is
-// the client's name for the refresh interval.
-func PlanClientRejoins(setting string) string {
-	return "the group leader rejoins when it sees the change, within " + setting
+// the client's name for the refresh interval, and slower is as in Discovery.
+func PlanClientRejoins(setting string, slower []string) string {
+	return "the group leader rejoins when it sees the change, within " + setting + twoIntervals(slower)
 }
 
 // PlanClientMayNotRejoin returns a clause stating that the given libraries may ignore a change. known is set if the

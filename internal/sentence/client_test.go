@@ -19,7 +19,9 @@ func TestClientGolden(t *testing.T) {
 			}),
 		},
 		"BrokerChangedVisibleRacks": {BrokerChangedVisibleRacks(2, true, "orders"), BrokerChangedVisibleRacks(2, false, "orders")},
-		"PlanClientRejoins":         {PlanClientRejoins("metadata.max.age.ms")},
+		"PlanClientRejoins": {
+			PlanClientRejoins("metadata.max.age.ms", nil), PlanClientRejoins("Metadata.RefreshFrequency", []string{"sarama"}),
+		},
 		"PlanClientMayNotRejoin": {
 			PlanClientMayNotRejoin([]string{"kafka-go"}, true), PlanClientMayNotRejoin([]string{"franz-go", "sarama"}, false),
 		},

@@ -43,7 +43,12 @@ func AdviseLongerPolls(s PollSettings, neededMs int64) string {
 
 // Session says where a member's session timeout is configured. GroupType is "classic" for any member that uses the
 // classic protocol, and ClientSetting is then the client's name for the timeout.
-type Session struct{ GroupType, ClientSetting string }
+type Session struct {
+	GroupType, ClientSetting string
+	// LibrdkafkaPollMs is the member's max.poll.interval.ms if it may use librdkafka, and 0 otherwise. librdkafka does not
+	// create a classic consumer whose session timeout is longer.
+	LibrdkafkaPollMs int64
+}
 
 // change returns the instruction to change the session timeout, such as "raise ... by more than 8 s".
 func (s Session) change(verb, amount string) string {
@@ -63,13 +68,17 @@ func (s Session) bound(which string) (name string, defaultMs int64) {
 	return SessionBoundSetting(s.GroupType, which), defaults[which]
 }
 
-// upperBound returns a sentence about the longest session timeout that brokers allow. neededMs is the duration that the
-// timeout must exceed.
+// upperBound returns a sentence about the longest session timeout that brokers allow and, if it is exceeded, the client's
+// own limit. neededMs is the duration that the timeout must exceed.
 func (s Session) upperBound(neededMs int64) string {
 	name, ms := s.bound("max")
 	text := " Brokers reject values above " + name + " (" + human.Millis(ms) + " by default)"
 	if neededMs >= ms {
 		text += ", so raise that broker setting first unless it is already high enough"
+	}
+	if s.LibrdkafkaPollMs > 0 && neededMs >= s.LibrdkafkaPollMs {
+		text += ". With librdkafka, also raise max.poll.interval.ms to at least the session timeout, or the consumer " +
+			"will not start"
 	}
 	return text + "."
 }
@@ -183,13 +192,13 @@ func RemedyForSlowMembers(members []GroupMember, limit PollLimit, s PollSettings
 	}
 }
 
-// RemedyForSlowHandlers recommends more frequent heartbeats or a longer session timeout, for a library that sends no
-// heartbeats while a message handler runs.
+// RemedyForSlowHandlers recommends more frequent heartbeats or a longer session timeout, for a library that has no
+// background heartbeat.
 func RemedyForSlowHandlers(members []GroupMember, where Session, session SessionTimeout, neededMs int64) Remedy {
 	return Remedy{
 		Finding: namesOrCount(MembersInBrief(members...)) + " sent no heartbeat for the session timeout of " +
 			session.String() + ", dropped out of the group and rejoined",
-		Do: "The client sends no heartbeats while a message handler runs. If a slow handler was the cause, call " +
+		Do: "The client does not send heartbeats in the background. If a slow message handler was the cause, call " +
 			"heartbeat() from the handler, or " +
 			where.change("raise", " and rebalance timeout above "+DurationRoundedUp(neededMs)) + where.upperBound(neededMs),
 		TradeOff: "With a longer session timeout, the partitions of a crashed member stay paused for longer.",
@@ -222,18 +231,36 @@ func RemedyForDeadMembers(members []GroupMember, where Session, session SessionT
 	return r
 }
 
-// RemedyForEagerAssignor recommends cooperative rebalancing. setting selects the client's cooperative assignor, and
-// librdkafka is set if the client may be librdkafka.
-func RemedyForEagerAssignor(assignor, setting string, librdkafka bool) Remedy {
+// AssignorMigration describes how a group's candidate libraries can switch to a cooperative assignor.
+type AssignorMigration struct {
+	// MustStop lists the candidates that reject a mix of eager and cooperative assignors. MayRoll is set if there are others.
+	MustStop []string
+	MayRoll  bool
+	// Librdkafka is set if librdkafka is a candidate.
+	Librdkafka bool
+}
+
+const rollToCooperative = " To migrate, perform two rolling restarts, the first with both assignors configured."
+
+// RemedyForEagerAssignor recommends cooperative rebalancing. setting selects the client's cooperative assignor.
+func RemedyForEagerAssignor(assignor, setting string, m AssignorMigration) Remedy {
 	r := Remedy{
 		Finding: "the eager " + human.Name(assignor) + " assignor made members revoke partitions that they then got back",
 		Do: "Use cooperative rebalancing: configure " + setting + ". " +
 			"Members then continue to consume the partitions that they keep.",
 		TradeOff: "Moving a partition takes two rebalances, and partitions with the same number in different topics may " +
-			"go to different members. To migrate, perform two rolling restarts, the first with both assignors configured.",
+			"go to different members.",
 	}
-	if librdkafka {
-		r.TradeOff += " With librdkafka, stop all members instead."
+	switch {
+	case !m.MayRoll:
+		r.TradeOff += " To migrate, stop all members first, because the client rejects a mix of eager and cooperative assignors."
+	case len(m.MustStop) > 0:
+		r.TradeOff += rollToCooperative + " With " + human.Or(m.MustStop) + ", stop all members instead."
+	default:
+		r.TradeOff += rollToCooperative
+	}
+	if m.Librdkafka {
+		r.TradeOff += " With librdkafka, a rebalance callback must call the incremental variants of assign and unassign."
 	}
 	return r
 }

@@ -20,6 +20,7 @@ func TestRemediesGolden(t *testing.T) {
 		"AdviseLongerSession": {
 			AdviseLongerSession(consumer, 45_000, 8000), AdviseLongerSession(consumer, 45_000, 20_000),
 			AdviseLongerSession(classic, 45_000, 20_000),
+			AdviseLongerSession(Session{GroupType: "classic", ClientSetting: "session.timeout.ms", LibrdkafkaPollMs: 60_000}, 45_000, 20_000),
 		},
 		"SessionBoundSetting":    {SessionBoundSetting("classic", "min"), SessionBoundSetting("consumer", "max")},
 		"SessionBounds":          {SessionBounds(45_000, 60_000)},
@@ -47,8 +48,13 @@ func TestRemediesGolden(t *testing.T) {
 			RemedyForDeadMembers(sampleTwins, consumer, sampleSession, true),
 			RemedyForDeadMembers(sampleTwins, classic, sampleSession, false),
 		},
-		"RemedyForEagerAssignor": {RemedyForEagerAssignor("range", "partition.assignment.strategy=cooperative-sticky", true)},
-		"RemedyForRacks":         {RemedyForRacks()},
-		"RemedyForConnectDelay":  {RemedyForConnectDelay(AdviseShorterDelay("5 min"))},
+		"RemedyForEagerAssignor": {
+			RemedyForEagerAssignor("range", "partition.assignment.strategy=cooperative-sticky",
+				AssignorMigration{MustStop: []string{"librdkafka"}, Librdkafka: true}),
+			RemedyForEagerAssignor("range", "SETTING", AssignorMigration{MustStop: []string{"kafka-python"}, MayRoll: true}),
+			RemedyForEagerAssignor("range", "SETTING", AssignorMigration{MayRoll: true}),
+		},
+		"RemedyForRacks":        {RemedyForRacks()},
+		"RemedyForConnectDelay": {RemedyForConnectDelay(AdviseShorterDelay("5 min"))},
 	})
 }

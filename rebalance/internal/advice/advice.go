@@ -85,7 +85,7 @@ func (h *History) Remedies() []Remedy {
 // session says where the session timeout of a member is configured. classic is set if it uses the classic protocol.
 func (h *History) session(classic bool) sentence.Session {
 	if classic || h.Group.Type == groups.Classic {
-		return sentence.Session{GroupType: "classic", ClientSetting: h.Libraries.Describe(clients.SessionTimeout)}
+		return h.Libraries.Session(h.PollMs)
 	}
 	return sentence.Session{GroupType: h.Group.Type.String()}
 }

@@ -62,7 +62,7 @@ func (h *History) slowMembers() Remedy {
 	return r
 }
 
-// slowHandlers is the counterpart of slowMembers for libraries that send no heartbeats while a message handler runs.
+// slowHandlers is the counterpart of slowMembers for libraries that have no background heartbeat.
 func (h *History) slowHandlers() Remedy {
 	r := Remedy{Kind: "slowMembers", Setting: sentence.SessionSetting("classic"), raisesSession: true}
 	if !h.Libraries.All(clients.HeartbeatsBetweenMessages) {
@@ -172,7 +172,7 @@ func (h *History) eagerAssignor() Remedy {
 	r := Remedy{
 		Kind: "eagerAssignor", Setting: "partition.assignment.strategy", Certain: true,
 		Text: sentence.RemedyForEagerAssignor(
-			h.Group.Assignor, h.Libraries.Describe(clients.CooperativeAssignor), h.Libraries.MayBe(clients.Librdkafka)),
+			h.Group.Assignor, h.Libraries.Describe(clients.CooperativeAssignor), h.Libraries.AssignorMigration()),
 	}
 	for i := range h.Rebalances {
 		if pauses := h.Rebalances[i].EagerPauses; len(pauses) > 0 {

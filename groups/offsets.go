@@ -21,6 +21,9 @@ type CommittedOffset struct {
 	LeaderEpoch     int32 // -1 if none
 	Metadata        string
 	CommitTimestamp int64 // Unix milliseconds
+	// ExpireTimestamp is when the offset expires, in Unix milliseconds, or 0 if offsets.retention.minutes applies. A
+	// client sets it by sending a retention time, which versions 2 to 4 of OffsetCommit allow.
+	ExpireTimestamp int64
 	// UnchangedSince is the timestamp, in Unix milliseconds, of the earliest known record since which the partition has
 	// had this offset. Many clients commit the same offset repeatedly.
 	UnchangedSince int64
@@ -38,7 +41,7 @@ type committed struct {
 	recordOffset    kafka.Offset // -1 if the partition has no offset
 	commitTimestamp int64
 	since           int64         // see CommittedOffset.UnchangedSince; stored as the timestamp of the row
-	detail          *offsetDetail // nil if there is no metadata and no topic ID
+	detail          *offsetDetail // nil if all of its fields are zero
 	leaderEpoch     int32
 }
 
@@ -47,6 +50,10 @@ type committed struct {
 type offsetDetail struct {
 	metadata string
 	topicID  kafka.TopicID
+	// retention is the expire timestamp minus the commit timestamp, in milliseconds, which is the same for all commits
+	// of a client. It is valid only if expires is set.
+	retention int64
+	expires   bool
 }
 
 // topicOffsets holds a group's offsets for one topic. Partitions up to twice the number of offsets are stored in a slice
@@ -137,18 +144,25 @@ func (t *topicOffsets) all(yield func(int32, committed)) {
 	}
 }
 
+// noExpiry is the expire timestamp of a commit that has no retention time of its own.
+const noExpiry = -1
+
 // detailOf returns the offsetDetail for commit value v, reusing an existing offsetDetail if possible.
 func (t *topicOffsets) detailOf(old *offsetDetail, v *record.OffsetCommitValue) *offsetDetail {
-	if v.Metadata == "" && v.TopicID.IsZero() {
+	want := offsetDetail{metadata: v.Metadata, topicID: v.TopicID}
+	if v.ExpireTimestamp != noExpiry {
+		want.retention, want.expires = v.ExpireTimestamp-v.CommitTimestamp, true
+	}
+	if want == (offsetDetail{}) {
 		return nil
 	}
 	// Clients usually repeat the same metadata across commits and across partitions.
 	for _, d := range [...]*offsetDetail{old, t.detail} {
-		if d != nil && d.topicID == v.TopicID && d.metadata == v.Metadata {
+		if d != nil && *d == want {
 			return d
 		}
 	}
-	t.detail = &offsetDetail{metadata: v.Metadata, topicID: v.TopicID}
+	t.detail = new(want)
 	return t.detail
 }
 
@@ -433,6 +447,9 @@ func (c *committed) export(topic string, partition int32, producerID int64) Comm
 	}
 	if c.detail != nil {
 		o.Metadata, o.TopicID = c.detail.metadata, c.detail.topicID
+		if c.detail.expires {
+			o.ExpireTimestamp = c.commitTimestamp + c.detail.retention
+		}
 	}
 	return o
 }

@@ -240,3 +240,19 @@ func BenchmarkReplayTransactions(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds()/1e6, "Mrecords/s")
 }
+
+// Versions 2 to 4 of OffsetCommit carry a retention time, which Kafka stores in version 1 of the record.
+func TestExpireTimestampIsKept(t *testing.T) {
+	s := NewShard(0, Options{})
+	key, err := record.AppendKey(nil, &record.OffsetCommitKey{Group: "g", Topic: "orders"})
+	require.NoError(t, err)
+	for i, c := range []struct {
+		version                  int16
+		committed, expires, want int64
+	}{{1, 1000, 5000, 5000}, {1, 2000, 6000, 6000}, {1, 3000, 3000, 3000}, {1, 4000, -1, 0}, {3, 5000, -1, 0}} {
+		value, err := record.AppendValue(nil, &record.OffsetCommitValue{CommitTimestamp: c.committed, ExpireTimestamp: c.expires}, c.version)
+		require.NoError(t, err)
+		s.Replay(&Record{Offset: kafka.Offset(i), Key: key, Value: value, ProducerID: noProducer})
+		require.Equal(t, c.want, s.Offsets("g")[0].ExpireTimestamp)
+	}
+}

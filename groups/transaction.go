@@ -115,7 +115,7 @@ func (s *Shard) install(k pendingKey, c committed, rowKey []byte) {
 // rows hold the value that the coordinator wrote.
 const storedOffset = 4
 
-// offsetRow encodes a committed offset in record version storedOffset, which has every field that the shard retains.
+// offsetRow encodes a committed offset in record version storedOffset, which has every field of a transactional commit.
 func (s *Shard) offsetRow(c *committed) []byte {
 	v := &s.offsetValue
 	*v = record.OffsetCommitValue{Offset: c.offset, LeaderEpoch: c.leaderEpoch, CommitTimestamp: c.commitTimestamp}

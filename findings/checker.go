@@ -77,7 +77,7 @@ func (c *Checker) check(g *pipeline.Group) Report {
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
 		noMetadata: !c.view.MetadataKnown(), offline: c.view.Metadata.Offline,
-		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0],
+		rebalances: c.view.Rebalances(g.ID), offsets: d.offsets[:0], pending: d.pending[:0],
 	}
 	// Every finding compares the two logs, so outdated data would produce false findings. A coordinator outage is the
 	// exception: the metadata proves it, and it is the reason why the group's partition cannot be read.
@@ -109,6 +109,8 @@ func (c *Checker) check(g *pipeline.Group) Report {
 			d.hiddenTopics = append(d.hiddenTopics, name)
 		}
 	}
+	home, _ := c.view.Partition(g.Partition)
+	d.clockBehind = home.ClockBehind.Milliseconds()
 	d.aheadOfMetadata = aheadOfMetadata(g.Group, d.rebalances, c.view.Image)
 	d.run()
 	return d.Report
@@ -145,8 +147,10 @@ type diagnosis struct {
 
 	knowsCommits     bool
 	offsets          []groups.CommittedOffset // sorted by topic and partition
+	pending          []groups.CommittedOffset // offsets in open transactions
 	events           []groups.OffsetEvent     // oldest first; shared with the view
 	offsetsRetention int64                    // the coordinator's offsets.retention.minutes, or 0 if unknown
+	clockBehind      int64                    // see pipeline.Partition.ClockBehind
 
 	tracksLag   bool
 	lag         *lag.Group // nil if lag is not tracked, or the group has no committed offsets
@@ -159,9 +163,7 @@ type diagnosis struct {
 // run performs the checks in the order of the chain of conditions. A later check omits a symptom whose cause an earlier
 // check has reported.
 func (d *diagnosis) run() {
-	d.offsets = slices.DeleteFunc(d.offsets, func(o groups.CommittedOffset) bool {
-		return o.ProducerID >= 0 || o.Offset < 0 // in an open transaction, or a placeholder for no offset
-	})
+	d.setAsidePending()
 	d.checkAvailability()
 	d.checkOwnership()
 	d.checkStability()
@@ -169,6 +171,16 @@ func (d *diagnosis) run() {
 	d.checkContinuity()
 	d.qualifyPolled()
 	d.sort()
+}
+
+// setAsidePending leaves only the offsets that are in effect in d.offsets.
+func (d *diagnosis) setAsidePending() {
+	d.offsets = slices.DeleteFunc(d.offsets, func(o groups.CommittedOffset) bool {
+		if o.ProducerID >= 0 {
+			d.pending = append(d.pending, o)
+		}
+		return o.ProducerID >= 0 || o.Offset < 0 // a negative offset is a placeholder for no offset
+	})
 }
 
 // partitions maps topic names to partition numbers.

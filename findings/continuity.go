@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
@@ -20,8 +19,6 @@ const (
 	rejoinWait = 10 * second
 	// forecastHorizon is how far ahead a loss of messages or offsets is reported.
 	forecastHorizon = 24 * hour
-	// defaultOffsetsRetention is Kafka's default for offsets.retention.minutes.
-	defaultOffsetsRetention = 7 * 24 * hour
 )
 
 // checkContinuity checks that the group neither repeats nor misses messages, now or in the near future.
@@ -31,7 +28,7 @@ func (d *diagnosis) checkContinuity() {
 	}
 	d.checkResets()
 	d.checkDropped()
-	expiresIn := d.checkExpiry()
+	expiring := d.checkExpiry()
 	var lost, ahead, atRisk partitions
 	for p := range d.lagging {
 		if p.Lost > 0 {
@@ -40,7 +37,8 @@ func (d *diagnosis) checkContinuity() {
 		if p.Ahead > 0 {
 			ahead.add(p.Topic, p.Number)
 		}
-		if p.LossIn != lag.None && p.LossIn < min(forecastHorizon, expiresIn) && p.Lost == 0 {
+		expiresFirst := expiring.partitions.contains(p.Topic, p.Number) && expiring.lastIn <= p.LossIn
+		if p.LossIn != lag.None && p.LossIn < forecastHorizon && p.Lost == 0 && !expiresFirst {
 			atRisk.add(p.Topic, p.Number)
 		}
 	}
@@ -181,34 +179,4 @@ func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
 	return slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
 		return r.Epoch == e.Epoch && r.StartedAt <= e.First && e.First-r.StartedAt <= minute
 	})
-}
-
-// checkExpiry reports offsets that the coordinator will soon remove because the group has no members. It returns the
-// time until they expire, or forecastHorizon if they do not expire before then.
-func (d *diagnosis) checkExpiry() (expiresIn int64) {
-	if len(d.Members) > 0 || len(d.offsets) == 0 {
-		return forecastHorizon
-	}
-	if d.Polled {
-		d.Unchecked = append(d.Unchecked, sentence.UncheckedPolledExpiry)
-		return forecastHorizon
-	}
-	// Retention counts from when a classic group became empty, and otherwise from each partition's last commit
-	// (ClassicGroup.offsetExpirationCondition). A running job's idle partitions are not worth a warning.
-	since := d.lastCommit()
-	if !d.isSimple() && d.Classic != nil && d.Classic.StateTimestamp > 0 {
-		since = d.Classic.StateTimestamp
-	}
-	retention := cmp.Or(d.offsetsRetention, defaultOffsetsRetention)
-	expiresIn = since + retention - d.now
-	// The coordinator removes expired offsets within minutes, so long overdue offsets disprove the assumed retention.
-	if expiresIn > min(forecastHorizon, retention/2) || expiresIn < -hour {
-		return forecastHorizon
-	}
-	f := Finding{Kind: offsetsExpiring, Severity: Warning, Since: since}
-	if d.offsetsRetention == 0 {
-		f.Confidence = rebalance.Likely
-	}
-	d.add(f, sentence.OffsetsExpiring(d.ID, max(0, expiresIn), retention, d.offsetsRetention > 0))
-	return expiresIn
 }

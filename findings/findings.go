@@ -9,6 +9,7 @@
 //	uncommitted.go   the owner commits
 //	progress.go      commits advance fast enough
 //	continuity.go    commits move only forward, without gaps, and will continue to do so
+//	expiry.go        the coordinator keeps the committed offsets
 //
 // A condition that cannot be checked is reported as such, and never counts as holding. The package keeps no state, reads
 // no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.

@@ -292,17 +292,58 @@ func RetentionRisk(group string, partitions map[string][]int32, inMs int64) Diag
 	}
 }
 
-// OffsetsExpiring describes an empty group whose offsets expire in inMs. known is set if a broker reported retentionMs.
-func OffsetsExpiring(group string, inMs, retentionMs int64, known bool) Diagnosis {
-	verb, source := " will expire ", "offsets.retention.minutes"
-	if !known {
-		verb, source = " will probably expire ", "Kafka's default offsets.retention.minutes"
+// ExpiryBasis identifies the rule by which the coordinator expires an offset.
+type ExpiryBasis uint8
+
+// These are the possible values of ExpiryBasis.
+const (
+	SinceCommit ExpiryBasis = iota // offsets.retention.minutes after the partition's last commit
+	SinceEmpty                     // offsets.retention.minutes after a classic group became empty
+	SetByClient                    // at the time that the commit specified
+)
+
+// Expiry describes committed offsets of which the first expires in InMs, after being kept for RetentionMs.
+type Expiry struct {
+	Partitions         map[string][]int32 // nil if all of the group's offsets expire
+	InMs, RetentionMs  int64
+	Basis              ExpiryBasis
+	Gradual            bool // other offsets expire later
+	Assumed            bool // no broker has reported offsets.retention.minutes
+	HasMembers, Simple bool // a simple group has never had members
+}
+
+// OffsetsExpiring describes committed offsets that the coordinator will soon remove.
+func OffsetsExpiring(group string, e Expiry) Diagnosis {
+	subject, verb, source := human.Name(group), " will ", "offsets.retention.minutes"
+	if e.Partitions != nil {
+		subject += " in " + somePartitions(e.Partitions)
 	}
-	return Diagnosis{
-		Summary:  "The committed offsets of " + human.Name(group) + verb + FromNow(inMs),
-		Evidence: "The coordinator keeps an empty group's offsets for " + human.Millis(retentionMs) + " (" + source + ").",
-		Remedy:   "To keep the offsets, start a member before then. Otherwise auto.offset.reset applies on the next start.",
+	if e.Assumed {
+		verb, source = " will probably ", "Kafka's default offsets.retention.minutes"
 	}
+	if e.Gradual {
+		verb += "start to "
+	}
+	d := Diagnosis{Summary: "The committed offsets of " + subject + verb + "expire " + FromNow(e.InMs)}
+	kept := human.Millis(e.RetentionMs)
+	switch e.Basis {
+	case SinceEmpty:
+		d.Evidence = "The coordinator keeps an empty group's offsets for " + kept + " (" + source + ")."
+	case SinceCommit:
+		d.Evidence = "Unless a member subscribes to the topic, the coordinator keeps each offset for " + kept +
+			" after its last commit (" + source + ")."
+	case SetByClient:
+		d.Evidence = "The client committed with a retention time of " + kept + ", which overrides " + source + "."
+	}
+	action := "start a member"
+	if e.HasMembers {
+		action = "subscribe a member to their topics"
+	} else if e.Simple {
+		action = "commit them again"
+	}
+	d.Remedy = "To keep the offsets, " + action + " before then. Otherwise auto.offset.reset applies when these " +
+		"partitions are next consumed."
+	return d
 }
 
 // OffsetChange describes an irregular change of committed offsets. From and To describe the first affected partition,
@@ -388,9 +429,10 @@ func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
 // OffsetsRemoved describes a group that restarted after its committed offsets had been removed.
 func OffsetsRemoved(group string, c OffsetChange) Diagnosis {
 	return Diagnosis{
-		Summary: "The offsets of " + human.Name(group) + " expired or were deleted while it had no members, so it " +
-			"restarted from auto.offset.reset",
+		Summary: "Offsets of " + human.Name(group) + " expired or were deleted while it had no members, so " +
+			"auto.offset.reset applies to those partitions",
 		Evidence: c.evidence(),
-		Remedy:   "If the group stays idle for longer than offsets.retention.minutes, raise that broker setting.",
+		Remedy: "If the group or one of its partitions stays idle for longer than offsets.retention.minutes, raise that " +
+			"broker setting.",
 	}
 }

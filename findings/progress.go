@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// activeCommits is how recently a group without members must have committed to count as running. Flink and Spark
-	// commit only at checkpoints.
+	// activeCommits is how recently a group without members must have committed to count as running. Flink commits
+	// only at checkpoints.
 	activeCommits = 10 * minute
 	// A stall is a warning after stallWarning, and critical after stallCritical, the default max.poll.interval.ms. A
 	// shorter stall may be a long commit interval that the lag tracker has not learned yet.

@@ -13,7 +13,7 @@ import (
 func CommitsWithoutMembers(group string, ageMs int64) Diagnosis {
 	return Diagnosis{
 		Summary: human.Name(group) + " has no members, but is in use: its last offset commit is " + human.Seconds(ageMs) + " old",
-		Evidence: "This is normal for Flink, Spark and consumers that call assign(), which commit without joining the " +
+		Evidence: "This is normal for Flink and for consumers that call assign(), which commit without joining the " +
 			"group. Kafka does not divide partitions among such consumers, so two that assign themselves the same " +
 			"partition both receive every message. A one-time offset reset looks the same.",
 	}

@@ -384,6 +384,12 @@ var cases = map[string]struct {
 		d.empty(defaultOffsetsRetention - hour)
 		d.lag.Partitions[0].LossIn = 2 * hour
 	}, []string{"warning offsetsExpiring"}},
+	"many resets of a share group are not a storm": {func(d *diagnosis) {
+		d.churn(20, 0)
+		for _, r := range d.rebalances {
+			r.Settled, r.Causes = true, []rebalance.Cause{{Kind: rebalance.ShareOffsetsReset}}
+		}
+	}, nil},
 	"longer retention": {func(d *diagnosis) {
 		d.empty(defaultOffsetsRetention - hour)
 		d.offsetsRetention = 2 * defaultOffsetsRetention

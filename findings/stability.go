@@ -92,7 +92,8 @@ func (d *diagnosis) checkStorm() {
 	}
 	count, size, since := 0, 0, int64(0)
 	for _, r := range d.rebalances {
-		if d.now-r.StartedAt <= stormWindow && r.Continues == 0 && r.Kind() != rebalance.FollowUp {
+		isFollowUp := r.Continues != 0 || r.Kind() == rebalance.FollowUp
+		if d.now-r.StartedAt <= stormWindow && !isFollowUp && r.Kind() != rebalance.ShareOffsetsReset {
 			count, size, since = count+1, max(size, len(r.Members)), r.StartedAt
 		}
 	}

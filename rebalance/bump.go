@@ -257,6 +257,7 @@ func (x *extractor) extract() {
 		x.memberRacks()
 	case groups.Share:
 		x.shareState()
+		x.shareOffsetsReset()
 	case groups.Streams:
 		x.streams()
 	}

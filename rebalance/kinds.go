@@ -83,6 +83,28 @@ func (x *extractor) shareState() {
 	}
 }
 
+// shareOffsetsReset detects an epoch bump that AlterShareGroupOffsets causes after Kafka 4.4 (KAFKA-20910). No other
+// operation bumps the epoch of a group that stays empty; deleting offsets only rewrites the share state. The request
+// also creates a missing group, and lists the partitions as initializing unless none of its topics exists.
+func (x *extractor) shareOffsetsReset() {
+	before, after := x.op.before, x.op.after
+	startsWithEpoch := x.op.records[0].kind == record.TypeShareGroupMetadata
+	if !startsWithEpoch || len(after.Members) > 0 || before != nil && len(before.Members) > 0 {
+		return
+	}
+	writesState := x.op.has(record.TypeShareGroupStatePartitionMetadata, false)
+	initializes := writesState && after.Share != nil && len(after.Share.Initializing) > 0
+	// Compaction can reduce the departure of the last member to the epoch record.
+	isBare := !writesState && x.log.gap == nil
+	if initializes || isBare {
+		x.b.Residual = append(x.b.Residual, Cause{
+			Kind: ShareOffsetsReset, Summary: sentence.ShareOffsetsReset, Partition: -1,
+			Confidence: Likely, Reason: sentence.ShareResetAssumed,
+			Evidence: x.proofOf(record.TypeShareGroupStatePartitionMetadata, false, ""),
+		})
+	}
+}
+
 // shareStateIsNew reports whether the last share state record was written after the previous epoch bump. Compaction
 // keeps that record regardless of its age, but removes the bump that the record caused.
 func (x *extractor) shareStateIsNew() bool {

@@ -150,7 +150,11 @@ func (x *extractor) polledCauses() {
 			})
 		}
 	}
+	// A member that joins and leaves between two polls takes two epochs.
+	staysEmpty := before != nil && len(before.Members)+len(after.Members) == 0
 	switch {
+	case staysEmpty && after.Type == groups.Share && x.n.Polled.Epochs == 1:
+		add(Cause{Kind: ShareOffsetsReset, Summary: sentence.ShareOffsetsReset, Reason: sentence.ShareResetAssumed})
 	case before == nil || len(before.Members) == 0 || len(after.Members) == 0:
 	case before.Type != after.Type:
 		add(Cause{Kind: GroupConverted, Summary: sentence.GroupConverted(after.Type.String())})

@@ -115,6 +115,7 @@ const (
 	FirstHash                  Kind = "firstHash" // the coordinator was upgraded from Kafka 4.0
 	NoHash                     Kind = "noHash"    // the coordinator was downgraded to Kafka 4.0
 	SharePartitionsInitialized Kind = "sharePartitionsInitialized"
+	ShareOffsetsReset          Kind = "shareOffsetsReset"
 	StreamsMemberChanged       Kind = "streamsMemberChanged"
 	TopologyValidated          Kind = "topologyValidated"
 	AssignmentConfigsChanged   Kind = "assignmentConfigsChanged"

@@ -15,6 +15,7 @@ const (
 	UpgradedToValidation  = "the coordinator was upgraded from Kafka 4.1, which did not record topology validation"
 	ShareStateInitialized = "the share state of new partitions was initialized, which made them assignable"
 	SharesReassigned      = "a departed member left initialized share partitions unassigned"
+	ShareOffsetsReset     = "a reset of the group's offsets was requested"
 	AssignmentConfigured  = "the group's assignment configuration changed"
 	WarmupCaughtUp        = "a warm-up task caught up and the assignment was refined"
 	RebalanceRequested    = "a member requested a rebalance; membership, subscriptions and topics are unchanged"
@@ -43,6 +44,7 @@ const (
 	NoRecognizedCause     = "the records written with the epoch bump show no cause that kraftside recognizes"
 	HashMatchesNothing    = "the hash that the coordinator stored matches no state of the metadata log"
 	TooManyRackChanges    = "broker racks changed too often to try every possible explanation"
+	ShareResetAssumed     = "only an offset reset is known to bump the epoch of an empty share group (KAFKA-20910)"
 	PreviousHashWasZero   = "the previous hash was 0, which Kafka 4.1 writes when a member leaves a streams group"
 )
 

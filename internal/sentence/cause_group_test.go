@@ -11,6 +11,8 @@ func TestGroupCausesGolden(t *testing.T) {
 		"ShareStateUnassigned":     {ShareStateUnassigned("orders")},
 		"ShareStateOutdated":       {ShareStateOutdated("orders")},
 		"SharesReassigned":         {SharesReassigned},
+		"ShareOffsetsReset":        {ShareOffsetsReset},
+		"ShareResetAssumed":        {ShareResetAssumed},
 		"AssignmentConfigured":     {AssignmentConfigured},
 		"WarmupCaughtUp":           {WarmupCaughtUp},
 		"RebalanceRequested":       {RebalanceRequested},

@@ -104,7 +104,9 @@ func RecordsDropped(group string, records int64, partitions map[string][]int32, 
 		Summary: fmt.Sprintf("%s dropped at least %s in %s after repeated deliveries",
 			human.Name(group), human.Count(records, "record"), somePartitions(partitions)),
 		Evidence: fmt.Sprintf("The record in %s was archived after %d deliveries. Kafka archives a record that reaches "+
-			"group.share.delivery.count.limit, or that a consumer rejects.", positions([]Position{last}), deliveries),
+			"the delivery count limit, or that a consumer rejects. If the group has a dead-letter queue "+
+			"(errors.deadletterqueue.topic.name), Kafka first tries to report the record there.",
+			positions([]Position{last}), deliveries),
 		Remedy: "Check the application's log for the failure. If processing outlasts the record lock, increase " +
 			"share.record.lock.duration.ms.",
 	}

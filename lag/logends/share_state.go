@@ -1,6 +1,7 @@
 package logends
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -61,7 +62,10 @@ type drops struct {
 	counted int64 // the highest offset that has been counted, or -1
 	home    int32 // the partition of __share_group_state
 	epoch   int32 // the state epoch, which changes when the group's offsets are reset
-	seen    bool  // a record has been read, which confirms home
+	// next is the offset in home after the last record that was applied. It is positive once a record has confirmed home.
+	next kafka.Offset
+	// undatedAt is the timestamp of the last snapshot that revealed drops of unknown age, in Unix milliseconds.
+	undatedAt int64
 }
 
 // poll reads what is new in the log, and sets Dropped in the given offsets where it is known.
@@ -90,7 +94,9 @@ func (s *shareState) poll(
 		if time.Since(time.UnixMilli(d.Last)) > dropsKept {
 			d.Records = 0
 		}
-		if t := s.tails[d.home]; d.Records > 0 || d.seen && t.caughtUp && time.Since(t.skippedAt) > dropsKept {
+		t := s.tails[d.home]
+		isRead := d.next > 0 && t.caughtUp && time.Since(t.skippedAt) > dropsKept
+		if d.Records > 0 || isRead && time.Since(time.UnixMilli(d.undatedAt)) > dropsKept {
 			o.Dropped = new(d.Dropped)
 		}
 	}
@@ -116,7 +122,8 @@ func (s *shareState) want(topics *image.TopicsImage, homes int32, of map[string]
 			if d == nil {
 				// See SharePartitionKey.asCoordinatorKey. The partition's earlier records may have been read and ignored.
 				d = &drops{home: groups.PartitionFor(fmt.Sprintf("%s:%s:%d", group, key.topic, o.Number), homes)}
-				d.counted, s.tails[d.home] = -1, &shareTail{next: -1}
+				s.tails[d.home] = cmp.Or(s.tails[d.home], new(shareTail))
+				d.counted, s.tails[d.home].next = -1, -1
 			}
 			targets[o], wanted[key], used[d.home] = d, d, true
 		}
@@ -183,8 +190,13 @@ func (s *shareState) take(t *shareTail, p *kmsg.FetchResponseTopicPartition) {
 	case kerr.TopicAuthorizationFailed.Code:
 		_ = s.denied.add(kmsg.Fetch, "", kerr.TopicAuthorizationFailed) // the error is never shown
 		return
-	case kerr.OffsetOutOfRange.Code: // the coordinator has pruned unread records
+	case kerr.OffsetOutOfRange.Code: // the coordinator has pruned unread records, or the log was truncated
 		t.next, t.skippedAt = -1, time.Now()
+		for _, d := range s.wanted {
+			if d.home == p.Partition {
+				d.next = min(d.next, 1) // a truncated log reuses offsets
+			}
+		}
 		return
 	default:
 		return
@@ -222,7 +234,11 @@ func (s *shareState) replay(batch *recordbatch.Batch) error {
 		case *sharerecord.ShareUpdateKey:
 			d = s.wanted[shareKey{k.GroupID, k.TopicID, k.Partition}]
 		}
-		if d == nil || r.Value == nil {
+		if d == nil || r.Offset < d.next { // the log is read again whenever another share partition is wanted
+			continue
+		}
+		if d.next = r.Offset + 1; r.Value == nil { // the state was deleted, and any offset may be delivered again
+			d.counted = -1
 			continue
 		}
 		value, _, err := s.records.Value(key.Type(), r.Value)
@@ -231,12 +247,7 @@ func (s *shareState) replay(batch *recordbatch.Batch) error {
 		}
 		switch v := value.(type) {
 		case *sharerecord.ShareSnapshotValue:
-			if v.StateEpoch > d.epoch {
-				d.epoch, d.counted = v.StateEpoch, -1
-			}
-			if v.StateEpoch == d.epoch {
-				d.count(v.StateBatches, r.Timestamp)
-			}
+			d.applySnapshot(v, r.Timestamp)
 		case *sharerecord.ShareUpdateValue:
 			d.count(v.StateBatches, r.Timestamp)
 		}
@@ -244,12 +255,35 @@ func (s *shareState) replay(batch *recordbatch.Batch) error {
 	return s.batches.Err()
 }
 
-// count adds the records that were archived after several deliveries. A record that is archived on its first delivery
-// was rejected on purpose, or is a gap in the log. Snapshots repeat earlier updates, so only higher offsets count.
+// applySnapshot counts the dropped records that a snapshot reveals. The coordinator rewrites an idle partition's snapshot
+// every few minutes with a new write timestamp (ShareCoordinatorShard.snapshotColdPartitions), so drops that first appear
+// in such a snapshot may be as old as its create timestamp.
+func (d *drops) applySnapshot(v *sharerecord.ShareSnapshotValue, at int64) {
+	if v.StateEpoch != d.epoch {
+		d.epoch, d.counted = v.StateEpoch, -1
+	}
+	if v.WriteTimestamp-v.CreateTimestamp <= dropsKept.Milliseconds() {
+		d.count(v.StateBatches, at)
+		return
+	}
+	for _, b := range v.StateBatches {
+		if d.isNewDrop(b) {
+			d.counted, d.undatedAt = b.LastOffset, at
+		}
+	}
+}
+
+// isNewDrop reports whether b holds uncounted records that were archived after several deliveries. A record that is
+// archived on its first delivery was rejected on purpose, or is a gap in the log. Snapshots repeat earlier updates, so
+// only higher offsets count.
+func (d *drops) isNewDrop(b sharerecord.StateBatch) bool {
+	return b.DeliveryState == archived && b.DeliveryCount >= 2 && b.LastOffset > d.counted && b.FirstOffset <= b.LastOffset
+}
+
+// count adds the dropped records in states, which were written at the given time.
 func (d *drops) count(states []sharerecord.StateBatch, at int64) {
-	d.seen = true
 	for _, b := range states {
-		if b.DeliveryState != archived || b.DeliveryCount < 2 || b.LastOffset <= d.counted || b.FirstOffset > b.LastOffset {
+		if !d.isNewDrop(b) {
 			continue
 		}
 		if d.Records == 0 || at-d.Last > dropsKept.Milliseconds() {

@@ -24,6 +24,7 @@ type shareLog struct {
 	state   shareState
 	batches [][]byte
 	unread  int64 // further records that no response includes
+	others  int32 // further partitions of orders that the group consumes
 	code    int16
 	fetches int
 }
@@ -46,12 +47,19 @@ func (l *shareLog) write(epoch int32, states ...sharerecord.StateBatch) {
 		key = &sharerecord.ShareSnapshotKey{GroupID: "g", TopicID: webtest.TopicID(1)}
 		value = &sharerecord.ShareSnapshotValue{StateEpoch: epoch, StateBatches: states}
 	}
+	l.append(key, value)
+}
+
+// append appends a record, which is a tombstone if value is nil.
+func (l *shareLog) append(key sharerecord.Key, value sharerecord.Value) {
 	r := recordbatch.Record{Offset: kafka.Offset(len(l.batches)), Timestamp: time.Now().UnixMilli()}
 	var err error
 	r.Key, err = sharerecord.AppendKey(nil, key)
 	require.NoError(l.t, err)
-	r.Value, err = sharerecord.AppendValue(nil, value, 0)
-	require.NoError(l.t, err)
+	if value != nil {
+		r.Value, err = sharerecord.AppendValue(nil, value, 0)
+		require.NoError(l.t, err)
+	}
 	header := recordbatch.Header{BaseOffset: r.Offset, BaseTimestamp: r.Timestamp, MaxTimestamp: r.Timestamp, ProducerID: -1}
 	batch, err := recordbatch.Append(nil, header, []recordbatch.Record{r})
 	require.NoError(l.t, err)
@@ -75,6 +83,9 @@ func (l *shareLog) respond(req kmsg.Request) (kmsg.Response, error) {
 // dropped polls once, and returns the number of dropped records, or -1 if it is unknown.
 func (l *shareLog) dropped() int64 {
 	list := []lag.ShareOffset{{Partition: lag.Partition{Topic: "orders"}}}
+	for number := range l.others {
+		list = append(list, lag.ShareOffset{Partition: lag.Partition{Topic: "orders", Number: number + 1}})
+	}
 	broker := func(kafka.NodeID) kmsg.Requestor { return respond(l.respond) }
 	if l.state.poll(l.t.Context(), l.topics, broker, map[string]shareOffsets{"g": {list: list}}); list[0].Dropped == nil {
 		return -1
@@ -113,4 +124,38 @@ func TestUnreadShareStateIsUnknown(t *testing.T) {
 	require.EqualValues(t, -1, l.dropped())
 	require.EqualValues(t, -1, l.dropped())
 	require.Equal(t, 1, l.fetches, "a denied request is not repeated")
+}
+
+// Deleting a group writes a tombstone, and the next group with that ID starts from a low epoch again.
+func TestDropsOfARecreatedGroupAreCounted(t *testing.T) {
+	l := newShareLog(t)
+	l.write(9, archivedAfter(5, 1000, 1000))
+	l.append(&sharerecord.ShareSnapshotKey{GroupID: "g", TopicID: webtest.TopicID(1)}, nil)
+	l.write(2)
+	l.write(-1, archivedAfter(5, 7, 7))
+	require.EqualValues(t, 2, l.dropped())
+	l.others = 1
+	require.EqualValues(t, 2, l.dropped(), "the log is read again for the new partition")
+}
+
+// The share coordinator keeps rewriting the state of an idle partition, and prunes the original records.
+func TestRewrittenSnapshotDoesNotDateADrop(t *testing.T) {
+	for age, want := range map[time.Duration]int64{10 * time.Minute: 1, 72 * time.Hour: -1} {
+		l := newShareLog(t)
+		l.append(&sharerecord.ShareSnapshotKey{GroupID: "g", TopicID: webtest.TopicID(1)}, &sharerecord.ShareSnapshotValue{
+			CreateTimestamp: time.Now().Add(-age).UnixMilli(), WriteTimestamp: time.Now().UnixMilli(),
+			StateBatches: []sharerecord.StateBatch{archivedAfter(5, 7, 7)},
+		})
+		require.Equal(t, want, l.dropped(), age)
+	}
+}
+
+func TestSkippedShareStateStaysUnknown(t *testing.T) {
+	l := newShareLog(t)
+	l.write(1)
+	require.EqualValues(t, 0, l.dropped())
+	l.code = kerr.OffsetOutOfRange.Code
+	require.EqualValues(t, -1, l.dropped())
+	l.code, l.others = 0, 1
+	require.EqualValues(t, -1, l.dropped(), "reading the log again does not bring back pruned records")
 }

@@ -256,6 +256,30 @@ func TestShareGroup(t *testing.T) {
 	})
 }
 
+// Kafka 4.1 reports only the start offset, which stays in front of the last acknowledged records.
+func TestShareGroupWithoutLag(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		w.Groups(0, `11 {"groupId":"g"} {"epoch":1}`)
+		dropped := &lag.Dropped{Records: 1}
+		w.Shares = map[string][]lag.ShareOffset{"g": {{Partition: lag.Partition{Topic: "orders"}, Start: 70, Lag: -1, Dropped: dropped}}}
+		orders.Write(100)
+		w.Run(10 * time.Minute)
+		p := w.lag()
+		require.Equal(t, []any{lag.Unknown, int64(30)}, []any{p.State, p.Messages})
+		require.Contains(t, p.Problem, "acknowledged")
+		require.Equal(t, dropped, w.Tracker.Group("g").Partitions[0].Dropped)
+
+		orders.Start = 100
+		w.Run(time.Minute)
+		require.Equal(t, []any{lag.Unknown, int64(0)}, []any{w.lag().State, w.lag().Lost})
+
+		orders.Write(1)
+		w.Run(time.Minute)
+		require.Equal(t, lag.Stalled, w.lag().State, "an acknowledgement would have moved the start offset")
+	})
+}
+
 // Kafka reports start offset -1 both before the first acknowledgement and when the share coordinator fails.
 func TestShareGroupWithoutStartOffset(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {

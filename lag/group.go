@@ -132,11 +132,7 @@ func (t *Tracker) shareCommits(list []commit, id string, now int64) (_ []commit,
 		return list, err.Error()
 	}
 	for i := range offsets {
-		c := commit{Partition: offsets[i].Partition, mark: mark{now, offsets[i].Start}}
-		if offsets[i].Lag >= 0 || offsets[i].Start < 0 {
-			c.share = &offsets[i]
-		}
-		list = append(list, c)
+		list = append(list, commit{Partition: offsets[i].Partition, mark: mark{now, offsets[i].Start}, share: &offsets[i]})
 	}
 	return list, ""
 }

@@ -29,7 +29,7 @@ type readState struct {
 	stamp *stamp
 	loss  *loss
 	ahead *mark        // the first commit beyond the end offset, and when it was seen
-	share *ShareOffset // set if the share coordinator reports the lag, or no start offset
+	share *ShareOffset // nil unless the group is a share group
 }
 
 // mark is an offset and the time at which it was observed, in Unix milliseconds.
@@ -87,11 +87,14 @@ func (r *readState) refresh(g *group) {
 		r.state = Unknown
 		return
 	}
-	if s := r.share; s != nil {
+	if s := r.share; r.hasShareLag() {
 		// Records are acknowledged almost in order, because a record lock expires within seconds.
 		r.next = max(r.next, l.ends.reached(s.At)-s.Lag)
 	}
-	r.watchStart(g.at)
+	mayBeAcknowledged := r.mayBeAcknowledged(g.at)
+	if !mayBeAcknowledged {
+		r.watchStart(g.at)
+	}
 	r.moveTo(max(r.first, r.next, l.start))
 	if r.first < r.end && !r.seen.known() {
 		r.seen = l.ends.when(r.first)
@@ -105,6 +108,22 @@ func (r *readState) refresh(g *group) {
 	if r.state = r.classify(g); r.state == Stalled && r.inDoubt() && !g.empty || r.deletedInDoubt() {
 		r.state = Unknown
 	}
+	if mayBeAcknowledged && (r.state == Stalled || r.overtaken()) {
+		r.state = Unknown
+	}
+}
+
+// hasShareLag reports whether the coordinator counts a share group's unprocessed records (KIP-1226).
+func (r *readState) hasShareLag() bool { return r.share != nil && r.share.Lag >= 0 }
+
+// mayBeAcknowledged reports whether a share group that looks stuck may have acknowledged its whole backlog. Kafka persists
+// the start offset from before each acknowledgement (SharePartition.writeShareGroupState). Without the coordinator's
+// count, only a newer record that fails to move the start offset proves that records are waiting.
+func (r *readState) mayBeAcknowledged(now int64) bool {
+	if r.share == nil || r.hasShareLag() || !r.stuck(now) {
+		return false
+	}
+	return r.log.ends.writtenAtLeast(r.movedAt, now-r.overdueAfter()) == 0
 }
 
 // lacksStart reports whether the coordinator returned no start offset for a share group. Kafka returns -1 without an
@@ -171,6 +190,8 @@ func (r *readState) describe(g *group) PartitionLag {
 		switch {
 		case r.lacksStart():
 			p.Problem = cmp.Or(r.share.Problem, sentence.LagNoShareStart)
+		case r.committed < r.end && r.mayBeAcknowledged(g.at):
+			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, sentence.LagMayBeAcknowledged)
 		case r.inDoubt() || r.deletedInDoubt():
 			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, sentence.LagMayBeNoMessage)
 		default:
@@ -203,7 +224,7 @@ func (r *readState) describe(g *group) PartitionLag {
 
 // messages returns the lag in offsets.
 func (r *readState) messages() int64 {
-	if r.share != nil {
+	if r.hasShareLag() {
 		return r.share.Lag
 	}
 	return max(0, r.end-r.committed)

@@ -9,6 +9,7 @@ func TestLagProblems(t *testing.T) {
 		"LagNoLeader":                {LagNoLeader},
 		"LagNoRecentEnd":             {LagNoRecentEnd},
 		"LagMayBeNoMessage":          {LagMayBeNoMessage},
+		"LagMayBeAcknowledged":       {LagMayBeAcknowledged},
 		"LagNoShareStart":            {LagNoShareStart},
 	})
 }

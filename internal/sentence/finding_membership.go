@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -59,6 +60,10 @@ func BlockedByTransaction(group string, partitions map[string][]int32, lastedMs 
 		d.Summary += " (transactional.id " + human.Name(open.ID) + ", open for " + human.Seconds(open.AgeMs) + ")"
 		d.Remedy = "Make that producer commit or abort, or restart it. Otherwise the coordinator aborts the transaction " +
 			"when it is " + human.Millis(open.TimeoutMs) + " old (transaction.timeout.ms)."
+		if open.TimeoutMs == math.MaxInt32 { // see TransactionMetadata.isDistributedTwoPhaseCommitTxn
+			d.Remedy = "Make that producer's application commit or abort. The transaction uses two-phase commit " +
+				"(KIP-939), so it never times out."
+		}
 	}
 	return d
 }

@@ -38,6 +38,7 @@ func TestFindingMembershipGolden(t *testing.T) {
 		"BlockedByTransaction": {
 			BlockedByTransaction(g, p, 200_000, nil),
 			BlockedByTransaction(g, p, 200_000, &Transaction{"billing-1", 204_000, 900_000}),
+			BlockedByTransaction(g, p, 200_000, &Transaction{"billing-1", 204_000, 1<<31 - 1}),
 		},
 		"TopicMissing":         {TopicMissing(g, []string{"ordres"}, true), TopicMissing(g, []string{"a", "b"}, false)},
 		"TopologyInvalid":      {TopologyInvalid(g, nil), TopologyInvalid(g, []string{"payments-count-changelog"})},

@@ -312,6 +312,19 @@ func TestShareAndStreamsGroups(t *testing.T) {
 	}
 }
 
+// A member that joins and leaves between two polls takes two epochs, and an offset reset takes one.
+func TestShareOffsetsReset(t *testing.T) {
+	for epoch, isReset := range map[int32]bool{4: true, 5: false} {
+		c := newCluster(t, nil)
+		share := &kmsg.ShareGroupDescribeResponseGroup{GroupID: "share", GroupEpoch: 3, AssignmentEpoch: 3}
+		c.groups["share"] = &fakeGroup{share: share}
+		c.poll()
+		share.GroupEpoch = epoch
+		c.settle()
+		require.Equal(t, isReset, c.rebalances("share")[0].Causes[0].Kind == "shareOffsetsReset")
+	}
+}
+
 func (c *cluster) diagnose(id string, tracker *lag.Tracker) findings.Report {
 	c.pipeline.Tick(c.now())
 	v := c.pipeline.View()

@@ -1,0 +1,86 @@
+// Package score grades kraftside against scenarios whose truth is known, because their faults were injected. It replays
+// recorded clusters to real sidecars in simulated time, and compares structured fields with the truth.
+package score
+
+import "time"
+
+// Truth is what is known about a scenario before it runs. Changing it does not require a new recording.
+//
+// Causes and Symptoms hold terms. A term is the kind of a finding, such as "stuck", or one of these:
+//
+//	rebalance/KIND         a cause of a rebalance, such as rebalance/memberJoined
+//	rebalance/KIND/FIELD   the same for a metadata change, such as rebalance/metadata/partitions
+//	pause/REASON           why partitions were paused: pause/sessionTimeout or pause/pollTimeout
+//	restart                an episode in which members left and came back
+//	state/STATE            the group's current state, such as state/PreparingRebalance
+type Truth struct {
+	// Fault describes the injected fault in a few words. It is empty for a healthy group.
+	Fault string
+	// Causes lists the terms that name the fault. One of them is enough. It is empty for a healthy group, and for a fault
+	// that kraftside has no term for.
+	Causes []string
+	// Symptoms lists the terms that are true, but do not name the fault. A warning or a critical finding of any other
+	// kind is a false statement.
+	Symptoms []string
+	// Clients lists the client IDs of the members at fault, if the cause concerns particular members.
+	Clients []string
+	// Ongoing is set if the fault still holds up or repeats messages when the question is asked, so that "healthy" is a
+	// false statement.
+	Ongoing bool
+	// Pages is set if messages are not being processed or have been lost, which deserves a page if it lasts.
+	Pages bool
+}
+
+// Run holds the facts that were measured when a scenario was recorded.
+type Run struct {
+	// Group is the group ID, which is also the name of the scenario.
+	Group string `json:"group"`
+	// Started is when the workload began to start.
+	Started time.Time `json:"started"`
+	// Began is when the fault was injected. It is zero for a healthy group.
+	Began time.Time `json:"began,omitzero"`
+	// Asked is when a user asks what is wrong. Nothing about the scenario changes for the following Hold.
+	Asked time.Time `json:"asked"`
+	// Ended is when the workload began to stop.
+	Ended time.Time `json:"ended"`
+	// Partitions holds the affected partitions by topic. It is nil if the fault concerns the whole group.
+	Partitions map[string][]int32 `json:"partitions,omitempty"`
+	// Lost counts the messages that were deleted or skipped before they were processed, and Repeated those that were
+	// processed again. Each is nil if it was not counted.
+	Lost     *int64 `json:"lost,omitempty"`
+	Repeated *int64 `json:"repeated,omitempty"`
+	// Cost is the cost of the last rebalance episode, or nil if the members did not measure it.
+	Cost *Cost `json:"cost,omitempty"`
+}
+
+// Hold is how long a workload keeps running after Run.Asked, so that a slow one-shot query sees the same situation.
+const Hold = 30 * time.Second
+
+// Cost is the cost of a rebalance episode according to the members' own journals. Durations are milliseconds.
+type Cost struct {
+	// Partitions is the number of paused partitions.
+	Partitions int `json:"partitions"`
+	// PauseMs is the longest pause, and PauseErrorMs the error that docs/rebalance-cost.md allows for it.
+	PauseMs      int64 `json:"pauseMs"`
+	PauseErrorMs int64 `json:"pauseErrorMs"`
+	// Messages is the growth of the lag, and MessagesError the error allowed for it.
+	Messages      int64 `json:"messages"`
+	MessagesError int64 `json:"messagesError"`
+	// CatchUpMs is the time from the end of the pauses until the group caught up, and CatchUpErrorMs the error allowed.
+	CatchUpMs      int64 `json:"catchUpMs"`
+	CatchUpErrorMs int64 `json:"catchUpErrorMs"`
+}
+
+// Manifest describes the scenarios of one recording.
+type Manifest struct {
+	Runs []Run `json:"runs"`
+	// Restarts lists the rolling restarts of the brokers. They are no group's fault and deserve no page, but findings that
+	// they cause are true.
+	Restarts []Period `json:"restarts,omitempty"`
+}
+
+// Period is a time range.
+type Period struct {
+	From  time.Time `json:"from"`
+	Until time.Time `json:"until"`
+}

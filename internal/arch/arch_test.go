@@ -230,6 +230,7 @@ var layers = map[string]layer{
 	"test/reports/members":              {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
 	"test/reports/expect":               {why: "the findings that the live groups in test/reports and their recording must get", imports: []string{"*"}, testing: true},
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},
+	"test/simcluster":                   {why: "serves a recorded cluster over Kafka's protocol in simulated time", imports: []string{"*"}, testing: true},
 	"test/score":                        {why: "replays recorded scenarios to real sidecars, and grades them against the truth (make score)", imports: []string{"*"}, testing: true},
 	"test/notifications":                {why: "counts notifications at a real Alertmanager during incidents on real Kafka (make notifications)", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},

@@ -1,6 +1,7 @@
 //go:build unix
 
-// Package recorder records a real Kafka cluster for internal/recording. It runs a sidecar in the calling process, notes
+// Package recorder records a real Kafka cluster. A Watcher records the brokers' whole state for test/simcluster. A
+// Recorder records only what the demo needs, for internal/recording: it runs a sidecar in the calling process, notes
 // every response that the sidecar gets from the brokers, and archives the responses with both logs.
 package recorder
 

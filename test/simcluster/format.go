@@ -1,0 +1,55 @@
+// Package simcluster plays a recorded Kafka cluster over the wire protocol, on the clock of its caller.
+//
+// A recording holds state, not a conversation: for each broker, what it said about each topic, partition, group and
+// transaction, whenever that changed. Any request is answered from that state, so kraftside can change what it requests,
+// and when, without a new recording. test/recorder creates recordings.
+package simcluster
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A recording is a zip archive with these files, and with TOPIC-PARTITION.log for each partition of the metadata log,
+// __consumer_offsets and __share_group_state.
+const (
+	FactsFile    = "facts.jsonl"   // one Fact per line, oldest first within each Subject
+	MessagesFile = "messages.json" // Messages by PartitionName
+	ManifestFile = "manifest.json" // defined by the recorder's caller
+)
+
+// Subject is one element of a broker's responses to one kind of request.
+type Subject struct {
+	API    kmsg.Key `json:"api"`
+	Broker int32    `json:"broker"`
+	// Name is a topic, a PartitionName, a group ID, a transactional ID or a ResourceName. It is empty for the remainder
+	// of a response. A broker is down while its Metadata response has no remainder.
+	Name string `json:"name"`
+}
+
+// Fact is the state of a Subject from one time until its next Fact.
+type Fact struct {
+	Subject
+	At int64 `json:"at"` // Unix milliseconds
+	// Value is the kmsg element, or Offsets for ListOffsets. It is absent once the broker no longer reports the subject.
+	Value json.RawMessage `json:"value,omitempty"`
+}
+
+// Offsets holds a partition's log start offset, last stable offset and high watermark, according to its leader.
+type Offsets struct{ Start, Stable, End int64 }
+
+// Messages holds the offsets and timestamps of a partition's records, including control records. Each number is the
+// difference from the previous one, which compresses well.
+type Messages struct{ Offsets, Timestamps []int64 }
+
+// PartitionName identifies a partition, and tells a re-created topic from its predecessor.
+func PartitionName(topic [16]byte, partition int32) string {
+	return fmt.Sprintf("%x/%d", topic, partition)
+}
+
+// ResourceName identifies a resource of DescribeConfigs.
+func ResourceName(kind kmsg.ConfigResourceType, name string) string {
+	return fmt.Sprintf("%d/%s", kind, name)
+}

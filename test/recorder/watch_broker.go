@@ -82,10 +82,11 @@ func (b *brokerWatcher) poll(ctx context.Context) {
 }
 
 func (b *brokerWatcher) pollCluster(ctx context.Context, topics []kmsg.MetadataResponseTopic) {
-	record(ctx, b, &kmsg.ApiVersionsRequest{ClientSoftwareName: "recorder", ClientSoftwareVersion: "0"},
-		func(r *kmsg.ApiVersionsResponse, values map[string]any) {
-			r.FinalizedFeaturesEpoch, values[""] = 0, r // it changes with every metadata record
-		})
+	versions := kmsg.NewPtrApiVersionsRequest()
+	versions.ClientSoftwareName, versions.ClientSoftwareVersion = "recorder", "0"
+	record(ctx, b, versions, func(r *kmsg.ApiVersionsResponse, values map[string]any) {
+		r.FinalizedFeaturesEpoch, values[""] = 0, r // it changes with every metadata record
+	})
 	cluster := kmsg.NewPtrDescribeClusterRequest()
 	cluster.IncludeFencedBrokers = true
 	record(ctx, b, cluster, func(r *kmsg.DescribeClusterResponse, values map[string]any) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
 )
 
@@ -34,16 +35,21 @@ func TestIAMAgainstJava(t *testing.T) {
 
 	isolateAWS(t, "AWS_REGION="+exampleRegion, "AWS_ACCESS_KEY_ID="+example.AccessKeyID,
 		"AWS_SECRET_ACCESS_KEY="+example.SecretAccessKey, "AWS_SESSION_TOKEN="+example.SessionToken)
-	java := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1",
-		"-cp", strings.Join([]string{filepath.Join(jars, "*"), kafka}, string(os.PathListSeparator)), "testdata/msk/Sign.java",
-		"b-1.demo.abc123.c2.kafka.us-east-1.amazonaws.com",
-		"boot-abc123.c1.kafka-serverless.ap-southeast-2.amazonaws.com",
-		"b-2.demo.abc123.c2.kafka.cn-north-1.amazonaws.com.cn",
-		"b-3.demo.abc123.c2.kafka.us-gov-west-1.amazonaws.com",
-		"kafka.example.test")
-	java.Stderr = t.Output()
-	out, err := java.Output()
-	require.NoError(t, err)
+	// Java fixes a token's expiry before it reads the signing time, so the lifetime is shorter if a second begins in between.
+	var out []byte
+	await.True(t, "Java signs within one second", func() bool {
+		java := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1",
+			"-cp", strings.Join([]string{filepath.Join(jars, "*"), kafka}, string(os.PathListSeparator)), "testdata/msk/Sign.java",
+			"b-1.demo.abc123.c2.kafka.us-east-1.amazonaws.com",
+			"boot-abc123.c1.kafka-serverless.ap-southeast-2.amazonaws.com",
+			"b-2.demo.abc123.c2.kafka.cn-north-1.amazonaws.com.cn",
+			"b-3.demo.abc123.c2.kafka.us-gov-west-1.amazonaws.com",
+			"kafka.example.test")
+		java.Stderr = t.Output()
+		out, err = java.Output()
+		require.NoError(t, err)
+		return strings.Contains(string(out), "X-Amz-Expires=900")
+	})
 	t.Logf("\n%s", out)
 	requireSameAsJava(t, string(out))
 }

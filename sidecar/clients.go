@@ -35,6 +35,9 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 		brokerAccess:     kafkaclient.New("kafka", c.Kafka.Security, version),
 		controllerAccess: kafkaclient.New("controllers", c.Controllers, version),
 	}
+	if c.Network != nil {
+		made.brokerAccess.Connect, made.controllerAccess.Connect = c.Network.DialContext, c.Network.DialContext
+	}
 	made.controllerOptions = append(made.controllerAccess.Options(), kgo.WithHooks(meter.Requests(telemetry.Controllers)))
 	if len(c.Kafka.Bootstrap) == 0 {
 		return made, nil

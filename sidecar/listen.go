@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
@@ -20,6 +21,8 @@ type listening struct {
 	failed atomic.Pointer[string] // why the address is not being served
 	// await blocks until the port may be bound. If nil, the port is bound immediately.
 	await func(context.Context)
+	// network replaces the operating system's network, unless it is nil.
+	network config.Network
 }
 
 // run listens and serves until ctx is done. name is the message to log once the port is open, and problem is the
@@ -35,7 +38,7 @@ func (l *listening) run(
 		if ctx.Err() != nil {
 			return
 		}
-		listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", at)
+		listener, err := l.listen(ctx, at)
 		if err == nil {
 			address := listener.Addr().String()
 			l.bound.Store(&address)
@@ -51,6 +54,13 @@ func (l *listening) run(
 			_ = pause.For(ctx, listenInterval) // the loop checks ctx
 		}
 	}
+}
+
+func (l *listening) listen(ctx context.Context, at string) (net.Listener, error) {
+	if l.network != nil {
+		return l.network.Listen("tcp", at)
+	}
+	return new(net.ListenConfig).Listen(ctx, "tcp", at)
 }
 
 // address returns the bound address, or "" while not listening.

@@ -22,6 +22,8 @@ import (
 
 const (
 	lookInterval = 50 * time.Millisecond
+	// lookLagInterval replaces a longer lag.interval, because a user is waiting.
+	lookLagInterval = 500 * time.Millisecond
 	// maxStall is how long Look waits without progress before it settles for an incomplete result.
 	maxStall = 20 * time.Second
 	// lookRounds is the number of lag rounds that Look waits for. The first may have begun before the groups were read,
@@ -33,7 +35,9 @@ const (
 // opens no port and exports nothing. It calls progress with a description of what it is waiting for, and fails if no
 // broker responds.
 func Look(ctx context.Context, c *config.Config, version string, progress func(string)) (http.Handler, error) {
-	s, err := prepare(c, "", version, slog.New(slog.DiscardHandler))
+	hurried := *c
+	hurried.Lag.Interval = min(c.Lag.Interval, lookLagInterval)
+	s, err := prepare(&hurried, "", version, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}

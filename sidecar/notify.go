@@ -3,6 +3,7 @@ package sidecar
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
@@ -26,9 +27,13 @@ func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.looki
 
 // notifyTasks returns the loops that evaluate and deliver alerts. They only read views, so they cannot delay the pipeline.
 func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
-	n := notify.New(notify.Options{
+	o := notify.Options{
 		Config: &s.config.Notify, Version: s.version, Dir: s.config.Store.Dir, Log: s.log, Count: s.meter.OnNotifications,
-	})
+	}
+	if s.config.Network != nil {
+		o.Transport = &http.Transport{DialContext: s.config.Network.DialContext, DisableKeepAlives: true}
+	}
+	n := notify.New(o)
 	rules := &alerts.Rules{
 		Config: &s.config.Notify, UIURL: notify.UIURL(s.config), Started: n.Started(), Health: s.healthOf,
 		ReportsCluster: s.server.handler.ReportsCluster, Diagnosis: s.server.handler.Diagnosis,

@@ -10,7 +10,9 @@
 package config
 
 import (
+	"context"
 	"errors"
+	"net"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -38,6 +40,15 @@ type Config struct {
 	Telemetry   Telemetry
 	Notify      Notify
 	Log         Log
+	// Network is not a setting. A simulation sets it to replace the operating system's network for Kafka, the HTTP API and
+	// notifications.
+	Network Network
+}
+
+// Network opens connections and listeners.
+type Network interface {
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+	Listen(network, address string) (net.Listener, error)
 }
 
 // Default returns the default configuration.

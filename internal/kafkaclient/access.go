@@ -28,6 +28,9 @@ const softwareName = "kraftside"
 // Access holds the settings for connecting to one kind of server, either brokers or controllers. It is safe for
 // concurrent use.
 type Access struct {
+	// Connect opens the TCP connections. It may be replaced before the first use.
+	Connect Dialer
+
 	prefix   string // configuration prefix, used in advice
 	security config.Security
 	version  string
@@ -43,7 +46,7 @@ type Access struct {
 // version, in any format. New reads no files.
 func New(prefix string, s config.Security, version string) *Access {
 	a := &Access{
-		prefix: prefix, security: s, version: sanitizeVersion(version), controllers: new(sync.Map),
+		Connect: dialHost, prefix: prefix, security: s, version: sanitizeVersion(version), controllers: new(sync.Map),
 		tokens: new(expiring[string]), aws: new(expiring[awsIdentity]), kerberos: new(kerberosLogin),
 	}
 	if s.SASL.Mechanism == config.GSSAPI {

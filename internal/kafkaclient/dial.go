@@ -32,13 +32,13 @@ func (a *Access) dial(ctx context.Context, network, address string) (net.Conn, e
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	if a.security.TLS.Enabled != config.On {
-		return dialHost(ctx, network, address)
+		return a.Connect(ctx, network, address)
 	}
 	c, err := a.clientTLS(address)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := dialHost(ctx, network, address)
+	conn, err := a.Connect(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"log/slog"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -45,6 +46,8 @@ type Options struct {
 	Log *slog.Logger
 	// Count counts messages by output and result. It must be safe for concurrent use.
 	Count func(output, result string, messages int)
+	// Transport sends the requests in a simulation. It is nil otherwise.
+	Transport http.RoundTripper
 }
 
 // Notifier turns observations into messages, and delivers them. Update must be called from one goroutine.
@@ -101,7 +104,7 @@ func New(o Options) *Notifier {
 		queues: make(map[string][]*message), problems: make(map[string]string),
 	}
 	for _, out := range n.outputs {
-		n.queues[out.name] = nil
+		n.queues[out.name], out.transport = nil, o.Transport
 	}
 	n.load()
 	n.save()

@@ -51,14 +51,11 @@ func simulate(t *testing.T, test func(*world)) {
 }
 
 func (w *world) start() {
-	w.n = New(Options{Config: &w.config, Dir: w.dir, Log: slog.New(slog.DiscardHandler), Count: func(output, result string, n int) {
+	w.n = New(Options{Config: &w.config, Dir: w.dir, Transport: w, Log: slog.New(slog.DiscardHandler), Count: func(output, result string, n int) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.counts[output+" "+result] += n
 	}})
-	for _, o := range w.n.outputs {
-		o.transport = w
-	}
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var senders sync.WaitGroup
 	for _, send := range w.n.Senders() {

@@ -34,7 +34,6 @@ func (o *oneShotFlags) config() (*config.Config, error) {
 	settings := config.NewLoader(flags)
 	args := []string{
 		"--kafka.bootstrap=" + strings.Join(o.bootstrap, ","), "--admin.listen=", "--http.allow-anonymous",
-		"--lag.interval=500ms",
 	}
 	if o.commandConfig != "" {
 		args = append(args, "--kafka.command-config="+o.commandConfig)

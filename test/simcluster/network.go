@@ -1,0 +1,138 @@
+package simcluster
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/wire"
+)
+
+// Controller is the address of the cluster's only controller.
+const Controller = "controller:9093"
+
+// controllerID is the node ID that test/realkafka gives the first controller.
+const controllerID = 3001
+
+// Network is an in-memory network on which a recorded cluster runs, as of the current time. Use it in a testing/synctest
+// bubble whose clock has been advanced to the recording.
+type Network struct {
+	kfake.VirtualNetwork // for the caller's own servers
+
+	recording *Recording
+	latency   time.Duration
+	serving   sync.WaitGroup
+}
+
+// NewNetwork returns a network on which each request to the cluster takes latency.
+func NewNetwork(r *Recording, latency time.Duration) *Network {
+	return &Network{recording: r, latency: latency}
+}
+
+// Bootstrap returns the addresses of the brokers.
+func (n *Network) Bootstrap() []string { return slices.Sorted(maps.Keys(n.recording.brokers)) }
+
+// Wait waits until all connections to the cluster have been closed.
+func (n *Network) Wait() { n.serving.Wait() }
+
+// DialContext connects to a broker, to the controller, or to a listener of the caller.
+func (n *Network) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	id, isBroker := n.recording.brokers[address]
+	switch {
+	case address == Controller:
+		id = controllerID
+	case !isBroker:
+		return n.VirtualNetwork.DialContext(ctx, network, address)
+	}
+	if <-time.After(n.latency); !n.broker(id).isUp() {
+		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
+	}
+	client, server := net.Pipe()
+	requests := make(chan request, 64) // stands for the socket buffers
+	n.serving.Go(func() {
+		defer close(requests)
+		for r, err := readRequest(server); err == nil; r, err = readRequest(server) {
+			requests <- r
+		}
+	})
+	n.serving.Go(func() {
+		for r := range requests { // a broker handles the requests of one connection in order
+			if resp := n.respond(id, &r); resp == nil {
+				server.Close()
+			} else if _, err := server.Write(r.frame(resp)); err != nil {
+				server.Close()
+			}
+		}
+	})
+	return client, nil
+}
+
+func (n *Network) broker(id int32) *broker {
+	return &broker{Recording: n.recording, id: id, now: time.Now().UnixMilli()}
+}
+
+// respond returns the response to r, or nil if the broker is down.
+func (n *Network) respond(id int32, r *request) kmsg.Response {
+	<-time.After(time.Until(r.sent.Add(n.latency / 2)))
+	b := n.broker(id)
+	if fetch, ok := r.Request.(*kmsg.FetchRequest); ok {
+		<-time.After(b.fetchDelay(fetch))
+		b = n.broker(id)
+	}
+	if !b.isUp() {
+		return nil
+	}
+	resp := b.respond(r.Request)
+	resp.SetVersion(r.GetVersion())
+	<-time.After(n.latency / 2)
+	return resp
+}
+
+type request struct {
+	kmsg.Request
+	correlation int32
+	sent        time.Time
+}
+
+func readRequest(conn io.Reader) (r request, err error) {
+	var size uint32
+	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
+		return r, err
+	}
+	content := make([]byte, size)
+	if _, err := io.ReadFull(conn, content); err != nil {
+		return r, err
+	}
+	header := wire.NewReader(content)
+	r.Request, r.sent = kmsg.RequestForKey(header.Int16()), time.Now()
+	r.SetVersion(header.Int16())
+	r.correlation = header.Int32()
+	header.Raw(max(0, header.ShortLen())) // the client ID
+	if r.IsFlexible() {
+		header.Uvarint() // no tags
+	}
+	if err := r.ReadFrom(header.Rest()); err != nil {
+		panic(fmt.Sprintf("invalid %s request: %v", kmsg.Key(r.Key()).Name(), err))
+	}
+	return r, nil
+}
+
+func (r *request) frame(resp kmsg.Response) []byte {
+	b := wire.AppendInt32(make([]byte, 4), r.correlation)
+	if resp.IsFlexible() && kmsg.Key(r.Key()) != kmsg.ApiVersions {
+		b = wire.AppendUvarint(b, 0)
+	}
+	b = resp.AppendTo(b)
+	binary.BigEndian.PutUint32(b, uint32(len(b)-4))
+	return b
+}

@@ -1,0 +1,144 @@
+package simcluster
+
+import (
+	"fmt"
+	"sort"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+const metadataLog = kafka.MetadataTopic + "-0"
+
+func (b *broker) partitionName(topic string, partition int32) string {
+	t, _ := get[kmsg.MetadataResponseTopic](b, kmsg.Metadata, topic)
+	return PartitionName(t.TopicID, partition)
+}
+
+// end returns the offset after the last batch.
+func end(batches []batch) int64 {
+	if len(batches) == 0 {
+		return 0
+	}
+	return batches[len(batches)-1].next
+}
+
+// logOf returns the name of the log that a Fetch request refers to. Only the logs that kraftside reads are recorded.
+func (b *broker) logOf(topic [16]byte, partition int32) string {
+	for _, name := range []string{kafka.OffsetsTopic, "__share_group_state"} {
+		if t, exists := get[kmsg.MetadataResponseTopic](b, kmsg.Metadata, name); exists && t.TopicID == topic {
+			return fmt.Sprint(name, "-", partition)
+		}
+	}
+	return metadataLog
+}
+
+// fetchDelay returns how long a Fetch request waits for records.
+func (b *broker) fetchDelay(q *kmsg.FetchRequest) time.Duration {
+	until := b.now + int64(q.MaxWaitMillis)
+	for _, t := range q.Topics {
+		for _, p := range t.Partitions {
+			written, nextAt := b.written(b.logOf(t.TopicID, p.Partition), b.now)
+			if until = min(until, nextAt); p.FetchOffset != end(written) {
+				return 0
+			}
+		}
+	}
+	return time.Duration(until-b.now) * time.Millisecond
+}
+
+func (b *broker) fetch(q *kmsg.FetchRequest) kmsg.Response {
+	resp := new(kmsg.FetchResponse)
+	for _, t := range q.Topics {
+		topic := kmsg.FetchResponseTopic{TopicID: t.TopicID}
+		for _, asked := range t.Partitions {
+			p := kmsg.NewFetchResponseTopicPartition()
+			written, _ := b.written(b.logOf(t.TopicID, asked.Partition), b.now)
+			o, leads := get[Offsets](b, kmsg.ListOffsets, PartitionName(t.TopicID, asked.Partition))
+			p.Partition, p.LogStartOffset, p.HighWatermark, p.LastStableOffset = asked.Partition, o.Start, end(written), end(written)
+			if b.id == controllerID {
+				leads, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = true, controllerID, written[len(written)-1].epoch
+				resp.Brokers = []kmsg.FetchResponseBroker{{NodeID: controllerID, Host: "controller", Port: 9093}}
+			}
+			switch {
+			case !leads:
+				p.ErrorCode = kerr.NotLeaderForPartition.Code
+			case asked.FetchOffset < o.Start || asked.FetchOffset > end(written):
+				p.ErrorCode = kerr.OffsetOutOfRange.Code
+			default:
+				p.RecordBatches = read(written, asked.FetchOffset, int(asked.PartitionMaxBytes))
+			}
+			topic.Partitions = append(topic.Partitions, p)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+// read returns the batches from an offset on that fit into limit, but at least one.
+func read(log []batch, offset int64, limit int) (records []byte) {
+	for _, b := range log[sort.Search(len(log), func(i int) bool { return log[i].next > offset }):] {
+		if len(records) > 0 && len(records)+len(b.bytes) > limit {
+			break
+		}
+		records = append(records, b.bytes...)
+	}
+	return records
+}
+
+func (b *broker) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
+	const latest, earliest, readCommitted = -1, -2, 1
+	resp := new(kmsg.ListOffsetsResponse)
+	for _, t := range q.Topics {
+		topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
+		for _, asked := range t.Partitions {
+			p := kmsg.ListOffsetsResponseTopicPartition{Partition: asked.Partition, Offset: -1, Timestamp: -1, LeaderEpoch: -1}
+			name := b.partitionName(t.Topic, asked.Partition)
+			o, leads := b.offsetsAt(b.id, name, b.now)
+			if written, _ := b.written(fmt.Sprint(t.Topic, "-", asked.Partition), b.now); len(written) > 0 {
+				o.End, o.Stable = end(written), end(written)
+			}
+			if q.IsolationLevel == readCommitted {
+				o.End = o.Stable
+			}
+			switch {
+			case !leads:
+				p.ErrorCode = kerr.NotLeaderForPartition.Code
+			case asked.Timestamp == latest:
+				p.Offset = o.End
+			case asked.Timestamp == earliest:
+				p.Offset = o.Start
+			case asked.Timestamp < 0:
+				panic(fmt.Sprintf("the timestamp %d of ListOffsets is not simulated", asked.Timestamp))
+			default:
+				for _, m := range b.messagesFrom(name, o.Start) {
+					if m.offset < o.End && m.timestamp >= asked.Timestamp {
+						p.Offset, p.Timestamp = m.offset, m.timestamp
+						break
+					}
+				}
+			}
+			topic.Partitions = append(topic.Partitions, p)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+// producers lists no producers for a partition without transactions, because only those with transactions are recorded.
+func (b *broker) producers(q *kmsg.DescribeProducersRequest) kmsg.Response {
+	resp := new(kmsg.DescribeProducersResponse)
+	for _, t := range q.Topics {
+		topic := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
+		for _, number := range t.Partitions {
+			p, _ := get[kmsg.DescribeProducersResponseTopicPartition](b, kmsg.DescribeProducers, b.partitionName(t.Topic, number))
+			p.Partition = number
+			topic.Partitions = append(topic.Partitions, p)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}

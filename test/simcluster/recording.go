@@ -1,0 +1,210 @@
+package simcluster
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"sort"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/recordbatch"
+)
+
+// Recording is a parsed recording. It is safe for concurrent use. Times are Unix milliseconds.
+type Recording struct {
+	// Manifest is the content of ManifestFile.
+	Manifest []byte
+
+	timelines map[Subject][]*state
+	names     map[Subject][]string // by the Subject with an empty name
+	messages  map[string][]message // by PartitionName
+	logs      map[string][]batch   // by TOPIC-PARTITION
+	brokers   map[string]int32     // by address
+}
+
+// state is a Fact whose value is decoded on first use.
+type state struct {
+	at      int64
+	value   json.RawMessage
+	decode  sync.Once
+	decoded any
+}
+
+type message struct{ offset, timestamp int64 }
+
+type batch struct {
+	at, next int64 // when the batch was written, and the offset after it
+	epoch    int32
+	bytes    []byte
+}
+
+// Open reads a recording.
+func Open(path string) (*Recording, error) {
+	archive, err := zip.OpenReader(path)
+	if err != nil {
+		return nil, err
+	}
+	defer archive.Close()
+	r := &Recording{
+		timelines: make(map[Subject][]*state), names: make(map[Subject][]string), messages: make(map[string][]message),
+		logs: make(map[string][]batch), brokers: make(map[string]int32),
+	}
+	for _, f := range archive.File {
+		content, err := fs.ReadFile(archive, f.Name)
+		switch {
+		case err != nil:
+		case f.Name == ManifestFile:
+			r.Manifest = content
+		case f.Name == FactsFile:
+			err = r.readFacts(content)
+		case f.Name == MessagesFile:
+			err = r.readMessages(content)
+		default:
+			r.logs[strings.TrimSuffix(f.Name, ".log")], err = readLog(content)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %s: %w", path, f.Name, err)
+		}
+	}
+	return r, nil
+}
+
+func (r *Recording) readFacts(content []byte) error {
+	for line := range bytes.Lines(content) {
+		var f Fact
+		if err := json.Unmarshal(line, &f); err != nil {
+			return err
+		}
+		if kind := (Subject{API: f.API, Broker: f.Broker}); r.timelines[f.Subject] == nil && f.Name != "" {
+			r.names[kind] = append(r.names[kind], f.Name)
+		}
+		r.timelines[f.Subject] = append(r.timelines[f.Subject], &state{at: f.At, value: f.Value})
+		if f.API == kmsg.Metadata && f.Name == "" {
+			m, _ := valueAt[kmsg.MetadataResponse](r, f.Subject, f.At)
+			for _, b := range m.Brokers {
+				r.brokers[fmt.Sprint(b.Host, ":", b.Port)] = b.NodeID
+			}
+		}
+	}
+	if len(r.brokers) == 0 {
+		return errors.New("no broker was recorded")
+	}
+	return nil
+}
+
+func (r *Recording) readMessages(content []byte) error {
+	var all map[string]Messages
+	err := json.Unmarshal(content, &all)
+	for name, m := range all {
+		var last message
+		for i := range m.Offsets {
+			last = message{last.offset + m.Offsets[i], last.timestamp + m.Timestamps[i]}
+			r.messages[name] = append(r.messages[name], last)
+		}
+	}
+	return err
+}
+
+func readLog(rest []byte) (log []batch, err error) {
+	for at := int64(0); len(rest) > 0; {
+		b, after, err := recordbatch.Split(rest)
+		if err != nil {
+			return nil, err
+		}
+		at = max(at, b.MaxTimestamp) // log order is more reliable than clocks
+		log, rest = append(log, batch{at, int64(b.NextOffset()), int32(b.LeaderEpoch), rest[:len(rest)-len(after)]}), after
+	}
+	return log, nil
+}
+
+// Start returns when every broker had first been recorded.
+func (r *Recording) Start() time.Time {
+	var start int64
+	for _, id := range r.brokers {
+		start = max(start, r.timelines[Subject{kmsg.DescribeCluster, id, ""}][0].at)
+	}
+	return time.UnixMilli(start)
+}
+
+// indexAt returns the number of a subject's facts up to the given time.
+func (r *Recording) indexAt(s Subject, at int64) int {
+	timeline := r.timelines[s]
+	return sort.Search(len(timeline), func(i int) bool { return timeline[i].at > at })
+}
+
+// valueAt returns the value of a subject at the given time. The caller must not modify the slices in it.
+func valueAt[T any](r *Recording, s Subject, at int64) (value T, exists bool) {
+	i := r.indexAt(s, at)
+	if i == 0 || r.timelines[s][i-1].value == nil {
+		return value, false
+	}
+	found := r.timelines[s][i-1]
+	found.decode.Do(func() {
+		if err := json.Unmarshal(found.value, &value); err != nil {
+			panic(fmt.Sprintf("the recorded value of %v is not a %T: %v", s, value, err))
+		}
+		found.decoded = value
+	})
+	return found.decoded.(T), true
+}
+
+// offsetsAt returns a partition's offsets according to a broker, if that broker leads it. Between two polls, the end
+// advances with the messages' timestamps, because a commit must never seem to be ahead of it.
+func (r *Recording) offsetsAt(broker int32, partition string, at int64) (o Offsets, leads bool) {
+	s := Subject{kmsg.ListOffsets, broker, partition}
+	o, leads = valueAt[Offsets](r, s, at)
+	next := o
+	if i := r.indexAt(s, at); leads && i < len(r.timelines[s]) {
+		next, _ = valueAt[Offsets](r, s, r.timelines[s][i].at)
+	}
+	end := o.End
+	for _, m := range r.messagesFrom(partition, o.End) {
+		if m.offset >= next.End || m.timestamp > at {
+			break
+		}
+		end = m.offset + 1
+	}
+	if o.Stable == o.End {
+		o.Stable = max(o.Stable, min(end, next.Stable))
+	}
+	o.End = end
+	return o, leads
+}
+
+func (r *Recording) messagesFrom(partition string, offset int64) []message {
+	all := r.messages[partition]
+	return all[sort.Search(len(all), func(i int) bool { return all[i].offset >= offset }):]
+}
+
+// written returns the batches of a log up to the given time, and when the next one is written.
+func (r *Recording) written(log string, at int64) (batches []batch, nextAt int64) {
+	all := r.logs[log]
+	n := sort.Search(len(all), func(i int) bool { return all[i].at > at })
+	if n == len(all) {
+		return all, math.MaxInt64
+	}
+	return all[:n], all[n].at
+}
+
+// Backlog returns a partition's high watermark at the given time, and the timestamp of its first retained message from
+// offset on, or 0 if there is none. ok is false if the partition had no leader.
+func (r *Recording) Backlog(topic string, partition int32, offset int64, at time.Time) (end, oldest int64, ok bool) {
+	for _, id := range r.brokers {
+		name := (&broker{Recording: r, id: id, now: at.UnixMilli()}).partitionName(topic, partition)
+		if o, leads := r.offsetsAt(id, name, at.UnixMilli()); leads {
+			if rest := r.messagesFrom(name, max(offset, o.Start)); len(rest) > 0 && rest[0].offset < o.End {
+				oldest = rest[0].timestamp
+			}
+			return o.End, oldest, true
+		}
+	}
+	return 0, 0, false
+}

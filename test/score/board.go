@@ -1,0 +1,162 @@
+package score
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"text/tabwriter"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/simcluster"
+)
+
+// Board holds the grade of each scenario, by group ID and mode.
+type Board map[string]map[string]grade
+
+// Replay grades the scenarios in the recordings in every mode. Each recording and mode is a parallel subtest, which logs
+// the details of its errors.
+func Replay(t *testing.T, recordings []string, truths map[string]Truth) Board {
+	board := make(Board)
+	var mu sync.Mutex
+	t.Run("replay", func(t *testing.T) {
+		for _, path := range recordings {
+			open := sync.OnceValues(func() (*simcluster.Recording, error) { return simcluster.Open(path) })
+			for _, m := range modes {
+				t.Run(strings.TrimSuffix(filepath.Base(path), ".zip")+"/"+m.name, func(t *testing.T) {
+					t.Parallel()
+					recording, err := open()
+					require.NoError(t, err)
+					grades := m.grade(t, recording, truths)
+					mu.Lock()
+					defer mu.Unlock()
+					for id, g := range grades {
+						if board[id] == nil {
+							board[id] = make(map[string]grade)
+						}
+						require.NotContains(t, board[id], m.name, "%s is in two recordings", id)
+						board[id][m.name] = g
+					}
+				})
+			}
+		}
+	})
+	return board
+}
+
+func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[string]Truth) map[string]grade {
+	var manifest Manifest
+	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
+	observed, grades := m.observe(t, recording, manifest.Runs), make(map[string]grade)
+	for _, run := range manifest.Runs {
+		truth, isListed := truths[run.Group]
+		require.True(t, isListed, "the recorded scenario %s is not in the table", run.Group)
+		j := judge{Truth: &truth, Run: &run, observation: observed[run.Group], recording: recording, restarts: manifest.Restarts}
+		g := j.run()
+		for _, kind := range slices.Sorted(maps.Keys(g.errors)) {
+			t.Logf("%s: %s: %s", run.Group, kind, g.errors[kind])
+		}
+		if g.verdict != right {
+			t.Logf("%s: %s: the cause is one of %v, and the claims are %v", run.Group, g.verdict, truth.Causes, g.claims)
+		}
+		grades[run.Group] = g
+	}
+	return grades
+}
+
+func (c claim) String() string { return strings.TrimSuffix(c.term+"@"+c.client, "@") }
+
+// String returns the board as three tables: the totals, the verdicts with the time to detection, and the errors.
+func (b Board) String() string {
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	row := func(title string, cell func(mode string) any) {
+		for _, m := range modes {
+			title += fmt.Sprint("\t", cell(m.name))
+		}
+		fmt.Fprintln(w, title)
+	}
+	count := func(title string, in func(grade) int) { row(title, func(mode string) any { return b.sum(mode, in) }) }
+	row(fmt.Sprint(len(b), " SCENARIOS"), func(mode string) any { return mode })
+	for _, v := range []verdict{right, symptom, wrong, silent} {
+		count(string(v), func(g grade) int { return one(g.verdict == v) })
+	}
+	has := func(g grade, kind string) int { return one(g.errors[kind] != "") }
+	count("false statements", func(g grade) int { return len(g.errors) - has(g, falsePage) - has(g, missedPage) })
+	count("false pages", func(g grade) int { return has(g, falsePage) })
+	count("missed pages", func(g grade) int { return has(g, missedPage) })
+	for _, confidence := range []string{"certain", "likely"} {
+		row("true of "+confidence, func(mode string) any { return b.calibration(mode, confidence) })
+	}
+	fmt.Fprintln(w)
+	ids := slices.Sorted(maps.Keys(b))
+	row("SCENARIO", func(mode string) any { return mode })
+	for _, id := range ids {
+		row(id, func(mode string) any {
+			if g := b[id][mode]; g.detection >= 0 {
+				return fmt.Sprintf("%s %.0fs", g.verdict, g.detection.Seconds())
+			}
+			return b[id][mode].verdict
+		})
+	}
+	fmt.Fprintln(w, "\nSCENARIO\tERROR\tMODES")
+	for _, id := range ids {
+		modesOf := make(map[string][]string)
+		for _, m := range modes {
+			for kind := range b[id][m.name].errors {
+				modesOf[kind] = append(modesOf[kind], m.name)
+			}
+		}
+		for _, kind := range slices.Sorted(maps.Keys(modesOf)) {
+			fmt.Fprintf(w, "%s\t%s\t%s\n", id, kind, strings.Join(modesOf[kind], " "))
+		}
+	}
+	_ = w.Flush() // a strings.Builder does not fail
+	return text.String()
+}
+
+func one(condition bool) int { return map[bool]int{true: 1}[condition] }
+
+func (b Board) sum(mode string, of func(grade) int) (total int) {
+	for _, grades := range b {
+		total += of(grades[mode])
+	}
+	return total
+}
+
+// calibration returns how many of the problems and explanations that were stated with a confidence were true.
+func (b Board) calibration(mode, confidence string) string {
+	var stated, correct int
+	for _, grades := range b {
+		for _, c := range grades[mode].claims {
+			if c.confidence == confidence && (c.isProblem || c.isExplanation) {
+				stated, correct = stated+1, correct+one(c.isTrue)
+			}
+		}
+	}
+	return fmt.Sprint(correct, "/", stated)
+}
+
+var seconds = regexp.MustCompile(`^(\d+)s$`)
+
+// SameLine reports whether two lines of a board are equal. A time to detection may differ by one sample, because
+// kraftside's timers have random jitter.
+func SameLine(a, b string) bool {
+	return slices.EqualFunc(strings.Fields(a), strings.Fields(b), func(a, b string) bool {
+		x, y := seconds.FindStringSubmatch(a), seconds.FindStringSubmatch(b)
+		if x == nil || y == nil {
+			return a == b
+		}
+		first, _ := strconv.Atoi(x[1]) // the pattern allows only digits
+		second, _ := strconv.Atoi(y[1])
+		return (time.Duration(first-second) * time.Second).Abs() <= sampleInterval
+	})
+}

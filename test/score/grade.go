@@ -1,0 +1,193 @@
+package score
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kraftside/kraftside/test/simcluster"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// verdict says how well an answer names the cause.
+type verdict string
+
+const (
+	right   verdict = "right"   // it names the cause, or reports no problem for a healthy group
+	symptom verdict = "symptom" // it says only true things that are not the cause
+	wrong   verdict = "wrong"   // it leads with something that is not true
+	silent  verdict = "silent"
+)
+
+const (
+	// recoveryTime is how long the effects of a broker restart may outlast it.
+	recoveryTime = 30 * time.Second
+	// pageDeadline is how long a fault must have lasted before a missing page counts: Java's default
+	// max.poll.interval.ms, during which a pause may be intended, plus a minute.
+	pageDeadline = 6 * time.Minute
+)
+
+// grade is the result of one scenario in one mode.
+type grade struct {
+	verdict verdict
+	// detection is the time from the fault to the first finding that names it, or -1.
+	detection time.Duration
+	// errors holds each kind of false statement or wrong page, with the details of its first occurrence.
+	errors map[string]string
+	claims []claim
+}
+
+// These are the errors that concern pages. All others are false statements.
+const (
+	falsePage  = "false page"
+	missedPage = "missed page"
+)
+
+// claim is one thing that an answer says is the matter.
+type claim struct {
+	term, confidence string
+	client           string // the client ID of the member that it blames, or ""
+	// isProblem is set for a warning or a critical finding, and isExplanation for the cause of a rebalance.
+	isProblem, isExplanation bool
+	isTrue                   bool
+}
+
+// judge compares one observation with the truth.
+type judge struct {
+	*Truth
+	*Run
+	*observation
+	recording *simcluster.Recording
+	restarts  []Period
+	grade
+}
+
+func (j *judge) run() grade {
+	j.errors, j.detection = make(map[string]string), -1
+	j.collectClaims()
+	j.verdict = j.judgeCause()
+	j.checkStatements()
+	j.checkSamples()
+	j.checkPages()
+	return j.grade
+}
+
+func (j *judge) isTrue(term string) bool { return j.isCause(term) || slices.Contains(j.Symptoms, term) }
+
+func (j *judge) isCause(term string) bool { return slices.Contains(j.Causes, term) }
+
+// duringRestart reports whether a broker restart may affect the group at the given time.
+func (j *judge) duringRestart(at time.Time) bool {
+	return slices.ContainsFunc(j.restarts, func(p Period) bool { return at.After(p.From) && at.Before(p.Until.Add(recoveryTime)) })
+}
+
+// collectClaims converts the findings and the last episode, which `kraftside explain` leads with, to terms.
+func (j *judge) collectClaims() {
+	add := func(c claim) {
+		if c.isTrue = j.isTrue(c.term); !slices.Contains(j.claims, c) {
+			j.claims = append(j.claims, c)
+		}
+	}
+	if j.group != nil {
+		for _, f := range j.group.Diagnosis.Findings {
+			add(claim{term: f.Kind, confidence: f.Confidence, isProblem: f.Severity != "info"})
+		}
+		add(claim{term: "state/" + j.group.State})
+	}
+	steps := j.lastEpisode()
+	if len(steps) > 0 && j.rebalances.Episodes[0].Restarted > 0 {
+		add(claim{term: "restart"})
+	}
+	for _, r := range steps {
+		for _, c := range r.Causes {
+			term := "rebalance/" + c.Kind
+			if c.Field != nil && !j.isTrue(term) {
+				term += "/" + *c.Field
+			}
+			namesNothing := slices.Contains([]string{"unknown", "classicRebalance", "followUp"}, c.Kind)
+			add(claim{term: term, confidence: c.Confidence, client: j.clientOf(c.MemberID), isExplanation: !namesNothing})
+		}
+		for _, p := range r.Pauses {
+			isTimeout := p.Reason == "sessionTimeout" || p.Reason == "pollTimeout"
+			add(claim{term: "pause/" + p.Reason, confidence: "likely", client: j.clientOf(p.MemberID), isExplanation: isTimeout})
+		}
+	}
+}
+
+// lastEpisode returns the rebalances of the last episode that did not end before the fault.
+func (j *judge) lastEpisode() (steps []api.Rebalance) {
+	if j.Began.IsZero() || len(j.rebalances.Episodes) == 0 {
+		return nil
+	}
+	for _, r := range j.rebalances.Rebalances {
+		isStep := slices.ContainsFunc(j.rebalances.Episodes[0].Steps, func(s api.Step) bool { return s.ID == r.ID })
+		endedBefore := r.CompletedAt != nil && timeOf(*r.CompletedAt).Before(j.Began) || r.SupersededBy != nil && timeOf(r.StartedAt).Before(j.Began)
+		if isStep && !endedBefore {
+			steps = append(steps, r)
+		}
+	}
+	return steps
+}
+
+func timeOf(t api.Time) time.Time { return time.UnixMilli(int64(t)) }
+
+func (j *judge) clientOf(memberID *string) string {
+	for _, r := range j.rebalances.Rebalances {
+		for _, m := range r.Members {
+			if memberID != nil && m.MemberID == *memberID {
+				return m.ClientID
+			}
+		}
+	}
+	return ""
+}
+
+func (j *judge) judgeCause() verdict {
+	has := func(matches func(claim) bool) bool { return slices.ContainsFunc(j.claims, matches) }
+	blamesRightly := func(c claim) bool {
+		return c.client == "" || len(j.Clients) == 0 || slices.Contains(j.Clients, c.client)
+	}
+	leadsWithFalsehood := len(j.claims) > 0 && j.claims[0].isProblem && !j.claims[0].isTrue && !j.duringRestart(j.answeredAt)
+	switch {
+	case leadsWithFalsehood:
+		return wrong
+	case j.Fault == "" && j.group != nil, has(func(c claim) bool { return j.isCause(c.term) && blamesRightly(c) }):
+		return right
+	case has(func(c claim) bool { return c.isExplanation && !c.isTrue }):
+		return wrong
+	case has(func(c claim) bool { return c.isTrue }):
+		return symptom
+	}
+	return silent
+}
+
+// checkSamples finds the time to detection, and false findings at any time.
+func (j *judge) checkSamples() {
+	for _, s := range j.samples {
+		if s.at.Before(j.Started) || s.at.After(j.Ended) {
+			continue
+		}
+		for _, f := range s.diagnosis.Findings {
+			j.checkKind(&f, s.at)
+			if j.detection < 0 && f.Severity != "info" && j.isCause(f.Kind) && s.at.After(j.Began) {
+				j.detection = s.at.Sub(j.Began)
+			}
+		}
+	}
+}
+
+func (j *judge) checkPages() {
+	isClusterFault := j.isCause("partitionsOffline") || j.isCause("coordinatorUnavailable") || j.isCause("underMinIsr")
+	paged := false
+	for _, p := range j.pages {
+		concernsGroup := p.Group != "" || isClusterFault
+		if !concernsGroup || p.at.After(j.Ended) {
+			continue
+		}
+		if paged = true; !j.Pages || p.at.Before(j.Began) {
+			j.fail(falsePage, "%s", p.Kind)
+		}
+	}
+	if j.Pages && !paged && j.samples != nil && j.Ended.Sub(j.Began) >= pageDeadline {
+		j.fail(missedPage, "after %v", j.Ended.Sub(j.Began))
+	}
+}

@@ -1,0 +1,255 @@
+package score
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/sidecar"
+	"github.com/kraftside/kraftside/test/simcluster"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// mode is a way of running kraftside.
+type mode struct {
+	name    string
+	level   string // the access level
+	oneShot bool
+	latency time.Duration // of each request
+}
+
+var modes = []mode{
+	{name: "full", level: "full"},
+	{name: "offsetsTopic", level: "offsetsTopic"},
+	{name: "polling", level: "polling"},
+	{name: "oneShot", level: "offsetsTopic", oneShot: true},
+	{name: "oneShot+250ms", level: "offsetsTopic", oneShot: true, latency: 250 * time.Millisecond},
+	{name: "oneShotPolling+250ms", level: "polling", oneShot: true, latency: 250 * time.Millisecond},
+}
+
+const (
+	// sampleInterval is how often a sidecar's diagnoses are read, and therefore the resolution of the time to detection.
+	sampleInterval = 5 * time.Second
+	// Scenarios whose questions are asked within the same lookInterval share a one-shot query, which starts at its end.
+	lookInterval = 5 * time.Second
+
+	apiAddress, webhookAddress = "127.0.0.1:9464", "127.0.0.1:9465"
+)
+
+// observation is what one mode said about one scenario.
+type observation struct {
+	// watchedFrom is when kraftside started, and answeredAt when it responded to the user's question.
+	watchedFrom, answeredAt time.Time
+	group                   *group // nil if it was not found
+	rebalances              api.Rebalances
+	// samples and pages cover the whole scenario. A one-shot query has neither.
+	samples []sample
+	pages   []page
+}
+
+// group is an api.Group, with the fields that earlier commits lack, so that those can be graded too.
+type group struct {
+	api.Group
+	Diagnosis diagnosis
+	Classic   struct{ Rebalancing *since }
+}
+
+type diagnosis struct {
+	Findings  []finding
+	Unchecked []string
+}
+
+type finding struct {
+	api.Finding
+	SinceIsBound bool
+	Messages     *struct {
+		Value int64
+		Bound string
+	}
+}
+
+type since struct {
+	Since        api.Time
+	SinceIsBound bool
+}
+
+type sample struct {
+	at        time.Time
+	diagnosis diagnosis
+}
+
+// page is a critical notification. Group is empty if it is about the cluster.
+type page struct {
+	at                            time.Time
+	Status, Severity, Kind, Group string
+}
+
+// observe replays a recording in one mode, and returns the observation of each run.
+func (m *mode) observe(t *testing.T, r *simcluster.Recording, runs []Run) map[string]*observation {
+	all := make(map[string]*observation)
+	for _, run := range runs {
+		all[run.Group] = new(observation)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		<-time.After(time.Until(r.Start()))
+		network := simcluster.NewNetwork(r, m.latency)
+		defer network.Wait()
+		if m.oneShot {
+			m.look(t, network, runs, all)
+		} else {
+			m.watch(t, network, runs, all)
+		}
+	})
+	return all
+}
+
+// config returns the default settings, with only what selects the access level.
+func (m *mode) config(network *simcluster.Network) *config.Config {
+	c := config.Default()
+	c.Network, c.Kafka.Bootstrap, c.Groups.Scope = network, network.Bootstrap(), config.ScopeAll
+	c.HTTP.Listen, c.HTTP.AllowAnonymous, c.Admin.Listen, c.Store.Dir = apiAddress, true, "", ""
+	switch m.level {
+	case "full":
+		c.Metadata.Source, c.Metadata.Controllers = config.SourceQuorum, []string{simcluster.Controller}
+	case "offsetsTopic":
+		c.Metadata.Source, c.Offsets.Source = config.SourcePoll, config.OffsetsKafka
+	default:
+		c.Metadata.Source, c.Offsets.Source = config.SourcePoll, config.OffsetsPoll
+	}
+	return c
+}
+
+// look runs one-shot queries.
+func (m *mode) look(t *testing.T, network *simcluster.Network, runs []Run, all map[string]*observation) {
+	byStart := make(map[time.Time][]string)
+	for _, run := range runs {
+		start := run.Asked.Truncate(lookInterval).Add(lookInterval)
+		byStart[start] = append(byStart[start], run.Group)
+	}
+	var looking sync.WaitGroup
+	defer looking.Wait()
+	for start, groups := range byStart {
+		looking.Go(func() {
+			<-time.After(time.Until(start))
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			handler, err := sidecar.Look(ctx, m.config(network), "score", func(string) {})
+			if !assert.NoError(t, err) {
+				return
+			}
+			for _, id := range groups {
+				all[id].watchedFrom = start
+				all[id].ask(t, &http.Client{Transport: inProcess{handler}}, id)
+			}
+		})
+	}
+}
+
+type inProcess struct{ http.Handler }
+
+func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	p.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+// watch runs one sidecar for the whole recording.
+func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all map[string]*observation) {
+	c := m.config(network)
+	c.Notify.Webhook.URL = "http://" + webhookAddress
+	// The scenarios are independent, so they must not compete for the rate limit.
+	c.Notify.Webhook.MaxPerHour = 6000
+	pages := receivePages(t, network)
+	s, err := sidecar.Start(c, "", "score", slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	client := &http.Client{Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true, DisableCompression: true}}
+	ctx, cancel := context.WithCancel(t.Context())
+	var running, asking sync.WaitGroup
+	running.Go(func() { assert.NoError(t, s.Wait(ctx)) })
+	running.Go(func() {
+		for pause.For(ctx, sampleInterval) == nil {
+			var list struct {
+				Groups []struct {
+					Group     string
+					Diagnosis diagnosis
+				}
+			}
+			get(t, client, "/v1/groups?limit=1000", &list)
+			for _, g := range list.Groups {
+				if o := all[g.Group]; o != nil {
+					o.samples = append(o.samples, sample{time.Now(), g.Diagnosis})
+				}
+			}
+		}
+	})
+	for _, run := range runs {
+		asking.Go(func() {
+			all[run.Group].watchedFrom = time.Now()
+			<-time.After(time.Until(run.Asked))
+			all[run.Group].ask(t, client, run.Group)
+			<-time.After(time.Until(run.Ended))
+		})
+	}
+	asking.Wait()
+	cancel()
+	running.Wait()
+	for _, p := range pages() {
+		for id, o := range all {
+			if p.Group == id || p.Group == "" {
+				o.pages = append(o.pages, p)
+			}
+		}
+	}
+}
+
+// receivePages serves the webhook. The returned function stops it, and returns the pages.
+func receivePages(t *testing.T, network *simcluster.Network) func() []page {
+	listener, err := network.Listen("tcp", webhookAddress)
+	require.NoError(t, err)
+	var pages []page // the notifier sends one message at a time
+	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		p := page{at: time.Now()}
+		if assert.NoError(t, json.NewDecoder(r.Body).Decode(&p)) && p.Status == "firing" && p.Severity == "critical" {
+			pages = append(pages, p)
+		}
+	})}
+	go func() { _ = server.Serve(listener) }() // it ends with Shutdown
+	return func() []page {
+		assert.NoError(t, server.Shutdown(context.Background()))
+		return pages
+	}
+}
+
+// ask requests what `kraftside explain` does.
+func (o *observation) ask(t *testing.T, client *http.Client, id string) {
+	o.answeredAt = time.Now()
+	get(t, client, "/v1/groups/"+url.PathEscape(id), &o.group)
+	get(t, client, "/v1/groups/"+url.PathEscape(id)+"/rebalances?last=100", &o.rebalances)
+}
+
+// get decodes a response. It leaves into unchanged if kraftside says that it does not know.
+func get(t *testing.T, client *http.Client, path string, into any) {
+	resp, err := client.Get(fmt.Sprint("http://", apiAddress, path))
+	if !assert.NoError(t, err) {
+		return
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusOK {
+		assert.NoError(t, json.NewDecoder(resp.Body).Decode(into))
+	} else {
+		assert.Contains(t, []int{http.StatusNotFound, http.StatusServiceUnavailable}, resp.StatusCode, path)
+	}
+}

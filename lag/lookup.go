@@ -114,16 +114,18 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 	if r.stamp != nil {
 		lookedAt = r.stamp.lookedAt
 	}
+	at, _ := r.written()
+	guess := at.likely
+	if at.earliest == 0 { // the message predates all samples, and a group stalls at about its last commit
+		guess = min(guess, r.movedAt)
+	}
+	guess -= l.skew.likely
 	switch e := all[l]; {
 	case e != nil && e.Offset == r.first:
 		e.readStates, e.Stuck = append(e.readStates, r), e.Stuck || r.mayBeHeld(now)
-	case e == nil || lookedAt < e.lookedAt:
-		at, _ := r.written()
+	case e == nil || lookedAt < e.lookedAt || lookedAt == e.lookedAt && r.first < e.Offset:
 		all[l] = &pendingLookup{
-			Lookup{
-				Partition: l.Partition, Offset: r.first, End: r.end, Guess: at.likely - l.skew.likely,
-				Stuck: r.mayBeHeld(now),
-			},
+			Lookup{Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now)},
 			l, []groupReadState{r}, lookedAt,
 		}
 	}

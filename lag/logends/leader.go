@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -41,7 +42,11 @@ const (
 	lookupBurst = 100
 	// lookupTimeout ends lookups before the peer that is waiting for them times out.
 	lookupTimeout = 1500 * time.Millisecond
-	readTimeout   = 5 * time.Second
+	// A search takes about lookupRoundTrips consecutive requests, so a distant broker gets up to maxLookupTimeout.
+	// Otherwise no search would ever finish.
+	lookupRoundTrips = 30
+	maxLookupTimeout = 10 * time.Second
+	readTimeout      = 5 * time.Second
 )
 
 // Leader serves queries about the partitions that one broker leads. All callers share its cached results. It is safe
@@ -55,6 +60,8 @@ type Leader struct {
 	ends, starts     map[lag.Partition]Offset
 	endsAt, startsAt time.Time
 	err              error
+
+	roundTrips atomic.Int64 // the time of lookupRoundTrips requests, going by the last one that succeeded
 
 	looking sync.Mutex
 	budget  *rate.Limiter
@@ -120,15 +127,18 @@ func (l *Leader) read(ctx context.Context, now time.Time) {
 		}
 	}
 	l.endsAt = now
+	sent := time.Now()
 	if l.ends, l.err = l.reader.Ends(ctx, wanted); l.err != nil {
 		l.endsAt = time.Now() // otherwise every caller queued behind a hung broker would retry in turn
+		return
 	}
+	l.roundTrips.Store(int64(lookupRoundTrips * time.Since(sent)))
 }
 
 // look runs the timestamp lookups and returns their results. It charges the rate limiter only afterward, because a
 // search that is interrupted midway yields nothing useful.
 func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	ctx, cancel := context.WithTimeout(ctx, min(max(lookupTimeout, time.Duration(l.roundTrips.Load())), maxLookupTimeout))
 	defer cancel()
 	l.looking.Lock()
 	defer l.looking.Unlock()

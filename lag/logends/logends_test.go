@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -67,4 +69,31 @@ func TestDisks(t *testing.T) {
 	require.Equal(t, []int64{10, 13}, []int64{a.Ends[0].Start, a.Ends[0].End})
 	require.Contains(t, a.Ends[1].Problem, "failed")
 	require.Equal(t, []lag.Found{{Partition: orders, Offset: 12, Earliest: kept.BaseTimestamp, Latest: kept.BaseTimestamp}}, a.Found)
+}
+
+// distant is a broker with one message per second, whose responses take 250 ms.
+type distant struct{ firstAt int64 }
+
+func (d distant) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	const end = 3600
+	p := kmsg.ListOffsetsResponseTopicPartition{Offset: end}
+	if asked := req.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Timestamp; asked != latest {
+		p.Offset = max(0, asked-d.firstAt+999) / 1000
+		p.Timestamp = d.firstAt + 1000*p.Offset
+	}
+	topic := kmsg.ListOffsetsResponseTopic{Topic: "orders", Partitions: []kmsg.ListOffsetsResponseTopicPartition{p}}
+	return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{topic}}, pause.For(ctx, 250*time.Millisecond)
+}
+
+func TestLookupAtDistantBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now, orders := time.Now().UnixMilli(), lag.Partition{Topic: "orders"}
+		leader := NewLeader(NewBroker(1, distant{now - 3600_000}), 2*time.Second, 1)
+		a, err := leader.Answer(t.Context(), &lag.Question{
+			Ends: []lag.Partition{orders}, Lookups: []lag.Lookup{{Partition: orders, Offset: 3600 - 13*60, End: 3600, Guess: now}},
+		})
+		require.NoError(t, err)
+		written := now - 13*60_000
+		require.Equal(t, []lag.Found{{Partition: orders, Offset: 3600 - 13*60, Earliest: written, Latest: written}}, a.Found)
+	})
 }

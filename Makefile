@@ -61,7 +61,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-findings test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube test-node test-cgroup2 race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations reports costs findings trial notifications soak members-check judge exporter exporters bench generate record-demo image image-local image-test dist dist-test chart-docs
+.PHONY: access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-score test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube test-node test-cgroup2 race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations scenarios notifications soak members-check judge exporter exporters bench generate record-demo image image-local image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -124,14 +124,11 @@ access: ## check the three access levels on real Kafka, and measure their traffi
 notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (13 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
-reports: ## reproduce 48 reported problems with real clients on real Kafka, and check the headline of explain (REPORT=file for the results, LOGS=zip file for the logs)
-	$(TEST) -tags $(TAGS),e2e -count 1 -parallel 8 -run TestReports ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
+scenarios: ## play the scenarios of test/reports with real clients on real Kafka, and discard the recordings (27 minutes; BATCH=name for one batch)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/reports $(RECORD)
 
-costs: ## check the cost that explain reports for ten rebalances against the members' own measurements, on real Kafka (6 minutes)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 5 -v -run TestCosts ./test/reports
-
-trial: ## reproduce reported problems of eight client libraries on real Kafka, and check the diagnosis of explain (5 minutes; REPORT=file for the results, LOGS=zip file for the logs)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 50 -v -run TestTrial ./test/reports $(if $(REPORT),-report $(abspath $(REPORT))) $(if $(LOGS),-logs $(abspath $(LOGS)))
+record-score: ## like scenarios, but save each batch as test/reports/testdata/BATCH.zip, which make test replays
+	$(MAKE) scenarios RECORD='-record testdata'
 
 soak: ## check three sidecars against real Kafka during random faults (DURATION=1h, SEED=1; logs and heap profiles go to bin/soak)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 0 -v ./test/soak -duration $(or $(DURATION),1h) -seed $(SEED)
@@ -140,13 +137,6 @@ members-check: ## type-check the Python and JavaScript group members of test/rep
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0
 	PYTHONPATH=bin/mypy python3 -m mypy --strict --no-namespace-packages --no-site-packages --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py
 	cd test/reports/members && npm ci --ignore-scripts --no-audit --no-fund && npx tsc
-
-findings: ## check the findings of healthy and troubled groups on real Kafka, through a rolling restart (DURATION=20m; REPORT=file for every response)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestFindings ./test/reports $(if $(DURATION),-duration $(DURATION)) $(if $(REPORT),-report $(abspath $(REPORT)))
-
-record-findings: ## re-record the troubled groups that make test replays (9 minutes)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestFindings$$' ./test/reports -duration 7m \
-		-record $(abspath demo/internal/replay/testdata/findings.zip)
 
 judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, starting at SEED=1, with about 50 plans each (KAFKA, PLANS=plan types, SCORES=directory to resume from)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 4h -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED) \

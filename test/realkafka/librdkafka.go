@@ -42,7 +42,8 @@ func (c *Cluster) StartLibrdkafka(ctx context.Context, group, clientID string) (
 	if err != nil {
 		return nil, err
 	}
-	program := filepath.Join(c.dir, "librdkafka.py")
+	// Each member has its own copy, because rewriting a shared file could truncate it while another member is starting.
+	program := filepath.Join(c.dir, "librdkafka-"+randomID()+".py")
 	if err := os.WriteFile(program, librdkafkaMember, 0o600); err != nil {
 		return nil, err
 	}

@@ -1,5 +1,4 @@
-// Package reports reproduces publicly reported group problems with real clients on a real Kafka cluster, and compares
-// the headline of `kraftside explain` with the expected headline. The tests take minutes, so they are run explicitly,
-// with `make reports`. `make trial` does the same for reports of groups that are stuck, behind, re-reading or skipping.
-// `make costs` and `make findings` use the same clients to check rebalance costs and findings.
+// Package reports holds the table of scenarios that kraftside is graded against: publicly reported group problems,
+// further faults, and healthy groups, played by real clients. `make record-score` plays them on real Kafka, and saves one
+// recording per batch in testdata. Package score replays the recordings.
 package reports

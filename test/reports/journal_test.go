@@ -1,4 +1,4 @@
-//go:build e2e && unix
+//go:build unix
 
 package reports
 
@@ -75,30 +75,31 @@ func (all journals) calm(partitions int, since, now int64) bool {
 // measured is the cost of a rebalance as observed by the members. Times are in milliseconds.
 type measured struct {
 	partitions int
-	// A pause lasts from the last processed message until a member is assigned the partition. A gap lasts until the
-	// next processed message. Both are summed per partition, and the fields hold the maximum over all partitions.
-	pause, gap int64
-	messages   int64 // produced during the pauses
-	resumed    int64 // when the last pause ended
-	caughtUp   int64 // when the last partition caught up again
+	// A pause lasts from the last processed message until a member is assigned the partition. Pauses are summed per
+	// partition, and the field holds the maximum over all partitions.
+	pause    int64
+	messages int64 // produced during the pauses
+	resumed  int64 // when the last pause ended
+	caughtUp int64 // when the last partition caught up again
 }
 
 // measure sums the pauses that ended after since, in Unix milliseconds. The group must have caught up (see calm).
 func (all journals) measure(since int64) (m measured) {
 	for _, list := range all {
-		var pause, gap int64
+		var pause int64
+		paused := false
 		var last entry // the last processed message
 		for i, e := range list {
 			if e.written > 0 {
 				last = e
 			} else if last.at > 0 && e.at > since && list[i+1].written > 0 {
-				pause, gap = pause+e.at-last.at, gap+list[i+1].at-last.at
+				pause, paused = pause+e.at-last.at, true
 				m.messages += writtenBetween(list, last.at, e.at)
 				m.resumed, m.caughtUp = max(m.resumed, e.at), max(m.caughtUp, list[i+slices.IndexFunc(list[i:], fresh)].at)
 			}
 		}
-		if gap > 0 {
-			m.partitions, m.pause, m.gap = m.partitions+1, max(m.pause, pause), max(m.gap, gap)
+		if paused {
+			m.partitions, m.pause = m.partitions+1, max(m.pause, pause)
 		}
 	}
 	return m
@@ -114,4 +115,18 @@ func writtenBetween(list []entry, from, to int64) int64 {
 		}
 	}
 	return int64(len(seen))
+}
+
+// repeated counts how often a message was processed again after since, in Unix milliseconds.
+func (all journals) repeated(since int64) (count int64) {
+	for _, list := range all {
+		seen := make(map[int64]bool)
+		for _, e := range list {
+			if e.timestamp > 0 && seen[e.timestamp] && e.at > since {
+				count++
+			}
+			seen[e.timestamp] = true
+		}
+	}
+	return count
 }

@@ -1,24 +1,31 @@
-//go:build e2e && unix
+//go:build unix
 
 package reports
 
 import (
 	"os"
 	"time"
+
+	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/score"
 )
 
 const offsetReset, autoCommit = "auto.offset.reset", "enable.auto.commit"
 
+// noticeStall and noticeEvent are how long a person takes to ask about a lasting problem and about a single event.
+const noticeStall, noticeEvent = 130 * time.Second, 30 * time.Second
+
 // firstTrial returns the 15 reports of the first blind trial.
-func firstTrial() []report {
-	return []report{
+func firstTrial() []scenario {
+	return []scenario{
 		{
 			name: "leaderless", client: sarama, source: "IBM/sarama#3100",
-			asked:    "why did my group stop consuming when a broker failed?",
-			expected: "partition 3 has no leader because broker 2 is down; bring the broker back, the consumer is not at fault",
-			says:     []string{`leaderless-in 3`, `no leader`},
-			text:     []string{`fix .*replica`},
-			not:      []string{`poison`},
+			asked: "why did my group stop consuming when a broker failed?",
+			truth: score.Truth{
+				Fault:  "the broker with the only replica of a partition is killed",
+				Causes: []string{"partitionsOffline"}, Ongoing: true, Pages: true,
+				Symptoms: []string{"underMinIsr", "rebalance/classicRebalance"},
+			},
 			play: func(s *reproduction) {
 				topic := s.place(s.group+"-in", []int32{witness, witness, witness, expendable})
 				s.send(topic, 3, 3, 3, 3)
@@ -26,6 +33,7 @@ func firstTrial() []report {
 				s.library(sarama, "app", offsetReset, "earliest").do("start", topic)
 				s.awaitCommits(4)
 				time.Sleep(20 * time.Second)
+				s.beginIn(topic, 3)
 				s.mu.Lock()
 				err := s.KillBroker(expendable)
 				s.mu.Unlock()
@@ -35,16 +43,19 @@ func firstTrial() []report {
 		},
 		{
 			name: "marks-only", client: sarama, source: "IBM/sarama#1662",
-			asked:    "I mark every message, so why do I get all of them again after a restart?",
-			expected: "the group has never committed an offset, so each start begins at the initial offset; enable auto-commit or call Commit",
-			says:     []string{`no committed offset`, `marks-only-in 0-1`},
-			text:     []string{`fix .*commits`},
+			asked: "I mark every message, so why do I get all of them again after a restart?",
+			truth: score.Truth{
+				Fault:  "the application marks messages, but never commits",
+				Causes: []string{"neverCommitted"}, Ongoing: true,
+				Symptoms: []string{"offsetResetApplied", restart, joined, left},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 2)
 				s.produceEvery(time.Second, topic, 1, 1)
 				start := func() *member {
 					return s.library(sarama, "app", offsetReset, "earliest", autoCommit, "false").do("start", topic)
 				}
+				s.begin()
 				m := start()
 				time.Sleep(noticeStall - noticeEvent)
 				m.do("stop")
@@ -54,11 +65,12 @@ func firstTrial() []report {
 		},
 		{
 			name: "restart-gap", client: kafkaGo, source: "segmentio/kafka-go#904",
-			asked:    "why are messages that were produced during a restart never delivered?",
-			expected: "partition 2 had no committed offset, so the restarted reader began at its end and skipped 5 messages; use FirstOffset",
-			says:     []string{`no committed offset in restart-gap-in 2`, `auto\.offset\.reset`},
-			text:     []string{`5\s+messages`, `earliest\s+offset`},
-			not:      []string{`failed\s+on\s+its\s+first\s+batch`},
+			asked: "why are messages that were produced during a restart never delivered?",
+			truth: score.Truth{
+				Fault:  "a member restarts at the end of a partition that has no committed offset",
+				Causes: []string{"offsetResetApplied"}, Pages: true,
+				Symptoms: []string{"neverCommitted", "noConsumers", restart, joined, left},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 3)
 				start := func() *member { return s.library(kafkaGo, "app", offsetReset, "latest").do("start", topic) }
@@ -66,6 +78,8 @@ func firstTrial() []report {
 				time.Sleep(25 * time.Second)
 				s.send(topic, 1, 1)
 				s.awaitCommits(2)
+				s.beginIn(topic, 2)
+				s.run.Lost = new(int64(5))
 				m.do("stop")
 				s.send(topic, 5, 5, 5)
 				time.Sleep(15 * time.Second)
@@ -77,30 +91,35 @@ func firstTrial() []report {
 		},
 		{
 			name: "one-topic-absent", client: kafkaGo, source: "segmentio/kafka-go#1211",
-			asked:    "why does the reader of a new group fetch nothing, although its topic has messages?",
-			expected: "one of the subscribed topics does not exist, and the member was assigned nothing; create it or remove it from the list",
-			says:     []string{`one-topic-absent-later, which does not exist`},
-			text:     []string{`No\s+member\s+of\s+one-topic-absent\s+is\s+assigned`},
-			not:      []string{`did you mean`},
+			asked: "why does the reader of a new group fetch nothing, although its topic has messages?",
+			truth: score.Truth{
+				Fault:  "one of two subscribed topics does not exist",
+				Causes: []string{"topicMissing"}, Ongoing: true, Pages: true,
+				Symptoms: []string{"partitionsUnassigned", "neverCommitted", joined},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 2)
 				s.produceEvery(time.Second, topic, 1, 1)
+				s.begin()
 				s.library(kafkaGo, "app").do("start", topic, s.group+"-later")
 				time.Sleep(noticeStall)
 			},
 		},
 		{
 			name: "own-offset", client: kafkaJS, source: "tulios/kafkajs#1232",
-			asked:    "why do I receive a message again that I have committed?",
-			expected: "the application commits the message's own offset, so it is always one short; commit the offset plus one",
-			says:     []string{`at offset 4`, `one offset short`},
-			text:     []string{`plus\s+1`},
-			not:      []string{`1 message waiting`},
+			asked: "why do I receive a message again that I have committed?",
+			truth: score.Truth{
+				Fault:  "the application commits the message's own offset",
+				Causes: []string{"commitsOneShort"}, Ongoing: true,
+				Symptoms: []string{restart, joined, left},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				start := func() *member {
 					return s.library(kafkaJS, "app", offsetReset, "earliest", autoCommit, "false").do("commit", "same").do("start", topic)
 				}
+				s.beginIn(topic, 0)
+				s.run.Repeated = new(int64(1))
 				m := start()
 				for range 5 {
 					s.send(topic, 1)
@@ -113,11 +132,12 @@ func firstTrial() []report {
 		},
 		{
 			name: "long-handler", client: kafkaJS, source: "tulios/kafkajs#375",
-			asked:    "why does the group keep rebalancing?",
-			expected: "the handler takes longer than sessionTimeout (30 s), so members are removed and rejoin; raise it, or send heartbeats from the handler",
-			says:     []string{`long-handler-in 0 at offset 25`, `outlasts a timeout`},
-			text:     []string{`sessionTimeout`, `heartbeat\(\)`},
-			not:      []string{`static\s+membership`, `longest\s+restart`},
+			asked: "why does the group keep rebalancing?",
+			truth: score.Truth{
+				Fault:  "one message blocks the event loop for longer than the session timeout",
+				Causes: []string{sessionTimeout, "memberTimeouts"}, Ongoing: true, Pages: true,
+				Symptoms: []string{"crashLoop", "stuck", timedOut, left, joined, restart, preparing, empty, "rebalanceWaiting", "rebalanceStorm", "noConsumers", "fallingBehind", "behind", "offsetsRewound"},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 4)
 				for _, client := range []string{"app-1", "app-2"} {
@@ -125,52 +145,65 @@ func firstTrial() []report {
 				}
 				s.settle(2) // otherwise the slow message may be in the first batch, and offset 25 is never committed
 				s.produceEvery(time.Second, topic, 1, 1, 1, 1)
-				time.Sleep(25*time.Second + noticeStall)
+				s.awaitEnd(topic, 0, 25)
+				s.begin() // the rebalances hold up every partition
+				time.Sleep(noticeStall)
 			},
 		},
 		{
 			name: "out-of-range", client: aiokafka, source: "aio-libs/aiokafka#261",
-			asked:    "why is the offset out of range after my consumer was down?",
-			expected: "retention deleted messages that the group had not consumed while it was down; they are lost, so raise the retention",
-			says:     []string{`deleted \d+ messages in out-of-range-in 0`},
-			text:     []string{`retention`},
+			asked: "why is the offset out of range after my consumer was down?",
+			truth: score.Truth{
+				Fault:  "retention deletes messages while the consumer is down",
+				Causes: []string{"messagesLost"}, Pages: true,
+				Symptoms: []string{"noConsumers", "retentionRisk", "offsetsSkipped", "offsetResetApplied", timedOut, left, sessionTimeout, joined, restart},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1, "retention.ms", "30000", "segment.ms", "10000")
 				s.produceEvery(time.Second, topic, 2)
-				start := func() *member { return s.library(aiokafka, "app", offsetReset, "earliest").do("start", topic) }
+				start := func() *member {
+					return s.library(aiokafka, "app", offsetReset, "earliest", autoCommit, "false").do("commit", "next").do("start", topic)
+				}
 				m := start()
 				time.Sleep(25 * time.Second)
+				s.beginIn(topic, 0)
 				m.kill()
-				time.Sleep(90 * time.Second)
-				s.t.Log("while the consumer is down:", s.describe())
+				time.Sleep(85 * time.Second)
+				// Restart right after a segment is deleted, so that the next deletion cannot change the count.
+				previous := s.logStart(topic)
+				await.True(s.t, "a segment is deleted", func() bool { time.Sleep(pollInterval); return s.logStart(topic) > previous })
+				s.run.Lost = new(s.logStart(topic) - s.committed())
 				start()
 				time.Sleep(noticeEvent)
 			},
 		},
 		{
 			name: "blocked-loop", client: aiokafka, source: "aio-libs/aiokafka#847",
-			asked:    "why does my consumer lose its membership and have to rejoin?",
-			expected: "the member sent no heartbeat within session_timeout_ms (10 s), because its event loop was blocked; stop blocking it, or raise the timeout",
-			says:     []string{`no heartbeat within the session timeout \(10 s\)`},
-			text:     []string{`event\s+loop`, `session_timeout_ms`},
-			not:      []string{`skipped`, `offset\s+reset`},
+			asked: "why does my consumer lose its membership and have to rejoin?",
+			truth: score.Truth{
+				Fault:  "the event loop is blocked three times for longer than the session timeout",
+				Causes: []string{sessionTimeout, "memberTimeouts"}, Clients: []string{"app"},
+				Symptoms: []string{timedOut, left, joined, restart, "noConsumers", "stuck"},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.produceEvery(5*time.Second, topic, 1)
 				m := s.library(aiokafka, "app", offsetReset, "earliest", autoCommit, "false").do("commit", "next").do("start", topic)
 				s.awaitCommits(1)
-				for range 3 {
-					time.Sleep(10 * time.Second)
-					m.pause(40 * time.Second)
-				}
 				time.Sleep(10 * time.Second)
+				s.begin()
+				for range 3 {
+					m.pause(40 * time.Second)
+					time.Sleep(10 * time.Second)
+				}
 			},
 		},
 		{
 			name: "reused-group", client: kafkaPython, source: "dpkp/kafka-python#708",
-			asked:    "why do I get only the newest message, although auto_offset_reset is earliest?",
-			expected: "nothing is broken: the group already had a committed offset from an earlier run, resumed there, and is caught up",
-			not:      []string{`max\.poll\.interval\.ms`, `warning|critical`, `skipped`},
+			asked: "why do I get only the newest message, although auto_offset_reset is earliest?",
+			truth: score.Truth{
+				Symptoms: []string{restart, joined, left, "noConsumers"},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.send(topic, 7)
@@ -186,44 +219,52 @@ func firstTrial() []report {
 		},
 		{
 			name: "endless-batch", client: "Java consumer, as Spring Kafka uses it", source: "spring-projects/spring-kafka#195",
-			asked:    "why does my slow listener receive the same messages forever?",
-			expected: "a batch takes longer than max.poll.interval.ms (15 s), so the member is removed before it commits and starts over; raise it or lower max.poll.records",
-			says:     []string{`endless-batch-in 0 at offset 1`, `outlasts a timeout`},
-			text:     []string{`max\.poll\.interval\.ms\s+\(15\s+s\)`, `max\.poll\.records`},
+			asked: "why does my slow listener receive the same messages forever?",
+			truth: score.Truth{
+				Fault:  "every attempt at a batch exceeds max.poll.interval.ms",
+				Causes: []string{pollTimeout, "memberTimeouts"}, Clients: []string{"endless-batch"}, Ongoing: true, Pages: true,
+				Symptoms: []string{"crashLoop", "stuck", left, timedOut, joined, restart, empty, "noConsumers", "rebalanceStorm"},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
 				s.send(topic, 1)
 				s.defaultJava("classic", autoCommit, "false", "max.poll.interval.ms", "15000").
 					do("commit").do("journal", os.DevNull, "4000").do("start", topic)
 				s.awaitCommits(1)
+				s.beginIn(topic, 0)
 				s.send(topic, 6)
 				time.Sleep(noticeStall)
 			},
 		},
 		{
 			name: "failing-recoverer", client: "Java consumer, as Spring Kafka uses it", source: "spring-projects/spring-kafka#4272",
-			asked:    "why does one partition not advance, although the consumer is running?",
-			expected: "the live member does not get past offset 20 of partition 1; fix or skip that message",
-			says:     []string{`failing-recoverer-in 1 at offset 20`},
-			text:     []string{`still\s+in\s+the\s+group`, `poison\s+pill`},
+			asked: "why does one partition not advance, although the consumer is running?",
+			truth: score.Truth{
+				Fault:  "a poison pill is retried forever",
+				Causes: []string{"stuck"}, Clients: []string{"failing-recoverer"}, Ongoing: true, Pages: true,
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 3)
 				s.produceEvery(time.Second, topic, 1, 1, 1)
 				s.defaultJava("classic", autoCommit, "false").
 					do("commit").do("journal", os.DevNull, "100").do("retry", "1", "20").do("start", topic)
-				time.Sleep(20*time.Second + noticeStall)
+				s.awaitEnd(topic, 1, 20)
+				s.beginIn(topic, 1)
+				time.Sleep(noticeStall)
 			},
 		},
 		{
 			name: "outpaced", client: "librdkafka", source: "confluentinc/confluent-kafka-go#169",
-			asked:    "why does the lag of my group always grow?",
-			expected: "the members process 10 messages per second and 24 are produced; add members or process faster",
-			says:     []string{`falling behind in outpaced-in 0-7`},
-			text:     []string{`producers\s+write\s+2[2-6]`, `Add members`},
-			not:      []string{`hot partition`},
+			asked: "why does the lag of my group always grow?",
+			truth: score.Truth{
+				Fault:  "producers write 24 messages per second, and the members process 10",
+				Causes: []string{"fallingBehind"}, Ongoing: true,
+				Symptoms: []string{"behind", joined, "offsetResetApplied"},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 8)
 				s.produceEvery(time.Second, topic, 3, 3, 3, 3, 3, 3, 3, 3)
+				s.begin()
 				for _, client := range []string{"1", "2"} {
 					s.defaultLibrdkafka(client, "classic").do("journal", os.DevNull, "200").do("start", topic)
 				}
@@ -232,14 +273,16 @@ func firstTrial() []report {
 		},
 		{
 			name: "both-assign", client: "librdkafka", source: "confluentinc/confluent-kafka-python#143",
-			asked:    "why do both consumers of my group receive every message?",
-			expected: "the consumers use assign() and are not members, so Kafka does not divide the partitions among them; use subscribe()",
-			says:     []string{`no members, but is in use`},
-			text:     []string{`assign\(\)`, `does\s+not\s+divide`},
-			not:      []string{`warning|critical`},
+			asked: "why do both consumers of my group receive every message?",
+			truth: score.Truth{
+				Fault:  "two consumers assign() themselves the same partitions",
+				Causes: []string{"commitsWithoutMembers", "offsetsOscillate"}, Ongoing: true,
+				Symptoms: []string{"offsetsRewound", empty},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 3)
 				s.produceEvery(time.Second, topic, 1, 1, 1)
+				s.begin()
 				for _, client := range []string{"1", "2"} {
 					s.defaultLibrdkafka(client, "classic").do("assign", "3").do("start", topic)
 				}
@@ -248,10 +291,12 @@ func firstTrial() []report {
 		},
 		{
 			name: "other-topic-joins", client: "librdkafka", source: "Blizzard/node-rdkafka#1079",
-			asked:    "why is a message delivered again when my consumer of another topic starts?",
-			expected: "both consumers share a group ID, so the second one's join revoked the first one's partition before it committed; use separate groups or cooperative rebalancing",
-			says:     []string{`other-topic-joins-2 \S+ joined`, `different topics`},
-			text:     []string{`share\s+this\s+group\.id`, `revoked`},
+			asked: "why is a message delivered again when my consumer of another topic starts?",
+			truth: score.Truth{
+				Fault:  "a consumer of another topic joins with the same group.id",
+				Causes: []string{"subscriptionsDiffer"}, Clients: []string{"other-topic-joins-2"},
+				Symptoms: []string{joined, "neverCommitted", "offsetsRewound"},
+			},
 			play: func(s *reproduction) {
 				first, second := s.input("first", 1), s.input("second", 1)
 				s.send(first, 1)
@@ -259,21 +304,27 @@ func firstTrial() []report {
 				s.awaitCommits(1)
 				s.send(first, 1)
 				time.Sleep(3 * time.Second)
+				s.begin()
+				s.run.Repeated = new(int64(1))
 				s.defaultLibrdkafka("2", "classic", autoCommit, "false").do("commit", "0").do("start", second)
 				time.Sleep(10*time.Second + noticeEvent)
 			},
 		},
 		{
 			name: "rebalance-blocked", client: "franz-go", source: "grafana/mimir#8244",
-			asked:    "why does a new member get no partitions, and consumption stop?",
-			expected: "app-1 does not release its partitions in the rebalance that app-2 triggered; look at app-1, which blocks the rebalance",
-			says:     []string{`app-2 \S+ joined`, `app-1 \S+ blocked the rebalance`},
+			asked: "why does a new member get no partitions, and consumption stop?",
+			truth: score.Truth{
+				Fault:  "a member never allows a rebalance",
+				Causes: []string{"rebalanceWaiting", pollTimeout}, Clients: []string{"app-1"},
+				Symptoms: []string{joined, timedOut, left, followUp, preparing, sessionTimeout, "stuck"},
+			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 4)
 				s.produceEvery(time.Second, topic, 1, 1, 1, 1)
 				s.franzGo("app-1").do("defaults").do("block-rebalances").do("start", topic)
 				s.awaitCommits(4)
 				time.Sleep(15 * time.Second)
+				s.begin()
 				s.franzGo("app-2").do("defaults").do("start", topic)
 				time.Sleep(noticeStall)
 			},

@@ -16,8 +16,7 @@ import (
 )
 
 // TestReports explains rebalances caused by real clients on a real Kafka cluster, using the logs as they were at the
-// time of each query (make reports LOGS=cmd/internal/command/testdata/reports.zip). The brokers are no longer available
-// to query.
+// time of each query. testdata/reports.zip is a fixed input, and the brokers are no longer available to query.
 func TestReports(t *testing.T) {
 	archive, err := zip.OpenReader("testdata/reports.zip")
 	require.NoError(t, err)

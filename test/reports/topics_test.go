@@ -1,44 +1,46 @@
-//go:build e2e && unix
+//go:build unix
 
 package reports
 
 import (
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
-	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/test/await"
 )
 
-const (
-	// expendable is the ID of the broker that one scenario stops. All other partitions are on the witness.
-	expendable = 2
-	// noticeStall and noticeEvent are how long a person takes to ask about a lasting problem and about a single event.
-	noticeStall = 130 * time.Second
-	noticeEvent = 30 * time.Second
-)
-
-// TestTrial reproduces reports that were chosen, together with their expected answers, without regard to what kraftside
-// can detect.
-func TestTrial(t *testing.T) {
-	s := newTrialCluster(t)
-	s.reproduce(t, slices.Concat(firstTrial(), secondTrial()), nil)
+// topic creates a topic that is replicated to both brokers, and returns its full name.
+func (s *reproduction) topic(name string, partitions int) string {
+	name = s.group + "-" + name
+	_, err := s.Admin().CreateTopic(s.t.Context(), int32(partitions), 2, nil, name)
+	require.NoError(s.t, err)
+	return name
 }
 
-func newTrialCluster(t *testing.T) *testCluster {
-	cluster := newTestCluster(t, map[string]string{
-		"broker.session.timeout.ms": "9000", "log.retention.check.interval.ms": "5000",
-		"group.consumer.session.timeout.ms": "45000", "group.consumer.heartbeat.interval.ms": "5000",
+func (s *reproduction) grow(topic string, partitions int) {
+	r, err := s.Admin().UpdatePartitions(s.t.Context(), partitions, topic)
+	require.NoError(s.t, err)
+	require.NoError(s.t, r.Error())
+}
+
+// turn reverses the replica order of every partition in the given topics.
+func (s *reproduction) turn(topics ...string) {
+	described, err := s.Admin().ListTopics(s.t.Context(), topics...)
+	s.must(err)
+	var req kadm.AlterPartitionAssignmentsReq
+	described.EachPartition(func(p kadm.PartitionDetail) {
+		r := slices.Clone(p.Replicas)
+		slices.Reverse(r)
+		req.Assign(p.Topic, p.Partition, r)
 	})
-	s := &reproduction{testCluster: cluster, t: t}
-	s.place("__consumer_offsets", []int32{witness, witness, witness, witness}, "cleanup.policy", "compact")
-	return cluster
+	r, err := s.Admin().AlterPartitionAssignments(s.t.Context(), req)
+	s.must(err)
+	s.must(r.Error())
 }
 
 // place creates a topic with a partition on each of the given brokers. configs are key-value pairs.
@@ -74,34 +76,6 @@ func (s *reproduction) input(name string, partitions int, configs ...string) str
 	return s.place(s.group+"-"+name, slices.Repeat([]int32{witness}, partitions), configs...)
 }
 
-// send writes counts[p] messages to each partition p of a topic.
-func (s *reproduction) send(topic string, counts ...int) {
-	s.must(produce(s.t.Context(), s.newClient(), topic, counts...))
-}
-
-// describe returns the group's members and offsets according to Kafka, which show whether a problem was reproduced.
-func (s *reproduction) describe() string {
-	lags, err := s.Admin().Lag(s.t.Context(), s.group)
-	lag := lags[s.group]
-	var b strings.Builder
-	if errors.Is(lag.DescribeErr, kerr.GroupIDNotFound) { // Lag supports only the classic protocol
-		groups, describeErr := s.Admin().DescribeConsumerGroups(s.t.Context(), s.group)
-		offsets, fetchErr := s.Admin().FetchOffsets(s.t.Context(), s.group)
-		return fmt.Sprintln(groups[s.group].State, len(groups[s.group].Members), "members, offsets:", offsets.Sorted(),
-			"error:", errors.Join(describeErr, fetchErr))
-	}
-	fmt.Fprintln(&b, lag.State, len(lag.Members), "members, error:", errors.Join(err, lag.Error()))
-	for _, p := range lag.Lag.Sorted() {
-		owner := "-"
-		if p.Member != nil {
-			owner = p.Member.ClientID
-		}
-		fmt.Fprintf(&b, "%s-%d: start %d, committed %d, end %d, owner %s\n",
-			p.Topic, p.Partition, p.Start.Offset, p.Commit.At, p.End.Offset, owner)
-	}
-	return b.String()
-}
-
 // extend adds partitions on the witness to a topic.
 func (s *reproduction) extend(topic string, from, to int) {
 	request := kmsg.NewPtrCreatePartitionsRequest()
@@ -113,4 +87,17 @@ func (s *reproduction) extend(topic string, from, to int) {
 	s.must(err)
 	s.must(kerr.ErrorForCode(response.Topics[0].ErrorCode))
 	time.Sleep(2 * time.Second) // a producer rejects partitions that its metadata lacks
+}
+
+func (s *reproduction) createTopic(name string, partitions int32, replicas int16, configs map[string]*string) string {
+	_, err := s.Admin().CreateTopic(s.t.Context(), partitions, replicas, configs, name)
+	s.must(err)
+	return name
+}
+
+// topicWithMessages creates a topic for the group, with three messages in each of two partitions.
+func (s *reproduction) topicWithMessages(replicas int16, configs map[string]*string) string {
+	topic := s.createTopic(s.group, 2, replicas, configs)
+	s.must(produce(s.t.Context(), s.newClient(), topic, 3, 3))
+	return topic
 }

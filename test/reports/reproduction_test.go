@@ -1,0 +1,80 @@
+//go:build unix
+
+package reports
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/score"
+)
+
+// testCluster is a running cluster that the scenarios of a batch share.
+type testCluster struct {
+	*realkafka.Cluster
+	client *kgo.Client // for the requests that kadm lacks
+	mu     sync.Mutex  // Cluster's methods are not safe for concurrent use
+}
+
+// reproduction is the environment in which one scenario is played. The scenario's name is the group ID and the prefix of
+// the topic names.
+type reproduction struct {
+	*testCluster
+	t     *testing.T
+	group string
+	// run collects the facts about the scenario. The play function calls begin, and sets the counts that it knows.
+	run score.Run
+}
+
+// begin marks the moment at which a fault that concerns the whole group is injected, or the faulty workload starts.
+func (s *reproduction) begin() { s.run.Began = time.Now() }
+
+// beginIn is like begin for a fault that concerns only the given partitions.
+func (s *reproduction) beginIn(topic string, partitions ...int32) {
+	s.begin()
+	s.run.Partitions = map[string][]int32{topic: partitions}
+}
+
+func (s *reproduction) must(err error) {
+	s.t.Helper()
+	require.NoError(s.t, err)
+}
+
+// newClient returns a franz-go client that is closed when the test ends.
+func (s *reproduction) newClient(opts ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Bootstrap()...),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), // KafkaJS and the Python libraries have no built-in Snappy codec
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))...)
+	s.must(err)
+	closeClient := sync.OnceFunc(client.Close)
+	context.AfterFunc(s.t.Context(), closeClient) // fails buffered records, which other cleanups may be waiting for
+	s.t.Cleanup(closeClient)
+	return client
+}
+
+// every calls f now and then at every interval, until the test ends.
+func (s *reproduction) every(interval time.Duration, f func(context.Context)) {
+	s.t.Cleanup(repeat(s.t.Context(), interval, f))
+}
+
+// repeat calls f now and then at every interval, on another goroutine, until ctx is done or stop is called.
+func repeat(ctx context.Context, interval time.Duration, f func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ticks := time.Tick(interval); ctx.Err() == nil; {
+			f(ctx)
+			select {
+			case <-ticks:
+			case <-ctx.Done():
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}

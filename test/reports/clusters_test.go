@@ -24,12 +24,14 @@ type cluster struct {
 	prepare func(*reproduction)
 	// startInterval staggers the scenarios. Starting them all together overloads a small machine, and clients then time out.
 	startInterval time.Duration
+	// concurrency limits the number of running scenarios. Zero means no limit, which a rolling restart requires.
+	concurrency int
 	// rollingRestart delays every question until the faults have lasted long enough for a page, and then restarts each broker.
 	rollingRestart bool
 }
 
 // shortTimeouts has two brokers with the short sessions and heartbeats of realkafka.
-var shortTimeouts = cluster{brokers: 2, startInterval: 5 * time.Second}
+var shortTimeouts = cluster{brokers: 2, startInterval: 4 * time.Second, concurrency: 12}
 
 // defaultTimeouts has two brokers with Kafka's default session timeout and heartbeat interval for consumer groups.
 var defaultTimeouts = cluster{brokers: 2, startInterval: time.Second, properties: map[string]string{

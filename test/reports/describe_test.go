@@ -11,7 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/test/await"
 )
+
 
 // pollInterval is the time between requests while a scenario waits. Dozens of scenarios poll the same brokers.
 const pollInterval = 300 * time.Millisecond
@@ -117,6 +121,9 @@ func (s *reproduction) logState(when string) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second) // the coordinator may be down
 	defer cancel()
 	committed, err := s.Admin().FetchOffsets(ctx, s.group)
+	for err != nil && pause.For(ctx, pollInterval) == nil {
+		committed, err = s.Admin().FetchOffsets(ctx, s.group)
+	}
 	if err != nil {
 		s.t.Logf("%s %s: %v", s.group, when, err)
 		return
@@ -140,17 +147,23 @@ func (s *reproduction) epoch() int32 {
 	return g.epoch
 }
 
-// committed returns the sum of the group's committed offsets.
+// committed returns the sum of the group's committed offsets. It retries, because a request may go to a broker that is down.
 func (s *reproduction) committed() (sum int64) {
-	offsets, err := s.Admin().FetchOffsets(s.t.Context(), s.group)
-	s.must(errors.Join(err, offsets.Error()))
+	var offsets kadm.OffsetResponses
+	await.Until(s.t, "the committed offsets are fetched", func() (err error) {
+		offsets, err = s.Admin().FetchOffsets(s.t.Context(), s.group)
+		return errors.Join(err, offsets.Error())
+	})
 	offsets.Each(func(o kadm.OffsetResponse) { sum += o.At })
 	return sum
 }
 
 // logStart returns the log start offset of a topic's first partition.
 func (s *reproduction) logStart(topic string) int64 {
-	starts, err := s.Admin().ListStartOffsets(s.t.Context(), topic)
-	s.must(errors.Join(err, starts.Error()))
+	var starts kadm.ListedOffsets
+	await.Until(s.t, "the log start offset is listed", func() (err error) {
+		starts, err = s.Admin().ListStartOffsets(s.t.Context(), topic)
+		return errors.Join(err, starts.Error())
+	})
 	return starts[topic][0].Offset
 }

@@ -44,9 +44,12 @@ func (b batch) record(t *testing.T) {
 
 	var played, finished sync.WaitGroup
 	runs := make([]score.Run, len(b.scenarios))
+	slots := make(chan struct{}, cmp.Or(b.cluster.concurrency, len(b.scenarios)))
 	for i, one := range b.scenarios {
+		slots <- struct{}{}
 		played.Add(1)
 		finished.Go(func() { // unlike t.Parallel, this is not limited by -parallel
+			defer func() { <-slots }()
 			done := sync.OnceFunc(played.Done)
 			defer done() // in case the play function fails
 			t.Run(one.name, func(t *testing.T) {

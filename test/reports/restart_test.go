@@ -33,7 +33,7 @@ func newRollingRestart() *rollingRestart {
 	return &rollingRestart{make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan struct{})}
 }
 
-// run follows the schedule, starting when all faults have been injected. The period that it returns includes recoveryTime.
+// run follows the schedule, starting when all faults have been injected.
 func (r *rollingRestart) run(t *testing.T, c *testCluster) (period score.Period, err error) {
 	defer close(r.recovered)
 	time.Sleep(pageTime - score.Hold)
@@ -51,9 +51,8 @@ func (r *rollingRestart) run(t *testing.T, c *testCluster) (period score.Period,
 		err = errors.Join(err, c.locked(func() error { return c.StartBroker(id) }))
 		c.awaitInSync(t)
 	}
-	time.Sleep(recoveryTime)
 	period.Until = time.Now()
-	time.Sleep(recoveryTime)
+	time.Sleep(2 * recoveryTime)
 	return period, err
 }
 

@@ -218,6 +218,8 @@ var layers = map[string]layer{
 
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},
 	"test/kraftsidebin":                 {why: "builds the kraftside binary for tests that run it", testing: true},
+	"test/launch":                       {why: "runs sidecars as child processes of tests and benchmarks", imports: []string{"*"}, testing: true},
+	"test/groupmember":                  {why: "runs a franz-go group member in the test process", testing: true},
 	"test/realkafka":                    {why: "starts real Kafka brokers on loopback", imports: []string{"*"}, testing: true},
 	"test/docs":                         {why: "checks the links in the documentation", testing: true},
 	"test/fields":                       {why: "sets every field of a struct, so that a test can name a field that was missed", testing: true},

@@ -45,12 +45,12 @@ func TestBootstrapBrokerDown(t *testing.T) {
 		s := startSidecar(t, append(args, "--notify.for", "1s")...)
 		await.Until(t, "brokerDown is sent", func() error {
 			if !reported.Load() {
-				return errors.New(s.logText())
+				return errors.New(s.Log())
 			}
 			return nil
 		})
 		s.awaitReady(t) // which needs the other broker at every level
-		require.Contains(t, s.logText(), w.SecuredBootstrap()[1], "the fallback keeps the listener")
+		require.Contains(t, s.Log(), w.SecuredBootstrap()[1], "the fallback keeps the listener")
 		s.stop(t)
 	}
 }

@@ -153,7 +153,7 @@ func (w *world) causeGroupIncidents(t *testing.T, sidecars map[string]*sidecar) 
 		w.produce(t, "poison"+suffix, poison, "ok", "ok")
 		_, err := w.Admin().UpdatePartitions(t.Context(), 3, "growth"+suffix)
 		require.NoError(t, err)
-		members["killed"+suffix].kill()
+		members["killed"+suffix].Kill()
 		members["reset"+suffix].Close()
 		var offsets kadm.Offsets
 		offsets.AddOffset("reset"+suffix, 0, 5, -1)
@@ -275,7 +275,7 @@ func (w *world) changeLevels(t *testing.T, store string, transcript *strings.Bui
 		if assert.Len(t, grew, 1, level) {
 			assert.Equal(t, "certain", grew[0].Causes[0].Confidence, level)
 		}
-		assert.NotContains(t, s.logText(), "set aside")
+		assert.NotContains(t, s.Log(), "set aside")
 		s.stop(t)
 	}
 }

@@ -5,9 +5,7 @@ package access
 import (
 	"context"
 	"fmt"
-	"net"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,16 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/groupmember"
 )
 
 // member is a franz-go consumer that commits every message that it has handled.
 type member struct {
-	*kgo.Client
+	*groupmember.Member
 	owns atomic.Int32 // partitions
-
-	mu     sync.Mutex
-	conns  []net.Conn
-	killed bool
 }
 
 // poison is the value of a message that no member gets past.
@@ -38,7 +33,7 @@ func (w *world) join(t *testing.T, group, topic string) *member {
 		return func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.owns.Add(sign * int32(len(p[topic]))) }
 	}
 	options := []kgo.Opt{
-		kgo.SeedBrokers(w.Bootstrap()...), kgo.Dialer(m.dial), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
+		kgo.SeedBrokers(w.Bootstrap()...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
 		kgo.Balancers(kgo.RangeBalancer()), kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second),
 		kgo.SessionTimeout(10 * time.Second), kgo.HeartbeatInterval(time.Second), kgo.FetchMaxWait(time.Second),
 		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(2 * time.Second),
@@ -47,48 +42,14 @@ func (w *world) join(t *testing.T, group, topic string) *member {
 	if !strings.HasSuffix(group, "-classic") {
 		options = append(options, kgo.ServerSideBalancer())
 	}
-	var err error
-	m.Client, err = kgo.NewClient(options...)
-	require.NoError(t, err)
-	t.Cleanup(m.Close)
-	go func() {
-		for {
-			fetches := m.PollRecords(t.Context(), 1)
-			if fetches.IsClientClosed() || t.Context().Err() != nil {
-				return
-			}
-			for r := range fetches.RecordsAll() {
-				if string(r.Value) == poison {
-					return
-				}
-				m.MarkCommitRecords(r)
-			}
+	m.Member = groupmember.ForTest(t, func(ctx context.Context, client *kgo.Client, r *kgo.Record) {
+		if string(r.Value) == poison {
+			<-ctx.Done()
+			return
 		}
-	}()
+		client.MarkCommitRecords(r)
+	}, options...)
 	return m
-}
-
-func (m *member) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.killed {
-		return nil, net.ErrClosed
-	}
-	conn, err := new(net.Dialer).DialContext(ctx, network, address)
-	if err == nil {
-		m.conns = append(m.conns, conn)
-	}
-	return conn, err
-}
-
-// kill cuts the member off without letting it leave the group.
-func (m *member) kill() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.killed = true
-	for _, conn := range m.conns {
-		conn.Close()
-	}
 }
 
 func (m *member) awaitPartitions(t *testing.T, n int32) {

@@ -10,15 +10,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kraftside/kraftside/test/await"
-	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/kraftsidebin"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -110,48 +109,21 @@ func kraftside(t *testing.T, args ...string) (out, notes string, err error) {
 }
 
 // sidecar is a `kraftside run` process.
-type sidecar struct {
-	cmd *exec.Cmd
-	log string
-}
+type sidecar struct{ *launch.Process }
 
 func startSidecar(t *testing.T, args ...string) *sidecar {
-	s := &sidecar{log: filepath.Join(t.TempDir(), "log")}
-	log, err := os.Create(s.log)
-	require.NoError(t, err)
-	defer log.Close()
-	s.cmd = exec.Command(kraftsidebin.Path(t), append([]string{"run", "--http.listen", "127.0.0.1:0", "--admin.listen="}, args...)...)
-	s.cmd.Stderr = log
-	jvm.DieWithParent(s.cmd)
-	require.NoError(t, s.cmd.Start())
-	t.Cleanup(func() {
-		_ = s.cmd.Process.Kill() // it may have exited already
-		if t.Failed() {
-			t.Logf("log of kraftside %v:\n%s", args, s.logText())
-		}
-	})
-	return s
+	flags := append([]string{"--http.listen", "127.0.0.1:0", "--admin.listen="}, args...)
+	return &sidecar{launch.ForTest(t, launch.Sidecar(kraftsidebin.Path(t), flags...))}
 }
 
-func (s *sidecar) logText() string {
-	text, _ := os.ReadFile(s.log) // an empty log fails the caller's check
-	return string(text)
-}
-
-func (s *sidecar) stop(t *testing.T) {
-	require.NoError(t, s.cmd.Process.Signal(syscall.SIGTERM))
-	require.NoError(t, s.cmd.Wait())
-}
+func (s *sidecar) stop(t *testing.T) { require.NoError(t, s.Stop()) }
 
 // text runs a command against the sidecar.
 func (s *sidecar) text(t *testing.T, args ...string) (string, error) {
-	const listening = "msg=listening address="
-	log := s.logText()
-	at := strings.LastIndex(log, listening) // the sidecar restarts when the level changes
-	if at < 0 {
-		return "", errors.New("the sidecar is not listening yet")
+	address, err := s.Address()
+	if err != nil {
+		return "", err
 	}
-	address, _, _ := strings.Cut(log[at+len(listening):], "\n")
 	out, _, err := kraftside(t, append(args, "--server", "http://"+address)...)
 	return out, err
 }

@@ -4,29 +4,22 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/launch"
 )
 
 // child is a `kraftside run` process.
-type child struct {
-	cmd  *exec.Cmd
-	log  string
-	done chan error
-}
+type child struct{ *launch.Process }
 
 // with returns a copy of p with additional environment variables.
 func (p program) with(env ...string) program {
@@ -41,63 +34,23 @@ func (p program) run(t *testing.T, proxy *proxy, dir string, args ...string) *ch
 
 // start starts a sidecar with scope "all" that keeps its store in dir.
 func (p program) start(t *testing.T, controllers, bootstrap []string, dir string, args ...string) *child {
-	c := &child{log: filepath.Join(t.TempDir(), "log"), done: make(chan error, 1)}
-	log, err := os.Create(c.log)
-	require.NoError(t, err)
-	defer log.Close()
-	c.cmd = exec.Command(p.path, append([]string{
-		"run", "--metadata.source", "quorum", "--metadata.controllers", strings.Join(controllers, ","),
+	cmd := launch.Sidecar(p.path, append([]string{
+		"--metadata.source", "quorum", "--metadata.controllers", strings.Join(controllers, ","),
 		"--kafka.bootstrap", strings.Join(bootstrap, ","), "--store.dir", dir, "--http.listen", "127.0.0.1:0", "--admin.listen=",
 	}, args...)...)
-	c.cmd.Stderr = log
 	// Only the test may configure OpenTelemetry.
-	c.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OTEL_") })
-	c.cmd.Env = append(c.cmd.Env, p.env...)
-	jvm.DieWithParent(c.cmd)
-	require.NoError(t, c.cmd.Start())
-	go func() { c.done <- c.cmd.Wait() }()
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("log of the sidecar:\n%s", c.logText())
-		}
-		_ = c.cmd.Process.Kill() // it may have exited already
-	})
-	return c
-}
-
-func (c *child) logText() string {
-	b, err := os.ReadFile(c.log)
-	if err != nil {
-		return err.Error()
-	}
-	return string(b)
-}
-
-// address returns the HTTP address that the process logged.
-func (c *child) address() (string, error) {
-	_, after, ok := strings.Cut(c.logText(), "msg=listening address=")
-	if !ok {
-		return "", errors.New("the sidecar is not listening yet")
-	}
-	at, _, _ := strings.Cut(after, "\n")
-	return at, nil
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OTEL_") })
+	cmd.Env = append(cmd.Env, p.env...)
+	return &child{launch.ForTest(t, cmd)}
 }
 
 // kill sends SIGKILL and waits for the process to exit.
-func (c *child) kill(t *testing.T) {
-	require.NoError(t, c.cmd.Process.Kill(), "the sidecar exited unexpectedly:\n%s", c.logText())
-	<-c.done
-}
+func (c *child) kill(t *testing.T) { require.NoError(t, c.Kill()) }
 
 // stop sends SIGTERM and requires exit code 0.
 func (c *child) stop(t *testing.T) {
-	require.NoError(t, c.cmd.Process.Signal(syscall.SIGTERM))
-	select {
-	case err := <-c.done:
-		require.NoError(t, err, c.logText())
-	case <-within(t).Done():
-		require.Fail(t, "the sidecar did not exit", c.logText())
-	}
+	defer context.AfterFunc(within(t), c.Close)() // a sidecar that does not exit is killed, which fails the test
+	require.NoError(t, c.Stop())
 }
 
 // files returns the size of each file in the store that has the given extension.

@@ -117,7 +117,7 @@ func (c *fixture) killed(t *testing.T) {
 	c.all.awaitCaughtUp(t)
 	end := c.all.View().Image.Provenance().Offset
 	eventually(t, "the last sidecar has the same groups as the sidecar that was never killed", func() error {
-		address, err := child.address()
+		address, err := child.Address()
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/topichash"
 )
@@ -54,23 +55,13 @@ func (w *world) join(kind groups.Type, id string, topics []string, options []kgo
 
 // connect starts a member. It polls until it leaves.
 func (w *world) connect(t testing.TB, kind groups.Type, id string, topics []string, options []kgo.Opt) *group {
-	client, err := kgo.NewClient(append([]kgo.Opt{
+	m, err := groupmember.Start(nil, append([]kgo.Opt{
 		kgo.SeedBrokers(w.Bootstrap()...), kgo.ClientID("member-of-" + id),
 		kgo.MetadataMinAge(100 * time.Millisecond), kgo.MetadataMaxAge(2 * time.Second),
 		kgo.FetchMaxWait(time.Second), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()),
 	}, options...)...)
 	require.NoError(t, err)
-	polled := make(chan struct{})
-	go func() {
-		defer close(polled)
-		for !client.PollFetches(context.Background()).IsClientClosed() {
-		}
-	}()
-	g := &group{w: w, kind: kind, id: id, topics: topics, client: client}
-	g.leave = func() {
-		client.Close()
-		<-polled
-	}
+	g := &group{w: w, kind: kind, id: id, topics: topics, client: m.Client, leave: m.Close}
 	t.Cleanup(g.end)
 	return g
 }

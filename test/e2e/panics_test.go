@@ -69,10 +69,10 @@ func TestPanics(t *testing.T) {
 	require.Empty(t, sentOf(t, recorder, inExport).spans)
 	require.NoError(t, sidecar.serves("/healthz", `"healthy":true`))
 	require.NoError(t, sidecar.serves("/readyz", `"ready":false`, "internal error in the analysis"))
-	require.Equal(t, 8, strings.Count(sidecar.logText(), "recovered from a panic"), "two per injection point")
+	require.Equal(t, 8, strings.Count(sidecar.Log(), "recovered from a panic"), "two per injection point")
 	require.Error(t, sidecar.serves("/readyz", inLag), "the endpoint needs no authentication, so it must not name any group")
-	require.Regexp(t, inExplain+`\\", offset \d+`, sidecar.logText())
-	require.Contains(t, sidecar.logText(), "rebalance.(*Explainer).try", "the log contains the stack trace")
+	require.Regexp(t, inExplain+`\\", offset \d+`, sidecar.Log())
+	require.Contains(t, sidecar.Log(), "rebalance.(*Explainer).try", "the log contains the stack trace")
 	sidecar.stop(t)
 
 	sidecar = s.export(t, s.kraftside, dir, "http", recorder.URL)
@@ -80,8 +80,8 @@ func TestPanics(t *testing.T) {
 		prints(0, "explain --last 2 "+id, "joined")
 	}
 	eventually(t, "the sidecar is ready", func() error { return sidecar.serves("/readyz", `"ready":true`) })
-	require.NotContains(t, sidecar.logText(), "store set aside")
-	require.NotContains(t, sidecar.logText(), "cannot read the store, rebuilding state")
+	require.NotContains(t, sidecar.Log(), "store set aside")
+	require.NotContains(t, sidecar.Log(), "cannot read the store, rebuilding state")
 	sidecar.stop(t)
 
 	t.Run("runbook for an unreachable quorum", s.metadataTailStopped)
@@ -89,7 +89,7 @@ func TestPanics(t *testing.T) {
 
 // prints runs a command against a sidecar, and checks its exit code and that its output contains every phrase.
 func (p program) prints(sidecar *child, code int, command string, phrases ...string) error {
-	address, err := sidecar.address()
+	address, err := sidecar.Address()
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (p program) prints(sidecar *child, code int, command string, phrases ...str
 
 // serves checks that the response for path contains every phrase, regardless of the status code.
 func (c *child) serves(path string, phrases ...string) error {
-	address, err := c.address()
+	address, err := c.Address()
 	if err != nil {
 		return err
 	}

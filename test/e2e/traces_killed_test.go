@@ -123,14 +123,14 @@ func (k *killing) awaitThere(came <-chan struct{}, members ...*manualMember) {
 		case <-came:
 			return nil
 		default:
-			return fmt.Errorf("still waiting:\n%s", k.child.logText())
+			return fmt.Errorf("still waiting:\n%s", k.child.Log())
 		}
 	}, members...)
 }
 
 // newest returns the group's latest rebalance, as reported by the sidecar under test.
 func (k *killing) newest() (r api.Rebalance, err error) {
-	address, err := k.child.address()
+	address, err := k.child.Address()
 	if err != nil {
 		return r, err
 	}

@@ -77,7 +77,7 @@ func (s *tracing) receiverDown(t *testing.T) {
 	back := time.Now()
 	o.requireAll(t)
 	t.Logf("all traces arrived %.1f s after Jaeger restarted", time.Since(back).Seconds())
-	require.Equal(t, 1, strings.Count(o.silent.logText(), "rebalances cannot be exported"), o.silent.logText())
+	require.Equal(t, 1, strings.Count(o.silent.Log(), "rebalances cannot be exported"), o.silent.Log())
 	o.refused.stop(t)
 	o.silent.stop(t)
 }
@@ -112,7 +112,7 @@ func (o *outage) requireKeepsRunning(t *testing.T, before int64) {
 		}
 		return err
 	})
-	address, err := o.refused.address()
+	address, err := o.refused.Address()
 	require.NoError(t, err)
 	n := 0
 	for _, c := range o.scenes {
@@ -128,7 +128,7 @@ func (o *outage) requireKeepsRunning(t *testing.T, before int64) {
 	}
 	now := rss(t, o.refused)
 	require.Less(t, now, before+mostGrowth)
-	require.Equal(t, 1, strings.Count(o.refused.logText(), "rebalances cannot be exported"), o.refused.logText())
+	require.Equal(t, 1, strings.Count(o.refused.Log(), "rebalances cannot be exported"), o.refused.Log())
 	t.Logf("resident memory went from %d MB to %d MB with %d pending rebalances", before>>20, now>>20, n-awayGroups)
 	o.refused.kill(t)
 	o.start(t)
@@ -167,7 +167,7 @@ func (o *outage) requireAll(t *testing.T) {
 // rss returns a sidecar's resident memory in bytes.
 func rss(t *testing.T, c *child) int64 {
 	t.Helper()
-	out, err := exec.CommandContext(within(t), "ps", "-o", "rss=", "-p", strconv.Itoa(c.cmd.Process.Pid)).Output()
+	out, err := exec.CommandContext(within(t), "ps", "-o", "rss=", "-p", strconv.Itoa(c.Pid)).Output()
 	require.NoError(t, err)
 	kilobytes, err := strconv.ParseInt(strings.TrimSpace(string(out)), 10, 64)
 	require.NoError(t, err)

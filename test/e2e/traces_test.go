@@ -274,7 +274,7 @@ func spanOf(tr jaeger.Trace, id string) *jaeger.Span {
 // metric returns the value of a metric whose only label is the cluster.
 func metric(t *testing.T, c *child, name string) (value float64, err error) {
 	t.Helper()
-	address, err := c.address()
+	address, err := c.Address()
 	if err != nil {
 		return 0, err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/launch"
 )
 
 // alertmanagerVersion is the release that the tests build if Alertmanager is not installed.
@@ -69,14 +70,16 @@ receivers:
       - url: %s
         send_resolved: true
 `, interval, receiver), 0o600))
-	p := &process{log: log, command: append([]string{
-		alertmanagerTool(t, "alertmanager"), "--config.file", config, "--storage.path", dir, "--log.level", "debug",
+	cmd := exec.Command(alertmanagerTool(t, "alertmanager"), append([]string{
+		"--config.file", config, "--storage.path", dir, "--log.level", "debug",
 		"--web.listen-address", address, "--web.route-prefix", "/" + secret,
-	}, cluster...)}
-	p.start(t)
-	t.Cleanup(p.stop)
+	}, cluster...)...)
+	cmd.Env = []string{}
+	p, err := launch.Start(cmd, log)
+	require.NoError(t, err)
+	t.Cleanup(p.Close)
 	base := "http://" + address + "/" + secret
-	await.Until(t, "Alertmanager is ready; see "+p.log, func() error {
+	await.Until(t, "Alertmanager is ready; see "+log, func() error {
 		_, err := get(base + "/-/ready")
 		return err
 	})

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,37 +15,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/test/await"
-	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// process is a server that can be killed and restarted. Every run appends to the same log file.
-type process struct {
-	command []string
-	env     []string // the entire environment
-	log     string
-	cmd     *exec.Cmd
-}
-
-func (p *process) start(t *testing.T) {
-	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	require.NoError(t, err)
-	defer log.Close()
-	p.cmd = exec.Command(p.command[0], p.command[1:]...)
-	p.cmd.Stdout, p.cmd.Stderr, p.cmd.Env = log, log, append([]string{}, p.env...)
-	jvm.DieWithParent(p.cmd)
-	require.NoError(t, p.cmd.Start())
-}
-
-// stop sends SIGKILL and waits for the process to exit.
-func (p *process) stop() {
-	_ = p.cmd.Process.Kill() // it may have exited already
-	_ = p.cmd.Wait()
-}
-
-// sidecar is the `kraftside run` process of one broker.
+// sidecar is the `kraftside run` process of one broker. It can be killed and restarted.
 type sidecar struct {
-	process
+	binary  string
+	flags   []string
+	env     []string        // the entire environment
+	log     string          // every run appends to this file
+	process *launch.Process // the latest run
 	// url is the base URL of the sidecar's API and web UI. The link in a message therefore identifies its sender.
 	url   string
 	store string
@@ -60,26 +38,33 @@ func (s *scenario) startSidecars(binary string, env ...string) {
 	for _, id := range s.BrokerIDs() {
 		address := fmt.Sprintf("127.0.0.%d:%d", id, port)
 		c := &sidecar{url: "http://" + address, store: filepath.Join(s.t.TempDir(), "store")}
-		c.env, c.log = env, filepath.Join(s.logDir, fmt.Sprintf("sidecar-%d.log", id))
-		c.command = []string{
-			binary, "run", "--node-id", fmt.Sprint(id), "--cluster-name", clusterName, "--store.dir", c.store,
+		c.binary, c.env, c.log = binary, env, filepath.Join(s.logDir, fmt.Sprintf("sidecar-%d.log", id))
+		c.flags = []string{
+			"--node-id", fmt.Sprint(id), "--cluster-name", clusterName, "--store.dir", c.store,
 			"--kafka.bootstrap", strings.Join(s.Bootstrap(), ","), "--metadata.dir", s.LogDir(id),
 			"--http.listen", address, "--peers.address", fmt.Sprintf("127.0.0.{id}:%d", port), "--admin.listen=",
 			"--notify.for", notifyFor.String(), "--notify.pause", notifyPause.String(), "--notify.ui-url", c.url,
 		}
 		s.sidecars[id] = c
 		c.start(s.t)
-		s.t.Cleanup(c.stop)
+		s.t.Cleanup(func() { c.process.Close() })
 	}
 	for _, c := range s.sidecars {
 		c.awaitReady(s.t)
 	}
 }
 
+func (c *sidecar) start(t *testing.T) {
+	cmd := launch.Sidecar(c.binary, c.flags...)
+	cmd.Env = append([]string{}, c.env...)
+	process, err := launch.Start(cmd, c.log)
+	require.NoError(t, err)
+	c.process = process
+}
+
 // kill sends SIGKILL, and fails the test if the sidecar has already exited.
 func (c *sidecar) kill(t *testing.T) {
-	c.stop()
-	require.Equal(t, "signal: killed", c.cmd.ProcessState.String(), "the sidecar exited by itself; see %s", c.log)
+	require.NoError(t, c.process.Kill(), "see %s", c.log)
 }
 
 func (c *sidecar) awaitReady(t *testing.T) {

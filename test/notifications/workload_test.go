@@ -19,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/groupmember"
 )
 
 const (
@@ -69,9 +70,12 @@ func (s *scenario) createTopics() {
 	}
 }
 
-func (s *scenario) newClient(ctx context.Context, options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.WithContext(ctx), kgo.SeedBrokers(s.Bootstrap()...),
-		kgo.DisableClientMetrics(), kgo.MetadataMinAge(time.Second), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+func (s *scenario) clientOptions() []kgo.Opt {
+	return []kgo.Opt{kgo.SeedBrokers(s.Bootstrap()...), kgo.DisableClientMetrics(), kgo.MetadataMinAge(time.Second)}
+}
+
+func (s *scenario) newClient(ctx context.Context) *kgo.Client {
+	client, err := kgo.NewClient(append(s.clientOptions(), kgo.WithContext(ctx), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	require.NoError(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
@@ -98,24 +102,22 @@ func (s *scenario) startProducer() {
 // Groups whose coordinator may fail must keep the default, the classic protocol. With KIP-848, a franz-go v1.22.3 member
 // that has nothing to commit keeps sending heartbeats to the failed broker, and so drops out of its group.
 func (s *scenario) join(group, clientID, topic string, options ...kgo.Opt) (kill func()) {
-	ctx, kill := context.WithCancel(s.t.Context())
-	client := s.newClient(ctx, append(options, kgo.ClientID(clientID), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
-		kgo.Balancers(kgo.StickyBalancer()), kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second))...)
-	go func() {
-		for ctx.Err() == nil {
-			for r := range client.PollFetches(ctx).RecordsAll() {
-				if string(r.Value) == poison {
-					select {
-					case <-s.cure:
-					case <-ctx.Done():
-						return
-					}
-				}
-				client.MarkCommitRecords(r)
+	handle := func(ctx context.Context, client *kgo.Client, r *kgo.Record) {
+		if string(r.Value) == poison {
+			select {
+			case <-s.cure:
+			case <-ctx.Done():
+				return
 			}
 		}
-	}()
-	return kill
+		client.MarkCommitRecords(r)
+	}
+	m := groupmember.ForTest(s.t, handle, slices.Concat(s.clientOptions(), options, []kgo.Opt{
+		kgo.ClientID(clientID), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
+		kgo.Balancers(kgo.StickyBalancer()), kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second),
+	})...)
+	s.t.Cleanup(m.Kill) // leaving would wait for a coordinator that may be down
+	return m.Kill
 }
 
 // awaitMembers waits until a KIP-848 group is stable and has exactly the given clients.

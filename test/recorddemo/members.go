@@ -11,37 +11,28 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
 // member is a group member backed by a kgo client.
 type member struct {
-	client *kgo.Client
-	polled chan struct{} // closed when the poll loop exits
+	*groupmember.Member
+	blocked map[string][]int32 // the partitions in which the handler has met a poison pill
 	// work is the time that the handler takes per message, as a time.Duration.
 	work atomic.Int64
 }
 
-// poll handles messages until the client is closed. The handler never gets past a poison pill, so the committed offset of
-// that partition stays in front of it while the other partitions advance.
-func (m *member) poll() {
-	defer close(m.polled)
-	blocked := make(map[string][]int32)
-	for {
-		fetches := m.client.PollRecords(context.Background(), 1)
-		if fetches.IsClientClosed() {
-			return
-		}
-		for _, r := range fetches.Records() {
-			if string(r.Value) == poisonPill {
-				blocked[r.Topic] = append(blocked[r.Topic], r.Partition)
-				m.client.PauseFetchPartitions(blocked)
-			}
-			if !slices.Contains(blocked[r.Topic], r.Partition) {
-				<-time.After(time.Duration(m.work.Load()))
-				m.client.MarkCommitRecords(r)
-			}
-		}
+// handle never gets past a poison pill, so the committed offset of that partition stays in front of it while the other
+// partitions advance.
+func (m *member) handle(_ context.Context, client *kgo.Client, r *kgo.Record) {
+	if string(r.Value) == poisonPill {
+		m.blocked[r.Topic] = append(m.blocked[r.Topic], r.Partition)
+		client.PauseFetchPartitions(m.blocked)
+	}
+	if !slices.Contains(m.blocked[r.Topic], r.Partition) {
+		<-time.After(time.Duration(m.work.Load()))
+		client.MarkCommitRecords(r)
 	}
 }
 
@@ -65,14 +56,13 @@ const metadataAge = time.Second
 
 // consume starts a member, which polls until it leaves.
 func (r *runner) consume(client string, opts ...kgo.Opt) error {
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(r.cluster.Bootstrap()...), kgo.ClientID(client),
+	m := &member{blocked: make(map[string][]int32)}
+	started, err := groupmember.Start(m.handle, append(opts, kgo.SeedBrokers(r.cluster.Bootstrap()...), kgo.ClientID(client),
 		kgo.MetadataMinAge(metadataAge/2), kgo.MetadataMaxAge(metadataAge))...)
 	if err != nil {
 		return err
 	}
-	m := &member{client: cl, polled: make(chan struct{})}
-	r.members[client] = m
-	go m.poll()
+	m.Member, r.members[client] = started, m
 	return nil
 }
 
@@ -99,8 +89,7 @@ func (r *runner) consumeWithJava(ctx context.Context, group, client string, topi
 func (r *runner) leaveGroup(client string) {
 	m := r.members[client]
 	delete(r.members, client)
-	m.client.Close()
-	<-m.polled
+	m.Close()
 }
 
 // startStreams starts the Java member of the loyalty group and waits until its topology is set up. The member is killed

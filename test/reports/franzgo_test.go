@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftside/kraftside/test/groupmember"
 )
 
 // franzGoMember is the environment variable that makes the test binary run as a franz-go group member, so that the
@@ -35,7 +37,7 @@ func beMember(bootstrap, group, client string) {
 		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.ConsumerGroup(group), kgo.ClientID(client),
 		kgo.SessionTimeout(session), kgo.HeartbeatInterval(time.Second), kgo.MetadataMaxAge(time.Second), kgo.MetadataMinAge(100 * time.Millisecond),
 	}
-	var member *kgo.Client
+	var member *groupmember.Member
 	j := journal{to: io.Discard}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		words := strings.Fields(lines.Text())
@@ -67,11 +69,10 @@ func beMember(bootstrap, group, client string) {
 			opts = append(opts, kgo.OnPartitionsAssigned(j.assigned))
 		case "start":
 			var err error
-			if member, err = kgo.NewClient(append(opts, kgo.ConsumeTopics(words[1:]...))...); err != nil {
+			if member, err = groupmember.Start(j.handle, append(opts, kgo.ConsumeTopics(words[1:]...))...); err != nil {
 				fmt.Println("error", err)
 				continue
 			}
-			go j.poll(member)
 		case "stop":
 			member.Close()
 		default:
@@ -104,15 +105,7 @@ func (j *journal) assigned(_ context.Context, _ *kgo.Client, topics map[string][
 	}
 }
 
-func (j *journal) poll(member *kgo.Client) {
-	for {
-		fetches := member.PollRecords(context.Background(), 1)
-		if fetches.IsClientClosed() {
-			return
-		}
-		fetches.EachRecord(func(r *kgo.Record) {
-			fmt.Fprintln(j.to, time.Now().UnixMilli(), r.Partition, r.Timestamp.UnixMilli())
-			<-time.After(j.work)
-		})
-	}
+func (j *journal) handle(_ context.Context, _ *kgo.Client, r *kgo.Record) {
+	fmt.Fprintln(j.to, time.Now().UnixMilli(), r.Partition, r.Timestamp.UnixMilli())
+	<-time.After(j.work)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
@@ -148,13 +149,8 @@ func (s *reproduction) defaultLibrdkafka(client, protocol string, settings ...st
 }
 
 // consume starts a franz-go member in this process, which polls until it is closed.
-func (s *reproduction) consume(opts ...kgo.Opt) *kgo.Client {
-	client := s.newClient(append(opts, kgo.ConsumerGroup(s.group))...)
-	go func() {
-		for ctx := s.t.Context(); ctx.Err() == nil && !client.PollFetches(ctx).IsClientClosed(); {
-		}
-	}()
-	return client
+func (s *reproduction) consume(opts ...kgo.Opt) *groupmember.Member {
+	return groupmember.ForTest(s.t, nil, append(opts, kgo.SeedBrokers(s.Bootstrap()...), kgo.ConsumerGroup(s.group))...)
 }
 
 // awaitTasks waits until a Kafka Connect worker reports that count tasks of a connector are running.

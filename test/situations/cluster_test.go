@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/kraftsidebin"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
@@ -41,11 +41,10 @@ type testCluster struct {
 // source is one way for kraftside to read the cluster: a running sidecar, or the log files.
 type source struct {
 	name     string
-	flags    []string // command flags that select it; none for files
-	endpoint string   // Admin API address; empty for files
-	dir      string   // store directory
-	command  *exec.Cmd
-	ended    chan error
+	flags    []string        // command flags that select it; none for files
+	endpoint string          // Admin API address; empty for files
+	dir      string          // store directory
+	process  *launch.Process // nil for files, and once stopped
 }
 
 // localBroker is the broker whose disk a sidecar reads.
@@ -56,7 +55,6 @@ func newTestCluster(t *testing.T, config realkafka.Config) *testCluster {
 	s.Cluster = realkafka.Start(t, config)
 	s.tools = newTools(t, jvm.Newest)
 	s.startAll()
-	t.Cleanup(s.end)
 	return s
 }
 
@@ -110,41 +108,19 @@ func (s *testCluster) sidecar(name, dir string, args ...string) *source {
 	ports, err := realkafka.FreePorts(2)
 	require.NoError(s.t, err)
 	http, admin := fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
-	w := &source{name: name, flags: []string{"--server", "http://" + http}, endpoint: admin, dir: dir, ended: make(chan error, 1)}
-	w.command = exec.Command(s.program, append([]string{
-		"run", "--kafka.bootstrap", strings.Join(s.Bootstrap(), ","), "--groups.scope", "all", "--store.dir", dir, "--http.listen", http, "--admin.listen", admin,
-	}, args...)...)
-	log, err := os.Create(filepath.Join(s.t.TempDir(), name))
-	require.NoError(s.t, err)
-	w.command.Stderr = log
-	jvm.DieWithParent(w.command)
-	require.NoError(s.t, w.command.Start())
-	go func() {
-		w.ended <- w.command.Wait()
-		log.Close()
-	}()
-	s.t.Cleanup(func() {
-		if s.t.Failed() {
-			text, err := os.ReadFile(log.Name())
-			s.t.Logf("log of sidecar %s, %v:\n%s", name, err, text)
-		}
-	})
+	w := &source{name: name, flags: []string{"--server", "http://" + http}, endpoint: admin, dir: dir}
+	w.process = launch.ForTest(s.t, launch.Sidecar(s.program, append([]string{
+		"--kafka.bootstrap", strings.Join(s.Bootstrap(), ","), "--groups.scope", "all", "--store.dir", dir, "--http.listen", http, "--admin.listen", admin,
+	}, args...)...))
+	s.t.Cleanup(func() { w.stop(s.t) })
 	return w
 }
 
 // stop stops a sidecar, and fails the test if it had already exited.
 func (w *source) stop(t *testing.T) {
-	if w.command == nil {
-		return
-	}
-	require.NoError(t, w.command.Process.Signal(syscall.SIGTERM), "%s exited unexpectedly", w.name)
-	require.NoError(t, <-w.ended, w.name)
-	w.command = nil
-}
-
-func (s *testCluster) end() {
-	for _, w := range s.sources {
-		w.stop(s.t)
+	if w.process != nil {
+		require.NoError(t, w.process.Stop(), w.name)
+		w.process = nil
 	}
 }
 

@@ -163,7 +163,7 @@ func wipeSidecar(s *soak, id int32, hold func()) error {
 }
 
 func freezeSidecar(s *soak, id int32, hold func()) error {
-	process := s.sidecars[id].cmd.Process
+	process := s.sidecars[id].process
 	err := process.Signal(syscall.SIGSTOP)
 	hold()
 	return errors.Join(err, process.Signal(syscall.SIGCONT))

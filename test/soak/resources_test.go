@@ -59,7 +59,7 @@ func (r *resources) sample(s *soak) {
 
 // profile has the survivor write a heap profile.
 func (s *soak) profile() {
-	assert.NoError(s.t, s.sidecars[survivor].cmd.Process.Signal(syscall.SIGUSR1))
+	assert.NoError(s.t, s.sidecars[survivor].process.Signal(syscall.SIGUSR1))
 }
 
 // median returns the median and maximum of a metric during a period, or zeros if there are no samples.

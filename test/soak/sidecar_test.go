@@ -22,7 +22,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/test/await"
-	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/proxy"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -43,12 +43,13 @@ const (
 type sidecar struct {
 	id           int32
 	address      string
-	command      []string
+	binary       string
+	flags        []string
 	store, log   string
-	kafka, peers *proxy.Proxy // outgoing connections
-	incoming     *proxy.Proxy // connections from peers
-	receiver     string       // URL of the OTLP receiver
-	cmd          *exec.Cmd
+	kafka, peers *proxy.Proxy    // outgoing connections
+	incoming     *proxy.Proxy    // connections from peers
+	receiver     string          // URL of the OTLP receiver
+	process      *launch.Process // the latest run
 }
 
 // build compiles the released sidecar binary with testdata/overlay.go added, and returns its path.
@@ -76,7 +77,7 @@ func (s *soak) startSidecars(binary string) {
 	s.sidecars = map[int32]*sidecar{}
 	for _, id := range s.BrokerIDs() {
 		c := &sidecar{
-			id: id, address: address(0, id), store: filepath.Join(s.t.TempDir(), "store"),
+			id: id, binary: binary, address: address(0, id), store: filepath.Join(s.t.TempDir(), "store"),
 			log:   filepath.Join(s.dir, fmt.Sprintf("sidecar-%d.log", id)),
 			kafka: proxy.New(s.t), peers: proxy.New(s.t), incoming: proxy.New(s.t), receiver: s.newReceiver(id),
 		}
@@ -89,19 +90,19 @@ func (s *soak) startSidecars(binary string) {
 		for _, n := range s.ControllerIDs() {
 			controllers = append(controllers, fmt.Sprintf("%d@%s", n, c.kafka.Kafka(s.Address(n), nil)))
 		}
-		c.command = []string{
-			binary, "run", "--node-id", fmt.Sprint(id), "--kafka.bootstrap", strings.Join(brokers, ","),
+		c.flags = []string{
+			"--node-id", fmt.Sprint(id), "--kafka.bootstrap", strings.Join(brokers, ","),
 			"--store.dir", c.store, "--admin.listen=", "--telemetry.otlp.protocol", "http",
 			"--http.listen", c.address, "--http.token-file", tokens, "--http.trust-loopback=false",
 			"--peers.address", address(id, "{id}"),
 		}
 		switch id {
 		case onDisk:
-			c.command = append(c.command, "--metadata.dir", s.LogDir(id), "--offsets.source", "dir")
+			c.flags = append(c.flags, "--metadata.dir", s.LogDir(id), "--offsets.source", "dir")
 		case 2:
-			c.command = append(c.command, "--metadata.controllers", strings.Join(controllers, ","))
+			c.flags = append(c.flags, "--metadata.controllers", strings.Join(controllers, ","))
 		default:
-			c.command = append(c.command, "--metadata.dir", s.LogDir(id))
+			c.flags = append(c.flags, "--metadata.dir", s.LogDir(id))
 		}
 		s.sidecars[id] = c
 		require.NoError(s.t, c.start(await.Context(s.t)))
@@ -111,19 +112,14 @@ func (s *soak) startSidecars(binary string) {
 
 // start starts the process and waits until it serves HTTP.
 func (c *sidecar) start(ctx context.Context) error {
-	log, err := os.OpenFile(c.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	cmd := launch.Sidecar(c.binary, slices.Concat(c.flags, []string{"--telemetry.otlp.endpoint", c.receiver})...)
+	cmd.Dir = filepath.Dir(c.log)
+	cmd.Env = []string{} // OTEL_ and KRAFTSIDE_ variables would change the configuration
+	process, err := launch.Start(cmd, c.log)
 	if err != nil {
 		return err
 	}
-	defer log.Close()
-	args := slices.Concat(c.command[1:], []string{"--telemetry.otlp.endpoint", c.receiver})
-	c.cmd = exec.Command(c.command[0], args...)
-	c.cmd.Stderr, c.cmd.Dir = log, filepath.Dir(c.log)
-	c.cmd.Env = []string{} // OTEL_ and KRAFTSIDE_ variables would change the configuration
-	jvm.DieWithParent(c.cmd)
-	if err := c.cmd.Start(); err != nil {
-		return err
-	}
+	c.process = process
 	for {
 		_, err := c.request("/healthz", "")
 		if err == nil || pause.For(ctx, 100*time.Millisecond) != nil {
@@ -132,10 +128,8 @@ func (c *sidecar) start(ctx context.Context) error {
 	}
 }
 
-func (c *sidecar) kill() {
-	_ = c.cmd.Process.Kill() // queries detect a process that has already exited
-	_ = c.cmd.Wait()
-}
+// kill ignores a process that has already exited, because the queries detect that.
+func (c *sidecar) kill() { c.process.Close() }
 
 // refusal is an error response.
 type refusal api.ErrorBody

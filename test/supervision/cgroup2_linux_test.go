@@ -70,7 +70,7 @@ func TestCgroupV2(t *testing.T) {
 			burst := exec.Command("dd", "if=/dev/zero", "of=/dev/null", "bs=200M", "count=1")
 			burst.SysProcAttr = s.attributes
 			require.EqualError(t, burst.Run(), "signal: killed")
-			require.EqualError(t, s.cmd.Wait(), "signal: killed")
+			require.EqualError(t, s.process.Wait(), "signal: killed")
 			await.True(t, "an empty cgroup", func() bool { return read(t, cgroup, "cgroup.procs") == "" })
 		}
 		s.start()
@@ -84,8 +84,8 @@ func TestCgroupV2(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(s.dir, "store", "STARTS"), []byte("3\n"), 0o600))
 		s.attributes.Cloneflags = syscall.CLONE_NEWNET
 		s.start()
-		await.True(t, "the log", func() bool { return strings.Contains(s.log(), "waiting for the broker to start listening") })
-		require.Contains(t, s.log(), "the sidecar is idle")
+		await.True(t, "the log", func() bool { return strings.Contains(s.process.Log(), "waiting for the broker to start listening") })
+		require.Contains(t, s.process.Log(), "the sidecar is idle")
 		require.NotContains(t, read(t, fmt.Sprint("/proc/", s.child()), "net/tcp"), " 0A ", "a socket is listening")
 		s.stop()
 	})

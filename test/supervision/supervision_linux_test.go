@@ -18,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/kraftsidebin"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/test/simquorum"
 )
@@ -39,7 +40,7 @@ type sidecar struct {
 	t            *testing.T
 	dir, address string
 	attributes   *syscall.SysProcAttr // may be nil
-	cmd          *exec.Cmd
+	process      *launch.Process
 }
 
 func newSidecar(t *testing.T, settings string) *sidecar {
@@ -63,30 +64,22 @@ func (s *sidecar) configure(settings string) {
 }
 
 func (s *sidecar) start(env ...string) {
-	log, err := os.Create(filepath.Join(s.dir, "log"))
+	log := filepath.Join(s.dir, "log")
+	require.NoError(s.t, os.WriteFile(log, nil, 0o600)) // discards the log of the previous run
+	cmd := launch.Sidecar(binary(s.t), "--follow-config", "--config=kraftside.yaml")
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, env, s.attributes
+	process, err := launch.Start(cmd, log)
 	require.NoError(s.t, err)
-	defer log.Close()
-	cmd := exec.Command(binary(s.t), "run", "--follow-config", "--config=kraftside.yaml")
-	cmd.Dir, cmd.Env, cmd.Stderr, cmd.SysProcAttr, s.cmd = s.dir, env, log, s.attributes, cmd
-	require.NoError(s.t, cmd.Start())
+	s.process = process
 	s.t.Cleanup(func() {
-		_, _ = cmd.Process.Kill(), cmd.Wait() // most tests have stopped it
+		process.Close()
 		if s.t.Failed() {
-			s.t.Log(s.log())
+			s.t.Log(process.Log())
 		}
 	})
 }
 
-func (s *sidecar) log() string {
-	text, err := os.ReadFile(filepath.Join(s.dir, "log"))
-	require.NoError(s.t, err)
-	return string(text)
-}
-
-func (s *sidecar) stop() {
-	require.NoError(s.t, s.cmd.Process.Signal(syscall.SIGTERM))
-	require.NoError(s.t, s.cmd.Wait())
-}
+func (s *sidecar) stop() { require.NoError(s.t, s.process.Stop()) }
 
 // child waits until the supervisor has a child, and returns its PID.
 func (s *sidecar) child() (pid int) {
@@ -95,7 +88,7 @@ func (s *sidecar) child() (pid int) {
 		for _, file := range stats {
 			stat, _ := os.ReadFile(file) // the process may have exited
 			_, after, _ := strings.Cut(string(stat), ") ")
-			if fields := strings.Fields(after); len(fields) > 1 && fields[1] == strconv.Itoa(s.cmd.Process.Pid) {
+			if fields := strings.Fields(after); len(fields) > 1 && fields[1] == strconv.Itoa(s.process.Pid) {
 				pid, _ = strconv.Atoi(filepath.Base(filepath.Dir(file)))
 			}
 		}
@@ -135,7 +128,7 @@ func TestWorkerIsRestarted(t *testing.T) {
 			s.start()
 			s.awaitWorker()
 			require.NoError(t, syscall.Kill(s.child(), signal))
-			await.True(t, "the log", func() bool { return strings.Contains(s.log(), "the sidecar is restarting because "+why) })
+			await.True(t, "the log", func() bool { return strings.Contains(s.process.Log(), "the sidecar is restarting because "+why) })
 			s.await("/readyz", "and was restarted: "+why)
 			s.await("/metrics", "kraftside_worker_restarts_total 1")
 			s.stop()
@@ -153,7 +146,7 @@ func TestSnapshotExceedsMemory(t *testing.T) {
 	require.Contains(t, s.await("/readyz", why), `"ready":false`)
 	require.Contains(t, s.await("/metrics", `kraftside_worker_down{cause="memory"} 1`),
 		"kraftside_worker_memory_needed_bytes 5.0331648e+07")
-	require.Contains(t, s.log(), why)
+	require.Contains(t, s.process.Log(), why)
 	status, err := exec.Command(binary(t), "status", "--server", s.address).CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(status), why+"; raise the sidecar's memory limit")
@@ -181,8 +174,8 @@ func TestIdleAfterUncleanStarts(t *testing.T) {
 		s.start()
 		s.awaitWorker()
 		worker := s.child()
-		require.NoError(t, s.cmd.Process.Kill())
-		require.Error(t, s.cmd.Wait())
+		require.NoError(t, s.process.Kill())
+		require.Error(t, s.process.Wait())
 		await.True(t, "the worker to exit", func() bool {
 			_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", worker))
 			return err != nil
@@ -201,8 +194,8 @@ func TestHungWorkerDoesNotBlockShutdown(t *testing.T) {
 	s.start()
 	s.awaitWorker()
 	require.NoError(t, syscall.Kill(s.child(), syscall.SIGSTOP))
-	require.NoError(t, s.cmd.Process.Signal(syscall.SIGTERM))
-	require.EqualError(t, s.cmd.Wait(), "exit status 1")
+	require.NoError(t, s.process.Signal(syscall.SIGTERM))
+	require.EqualError(t, s.process.Wait(), "exit status 1")
 }
 
 // GOMAXPROCS stands in for a node with many CPUs. The worker gets the variable, and the supervisor does not.
@@ -213,7 +206,7 @@ func TestSupervisorMemory(t *testing.T) {
 	require.NoError(t, syscall.Kill(s.child(), syscall.SIGABRT))
 	s.await("/readyz", "was restarted")
 	s.await("/metrics", "go_sched_gomaxprocs_threads 192")
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.process.Pid))
 	require.NoError(t, err)
 	kibibytes, err := strconv.Atoi(string(regexp.MustCompile(`RssAnon:\s*(\d+)`).FindSubmatch(status)[1]))
 	require.NoError(t, err)

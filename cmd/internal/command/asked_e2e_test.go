@@ -22,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/sidecar"
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/topichash"
 )
@@ -73,19 +74,8 @@ func TestAskedBesideKafka(t *testing.T) {
 
 // join starts a group member that polls until the test ends.
 func join(t *testing.T, cluster *realkafka.Cluster, options ...kgo.Opt) {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(cluster.Bootstrap()...),
+	groupmember.ForTest(t, nil, append(options, kgo.SeedBrokers(cluster.Bootstrap()...),
 		kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(2*time.Second))...)
-	require.NoError(t, err)
-	polled := make(chan struct{})
-	go func() {
-		defer close(polled)
-		for !client.PollFetches(context.Background()).IsClientClosed() {
-		}
-	}()
-	t.Cleanup(func() {
-		client.Close()
-		<-polled
-	})
 }
 
 // joinStreams starts a streams group member that copies its source topics to the sink topic.

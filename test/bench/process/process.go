@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
@@ -38,14 +39,11 @@ func Kafka(brokers, controllers []string) []string {
 
 // Sidecar is a running sidecar process. It is safe for concurrent use.
 type Sidecar struct {
-	Pid   int
+	*launch.Process
 	HTTP  string // HOST:PORT of the HTTP server
 	Admin string // HOST:PORT of the Admin API endpoint
 
-	cmd    *exec.Cmd
 	client http.Client
-	ended  chan struct{} // closed when the process exits
-	err    error         // exit status, valid once ended is closed
 }
 
 // Start runs `kraftside run` with the given flags on free loopback ports. Warnings and errors are logged to standard
@@ -56,39 +54,29 @@ func Start(ctx context.Context, binary string, flags ...string) (*Sidecar, error
 		return nil, err
 	}
 	s := &Sidecar{HTTP: fmt.Sprintf("127.0.0.1:%d", ports[0]), Admin: fmt.Sprintf("127.0.0.1:%d", ports[1])}
-	all := append([]string{"run", "--http.listen", s.HTTP, "--admin.listen", s.Admin, "--log.level", "warn"}, flags...)
-	cmd := exec.CommandContext(ctx, binary, all...)
+	cmd := launch.Sidecar(binary, append([]string{"--http.listen", s.HTTP, "--admin.listen", s.Admin, "--log.level", "warn"}, flags...)...)
 	cmd.Stderr = os.Stderr
-	return s, s.start(cmd)
+	if s.Process, err = launch.Start(cmd, ""); err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, s.Close)
+	return s, nil
 }
 
 // StartOther starts another program that serves HTTP at the given address, so that it can be measured like a sidecar.
 func StartOther(cmd *exec.Cmd, address string) (*Sidecar, error) {
-	s := &Sidecar{HTTP: address}
-	return s, s.start(cmd)
-}
-
-func (s *Sidecar) start(cmd *exec.Cmd) error {
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	s.cmd, s.Pid, s.ended = cmd, cmd.Process.Pid, make(chan struct{})
-	go func() {
-		s.err = s.cmd.Wait()
-		close(s.ended)
-	}()
-	return nil
+	p, err := launch.Start(cmd, "")
+	return &Sidecar{Process: p, HTTP: address}, err
 }
 
 // Stop terminates the sidecar and waits for it to exit. It returns an error unless the exit is clean. It sends SIGTERM,
 // because the children of a shell's background job ignore SIGINT unless they handle it.
 func (s *Sidecar) Stop() error {
 	s.client.CloseIdleConnections()
-	if err := s.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := s.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
-	<-s.ended
-	return s.err
+	return s.Wait()
 }
 
 // Await polls the paths at the given interval until all of them return 200. It fails on timeout or if the sidecar
@@ -104,7 +92,7 @@ func (s *Sidecar) Await(ctx context.Context, timeout, every time.Duration, paths
 			return nil
 		}
 		select {
-		case <-s.ended:
+		case <-s.Exited():
 			return errors.New("the sidecar has exited")
 		case <-ctx.Done():
 			return fmt.Errorf("the sidecar did not return 200 within %s: %w", timeout, err)

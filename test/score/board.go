@@ -147,13 +147,32 @@ func (b Board) calibration(mode, confidence string) string {
 
 var seconds = regexp.MustCompile(`^(\d+)s$`)
 
-// SameLine reports whether two lines of a board are equal. A time to detection may differ by one sample, because
-// kraftside's timers have random jitter.
-func SameLine(a, b string) bool {
+// Changes returns the lines that only an earlier result of String has, marked with "-", and those that only b has, marked
+// with "+".
+func (b Board) Changes(earlier string) (changes []string) {
+	missing := func(mark string, from, in []string) {
+		for _, line := range from {
+			if !slices.ContainsFunc(in, func(other string) bool { return sameLine(line, other) }) {
+				changes = append(changes, mark+strings.Join(strings.Fields(line), " "))
+			}
+		}
+	}
+	before, after := strings.Split(earlier, "\n"), strings.Split(b.String(), "\n")
+	missing("- ", before, after)
+	missing("+ ", after, before)
+	return changes
+}
+
+// sameLine reports whether two lines of a board are equal. A time to detection may differ by one sample, because
+// kraftside's retries have random jitter.
+func sameLine(a, b string) bool {
 	return slices.EqualFunc(strings.Fields(a), strings.Fields(b), func(a, b string) bool {
+		if a == b {
+			return true
+		}
 		x, y := seconds.FindStringSubmatch(a), seconds.FindStringSubmatch(b)
 		if x == nil || y == nil {
-			return a == b
+			return false
 		}
 		first, _ := strconv.Atoi(x[1]) // the pattern allows only digits
 		second, _ := strconv.Atoi(y[1])

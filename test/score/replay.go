@@ -109,6 +109,7 @@ func (m *mode) observe(t *testing.T, r *simcluster.Recording, runs []Run) map[st
 		defer network.Wait()
 		if m.oneShot {
 			m.look(t, network, runs, all)
+			<-time.After(time.Minute) // a one-shot query shuts down in the background
 		} else {
 			m.watch(t, network, runs, all)
 		}

@@ -132,7 +132,11 @@ func (j *judge) checkCost(said *api.Cost) {
 		}
 	}
 	within("paused partitions", int64(said.Partitions), int64(j.Cost.Partitions), 0)
-	within("longest pause", said.LongestMs, j.Cost.PauseMs, j.Cost.PauseErrorMs)
+	if said.LongestMs > 0 {
+		within("longest pause", said.LongestMs, j.Cost.PauseMs, j.Cost.PauseErrorMs)
+	} else { // only the upper bound is stated
+		within("longest pause", min(said.AtMostMs, j.Cost.PauseMs), j.Cost.PauseMs, j.Cost.PauseErrorMs)
+	}
 	if r := said.Recovery; r != nil && r.AfterMs != nil {
 		within("lag growth", r.Messages, j.Cost.Messages, j.Cost.MessagesError)
 		within("catch-up time", *r.AfterMs, j.Cost.CatchUpMs, j.Cost.CatchUpErrorMs)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
@@ -54,7 +55,10 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	case !isBroker:
 		return n.VirtualNetwork.DialContext(ctx, network, address)
 	}
-	if <-time.After(n.latency); !n.broker(id).isUp() {
+	if err := pause.For(ctx, n.latency); err != nil {
+		return nil, err
+	}
+	if !n.broker(id).isUp() {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}
 	client, server := net.Pipe()

@@ -238,9 +238,12 @@ func (r *readers) write() {
 	var writing sync.WaitGroup
 	r.t.Cleanup(func() { writing.Wait(); client.Close() })
 	writing.Go(func() {
+		var timestamp int64
 		for tick := time.Tick(writeEvery); r.t.Context().Err() == nil; <-tick {
+			// The journals identify a message by its timestamp, and two delayed ticks can arrive in one millisecond.
+			timestamp = max(timestamp+1, time.Now().UnixMilli())
 			for p := range int32(costPartitions) {
-				client.Produce(r.t.Context(), &kgo.Record{Topic: r.orders, Partition: p}, r.acknowledge)
+				client.Produce(r.t.Context(), &kgo.Record{Topic: r.orders, Partition: p, Timestamp: time.UnixMilli(timestamp)}, r.acknowledge)
 			}
 		}
 	})

@@ -104,8 +104,11 @@ func (s *Sidecar) awaitLoaded(ctx context.Context, progress func(string)) error 
 	var position kafka.Offset
 	for advanced := time.Now(); ; {
 		v := s.View()
-		if p := v.Metadata.Problem; p != nil && (s.sources.Load() == nil || p.Attempts > 1) && !v.MetadataKnown() {
-			return p
+		if p := v.Metadata.Problem; p != nil && !v.MetadataKnown() {
+			// The access check tries every bootstrap address, whereas a source tries one per attempt.
+			if s.sources.Load() == nil || p.Attempts > max(1, len(s.config.Kafka.Bootstrap)) {
+				return p
+			}
 		}
 		loading := slices.ContainsFunc(v.FollowedPartitions(), func(p pipeline.Partition) bool {
 			return p.Loading && p.Problem == nil

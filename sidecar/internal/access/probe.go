@@ -78,6 +78,10 @@ func (p *probe) connect(ctx context.Context) error {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{}
 	cluster, err := req.RequestWith(ctx, p.client)
+	// The client does not retry, but sends each request to the next bootstrap address.
+	for tried := 1; err != nil && !refusal.IsLogin(err) && tried < len(p.client.SeedBrokers()); tried++ {
+		cluster, err = req.RequestWith(ctx, p.client)
+	}
 	if err != nil {
 		return err
 	}

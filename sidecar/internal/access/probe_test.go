@@ -24,6 +24,8 @@ type hosted struct {
 	// fetch is the error code of a Fetch, and hangs is set if it gets no response.
 	fetch int16
 	hangs bool
+	// downSeeds lists bootstrap addresses at which no broker listens.
+	downSeeds []string
 }
 
 func (h hosted) probe(t *testing.T) (r *Report, err error) {
@@ -48,7 +50,7 @@ func (h hosted) probe(t *testing.T) (r *Report, err error) {
 			}
 			return nil, nil, false
 		})
-		client, failed := kgo.NewClient(kgo.SeedBrokers(fake.ListenAddrs()...), kgo.Dialer(network.DialContext),
+		client, failed := kgo.NewClient(kgo.SeedBrokers(append(h.downSeeds, fake.ListenAddrs()...)...), kgo.Dialer(network.DialContext),
 			kgo.RequestRetries(0), kgo.DisableClientMetrics())
 		require.NoError(t, failed)
 		defer client.Close()
@@ -83,6 +85,13 @@ func TestOffsetsTopic(t *testing.T) {
 func TestOutageIsNoRefusal(t *testing.T) {
 	_, err := hosted{options: []kfake.Opt{kfake.SeedTopics(1, kafka.OffsetsTopic)}, hangs: true}.probe(t)
 	require.ErrorContains(t, err, "check whether __consumer_offsets can be read")
+}
+
+func TestOneBootstrapBrokerIsEnough(t *testing.T) {
+	for range 10 { // the client starts at a random address
+		_, err := hosted{downSeeds: []string{"127.0.0.1:1", "127.0.0.1:2"}, groups: true}.probe(t)
+		require.NoError(t, err)
+	}
 }
 
 func TestUnofferedRequest(t *testing.T) {

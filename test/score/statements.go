@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// ageError is the error allowed in the bounds of a message's age, which the recording knows only by its timestamp.
+	// ageError is the error allowed in the bounds of a message's age: one lag.interval, and one poll of the recorder.
 	ageError = 3 * time.Second
 	// startError is how long before the injection of a fault its effects may seem to begin: two default commit intervals.
 	startError = 10 * time.Second
@@ -40,7 +40,7 @@ func (j *judge) checkStatements() {
 	}
 	d := &j.group.Diagnosis
 	if j.Ongoing && len(d.Unchecked) == 0 && !slices.ContainsFunc(j.claims, func(c claim) bool { return c.isProblem }) {
-		j.fail("healthy", "%+v", d.Findings)
+		j.fail("healthy", "the claims are %v", j.claims)
 	}
 	for i := range d.Findings {
 		j.checkKind(&d.Findings[i], j.answeredAt)
@@ -88,7 +88,13 @@ func (j *judge) checkFinding(f *finding) {
 func (j *judge) checkStart(of string, said api.Time, isBound bool) {
 	start := timeOf(said)
 	isTooEarly := start.Before(j.Began.Add(-startError))
-	isFirstSight := !start.Before(j.watchedFrom) && j.watchedFrom.After(j.Asked) && j.Asked.Sub(j.Began) > startError
+	predatesLook := j.watchedFrom.Sub(j.Began) > startError
+	if of == "rebalance" || of == "rebalanceWaiting" { // a fault may cause many rebalances
+		for at := j.watchedFrom.Add(-ageError); at.Before(start); at = at.Add(time.Second) {
+			predatesLook = predatesLook && j.recording.WasRebalancing(j.Group, at)
+		}
+	}
+	isFirstSight := predatesLook && !start.Before(j.watchedFrom)
 	if isTooEarly || isFirstSight && !isBound {
 		j.fail("start of "+of, "%v after the fault", start.Sub(j.Began).Round(time.Second))
 	}
@@ -107,16 +113,18 @@ func (j *judge) checkLag(p *api.PartitionLag, asOf time.Time) {
 	if p.AgeMs == nil || *p.Messages == 0 || p.Note != "" || p.Problem != "" || j.group.Type == "share" {
 		return
 	}
-	_, oldest, known := j.recording.Backlog(p.Topic, p.Partition, p.CommittedOffset, asOf)
-	if !known || oldest == 0 || p.Lost > 0 {
+	earliest, latest, known := j.recording.Written(p.Topic, p.Partition, p.CommittedOffset, asOf)
+	if !known || p.Lost > 0 {
 		return
 	}
-	age, duration := asOf.Sub(time.UnixMilli(oldest)), func(ms *int64) time.Duration { return time.Duration(*ms) * time.Millisecond }
-	if duration(p.MinAgeMs) > age+ageError || p.MaxAgeMs != nil && duration(p.MaxAgeMs) < age-ageError {
-		j.fail("time lag", "%s-%d is %v behind, not %v (at least %v)", p.Topic, p.Partition, age, duration(p.AgeMs), duration(p.MinAgeMs))
+	least, most := asOf.Sub(latest), asOf.Sub(earliest)
+	duration := func(ms *int64) time.Duration { return time.Duration(*ms) * time.Millisecond }
+	overstates, understates := duration(p.MinAgeMs) > most+ageError, p.MaxAgeMs != nil && duration(p.MaxAgeMs) < least-ageError
+	if overstates || understates {
+		j.fail("time lag", "%s-%d is %v to %v behind, not %v", p.Topic, p.Partition, least, most, duration(p.AgeMs))
 	}
-	if p.State == "keepsUp" && j.Ongoing && age > keepingUp {
-		j.fail("keeping up", "%s-%d is %v behind", p.Topic, p.Partition, age)
+	if p.State == "keepsUp" && j.Ongoing && least > keepingUp {
+		j.fail("keeping up", "%s-%d is %v behind", p.Topic, p.Partition, least)
 	}
 }
 

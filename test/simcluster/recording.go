@@ -193,18 +193,3 @@ func (r *Recording) written(log string, at int64) (batches []batch, nextAt int64
 	}
 	return all[:n], all[n].at
 }
-
-// Backlog returns a partition's high watermark at the given time, and the timestamp of its first retained message from
-// offset on, or 0 if there is none. ok is false if the partition had no leader.
-func (r *Recording) Backlog(topic string, partition int32, offset int64, at time.Time) (end, oldest int64, ok bool) {
-	for _, id := range r.brokers {
-		name := (&broker{Recording: r, id: id, now: at.UnixMilli()}).partitionName(topic, partition)
-		if o, leads := r.offsetsAt(id, name, at.UnixMilli()); leads {
-			if rest := r.messagesFrom(name, max(offset, o.Start)); len(rest) > 0 && rest[0].offset < o.End {
-				oldest = rest[0].timestamp
-			}
-			return o.End, oldest, true
-		}
-	}
-	return 0, 0, false
-}

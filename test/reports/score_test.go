@@ -1,0 +1,54 @@
+//go:build unix
+
+package reports
+
+import (
+	"flag"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/score"
+)
+
+var rewrite = flag.Bool("rewrite", false, "regenerate the scoreboard")
+
+const scoreboard = "testdata/scoreboard.txt"
+
+// TestScore replays every recording, and compares the grades with the committed scoreboard.
+func TestScore(t *testing.T) {
+	recordings, err := filepath.Glob("testdata/*.zip")
+	require.NoError(t, err)
+	board := score.Replay(t, recordings, truths())
+	if *rewrite {
+		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
+	}
+	totals, _, _ := strings.Cut(board.String(), "\n\n")
+	t.Logf("\n%s", totals)
+	unrecorded := slices.DeleteFunc(slices.Sorted(maps.Keys(truths())), func(name string) bool { return board[name] != nil })
+	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record-score")
+	golden, err := os.ReadFile(scoreboard)
+	require.NoError(t, err)
+	assert.Empty(t, board.Changes(string(golden)), "review the changes, and accept them with go test ./test/reports -rewrite")
+}
+
+func TestEveryKindHasAScenario(t *testing.T) {
+	page, err := os.ReadFile("../../docs/findings.md")
+	require.NoError(t, err)
+	sections := regexp.MustCompile("(?m)^### `?(\\w+)`?$").FindAllStringSubmatch(string(page), -1)
+	require.NotEmpty(t, sections)
+	var terms []string
+	for _, truth := range truths() {
+		terms = slices.Concat(terms, truth.Causes, truth.Symptoms)
+	}
+	for _, section := range sections {
+		assert.Contains(t, terms, section[1], "add a scenario for this kind")
+	}
+}

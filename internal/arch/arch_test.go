@@ -133,6 +133,9 @@ var layers = map[string]layer{
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
 	"findings": {
 		why:     "diagnoses a group from its state, commits, lag and metadata",
+		imports: []string{"findings/internal/rules", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+	"findings/internal/rules": {
+		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
 		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",

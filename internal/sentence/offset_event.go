@@ -7,7 +7,7 @@ func OffsetsGone(group string, c OffsetChange) Diagnosis {
 	return Diagnosis{
 		Summary: "The offsets of " + human.Name(group) + " in " + human.Count(c.Changes, "partition") +
 			" expired or were deleted",
-		Evidence: c.evidence(),
+		Evidence: c.Evidence(),
 	}
 }
 

@@ -47,7 +47,7 @@ func PolledEpochs(count int32, classic bool) string {
 func polledRewind(group string, c OffsetChange, hadMembers bool) Diagnosis {
 	d := Diagnosis{
 		Summary:  fmt.Sprintf("The offsets of %s were rewound by at least %s", human.Name(group), human.Count(c.Distance, "message")),
-		Evidence: c.evidence(),
+		Evidence: c.Evidence(),
 	}
 	if !hadMembers {
 		d.Summary += ", probably by an offset reset, because the polls showed no members"
@@ -63,7 +63,7 @@ func polledSkip(group string, c OffsetChange) Diagnosis {
 	return Diagnosis{
 		Summary: fmt.Sprintf("The offsets of %s advanced by %s although the polls showed no members: either an offset "+
 			"reset skipped them, or a consumer ran between two polls", human.Name(group), human.Count(c.Distance, "message")),
-		Evidence: c.evidence(),
+		Evidence: c.Evidence(),
 		Remedy:   "If this was an unintended offset reset, stop the group and reset it to the previous offsets.",
 	}
 }

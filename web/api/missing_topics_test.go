@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/webtest"
 )
@@ -57,10 +56,11 @@ func TestGroupReadBeforeItsTopic(t *testing.T) {
 				t.Helper()
 				v := c.View()
 				g, _ := v.Group("g")
+				const newTopics = "whether the subscribed topics exist (the assignment is newer than the metadata)"
 				report := findings.NewChecker(v, c.Now(), nil, nil).Check(g)
 				found := slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return f.Kind == "topicMissing" })
 				require.Equal(t, want, found, report)
-				require.Equal(t, !want, slices.Contains(report.Unchecked, sentence.UncheckedNewTopics), report)
+				require.Equal(t, !want, slices.Contains(report.Unchecked, newTopics), report)
 				require.Equal(t, want, NewSingleGroup(v, g).MissingTopics != nil)
 			}
 			c.Groups(0, test.records...)

@@ -1,0 +1,43 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// activeCommits is how recently a group without members must have committed to count as running. Flink commits only at
+// checkpoints.
+const activeCommits = 10 * minute
+
+// setAsidePending leaves only the offsets that are in effect in d.offsets.
+func (d *diagnosis) setAsidePending() {
+	d.offsets = slices.DeleteFunc(d.offsets, func(o groups.CommittedOffset) bool {
+		if o.ProducerID >= 0 {
+			d.pending = append(d.pending, o)
+		}
+		return o.ProducerID >= 0 || o.Offset < 0 // a negative offset is a placeholder for no offset
+	})
+}
+
+func (d *diagnosis) lastCommit() (at int64) {
+	for i := range d.offsets {
+		at = max(at, d.offsets[i].CommitTimestamp)
+	}
+	return at
+}
+
+// commitsWithoutMembers reports whether a group that has never had members has committed recently.
+func (d *diagnosis) commitsWithoutMembers() bool {
+	return d.isSimple() && len(d.offsets) > 0 && d.now-d.lastCommit() <= activeCommits
+}
+
+// uncommittedState returns what the lag tracker knows about a partition without a committed offset, or nil.
+func (d *diagnosis) uncommittedState(p lag.Partition) *lag.Uncommitted {
+	i, found := slices.BinarySearchFunc(d.uncommitted, p, func(u lag.Uncommitted, p lag.Partition) int { return u.Compare(p) })
+	if !found {
+		return nil
+	}
+	return &d.uncommitted[i]
+}

@@ -1,0 +1,92 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+)
+
+// owners returns the members that are assigned any of the given partitions, which must be sorted.
+func (d *diagnosis) owners(p partitions) (owners []*groups.Member) {
+	for _, m := range d.Members {
+		if slices.ContainsFunc(m.Assigned, func(t groups.TopicPartitions) bool {
+			topic := topicName(d.topics, &t)
+			return slices.ContainsFunc(t.Partitions, func(n int32) bool { return p.contains(topic, n) })
+		}) {
+			owners = append(owners, m)
+		}
+	}
+	return owners
+}
+
+func identity(m *groups.Member) sentence.GroupMember {
+	return sentence.GroupMember{ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+}
+
+// describeMembers returns the IDs of the members, and their identities for use in sentences.
+func describeMembers(members []*groups.Member) (ids []string, identities []sentence.GroupMember) {
+	for _, m := range members {
+		ids, identities = append(ids, m.ID), append(identities, identity(m))
+	}
+	return ids, identities
+}
+
+func countPartitions(list []groups.TopicPartitions) (n int) {
+	for i := range list {
+		n += len(list[i].Partitions)
+	}
+	return n
+}
+
+// bySubscription lists members by the description of their subscription. It omits members whose subscription is unknown.
+func bySubscription(members []*groups.Member) map[string][]sentence.GroupMember {
+	all := make(map[string][]sentence.GroupMember)
+	for _, m := range members {
+		var regex *string
+		if m.SubscribedRegex != "" {
+			regex = &m.SubscribedRegex
+		}
+		if regex != nil || len(m.SubscribedTopics) > 0 {
+			topics := sentence.Subscription(m.SubscribedTopics, regex)
+			all[topics] = append(all[topics], identity(m))
+		}
+	}
+	return all
+}
+
+// isSimple reports whether the group exists only because offsets were committed for its ID.
+func (d *diagnosis) isSimple() bool {
+	hasProtocol := d.Classic != nil && d.Classic.ProtocolType != ""
+	return d.Type == groups.Classic && len(d.Members) == 0 && !hasProtocol
+}
+
+// balance describes how a group's partitions are divided among its members.
+type balance struct {
+	idle        []string // the IDs of the members without a current or target assignment
+	total, most int      // the partitions of all members, and of the member that has the most
+}
+
+// balance returns the zero value unless the group is stable and has both idle and busy members.
+func (d *diagnosis) balance() (b balance) {
+	if len(d.Members) < 2 || !d.IsConsumerGroup() {
+		return b
+	}
+	for _, m := range d.Members {
+		if m.Classic != nil && m.Classic.Streams != nil {
+			return balance{} // Kafka Streams assigns tasks, and keeps threads idle as standbys
+		}
+		count := countPartitions(m.Assigned)
+		if count == 0 && countPartitions(m.Target) == 0 {
+			b.idle = append(b.idle, m.ID)
+		}
+		b.total, b.most = b.total+count, max(b.most, count)
+	}
+	if b.idle == nil || b.total == 0 {
+		return balance{}
+	}
+	if isHandingOver := len(d.rebalances) > 0 && d.rebalances[0].Unfinished; isHandingOver || d.CurrentState() != groups.Stable {
+		return balance{}
+	}
+	return b
+}

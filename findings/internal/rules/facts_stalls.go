@@ -1,0 +1,89 @@
+package rules
+
+import (
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// A stall is a warning after stallWarning, and critical after stallCritical, the default max.poll.interval.ms. A shorter
+// stall may be a long commit interval that the lag tracker has not learned yet.
+const (
+	stallWarning  = 90 * second
+	stallCritical = 5 * minute
+)
+
+// anyStall stands for all of stalls, because a finding that explains one of them explains the others.
+const anyStall Kind = "stuck"
+
+var (
+	// stalls lists the kinds that report a committed offset that does not advance.
+	stalls = []Kind{anyStall, "noConsumers"}
+	// missingCommits also covers partitions that have no committed offset yet.
+	missingCommits = append([]Kind{"neverCommitted"}, stalls...)
+)
+
+// stall is a set of partitions in which messages are waiting and the committed offset does not advance.
+type stall struct {
+	partitions partitions
+	at         []sentence.Position
+	messages   int64
+	// since is the time from which the longest-stalled partition has certainly had a message waiting without a commit,
+	// and lasted is how long that was at the last measurement.
+	since, lasted int64
+}
+
+// stalled returns the stalled partitions that match. It omits a partition whose whole backlog has been deleted.
+func (d *diagnosis) stalled(matches func(*lag.PartitionLag) bool) (s stall) {
+	for p := range d.lagging {
+		isDeleted := p.Lost > 0 && p.Age.Likely <= 0
+		if p.State == lag.Stalled && !isDeleted && matches(p) {
+			s.partitions.add(p.Topic, p.Number)
+			s.at = append(s.at, sentence.Position{Topic: p.Topic, Partition: p.Number, Offset: p.Committed})
+			s.messages += p.Messages
+			s.lasted = max(s.lasted, min(d.lag.At-p.CommittedAt, p.Age.Least))
+			s.since = d.lag.At - s.lasted
+		}
+	}
+	return s
+}
+
+func (s *stall) severity() Severity { return byDuration(s.lasted, stallWarning, stallCritical) }
+
+// unexplainedStall returns the stalled partitions that neither a finding nor a rebalance in progress accounts for.
+func (d *diagnosis) unexplainedStall() stall {
+	if d.Rebalancing != nil {
+		return stall{}
+	}
+	mayBeEmpty := false
+	s := d.stalled(func(p *lag.PartitionLag) bool {
+		inDoubt := p.Note == lag.MayBeMarker || p.Note == lag.MayBeAborted
+		mayBeEmpty = mayBeEmpty || inDoubt
+		return !inDoubt && !d.isExplained(anyStall, p.Partition)
+	})
+	if mayBeEmpty && d.lag.Problem == "" {
+		d.notChecked(uncheckedLag(sentence.LagMayBeNoMessage))
+	}
+	return s
+}
+
+// findStarved finds the stalled partitions whose owner is working through a backlog in another partition, and revises
+// the lag of that owner's partitions. It omits stalls that a finding accounts for.
+func (d *diagnosis) findStarved() {
+	isUnexplained := func(p *lag.PartitionLag) bool { return !d.isExplained(anyStall, p.Partition) }
+	if d.Type == groups.Share || d.stalled(isUnexplained).partitions == nil {
+		return
+	}
+	for _, m := range d.Members {
+		var owned []*lag.PartitionLag
+		d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
+			if p != nil && (p.State != lag.Stalled || isUnexplained(p)) {
+				owned = append(owned, p)
+			}
+		})
+		for _, p := range lag.ReviseStarved(owned) {
+			d.starved.add(p.Topic, p.Number)
+		}
+	}
+	d.starved.sorted()
+}

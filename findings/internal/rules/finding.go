@@ -1,0 +1,73 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// Severity says how urgent a finding is.
+type Severity string
+
+// These are the severities, most urgent first.
+const (
+	Critical Severity = "critical"
+	Warning  Severity = "warning"
+	Info     Severity = "info"
+)
+
+// Compare orders severities from the most urgent to the least.
+func (s Severity) Compare(other Severity) int {
+	order := []Severity{Info, Warning, Critical}
+	return cmp.Compare(slices.Index(order, other), slices.Index(order, s))
+}
+
+// Finding is one problem with a group, or one notable fact about it. findings.Finding documents the fields. A rule
+// leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain.
+type Finding struct {
+	Kind       Kind
+	Severity   Severity
+	Confidence rebalance.Confidence
+	Partitions map[string][]int32
+	Members    []string
+	Since      int64
+	Background bool
+	Text       sentence.Diagnosis
+
+	rule *rule
+}
+
+// Report is the diagnosis of one group.
+type Report struct {
+	Findings  []Finding // most severe first
+	Unchecked []string  // each condition that could not be checked, with the reason
+}
+
+// byDuration returns the severity of a condition that has lasted for the given time.
+func byDuration(lasted, warningAfter, criticalAfter int64) Severity {
+	switch {
+	case lasted >= criticalAfter:
+		return Critical
+	case lasted >= warningAfter:
+		return Warning
+	}
+	return Info
+}
+
+// ifActive returns the given severity for a group with members, and Info for a group without.
+func (d *diagnosis) ifActive(severity Severity) Severity {
+	if len(d.Members) == 0 {
+		return Info
+	}
+	return severity
+}
+
+// unlessDormant returns the given severity, or Info for a group that appears to be abandoned.
+func (d *diagnosis) unlessDormant(severity Severity) Severity {
+	if d.lag != nil && d.lag.Dormant {
+		return Info
+	}
+	return severity
+}

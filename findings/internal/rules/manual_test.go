@@ -1,0 +1,82 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var stages = []stage{Availability, Ownership, Stability, Progress, Continuity}
+
+// TestManual checks the part of docs/findings.md that is generated from the rules.
+func TestManual(t *testing.T) {
+	const (
+		path  = "../../../docs/findings.md"
+		begin = "<!-- Generated from the rules by go test ./findings/internal/rules -rewrite -->\n"
+		end   = "<!-- End of generated text -->\n"
+	)
+	page, err := os.ReadFile(path)
+	require.NoError(t, err)
+	before, rest, _ := strings.Cut(string(page), begin)
+	_, after, found := strings.Cut(rest, end)
+	require.True(t, found, "the page lacks the markers of the generated text")
+
+	ranked := slices.SortedFunc(slices.Values(schedule()), byRank)
+	var index, sections strings.Builder
+	index.WriteString("\n| kind | meaning |\n|---|---|\n")
+	for _, s := range stages {
+		fmt.Fprintf(&index, "| **%s** | |\n", s)
+		fmt.Fprintf(&sections, "\n## %s\n", s)
+		for _, r := range ranked {
+			if r.Stage == s {
+				fmt.Fprintf(&index, "| `%s` | %s [Details](#%s) |\n", r.Kind, r.Manual.Meaning, strings.ToLower(string(r.Kind)))
+				sections.WriteString(sectionOf(r))
+			}
+		}
+	}
+	requireFile(t, path, before+begin+index.String()+sections.String()+"\n"+end+after)
+}
+
+func sectionOf(r *rule) string {
+	m := r.Manual
+	if r.Needs&(Lag|Backlog) != 0 {
+		m.Evidence = "*Lag.* " + m.Evidence
+	}
+	text := fmt.Sprintf("\n### %s\n\n%s\n", r.Kind, wrap(m.Meaning))
+	for _, item := range [][2]string{
+		{"Evidence", m.Evidence}, {"To confirm", m.Confirm}, {"Fix", m.Fix},
+		{"False alarms", cmp.Or(m.FalseAlarms, "None are known.")}, {"Limits", m.Limits},
+		{"Reported instead of", links(slices.Concat(r.Explains, r.Replaces))},
+	} {
+		if item[1] != "" {
+			text += wrap("* **" + item[0] + ":** " + item[1])
+		}
+	}
+	return text
+}
+
+func links(kinds []Kind) string {
+	var all []string
+	for _, kind := range kinds {
+		all = append(all, fmt.Sprintf("[`%s`](#%s)", kind, strings.ToLower(string(kind))))
+	}
+	return strings.Join(all, ", ")
+}
+
+// wrap breaks a paragraph or list item into lines of at most 120 columns.
+func wrap(text string) (wrapped string) {
+	words := strings.Fields(text)
+	line := words[0]
+	for _, word := range words[1:] {
+		if len(line)+len(word) >= 120 {
+			wrapped, line = wrapped+line+"\n", " "
+		}
+		line += " " + word
+	}
+	return wrapped + line + "\n"
+}

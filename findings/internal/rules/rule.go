@@ -1,0 +1,78 @@
+package rules
+
+import "strings"
+
+// Kind identifies a rule, and the findings that it reports. Released kinds are API.
+type Kind string
+
+// rule is the definition of one kind of finding.
+type rule struct {
+	Kind Kind
+	// Stage is the link in the chain of conditions that the rule checks, and its section of the manual.
+	Stage stage
+	// Rank orders findings of the same severity, lowest first. Give a cause a lower rank than its symptoms.
+	Rank int
+	// Needs lists the inputs without which the check does not run.
+	Needs input
+	// Subject says what else reports the same problem, if anything does.
+	Subject Subject
+	// Explains lists the rules that must omit the partitions of this rule's findings. They call diagnosis.isExplained.
+	Explains []Kind
+	// Replaces lists the rules that do not run if this rule has a finding.
+	Replaces []Kind
+	Manual   manual
+	// Check calls diagnosis.add for each finding, and diagnosis.notChecked for what it cannot decide. It runs for every
+	// group in every scrape, so it must not allocate for a healthy group.
+	Check func(*diagnosis)
+}
+
+// stage is a group of conditions that must hold for a message to be processed once and on time.
+type stage string
+
+// These are the stages, in the order in which a message depends on them.
+const (
+	Availability stage = "Availability" // the partition and the coordinator are available
+	Ownership    stage = "Ownership"    // the partition has an owner that subscribes to it
+	Stability    stage = "Stability"    // members stay long enough to make progress
+	Progress     stage = "Progress"     // commits advance as fast as producers write
+	Continuity   stage = "Continuity"   // commits move only forward, without gaps, and will continue to do so
+)
+
+// Subject identifies a problem that is also reported outside a group's diagnosis. The zero value means none.
+type Subject uint8
+
+// These are the subjects.
+const (
+	Cluster        Subject = iota + 1 // a problem that cluster health reports
+	PastRebalances                    // rebalances that an episode describes
+	OpenRebalance                     // the rebalance in progress
+)
+
+// manual is a rule's section of docs/findings.md. Each field holds complete sentences in Markdown. FalseAlarms and
+// Limits are empty if none are known.
+type manual struct{ Meaning, Evidence, Confirm, Fix, FalseAlarms, Limits string }
+
+// defined holds all rules. It does not change after package initialization.
+var defined = make(map[Kind]*rule)
+
+// define adds a rule to the catalog. It must only be called to initialize a package-level variable.
+func define(r rule) Kind {
+	if defined[r.Kind] != nil {
+		panic("rule " + r.Kind + " is defined twice")
+	}
+	defined[r.Kind] = &r
+	return r.Kind
+}
+
+// Subject returns the subject of the kind's rule, or 0 if this release has no such rule.
+func (k Kind) Subject() Subject {
+	if r := defined[k]; r != nil {
+		return r.Subject
+	}
+	return 0
+}
+
+// ManualURL returns the URL of the kind's section in the manual.
+func (k Kind) ManualURL() string {
+	return "https://github.com/kraftside/kraftside/blob/main/docs/findings.md#" + strings.ToLower(string(k))
+}

@@ -1,0 +1,186 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "crashLoop", Stage: Stability, Rank: 120,
+	Needs: State, Explains: missingCommits, Replaces: []Kind{"memberTimeouts"},
+	Check: (*diagnosis).checkCrashLoop,
+	Manual: manual{
+		Meaning: "Members keep leaving the group without getting past the same offset.",
+		Evidence: "A partition's owners left at least 3 times without committing a new offset, and messages are " +
+			"waiting. Without lag, one client must have left 3 times while other partitions advanced. Before the first " +
+			"commit, one client must have left a partition that holds messages 3 times. Critical if a backlog is proven: " +
+			"by the lag, or by a message written after the first assignment. Names the timeout if slow processing is the " +
+			"likely reason.",
+		Confirm: "The application's log shows the same failure or timeout before each departure.",
+		Fix:     "Fix the failure. If it is a poison pill, fix the handler, or stop the group and skip the message.",
+		FalseAlarms: "Without lag, an idle partition whose owner restarts repeatedly looks the same. So does a group " +
+			"that starts at the latest offset and has had nothing to commit.",
+	},
+})
+
+// A crash loop is at least crashLoopDepartures departures from one partition. It ends after crashLoopEnd without a
+// departure, which is longer than the longest restart delay of Kubernetes plus the default max.poll.interval.ms.
+const (
+	crashLoopDepartures = 3
+	crashLoopEnd        = 11 * minute
+)
+
+// checkCrashLoop reports the partitions whose owners keep leaving the group without committing a new offset.
+func (d *diagnosis) checkCrashLoop() {
+	if len(d.rebalances) < crashLoopDepartures || d.now-d.rebalances[0].StartedAt > crashLoopEnd {
+		return
+	}
+	left, states := d.departures(), d.lagStates()
+	var lastProgress int64
+	for i := range d.offsets {
+		lastProgress = max(lastProgress, d.offsets[i].UnchangedSince)
+	}
+	f := Finding{Severity: Warning, Confidence: rebalance.Likely}
+	var looping partitions
+	var loop crashLoop
+	for i := range d.offsets {
+		o := &d.offsets[i]
+		partition := lag.Partition{Topic: o.Topic, Number: o.Partition}
+		since := slices.DeleteFunc(left[partition], func(x departure) bool { return x.at <= o.UnchangedSince })
+		if len(since) < crashLoopDepartures || d.now-since[0].at > crashLoopEnd {
+			continue
+		}
+		state := states[partition]
+		if state != lag.Stalled && (state != lag.Unknown || !looksBlocked(o, since, lastProgress)) {
+			continue
+		}
+		loop.HasBacklog = loop.HasBacklog || state == lag.Stalled
+		looping.add(o.Topic, o.Partition)
+		loop.At = append(loop.At, sentence.Position{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
+		loop.Departures, f.Since = max(loop.Departures, len(since)), max(f.Since, o.UnchangedSince)
+	}
+	for i := range d.uncommitted {
+		u := &d.uncommitted[i]
+		since := left[u.Partition]
+		keepsLeaving := len(since) > 0 && d.now-since[0].at <= crashLoopEnd && sameClient(since) >= crashLoopDepartures
+		if !u.Committed && u.Messages > 0 && keepsLeaving {
+			looping.add(u.Topic, u.Number)
+			loop.At = append(loop.At, sentence.Position{Topic: u.Topic, Partition: u.Number, Offset: -1})
+			loop.Departures, loop.HasMessages = max(loop.Departures, len(since)), true
+			// Older messages are no backlog for a group that starts at the log end.
+			loop.HasBacklog = loop.HasBacklog || u.DeliveredAt > 0 && u.DeliveredAt <= since[0].at
+		}
+	}
+	if f.Partitions = looping.sorted(); looping == nil {
+		return
+	}
+	if loop.HasBacklog {
+		f.Severity = Critical
+	}
+	slow := d.slowRemedy(f.Since)
+	loop.SlowEvidence, loop.SlowRemedy = slow.Evidence, slow.Do
+	d.add(f, describeCrashLoop(d.ID, loop))
+}
+
+// sameClient counts the departures of the client that left last. since is ordered newest first.
+func sameClient(since []departure) (count int) {
+	for i := range since {
+		if since[i].client == since[0].client {
+			count++
+		}
+	}
+	return count
+}
+
+// looksBlocked reports whether the log alone suggests that a partition is blocked rather than idle, for use when its log
+// end offset is unknown. That is the case if the partition advanced until shortly before the first departure, one
+// client has left it repeatedly, and other partitions advanced in the meantime. since is ordered newest first.
+func looksBlocked(o *groups.CommittedOffset, since []departure, lastProgress int64) bool {
+	first := &since[len(since)-1]
+	return first.at-o.UnchangedSince <= minute+first.timeout && sameClient(since) >= crashLoopDepartures &&
+		lastProgress > since[1].at
+}
+
+// departure is the removal of a member that owned a partition.
+type departure struct {
+	at      int64
+	client  sentence.GroupMember // stays the same when the process rejoins
+	timeout int64                // the member's rebalance timeout
+}
+
+// departures returns the retained departures of each partition's owners, newest first.
+func (d *diagnosis) departures() map[lag.Partition][]departure {
+	all := make(map[lag.Partition][]departure)
+	for _, r := range d.rebalances {
+		for i := range r.Members {
+			m := &r.Members[i]
+			if !m.Left || r.OfTasks() {
+				continue
+			}
+			left := departure{r.StartedAt, m.Identity().Key(), max(0, int64(m.RebalanceTimeoutMs))}
+			for _, t := range m.Before {
+				for _, number := range t.Partitions {
+					p := lag.Partition{Topic: topicName(d.topics, &t), Number: number}
+					all[p] = append(all[p], left)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// lagStates returns the lag state of each partition. A partition that is not in the result has the state lag.Unknown.
+func (d *diagnosis) lagStates() map[lag.Partition]lag.State {
+	states := make(map[lag.Partition]lag.State)
+	for p := range d.lagging {
+		states[p.Partition] = p.State
+	}
+	return states
+}
+
+// crashLoop describes partitions whose owners keep leaving without committing a new offset.
+type crashLoop struct {
+	At         []sentence.Position
+	Departures int
+	// HasBacklog is set if messages are known to be waiting in the partitions.
+	HasBacklog bool
+	// HasMessages is set if a partition without a committed offset holds messages, which may predate the group.
+	HasMessages bool
+	// SlowEvidence and SlowRemedy are set if the members leave because they process too slowly.
+	SlowEvidence, SlowRemedy string
+}
+
+// describeCrashLoop describes a group whose members keep leaving without getting past the same offsets.
+func describeCrashLoop(group string, l crashLoop) wording {
+	if l.SlowRemedy != "" {
+		return wording{
+			Summary: fmt.Sprintf("%s is not getting past %s, probably because processing outlasts a timeout: its "+
+				"members dropped out %d times, and re-read their uncommitted messages", human.Name(group), positions(l.At), l.Departures),
+			Evidence: l.SlowEvidence + ".", Remedy: l.SlowRemedy,
+		}
+	}
+	d := wording{
+		Summary: fmt.Sprintf("%s is probably in a crash loop: its members left %d times without getting past %s",
+			human.Name(group), l.Departures, positions(l.At)),
+		Evidence: "Other partitions advanced in the meantime. The log end offset is not known, so the partition may instead be idle.",
+		Remedy: "Find the failure in the application's log. If it is a poison pill at that offset, fix the handler, or " +
+			"stop the group and skip the message with kafka-consumer-groups.sh --reset-offsets --shift-by 1.",
+	}
+	if l.HasBacklog {
+		d.Evidence = "Messages are waiting there, and no new offset has been committed since the first departure."
+	} else if l.HasMessages {
+		d.Evidence = "The log holds messages, but they may predate the group. If it starts at the latest offset, it may " +
+			"have had nothing to commit."
+	}
+	if len(l.At) > 1 || l.At[0].Offset < 0 {
+		d.Remedy = "Check the application's log for the failure. If a poison pill causes it, the message is at or shortly " +
+			"after the position named here."
+	}
+	return d
+}

@@ -1,0 +1,50 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+)
+
+var _ = define(rule{
+	Kind: "instanceIdConflict", Stage: Stability, Rank: 110,
+	Needs: Members,
+	Check: (*diagnosis).checkInstanceIDConflict,
+	Manual: manual{
+		Meaning:     "Two consumers share a `group.instance.id`, or a static member is in a crash loop.",
+		Evidence:    "Another consumer replaced a static member at least 3 times, most recently within 5 min.",
+		Confirm:     "If two consumers share the ID, their logs show `FENCED_INSTANCE_ID` or `FencedInstanceIdException`.",
+		Fix:         "Search your deployments for the ID, and give each consumer its own.",
+		FalseAlarms: "Deliberate restarts of one static member in quick succession look the same.",
+	},
+})
+
+func (d *diagnosis) checkInstanceIDConflict() {
+	if len(d.Takeovers) == 0 {
+		return
+	}
+	if t := &d.Takeovers[0]; t.Count >= groups.ManyTakeovers && d.now-t.Last <= groups.TakeoverPause {
+		first := slices.DeleteFunc(slices.Clone(d.Members), func(m *groups.Member) bool { return m.InstanceID != t.InstanceID })
+		ids, members := describeMembers(first)
+		d.add(Finding{Severity: Warning, Members: ids, Since: t.First},
+			describeInstanceIDConflict(t.InstanceID, t.Count, t.Last-t.First, members))
+	}
+}
+
+// describeInstanceIDConflict describes a static member that other consumers replaced count times within withinMs. first holds
+// the member as the group recorded it, if it is still in the group.
+func describeInstanceIDConflict(instanceID string, count, withinMs int64, first []sentence.GroupMember) wording {
+	d := wording{
+		Summary: fmt.Sprintf("Static member %s was replaced %d times within %s. Either two consumers share "+
+			"group.instance.id=%[1]s, or one is in a crash loop", human.Name(instanceID), count, human.Seconds(withinMs)),
+		Remedy: sentence.SeparateInstanceIDs,
+	}
+	if len(first) > 0 {
+		d.Evidence = "The first consumer was client " + human.Name(first[0].ClientID) + " on " + human.Host(first[0].Host) +
+			". Kafka does not record the others."
+	}
+	return d
+}

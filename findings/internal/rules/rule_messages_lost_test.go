@@ -1,0 +1,24 @@
+package rules
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/lag"
+)
+
+func TestMessagesLost(t *testing.T) {
+	testRule(t, "messagesLost", cases{
+		"deleted messages are not waiting": {func(d *diagnosis) {
+			d.empty(hour)
+			p := d.stall(0, 9, hour)
+			p.Lost, p.Age = 9, lag.Age{}
+		}, []string{"critical messagesLost"}},
+		"lost": {func(d *diagnosis) { d.lag.Partitions[0].Lost = 5 }, []string{"critical messagesLost"}},
+		"abandoned": {func(d *diagnosis) {
+			d.empty(24 * hour)
+			d.stall(0, 9, 24*hour).Lost, d.lag.Dormant = 5, true
+		}, []string{"info messagesLost", "info noConsumers"}},
+	},
+		describeMessagesLost("g", 1200, samplePartitions),
+	)
+}

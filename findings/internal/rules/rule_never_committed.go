@@ -1,0 +1,144 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
+)
+
+var _ = define(rule{
+	Kind: "neverCommitted", Stage: Progress, Rank: 230,
+	Needs: Members | Commits,
+	Check: (*diagnosis).checkNeverCommitted,
+	Manual: manual{
+		Meaning: "An assigned partition has no committed offset, so `auto.offset.reset` decides where each restart " +
+			"begins.",
+		Evidence: "A partition has been assigned for 30 s without a commit. With lag, it is a warning 90 s after a " +
+			"message was written to the partition while it had an owner.",
+		Confirm: "`kafka-consumer-groups.sh --describe` shows no current offset for the partition.",
+		Fix:     "Check that the application commits, and that it is not stuck on its first batch.",
+		FalseAlarms: "An application that stores its offsets elsewhere never commits. Some clients commit nothing until " +
+			"they receive a message.",
+	},
+})
+
+// firstCommitAfter is how long members may own partitions without any commit before that is reported. Most clients commit
+// every 5 s.
+const firstCommitAfter = 30 * second
+
+// checkNeverCommitted reports assigned partitions that still have no committed offset. That is a warning only if their owners
+// have certainly been sent a message, because some clients commit nothing until then.
+func (d *diagnosis) checkNeverCommitted() {
+	if !d.IsConsumerGroup() || len(d.offsets) > 0 && len(d.uncommitted) == 0 {
+		return
+	}
+	var delivered, backlogged partitions
+	var deliveredAt, messages int64
+	inDoubt := false
+	for _, m := range d.Members {
+		busy := d.worksOffBacklog(m)
+		d.eachAssigned(m, func(partition lag.Partition, _ *lag.PartitionLag) {
+			switch u := d.uncommittedState(partition); {
+			case u == nil || u.Messages < 0:
+				inDoubt = true
+			case u.Committed || u.Messages == 0 || d.isExplained(d.rule.Kind, partition):
+			case u.DeliveredAt > 0 && u.At-u.DeliveredAt >= stallWarning && !busy:
+				delivered.add(u.Topic, u.Number)
+				deliveredAt = max(deliveredAt, u.DeliveredAt)
+			default:
+				backlogged.add(u.Topic, u.Number)
+				messages += u.Messages
+			}
+		})
+	}
+	if delivered != nil {
+		ids, owners := describeMembers(d.owners(delivered.sorted()))
+		d.add(Finding{Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt},
+			describeReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners, len(d.offsets) > 0))
+		return
+	}
+	since := d.stableSince()
+	switch {
+	case since == 0 || d.now-since < firstCommitAfter:
+	case backlogged != nil:
+		d.add(Finding{Severity: Info, Partitions: backlogged.sorted(), Since: since},
+			describeBacklogWithoutCommit(d.ID, backlogged, messages, d.now-since))
+	case len(d.offsets) > 0 || d.isExplainedAnywhere():
+	case inDoubt:
+		d.add(Finding{Severity: Info, Since: since}, describeNeverCommitted(d.ID, d.now-since))
+	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):
+		d.add(Finding{Severity: Info, Since: since}, describeNothingToConsume(d.ID, d.SubscribedTopics))
+	}
+}
+
+// worksOffBacklog reports whether a member is advancing through a backlog, which can keep it from its other partitions.
+func (d *diagnosis) worksOffBacklog(m *groups.Member) (found bool) {
+	d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
+		advances := p != nil && p.State > lag.KeepsUp && p.State != lag.Stalled
+		found = found || advances
+	})
+	return found
+}
+
+// stableSince returns when the group's last rebalance completed, or 0 if that is unknown or it has not completed.
+func (d *diagnosis) stableSince() int64 {
+	if len(d.rebalances) == 0 {
+		return 0
+	}
+	return d.rebalances[0].CompletedAt
+}
+
+// describeNeverCommitted describes a group whose members have owned partitions for ownedMs without any committed offset.
+func describeNeverCommitted(group string, ownedMs int64) wording {
+	return wording{
+		Summary: human.Name(group) + " has not committed any offsets in the " + human.Seconds(ownedMs) + " since its last rebalance",
+		Evidence: "Without a committed offset, auto.offset.reset decides where each restart begins. Some clients commit " +
+			"nothing until they receive a message.",
+		Remedy: "If the topic has traffic, commit after processing, unless the application stores its offsets elsewhere.",
+	}
+}
+
+// describeNothingToConsume describes a group that has no committed offsets, and whose assigned partitions are all empty.
+func describeNothingToConsume(group string, topics []string) wording {
+	return wording{
+		Summary: human.Name(group) + " has nothing to consume, because its assigned partitions are empty",
+		Remedy: "If you expect messages, check that producers write to " +
+			human.And(human.Limit(human.Names(topics), maxInSummary)) + " in this cluster, and the topic's retention.",
+	}
+}
+
+// describeBacklogWithoutCommit describes partitions that hold messages, and have been assigned for ownedMs without a commit.
+func describeBacklogWithoutCommit(group string, partitions map[string][]int32, messages, ownedMs int64) wording {
+	return wording{
+		Summary: fmt.Sprintf("%s has no committed offset in %s after %s, although the log holds %s",
+			human.Name(group), somePartitions(partitions), human.Seconds(ownedMs), human.Count(messages, "message")),
+		Evidence: "Without a committed offset, a consumer starts where auto.offset.reset says. With latest, the default " +
+			"of most clients, it skips the existing messages.",
+		Remedy: "To consume the existing messages, start at the earliest offset. If the consumer already does, check " +
+			"that it gets through its first batch and commits.",
+	}
+}
+
+// describeReceivedWithoutCommit describes partitions that have no committed offset, although their owners were sent a message at
+// least agoMs ago. commitsElsewhere is set if the group has committed offsets in other partitions.
+func describeReceivedWithoutCommit(
+	group string, partitions map[string][]int32, agoMs int64, owners []sentence.GroupMember, commitsElsewhere bool,
+) wording {
+	d := wording{
+		Summary: human.Name(group) + " has no committed offset in " + somePartitions(partitions) +
+			", although messages have been arriving for at least " + human.Seconds(agoMs),
+		Evidence: "Assigned to " + someMembers(owners) + ". Every restart or rebalance falls back to auto.offset.reset, " +
+			"which repeats or skips messages.",
+		Remedy: "Check that the application commits, and that it is not stuck on its first batch. This is harmless if it " +
+			"stores its offsets elsewhere.",
+	}
+	if commitsElsewhere {
+		d.Remedy = "The group commits in other partitions, so look for a poison pill or a hung handler near the start " +
+			"of these."
+	}
+	return d
+}

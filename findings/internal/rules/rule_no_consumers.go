@@ -1,0 +1,77 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "noConsumers", Stage: Progress, Rank: 240,
+	Needs: Backlog,
+	Check: (*diagnosis).checkNoConsumers,
+	Manual: manual{
+		Meaning:  "No consumer is running.",
+		Evidence: "Messages are waiting, and the group has no members.",
+		Confirm:  "`kafka-consumer-groups.sh --describe` shows lag, and no active members.",
+		Fix:      "Start the application. If it has been retired, delete the group.",
+		FalseAlarms: "A batch job between runs, or an application that was scaled to zero, is stopped on purpose. The " +
+			"finding is therefore never critical.",
+	},
+})
+
+func (d *diagnosis) checkNoConsumers() {
+	if len(d.Members) > 0 {
+		return
+	}
+	s := d.unexplainedStall()
+	if s.partitions == nil {
+		return
+	}
+	f := Finding{Severity: Warning, Partitions: s.partitions, Since: s.since}
+	isBetweenCommits := d.commitsWithoutMembers() && s.lasted < activeCommits
+	if d.lag.Dormant || s.lasted < stallWarning || isBetweenCommits {
+		f.Severity = Info
+	}
+	if d.commitsWithoutMembers() && f.Severity == Info {
+		d.add(f, describeBetweenCommits(d.ID, s.messages, s.lasted))
+		return
+	}
+	d.add(f, describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple(), d.lastMemberTimedOut()))
+}
+
+func (d *diagnosis) lastMemberTimedOut() bool {
+	return len(d.rebalances) > 0 && slices.ContainsFunc(d.rebalances[0].Pauses, func(p rebalance.Pause) bool {
+		return p.Timeout > 0 && p.Epoch == d.rebalances[0].Epoch
+	})
+}
+
+// describeNoConsumers describes a group without members in which messages have waited for lastedMs. neverHadMembers is set if
+// its consumers commit without joining. timedOut is set if the last member probably timed out.
+func describeNoConsumers(group string, messages, lastedMs int64, neverHadMembers, timedOut bool) wording {
+	state := " has no members"
+	if neverHadMembers {
+		state = " has not committed a new offset"
+	}
+	d := wording{
+		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", human.Name(group), state,
+			human.Plural(messages, "message is", "messages are"), human.Seconds(lastedMs)),
+		Remedy: "Check that the application is running. If it has been retired, delete the group.",
+	}
+	if timedOut {
+		d.Evidence = "The last member probably timed out instead of leaving, so its process was killed or is hung."
+		d.Remedy = "If the process is still running, take a thread dump and restart it. Otherwise, check why it died."
+	}
+	return d
+}
+
+// describeBetweenCommits describes a job that commits without joining the group, and has not committed a new offset for lastedMs.
+func describeBetweenCommits(group string, messages, lastedMs int64) wording {
+	return wording{
+		Summary: fmt.Sprintf("%s has not committed a new offset for %s, and has a lag of %s",
+			human.Name(group), human.Seconds(lastedMs), human.Count(messages, "message")),
+		Evidence: mayCommitRarely,
+	}
+}

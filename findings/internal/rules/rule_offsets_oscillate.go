@@ -1,0 +1,30 @@
+package rules
+
+import (
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "offsetsOscillate", Stage: Continuity, Rank: 160,
+	Needs: OffsetEvents,
+	Check: (*diagnosis).checkOffsetsOscillate,
+	Manual: manual{
+		Meaning:  "Two consumers probably commit to the same partition.",
+		Evidence: "One partition's offset went backward at least 3 times in one epoch.",
+		Confirm: "Run `kafka-consumer-groups.sh --describe` repeatedly. The current offset alternates between two " +
+			"positions.",
+		Fix:         "Look for a second job that uses the `group.id`.",
+		FalseAlarms: "One application that commits out of order looks the same.",
+	},
+})
+
+func (d *diagnosis) checkOffsetsOscillate() {
+	d.addEvent(groups.OffsetsRewound, func(e *groups.OffsetEvent, f *Finding) (text wording) {
+		if e.Oscillates() {
+			f.Confidence, text = rebalance.Likely, sentence.OffsetsOscillate(d.ID, changeOf(e), e.Repeats)
+		}
+		return text
+	})
+}

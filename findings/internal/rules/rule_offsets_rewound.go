@@ -1,0 +1,76 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "offsetsRewound", Stage: Continuity, Rank: 170,
+	Needs: OffsetEvents,
+	Check: (*diagnosis).checkOffsetsRewound,
+	Manual: manual{
+		Meaning: "The group's committed offsets moved backward.",
+		Evidence: "A commit was lower than the previous offset. The count is a lower bound, because members consume " +
+			"before they commit. Only `info` if a member rewound by at most 15 s of traffic or one message per partition, " +
+			"as happens with a retried commit or an ordinary rebalance. If there are several rewinds, the latest warning " +
+			"takes precedence.",
+		Confirm: "The evidence names the record in `__consumer_offsets`. The application's log shows whether it " +
+			"processed those offsets twice.",
+		Fix: "Check that the application commits its work before it revokes partitions, and whether it seeks backward " +
+			"or commits out of order.",
+		FalseAlarms: "A deliberate offset reset is reported too.",
+		Limits:      "Messages that are delivered again are detected only if a committed offset moves backward.",
+	},
+})
+
+// lateCommit is how much older than the previous commit a retried commit may be.
+const lateCommit = 15 * second
+
+func (d *diagnosis) checkOffsetsRewound() {
+	d.addEvent(groups.OffsetsRewound, func(e *groups.OffsetEvent, f *Finding) (text wording) {
+		if e.Oscillates() {
+			return text
+		}
+		isSmall, afterRebalance := e.HadMembers && d.isWithinOneCommit(e), d.followsRebalance(e)
+		if isSmall {
+			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
+		}
+		if isSmall && !isPolled(e) && !afterRebalance {
+			f.Partitions = nil
+			return describeCommitOutOfOrder(d.ID, changeOf(e))
+		}
+		return sentence.OffsetsRewound(d.ID, changeOf(e), e.HadMembers, afterRebalance)
+	})
+}
+
+// isWithinOneCommit reports whether a rewind is no larger than the group's progress between two commits. A commit that a
+// client retries after a coordinator change arrives after newer ones, and looks like such a rewind.
+func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
+	if d.lag == nil {
+		return false
+	}
+	// However low the rates are now, a commit advances by at least one message.
+	return e.Distance <= e.Changes || float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*lateCommit/second
+}
+
+// followsRebalance reports whether an event began within a minute after the rebalance that produced its epoch.
+func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
+	return slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
+		return r.Epoch == e.Epoch && r.StartedAt <= e.First && e.First-r.StartedAt <= minute
+	})
+}
+
+// describeCommitOutOfOrder describes a rewind that is small enough to be a delayed commit.
+func describeCommitOutOfOrder(group string, c sentence.OffsetChange) wording {
+	return wording{
+		Summary: fmt.Sprintf("The offsets of %s went back by %s, probably because a commit arrived out of order",
+			human.Name(group), human.Count(c.Distance, "message")),
+		Evidence: c.Evidence(),
+	}
+}

@@ -1,0 +1,44 @@
+package rules
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+)
+
+func TestOffsetsRewound(t *testing.T) {
+	testRule(t, "offsetsRewound", cases{
+		"rewind": {func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true) }, []string{"warning offsetsRewound"}},
+		"retried commit": {
+			func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
+		},
+		"retried commit after a reset": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, 9*minute, 1, false)
+			d.event(groups.OffsetsRewound, minute, 1, true)
+			d.lag.ReadRate = 1
+		}, []string{"warning offsetsRewound"}},
+		"reset after a retried commit": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, 9*minute, 1, true)
+			d.event(groups.OffsetsRewound, minute, 1, false)
+			d.lag.ReadRate = 1
+		}, []string{"warning offsetsRewound"}},
+		"small rewind after a rebalance": {func(d *diagnosis) {
+			d.churn(1, 2)
+			d.event(groups.OffsetsRewound, 0, 1, true)
+			d.lag.ReadRate = 1
+		}, []string{"info offsetsRewound"}},
+		"large rewind after a rebalance": {func(d *diagnosis) {
+			d.churn(1, 2)
+			d.event(groups.OffsetsRewound, 0, 1, true)
+			d.lag.ReadRate = 0.5
+		}, []string{"warning offsetsRewound"}},
+		"old rewind": {func(d *diagnosis) { d.event(groups.OffsetsRewound, 90*minute, 1, true) }, nil},
+		"rewind by one message on a quiet topic": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, 4*minute, 1, true)
+			d.events[0].To, d.events[0].Distance, d.lag.ReadRate, d.lag.WriteRate = 19, 1, 0, 0
+		}, []string{"info offsetsRewound"}},
+	},
+		describeCommitOutOfOrder("g", sentence.OffsetChange{From: samplePositions[0], To: 23, Changes: 1, Distance: 2}),
+	)
+}

@@ -1,0 +1,46 @@
+package rules
+
+import (
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "offsetsSkipped", Stage: Continuity, Rank: 180,
+	Needs: OffsetEvents,
+	Check: (*diagnosis).checkOffsetsSkipped,
+	Manual: manual{
+		Meaning: "An offset reset probably skipped messages.",
+		Evidence: "Offsets jumped forward after the last member left. Likely, because no record identifies a reset. A " +
+			"commit at the moment of rejoining does not count, so on a live cluster, an empty group gets this finding 10 " +
+			"s after the jump.",
+		Confirm: "The application's log shows whether it processed the offsets that the evidence names.",
+		Fix:     "If the reset was unintended, stop the group and reset it to the previous offsets.",
+		FalseAlarms: "If an evicted member commits and is then slow to rejoin, Kafka writes the same records as for an " +
+			"offset reset.",
+		Limits: "A forward jump by a running member looks like normal progress, and is not detected.",
+	},
+})
+
+// rejoinWait is how long a forward jump may still be retracted, because an evicted member committed it and then
+// rejoined. It covers group.initial.rebalance.delay.ms and the delay of reading from a log directory.
+const rejoinWait = 10 * second
+
+func (d *diagnosis) checkOffsetsSkipped() {
+	d.addEvent(groups.OffsetsAdvancedWhileEmpty, func(e *groups.OffsetEvent, f *Finding) (text wording) {
+		if isPolled(e) {
+			f.Severity = Info // a job that runs between two polls looks the same
+		}
+		if !d.mayBeRetracted(e) {
+			f.Confidence, text = rebalance.Likely, sentence.OffsetsSkipped(d.ID, changeOf(e))
+		}
+		return text
+	})
+}
+
+// mayBeRetracted reports whether it is too early to tell a forward reset from the last commit of an evicted member.
+func (d *diagnosis) mayBeRetracted(e *groups.OffsetEvent) bool {
+	followsLog := !d.offline && !isPolled(e)
+	return followsLog && len(d.Members) == 0 && max(d.now-e.Last, e.Last-d.now) < rejoinWait
+}

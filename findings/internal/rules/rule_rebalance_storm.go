@@ -1,0 +1,64 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "rebalanceStorm", Stage: Stability, Rank: 250,
+	Needs: State, Subject: PastRebalances,
+	Check: (*diagnosis).checkRebalanceStorm,
+	Manual: manual{
+		Meaning: "The group rebalances more often than a deployment explains.",
+		Evidence: "At least 10 rebalances in 15 min, more than 3 per member, the latest within 2 min. Resets of share " +
+			"group offsets do not count.",
+		Confirm: "`kraftside explain GROUP` shows the rebalances and their causes.",
+		Fix: "`kraftside advise` names the settings that would have avoided them. Otherwise, check the clients' logs " +
+			"for the reason why they rejoin.",
+		FalseAlarms: "Kafka Connect workers rebalance twice for each new connector, without pausing other connectors.",
+	},
+})
+
+// A storm is at least stormRebalances rebalances within stormWindow. It ends after stormEnd without a rebalance.
+const (
+	stormRebalances = 10
+	stormWindow     = 15 * minute
+	stormEnd        = 2 * minute
+)
+
+// checkRebalanceStorm reports more rebalances than a deployment explains. Restarting a member takes two rebalances, not counting
+// the follow-ups of cooperative rebalancing.
+func (d *diagnosis) checkRebalanceStorm() {
+	if len(d.rebalances) < stormRebalances || d.now-d.rebalances[0].StartedAt > stormEnd {
+		return
+	}
+	count, size, since := 0, 0, int64(0)
+	for _, r := range d.rebalances {
+		isFollowUp := r.Continues != 0 || r.Kind() == rebalance.FollowUp
+		if d.now-r.StartedAt <= stormWindow && !isFollowUp && r.Kind() != rebalance.ShareOffsetsReset {
+			count, size, since = count+1, max(size, len(r.Members)), r.StartedAt
+		}
+	}
+	if count >= stormRebalances && count > 3*size {
+		fix := ""
+		if remedies := d.remediesSince(since); len(remedies) > 0 {
+			fix = remedies[0].Do
+		}
+		d.add(Finding{Severity: Warning, Since: since},
+			describeRebalanceStorm(d.ID, count, d.now-since, fix))
+	}
+}
+
+// describeRebalanceStorm describes a group that rebalanced count times within withinMs. remedy is empty if no setting is known
+// to help.
+func describeRebalanceStorm(group string, count int, withinMs int64, remedy string) wording {
+	return wording{
+		Summary:  fmt.Sprintf("%s is in a rebalance storm: %d rebalances in %s", human.Name(group), count, human.Seconds(withinMs)),
+		Evidence: "That is more than restarting every member would cause.",
+		Remedy:   cmp.Or(remedy, "Check the clients' logs for the reason why they rejoin."),
+	}
+}

@@ -1,0 +1,120 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+var _ = define(rule{
+	Kind: "rebalanceWaiting", Stage: Stability, Rank: 50,
+	Needs: Members, Subject: OpenRebalance,
+	Check: (*diagnosis).checkRebalanceWaiting,
+	Manual: manual{
+		Meaning: "A rebalance is waiting for members.",
+		Evidence: "The coordinator reports a classic rebalance in progress (a warning after 10 s, and critical after 30 " +
+			"s), or a member has not revoked its partitions for 30 s.",
+		Confirm: "`kafka-consumer-groups.sh --describe --state` keeps showing `PreparingRebalance`, " +
+			"`CompletingRebalance` or `Reconciling`.",
+		Fix: "Check whether a member is stuck processing a message, and restart it if so.",
+	},
+})
+
+func (d *diagnosis) checkRebalanceWaiting() {
+	if d.Rebalancing != nil {
+		d.checkRejoin(d.Rebalancing)
+	} else {
+		d.checkRevocation()
+	}
+}
+
+// checkRejoin reports a classic group's rebalance in progress.
+func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
+	// The coordinator does not report which members have rejoined, so it may be waiting for any known member.
+	wait := classicWait{ElapsedMs: d.now - r.Since, ForAssignment: r.State == groups.CompletingRebalance}
+	var waitedFor []string
+	for _, m := range r.Members {
+		member := sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+		i, known := slices.BinarySearchFunc(d.Members, m.MemberID, func(old *groups.Member, id string) int {
+			return strings.Compare(old.ID, id)
+		})
+		if !known {
+			wait.Joining = append(wait.Joining, member)
+			continue
+		}
+		waitedFor, wait.WaitedFor = append(waitedFor, m.MemberID), append(wait.WaitedFor, member)
+		wait.TimeoutMs = max(wait.TimeoutMs, d.Members[i].RebalanceTimeoutMs)
+	}
+	severity := byDuration(wait.ElapsedMs, normalRebalance, slowRebalance)
+	d.add(Finding{Severity: severity, Members: waitedFor, Since: r.Since}, describeClassicRebalanceWaiting(d.ID, wait))
+}
+
+// checkRevocation reports members that hold up a rebalance because they have not revoked their partitions.
+func (d *diagnosis) checkRevocation() {
+	if len(d.rebalances) == 0 || !d.rebalances[0].Open() || d.now-d.rebalances[0].StartedAt < slowRebalance {
+		return
+	}
+	blocking := slices.DeleteFunc(slices.Clone(d.Members), func(m *groups.Member) bool {
+		return m.State != groups.MemberUnrevokedPartitions && m.State != groups.MemberUnrevokedTasks
+	})
+	if since := d.rebalances[0].StartedAt; len(blocking) > 0 {
+		ids, members := describeMembers(blocking)
+		d.add(Finding{Severity: Warning, Members: ids, Since: since},
+			describeRevocationPending(d.ID, d.now-since, members, blocking[0].RebalanceTimeoutMs))
+	}
+}
+
+// classicWait is the state of a classic group's rebalance in progress.
+type classicWait struct {
+	ElapsedMs int64
+	// ForAssignment is set if all members have joined, and the group leader has yet to assign partitions.
+	ForAssignment bool
+	// Joining lists the new members. WaitedFor lists the members of the last generation, of which at least one has not
+	// rejoined. TimeoutMs is their longest rebalance timeout, or 0 if it is unknown.
+	Joining, WaitedFor []sentence.GroupMember
+	TimeoutMs          int32
+}
+
+// describeClassicRebalanceWaiting describes a classic group's rebalance in progress.
+func describeClassicRebalanceWaiting(group string, w classicWait) wording {
+	text := human.Name(group) + " has been rebalancing for " + human.Seconds(max(0, w.ElapsedMs))
+	if w.ForAssignment {
+		return wording{Summary: text + ", and the group leader has not assigned partitions yet"}
+	}
+	switch n := len(w.Joining); {
+	case n == 1:
+		text += " while " + sentence.MemberInBrief(w.Joining[0]) + " waits to join"
+	case n > 1:
+		text += fmt.Sprintf(" while %s and %s wait to join", sentence.MemberInBrief(w.Joining[0]), human.Count(n-1, "other"))
+	}
+	if len(w.WaitedFor) == 0 {
+		return wording{Summary: text}
+	}
+	who := sentence.MemberInBrief(w.WaitedFor[0])
+	if n := len(w.WaitedFor); n > 1 {
+		who = fmt.Sprintf("one or more of %d members, such as %s,", n, who)
+	}
+	text += ". It is waiting for " + who + " to rejoin"
+	if w.TimeoutMs > 0 {
+		text += ", for at most " + human.Millis(w.TimeoutMs) + " (max.poll.interval.ms in Java and librdkafka)"
+	}
+	return wording{Summary: text, Remedy: "Check whether a member is stuck processing a message."}
+}
+
+// describeRevocationPending describes a rebalance that has waited elapsedMs for members to revoke partitions.
+func describeRevocationPending(group string, elapsedMs int64, members []sentence.GroupMember, timeoutMs int32) wording {
+	d := wording{
+		Summary: human.Name(group) + " has been rebalancing for " + human.Seconds(elapsedMs) + ", waiting for " +
+			someMembers(members) + " to revoke partitions",
+		Remedy: "Check whether the member is stuck processing a message, and restart it if so.",
+	}
+	if timeoutMs > 0 {
+		d.Evidence = "The coordinator removes the member after its rebalance timeout of " + human.Millis(timeoutMs) + "."
+	}
+	return d
+}

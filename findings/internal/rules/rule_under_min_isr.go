@@ -1,0 +1,36 @@
+package rules
+
+import "github.com/kraftside/kraftside/internal/human"
+
+var _ = define(rule{
+	Kind: "underMinIsr", Stage: Availability, Rank: 30,
+	Needs: State | Metadata, Subject: Cluster,
+	Check: (*diagnosis).checkUnderMinISR,
+	Manual: manual{
+		Meaning: "The group receives no new messages from a partition, because too few replicas are in sync.",
+		Evidence: "A consumed partition's ISR is smaller than `min.insync.replicas`, which holds back the high " +
+			"watermark.",
+		Confirm: "`kafka-topics.sh --describe --under-min-isr-partitions` lists the partition.",
+		Fix:     "Bring the missing replicas back into the ISR.",
+	},
+})
+
+func (d *diagnosis) checkUnderMinISR() {
+	u := d.unavailable()
+	if u.belowMinISR != nil {
+		d.add(Finding{Severity: d.ifActive(Warning), Partitions: u.belowMinISR.sorted()}, describeUnderMinISR(d.ID, u.belowMinISR))
+	}
+	if u.minISRUnknown {
+		d.notChecked("min.insync.replicas (no broker has reported its value)")
+	}
+}
+
+// describeUnderMinISR describes consumed partitions that are below min.insync.replicas.
+func describeUnderMinISR(group string, partitions map[string][]int32) wording {
+	return wording{
+		Summary: human.Name(group) + " receives no new messages from " + somePartitions(partitions) +
+			", because too few replicas are in sync",
+		Evidence: "The high watermark does not advance while the ISR is smaller than min.insync.replicas.",
+		Remedy:   "Bring the missing replicas back into the ISR.",
+	}
+}

@@ -1,0 +1,54 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/sentence"
+)
+
+// wording is the text of a finding.
+type wording = sentence.Diagnosis
+
+// maxInSummary is the number of topics, partitions or members that a finding's summary names.
+const maxInSummary = 2
+
+func positions(all []sentence.Position) string {
+	names := make([]string, len(all))
+	for i, p := range all {
+		names[i] = fmt.Sprintf("%s at offset %d", p.Name(), p.Offset)
+		if p.Offset < 0 {
+			names[i] = "the start of " + p.Name()
+		}
+	}
+	return human.And(human.Limit(names, maxInSummary))
+}
+
+// somePartitions lists the partitions of the first few topics, and counts the other topics.
+func somePartitions(byTopic map[string][]int32) string {
+	if len(byTopic) <= maxInSummary {
+		return human.Partitions(byTopic)
+	}
+	shown := make(map[string][]int32)
+	for _, topic := range slices.Sorted(maps.Keys(byTopic))[:maxInSummary] {
+		shown[topic] = byTopic[topic]
+	}
+	return human.Partitions(shown) + " and partitions of " + human.Count(len(byTopic)-maxInSummary, "other topic")
+}
+
+func someMembers(members []sentence.GroupMember) string {
+	names := sentence.MembersInBrief(members[:min(len(members), maxInSummary)]...)
+	if more := len(members) - len(names); more > 0 {
+		names = append(names, human.Count(more, "other"))
+	}
+	return human.And(names)
+}
+
+func isOrAre(n int) string {
+	if n == 1 {
+		return "is"
+	}
+	return "are"
+}

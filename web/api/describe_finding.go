@@ -55,25 +55,3 @@ func summaryOf(g *Group, f *Finding) string {
 	}
 	return text
 }
-
-// leadingFindings returns the summary of the group's most severe problem, or else of its first informational finding.
-// It skips a rebalance storm if the headline describes an episode, which says the same and adds the cause.
-func leadingFindings(g *Group, episode *Episode) (problem, remark string) {
-	if g.Diagnosis == nil {
-		return "", ""
-	}
-	for i := range g.Diagnosis.Findings {
-		switch f := &g.Diagnosis.Findings[i]; {
-		case f.Kind == "rebalanceStorm" && episode != nil:
-		// Background information must not displace the impact of the rebalance.
-		case f.Background && episode != nil && episode.Cost != nil && episode.Cost.LongestMs > 0:
-		// Nor may an unrelated remark hide that the group is rebalancing again.
-		case f.Severity == string(findings.Info) && f.Kind != "rebalanceWaiting" && episode != nil && g.awaitsRejoin():
-		case f.Severity == string(findings.Info):
-			return "", summaryOf(g, f)
-		default:
-			return summaryOf(g, f), ""
-		}
-	}
-	return "", ""
-}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
@@ -24,8 +25,16 @@ const headlineLength = 250
 func Headline(clock human.Clock, group string, episode *Episode, now *Group, unknown bool) string {
 	h := headline{clock: clock, group: human.Name(group), Episode: episode}
 	problem, remark := "", ""
-	if unknown = unknown || now != nil && len(now.NotCurrent) > 0; !unknown && now != nil {
-		problem, remark = leadingFindings(now, episode)
+	unknown = unknown || now != nil && len(now.NotCurrent) > 0
+	if !unknown && now != nil && now.Diagnosis != nil {
+		all := now.Diagnosis.Findings
+		switch i := slices.IndexFunc(all, func(f Finding) bool { return !h.outweighs(&f, now) }); {
+		case i < 0:
+		case all[i].Severity == string(findings.Info):
+			remark = summaryOf(now, &all[i])
+		default:
+			problem = summaryOf(now, &all[i])
+		}
 	}
 	switch {
 	case episode == nil:
@@ -71,6 +80,17 @@ type headline struct {
 	*Episode
 	clock human.Clock
 	group string // quoted
+}
+
+// outweighs reports whether the episode, if there is one, leaves no room in the headline for a finding of group g.
+func (h *headline) outweighs(f *Finding, g *Group) bool {
+	if h.Episode == nil {
+		return false
+	}
+	kind := findings.Kind(f.Kind)
+	hidesImpact := f.Background && h.Cost != nil && h.Cost.LongestMs > 0
+	hidesRejoin := f.Severity == string(findings.Info) && g.awaitsRejoin() && !kind.ConcernsOpenRebalance()
+	return kind.ConcernsPastRebalances() || hidesImpact || hidesRejoin // the episode also names the rebalances' cause
 }
 
 // event returns text that states what happened, when, and why.

@@ -27,15 +27,10 @@ const (
 	pauseKind = "rebalancePause"
 )
 
-// isClusterProblem reports whether a finding's kind describes the effect of a problem that a cluster alert reports.
-func isClusterProblem(kind string) bool {
-	return kind == "coordinatorUnavailable" || kind == "partitionsOffline" || kind == "underMinIsr"
-}
-
 // groupAlerts returns the alerts for a group that this sidecar owns.
 func (o *Observation) groupAlerts(g *pipeline.Group) (all []notify.Alert) {
 	report := o.checker.Check(g)
-	if slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return isClusterProblem(string(f.Kind)) }) {
+	if slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return f.Kind.ConcernsCluster() }) {
 		return nil
 	}
 	now, hasProblem := o.now.UnixMilli(), false
@@ -142,7 +137,7 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 }
 
 func hasClusterProblem(d *api.Diagnosis) bool {
-	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return isClusterProblem(f.Kind) })
+	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return findings.Kind(f.Kind).ConcernsCluster() })
 }
 
 // ownerSends reports whether the group's owner has the same alert as a in its Active list, given its diagnosis d.

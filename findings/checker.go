@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -38,6 +39,13 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 	}
 	return r
 }
+
+// Lag is like lag.Tracker.Group, but the states agree with the group's findings: a partition that only waits while its
+// owner works through another partition's backlog is not stalled.
+func (c *Checker) Lag(g *pipeline.Group) *lag.Group { return c.rules.Lag(g) }
+
+// Lags is like lag.Tracker.Groups, with the states that Lag returns.
+func (c *Checker) Lags() iter.Seq[*lag.Group] { return c.rules.Lags }
 
 // AheadOfMetadata reports whether group g was assigned a topic that v's metadata is too old to contain. The two are
 // read independently, so this happens briefly when a consumer starts right after its topic is created. A topic's

@@ -89,8 +89,10 @@ func (m *Meter) observe(r *reading) {
 	if m.o.Lag != nil {
 		tracker = m.o.Lag()
 	}
-	ofGroups.lag(v, fresh, tracker)
 	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker)
+	if tracker != nil {
+		ofGroups.lag(v, fresh, checker.Lags())
+	}
 	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker))
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())

@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"cmp"
+	"iter"
 	"regexp"
 	"slices"
 	"time"
@@ -46,12 +47,9 @@ type lagTally struct {
 func inSeconds(ms int64) float64 { return float64(ms) / 1000 }
 
 // lag records the consumer lag of the groups that this sidecar is responsible for.
-func (r *reading) lag(v *pipeline.View, fresh pipeline.Freshness, tracker *lag.Tracker) {
-	if tracker == nil {
-		return
-	}
+func (r *reading) lag(v *pipeline.View, fresh pipeline.Freshness, lags iter.Seq[*lag.Group]) {
 	all := lagTally{states: make(map[lag.State]int)}
-	for g := range tracker.Groups(v) {
+	for g := range lags {
 		// Old committed offsets and new log end offsets would add up to a lag that the group does not have.
 		if of, _ := v.Group(g.ID); len(fresh) > 0 && fresh.OfPartition(of.Partition).Offsets() != pipeline.Current {
 			all.states[lag.Unknown]++

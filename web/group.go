@@ -41,10 +41,11 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 	if g, ok := v.Group(id); ok && v.Answers(g) {
 		one := api.NewSingleGroup(v, g)
 		one.SetNotCurrent(reasons)
-		if one.SetLag(s.o.Lag().Group(id)); one.Lag != nil {
+		checker := s.checker(v)
+		if one.SetLag(checker.Lag(g)); one.Lag != nil {
 			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
 		}
-		one.Diagnosis = api.NewDiagnosis(s.checker(v).Check(g))
+		one.Diagnosis = api.NewDiagnosis(checker.Check(g))
 		return json.Marshal(one)
 	}
 	home := groupPartition(v, id)

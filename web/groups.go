@@ -24,25 +24,25 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	diagnose := s.diagnoser()
+	checker := s.pageChecker()
 	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !filter.Selects(g) {
 			return nil, api.ReadAt{}
 		}
-		one := api.NewSummary(v, g, s.o.Lag().Group(g.ID))
-		one.Problem = diagnose(v, g).Problem()
+		one := api.NewSummary(v, g, checker(v).Lag(g))
+		one.Problem = api.NewDiagnosis(checker(v).Check(g)).Problem()
 		return one, one.ReadAt
 	})
 }
 
-// diagnoser returns a function that diagnoses the groups of one page, which all come from the same view.
-func (s *Server) diagnoser() func(*pipeline.View, *pipeline.Group) *api.Diagnosis {
+// pageChecker returns a function that returns one checker for the groups of a page, which all come from the same view.
+func (s *Server) pageChecker() func(*pipeline.View) *findings.Checker {
 	var checker *findings.Checker
-	return func(v *pipeline.View, g *pipeline.Group) *api.Diagnosis {
+	return func(v *pipeline.View) *findings.Checker {
 		if checker == nil {
 			checker = s.checker(v)
 		}
-		return api.NewDiagnosis(checker.Check(g))
+		return checker
 	}
 }
 
@@ -78,13 +78,13 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
-	diagnose := s.diagnoser()
+	checker := s.pageChecker()
 	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !filter.Selects(g) {
 			return nil, api.ReadAt{}
 		}
 		one := api.NewGroup(v, g)
-		one.Lag, one.Diagnosis = api.NewGroupLag(s.o.Lag().Group(g.ID)), diagnose(v, g)
+		one.Lag, one.Diagnosis = api.NewGroupLag(checker(v).Lag(g)), api.NewDiagnosis(checker(v).Check(g))
 		return one, one.ReadAt
 	})
 }

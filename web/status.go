@@ -67,7 +67,7 @@ func addPeerStatus(out *api.Status, p peer, part *api.Status, roles *outcome) {
 }
 
 func (s *Server) ownStatus(v *pipeline.View) *api.Status {
-	now := s.o.Now()
+	now, checker := s.o.Now(), s.checker(v)
 	out := &api.Status{
 		NodeID:         api.Node(v.NodeID),
 		Metadata:       api.NewMetadataStatus(v, call(s.o.MetadataSource), now),
@@ -77,10 +77,12 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		Peers:          []api.PeerStatus{},
 		OpenRebalances: api.NewOpenRebalances(v),
 		Busiest:        api.NewBusiest(v, now),
-		Attention:      api.NewAttention(v, s.checker(v)),
-		Lag:            api.NewLagStatus(v, s.o.Lag()),
+		Attention:      api.NewAttention(v, checker),
 		RecentChanges:  api.NewRecentChanges(v),
 		Version:        s.o.Version,
+	}
+	if s.o.Lag() != nil {
+		out.Lag = api.SummarizeLag(checker.Lags())
 	}
 	if v.MetadataKnown() {
 		s.o.Guard.Retry(fault.Subject{Component: fault.Health}, func() {

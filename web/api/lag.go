@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -233,12 +234,19 @@ type LaggingGroup struct {
 const maxLagging = 10
 
 // NewLagStatus summarizes the groups that v is responsible for. It returns nil if t is nil.
+//
+// Deprecated: Use SummarizeLag with findings.Checker.Lags, whose states agree with the groups' findings.
 func NewLagStatus(v *pipeline.View, t *lag.Tracker) *LagStatus {
 	if t == nil {
 		return nil
 	}
+	return SummarizeLag(t.Groups(v))
+}
+
+// SummarizeLag summarizes the lag of the given groups.
+func SummarizeLag(all iter.Seq[*lag.Group]) *LagStatus {
 	s := &LagStatus{States: make(map[string]int)}
-	for g := range t.Groups(v) {
+	for g := range all {
 		s.States[g.State.String()]++
 		if g.Incomplete() {
 			s.Incomplete, s.Problem = s.Incomplete+1, cmp.Or(s.Problem, g.Problem)

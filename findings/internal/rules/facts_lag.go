@@ -25,6 +25,9 @@ func (d *diagnosis) lagging(yield func(*lag.PartitionLag) bool) {
 	}
 }
 
+// isWorkingOff reports whether a partition has a backlog through which the group advances.
+func isWorkingOff(p *lag.PartitionLag) bool { return p.State > lag.KeepsUp && p.State != lag.Stalled }
+
 // partitionsWhere returns the consumed partitions whose lag matches.
 func (d *diagnosis) partitionsWhere(matches func(*lag.PartitionLag) bool) (found partitions) {
 	for p := range d.lagging {

@@ -81,9 +81,14 @@ func (d *diagnosis) findStarved() {
 				owned = append(owned, p)
 			}
 		})
-		for _, p := range lag.ReviseStarved(owned) {
+		starved := lag.ReviseStarved(owned)
+		for _, p := range starved {
 			d.starved.add(p.Topic, p.Number)
+		}
+		for i := 0; starved != nil && i < len(owned); i++ {
+			owned[i].CatchUpIn = lag.None // the estimate assumed that the member consumes only this partition
 		}
 	}
 	d.starved.sorted()
+	d.lag.State = lag.Sum(d.lag.Partitions).State
 }

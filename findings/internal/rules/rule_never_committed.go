@@ -78,8 +78,7 @@ func (d *diagnosis) checkNeverCommitted() {
 // worksOffBacklog reports whether a member is advancing through a backlog, which can keep it from its other partitions.
 func (d *diagnosis) worksOffBacklog(m *groups.Member) (found bool) {
 	d.eachAssigned(m, func(_ lag.Partition, p *lag.PartitionLag) {
-		advances := p != nil && p.State > lag.KeepsUp && p.State != lag.Stalled
-		found = found || advances
+		found = found || p != nil && isWorkingOff(p)
 	})
 	return found
 }

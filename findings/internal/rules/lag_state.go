@@ -1,0 +1,44 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// Lag returns the lag of group g with the states that its findings are based on, or nil if it has no committed offsets.
+func (c *Checker) Lag(g *pipeline.Group) *lag.Group {
+	l := c.lag.Group(g.ID)
+	if l != nil && mayBeStarved(l) {
+		c.revise(g, l)
+	}
+	return l
+}
+
+// Lags is like Lag, for the groups that lag.Tracker.Groups yields. Each value is valid only until the next iteration.
+func (c *Checker) Lags(yield func(*lag.Group) bool) {
+	for l := range c.lag.Groups(c.view) {
+		if mayBeStarved(l) {
+			g, _ := c.view.Group(l.ID)
+			c.revise(g, l)
+		}
+		if !yield(l) {
+			return
+		}
+	}
+}
+
+// mayBeStarved reports whether diagnosis.findStarved can change l, so that other groups need no diagnosis.
+func mayBeStarved(l *lag.Group) bool {
+	return l.State == lag.Stalled && slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool { return isWorkingOff(&p) })
+}
+
+// revise replaces l with the lag that the rules saw, if they found a starved partition.
+func (c *Checker) revise(g *pipeline.Group, l *lag.Group) {
+	if c.Check(g); c.current.starved != nil {
+		own := l.Partitions[:0]
+		*l = c.groupLag
+		l.Partitions = append(own, l.Partitions...)
+	}
+}

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -8,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
@@ -38,16 +39,19 @@ func TestCostStatesOnlyProvenLagGrowth(t *testing.T) {
 }
 
 func TestFirstStartFitsIntoTheHeadline(t *testing.T) {
-	start := sentence.OffsetResetApplied("older-messages", map[string][]int32{"older-messages-in": {0}}, 1, 100, true)
+	golden, err := os.ReadFile("../../findings/internal/rules/testdata/offsetResetApplied.txt")
+	require.NoError(t, err)
+	sample := regexp.MustCompile(`g (had no committed offset in )[^,]+(, so auto.offset.reset decided .*)`).FindSubmatch(golden)
+	summary := "older-messages " + string(sample[1]) + "older-messages-in 0" + string(sample[2])
 	episode := &Episode{
 		Why: new("older-messages-1 (127.0.0.1) joined"), CompletedAt: new(Time(1)), Steps: make([]Step, 1),
 	}
 	group := &Group{
 		Members:   make([]Member, 1),
-		Diagnosis: &Diagnosis{Findings: []Finding{{Severity: "info", Background: true, Summary: start.Summary}}},
+		Diagnosis: &Diagnosis{Findings: []Finding{{Severity: "info", Background: true, Summary: summary}}},
 	}
 	clock := human.Clock{Now: time.UnixMilli(0)}
-	require.Contains(t, Headline(clock, "older-messages", episode, group, false), start.Summary)
+	require.Contains(t, Headline(clock, "older-messages", episode, group, false), summary)
 }
 
 func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {

@@ -47,7 +47,8 @@ func fitting(indent int, rows [][]string) (widths []int, between int) {
 	for _, row := range rows {
 		for i, cell := range row {
 			if i == len(row)-1 {
-				if !strings.Contains(cell, " ") {
+				// A URL overflows however narrow the other columns are.
+				if !strings.Contains(cell, " ") && !strings.HasPrefix(cell, "https://") {
 					last = max(last, width(cell))
 				}
 				break

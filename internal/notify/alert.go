@@ -47,6 +47,8 @@ type Alert struct {
 	Evidence   string `json:"evidence,omitempty"`
 	Remedy     string `json:"remedy,omitempty"`
 	URL        string `json:"url"`
+	// ManualURL links to the manual section of a Finding, and is empty for other classes.
+	ManualURL string `json:"manualUrl,omitempty"`
 	// Since is when the problem began, or zero if that is unknown.
 	Since time.Time `json:"since"`
 	// MinDuration is how long the problem must last, if that is longer than notify.for.

@@ -24,6 +24,7 @@ func alertmanagerBody(batch []*message, expiry time.Time) (alerts []postableAler
 		alert := postableAlert{
 			Annotations: asText(map[string]string{
 				"summary": m.Summary, "description": m.Evidence, "remedy": m.Remedy, "confidence": m.Confidence,
+				"runbook_url": m.ManualURL,
 			}),
 			StartsAt: m.Since.UTC(), EndsAt: expiry.UTC(), GeneratorURL: m.URL,
 		}

@@ -23,6 +23,7 @@ type webhookMessage struct {
 	Evidence   string     `json:"evidence,omitempty"`
 	Remedy     string     `json:"remedy,omitempty"`
 	URL        string     `json:"url"`
+	ManualURL  string     `json:"manualUrl,omitempty"`
 	StartsAt   time.Time  `json:"startsAt"`
 	EndsAt     *time.Time `json:"endsAt,omitempty"`
 	Suppressed int        `json:"suppressed"`
@@ -34,7 +35,8 @@ func jsonBody(m *message) webhookMessage {
 	body := webhookMessage{
 		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Kind: m.Kind,
 		Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary, Evidence: m.Evidence,
-		Remedy: m.Remedy, URL: m.URL, StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,
+		Remedy: m.Remedy, URL: m.URL, ManualURL: m.ManualURL,
+		StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,
 	}
 	if m.Resolved {
 		body.Status, body.EndsAt = "resolved", new(m.At.UTC().Truncate(time.Second))
@@ -102,9 +104,13 @@ func slackBody(m *message) slackMessage {
 		details += " (likely)"
 	}
 	footer := slackBlock{Type: "context", Elements: []slackText{plainText(details + ", id " + m.id())}}
-	if link := "<" + slackEscaper.Replace(m.URL) + "|Open in kraftside>"; len(link) <= maxSlackText {
-		footer.Elements = append(footer.Elements, slackText{Type: "mrkdwn", Text: link, Verbatim: true})
+	addLink := func(url, label string) {
+		if link := "<" + slackEscaper.Replace(url) + "|" + label + ">"; url != "" && len(link) <= maxSlackText {
+			footer.Elements = append(footer.Elements, slackText{Type: "mrkdwn", Text: link, Verbatim: true})
+		}
 	}
+	addLink(m.URL, "Open in kraftside")
+	addLink(m.ManualURL, "Manual")
 	body.Blocks = append(body.Blocks, footer)
 	return body
 }

@@ -31,6 +31,9 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		add(human.Name(f.Severity), summary)
 		add("  evidence", human.Escape(f.Evidence))
 		add("  fix", human.Escape(f.Remedy))
+		if severity != findings.Info {
+			add("  manual", human.Escape(f.ManualURL))
+		}
 	}
 	switch {
 	case len(d.Unchecked) > 0:

@@ -40,6 +40,9 @@ type Finding struct {
 	Evidence string `json:"evidence,omitempty"`
 	// Remedy says what to do, if a remedy is known. Its wording may change.
 	Remedy string `json:"remedy,omitempty"`
+	// ManualURL links to the kind's section in the manual, which says how to confirm the finding and lists known false
+	// alarms. Older sidecars omit it.
+	ManualURL string `json:"manualUrl,omitempty"`
 }
 
 // NewDiagnosis converts a report to its API form.
@@ -55,7 +58,7 @@ func newFinding(f *findings.Finding) Finding {
 	return Finding{
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
 		Members: f.Members, Since: timeOf(f.Since), Background: f.Background,
-		Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy,
+		Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
 	}
 }
 

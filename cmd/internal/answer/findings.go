@@ -32,6 +32,9 @@ func findingText(t *display.Text, f *api.Finding) {
 	if f.Remedy != "" {
 		out.add("fix", human.Escape(f.Remedy))
 	}
+	if f.ManualURL != "" {
+		out.add("manual", human.Escape(f.ManualURL))
+	}
 	t.Table("  ", out)
 	t.Printf("\n")
 }

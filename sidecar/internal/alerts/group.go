@@ -44,7 +44,7 @@ func (o *Observation) groupAlerts(g *pipeline.Group) (all []notify.Alert) {
 				Key:      notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: string(f.Kind), Group: g.ID},
 				Severity: string(f.Severity), Confidence: string(f.Confidence), Since: timeOf(f.Since),
 				Summary: f.Summary + ".", Evidence: f.Evidence, Remedy: cmp.Or(f.Remedy, sentence.RunExplain(g.ID)),
-				URL: o.link("group", url.Values{"id": {g.ID}}), Unchecked: len(report.Unchecked),
+				URL: o.link("group", url.Values{"id": {g.ID}}), ManualURL: f.Kind.ManualURL(), Unchecked: len(report.Unchecked),
 			})
 		}
 	}

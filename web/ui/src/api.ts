@@ -232,6 +232,7 @@ export interface Finding {
   summary: string;
   evidence?: string;
   remedy?: string;
+  manualUrl?: string;
 }
 
 export interface Group {
@@ -277,6 +278,7 @@ export interface GroupFinding {
   summary: string;
   evidence?: string;
   remedy?: string;
+  manualUrl?: string;
 }
 
 export interface GroupLag {

@@ -44,15 +44,16 @@ export function Group() {
 
 /** Shows each finding in a notice of its own. Every line starts with a label, which is a severity for a finding's first line. */
 function Remarks({ lines }: { lines: string[] }) {
-  const blocks: { label: string; first: string; rest: string[] }[] = [];
+  const blocks: { label: string; first: string; rest: string[]; manual?: string }[] = [];
   for (const line of lines) {
     const [label = "", last] = [line.split(":")[0], blocks.at(-1)];
     if (last && ["evidence", "fix"].includes(label)) last.rest.push(line);
+    else if (last && label === "manual") last.manual = line.slice("manual: ".length);
     else blocks.push({ label, first: line, rest: [] });
   }
   return (
     <>
-      {blocks.map(({ label, first, rest }) => (
+      {blocks.map(({ label, first, rest, manual }) => (
         <div key={first} class={`notice ${severityTone(label)}`}>
           <p>
             <strong>{shown(label)}</strong>
@@ -60,6 +61,11 @@ function Remarks({ lines }: { lines: string[] }) {
           </p>
           <div class="dim">
             <Lines of={rest} />
+            {manual?.startsWith("https://") && (
+              <a href={manual} target="_blank" rel="noreferrer">
+                How to confirm and fix this
+              </a>
+            )}
           </div>
         </div>
       ))}

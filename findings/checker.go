@@ -33,7 +33,8 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 		f := &found.Findings[i]
 		r.Findings = append(r.Findings, Finding{
 			Kind: Kind(f.Kind), Severity: Severity(f.Severity), Confidence: f.Confidence, Partitions: f.Partitions,
-			Members: f.Members, Since: f.Since, Background: f.Background,
+			Members: f.Members, Since: f.Since, SinceIsBound: f.SinceIsBound, Background: f.Background,
+			Messages: f.Messages.Least(), MessagesIsBound: f.Messages.Least() > 0 && !f.Messages.IsExact(),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy,
 		})
 	}

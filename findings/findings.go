@@ -52,6 +52,12 @@ type Finding struct {
 	Members []string
 	// Since is when the condition began, or 0 if that is unknown.
 	Since int64
+	// SinceIsBound is set if the condition began at or before Since, because its start was not observed.
+	SinceIsBound bool
+	// Messages is the number of lost, skipped, repeated or waiting messages, or 0 if the finding proves no such count.
+	// MessagesIsBound is set if the true number may be higher.
+	Messages        int64
+	MessagesIsBound bool
 	// Background is set for an informational finding that says only where the group began to consume, and nothing about
 	// its current progress.
 	Background bool

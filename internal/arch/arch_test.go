@@ -46,6 +46,7 @@ var layers = map[string]layer{
 	"internal/sharerecord":       {why: "records of the share coordinator, for dump", imports: []string{"internal/wire"}, pure: true},
 	"internal/transactionrecord": {why: "records of the transaction coordinator, for dump", imports: []string{"internal/wire"}, pure: true},
 	"internal/human":             {why: "formats names, counts, lists, durations and times for people, and parses durations and times", pure: true, imports: []string{"internal/wire"}},
+	"internal/measure":           {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/sentence":          {why: "renders plain values as human-readable sentences", pure: true},
 	"internal/display":           {why: "lays out output: text with colors and tables, JSON, YAML and progress", imports: []string{"internal/wire"}},
 	"internal/recording":         {why: "reads a recorded cluster: both logs, and the brokers' responses to a sidecar", imports: []string{"internal/recordbatch"}},
@@ -136,7 +137,7 @@ var layers = map[string]layer{
 		imports: []string{"findings/internal/rules", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"findings/internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"internal/measure", "brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},

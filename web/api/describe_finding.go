@@ -25,7 +25,9 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		f := &d.Findings[i]
 		severity := findings.Severity(f.Severity)
 		summary := t.Severity(summaryOf(g, f), severity == findings.Critical, severity == findings.Warning)
-		if f.Since != nil {
+		if f.Since != nil && f.SinceIsBound {
+			summary += " (since " + t.Format(int64(*f.Since)) + " or earlier)"
+		} else if f.Since != nil {
 			summary += " (since " + t.Format(int64(*f.Since)) + ")"
 		}
 		add(human.Name(f.Severity), summary)

@@ -14,7 +14,7 @@ import (
 func (g *Group) Describe(t *display.Text) sentence.GroupLines {
 	return sentence.GroupLines{
 		Findings: findingLines(t, g),
-		Lag:      append(lagLines(t, g.Lag), uncommittedLines(g)...),
+		Lag:      append(lagLines(t, g.Lag, g.Polled != nil || g.Type == "share"), uncommittedLines(g)...),
 		Verdict:  verdictLines(t, g),
 	}
 }

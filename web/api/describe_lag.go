@@ -22,8 +22,9 @@ var lagNotes = map[lag.Note]string{
 	lag.Unsubscribed:    "not counted, because no member subscribes to the topic",
 }
 
-// lagLines returns the lines that describe a group's consumer lag, most serious first.
-func lagLines(t *display.Text, l *GroupLag) (lines []string) {
+// lagLines returns the lines that describe a group's consumer lag, most serious first. polled is set if the group's
+// offsets come from polls, which show only when an offset was first seen.
+func lagLines(t *display.Text, l *GroupLag, polled bool) (lines []string) {
 	switch {
 	case l == nil:
 		return nil
@@ -33,7 +34,7 @@ func lagLines(t *display.Text, l *GroupLag) (lines []string) {
 		lines = append(lines, t.Red("LOST: Kafka deleted "+human.Count(l.Lost, "message")+" that the group had not committed"))
 	}
 	lines = append(lines, lagAmount(&l.Lag),
-		t.Severity(lagTrend(l), l.Lost > 0, l.State != lag.KeepsUp.String() || l.Ahead != 0))
+		t.Severity(lagTrend(l, polled), l.Lost > 0, l.State != lag.KeepsUp.String() || l.Ahead != 0))
 	if l.LossInMs != nil {
 		lines = append(lines, t.Yellow("retention may delete unconsumed messages "+sentence.FromNow(*l.LossInMs)))
 	}
@@ -68,7 +69,7 @@ func lagAmount(l *Lag) string {
 
 // lagTrend returns text that states whether the group is catching up. It only considers the partitions in the worst
 // state, because a partition that falls behind is not helped by others that catch up.
-func lagTrend(l *GroupLag) string {
+func lagTrend(l *GroupLag, polled bool) string {
 	var consumed, produced float64
 	var committed Time
 	var atCommit int64
@@ -87,6 +88,8 @@ func lagTrend(l *GroupLag) string {
 	switch {
 	case keepsUp && *l.AgeMs > atCommit:
 		return text + ": " + human.Seconds(atCommit) + " behind at the last commit"
+	case l.State == lag.Stalled.String() && polled:
+		return text + ": no new offset committed for at least " + human.Seconds(int64(l.AsOf-committed))
 	case l.State == lag.Stalled.String():
 		return text + ": no new offset committed for " + human.Seconds(int64(l.AsOf-committed))
 	case consumed > 0 && !keepsUp:

@@ -31,6 +31,10 @@ type Finding struct {
 	Members []string `json:"members,omitempty"`
 	// Since is when the condition began, or null if that is unknown.
 	Since *Time `json:"since"`
+	// SinceIsBound is true if the condition began at or before [Finding.Since], because its start was not observed.
+	SinceIsBound bool `json:"sinceIsBound,omitempty"`
+	// Messages counts the lost, skipped, repeated or waiting messages. It is absent if the finding proves no such count.
+	Messages *MessageCount `json:"messages,omitempty"`
 	// Background is true for an informational finding that says only where the group began to consume, and nothing about
 	// its current progress.
 	Background bool `json:"background,omitempty"`
@@ -45,6 +49,24 @@ type Finding struct {
 	ManualURL string `json:"manualUrl,omitempty"`
 }
 
+// MessageCount is a number of messages that may be a lower bound.
+type MessageCount struct {
+	// Value is the number of messages.
+	Value int64 `json:"value"`
+	// Bound is "exact", or "atLeast" if the true number may be higher.
+	Bound string `json:"bound"`
+}
+
+func newMessageCount(f *findings.Finding) *MessageCount {
+	switch {
+	case f.Messages == 0:
+		return nil
+	case f.MessagesIsBound:
+		return &MessageCount{f.Messages, "atLeast"}
+	}
+	return &MessageCount{f.Messages, "exact"}
+}
+
 // NewDiagnosis converts a report to its API form.
 func NewDiagnosis(r findings.Report) *Diagnosis {
 	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked)}
@@ -57,8 +79,8 @@ func NewDiagnosis(r findings.Report) *Diagnosis {
 func newFinding(f *findings.Finding) Finding {
 	return Finding{
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
-		Members: f.Members, Since: timeOf(f.Since), Background: f.Background,
-		Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
+		Members: f.Members, Since: timeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
+		Background: f.Background, Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
 	}
 }
 

@@ -10,8 +10,11 @@ import (
 // Rebalancing is the state of a classic group's rebalance in progress. It comes from the coordinator, because the log
 // does not record it.
 type Rebalancing struct {
-	// Since is when a poll of the coordinator first saw the rebalance, which began up to 2 s earlier.
+	// Since is when a poll of the coordinator first saw the rebalance, which began up to 2 s earlier unless
+	// [Rebalancing.SinceIsBound] is true.
 	Since Time `json:"since"`
+	// SinceIsBound is true if the rebalance may have begun at any earlier time, because its start was not observed.
+	SinceIsBound bool `json:"sinceIsBound,omitempty"`
 	// Joining lists the members that are not in the last generation.
 	Joining []Client `json:"joining"`
 	// WaitedFor lists the members of the last generation that the coordinator still has. The coordinator does not
@@ -38,7 +41,9 @@ func rebalancing(g *pipeline.Group) *Rebalancing {
 	if g.Rebalancing == nil {
 		return nil
 	}
-	out := &Rebalancing{Since: Time(g.Rebalancing.Since), Joining: []Client{}, WaitedFor: []Client{}}
+	out := &Rebalancing{
+		Since: Time(g.Rebalancing.Since), SinceIsBound: g.Rebalancing.Late, Joining: []Client{}, WaitedFor: []Client{},
+	}
 	for _, m := range g.Rebalancing.Members {
 		c := Client{
 			MemberID: m.MemberID, InstanceID: text(m.InstanceID), ClientID: m.ClientID, ClientHost: m.ClientHost,

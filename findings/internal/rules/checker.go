@@ -85,7 +85,7 @@ func (c *Checker) gather(d *diagnosis) {
 		}
 	}
 	home, _ := c.view.Partition(g.Partition)
-	d.clockBehind = home.ClockBehind.Milliseconds()
+	d.clockBehind, d.completeSince = home.ClockBehind.Milliseconds(), home.CompleteSince
 	d.aheadOfMetadata = AheadOfMetadata(g.Group, d.rebalances, c.view.Image)
 }
 
@@ -127,6 +127,7 @@ type diagnosis struct {
 	events           []groups.OffsetEvent     // oldest first; shared with the view
 	offsetsRetention int64                    // the coordinator's offsets.retention.minutes, or 0 if unknown
 	clockBehind      int64                    // see pipeline.Partition.ClockBehind
+	completeSince    int64                    // see pipeline.Partition.CompleteSince
 
 	tracksLag   bool
 	lag         *lag.Group // nil if lag is not tracked, or the group has no committed offsets

@@ -30,7 +30,7 @@ func byRank(a, b *rule) int { return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Com
 
 // dependsOn reports whether the findings of another rule affect what r reports.
 func (r *rule) dependsOn(other *rule) bool {
-	affectsInput := r.Needs&Backlog != 0 && slices.Contains(other.Explains, anyStall)
+	affectsInput := (r.Needs|r.Uses)&Backlog != 0 && slices.Contains(other.Explains, anyStall)
 	return affectsInput || slices.Contains(other.Explains, r.Kind) || slices.Contains(other.Replaces, r.Kind)
 }
 
@@ -42,7 +42,7 @@ func (d *diagnosis) run() {
 		if r.Needs&^available != 0 || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
 			continue
 		}
-		if r.Needs&Backlog != 0 && !isRevised {
+		if (r.Needs|r.Uses)&available&Backlog != 0 && !isRevised {
 			d.findStarved()
 			isRevised = true
 		}
@@ -61,6 +61,7 @@ func (d *diagnosis) add(f Finding, text wording) {
 	if d.Polled || d.polledMetadata && d.rule.Needs&Metadata != 0 {
 		f.Confidence = rebalance.Likely
 	}
+	f.SinceIsBound = f.Since != 0 && (f.SinceIsBound || d.Polled) // a poll sees a change only afterward
 	d.Findings = append(d.Findings, f)
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -26,6 +27,28 @@ func (d *diagnosis) lastCommit() (at int64) {
 		at = max(at, d.offsets[i].CommitTimestamp)
 	}
 	return at
+}
+
+// unchangedFor returns how long before time at the committed offset last changed, given when it was first seen with its
+// value. That is only a lower bound unless every commit record up to then was read.
+func (d *diagnosis) unchangedFor(firstSeen, at int64) measure.Value {
+	hasRecords := !d.Polled && d.Type != groups.Share
+	if hasRecords && firstSeen-d.clockBehind > d.completeSince {
+		return measure.Exact(at - firstSeen)
+	}
+	return measure.AtLeast(at - firstSeen)
+}
+
+// sinceProgress returns the time since the group committed a new offset in any partition. It is unknown without offsets.
+func (d *diagnosis) sinceProgress() measure.Value {
+	var last int64
+	for i := range d.offsets {
+		last = max(last, d.offsets[i].UnchangedSince)
+	}
+	if last == 0 {
+		return measure.Value{}
+	}
+	return d.unchangedFor(last+d.clockBehind, d.now)
 }
 
 // commitsWithoutMembers reports whether a group that has never had members has committed recently.

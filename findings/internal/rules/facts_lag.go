@@ -6,12 +6,46 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 )
 
-// behindWarning is the time lag above which a growing lag is a warning rather than a burst.
-const behindWarning = minute
+const (
+	// behindWarning is the time lag above which a growing lag is a warning rather than a burst.
+	behindWarning = minute
+	// agePrecision is the widest range that still counts as a measured age. It is twice the default lag.interval.
+	agePrecision = 10 * second
+)
+
+// ageOf returns the bounds on the age of a partition's oldest uncommitted message.
+func ageOf(p *lag.PartitionLag) measure.Value {
+	if p.Age.Most == lag.None {
+		return measure.AtLeast(p.Age.Least)
+	}
+	return measure.Between(p.Age.Least, p.Age.Most)
+}
+
+// timeLag returns a partition's estimated time lag at its last commit. For a group that commits rarely, the current age
+// mostly measures the commit interval.
+func timeLag(p *lag.PartitionLag) measure.Value {
+	estimate := cmp.Or(p.AgeAtCommit, p.Age.Likely)
+	if p.Age.Most == lag.None {
+		return measure.AtLeast(min(estimate, p.Age.Least))
+	}
+	return measure.Exact(estimate)
+}
+
+// waiting returns the number of messages that a partition holds for the group.
+func waiting(p *lag.PartitionLag) measure.Value {
+	switch {
+	case p.Note == lag.Compacted || p.Lost > 0: // some of the offsets may no longer hold a message
+		return measure.Between(0, p.Messages)
+	case p.Problem != "": // the log end offset is outdated
+		return measure.AtLeast(p.Messages)
+	}
+	return measure.Exact(p.Messages)
+}
 
 // lagging yields the lag of each partition that the group consumes.
 func (d *diagnosis) lagging(yield func(*lag.PartitionLag) bool) {
@@ -63,6 +97,7 @@ func (d *diagnosis) eachAssigned(m *groups.Member, f func(lag.Partition, *lag.Pa
 
 // inState returns the partitions that are in a lag state, their combined rates, and their number.
 func (d *diagnosis) inState(state lag.State) (found partitions, rates combinedRates, count int) {
+	rates.Age, rates.Messages = measure.Exact(0), measure.Exact(0)
 	for p := range d.lagging {
 		if p.State == state {
 			count++
@@ -71,8 +106,7 @@ func (d *diagnosis) inState(state lag.State) (found partitions, rates combinedRa
 				(*partitions)(&rates.Starved).add(p.Topic, p.Number)
 			}
 			rates.Consumed, rates.Produced = rates.Consumed+p.ReadRate, rates.Produced+p.WriteRate
-			// For a group that commits rarely, the current age mostly measures the commit interval.
-			rates.AgeMs = max(rates.AgeMs, cmp.Or(p.AgeAtCommit, p.Age.Likely))
+			rates.Age, rates.Messages = rates.Age.Max(timeLag(p)), rates.Messages.Plus(waiting(p))
 		}
 	}
 	return found, rates, count
@@ -81,13 +115,14 @@ func (d *diagnosis) inState(state lag.State) (found partitions, rates combinedRa
 // growingLag returns the finding for partitions that fall behind.
 func (d *diagnosis) growingLag(falling partitions, rates combinedRates) Finding {
 	ids, _ := describeMembers(d.owners(falling))
-	return Finding{Severity: byDuration(rates.AgeMs, behindWarning, never), Partitions: falling, Members: ids}
+	severity := d.byDuration("the backlog", rates.Age, behindWarning, never)
+	return Finding{Severity: severity, Partitions: falling, Members: ids, Messages: rates.Messages}
 }
 
-// combinedRates describes partitions whose lag is growing. The rates are in messages per second, and AgeMs is the time lag.
+// combinedRates describes partitions whose lag is growing. The rates are in messages per second, and Age is the time lag.
 type combinedRates struct {
 	Consumed, Produced float64
-	AgeMs              int64
+	Age, Messages      measure.Value
 	// Starved lists the partitions that do not advance while their owners work through a backlog in other partitions.
 	Starved map[string][]int32
 }

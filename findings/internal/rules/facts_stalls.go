@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -27,41 +28,60 @@ var (
 type stall struct {
 	partitions partitions
 	at         []sentence.Position
-	messages   int64
-	// since is the time from which the longest-stalled partition has certainly had a message waiting without a commit,
-	// and lasted is how long that was at the last measurement.
-	since, lasted int64
+	messages   measure.Value
+	// lasted is how long the longest-stalled partition had had a message waiting without a commit at the last
+	// measurement. since is the latest time at which that can have begun.
+	lasted measure.Value
+	since  int64
+}
+
+// finding returns the finding for the stall, with the given severity.
+func (s *stall) finding(severity Severity) Finding {
+	return Finding{
+		Severity: severity, Partitions: s.partitions, Since: s.since, SinceIsBound: !s.lasted.IsExact(), Messages: s.messages,
+	}
 }
 
 // stalled returns the stalled partitions that match. It omits a partition whose whole backlog has been deleted.
-func (d *diagnosis) stalled(matches func(*lag.PartitionLag) bool) (s stall) {
+func (d *diagnosis) stalled(matches func(*lag.PartitionLag) bool) stall {
+	s := stall{messages: measure.Exact(0), lasted: measure.Exact(0)}
 	for p := range d.lagging {
 		isDeleted := p.Lost > 0 && p.Age.Likely <= 0
 		if p.State == lag.Stalled && !isDeleted && matches(p) {
 			s.partitions.add(p.Topic, p.Number)
 			s.at = append(s.at, sentence.Position{Topic: p.Topic, Partition: p.Number, Offset: p.Committed})
-			s.messages += p.Messages
-			s.lasted = max(s.lasted, min(d.lag.At-p.CommittedAt, p.Age.Least))
-			s.since = d.lag.At - s.lasted
+			s.messages = s.messages.Plus(waiting(p))
+			s.lasted = s.lasted.Max(d.unchangedFor(p.CommittedAt, d.lag.At).Min(ageOf(p)).Within(agePrecision))
+			s.since = d.lag.At - s.lasted.Least()
 		}
 	}
 	return s
 }
 
-func (s *stall) severity() Severity { return byDuration(s.lasted, stallWarning, stallCritical) }
+func (d *diagnosis) stallSeverity(s *stall) Severity {
+	return d.byDuration("the stall", s.lasted, stallWarning, stallCritical)
+}
 
-// unexplainedStall returns the stalled partitions that neither a finding nor a rebalance in progress accounts for.
+// unexplainedStall returns the stalled partitions that certainly hold messages, and that no finding accounts for.
 func (d *diagnosis) unexplainedStall() stall {
+	return d.stalled(func(p *lag.PartitionLag) bool { return !mayBeEmpty(p) && !d.isExplained(anyStall, p.Partition) })
+}
+
+func mayBeEmpty(p *lag.PartitionLag) bool {
+	return p.Note == lag.MayBeMarker || p.Note == lag.MayBeAborted
+}
+
+// stallToReport returns the unexplained stall, unless a rebalance in progress accounts for it. It reports the stalls that
+// it cannot judge as not checked.
+func (d *diagnosis) stallToReport() stall {
+	s := d.unexplainedStall()
 	if d.Rebalancing != nil {
+		if len(d.Members) == 0 && s.partitions != nil { // rebalanceWaiting needs a previous generation
+			d.notChecked("progress (messages are waiting while the first members join)")
+		}
 		return stall{}
 	}
-	mayBeEmpty := false
-	s := d.stalled(func(p *lag.PartitionLag) bool {
-		inDoubt := p.Note == lag.MayBeMarker || p.Note == lag.MayBeAborted
-		mayBeEmpty = mayBeEmpty || inDoubt
-		return !inDoubt && !d.isExplained(anyStall, p.Partition)
-	})
-	if mayBeEmpty && d.lag.Problem == "" {
+	if d.lag.Problem == "" && d.stalled(mayBeEmpty).partitions != nil {
 		d.notChecked(uncheckedLag(sentence.LagMayBeNoMessage))
 	}
 	return s

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -25,16 +26,19 @@ func (s Severity) Compare(other Severity) int {
 }
 
 // Finding is one problem with a group, or one notable fact about it. findings.Finding documents the fields. A rule
-// leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain.
+// leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain. Messages stays unknown unless the
+// rule proves a count.
 type Finding struct {
-	Kind       Kind
-	Severity   Severity
-	Confidence rebalance.Confidence
-	Partitions map[string][]int32
-	Members    []string
-	Since      int64
-	Background bool
-	Text       sentence.Diagnosis
+	Kind         Kind
+	Severity     Severity
+	Confidence   rebalance.Confidence
+	Partitions   map[string][]int32
+	Members      []string
+	Since        int64
+	SinceIsBound bool
+	Messages     measure.Value
+	Background   bool
+	Text         sentence.Diagnosis
 
 	rule *rule
 }
@@ -45,13 +49,16 @@ type Report struct {
 	Unchecked []string  // each condition that could not be checked, with the reason
 }
 
-// byDuration returns the severity of a condition that has lasted for the given time.
-func byDuration(lasted, warningAfter, criticalAfter int64) Severity {
+// byDuration returns the severity of a condition that has lasted for the given time. If the time is only a bound that
+// does not prove a problem, it also reports the subject, such as "the stall", as not checked.
+func (d *diagnosis) byDuration(subject string, lasted measure.Value, warningAfter, criticalAfter int64) Severity {
 	switch {
-	case lasted >= criticalAfter:
+	case lasted.Reaches(criticalAfter):
 		return Critical
-	case lasted >= warningAfter:
+	case lasted.Reaches(warningAfter):
 		return Warning
+	case !lasted.IsBelow(warningAfter):
+		d.notChecked("the age of " + subject + " (it may be older than kraftside has observed)")
 	}
 	return Info
 }

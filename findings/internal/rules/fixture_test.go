@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
@@ -80,14 +81,14 @@ func (d *diagnosis) subscribe(topic string) {
 func (d *diagnosis) stall(partition int, messages, lasted int64) *lag.PartitionLag {
 	p := &d.lag.Partitions[partition]
 	p.State, p.Messages, p.CommittedAt, p.ReadRate = lag.Stalled, messages, now-lasted, 0
-	p.Age.Least, p.Age.Likely = lasted, lasted
+	p.Age = lag.Age{Least: lasted, Likely: lasted, Most: lasted}
 	d.offsets[partition].UnchangedSince = now - lasted
 	return p
 }
 
 func (d *diagnosis) fallBehind(partition int, writeRate float64, age int64) {
 	p := &d.lag.Partitions[partition]
-	p.State, p.WriteRate, p.AgeAtCommit = lag.FallingBehind, writeRate, age
+	p.State, p.Messages, p.WriteRate, p.AgeAtCommit = lag.FallingBehind, 500, writeRate, age
 }
 
 // starve assigns both partitions to member a, which has spent ten minutes on partition 1 while partition 0 waited.
@@ -149,7 +150,7 @@ func (d *diagnosis) withoutLag() { d.lag, d.tracksLag = nil, false }
 // These are arguments for samples of wording.
 var (
 	samplePartitions = map[string][]int32{"orders": {0, 1}}
-	sampleRates      = combinedRates{Consumed: 50, Produced: 100, AgeMs: 122_000}
+	sampleRates      = combinedRates{Consumed: 50, Produced: 100, Age: measure.Exact(122_000)}
 	sampleMembers    = []sentence.GroupMember{
 		{ID: "m1", ClientID: "payments-2", Host: "/10.0.0.2"}, {ID: "m2", InstanceID: "pod-0"}, {ID: "m3"},
 	}

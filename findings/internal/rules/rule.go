@@ -14,6 +14,8 @@ type rule struct {
 	Rank int
 	// Needs lists the inputs without which the check does not run.
 	Needs input
+	// Uses lists further inputs that the check examines if they are available.
+	Uses input
 	// Subject says what else reports the same problem, if anything does.
 	Subject Subject
 	// Explains lists the rules that must omit the partitions of this rule's findings. They call diagnosis.isExplained.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -28,9 +29,9 @@ func (d *diagnosis) checkCommitsOneShort() {
 	if d.Type == groups.Share || len(s.at) < 2 || len(s.at) < len(slices.Collect(d.lagging)) {
 		return
 	}
-	d.add(Finding{
-		Severity: byDuration(s.lasted, stallWarning, never), Confidence: rebalance.Likely, Partitions: s.partitions, Since: s.since,
-	}, describeCommitsOneShort(d.ID, len(s.at)))
+	f := s.finding(d.byDuration("the stall", s.lasted, stallWarning, never))
+	f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the messages have probably been processed
+	d.add(f, describeCommitsOneShort(d.ID, len(s.at)))
 }
 
 // describeCommitsOneShort describes a group whose lag stays at exactly one message in all of its partitions.

@@ -33,7 +33,7 @@ func (d *diagnosis) checkFallingBehind() {
 // be assigned partitions.
 func describeFallingBehind(group string, partitions map[string][]int32, r combinedRates, canScale bool) wording {
 	d := wording{
-		Summary:  human.Name(group) + " is falling behind in " + somePartitions(partitions) + ", with a lag of " + human.Seconds(r.AgeMs),
+		Summary:  human.Name(group) + " is falling behind in " + somePartitions(partitions) + ", with a lag of " + r.Age.Seconds(),
 		Evidence: r.evidence(),
 		Remedy:   "Speed up processing, or add partitions. More members alone will not help, because every partition already has its own member.",
 	}

@@ -3,6 +3,7 @@ package rules
 import (
 	"testing"
 
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -18,6 +19,8 @@ func TestFallingBehind(t *testing.T) {
 	},
 		describeFallingBehind("g", samplePartitions, sampleRates, true),
 		describeFallingBehind("g", samplePartitions, sampleRates, false),
-		describeFallingBehind("g", samplePartitions, combinedRates{1, 2, 90_000, map[string][]int32{"orders": {0}}}, true),
+		describeFallingBehind("g", samplePartitions, combinedRates{
+			Consumed: 1, Produced: 2, Age: measure.AtLeast(90_000), Starved: map[string][]int32{"orders": {0}},
+		}, true),
 	)
 }

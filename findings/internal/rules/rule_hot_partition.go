@@ -47,7 +47,7 @@ func (d *diagnosis) isHot(partition partitions, writeRate float64) bool {
 func describeHotPartition(group string, partition map[string][]int32, r combinedRates) wording {
 	return wording{
 		Summary: human.Name(group) + " is falling behind only in the hot partition " + somePartitions(partition) +
-			", with a lag of " + human.Seconds(r.AgeMs),
+			", with a lag of " + r.Age.Seconds(),
 		Evidence: r.evidence() + " No other partition of the topic receives more than half as many.",
 		Remedy:   "Spread the message keys more evenly, or speed up processing. More members cannot share one partition.",
 	}

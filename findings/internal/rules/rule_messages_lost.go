@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -20,14 +21,16 @@ var _ = define(rule{
 
 func (d *diagnosis) checkMessagesLost() {
 	if lost := d.partitionsWhere(func(p *lag.PartitionLag) bool { return p.Lost > 0 }); lost != nil {
-		d.add(Finding{Severity: d.unlessDormant(Critical), Partitions: lost}, describeMessagesLost(d.ID, d.lag.Lost, lost))
+		messages := measure.AtLeast(d.lag.Lost) // losses that the group has moved past count only if the tracker saw them
+		d.add(Finding{Severity: d.unlessDormant(Critical), Partitions: lost, Messages: messages},
+			describeMessagesLost(d.ID, messages, lost))
 	}
 }
 
 // describeMessagesLost describes messages that retention deleted before the group committed them.
-func describeMessagesLost(group string, messages int64, partitions map[string][]int32) wording {
+func describeMessagesLost(group string, messages measure.Value, partitions map[string][]int32) wording {
 	return wording{
-		Summary: "Kafka deleted " + human.Count(messages, "message") + " in " + somePartitions(partitions) + " before " +
+		Summary: "Kafka deleted " + messages.Count("message") + " in " + somePartitions(partitions) + " before " +
 			human.Name(group) + " committed past them",
 		Evidence: "The log start offset passed the committed offset.",
 		Remedy:   "Recover the messages from their source. If retention deleted them, increase it to stop further loss.",

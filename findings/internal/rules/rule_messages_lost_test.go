@@ -3,6 +3,7 @@ package rules
 import (
 	"testing"
 
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -11,14 +12,14 @@ func TestMessagesLost(t *testing.T) {
 		"deleted messages are not waiting": {func(d *diagnosis) {
 			d.empty(hour)
 			p := d.stall(0, 9, hour)
-			p.Lost, p.Age = 9, lag.Age{}
+			p.Lost, d.lag.Lost, p.Age = 9, 9, lag.Age{}
 		}, []string{"critical messagesLost"}},
-		"lost": {func(d *diagnosis) { d.lag.Partitions[0].Lost = 5 }, []string{"critical messagesLost"}},
+		"lost": {func(d *diagnosis) { d.lag.Partitions[0].Lost, d.lag.Lost = 5, 5 }, []string{"critical messagesLost"}},
 		"abandoned": {func(d *diagnosis) {
 			d.empty(24 * hour)
-			d.stall(0, 9, 24*hour).Lost, d.lag.Dormant = 5, true
+			d.stall(0, 9, 24*hour).Lost, d.lag.Lost, d.lag.Dormant = 5, 5, true
 		}, []string{"info messagesLost", "info noConsumers"}},
 	},
-		describeMessagesLost("g", 1200, samplePartitions),
+		describeMessagesLost("g", measure.AtLeast(1200), samplePartitions),
 	)
 }

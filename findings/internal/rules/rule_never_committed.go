@@ -57,7 +57,7 @@ func (d *diagnosis) checkNeverCommitted() {
 	}
 	if delivered != nil {
 		ids, owners := describeMembers(d.owners(delivered.sorted()))
-		d.add(Finding{Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt},
+		d.add(Finding{Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt, SinceIsBound: true},
 			describeReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners, len(d.offsets) > 0))
 		return
 	}
@@ -65,13 +65,13 @@ func (d *diagnosis) checkNeverCommitted() {
 	switch {
 	case since == 0 || d.now-since < firstCommitAfter:
 	case backlogged != nil:
-		d.add(Finding{Severity: Info, Partitions: backlogged.sorted(), Since: since},
+		d.add(Finding{Severity: Info, Partitions: backlogged.sorted(), Since: since, SinceIsBound: true},
 			describeBacklogWithoutCommit(d.ID, backlogged, messages, d.now-since))
 	case len(d.offsets) > 0 || d.isExplainedAnywhere():
 	case inDoubt:
-		d.add(Finding{Severity: Info, Since: since}, describeNeverCommitted(d.ID, d.now-since))
+		d.add(Finding{Severity: Info, Since: since, SinceIsBound: true}, describeNeverCommitted(d.ID, d.now-since))
 	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):
-		d.add(Finding{Severity: Info, Since: since}, describeNothingToConsume(d.ID, d.SubscribedTopics))
+		d.add(Finding{Severity: Info, Since: since, SinceIsBound: true}, describeNothingToConsume(d.ID, d.SubscribedTopics))
 	}
 }
 

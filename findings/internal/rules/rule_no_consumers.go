@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -26,14 +27,16 @@ func (d *diagnosis) checkNoConsumers() {
 	if len(d.Members) > 0 {
 		return
 	}
-	s := d.unexplainedStall()
+	s := d.stallToReport()
 	if s.partitions == nil {
 		return
 	}
-	f := Finding{Severity: Warning, Partitions: s.partitions, Since: s.since}
-	isBetweenCommits := d.commitsWithoutMembers() && s.lasted < activeCommits
-	if d.lag.Dormant || s.lasted < stallWarning || isBetweenCommits {
-		f.Severity = Info
+	f, warningAfter := s.finding(Info), int64(stallWarning)
+	if d.commitsWithoutMembers() {
+		warningAfter = activeCommits
+	}
+	if !d.lag.Dormant {
+		f.Severity = d.byDuration("the stall", s.lasted, warningAfter, never)
 	}
 	if d.commitsWithoutMembers() && f.Severity == Info {
 		d.add(f, describeBetweenCommits(d.ID, s.messages, s.lasted))
@@ -48,16 +51,16 @@ func (d *diagnosis) lastMemberTimedOut() bool {
 	})
 }
 
-// describeNoConsumers describes a group without members in which messages have waited for lastedMs. neverHadMembers is set if
+// describeNoConsumers describes a group without members in which messages have waited for the given time. neverHadMembers is set if
 // its consumers commit without joining. timedOut is set if the last member probably timed out.
-func describeNoConsumers(group string, messages, lastedMs int64, neverHadMembers, timedOut bool) wording {
+func describeNoConsumers(group string, messages, lasted measure.Value, neverHadMembers, timedOut bool) wording {
 	state := " has no members"
 	if neverHadMembers {
 		state = " has not committed a new offset"
 	}
 	d := wording{
 		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", human.Name(group), state,
-			human.Plural(messages, "message is", "messages are"), human.Seconds(lastedMs)),
+			messages.Plural("message is", "messages are"), human.Seconds(lasted.Least())),
 		Remedy: "Check that the application is running. If it has been retired, delete the group.",
 	}
 	if timedOut {
@@ -67,11 +70,11 @@ func describeNoConsumers(group string, messages, lastedMs int64, neverHadMembers
 	return d
 }
 
-// describeBetweenCommits describes a job that commits without joining the group, and has not committed a new offset for lastedMs.
-func describeBetweenCommits(group string, messages, lastedMs int64) wording {
+// describeBetweenCommits describes a job that commits without joining the group, and has not committed a new offset for the given time.
+func describeBetweenCommits(group string, messages, lasted measure.Value) wording {
 	return wording{
 		Summary: fmt.Sprintf("%s has not committed a new offset for %s, and has a lag of %s",
-			human.Name(group), human.Seconds(lastedMs), human.Count(messages, "message")),
+			human.Name(group), lasted.Seconds(), messages.Count("message")),
 		Evidence: mayCommitRarely,
 	}
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -31,6 +32,8 @@ func (d *diagnosis) checkOffsetsSkipped() {
 	d.addEvent(groups.OffsetsAdvancedWhileEmpty, func(e *groups.OffsetEvent, f *Finding) (text wording) {
 		if isPolled(e) {
 			f.Severity = Info // a job that runs between two polls looks the same
+		} else {
+			f.Messages = measure.Exact(e.Distance)
 		}
 		if !d.mayBeRetracted(e) {
 			f.Confidence, text = rebalance.Likely, sentence.OffsetsSkipped(d.ID, changeOf(e))

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -32,8 +33,9 @@ const clockTolerance = 10 * second
 func (d *diagnosis) checkOpenTransaction() {
 	// No record holds a consumer's isolation level, so a transaction is blamed only if the group has also stopped.
 	if s := d.stalled(func(p *lag.PartitionLag) bool { return p.Note == lag.OpenTransaction }); s.partitions != nil {
-		d.add(Finding{Severity: d.ifActive(s.severity()), Confidence: rebalance.Likely, Partitions: s.partitions, Since: s.since},
-			describeBlockedByTransaction(d.ID, s.partitions, s.lasted, d.blockingTransaction(&s)))
+		f := s.finding(d.ifActive(d.stallSeverity(&s)))
+		f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the transaction may abort its records
+		d.add(f, describeBlockedByTransaction(d.ID, s.partitions, s.lasted, d.blockingTransaction(&s)))
 	}
 }
 
@@ -59,12 +61,12 @@ type transaction struct {
 	TimeoutMs int32
 }
 
-// describeBlockedByTransaction describes partitions that have been stalled for lastedMs at an open transaction, which is nil if
+// describeBlockedByTransaction describes partitions that have been stalled for the given time at an open transaction, which is nil if
 // it has not been identified.
-func describeBlockedByTransaction(group string, partitions map[string][]int32, lastedMs int64, open *transaction) wording {
+func describeBlockedByTransaction(group string, partitions map[string][]int32, lasted measure.Value, open *transaction) wording {
 	d := wording{
 		Summary: human.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
-		Evidence: "The group has waited at the last stable offset for " + human.Seconds(lastedMs) +
+		Evidence: "The group has waited at the last stable offset for " + lasted.Seconds() +
 			", as consumers with isolation.level=read_committed do.",
 		Remedy: "Find the producer with kafka-transactions.sh describe-producers. If its transaction is hanging, abort it.",
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -16,9 +17,9 @@ func TestOpenTransaction(t *testing.T) {
 		},
 		"open transaction without a stall": {func(d *diagnosis) { d.lag.Partitions[0].Note = lag.OpenTransaction }, nil},
 	},
-		describeBlockedByTransaction("g", samplePartitions, 200_000, nil),
-		describeBlockedByTransaction("g", samplePartitions, 200_000, &transaction{"billing-1", 204_000, 900_000}),
-		describeBlockedByTransaction("g", samplePartitions, 200_000, &transaction{"billing-1", 204_000, 1<<31 - 1}),
+		describeBlockedByTransaction("g", samplePartitions, measure.Exact(200_000), nil),
+		describeBlockedByTransaction("g", samplePartitions, measure.Exact(200_000), &transaction{"billing-1", 204_000, 900_000}),
+		describeBlockedByTransaction("g", samplePartitions, measure.Exact(200_000), &transaction{"billing-1", 204_000, 1<<31 - 1}),
 	)
 }
 

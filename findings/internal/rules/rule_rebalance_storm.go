@@ -48,7 +48,7 @@ func (d *diagnosis) checkRebalanceStorm() {
 		if remedies := d.remediesSince(since); len(remedies) > 0 {
 			fix = remedies[0].Do
 		}
-		d.add(Finding{Severity: Warning, Since: since},
+		d.add(Finding{Severity: Warning, Since: since, SinceIsBound: true},
 			describeRebalanceStorm(d.ID, count, d.now-since, fix))
 	}
 }

@@ -7,18 +7,20 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
 var _ = define(rule{
 	Kind: "rebalanceWaiting", Stage: Stability, Rank: 50,
-	Needs: Members, Subject: OpenRebalance,
+	Needs: Members, Uses: Backlog, Subject: OpenRebalance,
 	Check: (*diagnosis).checkRebalanceWaiting,
 	Manual: manual{
 		Meaning: "A rebalance is waiting for members.",
 		Evidence: "The coordinator reports a classic rebalance in progress (a warning after 10 s, and critical after 30 " +
-			"s), or a member has not revoked its partitions for 30 s.",
+			"s), or a member has not revoked its partitions for 30 s. If kraftside did not see a classic rebalance " +
+			"begin, a stall makes it a warning or critical at the thresholds of `stuck`.",
 		Confirm: "`kafka-consumer-groups.sh --describe --state` keeps showing `PreparingRebalance`, " +
 			"`CompletingRebalance` or `Reconciling`.",
 		Fix: "Check whether a member is stuck processing a message, and restart it if so.",
@@ -36,7 +38,7 @@ func (d *diagnosis) checkRebalanceWaiting() {
 // checkRejoin reports a classic group's rebalance in progress.
 func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 	// The coordinator does not report which members have rejoined, so it may be waiting for any known member.
-	wait := classicWait{ElapsedMs: d.now - r.Since, ForAssignment: r.State == groups.CompletingRebalance}
+	wait := classicWait{Elapsed: measure.Exact(d.now - r.Since), ForAssignment: r.State == groups.CompletingRebalance}
 	var waitedFor []string
 	for _, m := range r.Members {
 		member := sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
@@ -50,13 +52,32 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 		waitedFor, wait.WaitedFor = append(waitedFor, m.MemberID), append(wait.WaitedFor, member)
 		wait.TimeoutMs = max(wait.TimeoutMs, d.Members[i].RebalanceTimeoutMs)
 	}
-	severity := byDuration(wait.ElapsedMs, normalRebalance, slowRebalance)
-	d.add(Finding{Severity: severity, Members: waitedFor, Since: r.Since}, describeClassicRebalanceWaiting(d.ID, wait))
+	f, evidence := Finding{Severity: Info, Members: waitedFor, Since: r.Since, SinceIsBound: r.Late}, ""
+	if r.Late {
+		wait.Elapsed, evidence = measure.AtLeast(d.now-r.Since), describeLateStart(d.sinceProgress())
+		// The rebalance hides any stall, and may be as old. An old commit alone proves nothing, because the group may be idle.
+		if s := d.unexplainedStall(); s.lasted.Reaches(stallWarning) {
+			f.Severity, f.Messages = d.stallSeverity(&s), s.messages
+			evidence += " Messages have been waiting for " + s.lasted.Seconds() + "."
+		}
+	}
+	if f.Severity == Info || wait.Elapsed.Reaches(slowRebalance) {
+		f.Severity = d.byDuration("the rebalance", wait.Elapsed, normalRebalance, slowRebalance)
+	}
+	text := describeClassicRebalanceWaiting(d.ID, wait)
+	text.Evidence = evidence
+	d.add(f, text)
 }
 
 // checkRevocation reports members that hold up a rebalance because they have not revoked their partitions.
 func (d *diagnosis) checkRevocation() {
-	if len(d.rebalances) == 0 || !d.rebalances[0].Open() || d.now-d.rebalances[0].StartedAt < slowRebalance {
+	if len(d.rebalances) == 0 {
+		if d.State == groups.Reconciling {
+			d.notChecked("the age of the rebalance (it began before kraftside observed the group)")
+		}
+		return
+	}
+	if !d.rebalances[0].Open() || d.now-d.rebalances[0].StartedAt < slowRebalance {
 		return
 	}
 	blocking := slices.DeleteFunc(slices.Clone(d.Members), func(m *groups.Member) bool {
@@ -64,14 +85,18 @@ func (d *diagnosis) checkRevocation() {
 	})
 	if since := d.rebalances[0].StartedAt; len(blocking) > 0 {
 		ids, members := describeMembers(blocking)
-		d.add(Finding{Severity: Warning, Members: ids, Since: since},
-			describeRevocationPending(d.ID, d.now-since, members, blocking[0].RebalanceTimeoutMs))
+		elapsed := measure.Exact(d.now - since)
+		if d.rebalances[0].Polled != nil {
+			elapsed = measure.AtLeast(d.now - since)
+		}
+		d.add(Finding{Severity: Warning, Members: ids, Since: since, SinceIsBound: !elapsed.IsExact()},
+			describeRevocationPending(d.ID, elapsed, members, blocking[0].RebalanceTimeoutMs))
 	}
 }
 
 // classicWait is the state of a classic group's rebalance in progress.
 type classicWait struct {
-	ElapsedMs int64
+	Elapsed measure.Value
 	// ForAssignment is set if all members have joined, and the group leader has yet to assign partitions.
 	ForAssignment bool
 	// Joining lists the new members. WaitedFor lists the members of the last generation, of which at least one has not
@@ -82,7 +107,7 @@ type classicWait struct {
 
 // describeClassicRebalanceWaiting describes a classic group's rebalance in progress.
 func describeClassicRebalanceWaiting(group string, w classicWait) wording {
-	text := human.Name(group) + " has been rebalancing for " + human.Seconds(max(0, w.ElapsedMs))
+	text := human.Name(group) + " has been rebalancing for " + w.Elapsed.Seconds()
 	if w.ForAssignment {
 		return wording{Summary: text + ", and the group leader has not assigned partitions yet"}
 	}
@@ -106,10 +131,19 @@ func describeClassicRebalanceWaiting(group string, w classicWait) wording {
 	return wording{Summary: text, Remedy: "Check whether a member is stuck processing a message."}
 }
 
-// describeRevocationPending describes a rebalance that has waited elapsedMs for members to revoke partitions.
-func describeRevocationPending(group string, elapsedMs int64, members []sentence.GroupMember, timeoutMs int32) wording {
+// describeLateStart returns the evidence for a rebalance whose start was not observed.
+func describeLateStart(sinceProgress measure.Value) string {
+	text := "The rebalance may have begun before kraftside first saw it."
+	if sinceProgress.Reaches(normalRebalance) {
+		text += " The group has committed no new offset for " + sinceProgress.Seconds() + "."
+	}
+	return text
+}
+
+// describeRevocationPending describes a rebalance that is waiting for members to revoke partitions.
+func describeRevocationPending(group string, elapsed measure.Value, members []sentence.GroupMember, timeoutMs int32) wording {
 	d := wording{
-		Summary: human.Name(group) + " has been rebalancing for " + human.Seconds(elapsedMs) + ", waiting for " +
+		Summary: human.Name(group) + " has been rebalancing for " + elapsed.Seconds() + ", waiting for " +
 			someMembers(members) + " to revoke partitions",
 		Remedy: "Check whether the member is stuck processing a message, and restart it if so.",
 	}

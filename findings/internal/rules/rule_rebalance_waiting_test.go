@@ -4,11 +4,27 @@ import (
 	"testing"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
 func TestRebalanceWaiting(t *testing.T) {
 	testRule(t, "rebalanceWaiting", cases{
+		"first look at an idle group": {func(d *diagnosis) {
+			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - second, Late: true}
+			d.offsets[0].UnchangedSince, d.offsets[1].UnchangedSince = now-100*second, now-hour
+		}, []string{"info rebalanceWaiting"}},
+		"first look at a stalled group": {func(d *diagnosis) {
+			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - second, Late: true}
+			d.stall(0, 9, 100*second)
+			d.stall(1, 9, 100*second)
+		}, []string{"warning rebalanceWaiting"}},
+		"first look at a crash loop": {func(d *diagnosis) {
+			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - second, Late: true}
+			d.stall(0, 9, hour)
+			d.depart("a", "a", "a")
+		}, []string{"critical crashLoop", "info rebalanceWaiting"}},
+		"first look at a revocation": {func(d *diagnosis) { d.State, d.rebalances = groups.Reconciling, nil }, nil},
 		"classic rebalance explains the stall": {func(d *diagnosis) {
 			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - minute}
 			d.stall(0, 9, hour)
@@ -20,8 +36,8 @@ func TestRebalanceWaiting(t *testing.T) {
 			d.rebalances[0].CompletedAt, d.Members[0].State = 0, groups.MemberUnrevokedPartitions
 		}, []string{"warning rebalanceWaiting"}},
 	},
-		describeClassicRebalanceWaiting("g", classicWait{ElapsedMs: 20_000, ForAssignment: true}),
-		describeClassicRebalanceWaiting("g", classicWait{ElapsedMs: 20_000, Joining: sampleMembers[:1], WaitedFor: sampleMembers[1:], TimeoutMs: 300_000}),
-		describeRevocationPending("g", 40_000, sampleMembers[:1], 300_000),
+		describeClassicRebalanceWaiting("g", classicWait{Elapsed: measure.Exact(20_000), ForAssignment: true}),
+		describeClassicRebalanceWaiting("g", classicWait{Elapsed: measure.Exact(20_000), Joining: sampleMembers[:1], WaitedFor: sampleMembers[1:], TimeoutMs: 300_000}),
+		describeRevocationPending("g", measure.Exact(40_000), sampleMembers[:1], 300_000),
 	)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -33,7 +34,7 @@ func (d *diagnosis) checkRecordsDropped() {
 	if d.Type != groups.Share {
 		return
 	}
-	f := Finding{Severity: Warning, Since: never}
+	f := Finding{Severity: Warning, Since: never, SinceIsBound: true}
 	var affected partitions
 	var last *lag.PartitionLag
 	var records int64
@@ -51,7 +52,7 @@ func (d *diagnosis) checkRecordsDropped() {
 		}
 	}
 	if affected != nil {
-		f.Partitions = affected
+		f.Partitions, f.Messages = affected, measure.AtLeast(records)
 		at := sentence.Position{Topic: last.Topic, Partition: last.Number, Offset: last.Dropped.Offset}
 		d.add(f, describeRecordsDropped(d.ID, records, affected, at, last.Dropped.Deliveries))
 	} else if !isKnown {

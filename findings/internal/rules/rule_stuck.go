@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -32,15 +33,16 @@ var _ = define(rule{
 })
 
 func (d *diagnosis) checkStuck() {
-	s := d.unexplainedStall()
+	s := d.stallToReport()
 	if s.partitions == nil {
 		return
 	}
 	members := d.owners(s.partitions)
 	ids, owners := describeMembers(members)
-	f := Finding{Severity: s.severity(), Partitions: s.partitions, Members: ids, Since: s.since}
+	f := s.finding(d.stallSeverity(&s))
+	f.Members = ids
 	d.add(f, describeStuck(d.ID, stuckFacts{
-		At: s.at, Messages: s.messages, LastedMs: s.lasted, Owners: owners, Share: d.Type == groups.Share,
+		At: s.at, Messages: s.messages, Lasted: s.lasted, Owners: owners, Share: d.Type == groups.Share,
 		Brief: f.Severity == Info, Recommits: d.recommits(&s), AdvancesElsewhere: d.advances(members, s.since),
 	}))
 }
@@ -48,7 +50,7 @@ func (d *diagnosis) checkStuck() {
 // recommits reports whether a stalled partition's unchanged offset was committed again well after the stall began.
 func (d *diagnosis) recommits(s *stall) bool {
 	return slices.ContainsFunc(d.offsets, func(o groups.CommittedOffset) bool {
-		return s.partitions.contains(o.Topic, o.Partition) && o.CommitTimestamp > max(o.UnchangedSince, s.since+s.lasted/2)
+		return s.partitions.contains(o.Topic, o.Partition) && o.CommitTimestamp > max(o.UnchangedSince, s.since+s.lasted.Least()/2)
 	})
 }
 
@@ -67,13 +69,13 @@ func (d *diagnosis) advances(members []*groups.Member, since int64) bool {
 	return len(members) > 0
 }
 
-// stuckFacts describes partitions in which messages have waited for LastedMs without a new commit.
+// stuckFacts describes partitions in which messages have waited for Lasted without a new commit.
 type stuckFacts struct {
-	At                 []sentence.Position
-	Messages, LastedMs int64
-	Owners             []sentence.GroupMember
-	Share              bool // members acknowledge records instead of committing offsets
-	Brief              bool // the stall is short enough to be the group's commit interval
+	At               []sentence.Position
+	Messages, Lasted measure.Value
+	Owners           []sentence.GroupMember
+	Share            bool // members acknowledge records instead of committing offsets
+	Brief            bool // the stall is short enough to be the group's commit interval
 	// Recommits is set if the same offset is still being committed. AdvancesElsewhere is set if the owners commit new
 	// offsets in other partitions.
 	Recommits, AdvancesElsewhere bool
@@ -85,7 +87,7 @@ const mayCommitRarely = "This is normal if the application commits rarely."
 func describeStuck(group string, s stuckFacts) wording {
 	d := wording{
 		Summary: fmt.Sprintf("%s has not advanced past %s for %s, with %s waiting",
-			human.Name(group), positions(s.At), human.Seconds(s.LastedMs), human.Count(s.Messages, "message")),
+			human.Name(group), positions(s.At), s.Lasted.Seconds(), s.Messages.Count("message")),
 		Remedy: "Check the consumer's log for a message that keeps failing (a poison pill), or take a thread dump to " +
 			"find a hung handler. If it is processing messages, it has stopped committing them.",
 	}
@@ -100,9 +102,9 @@ func describeStuck(group string, s stuckFacts) wording {
 	case s.Recommits:
 		d.Evidence += " The client keeps committing the same offset."
 	}
-	if s.Messages == int64(len(s.At)) && !s.Share {
+	if s.Messages == measure.Exact(int64(len(s.At))) && !s.Share {
 		d.Summary = fmt.Sprintf("%s has stayed exactly one message behind in %s for %s: either it commits one offset "+
-			"short, or it is stuck on the last message", human.Name(group), positions(s.At), human.Seconds(s.LastedMs))
+			"short, or it is stuck on the last message", human.Name(group), positions(s.At), s.Lasted.Seconds())
 		d.Remedy = "Check that the application commits the processed offset plus 1. If it does, check its log for a " +
 			"poison pill or a hung handler."
 	}
@@ -110,7 +112,7 @@ func describeStuck(group string, s stuckFacts) wording {
 	case s.Share:
 		d.Remedy = "Check that the members acknowledge records, and that none is holding a record that it cannot process."
 	case s.Brief:
-		d.Summary = fmt.Sprintf("%s has not committed past %s for %s", human.Name(group), positions(s.At), human.Seconds(s.LastedMs))
+		d.Summary = fmt.Sprintf("%s has not committed past %s for %s", human.Name(group), positions(s.At), s.Lasted.Seconds())
 		d.Evidence, d.Remedy = strings.TrimSpace(d.Evidence+" "+mayCommitRarely), ""
 	}
 	return d

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/measure"
 )
 
 var rewrite = flag.Bool("rewrite", false, "regenerate the golden files and docs/findings.md")
@@ -44,7 +46,7 @@ func testRule(t *testing.T, kind Kind, all cases, samples ...wording) {
 			assert.Equal(t, f.Kind == "offsetResetApplied" && f.Severity == Info, f.Background, name)
 			if f.Kind == kind {
 				isReported = true
-				fmt.Fprintf(&golden, "%s, %s\n", f.Severity, f.Confidence)
+				fmt.Fprintln(&golden, fieldsOf(&f))
 				write(f.Text)
 			}
 		}
@@ -59,6 +61,17 @@ func testRule(t *testing.T, kind Kind, all cases, samples ...wording) {
 		write(text)
 	}
 	requireFile(t, "testdata/"+string(kind)+".txt", golden.String())
+}
+
+func fieldsOf(f *Finding) string {
+	text := fmt.Sprint(f.Severity, ", ", f.Confidence)
+	if f.SinceIsBound {
+		text += ", since is a bound"
+	}
+	if f.Messages != (measure.Value{}) {
+		text += ", " + f.Messages.Count("message")
+	}
+	return text
 }
 
 func requireFile(t *testing.T, path, content string) {

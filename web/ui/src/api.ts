@@ -228,6 +228,8 @@ export interface Finding {
   partitions?: Record<string, Array<number>>;
   members?: Array<string>;
   since: string | null;
+  sinceIsBound?: boolean;
+  messages?: MessageCount;
   background?: boolean;
   summary: string;
   evidence?: string;
@@ -274,6 +276,8 @@ export interface GroupFinding {
   partitions?: Record<string, Array<number>>;
   members?: Array<string>;
   since: string | null;
+  sinceIsBound?: boolean;
+  messages?: MessageCount;
   background?: boolean;
   summary: string;
   evidence?: string;
@@ -480,6 +484,11 @@ export interface Member {
   classic?: ClassicClient;
   classicProtocol?: boolean;
   unparsable?: Array<string>;
+}
+
+export interface MessageCount {
+  value: number;
+  bound: string;
 }
 
 export interface MetadataHash {
@@ -794,6 +803,7 @@ export interface RebalanceMember {
 
 export interface Rebalancing {
   since: string;
+  sinceIsBound?: boolean;
   joining: Array<Client>;
   waitedFor: Array<Client>;
 }

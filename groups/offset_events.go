@@ -45,6 +45,12 @@ type OffsetEvent struct {
 	// PolledFrom is 0 unless the event was found by polling. The first change then happened between PolledFrom and
 	// First, and HadMembers and Epoch describe the group at one of those polls.
 	PolledFrom int64
+	// FromSince is when From was first committed, in Unix milliseconds. It is 0 unless the event is a member's rewind.
+	FromSince int64
+	// Unconfirmed is the part of Distance that members rewound, and that no later commit shows them consuming again.
+	Unconfirmed int64
+
+	open *openRewinds // nil if there are none
 }
 
 const (
@@ -88,19 +94,29 @@ func (s *Shard) FreezeOffsetEvents() map[string][]OffsetEvent {
 // returns the stored value.
 func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c committed) committed {
 	old, existed := t.get(partition)
+	hasBoth := existed && old.offset >= 0 && c.offset >= 0 // -1 means no offset
 	switch {
-	case !existed || old.offset < 0 || c.offset < 0 || !sameTopicID(old.detail, c.detail): // -1 means no offset
+	case !hasBoth || !sameTopicID(old.detail, c.detail):
 	case c.offset == old.offset:
 		c.since = old.since
 	case c.offset < old.offset:
-		s.recordOffsetEvent(g, OffsetsRewound, t, partition, old.offset, c)
-	case old.commitTimestamp <= g.emptySince():
-		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old.offset, c)
-	case g.emptySince() >= 0: // a second advance, so a consumer assigns partitions manually
-		s.retractJump(g)
+		s.recordOffsetEvent(g, OffsetsRewound, t, partition, old, c)
+	default:
+		s.advanceOffset(g, t, partition, old, c)
 	}
 	t.put(partition, c)
 	return c
+}
+
+// advanceOffset records what a commit that advances a partition's offset from old to c reveals.
+func (s *Shard) advanceOffset(g *group, t *topicOffsets, partition int32, old, c committed) {
+	s.settleRewinds(g, t, partition, c.offset)
+	switch {
+	case old.commitTimestamp <= g.emptySince():
+		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old, c)
+	case g.emptySince() >= 0: // a second advance, so a consumer assigns partitions manually
+		s.retractJump(g)
+	}
 }
 
 // retractJump removes the forward jump that was recorded since g became empty, if that is its latest event. It is
@@ -144,7 +160,8 @@ func (s *Shard) retractLateCommit(g *group) {
 // sameTopicID reports whether two commits may belong to the same topic, rather than to a topic and its re-created
 // successor.
 func sameTopicID(a, b *offsetDetail) bool {
-	return a == b || a == nil || b == nil || a.topicID.IsZero() || b.topicID.IsZero() || a.topicID == b.topicID
+	isUnknown := func(d *offsetDetail) bool { return d == nil || d.topicID.IsZero() }
+	return isUnknown(a) || isUnknown(b) || a.topicID == b.topicID
 }
 
 // emptySince returns when the group's last member left, in Unix milliseconds. It returns -1 if the group has members,
@@ -162,16 +179,20 @@ func (g *group) emptySince() int64 {
 }
 
 func (g *group) hasMembers() bool {
-	return g.classic != nil && len(g.classic.members) > 0 || g.modern != nil && len(g.modern.members) > 0
+	hasClassic := g.classic != nil && len(g.classic.members) > 0
+	return hasClassic || g.modern != nil && len(g.modern.members) > 0
 }
 
-// recordOffsetEvent records that a partition's offset changed from the given value to c.
-func (s *Shard) recordOffsetEvent(
-	g *group, kind OffsetEventKind, t *topicOffsets, partition int32, from int64, c committed,
-) {
+// recordOffsetEvent records that a partition's offset changed from old to c.
+func (s *Shard) recordOffsetEvent(g *group, kind OffsetEventKind, t *topicOffsets, partition int32, old, c committed) {
+	from := old.offset
 	e := OffsetEvent{
 		Kind: kind, First: c.since, RecordOffset: c.recordOffset, HadMembers: g.hasMembers(),
 		Topic: t.name.Value(), Partition: partition, From: from, To: c.offset, PolledFrom: s.cur.PolledFrom,
+	}
+	byMember := kind == OffsetsRewound && e.HadMembers
+	if byMember {
+		e.FromSince = old.since
 	}
 	if g.classic != nil {
 		e.Epoch = g.classic.generation
@@ -191,13 +212,16 @@ func (s *Shard) recordOffsetEvent(
 	if kind != OffsetsRemoved {
 		last.Distance += max(from-c.offset, c.offset-from)
 	}
+	if byMember {
+		last.awaitConfirmation(openRewind{e.Topic, partition, from, c.offset})
+	}
 	s.setOffsetEvents(g.id, events)
 }
 
 // covers reports whether the change that starts event next belongs to event e instead.
 func (e *OffsetEvent) covers(next *OffsetEvent) bool {
-	return e.Kind == next.Kind && e.Epoch == next.Epoch && e.HadMembers == next.HadMembers &&
-		next.First-e.Last <= offsetEventGap
+	isAlike := e.Kind == next.Kind && e.Epoch == next.Epoch && e.HadMembers == next.HadMembers
+	return isAlike && next.First-e.Last <= offsetEventGap
 }
 
 // setOffsetEvents replaces the events of a group ID, and emits the Effect that stores them.
@@ -221,6 +245,7 @@ func (s *Shard) setOffsetEvents(id string, events []OffsetEvent) {
 	for i := 0; i < len(events) && kafka.IsPolled(events[0].RecordOffset); i++ {
 		s.keys = wire.AppendVarlong(s.keys, events[i].PolledFrom)
 	}
+	s.keys = appendRewinds(s.keys, events)
 	value := s.keys[start:len(s.keys):len(s.keys)]
 	s.putOwn(rowOffsetEvents, s.idKey(id), value)
 }
@@ -256,6 +281,7 @@ func (s *Shard) restoreOffsetEvents(id string, value []byte) error {
 	for i := 0; i < len(events) && r.Len() > 0 && kafka.IsPolled(events[0].RecordOffset); i++ {
 		events[i].PolledFrom = r.Varlong()
 	}
+	readRewinds(&r, events)
 	if len(events) > 0 && r.OK() {
 		s.offsetEvents[id], s.frozenEvents = events, nil
 	}

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -110,6 +111,25 @@ func TestOffsetEvents(t *testing.T) {
 			}
 			require.Equal(t, c.want, got)
 		})
+	}
+}
+
+func TestOnlyConfirmedRewindsCountAsReread(t *testing.T) {
+	rewound := []string{classicWithMember, commitLine(1, 0, 64), commitLine(1, 1, 20), commitLine(2, 0, 34), commitLine(2, 1, 8)}
+	for name, c := range map[string]struct {
+		next   []string
+		reread int64
+		undone bool
+	}{
+		"no commit yet":          {nil, 0, false},
+		"the same offsets":       {[]string{commitLine(3, 0, 34), commitLine(3, 1, 8)}, 0, false},
+		"both consumed again":    {[]string{commitLine(3, 0, 40), commitLine(3, 1, 9), commitLine(4, 1, 10)}, 42, false},
+		"one late commit":        {[]string{commitLine(3, 0, 64), commitLine(3, 1, 9)}, 12, false},
+		"both were late commits": {[]string{commitLine(3, 0, 64), commitLine(3, 1, 25)}, 0, true},
+	} {
+		e := replayAll(t, slices.Concat(rewound, c.next)...).OffsetEvents("g")[0]
+		require.Equal(t, []any{int64(42), c.reread, c.undone}, []any{e.Distance, e.Reread(), e.Undone()}, name)
+		require.Equal(t, int64(1), e.FromSince, name)
 	}
 }
 

@@ -350,7 +350,7 @@ func (s *Shard) offsetTombstone(g *group, k offsetKey) {
 		old, _ := t.get(k.partition)
 		t.remove(k.partition)
 		removal := committed{offset: -1, recordOffset: s.cur.Offset, since: s.cur.Timestamp}
-		s.recordOffsetEvent(g, OffsetsRemoved, t, k.partition, old.offset, removal)
+		s.recordOffsetEvent(g, OffsetsRemoved, t, k.partition, old, removal)
 		s.out.Change |= OffsetsChanged
 		s.dropRecord(s.offsetKey(k))
 		if t.size == 0 {

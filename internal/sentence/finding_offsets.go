@@ -14,6 +14,7 @@ type OffsetChange struct {
 	From              Position
 	To                int64
 	Changes, Distance int64
+	Unconfirmed       int64 // the part of Distance that members are not known to consume again
 	RecordOffset      int64 // the first record in __consumer_offsets
 	Polled            bool  // the change is a difference between two polls, and has no record
 }
@@ -35,6 +36,15 @@ func (c OffsetChange) Evidence() string {
 
 // OffsetsRewound describes committed offsets that went backward.
 func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance bool) Diagnosis {
+	if c.Unconfirmed > 0 && c.Unconfirmed == c.Distance {
+		return Diagnosis{
+			Summary: fmt.Sprintf("The offsets of %s went back by %s, but no later commit shows that they were read again",
+				human.Name(group), human.Count(c.Distance, "message")),
+			Evidence: c.Evidence() + " A commit that arrives out of order repeats nothing. A member that seeks backward and " +
+				"catches up before its next commit looks the same.",
+		}
+	}
+	c.Distance -= c.Unconfirmed
 	if c.Polled {
 		return polledRewind(group, c, hadMembers)
 	}

@@ -17,6 +17,11 @@ func TestFindingOffsetsGolden(t *testing.T) {
 	change := func(to int64) OffsetChange {
 		return OffsetChange{From: Position{"orders", 1, 666}, To: to, Changes: 2, Distance: 1052, RecordOffset: 31}
 	}
+	unconfirmed := func(n int64) OffsetChange {
+		c := change(130)
+		c.Unconfirmed = n
+		return c
+	}
 	polled := func(c OffsetChange) OffsetChange {
 		c.Polled = true
 		return c
@@ -25,6 +30,7 @@ func TestFindingOffsetsGolden(t *testing.T) {
 		"OffsetsRewound": {
 			OffsetsRewound(g, change(130), false, false), OffsetsRewound(g, change(130), true, true),
 			OffsetsRewound(g, change(130), true, false),
+			OffsetsRewound(g, unconfirmed(1052), true, true), OffsetsRewound(g, unconfirmed(1000), true, true),
 			OffsetsRewound(g, polled(change(130)), false, false), OffsetsRewound(g, polled(change(130)), true, false),
 		},
 		"OffsetsOscillate": {OffsetsOscillate(g, change(130), 5)},

@@ -41,7 +41,8 @@ type Cost struct {
 	// no sidecar observed them. A change to it sends no event.
 	Recovery *Recovery `json:"recovery,omitempty"`
 	// RereadMessages is a lower bound on the messages that had to be read again, because offsets were rewound within a
-	// minute after the rebalance. It is absent if no retained offset event shows a rewind. A change to it sends no event.
+	// minute after the rebalance. It is absent unless a later commit confirmed a member's rewind, or the rewind
+	// happened in an empty group, and the offset event is still retained. A change to it sends no event.
 	RereadMessages int64 `json:"rereadMessages,omitempty"`
 	// SkippedMessages is the number of messages that were probably skipped, because offsets jumped forward within a
 	// minute after the rebalance left the group empty. It is absent if no retained offset event shows a jump.
@@ -120,7 +121,7 @@ func (c *Cost) addOffsetEvents(v *pipeline.View, r *rebalance.Rebalance) {
 		switch charged := chargedRebalance(v.Rebalances(r.Group), &e); {
 		case c == nil || charged == nil || charged.ID != r.ID:
 		case e.Kind == groups.OffsetsRewound:
-			c.RereadMessages += e.Distance
+			c.RereadMessages += e.Reread()
 		default:
 			c.SkippedMessages += e.Distance
 		}

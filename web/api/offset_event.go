@@ -59,8 +59,8 @@ type OffsetEvent struct {
 	To *int64 `json:"to"`
 	// Changes is the number of offset changes in all partitions.
 	Changes int64 `json:"changes"`
-	// Messages is the total distance that the offsets moved. For a rewind it is a lower bound, because a consumer
-	// advances before it commits. It is null unless the kind is rewound or skipped.
+	// Messages is the total distance that the offsets moved. A rewind by a late commit repeats no messages, so see
+	// [Cost.RereadMessages] for those. It is null unless the kind is rewound or skipped.
 	Messages *int64 `json:"messages"`
 	// Polled is present if the event was found by comparing polls. It is the range in which the first change happened.
 	Polled *Polled `json:"polled,omitempty"`
@@ -102,7 +102,7 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 	}
 	change := sentence.OffsetChange{
 		From: sentence.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
-		Changes: e.Changes, Distance: e.Distance, RecordOffset: int64(e.RecordOffset),
+		Changes: e.Changes, Distance: e.Distance, Unconfirmed: e.Unconfirmed, RecordOffset: int64(e.RecordOffset),
 		Polled: kafka.IsPolled(e.RecordOffset),
 	}
 	if change.Polled {
@@ -135,10 +135,11 @@ const chargeWindowMs = 60_000
 func chargedRebalance(list []*rebalance.Rebalance, e *groups.OffsetEvent) *rebalance.Rebalance {
 	// The epoch alone is ambiguous, because a re-created group repeats the epochs of its predecessor.
 	i := slices.IndexFunc(list, func(r *rebalance.Rebalance) bool { return !r.Replaced && r.ID.Offset < e.RecordOffset })
-	if i < 0 || e.Kind == groups.OffsetsRemoved || e.Oscillates() || list[i].Polled != nil {
+	hasCost := e.Kind != groups.OffsetsRemoved && !e.Oscillates()
+	if i < 0 || !hasCost || list[i].Polled != nil {
 		return nil
 	}
-	if r := list[i]; r.Epoch == e.Epoch && e.First-max(r.StartedAt, r.CompletedAt) <= chargeWindowMs {
+	if r := list[i]; r.Epoch == e.Epoch && e.MayFollow(r.CompletedAt) && e.First-max(r.StartedAt, r.CompletedAt) <= chargeWindowMs {
 		return r
 	}
 	return nil
@@ -158,7 +159,8 @@ func JoinOffsetEvents(lists ...[]OffsetEvent) []OffsetEvent {
 	byID := make(map[string]OffsetEvent)
 	for _, e := range slices.Concat(lists...) {
 		old, ok := byID[e.ID]
-		if !ok || e.Changes > old.Changes || e.Changes == old.Changes && old.RebalanceID == nil {
+		isBetter := e.Changes > old.Changes || e.Changes == old.Changes && old.RebalanceID == nil
+		if !ok || isBetter {
 			byID[e.ID] = e
 		}
 	}

@@ -70,6 +70,7 @@ func isPolled(e *groups.OffsetEvent) bool { return kafka.IsPolled(e.RecordOffset
 func changeOf(e *groups.OffsetEvent) sentence.OffsetChange {
 	return sentence.OffsetChange{
 		From: sentence.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
-		Changes: e.Changes, Distance: e.Distance, RecordOffset: int64(e.RecordOffset), Polled: isPolled(e),
+		Changes: e.Changes, Distance: e.Distance, Unconfirmed: e.Unconfirmed,
+		RecordOffset: int64(e.RecordOffset), Polled: isPolled(e),
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -19,7 +20,9 @@ var _ = define(rule{
 		Evidence: "A commit was lower than the previous offset. The count is a lower bound, because members consume " +
 			"before they commit. Only `info` if a member rewound by at most 15 s of traffic or one message per partition, " +
 			"as happens with a retried commit or an ordinary rebalance. If there are several rewinds, the latest warning " +
-			"takes precedence.",
+			"takes precedence. " +
+			"A member's rewind counts as repeated messages only once the partition's next commit is still below the " +
+			"previous offset, because a late commit changes no consumer's position.",
 		Confirm: "The evidence names the record in `__consumer_offsets`. The application's log shows whether it " +
 			"processed those offsets twice.",
 		Fix: "Check that the application commits its work before it revokes partitions, and whether it seeks backward " +
@@ -41,7 +44,13 @@ func (d *diagnosis) checkOffsetsRewound() {
 		if isSmall {
 			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
 		}
-		if isSmall && !isPolled(e) && !afterRebalance {
+		switch {
+		case e.Reread() == 0:
+			f.Confidence = rebalance.Likely
+		case e.HadMembers || len(d.Members) > 0: // a reset repeats nothing until a member starts
+			f.Messages = measure.AtLeast(e.Reread())
+		}
+		if looksLate := isSmall && e.Reread() == 0; looksLate && !isPolled(e) && !afterRebalance {
 			f.Partitions = nil
 			return describeCommitOutOfOrder(d.ID, changeOf(e))
 		}
@@ -53,7 +62,7 @@ func (d *diagnosis) checkOffsetsRewound() {
 // client retries after a coordinator change arrives after newer ones, and looks like such a rewind.
 func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
 	if d.lag == nil {
-		return false
+		return e.Undone()
 	}
 	// However low the rates are now, a commit advances by at least one message.
 	return e.Distance <= e.Changes || float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*lateCommit/second
@@ -62,7 +71,8 @@ func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
 // followsRebalance reports whether an event began within a minute after the rebalance that produced its epoch.
 func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
 	return slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
-		return r.Epoch == e.Epoch && r.StartedAt <= e.First && e.First-r.StartedAt <= minute
+		isSoonAfter := r.StartedAt <= e.First && e.First-r.StartedAt <= minute
+		return r.Epoch == e.Epoch && isSoonAfter && e.MayFollow(r.CompletedAt)
 	})
 }
 

@@ -9,8 +9,23 @@ import (
 
 func TestOffsetsRewound(t *testing.T) {
 	testRule(t, "offsetsRewound", cases{
+		"late commit": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, minute, 1, true)
+			d.events[0].Unconfirmed, d.lag.ReadRate = 10, 1
+		}, []string{"info offsetsRewound"}},
+		"late commit in log files, soon after a rebalance": {func(d *diagnosis) {
+			d.churn(1, 2)
+			d.rebalances[0].StartedAt, d.rebalances[0].CompletedAt = now-23*second, now-23*second
+			d.event(groups.OffsetsRewound, 0, 1, true)
+			d.events[0].Unconfirmed, d.events[0].FromSince = 10, now-2*second
+			d.withoutLag()
+		}, []string{"info offsetsRewound"}},
+		"large rewind without confirmation": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, minute, 1, true)
+			d.events[0].Unconfirmed = 10
+		}, []string{"warning offsetsRewound"}},
 		"rewind": {func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true) }, []string{"warning offsetsRewound"}},
-		"retried commit": {
+		"small rewind": {
 			func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
 		},
 		"retried commit after a reset": {func(d *diagnosis) {
@@ -37,6 +52,7 @@ func TestOffsetsRewound(t *testing.T) {
 		"rewind by one message on a quiet topic": {func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, 4*minute, 1, true)
 			d.events[0].To, d.events[0].Distance, d.lag.ReadRate, d.lag.WriteRate = 19, 1, 0, 0
+			d.events[0].Unconfirmed = 1
 		}, []string{"info offsetsRewound"}},
 	},
 		describeCommitOutOfOrder("g", sentence.OffsetChange{From: samplePositions[0], To: 23, Changes: 1, Distance: 2}),

@@ -47,7 +47,8 @@ func (n *Notifier) load() {
 	}
 	for name := range n.queues {
 		n.queues[name] = slices.DeleteFunc(s.Queues[name], func(m *message) bool {
-			return m == nil || len(m.Severities) == 0 || time.Since(m.At) >= maxAge && !m.Resolved
+			isCorrupt := m == nil || len(m.Severities) == 0
+			return isCorrupt || time.Since(m.At) >= maxAge && !m.Resolved
 		})
 	}
 	n.resolved = slices.DeleteFunc(s.Resolved, func(r *resolution) bool {

@@ -101,7 +101,8 @@ func compile(expression string) *regexp.Regexp {
 }
 
 func (o *Observation) selects(group string) bool {
-	return (o.include == nil || o.include.MatchString(group)) && (o.exclude == nil || !o.exclude.MatchString(group))
+	isIncluded := o.include == nil || o.include.MatchString(group)
+	return isIncluded && (o.exclude == nil || !o.exclude.MatchString(group))
 }
 
 // link returns the URL of a view of the web UI.

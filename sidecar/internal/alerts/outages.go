@@ -63,13 +63,16 @@ func recentOutages(v *pipeline.View, now int64) (all outages) {
 func (all outages) mutes(began, now int64) bool {
 	return slices.ContainsFunc(all, func(o outage) bool {
 		during := o.down-fencingDelay <= began && began <= o.up+recoveryTime
-		return during && (now < min(o.up, o.down+maxMute) || o.up <= now && now < o.up+recoveryTime)
+		isDown, isRecovering := now < min(o.up, o.down+maxMute), o.up <= now && now < o.up+recoveryTime
+		return during && (isDown || isRecovering)
 	})
 }
 
 // mayHaveCaused reports whether an outage may have caused a rebalance that began at the given time.
 func (all outages) mayHaveCaused(began int64) bool {
 	return slices.ContainsFunc(all, func(o outage) bool {
-		return o.down-fencingDelay <= began && began <= o.down+recoveryTime || o.up <= began && began <= o.up+recoveryTime
+		atFailure := o.down-fencingDelay <= began && began <= o.down+recoveryTime
+		atReturn := o.up <= began && began <= o.up+recoveryTime
+		return atFailure || atReturn
 	})
 }

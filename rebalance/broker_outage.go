@@ -3,66 +3,12 @@ package rebalance
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// This file attributes to a broker the rebalances that appear to originate in the clients.
-
-// noteSilent remembers a member that left a classic group if it may have been silent for its session timeout. since is
-// the start of the previous generation, in Unix milliseconds.
-func (x *extractor) noteSilent(m *groups.Member, since int64) {
-	if x.n.ProtocolType != "consumer" || m.Classic == nil || m.Classic.Streams != nil || since == 0 {
-		return // Connect workers and Streams instances time out routinely
-	}
-	alive, session := max(since, x.lastRead(m, since).commit), int64(m.SessionTimeoutMs)
-	if session > 0 && x.op.timestamp-alive >= session {
-		x.b.Silent = append(x.b.Silent, departure{Member: m.ID, Name: memberName(m), Alive: alive, Session: session})
-	}
-}
-
-// silentMembers reclassifies the departures from a classic group that coincide with a coordinator change as timeouts.
-func (s *settlement) silentMembers() {
-	for i := range s.b.Silent {
-		d := &s.b.Silent[i]
-		if !s.force && !s.e.passed(s.b.time-d.Session) {
-			s.open = true
-			return
-		}
-		at := slices.IndexFunc(s.causes, func(c Cause) bool { return c.Kind == MemberLeft && c.Member == d.Member })
-		// The generation completes only after the other members have noticed the removal and rejoined.
-		if trigger := s.failover(d, d.Session, 2*commitInterval); trigger != nil && at >= 0 {
-			c := &s.causes[at]
-			c.Kind, c.Trigger, c.Summary = MemberTimedOut, trigger, sentence.MemberTimedOutAfter(d.Name, trigger.Summary)
-		}
-	}
-}
-
-// failover returns the coordinator change after which a departed member timed out, or nil if there was none. A new
-// coordinator restarts every session timer, so a member that never reaches it is removed one session timeout later.
-// session is that timeout, and tolerance is how much later the removal may be recorded, both in milliseconds.
-func (s *settlement) failover(d *departure, session, tolerance int64) *Trigger {
-	elections := s.e.past.Elections(s.b.id.Partition)
-	for i := range elections {
-		moved := elections[i].Image.AppendTime
-		if waited := s.b.time - moved; d.Alive > 0 && moved > d.Alive && moved <= s.waitingAt() &&
-			waited >= session && waited < session+tolerance {
-			return movedTrigger(&elections[i])
-		}
-	}
-	return nil
-}
-
-// CoordinatorChange returns the description of the coordinator change after which a member timed out, or "" if the
-// cause is no such timeout.
-func (c *Cause) CoordinatorChange() string {
-	if c.Kind != MemberTimedOut || c.Trigger == nil {
-		return ""
-	}
-	return c.Trigger.Summary
-}
+// This file attributes to a broker the rebalances of classic groups that appear to originate in the clients.
 
 // brokerAvailability looks for the last time since a classic group's previous generation that a broker went down or
 // came back, and so changed the replica racks that clients see. Metadata responses omit fenced brokers, and with them

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -35,8 +36,8 @@ type facts struct {
 	// Broken is the reason why the preceding records are unreliable, or empty if they are reliable.
 	Broken     string       `cbor:"Broken"`
 	Recorded   []Cause      `cbor:"Recorded"` // causes that the operation itself proves
-	Departures []departure  `cbor:"Departures"`
-	Silent     []departure  `cbor:"Silent"` // members of a classic group that may have timed out
+	Departures []departed   `cbor:"Departures"`
+	Silent     []departed   `cbor:"Silent"` // members of a classic group that may have timed out
 	Regexes    []regexStep  `cbor:"Regexes"`
 	Hash       *hashStep    `cbor:"Hash"`
 	Legacy     []legacyStep `cbor:"Legacy"`
@@ -382,8 +383,8 @@ type settlement struct {
 	force, due bool
 	open       bool // the result depends on metadata that has not been read yet
 	causes     []Cause
-	timeouts   []timeout
-	verdict    *Hash // verdict on the bump's hash; nil if it has none
+	timeouts   []departure.Departure // the departures whose pauses began with a timeout
+	verdict    *Hash                 // verdict on the bump's hash; nil if it has none
 }
 
 // run collects the causes of the epoch bump, most decisive first: the events recorded in the coordinator operation
@@ -432,8 +433,8 @@ func (e *Explainer) conclude(b *bump, s *settlement) {
 	if i < 0 {
 		return // the limits dropped the rebalance, but the baseline for the next one is set
 	}
-	for _, out := range s.timeouts {
-		t.backdate(i, out)
+	for n := range s.timeouts {
+		t.backdate(i, &s.timeouts[n])
 	}
 	n := t.edit(t.rebalances[i])
 	n.Settled, n.Causes = true, s.causes

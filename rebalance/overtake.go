@@ -43,7 +43,7 @@ func (b *bump) setBack(latest int64) {
 	}
 	b.time -= back
 	shift(&b.Subscribed, &b.OtherRelease)
-	for _, list := range [][]departure{b.Departures, b.Silent} {
+	for _, list := range [][]departed{b.Departures, b.Silent} {
 		for i := range list {
 			shift(&list[i].Alive, &list[i].Since, &list[i].Committed)
 		}

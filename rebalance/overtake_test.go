@@ -99,13 +99,13 @@ func TestClassicGroupWithSkewedClock(t *testing.T) {
 
 func TestSetBackKeepsIntervals(t *testing.T) {
 	b := bump{time: 1000, seenClock: 100, facts: facts{
-		Subscribed: 910, OtherRelease: 920, Departures: []departure{{Alive: 930, Committed: 930}},
-		Silent: []departure{{Alive: 940}}, Classic: &classicStep{Since: 950, Time: 1000}, Polled: &polledStep{Notice: 5},
+		Subscribed: 910, OtherRelease: 920, Departures: []departed{{Alive: 930, Committed: 930}},
+		Silent: []departed{{Alive: 940}}, Classic: &classicStep{Since: 950, Time: 1000}, Polled: &polledStep{Notice: 5},
 	}}
 	b.setBack(160)
 	require.EqualValues(t, 100, b.time)
 	require.Equal(t, facts{
-		Subscribed: 10, OtherRelease: 20, Departures: []departure{{Alive: 30, Committed: 30}},
-		Silent: []departure{{Alive: 40}}, Classic: &classicStep{Since: 50, Time: 100}, Polled: &polledStep{Notice: 905},
+		Subscribed: 10, OtherRelease: 20, Departures: []departed{{Alive: 30, Committed: 30}},
+		Silent: []departed{{Alive: 40}}, Classic: &classicStep{Since: 50, Time: 100}, Polled: &polledStep{Notice: 905},
 	}, b.facts)
 }

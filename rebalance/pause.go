@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/departure"
 )
 
 // Pause is a period during which some partitions were not consumed, or some tasks did not run. A pause is attributed to
@@ -70,11 +71,7 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 	for _, m := range x.diff.left {
 		last := x.lastRead(m, since)
 		p := x.stopped(m, last, PauseLeft)
-		if reason, timeout := expired(at, last.commit, int64(m.SessionTimeoutMs), int64(m.RebalanceTimeoutMs)); timeout > 0 {
-			p.timedOut(reason, timeout, at)
-			waited = min(waited, p.From)
-		} else if session := int64(m.SessionTimeoutMs); x.abandoned(m, last) {
-			p.timedOut(PauseSilent, session, since+session)
+		if d := departure.Explain(x.classicEvidence(m, last)); p.timedOut(&d) {
 			waited = min(waited, p.From)
 		}
 		p.Partitions = outside(p.Partitions, kept)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
@@ -187,7 +188,7 @@ func (x *extractor) polledTopics() {
 	slices.Sort(topics)
 	x.b.Polled = &polledStep{
 		Topics: slices.Compact(topics), Proof: x.proof,
-		Notice: longestSession, Racks: !explained,
+		Notice: departure.LongestSession, Racks: !explained,
 	}
 	if after.Type == groups.Classic { // the leader notices changes, and not the coordinator
 		x.b.Polled.Notice, x.b.Polled.Racks = metadataMaxAge, !explained && rejoinsOnRacks(before)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -74,7 +75,7 @@ func (s *settlement) trigger(topic string, change *Evidence) *Trigger {
 // The result is nil if the records do not show which case applies.
 func (s *settlement) outlyingEviction(topic string, change *Evidence) *eviction {
 	// The hash was still cached at the previous bump, and a member sends a heartbeat within its session.
-	since := max(s.b.Hash.Was.Time, s.b.time-longestSession)
+	since := max(s.b.Hash.Was.Time, s.b.time-departure.LongestSession)
 	if at := s.e.past.AsOf(since).Provenance(); at.AppendTime > since || at.Offset < s.e.past.Complete() {
 		return nil // an earlier eviction may have been forgotten
 	}

@@ -63,6 +63,7 @@ var layers = map[string]layer{
 	"internal/consumerprotocol": {
 		why:     "inspects the encoding of classic consumers' subscriptions and assignments",
 		imports: []string{"internal/wire"}, pure: true},
+	"internal/departure": {why: "determines why a member may have left its group, and recognizes a client that returns", pure: true},
 	"internal/clients": {
 		why:     "recognizes client libraries, and describes their settings and features",
 		imports: []string{"internal/consumerprotocol"}, pure: true},
@@ -257,7 +258,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/clients", "internal/kafka", "internal/fault", "internal/human", "internal/sentence"}
+var everywhere = []string{"internal/clients", "internal/departure", "internal/kafka", "internal/fault", "internal/human", "internal/sentence"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

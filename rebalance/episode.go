@@ -3,7 +3,6 @@ package rebalance
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
@@ -55,88 +54,67 @@ func Episodes(list []*Rebalance) (all []Episode) {
 // splitEpisodes returns the episodes of the given rebalances. Both the input and the result are ordered oldest first.
 // libraries holds the client libraries that the group may use.
 func splitEpisodes(past []*Rebalance, libraries clients.Set) []episode.Episode {
-	timeouts := make(map[departureKey]*Pause)
-	for _, r := range past {
-		for i := range r.Pauses {
-			if p := &r.Pauses[i]; p.Timeout > 0 {
-				timeouts[departureKey{p.Member, p.Epoch}] = p
-			}
-		}
-	}
-	steps := make([]episode.Step, len(past))
-	var previous *Rebalance
-	for i, r := range past {
-		steps[i], previous = r.step(previous, libraries, timeouts), r
+	t, steps := newTimeline(past, libraries), make([]episode.Step, len(past))
+	for i := range past {
+		steps[i] = t.step(i)
 	}
 	return episode.Split(steps)
 }
 
-// departureKey identifies a member's departure by the member ID and the epoch that removed it.
-type departureKey struct {
-	member string
-	epoch  int32
-}
-
-// step returns the facts that determine the rebalance's episode. previous is the preceding rebalance, or nil. timeouts
-// holds the pauses of the members that timed out.
-func (r *Rebalance) step(previous *Rebalance, libraries clients.Set, timeouts map[departureKey]*Pause) episode.Step {
+// step returns the facts that determine the episode of past[i].
+func (t *timeline) step(i int) episode.Step {
+	r := t.past[i]
 	s := episode.Step{
 		Type: r.Type, ProtocolType: r.ProtocolType, StartedAt: r.StartedAt, CompletedAt: r.CompletedAt,
-		FollowsUp: previous != nil && r.followsUp(previous), MembershipOnly: r.isMembershipOnly(),
-		EmptiesGroup: r.emptiesGroup(),
-		StartsGroup:  len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Joined }),
+		FollowsUp: i > 0 && r.followsUp(t.past[i-1]),
 	}
-	if r.Polled != nil {
-		s.MembershipOnly, s.StartsGroup, s.EmptiesGroup = false, false, false
-		return s // package episode would draw conclusions from the times of the polls
+	if r.Polled == nil { // otherwise package episode would draw conclusions from the times of the polls
+		s.MembershipOnly, s.EmptiesGroup = r.isMembershipOnly(), r.emptiesGroup()
 	}
-	if r.RecordsMissing && r.Epoch > r.PreviousEpoch+1 {
-		s.StartsGroup = false
-		return s // its members may have joined or left in any of the missed epochs
+	if !r.showsMemberChanges() {
+		return s
 	}
-	for i := range r.Members {
-		m := &r.Members[i]
+	for n := range r.Members {
+		m := &r.Members[n]
 		if m.Left {
-			l := episode.Leaver{
-				Member: r.withTimeouts(m, libraries), FailedToRevoke: previous != nil && r.removedForNotRevoking(m, previous),
-			}
-			l.BlockedJoin = r.waitedOutJoin(m)
-			if p := timeouts[departureKey{m.MemberID, r.Epoch}]; p != nil && p.Reason == PauseSilent {
-				l.ExpiredSessionMs = p.Timeout
-			} else {
-				l.PollExpired = p != nil
-			}
-			for i := range r.Causes {
-				if c := &r.Causes[i]; c.Member == m.MemberID && c.CoordinatorChange() != "" {
-					l.CoordinatorChange = c.CoordinatorChange()
-				}
+			l := turnover.Leaver{Member: t.withTimeouts(r, m), Departure: t.departure(i, m)}
+			if failover := r.failoverOf(m); failover != nil {
+				l.CoordinatorChange = failover.Summary
 			}
 			s.Left = append(s.Left, l)
 		}
 		if m.Joined {
-			s.Joined = append(s.Joined, r.withTimeouts(m, libraries))
+			s.Joined = append(s.Joined, t.withTimeouts(r, m))
 		}
 	}
 	return s
 }
 
-// withTimeouts describes a member of the rebalance for package turnover. group holds the client libraries that the
-// group as a whole may use.
-func (r *Rebalance) withTimeouts(m *Member, group clients.Set) turnover.Member {
-	libraries := r.librariesOf(m).Narrow(group)
+// withTimeouts describes a member of r for package turnover.
+func (t *timeline) withTimeouts(r *Rebalance, m *Member) turnover.Member {
+	libraries := t.librariesOf(r, m)
 	return turnover.Member{
 		GroupMember: m.Identity(), Libraries: libraries, Poll: libraries.PollLimit(m.RebalanceTimeoutMs),
 		SessionMs: m.SessionTimeoutMs,
 	}
 }
 
+// showsMemberChanges reports whether the members that joined or left did so in this epoch, rather than at some time
+// between two polls or in a missed epoch.
+func (r *Rebalance) showsMemberChanges() bool {
+	skipsEpochs := r.RecordsMissing && r.Epoch > r.PreviousEpoch+1
+	return r.Polled == nil && !skipsEpochs
+}
+
 // followsUp reports whether the rebalance is the next phase, or a direct consequence, of the previous rebalance.
 func (r *Rebalance) followsUp(previous *Rebalance) bool {
 	if r.Polled != nil || previous.Polled != nil {
-		return r.Polled != nil && previous.Polled != nil && previous.Unfinished && r.Kind() == FollowUp
+		bothPolled := r.Polled != nil && previous.Polled != nil
+		return bothPolled && previous.Unfinished && r.Kind() == FollowUp
 	}
 	next := r.Continues == previous.Epoch || r.Epoch == previous.Epoch+1 && r.Kind() == FollowUp
-	return next && r.Type == previous.Type || previous.breaksTopology() && r.emptiesGroup()
+	shutsDown := previous.breaksTopology() && r.emptiesGroup()
+	return next && r.Type == previous.Type || shutsDown
 }
 
 // breaksTopology reports whether a streams group's topics no longer match the group's topology, in which case the
@@ -159,20 +137,7 @@ func (r *Rebalance) emptiesGroup() bool {
 	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Left })
 }
 
-// waitedOutJoin reports whether a classic rebalance waited for member m for nearly all of its rebalance timeout. The wait
-// is known only from polling the coordinator. A member that had stopped would have been removed by its session timeout.
-func (r *Rebalance) waitedOutJoin(m *Member) bool {
-	waited, timeout := r.StartedAt-r.SeenAt, int64(m.RebalanceTimeoutMs)
-	return r.Type == groups.Classic && r.SeenAt > 0 && waited > int64(m.SessionTimeoutMs)+longWait &&
-		waited >= timeout-longWait && waited <= timeout+longWait
-}
-
-// removedForNotRevoking reports whether the rebalance removed member m because m blocked the previous rebalance: other
-// members waited for m to revoke partitions for its entire rebalance timeout.
-func (r *Rebalance) removedForNotRevoking(m *Member, previous *Rebalance) bool {
-	return previous.SupersededBy == r.Epoch && m.RebalanceTimeoutMs > 0 &&
-		r.StartedAt-previous.StartedAt >= int64(m.RebalanceTimeoutMs) &&
-		slices.ContainsFunc(previous.Members, func(other Member) bool {
-			return slices.ContainsFunc(other.WaitedFor, func(w Wait) bool { return w.MemberID == m.MemberID })
-		})
+// startsGroup reports whether the rebalance added the group's first members.
+func (r *Rebalance) startsGroup() bool {
+	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Joined })
 }

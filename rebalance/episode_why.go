@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -41,7 +42,7 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 		return sentence.BriefWorkerLeft(member)
 	case c.Kind == MemberLeft && classic: // for other group types, only the summary says if a timeout is ruled out
 		return sentence.MemberLeftOrTimedOut(member)
-	case c.CoordinatorChange() != "":
+	case c.followsFailover():
 		return sentence.MemberTimedOutAfter(member, c.CoordinatorChange())
 	case c.Kind == memberRackChanged:
 		return sentence.MemberChangedRack(member)
@@ -95,7 +96,7 @@ func (m *Member) Identity() sentence.GroupMember {
 // is found.
 func (r *Rebalance) timeAway(m *Member, all []*Rebalance) (ms int64, known bool) {
 	left := func(o Member) bool {
-		return o.Left && (o.MemberID == m.MemberID || o.InstanceID != "" && o.InstanceID == m.InstanceID)
+		return o.Left && departure.Compare(o.Identity(), m.Identity()) >= departure.SameInstance
 	}
 	for _, earlier := range all[slices.Index(all, r)+1:] {
 		if slices.ContainsFunc(earlier.Members, left) {

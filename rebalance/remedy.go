@@ -128,10 +128,11 @@ type pauseIndex struct {
 func (x *pauseIndex) add(pauses []Pause) (added []advice.Pause) {
 	for _, p := range pauses {
 		owner := x.owner(&p)
-		added = append(added, advice.Pause{
-			ID: len(x.byID), Owner: owner.Identity(), OwnerIsClassic: owner.SessionTimeoutMs > 0, TimeoutMs: p.Timeout,
-			PollTimedOut: p.Reason == PauseSlow, SessionTimedOut: p.Reason == PauseSilent,
-		})
+		a := advice.Pause{ID: len(x.byID), Owner: owner.Identity(), OwnerIsClassic: owner.SessionTimeoutMs > 0}
+		if p.Reason == PauseSilent {
+			a.ExpiredSessionMs = p.Timeout
+		}
+		added = append(added, a)
 		x.byID = append(x.byID, p)
 	}
 	return added

@@ -110,7 +110,7 @@ var layers = map[string]layer{
 		imports: []string{"groups", "rebalance/internal/turnover"}, pure: true},
 	"rebalance/internal/advice": {
 		why:     "finds the settings that would have avoided rebalances or shortened their pauses",
-		imports: []string{"groups", "rebalance/internal/episode"}, pure: true},
+		imports: []string{"groups", "rebalance/internal/episode", "rebalance/internal/turnover"}, pure: true},
 	"rebalance": {
 		why: "explains group epoch bumps from the records in both logs",
 		imports: []string{"brokerconfig", "groups", "groups/record", "topichash", "history", "image", "delta", "internal/rowvalue",

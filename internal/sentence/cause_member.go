@@ -32,6 +32,9 @@ type PollLimit struct {
 	Setting string
 }
 
+// IsHidden reports whether the client has a poll interval of unknown length.
+func (l PollLimit) IsHidden() bool { return !l.IsPollInterval && l.Setting != "" }
+
 func (l PollLimit) String() string {
 	if l.IsPollInterval {
 		return cmp.Or(l.Setting, "max.poll.interval.ms") + " (" + human.Millis(l.Ms) + ")"

@@ -60,8 +60,8 @@ func MembersInBrief(members ...GroupMember) []string {
 // shortIDLength is the minimum number of characters shown of an abbreviated member ID.
 const shortIDLength = 6
 
-// Key returns a copy of m with only the fields that MemberInBrief shows. The key stays the same when a process rejoins
-// with a new member ID.
+// Key returns a copy of m with only the fields that MemberInBrief shows. Members with equal keys have the same short
+// name. Package departure decides whether they are the same client.
 func (m GroupMember) Key() GroupMember {
 	switch {
 	case m.InstanceID != "":

@@ -9,8 +9,10 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
+	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
 // History is a group's current configuration and its past rebalances.
@@ -55,9 +57,8 @@ type Pause struct {
 	Owner sentence.GroupMember
 	// OwnerIsClassic is set if the owner used the classic protocol.
 	OwnerIsClassic bool
-	// PollTimedOut and SessionTimedOut say which timeout removed the owner, if any. TimeoutMs is its value.
-	PollTimedOut, SessionTimedOut bool
-	TimeoutMs                     int64
+	// ExpiredSessionMs is the session timeout that removed the owner, or 0 if none did.
+	ExpiredSessionMs int64
 }
 
 // Remedy is a setting that would have avoided some rebalances or made them cheaper.
@@ -105,40 +106,37 @@ func (h *History) addEpisode(r *Remedy, e *episode.Episode) {
 	}
 }
 
-// hasPause reports whether any pause that ended during the episode matches.
-func (h *History) hasPause(e *episode.Episode, matches func(Pause) bool) bool {
-	return slices.ContainsFunc(h.Rebalances[e.First:e.End], func(r Rebalance) bool {
-		return slices.ContainsFunc(r.Pauses, matches)
-	})
-}
-
-// owners returns the keys of the members whose departures started the matching pauses of an episode.
-func owners[K comparable](h *History, e *episode.Episode, matches func(Pause) bool, key func(sentence.GroupMember) K) map[K]bool {
-	keys := make(map[K]bool)
-	for _, r := range h.Rebalances[e.First:e.End] {
-		for _, p := range r.Pauses {
-			if matches(p) {
-				keys[key(p.Owner)] = true
+// addMembers records that remedy r would have avoided each episode in which it helps a member that rejoined. Client
+// settings do not help after a coordinator change. It returns those members, oldest episode first.
+func (h *History) addMembers(r *Remedy, helps func(*episode.Episode, *turnover.History) bool) (helped []*turnover.History) {
+	for i := range h.Episodes {
+		e, before := &h.Episodes[i], len(helped)
+		for n := range e.Members {
+			if m := &e.Members[n]; m.Returns > 0 && !e.CoordinatorChanged && helps(e, m) {
+				helped = append(helped, m)
 			}
 		}
+		if len(helped) > before {
+			h.addEpisode(r, e)
+		}
 	}
-	return keys
+	return helped
 }
 
 // affectedMembers collects the members that a remedy concerns, and the longest time any of them took. A consumer that
 // had several member IDs is listed once.
 type affectedMembers struct {
-	listed  map[sentence.GroupMember]bool
+	listed  map[departure.Key]bool
 	members []sentence.GroupMember
 	longest int64
 }
 
 func (c *affectedMembers) add(m sentence.GroupMember, ms int64) {
 	if c.listed == nil {
-		c.listed = make(map[sentence.GroupMember]bool)
+		c.listed = make(map[departure.Key]bool)
 	}
-	if key := m.Key(); !c.listed[key] {
-		c.members, c.listed[key] = append(c.members, key), true
+	if key := departure.Client(m); !c.listed[key] {
+		c.members, c.listed[key] = append(c.members, m.Key()), true
 	}
 	c.longest = max(c.longest, ms)
 }

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
+	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
 // restarts recommends static membership for rebalances caused by member restarts.
@@ -19,7 +21,7 @@ func (h *History) restarts() Remedy {
 	for i := range h.Episodes {
 		e := &h.Episodes[i]
 		// In a classic group, a slow member that rejoins looks like a restarted one.
-		if !h.Static && e.StaticMembershipHelps && !h.hasPause(e, func(p Pause) bool { return p.PollTimedOut }) {
+		if !h.Static && e.StaticMembershipHelps && !e.Members.AnySlow() {
 			h.addEpisode(&r, e)
 			members, away = max(members, e.Restarted, 1), max(away, e.Members.LongestRestart())
 			took = max(took, h.Rebalances[e.End-1].StartedAt-h.Rebalances[e.First].StartedAt)
@@ -41,25 +43,18 @@ func (h *History) slowMembers() Remedy {
 		return r
 	}
 	var slow affectedMembers
-	for i := range h.Episodes {
-		e, found := &h.Episodes[i], false
-		timedOut := owners(h, e, func(p Pause) bool { return p.PollTimedOut }, sentence.GroupMember.Key)
-		for n := range e.Members {
-			history := &e.Members[n]
-			m := &history.Member
-			if history.Returns > 0 && (timedOut[m.Key()] || history.Held) && m.Poll.Ms >= h.PollMs && m.Poll.IsPollInterval &&
-				!e.CoordinatorChanged {
-				slow.add(m.GroupMember, int64(m.Poll.Ms)+history.LongestAway)
-				found = true
-			}
-		}
-		if found {
-			h.addEpisode(&r, e)
-		}
+	for _, m := range h.addMembers(&r, h.exceededPollInterval) {
+		slow.add(m.Member.GroupMember, int64(m.Member.Poll.Ms)+m.LongestAway)
 	}
 	r.Text = sentence.RemedyForSlowMembers(
 		slow.members, h.Libraries.PollLimit(h.PollMs), h.Libraries.PollSettings(), slow.longest)
 	return r
+}
+
+// exceededPollInterval reports whether a member exceeded a poll interval that has not been raised since.
+func (h *History) exceededPollInterval(_ *episode.Episode, m *turnover.History) bool {
+	isCurrent := m.Member.Poll.IsPollInterval && m.Member.Poll.Ms >= h.PollMs
+	return isCurrent && (m.Stalls.Has(departure.PollTimeout) || m.Held())
 }
 
 // slowHandlers is the counterpart of slowMembers for libraries that have no background heartbeat.
@@ -69,54 +64,38 @@ func (h *History) slowHandlers() Remedy {
 		return r
 	}
 	var slow affectedMembers
-	for i := range h.Episodes {
-		e, found := &h.Episodes[i], false
-		timedOut := owners(h, e, h.isCurrentSessionTimeout, sentence.GroupMember.Key)
-		for n := range e.Members {
-			history := &e.Members[n]
-			if !e.CoordinatorChanged && history.MayHaveStalled() && timedOut[history.Member.Key()] {
-				slow.add(history.Member.GroupMember, h.Session.Ms+history.LongestAway)
-				found = true
-			}
-		}
-		if found {
-			h.addEpisode(&r, e)
-		}
+	for _, m := range h.addMembers(&r, h.stalledForSession) {
+		slow.add(m.Member.GroupMember, h.Session.Ms+m.LongestAway)
 	}
 	r.Text = sentence.RemedyForSlowHandlers(slow.members, h.session(true), h.Session, slow.longest)
 	return r
+}
+
+// stalledForSession reports whether a member may have kept running while the current session timeout expired.
+func (h *History) stalledForSession(_ *episode.Episode, m *turnover.History) bool {
+	return m.MayHaveStalled() && m.Stalls.Has(departure.SessionTimeout) && m.ExpiredSessionMs == h.Session.Ms
 }
 
 // lateStaticMembers recommends a longer session timeout for static members that returned after it had expired.
 func (h *History) lateStaticMembers() Remedy {
 	r, where := Remedy{Kind: "lateStaticMembers", raisesSession: true}, h.session(h.Classic)
 	var late affectedMembers
-	for i := range h.Episodes {
-		e, found := &h.Episodes[i], false
-		timedOut := owners(h, e, h.isCurrentSessionTimeout, func(m sentence.GroupMember) string { return m.InstanceID })
-		for n := range e.Members {
-			history := &e.Members[n]
-			instance := history.Member.InstanceID
-			unreleased := func(r Rebalance) bool { return slices.Contains(r.Unreleased, instance) }
-			if history.Returns > 0 && instance != "" && !history.Held && !e.CoordinatorChanged && timedOut[instance] &&
-				!slices.ContainsFunc(h.Rebalances[e.First:e.End], unreleased) {
-				where = h.session(history.Member.SessionMs > 0)
-				late.add(history.Member.GroupMember, history.LongestAway)
-				found = true
-			}
-		}
-		if found {
-			h.addEpisode(&r, e)
-		}
+	for _, m := range h.addMembers(&r, h.returnedLate) {
+		where = h.session(m.Member.SessionMs > 0)
+		late.add(m.Member.GroupMember, m.LongestAway)
 	}
 	r.Setting = sentence.SessionSetting(where.GroupType)
 	r.Text = sentence.RemedyForLateStaticMembers(late.members, late.longest, where, h.Session)
 	return r
 }
 
-// isCurrentSessionTimeout reports whether a pause was caused by a session timeout equal to the group's current timeout.
-func (h *History) isCurrentSessionTimeout(p Pause) bool {
-	return p.SessionTimedOut && p.TimeoutMs == h.Session.Ms
+// returnedLate reports whether a static member rejoined after the current session timeout had expired, and a longer
+// timeout would have kept it in the group.
+func (h *History) returnedLate(e *episode.Episode, m *turnover.History) bool {
+	instance := m.Member.InstanceID
+	expired := m.ExpiredSessionMs == h.Session.Ms && !m.Held()
+	unreleased := func(r Rebalance) bool { return slices.Contains(r.Unreleased, instance) }
+	return instance != "" && expired && !slices.ContainsFunc(h.Rebalances[e.First:e.End], unreleased)
 }
 
 // minSessionMs is the default minimum session timeout of classic groups. No remedy recommends a lower value.
@@ -136,7 +115,8 @@ func (h *History) deadMembers(raised bool) Remedy {
 		for i := e.First; i < e.End && !e.CoordinatorChanged; i++ {
 			var pauses []Pause
 			for _, p := range h.Rebalances[i].Pauses {
-				if h.isCurrentSessionTimeout(p) && p.Owner.ID != "" && p.Owner.InstanceID == "" && !back[p.Owner.Key()] {
+				dynamicOwner := p.Owner.ID != "" && p.Owner.InstanceID == ""
+				if p.ExpiredSessionMs == h.Session.Ms && dynamicOwner && !back[departure.Client(p.Owner)] {
 					dead.add(p.Owner, 0)
 					pauses, where = append(pauses, p), h.session(p.OwnerIsClassic)
 				}
@@ -154,11 +134,11 @@ func (h *History) deadMembers(raised bool) Remedy {
 
 // cameBack returns the keys of the members that rejoined during episode e, and may not have stopped at all. A shorter
 // session timeout would remove such members more often.
-func cameBack(e *episode.Episode) map[sentence.GroupMember]bool {
-	keys := make(map[sentence.GroupMember]bool)
+func cameBack(e *episode.Episode) map[departure.Key]bool {
+	keys := make(map[departure.Key]bool)
 	for i := range e.Members {
 		if h := &e.Members[i]; h.MayHaveStalled() {
-			keys[h.Member.Key()] = true
+			keys[departure.Client(h.Member.GroupMember)] = true
 		}
 	}
 	return keys

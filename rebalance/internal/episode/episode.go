@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
@@ -26,23 +27,8 @@ type Step struct {
 	MembershipOnly bool
 	// EmptiesGroup is set if the rebalance removed the group's last members.
 	EmptiesGroup bool
-	// StartsGroup is set if the group had no members before the rebalance.
-	StartsGroup bool
-	Joined      []turnover.Member
-	Left        []Leaver
-}
-
-// Leaver is a member that a rebalance removed from the group.
-type Leaver struct {
-	turnover.Member
-	// FailedToRevoke is set if the member blocked the preceding rebalance for its entire rebalance timeout.
-	FailedToRevoke bool
-	// BlockedJoin is set if a classic rebalance waited for the member until its rebalance timeout expired.
-	BlockedJoin bool
-	// ExpiredSessionMs, PollExpired and CoordinatorChange say which timeout removed the member; see turnover.Departure.
-	ExpiredSessionMs  int64
-	PollExpired       bool
-	CoordinatorChange string
+	Joined       []turnover.Member
+	Left         []turnover.Leaver
 }
 
 // Episode is a run of consecutive steps that a user would regard as a single event.
@@ -74,9 +60,6 @@ const (
 	// deploymentWindow is the longest gap between membership changes of the same deployment. Containers take time to
 	// start, and coordinators take time to notice that a member is gone.
 	deploymentWindow = 2 * 60_000
-	// firstJoin bounds how long the first members of a classic group wait for their generation, which is about
-	// group.initial.rebalance.delay.ms.
-	firstJoin = 10_000
 	// fewMembers is the minimum number of joining or leaving members for which a change is described as the group
 	// growing or shrinking, rather than member by member.
 	fewMembers = 3
@@ -103,7 +86,7 @@ func merge(steps []Step, first, end int, extends func(*Episode, *Step) bool) (al
 		}
 		e := &all[len(all)-1]
 		e.End, e.steps = i+1, steps[e.First:i+1]
-		e.trackMembers(steps[first:i], &steps[i])
+		e.trackMembers(&steps[i])
 	}
 	for i := range all {
 		all[i].summarize()
@@ -116,10 +99,12 @@ func merge(steps []Step, first, end int, extends func(*Episode, *Step) bool) (al
 // The exception is a step that also readmits an absent member, as when members take turns timing out.
 func (e *Episode) isDeployedWith(s *Step) bool {
 	last := &e.steps[len(e.steps)-1]
-	losesNewcomer := slices.ContainsFunc(s.Left, func(m Leaver) bool { return e.tracker.IsNewcomer(m.ID) })
-	return s.FollowsUp || canMigrate(last.Type, s.Type) && s.MembershipOnly && e.steps[0].MembershipOnly &&
-		s.StartedAt-max(last.StartedAt, last.CompletedAt) <= deploymentWindow &&
-		(!losesNewcomer || slices.ContainsFunc(s.Joined, e.tracker.IsAbsent))
+	changesMembers := s.MembershipOnly && e.steps[0].MembershipOnly && canMigrate(last.Type, s.Type)
+	soon := s.StartedAt-max(last.StartedAt, last.CompletedAt) <= deploymentWindow
+	losesNewcomer := slices.ContainsFunc(s.Left, func(l turnover.Leaver) bool { return e.tracker.IsNewcomer(l.Member.ID) })
+	scalesBackDown := losesNewcomer && !slices.ContainsFunc(s.Joined, e.tracker.IsAbsent)
+	sameDeployment := changesMembers && soon && !scalesBackDown
+	return s.FollowsUp || sameDeployment
 }
 
 // canMigrate reports whether a group can have both types during one deployment: the types are equal, or are classic
@@ -129,26 +114,11 @@ func canMigrate(from, to groups.Type) bool {
 	return from == to || slices.Contains(consumers, from) && slices.Contains(consumers, to)
 }
 
-// trackMembers records the members that joined or left in step s. preceding holds the known earlier steps.
-func (e *Episode) trackMembers(preceding []Step, s *Step) {
-	n := len(preceding)
-	d := turnover.Departure{At: s.StartedAt, MaxSilence: turnover.Unbounded, MaxPollGap: turnover.Unbounded}
-	if s.Type == groups.Classic && n >= 1 {
-		d.MaxSilence = s.StartedAt - preceding[n-1].StartedAt // every member was alive when that generation completed
-	}
-	if s.Type == groups.Classic && n >= 2 {
-		// A member must poll to join a generation. That can happen long before the generation completes, but not before
-		// the previous one does.
-		d.MaxPollGap = s.StartedAt - preceding[n-2].StartedAt
-	}
-	if s.Type == groups.Classic && n >= 1 && preceding[n-1].StartsGroup {
-		d.MaxPollGap = min(d.MaxPollGap, s.StartedAt-preceding[n-1].StartedAt+firstJoin)
-	}
-	for _, m := range s.Left {
-		d.Held = n >= 1 && m.FailedToRevoke
-		d.SessionMs, d.PollExpired, d.CoordinatorChange = m.ExpiredSessionMs, m.PollExpired, m.CoordinatorChange
-		e.CoordinatorChanged = e.CoordinatorChanged || m.CoordinatorChange != ""
-		e.tracker.Leave(m.Member, d)
+// trackMembers records the members that joined or left in step s.
+func (e *Episode) trackMembers(s *Step) {
+	for i := range s.Left {
+		e.CoordinatorChanged = e.CoordinatorChanged || s.Left[i].Likely.Has(departure.Failover)
+		e.tracker.Leave(&s.Left[i])
 	}
 	for _, m := range s.Joined {
 		e.tracker.Join(m, s.StartedAt)
@@ -172,21 +142,23 @@ func (e *Episode) summarize() {
 	classic := e.steps[0].Type == groups.Classic
 	outages, mayHaveRun := e.Members.Outages(classic)
 	e.MayHaveRun = mayHaveRun
+	first := &e.steps[0]
+	singleChange := len(e.steps) == 1 && first.MembershipOnly
 	switch {
 	case len(e.Members) == 1 && e.Members[0].Returns > 0:
 		h := &e.Members[0]
 		absence := h.Absence(classic)
 		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), absence)
-		if absence.WaitedForPredecessor() && e.Advice == "" && h.Member.InstanceID == "" {
+		if absence.WaitedForPredecessor() && !e.StaticMembershipHelps && h.Member.InstanceID == "" {
 			e.Advice = sentence.AdviseLeavingOnShutdown
 		}
 	case mayHaveRun:
 		e.Why = sentence.MembersWereAbsent(outages)
-	case len(e.steps) == 1 && e.steps[0].MembershipOnly && len(e.steps[0].Left) == 1 && e.steps[0].Left[0].BlockedJoin:
+	case singleChange && len(first.Left) == 1 && first.Left[0].Likely.Has(departure.JoinTimeout):
 		joined, _ := e.Members.JoinedAndLeft()
-		blocker := &e.steps[0].Left[0]
+		blocker := &first.Left[0].Member
 		e.Why = sentence.BlockedJoin(joined, blocker.GroupMember, blocker.Poll.Ms)
-	case len(e.steps) == 1 && e.steps[0].MembershipOnly && e.Joined+e.Left > 1 && !e.CoordinatorChanged:
+	case singleChange && e.Joined+e.Left > 1 && !e.CoordinatorChanged:
 		e.Why = sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
 	}
 }
@@ -204,6 +176,6 @@ func (e *Episode) needsStaticMembership() bool {
 	if e.Members.AnyExpiredRepeatedly() {
 		return false // a deployment restarts each member once, so this member is failing
 	}
-	return e.Members.Libraries().Supports(clients.InstanceID) && !e.CoordinatorChanged &&
-		e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning()
+	onlyRestarts := e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning() && !e.CoordinatorChanged
+	return onlyRestarts && e.Members.Libraries().Supports(clients.InstanceID)
 }

@@ -5,10 +5,11 @@
 package turnover
 
 import (
-	"math"
+	"cmp"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -20,22 +21,11 @@ type Member struct {
 	SessionMs int32 // set only for members that use the classic protocol
 }
 
-// Unbounded is the value of a duration's upper bound when no bound is known.
-const Unbounded = math.MaxInt64
-
-// Departure describes how a member left its group.
-type Departure struct {
-	At int64
-	// Held is set if the member was removed because it did not revoke its partitions in time.
-	Held bool
-	// MaxSilence is an upper bound on the time since the member's last heartbeat, and MaxPollGap on the time since its
-	// last poll. Either may be Unbounded.
-	MaxSilence, MaxPollGap int64
-	// SessionMs is the session timeout if its expiry best explains the time of the removal, and 0 otherwise. PollExpired
-	// is set if the rebalance timeout does.
-	SessionMs   int64
-	PollExpired bool
-	// CoordinatorChange describes the coordinator change after which the member timed out, or is empty.
+// Leaver is a member that a rebalance removed from the group.
+type Leaver struct {
+	Member Member
+	departure.Departure
+	// CoordinatorChange describes the coordinator change if the likely reasons include departure.Failover.
 	CoordinatorChange string
 }
 
@@ -44,20 +34,22 @@ type History struct {
 	Member      Member // as last seen
 	Returns     int    // how often the member rejoined
 	LongestAway int64  // the longest absence that ended with a return
-	Held        bool   // every departure was due to not revoking partitions in time
+	// ExpiredSessionMs is the session timeout that last removed the member, or 0 if none did.
+	ExpiredSessionMs int64
+	// Stalls holds the likely reasons of the member's departures since it last changed hosts. A process that was merely
+	// slow would still be on the same host.
+	Stalls departure.Reasons
 
 	new     bool // joined during the episode, and has not rejoined since
 	present bool
-	since   int64 // when the member last left
-	alive   bool  // it last rejoined with its old member ID, so it kept running
-	mixed   bool  // alive was true for some returns and false for others
-	// maxSilence and maxPollGap are the minimum of the corresponding Departure fields over all departures.
-	maxSilence, maxPollGap int64
-	last                   Departure // the most recent departure
+	alive   bool    // it last rejoined with its old member ID, so it kept running
+	mixed   bool    // alive was true for some returns and false for others
+	last    *Leaver // the most recent departure, or nil
+	// possible and always hold the reasons that are possible, and likely, for every departure. ever holds the reasons
+	// that are likely for any departure.
+	possible, always, ever departure.Reasons
 	// longestRestart is like LongestAway, but includes the session timeout that passed before a removal.
 	longestRestart int64
-	expired        bool // the session expired in some departure
-	notSlow        bool // the session expired in every departure
 }
 
 // Members holds the history of every member that joined or left.
@@ -66,109 +58,103 @@ type Members []History
 // Tracker builds Members from the joins and departures of an episode. The zero value is empty.
 type Tracker struct {
 	Members Members
-	// index holds the ascending indexes in Members under each key, because thousands of members may join or leave.
-	index map[key][]int
+	// present and absent index the members, because thousands of them may join or leave.
+	present index[string] // by member ID
+	absent  index[departure.Key]
 }
 
-// key is a value by which a History can be found.
-type key struct {
-	kind       keyKind
-	name, host string
-}
+// index holds ascending indexes in Tracker.Members under each key.
+type index[K comparable] map[K][]int
 
-type keyKind uint8
-
-const (
-	presentID keyKind = iota
-	absentID
-	absentInstance
-	absentClientOnHost
-	absentClient
-)
-
-// absentKeys returns the ways to recognize member m when it returns, most reliable first. A restarted container may have
-// a different address.
-func absentKeys(m *Member) []key {
-	keys := append(make([]key, 0, 4), key{kind: absentID, name: m.ID})
-	if m.InstanceID != "" {
-		keys = append(keys, key{kind: absentInstance, name: m.InstanceID})
-	}
-	return append(keys, key{absentClientOnHost, m.ClientID, m.Host}, key{kind: absentClient, name: m.ClientID})
-}
-
-func presentKey(id string) key { return key{kind: presentID, name: id} }
-
-// list adds Members[i] to the index under the given keys.
-func (t *Tracker) list(i int, keys ...key) {
-	if t.index == nil {
-		t.index = make(map[key][]int)
+func (x *index[K]) add(i int, keys ...K) {
+	if *x == nil {
+		*x = make(index[K])
 	}
 	for _, k := range keys {
-		at, _ := slices.BinarySearch(t.index[k], i)
-		t.index[k] = slices.Insert(t.index[k], at, i)
+		at, _ := slices.BinarySearch((*x)[k], i)
+		(*x)[k] = slices.Insert((*x)[k], at, i)
 	}
 }
 
-// unlist undoes list.
-func (t *Tracker) unlist(i int, keys ...key) {
+func (x index[K]) remove(i int, keys ...K) {
 	for _, k := range keys {
-		at, _ := slices.BinarySearch(t.index[k], i)
-		t.index[k] = slices.Delete(t.index[k], at, at+1)
+		at, _ := slices.BinarySearch(x[k], i)
+		x[k] = slices.Delete(x[k], at, at+1)
 	}
 }
 
-// Leave records that member m left the group. For each rebalance, call Leave for all departures before calling Join.
-func (t *Tracker) Leave(m Member, d Departure) {
+// Leave records that a member left the group, and retains l. For each rebalance, call Leave for all departures before
+// calling Join.
+func (t *Tracker) Leave(l *Leaver) {
 	i := len(t.Members)
-	if found := t.index[presentKey(m.ID)]; len(found) > 0 {
+	if found := t.present[l.Member.ID]; len(found) > 0 {
 		i = found[0]
-		t.unlist(i, presentKey(m.ID))
+		t.present.remove(i, l.Member.ID)
 	} else {
-		t.Members = append(t.Members, History{maxSilence: Unbounded, maxPollGap: Unbounded})
+		t.Members = append(t.Members, History{})
 	}
-	t.list(i, absentKeys(&m)...)
+	t.absent.add(i, departure.Keys(l.Member.GroupMember)...)
 	h := &t.Members[i]
-	h.Member, h.present, h.since = m, false, d.At
-	h.last, h.expired, h.notSlow = d, h.expired || d.SessionMs > 0, (h.notSlow || h.Returns == 0) && d.SessionMs > 0
-	h.Held = (h.Held || h.Returns == 0) && d.Held
-	h.maxSilence, h.maxPollGap = min(h.maxSilence, d.MaxSilence), min(h.maxPollGap, d.MaxPollGap)
+	if h.last == nil {
+		h.possible, h.always = l.Possible, l.Likely
+	}
+	h.Member, h.present, h.last = l.Member, false, l
+	h.possible, h.always = h.possible&l.Possible, h.always&l.Likely
+	h.ever, h.Stalls = h.ever|l.Likely, h.Stalls|l.Likely
+	h.ExpiredSessionMs = cmp.Or(l.expiredSession(), h.ExpiredSessionMs)
+}
+
+// expiredSession returns the session timeout if it most likely removed the member, and 0 otherwise.
+func (l *Leaver) expiredSession() int64 {
+	if !l.Likely.Has(departure.SessionTimeout) {
+		return 0
+	}
+	return l.Session.Ms
 }
 
 // Join records that a member joined at the given time, in Unix milliseconds. The member is either new or returning
 // after a departure.
 func (t *Tracker) Join(m Member, at int64) {
-	for _, k := range absentKeys(&m) {
-		if len(t.index[k]) == 0 {
-			continue
-		}
-		i := t.index[k][0]
-		h := &t.Members[i]
-		t.unlist(i, absentKeys(&h.Member)...)
-		t.list(i, presentKey(m.ID))
-		h.new = false
-		alive := m.ID == h.Member.ID
-		h.mixed = h.mixed || h.Returns > 0 && alive != h.alive
-		if h.alive = alive; !alive && m.Host != h.Member.Host {
-			h.maxSilence, h.maxPollGap = 0, 0 // a process that was merely slow would still be on the same host
-		}
-		h.Member, h.present, h.Returns, h.LongestAway = m, true, h.Returns+1, max(h.LongestAway, at-h.since)
-		if at > h.since { // otherwise the new process joined before the old one was removed, at an unknown time
-			h.longestRestart = max(h.longestRestart, at-h.since+h.last.SessionMs)
-		}
+	i, returns := t.findAbsent(m)
+	if !returns {
+		t.present.add(len(t.Members), m.ID)
+		t.Members = append(t.Members, History{Member: m, new: true, present: true})
 		return
 	}
-	t.list(len(t.Members), presentKey(m.ID))
-	t.Members = append(t.Members, History{Member: m, new: true, present: true, maxSilence: Unbounded, maxPollGap: Unbounded})
+	h := &t.Members[i]
+	t.absent.remove(i, departure.Keys(h.Member.GroupMember)...)
+	t.present.add(i, m.ID)
+	alive := departure.Compare(m.GroupMember, h.Member.GroupMember) == departure.SameMember
+	h.new, h.mixed = false, h.mixed || h.Returns > 0 && alive != h.alive
+	if h.alive = alive; !alive && m.Host != h.Member.Host {
+		h.possible, h.Stalls = departure.Left, 0
+	}
+	away := at - h.last.At
+	h.Member, h.present, h.Returns, h.LongestAway = m, true, h.Returns+1, max(h.LongestAway, away)
+	if away > 0 { // otherwise the new process joined before the old one was removed, at an unknown time
+		h.longestRestart = max(h.longestRestart, away+h.last.expiredSession())
+	}
+}
+
+// findAbsent returns the index of the departed member that best matches m, and whether there is one.
+func (t *Tracker) findAbsent(m Member) (int, bool) {
+	for _, k := range departure.Keys(m.GroupMember) {
+		if found := t.absent[k]; len(found) > 0 {
+			return found[0], true
+		}
+	}
+	return 0, false
 }
 
 // IsNewcomer reports whether a current member first joined during the episode, and has stayed since.
 func (t *Tracker) IsNewcomer(id string) bool {
-	return slices.ContainsFunc(t.index[presentKey(id)], func(i int) bool { return t.Members[i].new })
+	return slices.ContainsFunc(t.present[id], func(i int) bool { return t.Members[i].new })
 }
 
 // IsAbsent reports whether Join would recognize m as a member that left during the episode.
 func (t *Tracker) IsAbsent(m Member) bool {
-	return slices.ContainsFunc(absentKeys(&m), func(k key) bool { return len(t.index[k]) > 0 })
+	_, found := t.findAbsent(m)
+	return found
 }
 
 // PairReplacements matches departed members with replacements that joined before they left, as in a deployment that
@@ -236,12 +222,17 @@ func (t Members) AnyKeptRunning() bool {
 
 // AnySessionExpired reports whether any member rejoined after its session had expired.
 func (t Members) AnySessionExpired() bool {
-	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 0 && h.expired })
+	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 0 && h.ExpiredSessionMs > 0 })
 }
 
 // AnyExpiredRepeatedly reports whether any member rejoined several times, at least once after its session had expired.
 func (t Members) AnyExpiredRepeatedly() bool {
-	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 1 && h.expired })
+	return slices.ContainsFunc(t, func(h History) bool { return h.Returns > 1 && h.ExpiredSessionMs > 0 })
+}
+
+// AnySlow reports whether any member most likely exceeded its poll interval.
+func (t Members) AnySlow() bool {
+	return slices.ContainsFunc(t, func(h History) bool { return h.ever.Has(departure.PollTimeout) })
 }
 
 // Libraries returns the client libraries that any of the members may use.
@@ -255,8 +246,12 @@ func (t Members) Libraries() (s clients.Set) {
 // MayHaveStalled reports whether the member rejoined, and may have kept running while it sent no heartbeats. A
 // member that joins with a new ID before its old ID is removed is a new consumer.
 func (h *History) MayHaveStalled() bool {
-	return h.Returns > 0 && (h.alive || h.mixed || h.LongestAway > 0 && h.reasons(h.Member.SessionMs > 0).Silent)
+	keptRunning := h.alive || h.mixed
+	return keptRunning || h.LongestAway > 0 && h.reasons(h.Member.SessionMs > 0).Silent
 }
+
+// Held reports whether every departure of the member was due to not revoking partitions in time.
+func (h *History) Held() bool { return h.always.Has(departure.RevokeTimeout) }
 
 // LongestRestart returns the duration in milliseconds of the longest restart of a non-static member, or 0 if there was
 // none.
@@ -294,7 +289,7 @@ func (t Members) Outages(classic bool) (r sentence.AbsenceReasons, mayHaveRun bo
 // Absence summarizes the member's absences from the group. classic indicates whether the group uses the classic
 // protocol.
 func (h *History) Absence(classic bool) sentence.Absence {
-	absence := sentence.Absence{Returns: h.Returns, LongestMs: h.LongestAway, Gone: !h.present, ExpiredSessionMs: h.last.SessionMs}
+	absence := sentence.Absence{Returns: h.Returns, LongestMs: h.LongestAway, Gone: !h.present, ExpiredSessionMs: h.last.expiredSession()}
 	if !h.mixed {
 		absence.Reasons = h.reasons(classic)
 	}
@@ -306,23 +301,23 @@ func (h *History) Absence(classic bool) sentence.Absence {
 func (h *History) reasons(classic bool) sentence.AbsenceReasons {
 	m := &h.Member
 	r := sentence.AbsenceReasons{
-		Held: h.Held, Limit: m.Poll, SessionMs: m.SessionMs, AnyClient: !m.Libraries.All(clients.SendsPollInterval),
+		Held: h.Held(), Limit: m.Poll, SessionMs: m.SessionMs, AnyClient: !m.Libraries.All(clients.SendsPollInterval),
 	}
-	if h.Held {
+	if r.Held {
 		return r
 	}
-	if h.Returns == 1 && h.last.CoordinatorChange != "" {
+	if h.Returns == 1 && h.last.Likely.Has(departure.Failover) {
 		r.CoordinatorChange = h.last.CoordinatorChange
 		return r
 	}
 	r.Restarted = !h.alive
-	if h.alive || classic {
-		mayBeSlow := !h.notSlow && r.Limit.Ms > 0
-		expired := mayBeSlow && h.maxPollGap >= int64(r.Limit.Ms)
-		unsent := !r.Limit.IsPollInterval && r.Limit.Setting != "" // the client has a poll interval of unknown length
-		r.Slow = expired && r.Limit.IsPollInterval || mayBeSlow && unsent && h.maxPollGap > 0
-		r.Late = expired && !r.Limit.IsPollInterval && classic && h.last.PollExpired
-		r.Silent = h.maxSilence >= int64(r.SessionMs) && (h.alive || r.SessionMs > 0)
+	if r.Restarted && !classic {
+		return r
 	}
+	mayBeSlow := h.possible.Has(departure.PollTimeout) && !h.always.Has(departure.SessionTimeout)
+	r.Slow = mayBeSlow && (r.Limit.IsPollInterval || r.Limit.IsHidden())
+	missesRebalance := classic && !r.Limit.IsPollInterval // the client does not leave by itself
+	r.Late = mayBeSlow && missesRebalance && h.last.Likely.Has(departure.PollTimeout)
+	r.Silent = h.possible.Has(departure.SessionTimeout) && (h.alive || r.SessionMs > 0)
 	return r
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -16,13 +17,15 @@ func member(id, client, host string) Member {
 	}
 }
 
-func at(ms int64) Departure { return Departure{At: ms, MaxSilence: Unbounded, MaxPollGap: Unbounded} }
+func leaver(m Member, at int64) *Leaver {
+	return &Leaver{Member: m, Departure: departure.Explain(departure.Evidence{At: at, RebalanceTimeout: int64(m.Poll.Ms)})}
+}
 
 func TestReplacementThatJoinsFirstIsARestart(t *testing.T) {
 	var all Tracker
 	all.Join(member("new", "app", "b"), 1000)
 	all.Join(member("extra", "other", "c"), 1000)
-	all.Leave(member("old", "app", "a"), at(2000))
+	all.Leave(leaver(member("old", "app", "a"), 2000))
 	require.True(t, all.IsNewcomer("new"))
 	all.Members.PairReplacements()
 	restarted, joined, left := all.Members.Count()
@@ -41,7 +44,7 @@ func TestOutages(t *testing.T) {
 		{"new host in a classic group", member("2", "app", "b"), true, false},
 	} {
 		var all Tracker
-		all.Leave(member("1", "app", "a"), at(1000))
+		all.Leave(leaver(member("1", "app", "a"), 1000))
 		all.Join(c.back, 9000)
 		_, mayHaveRun := all.Members.Outages(c.classic)
 		require.Equal(t, c.mayHaveRun, mayHaveRun, c.name)
@@ -56,7 +59,7 @@ func TestOutagesWithDifferentTimeouts(t *testing.T) {
 		for i, ms := range sessionsMs {
 			m := member(strconv.Itoa(i), "app", "a")
 			m.SessionMs = ms
-			all.Leave(m, at(1000))
+			all.Leave(leaver(m, 1000))
 			all.Join(m, 9000)
 		}
 		reasons, mayHaveRun := all.Members.Outages(true)

@@ -6,21 +6,22 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// adviseReturn returns advice on how to keep a rejoined member from being removed again, or "" if there is none. was is
-// the member's departure, and awayMs is how long the member was out of the group.
-func adviseReturn(kind groups.Type, m *groups.Member, libraries clients.Set, was gone, awayMs int64) string {
+// adviseReturn returns advice on which timeout to raise so that a rejoined member is not removed again, and whether
+// raising one helps. was is the member's departure, and awayMs is how long the member was out of the group.
+func adviseReturn(kind groups.Type, m *groups.Member, libraries clients.Set, was gone, awayMs int64) (string, bool) {
+	hasPollInterval := m.RebalanceTimeoutMs > 0 && libraries.Any(clients.SendsPollInterval)
 	switch {
 	case kind != groups.Consumer && kind != groups.Classic:
 	case m.InstanceID != "" && m.ClassicProtocol:
-		return sentence.AdviseLongerSession(libraries.Session(m.RebalanceTimeoutMs), int64(m.SessionTimeoutMs), awayMs)
+		return sentence.AdviseLongerSession(libraries.Session(m.RebalanceTimeoutMs), int64(m.SessionTimeoutMs), awayMs), true
 	case m.InstanceID != "" && was.Unreleased && was.Member != m.ID:
 		// After a crash, KIP-848 rejects the new consumer until the old session expires (UNRELEASED_INSTANCE_ID), so a
 		// longer session timeout would prolong the outage.
 	case m.InstanceID != "":
-		return sentence.AdviseLongerSession(sentence.Session{GroupType: "consumer"}, 0, awayMs)
-	case kind == groups.Consumer && m.RebalanceTimeoutMs > 0 && libraries.Any(clients.SendsPollInterval) && !was.Polled:
+		return sentence.AdviseLongerSession(sentence.Session{GroupType: "consumer"}, 0, awayMs), true
+	case kind == groups.Consumer && hasPollInterval && !was.Polled:
 		// The member left when the poll interval expired.
-		return sentence.AdviseLongerPolls(libraries.PollSettings(), int64(m.RebalanceTimeoutMs)+awayMs)
+		return sentence.AdviseLongerPolls(libraries.PollSettings(), int64(m.RebalanceTimeoutMs)+awayMs), true
 	}
-	return ""
+	return "", false
 }

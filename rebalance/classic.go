@@ -94,8 +94,8 @@ func (x *extractor) classic() {
 func (x *extractor) planned(add func(Cause)) {
 	before, after := x.op.before, x.op.after
 	if x.n.Continues > 0 {
-		c := Cause{Kind: FollowUp, Summary: x.n.followUpText(before, after)}
-		if len(delayed(before, after)) > 0 {
+		c := Cause{Kind: FollowUp, Summary: x.n.followUpText(before, after), EndsConnectDelay: len(delayed(before, after)) > 0}
+		if c.EndsConnectDelay {
 			c.Advice = sentence.AdviseShorterDelay(sentence.DurationRoundedUp(int64(delayOf(before))))
 		}
 		add(c)

@@ -20,5 +20,17 @@ func Decode(id ID, encoded []byte) (*Rebalance, error) {
 	}
 	r := &w.Rebalance
 	r.ID, r.Members = id, w.Members
+	upgradeCauses(r.Causes)
 	return r, nil
+}
+
+// upgradeCauses sets the fields that releases up to commit 0fc29260 do not store, and drop from the rebalances that they
+// relay. Those releases store advice with a cause of these kinds exactly if the field applies.
+func upgradeCauses(causes []Cause) {
+	for i := range causes {
+		if c := &causes[i]; c.Advice != "" {
+			c.EndsConnectDelay = c.EndsConnectDelay || c.Kind == FollowUp
+			c.LongerTimeoutHelps = c.LongerTimeoutHelps || c.Kind == MemberJoined
+		}
+	}
 }

@@ -60,7 +60,7 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 		return sentence.StreamsMemberUpdated(member, nil)
 	case c.Kind == ClassicRebalance:
 		return sentence.BriefRebalanceRequested
-	case c.endsConnectDelay():
+	case c.EndsConnectDelay:
 		return sentence.BriefDelayedTasks
 	case c.Kind == FollowUp && (r.Continues > 0 || r.Polled != nil):
 		return sentence.BriefHandover
@@ -73,10 +73,6 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 func (c *Cause) citesMetadata() bool {
 	return slices.ContainsFunc(c.Evidence, func(e Evidence) bool { return e.Log == MetadataLog })
 }
-
-// endsConnectDelay reports whether the cause is Kafka Connect reassigning the tasks that it had reserved for a departed
-// worker. This cause is recognizable as the only FollowUp cause whose Advice is set.
-func (c *Cause) endsConnectDelay() bool { return c.Kind == FollowUp && c.Advice != "" }
 
 // member returns the member with the given ID. If the rebalance has no such member, only the ID is set.
 func (r *Rebalance) member(id string) *Member {

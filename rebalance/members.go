@@ -60,7 +60,7 @@ func (x *extractor) joined(m *groups.Member) Cause {
 	}
 	away := x.op.timestamp - was.At
 	libraries := x.op.after.Clients(m).Identify()
-	c.Advice = adviseReturn(x.op.after.Type, m, libraries, was, away)
+	c.Advice, c.LongerTimeoutHelps = adviseReturn(x.op.after.Type, m, libraries, was, away)
 	c.Summary = sentence.MemberRejoined(memberName(m), sentence.Rejoin{
 		AwayMs: away, Held: was.Held, SameID: m.InstanceID == "", Polled: was.Polled,
 		Limit: libraries.PollLimit(m.RebalanceTimeoutMs),

@@ -172,6 +172,12 @@ type Cause struct {
 	Evidence []Evidence `cbor:"Evidence"`
 	// Trigger is the event that made the coordinator notice the cause, or nil if the cause itself did.
 	Trigger *Trigger `cbor:"Trigger"`
+	// EndsConnectDelay is set for a FollowUp in which Kafka Connect reassigned the tasks that it had reserved for a
+	// departed worker.
+	EndsConnectDelay bool `cbor:"EndsConnectDelay,omitempty"`
+	// LongerTimeoutHelps is set for a MemberJoined if the member had been in the group before, and a longer session
+	// timeout or poll interval may have kept it there.
+	LongerTimeoutHelps bool `cbor:"LongerTimeoutHelps,omitempty"`
 }
 
 // MetadataLog is the value of Evidence.Log for the metadata log. See OffsetsLog for __consumer_offsets.

@@ -89,14 +89,14 @@ func (r *Rebalance) adviceFacts(g *groups.Group, index *pauseIndex) advice.Rebal
 		StartedAt: r.StartedAt, Pauses: index.add(PausesOf(r)),
 		RacksOnly: r.Explained() && !slices.ContainsFunc(r.Causes, func(c Cause) bool { return c.Field != FieldRacks }),
 	}
-	if i := slices.IndexFunc(r.Causes, func(c Cause) bool { return c.endsConnectDelay() }); i >= 0 {
-		facts.ConnectDelay = r.Causes[i].Advice
-	}
 	for i := range r.Causes {
 		c := &r.Causes[i]
-		// See adviseReturn, which omits the advice in this case.
-		if m := r.member(c.Member); c.Kind == MemberJoined && c.Advice == "" && m.InstanceID != "" &&
-			r.Type == groups.Consumer && !r.isClassic(m) {
+		if c.EndsConnectDelay {
+			facts.EndsConnectDelay, facts.ConnectDelayAdvice = true, c.Advice
+		}
+		m := r.member(c.Member)
+		staticKIP848 := m.InstanceID != "" && r.Type == groups.Consumer && !r.isClassic(m)
+		if c.Kind == MemberJoined && staticKIP848 && !c.LongerTimeoutHelps {
 			facts.Unreleased = append(facts.Unreleased, m.InstanceID)
 		}
 	}

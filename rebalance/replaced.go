@@ -177,7 +177,7 @@ func (r *restoring) addToArchive(key, value []byte) error {
 		return r.member(offset, string(rest[1:]), value)
 	}
 	var h head
-	if err := read(value, &h); err != nil {
+	if err := h.read(value); err != nil {
 		return err
 	}
 	n := &h.Rebalance

@@ -54,6 +54,15 @@ type head struct {
 	Facts *facts `cbor:"Facts"` // nil once the causes are settled
 }
 
+func (h *head) read(value []byte) error {
+	err := read(value, h)
+	upgradeCauses(h.Causes)
+	if h.Facts != nil {
+		upgradeCauses(h.Facts.Recorded)
+	}
+	return err
+}
+
 // removal is a pending deletion of the storage rows for a rebalance or for a group's state.
 type removal struct {
 	partition int32
@@ -263,7 +272,7 @@ func (r *restoring) track(group string) *track {
 
 func (r *restoring) head(offset kafka.Offset, value []byte) error {
 	var h head
-	if err := read(value, &h); err != nil {
+	if err := h.read(value); err != nil {
 		return err
 	}
 	if h.Settled != (h.Facts == nil) || offset < 0 {

@@ -45,8 +45,10 @@ type Rebalance struct {
 	Unreleased []string
 	// RacksOnly is set if replica rack changes are the only cause.
 	RacksOnly bool
-	// ConnectDelay is the advice stored with a rebalance that ended Kafka Connect's scheduled delay, and empty otherwise.
-	ConnectDelay string
+	// EndsConnectDelay is set if the rebalance ended Kafka Connect's scheduled delay. ConnectDelayAdvice is then the
+	// advice that was stored with it.
+	EndsConnectDelay   bool
+	ConnectDelayAdvice string
 }
 
 // Pause is a period during which some partitions were not consumed.

@@ -183,10 +183,10 @@ func (h *History) connectDelay() Remedy {
 	var latest string
 	for i := range h.Rebalances {
 		one := &h.Rebalances[i]
-		if one.ConnectDelay == "" {
+		if !one.EndsConnectDelay {
 			continue
 		}
-		if latest = one.ConnectDelay; len(one.Pauses) > 0 {
+		if latest = one.ConnectDelayAdvice; len(one.Pauses) > 0 {
 			r.add(i, one.Pauses)
 		}
 	}

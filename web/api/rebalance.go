@@ -347,17 +347,15 @@ func (n names) rebalanceMember(r *rebalance.Rebalance, m *rebalance.Member) Reba
 // JoinRebalances merges the rebalances of several sidecars, newest first. It keeps the most complete record of each
 // rebalance.
 func JoinRebalances(lists ...[]Rebalance) []Rebalance {
-	byID := make(map[string]Rebalance)
+	byID := make(map[string][]*Rebalance)
 	for _, l := range lists {
-		for _, r := range l {
-			if old, ok := byID[r.ID]; !ok || r.Rank().Above(old.Rank()) {
-				byID[r.ID] = r
-			}
+		for i := range l {
+			byID[l[i].ID] = append(byID[l[i].ID], &l[i])
 		}
 	}
 	out := []Rebalance{}
-	for _, r := range byID {
-		out = append(out, r)
+	for _, records := range byID {
+		out = append(out, *mostComplete(records))
 	}
 	slices.SortFunc(out, func(a, b Rebalance) int { return NewestFirst(&a, &b) })
 	return withoutRewrites(out)
@@ -367,75 +365,4 @@ func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 // versions of the same rebalance.
 func NewestFirst(a, b *Rebalance) int {
 	return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.Epoch, a.Epoch), cmp.Compare(b.ID, a.ID))
-}
-
-// Rank measures how complete one sidecar's record of a rebalance is. Its elements are in order of precedence.
-type Rank [9]int64
-
-// Above reports whether r belongs to a more complete record of the same rebalance than o.
-func (r Rank) Above(o Rank) bool { return slices.Compare(r[:], o[:]) > 0 }
-
-// Rank returns the rank of this record of the rebalance. The record that skips the fewest epochs ranks highest, however
-// certain the others are, because earlier releases attribute the changes of missed epochs to the next rebalance.
-func (r *Rebalance) Rank() Rank {
-	var supersededBy, triggers, messages, timed, contiguous int64
-	if r.SupersededBy != nil {
-		supersededBy = int64(*r.SupersededBy)
-	}
-	for i := range r.Causes {
-		if r.Causes[i].Trigger != nil {
-			triggers++
-		}
-	}
-	if r.Cost != nil {
-		messages = int64(r.Cost.RereadMessages + r.Cost.SkippedMessages)
-	}
-	if r.DurationMs != nil {
-		timed = 1
-	}
-	// A record whose end is known outranks a record that is only known to be over, which outranks an open record.
-	causes, end := int64(r.detail()>>endBits), 2*int64(r.detail()%(1<<endBits))
-	if r.RecordsMissing {
-		end = min(end, 1)
-	}
-	if !r.AfterGap {
-		contiguous = 1
-	}
-	return Rank{
-		int64(r.PreviousEpoch), causes, end, contiguous, -supersededBy, int64(r.Progress()), int64(r.Cost.detail()),
-		messages, 2*triggers + timed,
-	}
-}
-
-// endBits is the number of low bits in the result of Rebalance.detail that say how the rebalance ended.
-const endBits = 2
-
-// detail ranks versions of the same rebalance; higher is more informative. A sidecar with a shorter metadata history
-// can determine less about the causes.
-func (r *Rebalance) detail() (n int) {
-	explained := len(r.Causes) > 0 && r.Causes[0].Kind != string(rebalance.Unknown)
-	certain := explained && r.Causes[0].Confidence == string(rebalance.Certain)
-	for _, known := range []bool{r.Settled, explained, certain, r.SupersededBy != nil, r.CompletedAt != nil} {
-		n *= 2
-		if known {
-			n++
-		}
-	}
-	return n
-}
-
-// Progress returns a number that increases as a rebalance's state gains information. It is comparable across sidecars.
-func (r *Rebalance) Progress() int {
-	steps := 0
-	for i := range r.Members {
-		switch m := &r.Members[i]; {
-		case m.ReconciledAt != nil:
-			steps += 3
-		case len(m.WaitedFor) > 0:
-			steps += 2
-		case m.After != nil:
-			steps++
-		}
-	}
-	return r.detail()*(3*len(r.Members)+1) + steps
 }

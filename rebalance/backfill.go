@@ -140,14 +140,16 @@ func (p *Partition) Filled(since int64) {
 // Neither OnBegin nor OnChange is called, so an adopted rebalance is not exported or counted again.
 func (p *Partition) Adopt(r *Rebalance, completeSince int64, behind bool) (changed, deferred bool) {
 	e, detail := p.e, r.Detail(completeSince)
-	if detail&ended == 0 || len(r.Causes) == 0 || r.ID.Offset < 0 || r.ID.Offset >= p.next || r.StartedAt < e.Horizon {
+	isFinal := detail&ended != 0 && len(r.Causes) > 0
+	wasRead := r.ID.Offset >= 0 && r.ID.Offset < p.next
+	if !isFinal || !wasRead || r.StartedAt < e.Horizon {
 		return false, false
 	}
 	t := e.track(p.shard.Partition(), r.Group)
 	if t.partition != p.shard.Partition() {
 		return false, false
 	}
-	if own := t.current(); behind && own != nil && own.Open() && own.ID.Offset <= r.ID.Offset {
+	if own := t.inProgress(); behind && own != nil && own.ID.Offset <= r.ID.Offset {
 		return false, true
 	}
 	switch {
@@ -158,7 +160,12 @@ func (p *Partition) Adopt(r *Rebalance, completeSince int64, behind bool) (chang
 	}
 	i, found := slices.BinarySearchFunc(t.rebalances, r.ID.Offset,
 		func(o *Rebalance, offset kafka.Offset) int { return cmp.Compare(o.ID.Offset, offset) })
-	if found && !p.merge(t, i, r, detail) || !found && !e.insert(t, i, r) {
+	if found {
+		changed = p.merge(t, i, r, detail)
+	} else {
+		changed = e.insert(t, i, r)
+	}
+	if !changed {
 		return false, false
 	}
 	e.changed[r.Group] = struct{}{}
@@ -178,7 +185,7 @@ func (e *Explainer) insert(t *track, i int, r *Rebalance) bool {
 		e.remove(removal{t.partition, t.rebalances[i].ID.Offset, ""})
 		t.rebalances = slices.Delete(t.rebalances, i, i+1)
 	}
-	if last := t.current(); i == len(t.rebalances) && last != nil && last.Open() {
+	if last := t.inProgress(); i == len(t.rebalances) && last != nil {
 		t.edit(last).SupersededBy = r.Epoch // only a group's newest rebalance may be open
 	}
 	t.rebalances = slices.Insert(t.rebalances, i, r)

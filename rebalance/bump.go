@@ -159,7 +159,8 @@ func (p *Partition) isFirst(after *groups.Group) bool {
 	if p.mayBeRewritten(after) {
 		return false
 	}
-	return after.Epoch == 1 || after.Epoch == 2 && (p.gap == nil || after.AssignmentTimestamp != 0)
+	startsAtTwo := p.gap == nil || after.AssignmentTimestamp != 0 // otherwise epoch 1 may have been compacted away
+	return after.Epoch == 1 || after.Epoch == 2 && startsAtTwo
 }
 
 // mayBeRewritten reports whether the record for g's current classic generation may be a rewrite whose original was
@@ -167,8 +168,8 @@ func (p *Partition) isFirst(after *groups.Group) bool {
 // original record was written when the group entered its current state, so the result is false if the last compaction
 // gap in the log clearly predates that time.
 func (p *Partition) mayBeRewritten(g *groups.Group) bool {
-	return p.gap != nil && g.Classic != nil && p.gap.Until+Skew >= g.Classic.StateTimestamp+p.behind &&
-		slices.ContainsFunc(g.Members, func(m *groups.Member) bool { return m.InstanceID != "" })
+	beganInGap := p.gap != nil && g.Classic != nil && p.gap.Until+Skew >= g.Classic.StateTimestamp+p.behind
+	return beganInGap && slices.ContainsFunc(g.Members, func(m *groups.Member) bool { return m.InstanceID != "" })
 }
 
 // converts reports whether the operation converts the group to another protocol, preserving the group's members and
@@ -361,7 +362,8 @@ func (e *Explainer) try(b *bump, force bool) bool {
 	defer fault.Blame(func() (fault.Subject, string) { return fault.InGroup(b.id.Partition, b.group, b.id.Offset) })
 	fault.Point("explain", b.group)
 	due := e.passed(b.time)
-	if !force && (b.track.bumps[0] != b || b.changes == e.past.Changes() && !due) {
+	mayGetFurther := due || b.changes != e.past.Changes()
+	if !force && (b.track.bumps[0] != b || !mayGetFurther) {
 		return false
 	}
 	b.changes = e.past.Changes()

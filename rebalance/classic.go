@@ -65,8 +65,7 @@ func (x *extractor) classic() {
 			})
 		}
 	}
-	if before != nil && before.Type == groups.Classic && before.Assignor != after.Assignor &&
-		before.Assignor != "" && after.Assignor != "" {
+	if before != nil && before.Type == groups.Classic && switchedAssignor(before, after) {
 		add(Cause{
 			Kind: AssignorChanged, Before: nonEmpty(before.Assignor), After: nonEmpty(after.Assignor),
 			Summary: sentence.ClassicAssignorChanged(before.Assignor, after.Assignor),
@@ -87,6 +86,11 @@ func (x *extractor) classic() {
 		step.Topics, step.Ended = before.SubscribedTopics, true
 		x.b.Classic = &step
 	}
+}
+
+// switchedAssignor reports whether both states of a group have an assignor, and the assignors differ.
+func switchedAssignor(before, after *groups.Group) bool {
+	return before.Assignor != "" && after.Assignor != "" && before.Assignor != after.Assignor
 }
 
 // planned calls add for each cause that clients encode in their protocol metadata: work left over from the previous
@@ -135,7 +139,8 @@ func (s *settlement) classic() {
 		}
 	}
 	s.causes = append(s.causes[:first], slices.DeleteFunc(s.causes[first:], step.ignores)...)
-	if len(s.causes) == first && step.Rack && step.Since > 0 && !step.Ended && len(step.Late) == 0 {
+	unexplained := len(s.causes) == first && !step.Ended && len(step.Late) == 0
+	if unexplained && step.Rack && step.Since > 0 {
 		s.brokerAvailability(step)
 	}
 	for i := first; i < len(s.causes); i++ {
@@ -153,14 +158,18 @@ func (s *settlement) classic() {
 			Reason: sentence.ClassicNotRecorded, Summary: sentence.FollowUpLateTopics(step.Late),
 		})
 	}
-	// Only a metadata log that covers the time shows that no topic changed.
-	if len(s.causes) == first && !s.endsEarly() && !s.startsLate(step) && !s.changedAroundGeneration(step) {
+	if len(s.causes) == first && s.showsEveryTopicChange(step) {
 		s.causes = append(s.causes, Cause{
 			Kind: ClassicRebalance, Confidence: Likely, Partition: -1, Evidence: []Evidence{step.Proof},
 			Reason:  sentence.ClassicNotRecorded,
 			Summary: sentence.RebalanceRequested,
 		})
 	}
+}
+
+// showsEveryTopicChange reports whether the metadata history would show any topic change that caused the generation.
+func (s *settlement) showsEveryTopicChange(step *classicStep) bool {
+	return !s.endsEarly() && !s.startsLate(step) && !s.changedAroundGeneration(step)
 }
 
 // endsEarly reports whether the part of the metadata log that has been read ends before the epoch bump. It allows

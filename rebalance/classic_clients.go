@@ -117,6 +117,7 @@ func without(list, others []string) []string {
 func probing(before *groups.Group, at int64) bool {
 	return slices.ContainsFunc(before.Members, func(m *groups.Member) bool {
 		s := m.Classic.Streams
-		return s != nil && s.NextRebalance > 0 && s.NextRebalance != record.NoRebalance && s.NextRebalance <= at+Skew
+		scheduled := s != nil && s.NextRebalance > 0 && s.NextRebalance != record.NoRebalance
+		return scheduled && s.NextRebalance <= at+Skew
 	})
 }

@@ -60,7 +60,7 @@ func (x *extractor) departed(m *groups.Member, proof []Evidence) departed {
 		}
 	}
 	revoking := m.State == groups.MemberUnrevokedPartitions || m.State == groups.MemberUnrevokedTasks
-	if last := x.track.current(); revoking && last != nil && last.Open() {
+	if last := x.track.inProgress(); revoking && last != nil {
 		d.Since = last.StartedAt
 	}
 	d.Committed = x.lastRead(m, d.Alive).commit

@@ -382,6 +382,14 @@ func (t *track) current() *Rebalance {
 	return t.rebalances[len(t.rebalances)-1]
 }
 
+// inProgress returns the group's open rebalance, or nil if there is none.
+func (t *track) inProgress() *Rebalance {
+	if r := t.current(); r != nil && r.Open() {
+		return r
+	}
+	return nil
+}
+
 // Forget drops the state of all groups in a __consumer_offsets partition that the sidecar no longer reads or is about
 // to reread.
 func (e *Explainer) Forget(partition int32) {

@@ -36,7 +36,9 @@ func assignedIn(g *groups.Group) slotSet {
 func joinsAgain(g *groups.Group) bool {
 	return slices.ContainsFunc(g.Members, func(m *groups.Member) bool {
 		c := m.Classic
-		return c.Connect != nil && c.Connect.Delay > 0 || c.Streams != nil && c.Streams.NextRebalance == 0
+		delaysTasks := c.Connect != nil && c.Connect.Delay > 0
+		rejoinsNow := c.Streams != nil && c.Streams.NextRebalance == 0
+		return delaysTasks || rejoinsNow
 	})
 }
 
@@ -44,8 +46,7 @@ func joinsAgain(g *groups.Group) bool {
 // for the next generation.
 func (r *Rebalance) handOver(before, after *groups.Group) {
 	r.Unfinished = r.Type == groups.Classic && (len(released(after)) > 0 || joinsAgain(after))
-	if before == nil || before.Type != groups.Classic || after.Type != groups.Classic ||
-		after.Epoch != before.Epoch+1 && !after.Polled || len(after.Members) == 0 {
+	if !consecutiveGenerations(before, after) || len(after.Members) == 0 {
 		return
 	}
 	given := released(before)
@@ -68,6 +69,13 @@ func (r *Rebalance) handOver(before, after *groups.Group) {
 		}
 	}
 	r.Moved = r.handedOver() + len(delayed(before, after))
+}
+
+// consecutiveGenerations reports whether two states are consecutive generations of a classic group, which is assumed if
+// they are polled. before may be nil.
+func consecutiveGenerations(before, after *groups.Group) bool {
+	bothClassic := before != nil && before.Type == groups.Classic && after.Type == groups.Classic
+	return bothClassic && (after.Polled || after.Epoch == before.Epoch+1)
 }
 
 // takersOf returns the elements of r.Members to which generation g assigns each of the given partitions.

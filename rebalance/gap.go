@@ -79,8 +79,11 @@ func (p *Partition) followsGap(last *Rebalance, at int64) bool {
 	if p.missedSince(at - defaultRebalanceTimeout) {
 		return true
 	}
-	// An open rebalance passes its pauses on to the next one.
-	return last != nil && (p.missedSince(last.StartedAt) || last.RecordsMissing || last.AfterGap && last.Open())
+	if last == nil {
+		return false
+	}
+	inheritsPauses := last.AfterGap && last.Open() // an open rebalance passes its pauses on to the next one
+	return p.missedSince(last.StartedAt) || last.RecordsMissing || inheritsPauses
 }
 
 // interrupt marks a group's open rebalance if records have been missed since it began. The next record of the group
@@ -90,7 +93,7 @@ func (p *Partition) interrupt(group string) {
 	if t == nil {
 		return
 	}
-	if r := t.current(); r != nil && r.Open() && !r.RecordsMissing && p.missedSince(r.StartedAt) {
+	if r := t.inProgress(); r != nil && !r.RecordsMissing && p.missedSince(r.StartedAt) {
 		r = t.edit(r)
 		r.RecordsMissing, r.Pauses, r.PausesKnown = true, nil, false
 		p.e.advance(t)

@@ -46,8 +46,7 @@ func (x *extractor) hash() {
 			Topics: before.SubscribedTopics, Hash: before.Hash.Value,
 			Time: before.Hash.Timestamp, Partition: x.partition,
 		}
-		step.First = before.Hash.None && x.op.has(record.TypeConsumerGroupPartitionMetadata, true) ||
-			before.Hash.None && after.Type == groups.Share
+		step.First = before.Hash.None && (x.op.has(record.TypeConsumerGroupPartitionMetadata, true) || after.Type == groups.Share)
 	}
 	step.Placeholder = isPlaceholder(after) && (len(x.diff.left) > 0 || x.b.Broken != "")
 	x.b.Hash = step
@@ -64,8 +63,14 @@ func (x *extractor) hash() {
 // changed reports whether the epoch bump replaced a computed metadata hash with a different hash. Such a change is by
 // itself enough to make the coordinator bump the epoch. changed returns false if step is nil.
 func (step *hashStep) changed() bool {
-	return step != nil && step.HadBefore && !step.Unknown && !step.Placeholder && step.Before != step.Q.Hash
+	return step != nil && step.knowsBefore() && step.replacesHash()
 }
+
+// knowsBefore reports whether the previous epoch stored a computed hash.
+func (step *hashStep) knowsBefore() bool { return step.HadBefore && !step.Unknown }
+
+// replacesHash reports whether the epoch bump stored a computed hash that differs from the previous value.
+func (step *hashStep) replacesHash() bool { return !step.Placeholder && step.Before != step.Q.Hash }
 
 // isPlaceholder reports whether the group's metadata hash may be the placeholder zero that Kafka 4.1 writes for a
 // streams group, rather than a computed value. Streams groups written by Kafka 4.1 are recognizable because they have
@@ -104,13 +109,14 @@ func (s *settlement) search(step *hashStep) bool {
 	step.base = s.b.track.Last
 	// An evaluation that does not yield the previous hash is outdated: a bump in between was never settled, for example
 	// because the limits dropped it before a restart.
-	if s.b.Fresh || step.base != nil && step.HadBefore && !step.Unknown && s.e.hashOf(step.base) != step.Before {
+	checkable := step.base != nil && step.knowsBefore()
+	if s.b.Fresh || checkable && s.e.hashOf(step.base) != step.Before {
 		step.base = nil
 	}
 	if step.base != nil && s.e.offset() >= 0 && kafka.IsPolled(step.base.At) != kafka.IsPolled(s.e.offset()) {
 		step.base = nil // its offsets are from another metadata source
 	}
-	if step.base == nil && step.HadBefore && !step.Unknown && !s.b.Fresh {
+	if step.base == nil && step.knowsBefore() && !s.b.Fresh {
 		m, got := s.e.explain(step.Was)
 		if got == undecided && !s.force {
 			return false

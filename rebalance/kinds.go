@@ -89,7 +89,8 @@ func (x *extractor) shareState() {
 func (x *extractor) shareOffsetsReset() {
 	before, after := x.op.before, x.op.after
 	startsWithEpoch := x.op.records[0].kind == record.TypeShareGroupMetadata
-	if !startsWithEpoch || len(after.Members) > 0 || before != nil && len(before.Members) > 0 {
+	staysEmpty := len(after.Members) == 0 && (before == nil || len(before.Members) == 0)
+	if !startsWithEpoch || !staysEmpty {
 		return
 	}
 	writesState := x.op.has(record.TypeShareGroupStatePartitionMetadata, false)
@@ -109,7 +110,8 @@ func (x *extractor) shareOffsetsReset() {
 // keeps that record regardless of its age, but removes the bump that the record caused.
 func (x *extractor) shareStateIsNew() bool {
 	at, before := x.track.ShareAt, x.op.before
-	return at != (Evidence{}) && (before == nil || before.Hash == nil || at.Timestamp > before.Hash.Timestamp)
+	firstKnownBump := before == nil || before.Hash == nil
+	return at != (Evidence{}) && (firstKnownBump || at.Timestamp > before.Hash.Timestamp)
 }
 
 // initializedTwice returns a subscribed topic that a share group has initialized under two topic IDs, or "". The
@@ -207,10 +209,9 @@ func (x *extractor) streams() {
 // up the task. Such a move leaves the assignment timestamp unchanged.
 func (x *extractor) warmup() {
 	before, after := x.op.before, x.op.after
-	if x.op.has(record.TypeStreamsGroupTargetAssignmentMetadata, false) &&
-		!x.op.has(record.TypeStreamsGroupTargetAssignmentMember, false) &&
-		after.AssignmentEpoch == after.Epoch && after.AssignmentTimestamp != 0 &&
-		after.AssignmentTimestamp == before.AssignmentTimestamp {
+	advancesOnlyEpoch := x.op.has(record.TypeStreamsGroupTargetAssignmentMetadata, false) &&
+		!x.op.has(record.TypeStreamsGroupTargetAssignmentMember, false) && after.AssignmentEpoch == after.Epoch
+	if advancesOnlyEpoch && after.AssignmentTimestamp != 0 && after.AssignmentTimestamp == before.AssignmentTimestamp {
 		x.residual(Cause{Kind: WarmupRefined, Summary: sentence.WarmupCaughtUp},
 			x.proofOf(record.TypeStreamsGroupTargetAssignmentMetadata, false, "")...)
 	}

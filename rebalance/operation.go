@@ -129,9 +129,15 @@ func (o *operation) add(r *groups.Record, kind record.Type, rest []byte, shard *
 	} else if p == opening || p == current {
 		row.name = string(name)
 	}
-	o.closing = o.closing || p == epoch || len(o.records) == 0 && p != opening
+	skipsOpening := len(o.records) == 0 && p != opening
+	o.closing = o.closing || p == epoch || skipsOpening
 	o.records = append(o.records, row)
 	o.next = r.Offset + 1
+}
+
+// adjoins reports whether a record of the given group directly follows the operation, with the same timestamp.
+func (o *operation) adjoins(group []byte, r *groups.Record) bool {
+	return string(group) == o.group && r.Offset == o.next && r.Timestamp == o.timestamp
 }
 
 // lookUpMembers sets the is field of the current assignment records. The shard must have replayed the whole operation.
@@ -157,7 +163,8 @@ func (o *operation) epochRecord() *operationRecord {
 func (o *operation) find(kind record.Type, tombstone bool, name string) *operationRecord {
 	for i := range o.records {
 		r := &o.records[i]
-		if r.kind == kind && r.tombstone == tombstone && (name == "" || r.name == name) {
+		nameMatches := name == "" || r.name == name
+		if r.kind == kind && r.tombstone == tombstone && nameMatches {
 			return r
 		}
 	}
@@ -220,8 +227,7 @@ func (p *Partition) Before(r *groups.Record) {
 		p.End()
 		return
 	}
-	if p.inOp && !(string(group) == p.op.group && r.Offset == p.op.next && r.Timestamp == p.op.timestamp &&
-		p.op.follows(kind, r.Value == nil)) {
+	if p.inOp && !(p.op.adjoins(group, r) && p.op.follows(kind, r.Value == nil)) {
 		p.End()
 	}
 	if !p.inOp {

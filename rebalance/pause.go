@@ -43,8 +43,7 @@ const (
 func (x *extractor) pauses() {
 	n := x.n
 	// Share group members consume the same partitions and do not commit to the offsets topic.
-	n.PausesKnown = n.Type == groups.Consumer || n.Type == groups.Streams ||
-		n.ProtocolType == "consumer" || n.ProtocolType == "connect"
+	n.PausesKnown = n.Type == groups.Consumer || n.ProtocolType == "consumer" || n.OfTasks()
 	if !n.PausesKnown || x.b.Fresh {
 		return
 	}
@@ -207,8 +206,9 @@ func (r *Rebalance) pause(pauses ...Pause) {
 func indexAlike(pauses []Pause, p *Pause) int {
 	near := func(a, b int64) bool { return a == b || len(pauses) >= manyPauses && distance(a, b) < alikeWithin }
 	for i := range pauses {
-		if o := &pauses[i]; o.Member == p.Member && o.Reason == p.Reason && o.Epoch == p.Epoch &&
-			near(o.From, p.From) && near(o.Until, p.Until) {
+		o := &pauses[i]
+		sameOrigin := o.Member == p.Member && o.Reason == p.Reason && o.Epoch == p.Epoch
+		if sameOrigin && near(o.From, p.From) && near(o.Until, p.Until) {
 			return i
 		}
 	}

@@ -159,7 +159,7 @@ func (x *extractor) polledCauses() {
 	case before == nil || len(before.Members) == 0 || len(after.Members) == 0:
 	case before.Type != after.Type:
 		add(Cause{Kind: GroupConverted, Summary: sentence.GroupConverted(after.Type.String())})
-	case before.Assignor != after.Assignor && before.Assignor != "" && after.Assignor != "":
+	case switchedAssignor(before, after):
 		summary := sentence.PreferredAssignorChanged(before.Assignor, after.Assignor)
 		if after.Type == groups.Classic {
 			summary = sentence.ClassicAssignorChanged(before.Assignor, after.Assignor)
@@ -276,13 +276,16 @@ func (s *settlement) mayBeCause(c *Cause) bool {
 	}
 	r, last := t.rebalances[i], &c.Evidence[len(c.Evidence)-1]
 	changed := max(last.Timestamp, last.PolledUntil)
-	switch {
-	case c.Field == FieldRacks:
+	sinceLastRebalance := i == 0 || changed >= t.rebalances[i-1].StartedAt
+	if c.Field == FieldRacks {
 		// An earlier rebalance does not prove that the coordinator has noticed, but makes the change an unlikely cause.
 		p := s.e.partitions[t.partition]
-		return (i == 0 || changed >= t.rebalances[i-1].StartedAt) && (p == nil || p.gap == nil || changed >= p.gap.Until)
-	case len(c.After) == 0 || r.OfTasks() || r.Type == groups.Classic && c.Field == FieldID:
-		return i == 0 || changed >= t.rebalances[i-1].StartedAt // the assignments do not show these changes
+		whilePolling := p == nil || p.gap == nil || changed >= p.gap.Until
+		return sinceLastRebalance && whilePolling
+	}
+	deleted, recreatedUnderSameName := len(c.After) == 0, r.Type == groups.Classic && c.Field == FieldID
+	if deleted || recreatedUnderSameName || r.OfTasks() {
+		return sinceLastRebalance // the assignments do not show these changes
 	}
 	var before, after bool
 	for j := range r.Members {
@@ -299,7 +302,8 @@ func (c *Cause) addedAny(assignment []groups.TopicPartitions) bool {
 		first = int32(numberIn(c.Before))
 	}
 	for p := range slots(assignment) {
-		if (p.id == c.TopicID && !p.id.IsZero() || p.topic == c.Topic) && p.partition >= first {
+		sameTopic := p.id == c.TopicID && !p.id.IsZero() || p.topic == c.Topic
+		if sameTopic && p.partition >= first {
 			return true
 		}
 	}

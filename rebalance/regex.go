@@ -139,7 +139,9 @@ func (s *settlement) resolution(r *regexStep, after kafka.Offset) *Trigger {
 	}
 	elections := s.e.past.Elections(s.b.id.Partition)
 	for i := range elections {
-		if e := &elections[i]; e.Offset > after && e.Offset <= r.Version && (made == nil || e.Offset < made.Offset) {
+		e := &elections[i]
+		beforeCreation := made == nil || e.Offset < made.Offset
+		if e.Offset > after && e.Offset <= r.Version && beforeCreation {
 			return movedTrigger(e)
 		}
 	}

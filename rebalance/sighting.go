@@ -35,5 +35,7 @@ func (e *Explainer) NotRebalancing(group string, at int64) {
 // completed at previous. A coordinator reports a rebalance until its record is replicated, so a sighting can begin after
 // the timestamp of its own record.
 func (s *sighting) endedIn(previous, completed int64) bool {
-	return s.from > previous && s.from <= completed && (s.until == 0 || completed <= s.until+Skew)
+	beganBetween := s.from > previous && s.from <= completed
+	endedEarlier := s.until != 0 && s.until+Skew < completed
+	return beganBetween && !endedEarlier
 }

@@ -110,7 +110,7 @@ func (s *settlement) departures() {
 			}
 		}
 		d, failover := s.explainDeparture(e)
-		if d.Likely.Has(departure.SessionTimeout | departure.PollTimeout) {
+		if d.Stall() != 0 {
 			s.timeouts = append(s.timeouts, d)
 		}
 		c := Cause{Kind: MemberLeft, Confidence: Likely, Member: m.Member, Partition: -1, Evidence: m.Proof}

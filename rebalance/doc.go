@@ -21,7 +21,7 @@
 //
 // A cause is certain if records prove it. Any other cause is likely and comes with a reason. Kafka records neither
 // heartbeats nor why a member was removed, so leaving and timing out can be distinguished only by timing, and never
-// with certainty.
+// with certainty. Package departure holds those rules.
 //
 // # Compacted logs
 //

@@ -112,7 +112,7 @@ func (x *extractor) stopped(m *groups.Member, last lastRead, reason PauseReason)
 // timedOut attributes the pause to the session or poll timeout that most likely removed its member, and moves the start
 // of the pause to when that timeout began. It reports whether there is such a timeout.
 func (p *Pause) timedOut(d *departure.Departure) bool {
-	reason := d.Likely & (departure.SessionTimeout | departure.PollTimeout)
+	reason := d.Stall()
 	switch reason {
 	case departure.SessionTimeout:
 		p.Reason = PauseSilent

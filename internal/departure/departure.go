@@ -93,6 +93,10 @@ type Departure struct {
 	Likely Reasons
 }
 
+// Stall returns SessionTimeout or PollTimeout if the member most likely stopped consuming for that long before its
+// removal, and 0 otherwise. At most one of the two is likely.
+func (d *Departure) Stall() Reasons { return d.Likely & (SessionTimeout | PollTimeout) }
+
 // Timeout returns the duration of the timer behind a single reason, or 0 for Left.
 func (d *Departure) Timeout(reason Reasons) int64 {
 	switch reason {

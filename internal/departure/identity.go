@@ -60,16 +60,15 @@ func Compare(a, b sentence.GroupMember) Match {
 	return Unrelated
 }
 
-// Client returns the key under which m's departures are counted: its strongest key that survives a restart. A host
-// alone does not identify a client, so a member with neither an instance ID nor a client ID counts only as itself.
+// Client returns the key under which m's repeated departures are counted: its strongest key that survives a restart, and
+// its host. A failing process restarts in place, while a new host suggests a deployment. A host alone does not identify
+// a client, so a member with neither an instance ID nor a client ID counts only as itself.
 func Client(m sentence.GroupMember) Key {
-	match := SameMember
 	switch {
 	case m.InstanceID != "":
-		match = SameInstance
+		return Key{SameInstance, m.InstanceID, m.Host}
 	case m.ClientID != "":
-		match = SameClientOnHost
+		return Key{SameClientOnHost, m.ClientID, m.Host}
 	}
-	k, _ := keyOf(m, match)
-	return k
+	return Key{SameMember, m.ID, m.Host}
 }

@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
@@ -8,6 +9,23 @@ import (
 	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
+
+// Departures yields each member that a group's rebalances removed, with the possible reasons. Both list and the result
+// are ordered newest first.
+func Departures(list []*Rebalance) iter.Seq2[*Member, departure.Departure] {
+	return func(yield func(*Member, departure.Departure) bool) {
+		past := slices.Clone(list)
+		slices.Reverse(past)
+		t := newTimeline(past, clients.Unknown)
+		for i, r := range slices.Backward(past) {
+			for n := range r.Members {
+				if m := &r.Members[n]; m.Left && !yield(m, t.departure(i, m)) {
+					return
+				}
+			}
+		}
+	}
+}
 
 // timeline explains the departures in a group's retained rebalances. It uses only fields that every release stores, so
 // the result does not depend on which sidecar recorded or relayed a rebalance. Commit times are not retained, so the
@@ -18,18 +36,21 @@ type timeline struct {
 	timeouts  map[departureKey]*Pause
 }
 
-// departureKey identifies a member's departure by the member ID and the epoch that removed it.
+// departureKey identifies a member's departure by the member ID and the rebalance that removed it. An epoch would not
+// suffice, because a group that is deleted and created again repeats its epochs.
 type departureKey struct {
-	member string
-	epoch  int32
+	member    string
+	rebalance *Rebalance
 }
 
 func newTimeline(past []*Rebalance, libraries clients.Set) *timeline {
 	t := &timeline{past: past, libraries: libraries, timeouts: make(map[departureKey]*Pause)}
+	byEpoch := make(map[int32]*Rebalance)
 	for _, r := range past {
+		byEpoch[r.Epoch] = r
 		for i := range r.Pauses {
 			if p := &r.Pauses[i]; p.Timeout > 0 {
-				t.timeouts[departureKey{p.Member, p.Epoch}] = p
+				t.timeouts[departureKey{p.Member, byEpoch[p.Epoch]}] = p
 			}
 		}
 	}
@@ -45,7 +66,7 @@ func (t *timeline) departure(i int, m *Member) departure.Departure {
 		Session:          sentence.SessionTimeout{Ms: int64(m.SessionTimeoutMs), Known: m.SessionTimeoutMs > 0},
 		RebalanceTimeout: int64(m.RebalanceTimeoutMs), HiddenPollInterval: poll.IsHidden(),
 	}
-	if p := t.timeouts[departureKey{m.MemberID, r.Epoch}]; p != nil && p.Reason == PauseSilent {
+	if p := t.timeouts[departureKey{m.MemberID, r}]; p != nil && p.Reason == PauseSilent {
 		e.Concluded, e.Session.Ms = departure.SessionTimeout, p.Timeout
 	} else if p != nil {
 		e.Concluded = departure.PollTimeout

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -52,7 +53,7 @@ func (d *diagnosis) checkCrashLoop() {
 	for i := range d.offsets {
 		o := &d.offsets[i]
 		partition := lag.Partition{Topic: o.Topic, Number: o.Partition}
-		since := slices.DeleteFunc(left[partition], func(x departure) bool { return x.at <= o.UnchangedSince })
+		since := slices.DeleteFunc(left[partition], func(x ownerDeparture) bool { return x.at <= o.UnchangedSince })
 		if len(since) < crashLoopDepartures || d.now-since[0].at > crashLoopEnd {
 			continue
 		}
@@ -89,7 +90,7 @@ func (d *diagnosis) checkCrashLoop() {
 }
 
 // sameClient counts the departures of the client that left last. since is ordered newest first.
-func sameClient(since []departure) (count int) {
+func sameClient(since []ownerDeparture) (count int) {
 	for i := range since {
 		if since[i].client == since[0].client {
 			count++
@@ -101,29 +102,29 @@ func sameClient(since []departure) (count int) {
 // looksBlocked reports whether the log alone suggests that a partition is blocked rather than idle, for use when its log
 // end offset is unknown. That is the case if the partition advanced until shortly before the first departure, one
 // client has left it repeatedly, and other partitions advanced in the meantime. since is ordered newest first.
-func looksBlocked(o *groups.CommittedOffset, since []departure, lastProgress int64) bool {
-	first := &since[len(since)-1]
-	return first.at-o.UnchangedSince <= minute+first.timeout && sameClient(since) >= crashLoopDepartures &&
-		lastProgress > since[1].at
+func looksBlocked(o *groups.CommittedOffset, since []ownerDeparture, lastProgress int64) bool {
+	mayHaveStoppedThere := since[len(since)-1].stoppedAfter <= o.UnchangedSince
+	return mayHaveStoppedThere && sameClient(since) >= crashLoopDepartures && lastProgress > since[1].at
 }
 
-// departure is the removal of a member that owned a partition.
-type departure struct {
-	at      int64
-	client  sentence.GroupMember // stays the same when the process rejoins
-	timeout int64                // the member's rebalance timeout
+// ownerDeparture is the removal of a member that owned a partition.
+type ownerDeparture struct {
+	at           int64
+	stoppedAfter int64 // the earliest time at which the member can have stopped, given its timeouts
+	client       departure.Key
 }
 
 // departures returns the retained departures of each partition's owners, newest first.
-func (d *diagnosis) departures() map[lag.Partition][]departure {
-	all := make(map[lag.Partition][]departure)
+func (d *diagnosis) departures() map[lag.Partition][]ownerDeparture {
+	all := make(map[lag.Partition][]ownerDeparture)
 	for _, r := range d.rebalances {
 		for i := range r.Members {
 			m := &r.Members[i]
 			if !m.Left || r.OfTasks() {
 				continue
 			}
-			left := departure{r.StartedAt, m.Identity().Key(), max(0, int64(m.RebalanceTimeoutMs))}
+			e := departure.Evidence{At: r.StartedAt, RebalanceTimeout: int64(m.RebalanceTimeoutMs)}
+			left := ownerDeparture{e.At, e.StoppedAfter(), departure.Client(m.Identity())}
 			for _, t := range m.Before {
 				for _, number := range t.Partitions {
 					p := lag.Partition{Topic: topicName(d.topics, &t), Number: number}

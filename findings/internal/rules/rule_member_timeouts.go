@@ -3,9 +3,9 @@ package rules
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/rebalance"
@@ -58,50 +58,26 @@ func (d *diagnosis) checkMemberTimeouts() {
 // departuresByClient counts each client's departures within stormWindow. The result is ordered by the last departure,
 // newest first.
 func (d *diagnosis) departuresByClient() (all []evictions) {
-	index := make(map[sentence.GroupMember]int)
-	for _, r := range d.rebalances {
-		if d.now-r.StartedAt > stormWindow {
+	index := make(map[departure.Key]int)
+	for m, left := range rebalance.Departures(d.rebalances) {
+		// A timeout after a coordinator change is not the client's fault.
+		if d.now-left.At > stormWindow || left.Likely.Has(departure.Failover) {
 			continue
 		}
-		timeouts := timeoutsOf(r)
-		for i := range r.Members {
-			m := &r.Members[i]
-			if !m.Left || followsCoordinatorChange(r, m) {
-				continue
-			}
-			client := m.Identity().Key()
-			if _, counted := index[client]; !counted {
-				index[client] = len(all)
-				all = append(all, evictions{Client: client, Last: r.StartedAt, Classic: m.SessionTimeoutMs > 0})
-			}
-			e := &all[index[client]]
-			e.Departures, e.First = e.Departures+1, r.StartedAt
-			if p := timeouts[m.MemberID]; p != nil {
-				if e.Timeouts++; e.Timeouts == 1 {
-					e.TimeoutMs, e.Slow = p.Timeout, p.Reason == rebalance.PauseSlow
-				}
+		client := departure.Client(left.Member)
+		if _, counted := index[client]; !counted {
+			index[client] = len(all)
+			all = append(all, evictions{Client: left.Member, Last: left.At, Classic: m.SessionTimeoutMs > 0})
+		}
+		e := &all[index[client]]
+		e.Departures, e.First = e.Departures+1, left.At
+		if reason := left.Stall(); reason != 0 {
+			if e.Timeouts++; e.Timeouts == 1 {
+				e.TimeoutMs, e.Slow = left.Timeout(reason), reason == departure.PollTimeout
 			}
 		}
 	}
 	return all
-}
-
-// timeoutsOf returns the first pause of each member that rebalance r removed because of a timeout, by member ID.
-func timeoutsOf(r *rebalance.Rebalance) map[string]*rebalance.Pause {
-	timeouts := make(map[string]*rebalance.Pause)
-	for i := range r.Pauses {
-		if p := &r.Pauses[i]; p.Epoch == r.Epoch && p.Timeout > 0 && timeouts[p.Member] == nil {
-			timeouts[p.Member] = p
-		}
-	}
-	return timeouts
-}
-
-// followsCoordinatorChange reports whether a member timed out because its coordinator moved, which is not its fault.
-func followsCoordinatorChange(r *rebalance.Rebalance, m *rebalance.Member) bool {
-	return slices.ContainsFunc(r.Causes, func(c rebalance.Cause) bool {
-		return c.Member == m.MemberID && c.CoordinatorChange() != ""
-	})
 }
 
 // evictions describes a client that keeps leaving its group.

@@ -89,6 +89,7 @@ func (s *reproduction) worker(client string, settings ...string) *member {
 	ports, err := realkafka.FreePorts(1)
 	require.NoError(s.t, err)
 	return s.start("ConnectWorker", client, fmt.Sprint(ports[0])).
+		set("plugin.discovery", "service_load"). // scanning the class path takes so much CPU time that other members time out
 		set("session.timeout.ms", fmt.Sprint(session.Milliseconds()), "heartbeat.interval.ms", "1000").set(settings...)
 }
 

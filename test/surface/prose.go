@@ -14,7 +14,6 @@ import (
 // An entry that starts with a space is a top-level field.
 var prosePaths = []string{
 	" .assumed",
-	".access.notes",
 	".anomalies.last.reason",
 	".anomalies[].first[].reason",
 	".cause.summary",
@@ -46,7 +45,6 @@ var prosePaths = []string{
 	".groups[].summary",
 	".groups[].why",
 	".health.assumed",
-	".health.partial",
 	".lag.problem",
 	".metadata.refused",
 	".missing[].do",

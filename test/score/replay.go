@@ -104,7 +104,7 @@ func (m *mode) observe(t *testing.T, r *simcluster.Recording, runs []Run) map[st
 		all[run.Group] = new(observation)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(time.Until(r.Start()))
+		<-time.After(time.Until(r.Start().Add(time.Second)))
 		network := simcluster.NewNetwork(r, m.latency)
 		defer network.Wait()
 		if m.oneShot {
@@ -182,7 +182,7 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all 
 	var running, asking sync.WaitGroup
 	running.Go(func() { assert.NoError(t, s.Wait(ctx)) })
 	running.Go(func() {
-		for pause.For(ctx, sampleInterval) == nil {
+		for pause.For(ctx, time.Until(betweenTicks(time.Now().Add(sampleInterval)))) == nil {
 			var list struct {
 				Groups []struct {
 					Group     string
@@ -200,7 +200,7 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all 
 	for _, run := range runs {
 		asking.Go(func() {
 			all[run.Group].watchedFrom = time.Now()
-			<-time.After(time.Until(run.Asked))
+			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))))
 			all[run.Group].ask(t, client, run.Group)
 			<-time.After(time.Until(run.Ended))
 		})
@@ -216,6 +216,9 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all 
 		}
 	}
 }
+
+// betweenTicks moves t within its second, away from the whole second at which a sidecar's periodic tasks run.
+func betweenTicks(t time.Time) time.Time { return t.Truncate(time.Second).Add(337 * time.Millisecond) }
 
 // receivePages serves the webhook. The returned function stops it, and returns the pages.
 func receivePages(t *testing.T, network *simcluster.Network) func() []page {

@@ -52,17 +52,29 @@ func (b *broker) isUp() bool {
 	return responds || b.id == controllerID
 }
 
+// first returns the running broker with the lowest ID. It describes the cluster on behalf of all brokers, so that a replay
+// does not depend on which broker kraftside happens to choose.
+func (b *broker) first() *broker {
+	first := b
+	for _, id := range b.brokers {
+		if other := (&broker{b.Recording, id, b.now}); id < first.id && other.isUp() {
+			first = other
+		}
+	}
+	return first
+}
+
 func (b *broker) respond(req kmsg.Request) kmsg.Response {
 	denied := kerr.ClusterAuthorizationFailed.Code
 	switch q := req.(type) {
 	case *kmsg.ApiVersionsRequest:
 		return b.apiVersions()
 	case *kmsg.MetadataRequest:
-		return b.metadata(q)
+		return b.first().metadata(q)
 	case *kmsg.DescribeClusterRequest:
-		return remainder[kmsg.DescribeClusterResponse](b, kmsg.DescribeCluster)
+		return remainder[kmsg.DescribeClusterResponse](b.first(), kmsg.DescribeCluster)
 	case *kmsg.ListPartitionReassignmentsRequest:
-		return remainder[kmsg.ListPartitionReassignmentsResponse](b, kmsg.ListPartitionReassignments)
+		return remainder[kmsg.ListPartitionReassignmentsResponse](b.first(), kmsg.ListPartitionReassignments)
 	case *kmsg.ListConfigResourcesRequest:
 		return remainder[kmsg.ListConfigResourcesResponse](b, kmsg.ListConfigResources)
 	case *kmsg.DescribeTopicPartitionsRequest:

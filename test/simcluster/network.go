@@ -98,7 +98,8 @@ func (n *Network) respond(id int32, r *request) kmsg.Response {
 	}
 	resp := b.respond(r.Request)
 	resp.SetVersion(r.GetVersion())
-	<-time.After(n.latency / 2)
+	// Responses that are due at the same instant would arrive in random order.
+	<-time.After(n.latency/2 + time.Duration(r.Key())*time.Microsecond + time.Duration(id%10)*100*time.Nanosecond)
 	return resp
 }
 

@@ -111,7 +111,7 @@ func firstTrial() []scenario {
 			truth: score.Truth{
 				Fault:  "the application commits the message's own offset",
 				Causes: []string{"commitsOneShort"}, Ongoing: true,
-				Symptoms: []string{restart, joined, left},
+				Symptoms: []string{restart, joined, left, "stuck"},
 			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)
@@ -183,7 +183,7 @@ func firstTrial() []scenario {
 			truth: score.Truth{
 				Fault:  "the event loop is blocked three times for longer than the session timeout",
 				Causes: []string{sessionTimeout, "memberTimeouts"}, Clients: []string{"app"},
-				Symptoms: []string{timedOut, left, joined, restart, "noConsumers", "stuck"},
+				Symptoms: []string{timedOut, left, joined, restart, "noConsumers", "stuck", "rebalanceStorm"},
 			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)

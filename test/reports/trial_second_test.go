@@ -39,7 +39,7 @@ func secondTrial() []scenario {
 			truth: score.Truth{
 				Fault:  "the topic is re-created, and the member keeps its position",
 				Causes: []string{"assignedTopicDeleted", "rebalance/metadata/id"}, Ongoing: true, Pages: true,
-				Symptoms: []string{"neverCommitted", "offsetsRemoved", "offsetResetApplied", "stuck"},
+				Symptoms: []string{"neverCommitted", "offsetsRemoved", "offsetResetApplied", "stuck", "topicMissing"},
 			},
 			play: func(s *reproduction) {
 				topic := s.input("in", 1)

@@ -7,8 +7,9 @@ var _ = define(rule{
 	Needs: Commits,
 	Check: (*diagnosis).checkCommitsWithoutMembers,
 	Manual: manual{
-		Meaning:     "The group is in use, although it has no members.",
-		Evidence:    "A group that never had members committed within 10 min, as Flink and `assign()` do.",
+		Meaning: "The group is in use, although it has no members.",
+		Evidence: "A group that never had members committed within 10 min, as Flink and `assign()` do. Kafka does not know " +
+			"which consumer reads which partition, so ownership is `not checked`.",
 		Confirm:     "`kafka-consumer-groups.sh --describe` shows offsets that advance, and no consumer IDs.",
 		Fix:         "None. This is normal.",
 		FalseAlarms: "A one-time offset reset looks the same.",
@@ -18,6 +19,7 @@ var _ = define(rule{
 func (d *diagnosis) checkCommitsWithoutMembers() {
 	if d.commitsWithoutMembers() {
 		d.add(Finding{Severity: Info}, describeCommitsWithoutMembers(d.ID, max(0, d.now-d.lastCommit())))
+		d.notChecked("whether two consumers read the same partition (they are not members)")
 	}
 }
 

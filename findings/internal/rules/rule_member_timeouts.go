@@ -49,7 +49,8 @@ func (d *diagnosis) checkMemberTimeouts() {
 		if e.Remedy = d.slowRemedy(e.First).Do; !e.Classic {
 			e.SessionSetting = sentence.SessionSetting(d.Type.String())
 		}
-		d.add(Finding{Severity: Warning, Confidence: rebalance.Likely, Since: e.First},
+		// Only recent departures are counted, so the timeouts may have begun earlier.
+		d.add(Finding{Severity: Warning, Confidence: rebalance.Likely, Since: e.First, SinceIsBound: true},
 			describeMemberTimeouts(d.ID, e))
 		return
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/kraftside/kraftside/test/await"
 )
 
-
 // pollInterval is the time between requests while a scenario waits. Dozens of scenarios poll the same brokers.
 const pollInterval = 300 * time.Millisecond
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/kraftside/kraftside/lag"
 )
@@ -24,9 +25,9 @@ const (
 // a consumer is blocked, and sees only the transactional IDs on which the principal has DESCRIBE. It is safe for
 // concurrent use.
 type Transactions struct {
-	mu     sync.Mutex
-	at     time.Time
-	oldest map[lag.Partition]*lag.Transaction
+	listing singleflight.Group // guards the other fields
+	at      time.Time
+	oldest  map[lag.Partition]*lag.Transaction
 }
 
 // Identify sets the Transaction of each lookup result that found an open transaction. brokers returns the live brokers.
@@ -34,15 +35,16 @@ func (t *Transactions) Identify(ctx context.Context, found []lag.Found, brokers 
 	if !slices.ContainsFunc(found, func(f lag.Found) bool { return f.Note == lag.OpenTransaction }) {
 		return
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if time.Since(t.at) >= transactionsKept {
-		t.oldest = oldestTransactions(ctx, brokers())
-		t.at = time.Now()
-	}
+	oldest, _, _ := t.listing.Do("", func() (any, error) { // it never fails
+		if time.Since(t.at) >= transactionsKept {
+			t.oldest = oldestTransactions(ctx, brokers())
+			t.at = time.Now()
+		}
+		return t.oldest, nil
+	})
 	for i := range found {
 		if found[i].Note == lag.OpenTransaction {
-			found[i].Transaction = t.oldest[found[i].Partition]
+			found[i].Transaction = oldest.(map[lag.Partition]*lag.Transaction)[found[i].Partition]
 		}
 	}
 }

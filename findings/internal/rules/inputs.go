@@ -48,6 +48,10 @@ func (d *diagnosis) takeStock() (available input) {
 	}
 	if available |= State; len(d.Members) > 0 {
 		available |= Members
+		// Only the difference between two polls shows a rebalance, or a static member that replaces another.
+		if d.Polled && d.now-d.completeSince < minute {
+			d.notChecked("the group's stability (it has been polled for less than a minute)")
+		}
 	}
 	if len(d.events) > 0 {
 		available |= OffsetEvents

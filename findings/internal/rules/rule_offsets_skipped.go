@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -19,7 +21,7 @@ var _ = define(rule{
 		Confirm: "The application's log shows whether it processed the offsets that the evidence names.",
 		Fix:     "If the reset was unintended, stop the group and reset it to the previous offsets.",
 		FalseAlarms: "If an evicted member commits and is then slow to rejoin, Kafka writes the same records as for an " +
-			"offset reset.",
+			"offset reset. A KIP-848 member clears the finding when it returns with the same member ID.",
 		Limits: "A forward jump by a running member looks like normal progress, and is not detected.",
 	},
 })
@@ -35,7 +37,7 @@ func (d *diagnosis) checkOffsetsSkipped() {
 		} else {
 			f.Messages = measure.Exact(e.Distance)
 		}
-		if !d.mayBeRetracted(e) {
+		if !d.mayBeRetracted(e) && !d.keptRunning(e) {
 			f.Confidence, text = rebalance.Likely, sentence.OffsetsSkipped(d.ID, changeOf(e))
 		}
 		return text
@@ -46,4 +48,16 @@ func (d *diagnosis) checkOffsetsSkipped() {
 func (d *diagnosis) mayBeRetracted(e *groups.OffsetEvent) bool {
 	followsLog := !d.offline && !isPolled(e)
 	return followsLog && len(d.Members) == 0 && max(d.now-e.Last, e.Last-d.now) < rejoinWait
+}
+
+// keptRunning reports whether a member that left before the jump has returned with the same member ID. A KIP-848 client
+// keeps its ID for as long as it runs (KIP-1082), so the application was not stopped for a reset.
+func (d *diagnosis) keptRunning(e *groups.OffsetEvent) bool {
+	emptied := slices.IndexFunc(d.rebalances, func(r *rebalance.Rebalance) bool { return r.Epoch == e.Epoch })
+	if emptied < 1 { // the list is newest first
+		return false
+	}
+	return slices.ContainsFunc(d.rebalances[emptied].Members, func(left rebalance.Member) bool {
+		return slices.ContainsFunc(d.rebalances[emptied-1].Members, func(m rebalance.Member) bool { return m.MemberID == left.MemberID })
+	})
 }

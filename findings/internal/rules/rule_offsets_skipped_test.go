@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 func TestOffsetsSkipped(t *testing.T) {
@@ -14,6 +15,13 @@ func TestOffsetsSkipped(t *testing.T) {
 		"commit of an evicted member that is about to rejoin": {func(d *diagnosis) {
 			d.Members = nil
 			d.event(groups.OffsetsAdvancedWhileEmpty, 39, 1, false)
+		}, nil},
+		"commit of an evicted member that has rejoined": {func(d *diagnosis) {
+			d.event(groups.OffsetsAdvancedWhileEmpty, minute, 1, false)
+			d.rebalances = []*rebalance.Rebalance{
+				{Epoch: d.events[0].Epoch + 1, CompletedAt: 1, Members: []rebalance.Member{{MemberID: "m", Joined: true}}},
+				{Epoch: d.events[0].Epoch, CompletedAt: 1, Members: []rebalance.Member{{MemberID: "m", Left: true}}},
+			}
 		}, nil},
 		"forward reset of a group that stays empty": {func(d *diagnosis) {
 			d.Members = nil

@@ -16,6 +16,9 @@ type broker struct {
 }
 
 func get[T any](b *broker, api kmsg.Key, name string) (T, bool) {
+	if followsLeader(api) && name != "" {
+		return valueAt[T](b.Recording, Subject{api, anyBroker, name}, b.now)
+	}
 	return valueAt[T](b.Recording, Subject{api, b.id, name}, b.now)
 }
 
@@ -39,6 +42,12 @@ func each[T any](b *broker, api kmsg.Key, names []string, absent func(name strin
 		values = append(values, value)
 	}
 	return values
+}
+
+// leads reports whether the metadata names the broker as a partition's leader.
+func (b *broker) leads(topic string, partition int32) bool {
+	t, _ := get[kmsg.MetadataResponseTopic](b.first(), kmsg.Metadata, topic)
+	return int(partition) < len(t.Partitions) && t.Partitions[partition].Leader == b.id
 }
 
 // remainder returns a copy of the part of a response that has no name.

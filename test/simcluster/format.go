@@ -6,8 +6,10 @@
 package simcluster
 
 import (
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -46,7 +48,7 @@ type Messages struct{ Offsets, Timestamps []int64 }
 
 // PartitionName identifies a partition, and tells a re-created topic from its predecessor.
 func PartitionName(topic [16]byte, partition int32) string {
-	return fmt.Sprintf("%x/%d", topic, partition)
+	return hex.EncodeToString(topic[:]) + "/" + strconv.Itoa(int(partition))
 }
 
 // ResourceName identifies a resource of DescribeConfigs.

@@ -1,8 +1,6 @@
 package simcluster
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -14,27 +12,31 @@ import (
 func (b *broker) respondAboutGroups(req kmsg.Request) kmsg.Response {
 	switch q := req.(type) {
 	case *kmsg.ListGroupsRequest:
-		resp := remainder[kmsg.ListGroupsResponse](b, kmsg.ListGroups)
-		resp.Groups = slices.DeleteFunc(all[kmsg.ListGroupsResponseGroup](b, kmsg.ListGroups), func(g kmsg.ListGroupsResponseGroup) bool {
-			return !matches(q.StatesFilter, g.GroupState) || !matches(q.TypesFilter, g.GroupType)
-		})
+		resp := new(kmsg.ListGroupsResponse)
+		for _, id := range b.names[Subject{API: kmsg.ListGroups, Broker: anyBroker}] {
+			g, exists := get[kmsg.ListGroupsResponseGroup](b, kmsg.ListGroups, id)
+			isSelected := matches(q.StatesFilter, g.GroupState) && matches(q.TypesFilter, g.GroupType)
+			if exists && isSelected && b.coordinates(id) {
+				resp.Groups = append(resp.Groups, g)
+			}
+		}
 		return resp
 	case *kmsg.DescribeGroupsRequest:
-		return &kmsg.DescribeGroupsResponse{Groups: each(b, kmsg.DescribeGroups, q.Groups, func(id string) kmsg.DescribeGroupsResponseGroup {
+		return &kmsg.DescribeGroupsResponse{Groups: eachGroup(b, kmsg.DescribeGroups, q.Groups, func(id string) kmsg.DescribeGroupsResponseGroup {
 			return kmsg.DescribeGroupsResponseGroup{Group: id, ErrorCode: b.absence(id)}
 		})}
 	case *kmsg.ConsumerGroupDescribeRequest:
-		return &kmsg.ConsumerGroupDescribeResponse{Groups: each(b, kmsg.ConsumerGroupDescribe, q.Groups,
+		return &kmsg.ConsumerGroupDescribeResponse{Groups: eachGroup(b, kmsg.ConsumerGroupDescribe, q.Groups,
 			func(id string) kmsg.ConsumerGroupDescribeResponseGroup {
 				return kmsg.ConsumerGroupDescribeResponseGroup{Group: id, ErrorCode: b.absence(id)}
 			})}
 	case *kmsg.ShareGroupDescribeRequest:
-		return &kmsg.ShareGroupDescribeResponse{Groups: each(b, kmsg.ShareGroupDescribe, q.GroupIDs,
+		return &kmsg.ShareGroupDescribeResponse{Groups: eachGroup(b, kmsg.ShareGroupDescribe, q.GroupIDs,
 			func(id string) kmsg.ShareGroupDescribeResponseGroup {
 				return kmsg.ShareGroupDescribeResponseGroup{GroupID: id, ErrorCode: b.absence(id)}
 			})}
 	case *kmsg.StreamsGroupDescribeRequest:
-		return &kmsg.StreamsGroupDescribeResponse{Groups: each(b, kmsg.StreamsGroupDescribe, q.Groups,
+		return &kmsg.StreamsGroupDescribeResponse{Groups: eachGroup(b, kmsg.StreamsGroupDescribe, q.Groups,
 			func(id string) kmsg.StreamsGroupDescribeResponseGroup {
 				return kmsg.StreamsGroupDescribeResponseGroup{Group: id, ErrorCode: b.absence(id)}
 			})}
@@ -43,7 +45,7 @@ func (b *broker) respondAboutGroups(req kmsg.Request) kmsg.Response {
 		for _, g := range q.Groups {
 			ids = append(ids, g.GroupID)
 		}
-		return &kmsg.DescribeShareGroupOffsetsResponse{Groups: each(b, kmsg.DescribeShareGroupOffsets, ids,
+		return &kmsg.DescribeShareGroupOffsetsResponse{Groups: eachGroup(b, kmsg.DescribeShareGroupOffsets, ids,
 			func(id string) kmsg.DescribeShareGroupOffsetsResponseGroup {
 				return kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: id, ErrorCode: b.absence(id)}
 			})}
@@ -57,23 +59,36 @@ func (b *broker) respondAboutGroups(req kmsg.Request) kmsg.Response {
 	return nil
 }
 
-// absence returns the error code for a group that the broker did not describe.
+func (b *broker) coordinates(group string) bool {
+	topic, _ := get[kmsg.MetadataResponseTopic](b.first(), kmsg.Metadata, kafka.OffsetsTopic)
+	count := int32(len(topic.Partitions))
+	return count > 0 && b.leads(kafka.OffsetsTopic, groups.PartitionFor(group, count))
+}
+
+// eachGroup is like each for the groups that the broker coordinates, and returns what absent does for the others.
+func eachGroup[T any](b *broker, api kmsg.Key, ids []string, absent func(id string) T) []T {
+	values := each(b, api, ids, absent)
+	for i, id := range ids {
+		if !b.coordinates(id) {
+			values[i] = absent(id)
+		}
+	}
+	return values
+}
+
+// absence returns the error code for a group that the broker does not describe.
 func (b *broker) absence(group string) int16 {
-	topic, _ := get[kmsg.MetadataResponseTopic](b, kmsg.Metadata, kafka.OffsetsTopic)
-	if count := int32(len(topic.Partitions)); count == 0 || topic.Partitions[groups.PartitionFor(group, count)].Leader != b.id {
-		return kerr.NotCoordinator.Code
+	if b.coordinates(group) {
+		return kerr.GroupIDNotFound.Code
 	}
-	if code := remainder[kmsg.ListGroupsResponse](b, kmsg.ListGroups).ErrorCode; code != 0 {
-		return code
-	}
-	return kerr.GroupIDNotFound.Code
+	return kerr.NotCoordinator.Code
 }
 
 func (b *broker) committed(asked *kmsg.OffsetFetchRequestGroup) kmsg.OffsetFetchResponseGroup {
-	g, exists := get[kmsg.OffsetFetchResponseGroup](b, kmsg.OffsetFetch, asked.Group)
-	if code := b.absence(asked.Group); !exists && code != kerr.GroupIDNotFound.Code {
-		g.ErrorCode = code
+	if !b.coordinates(asked.Group) {
+		return kmsg.OffsetFetchResponseGroup{Group: asked.Group, ErrorCode: kerr.NotCoordinator.Code}
 	}
+	g, _ := get[kmsg.OffsetFetchResponseGroup](b, kmsg.OffsetFetch, asked.Group)
 	if g.Group = asked.Group; asked.Topics == nil {
 		return g
 	}

@@ -3,6 +3,7 @@ package simcluster
 import (
 	"fmt"
 	"sort"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,7 +15,7 @@ import (
 const metadataLog = kafka.MetadataTopic + "-0"
 
 func (b *broker) partitionName(topic string, partition int32) string {
-	t, _ := get[kmsg.MetadataResponseTopic](b, kmsg.Metadata, topic)
+	t, _ := get[kmsg.MetadataResponseTopic](b.first(), kmsg.Metadata, topic)
 	return PartitionName(t.TopicID, partition)
 }
 
@@ -26,22 +27,25 @@ func end(batches []batch) int64 {
 	return batches[len(batches)-1].next
 }
 
-// logOf returns the name of the log that a Fetch request refers to. Only the logs that kraftside reads are recorded.
-func (b *broker) logOf(topic [16]byte, partition int32) string {
+// topicOf returns the topic that a Fetch request refers to. Only the logs that kraftside reads are recorded.
+func (b *broker) topicOf(id [16]byte) string {
 	for _, name := range []string{kafka.OffsetsTopic, "__share_group_state"} {
-		if t, exists := get[kmsg.MetadataResponseTopic](b, kmsg.Metadata, name); exists && t.TopicID == topic {
-			return fmt.Sprint(name, "-", partition)
+		if t, exists := get[kmsg.MetadataResponseTopic](b.first(), kmsg.Metadata, name); exists && t.TopicID == id {
+			return name
 		}
 	}
-	return metadataLog
+	return kafka.MetadataTopic
 }
+
+func logName(topic string, partition int32) string { return topic + "-" + strconv.Itoa(int(partition)) }
 
 // fetchDelay returns how long a Fetch request waits for records.
 func (b *broker) fetchDelay(q *kmsg.FetchRequest) time.Duration {
 	until := b.now + int64(q.MaxWaitMillis)
 	for _, t := range q.Topics {
+		name := b.topicOf(t.TopicID)
 		for _, p := range t.Partitions {
-			written, nextAt := b.written(b.logOf(t.TopicID, p.Partition), b.now)
+			written, nextAt := b.written(logName(name, p.Partition), b.now)
 			if until = min(until, nextAt); p.FetchOffset != end(written) {
 				return 0
 			}
@@ -53,11 +57,12 @@ func (b *broker) fetchDelay(q *kmsg.FetchRequest) time.Duration {
 func (b *broker) fetch(q *kmsg.FetchRequest) kmsg.Response {
 	resp := new(kmsg.FetchResponse)
 	for _, t := range q.Topics {
-		topic := kmsg.FetchResponseTopic{TopicID: t.TopicID}
+		topic, name := kmsg.FetchResponseTopic{TopicID: t.TopicID}, b.topicOf(t.TopicID)
 		for _, asked := range t.Partitions {
 			p := kmsg.NewFetchResponseTopicPartition()
-			written, _ := b.written(b.logOf(t.TopicID, asked.Partition), b.now)
-			o, leads := get[Offsets](b, kmsg.ListOffsets, PartitionName(t.TopicID, asked.Partition))
+			written, _ := b.written(logName(name, asked.Partition), b.now)
+			o, _ := get[Offsets](b, kmsg.ListOffsets, PartitionName(t.TopicID, asked.Partition))
+			leads := b.leads(name, asked.Partition)
 			p.Partition, p.LogStartOffset, p.HighWatermark, p.LastStableOffset = asked.Partition, o.Start, end(written), end(written)
 			if b.id == controllerID {
 				leads, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = true, controllerID, written[len(written)-1].epoch
@@ -97,15 +102,15 @@ func (b *broker) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
 		for _, asked := range t.Partitions {
 			p := kmsg.ListOffsetsResponseTopicPartition{Partition: asked.Partition, Offset: -1, Timestamp: -1, LeaderEpoch: -1}
 			name := b.partitionName(t.Topic, asked.Partition)
-			o, leads := b.offsetsAt(b.id, name, b.now)
-			if written, _ := b.written(fmt.Sprint(t.Topic, "-", asked.Partition), b.now); len(written) > 0 {
+			o, isServed := b.offsetsAt(name, b.now)
+			if written, _ := b.written(logName(t.Topic, asked.Partition), b.now); len(written) > 0 {
 				o.End, o.Stable = end(written), end(written)
 			}
 			if q.IsolationLevel == readCommitted {
 				o.End = o.Stable
 			}
 			switch {
-			case !leads:
+			case !isServed || !b.leads(t.Topic, asked.Partition):
 				p.ErrorCode = kerr.NotLeaderForPartition.Code
 			case asked.Timestamp == latest:
 				p.Offset = o.End

@@ -3,11 +3,14 @@ package simcluster
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"math"
+	"regexp"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -33,6 +36,7 @@ type Recording struct {
 // state is a Fact whose value is decoded on first use.
 type state struct {
 	at      int64
+	broker  int32
 	value   json.RawMessage
 	decode  sync.Once
 	decoded any
@@ -83,10 +87,14 @@ func (r *Recording) readFacts(content []byte) error {
 		if err := json.Unmarshal(line, &f); err != nil {
 			return err
 		}
-		if kind := (Subject{API: f.API, Broker: f.Broker}); r.timelines[f.Subject] == nil && f.Name != "" {
-			r.names[kind] = append(r.names[kind], f.Name)
+		s := f.Subject
+		if followsLeader(f.API) && f.Name != "" {
+			s.Broker = anyBroker
 		}
-		r.timelines[f.Subject] = append(r.timelines[f.Subject], &state{at: f.At, value: f.Value})
+		if kind := (Subject{API: s.API, Broker: s.Broker}); r.timelines[s] == nil && s.Name != "" {
+			r.names[kind] = append(r.names[kind], s.Name)
+		}
+		r.timelines[s] = append(r.timelines[s], &state{at: f.At, broker: f.Broker, value: f.Value})
 		if f.API == kmsg.Metadata && f.Name == "" {
 			m, _ := valueAt[kmsg.MetadataResponse](r, f.Subject, f.At)
 			for _, b := range m.Brokers {
@@ -94,10 +102,47 @@ func (r *Recording) readFacts(content []byte) error {
 			}
 		}
 	}
+	for s, timeline := range r.timelines {
+		if s.Broker == anyBroker {
+			r.timelines[s] = merge(timeline)
+		}
+	}
 	if len(r.brokers) == 0 {
 		return errors.New("no broker was recorded")
 	}
 	return nil
+}
+
+// anyBroker replaces the broker of a Subject that moves with a partition's leader or a group's coordinator. The recorder
+// does not see a broker while it restarts, so what that broker said last would be outdated afterward.
+const anyBroker = -1
+
+func followsLeader(api kmsg.Key) bool {
+	return slices.Contains([]kmsg.Key{
+		kmsg.ListOffsets, kmsg.DescribeProducers, kmsg.ListGroups, kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe,
+		kmsg.ShareGroupDescribe, kmsg.StreamsGroupDescribe, kmsg.OffsetFetch, kmsg.DescribeShareGroupOffsets,
+	}, api)
+}
+
+// coordinatorMoved matches COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
+var coordinatorMoved = regexp.MustCompile(`"ErrorCode":1[456]\b`)
+
+// merge combines all brokers' facts about one subject. It omits those that only say that the subject has moved.
+func merge(facts []*state) (merged []*state) {
+	facts = slices.DeleteFunc(facts, func(s *state) bool { return coordinatorMoved.Match(s.value) })
+	slices.SortStableFunc(facts, func(a, b *state) int { return cmp.Compare(a.at, b.at) })
+	for i, s := range facts {
+		if s.value == nil {
+			next := slices.IndexFunc(facts[i:], func(s *state) bool { return s.value != nil })
+			movesLater := next >= 0 && facts[i+next].broker != s.broker
+			hasMoved := len(merged) > 0 && merged[len(merged)-1].broker != s.broker
+			if movesLater || hasMoved {
+				continue
+			}
+		}
+		merged = append(merged, s)
+	}
+	return merged
 }
 
 func (r *Recording) readMessages(content []byte) error {
@@ -156,10 +201,10 @@ func valueAt[T any](r *Recording, s Subject, at int64) (value T, exists bool) {
 	return found.decoded.(T), true
 }
 
-// offsetsAt returns a partition's offsets according to a broker, if that broker leads it. Between two polls, the end
+// offsetsAt returns a partition's offsets, if some broker serves it. Between two polls, the end
 // advances with the messages' timestamps, because a commit must never seem to be ahead of it.
-func (r *Recording) offsetsAt(broker int32, partition string, at int64) (o Offsets, leads bool) {
-	s := Subject{kmsg.ListOffsets, broker, partition}
+func (r *Recording) offsetsAt(partition string, at int64) (o Offsets, leads bool) {
+	s := Subject{kmsg.ListOffsets, anyBroker, partition}
 	o, leads = valueAt[Offsets](r, s, at)
 	next := o
 	if i := r.indexAt(s, at); leads && i < len(r.timelines[s]) {

@@ -1,6 +1,7 @@
 package simcluster
 
 import (
+	"math"
 	"strings"
 	"time"
 
@@ -10,29 +11,21 @@ import (
 // Written returns the earliest and the latest time at which the first message from an offset on can have been written:
 // its timestamp, and when the recorder first saw it. ok is false if the partition had no such message at the given time.
 func (r *Recording) Written(topic string, partition int32, offset int64, at time.Time) (earliest, latest time.Time, ok bool) {
-	for _, id := range r.brokers {
-		name := (&broker{Recording: r, id: id, now: at.UnixMilli()}).partitionName(topic, partition)
-		rest := r.messagesFrom(name, offset)
-		s := Subject{kmsg.ListOffsets, id, name}
-		for _, fact := range r.timelines[s] {
-			seen := time.UnixMilli(fact.at)
-			o, _ := valueAt[Offsets](r, s, fact.at)
-			isFirstSight := len(rest) > 0 && o.End > rest[0].offset && (!ok || seen.Before(latest))
-			if isFirstSight && seen.Before(at) {
-				earliest, latest, ok = time.UnixMilli(rest[0].timestamp), seen, true
-			}
+	name := (&broker{Recording: r, id: math.MaxInt32, now: at.UnixMilli()}).partitionName(topic, partition)
+	rest, s := r.messagesFrom(name, offset), Subject{kmsg.ListOffsets, anyBroker, name}
+	if now, _ := valueAt[Offsets](r, s, at.UnixMilli()); len(rest) == 0 || rest[0].offset < now.Start {
+		return earliest, latest, false
+	}
+	for _, fact := range r.timelines[s][:r.indexAt(s, at.UnixMilli())] {
+		if o, _ := valueAt[Offsets](r, s, fact.at); o.End > rest[0].offset {
+			return time.UnixMilli(rest[0].timestamp), time.UnixMilli(fact.at), true
 		}
 	}
-	return earliest, latest, ok
+	return earliest, latest, false
 }
 
 // WasRebalancing reports whether a classic group's coordinator listed it as rebalancing at the given time.
 func (r *Recording) WasRebalancing(group string, at time.Time) bool {
-	for _, id := range r.brokers {
-		g, _ := valueAt[kmsg.ListGroupsResponseGroup](r, Subject{kmsg.ListGroups, id, group}, at.UnixMilli())
-		if strings.HasSuffix(g.GroupState, "Rebalance") {
-			return true
-		}
-	}
-	return false
+	g, _ := valueAt[kmsg.ListGroupsResponseGroup](r, Subject{kmsg.ListGroups, anyBroker, group}, at.UnixMilli())
+	return strings.HasSuffix(g.GroupState, "Rebalance")
 }

@@ -139,7 +139,7 @@ func programs() []scenario {
 			truth: score.Truth{
 				Fault:  "the source topic has more partitions than the internal topics",
 				Causes: []string{"topologyInvalid", partitionsAdded}, Ongoing: true, Pages: true,
-				Symptoms: []string{"rebalance/classicRebalance", followUp, left, timedOut, sessionTimeout, empty, "noConsumers", "neverCommitted"},
+				Symptoms: []string{"rebalance/classicRebalance", followUp, left, timedOut, sessionTimeout, empty, "noConsumers", "neverCommitted", "partitionsUnassigned"},
 			},
 		},
 		{

@@ -53,7 +53,7 @@ func offsetWorkloads() []scenario {
 			name: "backfill", client: "franz-go",
 			truth: score.Truth{
 				Fault:  "the group works through a large backlog",
-				Causes: []string{"behind"}, Ongoing: true,
+				Causes: []string{"behind"},
 				Symptoms: []string{joined, "offsetResetApplied"},
 			},
 			play: func(s *reproduction) {
@@ -215,7 +215,10 @@ func offsetWorkloads() []scenario {
 			truth: score.Truth{
 				Fault:  "producers write 2 messages per second, and the member processes 0.5",
 				Causes: []string{"fallingBehind"}, Ongoing: true,
-				Symptoms: []string{"behind", joined, "offsetResetApplied"},
+				// In the recording, the member also loses its session while it starts, and commits old offsets afterward.
+				Symptoms: []string{
+					"behind", joined, "offsetResetApplied", left, restart, sessionTimeout, "offsetsRewound", "neverCommitted",
+				},
 			},
 			play: func(s *reproduction) {
 				s.begin()

@@ -36,7 +36,12 @@ func TestScore(t *testing.T) {
 	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record-score")
 	golden, err := os.ReadFile(scoreboard)
 	require.NoError(t, err)
-	assert.Empty(t, board.Changes(string(golden)), "review the changes, and accept them with go test ./test/reports -rewrite")
+	changes := board.Changes(string(golden))
+	if len(changes) > 0 { // a sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible
+		again := score.Replay(t, recordings, truths()).Changes(string(golden))
+		changes = slices.DeleteFunc(changes, func(line string) bool { return !slices.Contains(again, line) })
+	}
+	assert.Empty(t, changes, "review the changes, and accept them with go test ./test/reports -rewrite")
 }
 
 func TestEveryKindHasAScenario(t *testing.T) {

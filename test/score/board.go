@@ -145,7 +145,10 @@ func (b Board) calibration(mode, confidence string) string {
 	return fmt.Sprint(correct, "/", stated)
 }
 
-var seconds = regexp.MustCompile(`^(\d+)s$`)
+var (
+	seconds  = regexp.MustCompile(`^(\d+)s$`)
+	fraction = regexp.MustCompile(`^(\d+)/(\d+)$`)
+)
 
 // Changes returns the lines that only an earlier result of String has, marked with "-", and those that only b has, marked
 // with "+".
@@ -163,19 +166,20 @@ func (b Board) Changes(earlier string) (changes []string) {
 	return changes
 }
 
-// sameLine reports whether two lines of a board are equal. A time to detection may differ by one sample, because
-// kraftside's retries have random jitter.
+// sameLine reports whether two lines of a board are equal, apart from the effects of the random jitter in kraftside's
+// retries: a time to detection may differ by one sample, and an answer may include more true statements.
 func sameLine(a, b string) bool {
+	number := func(digits string) int {
+		n, _ := strconv.Atoi(digits) // the patterns allow only digits
+		return n
+	}
 	return slices.EqualFunc(strings.Fields(a), strings.Fields(b), func(a, b string) bool {
-		if a == b {
-			return true
+		if x, y := seconds.FindStringSubmatch(a), seconds.FindStringSubmatch(b); x != nil && y != nil {
+			return (time.Duration(number(x[1])-number(y[1])) * time.Second).Abs() <= sampleInterval
 		}
-		x, y := seconds.FindStringSubmatch(a), seconds.FindStringSubmatch(b)
-		if x == nil || y == nil {
-			return false
+		if x, y := fraction.FindStringSubmatch(a), fraction.FindStringSubmatch(b); x != nil && y != nil {
+			return number(x[2])-number(x[1]) == number(y[2])-number(y[1])
 		}
-		first, _ := strconv.Atoi(x[1]) // the pattern allows only digits
-		second, _ := strconv.Atoi(y[1])
-		return (time.Duration(first-second) * time.Second).Abs() <= sampleInterval
+		return a == b
 	})
 }

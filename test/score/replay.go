@@ -74,11 +74,11 @@ type diagnosis struct {
 
 type finding struct {
 	api.Finding
-	SinceIsBound bool
+	SinceIsBound bool `json:"sinceIsBound"`
 	Messages     *struct {
 		Value int64
 		Bound string
-	}
+	} `json:"messages"`
 }
 
 type since struct {
@@ -197,10 +197,11 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all 
 			}
 		}
 	})
-	for _, run := range runs {
+	for i, run := range runs {
 		asking.Go(func() {
 			all[run.Group].watchedFrom = time.Now()
-			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))))
+			// The HTTP API limits concurrent requests.
+			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))) + time.Duration(i+1)*time.Millisecond)
 			all[run.Group].ask(t, client, run.Group)
 			<-time.After(time.Until(run.Ended))
 		})

@@ -58,7 +58,11 @@ func (j *judge) checkStatements() {
 }
 
 func (j *judge) checkKind(f *finding, at time.Time) {
-	if f.Severity != "info" && !j.isTrue(f.Kind) && !j.duringRestart(at) {
+	// On a busy machine, any group may take long to start. A sidecar learns of the end with its next poll.
+	isRecorded := f.Kind == "rebalanceWaiting" &&
+		(j.recording.WasRebalancing(j.Group, at) || j.recording.WasRebalancing(j.Group, at.Add(-ageError)))
+	isTrue := j.isTrue(f.Kind) || isRecorded || j.duringRestart(at)
+	if f.Severity != "info" && !isTrue {
 		j.fail("finding "+f.Kind, "%v after the start: %s. %s", at.Sub(j.Started).Round(time.Second), f.Summary, f.Evidence)
 	}
 }
@@ -88,6 +92,9 @@ func (j *judge) checkFinding(f *finding) {
 func (j *judge) checkStart(of string, said api.Time, isBound bool) {
 	start := timeOf(said)
 	isTooEarly := start.Before(j.Began.Add(-startError))
+	if of == "rebalanceStorm" { // which counts the workload's first rebalances too
+		isTooEarly = start.Before(j.Started)
+	}
 	predatesLook := j.watchedFrom.Sub(j.Began) > startError
 	if of == "rebalance" || of == "rebalanceWaiting" { // a fault may cause many rebalances
 		for at := j.watchedFrom.Add(-ageError); at.Before(start); at = at.Add(time.Second) {

@@ -52,8 +52,8 @@ func offsetWorkloads() []scenario {
 		{
 			name: "backfill", client: "franz-go",
 			truth: score.Truth{
-				Fault:  "the group works through a large backlog",
-				Causes: []string{"behind"},
+				Fault:    "the group works through a large backlog",
+				Causes:   []string{"behind"},
 				Symptoms: []string{joined, "offsetResetApplied"},
 			},
 			play: func(s *reproduction) {

@@ -46,8 +46,8 @@ func (c *Check) Do(k *config.Kafka) (do string, addsACL bool) {
 		human.ShellWord(k.Bootstrap[0]), human.ShellWord("User:"+user), c.ACL), true
 }
 
-// usesIAM reports whether Amazon MSK authorizes the client by an IAM policy. MSK accepts no other OAUTHBEARER tokens than
-// those of IAM.
+// usesIAM reports whether Amazon MSK authorizes the client by an IAM policy. With OAUTHBEARER, MSK accepts only
+// IAM tokens.
 func usesIAM(k *config.Kafka) bool {
 	host, _, _ := net.SplitHostPort(k.Bootstrap[0]) // validated when the configuration was loaded
 	labels := strings.Split(strings.ToLower(host), ".")

@@ -42,8 +42,8 @@ func TestLag(t *testing.T) {
 		run(2 * time.Minute)
 		w.Away = false
 		run(time.Minute)
-		w.Groups(0, rebalanced(3)...)
 		run(5 * time.Second)
+		w.Groups(0, rebalanced(3)...) // a rebalance explains only the rewind of an offset that was committed before it
 		reader.GoTo(reader.Committed - 20_000)
 		run(2 * time.Minute)
 		tracker := w.Tracker

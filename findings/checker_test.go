@@ -11,7 +11,7 @@ import (
 	"github.com/kraftside/kraftside/web/webtest"
 )
 
-// BenchmarkCheck measures one pass over 10,000 healthy groups, as a scrape or a status request makes.
+// BenchmarkCheck measures the check of 10,000 healthy groups, which a scrape or a status request triggers.
 func BenchmarkCheck(b *testing.B) {
 	c := webtest.New(b, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})
 	c.Metadata(

@@ -147,7 +147,7 @@ func (e *Evidence) sessionMayExpire() bool {
 	return e.sinceHeartbeat().mayHaveExpired(e.At) && e.sinceCommit(e.Session.Ms).mayHaveExpired(e.At)
 }
 
-// likely returns those of the possible reasons whose timer expired at the time of the removal.
+// likely returns the possible reasons whose timer expired at the time of the removal.
 func (e *Evidence) likely(possible Reasons) Reasons {
 	switch {
 	case e.WithOthers:

@@ -40,7 +40,7 @@ func TestOpenByDefault(t *testing.T) {
 		s := startSidecar(t, connection...)
 		s.awaitReady(t)
 		var status api.Status
-		await.Until(t, "the hidden topic and the missing topic are told apart", func() error {
+		await.Until(t, "the diagnosis distinguishes the hidden topic from the missing topic", func() error {
 			var orphan explanation
 			if err := s.decode(t, &orphan, "explain", "orphan"); err != nil {
 				return err

@@ -24,7 +24,7 @@ func TestManual(t *testing.T) {
 	require.NoError(t, err)
 	before, rest, _ := strings.Cut(string(page), begin)
 	_, after, found := strings.Cut(rest, end)
-	require.True(t, found, "the page lacks the markers of the generated text")
+	require.True(t, found, "the manual lacks the markers of the generated text")
 
 	ranked := slices.SortedFunc(slices.Values(schedule()), byRank)
 	var index, sections strings.Builder

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/rebalance"
@@ -28,6 +29,7 @@ type state struct {
 	explainer       *rebalance.Explainer
 	notifier        *notifier
 	outbox          *outbox
+	incidents       *incident.Log
 	begun           map[string]*Begun
 	viewBuilder     *viewBuilder // builds the next view
 	load            load
@@ -53,6 +55,7 @@ func newState(o Options, base *image.MetadataImage) *state {
 		Options:      o,
 		followed:     followed{logs: make(map[int32]*groupLog)},
 		viewBuilder:  newViewBuilder(),
+		incidents:    new(incident.Log),
 		startedEmpty: base.Provenance().Offset == kafka.UnknownOffset,
 	}
 	past := history.DefaultPast

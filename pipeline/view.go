@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pollreport"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -50,6 +51,9 @@ type View struct {
 	Partitions []Partition
 	// ChangesSince is the time, in Unix milliseconds, before which Changes may be incomplete, or 0.
 	ChangesSince int64
+	// Incidents holds the retained incidents of the followed groups. Unlike the rest of a view, it keeps changing.
+	Incidents *incident.Log
+
 	tables
 	offsetEvents map[int32]map[string][]groups.OffsetEvent // only partitions that have events
 	ceded        map[int32]kafka.NodeID                    // see Ceding
@@ -123,6 +127,7 @@ func (s *state) newView() *View {
 		Assignment: s.followed.assignment,
 		tables:     s.viewBuilder.copy(),
 
+		Incidents:    s.incidents,
 		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),
 		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),
 	}

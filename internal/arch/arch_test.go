@@ -36,6 +36,7 @@ var layers = map[string]layer{
 	"internal/textfile":          {why: "reads hand-edited text files, including files saved on Windows"},
 	"internal/reload":            {why: "reloads parsed files when they are replaced", imports: []string{"internal/textfile"}},
 	"internal/rowvalue":          {why: "encodes struct values in the store as CBOR", pure: true},
+	"internal/incident":          {why: "remembers the problems of groups from start to recovery, and merges the sidecars' records", imports: []string{"internal/rowvalue"}},
 	"internal/recordgen":         {why: "generates record codecs from field tables (make generate)"},
 	"internal/recordgen/vectors": {why: "codec test vectors encoded by Kafka's own classes", testing: true},
 	"internal/recordbatch":       {why: "record batches: framing, CRC, compression, segment and snapshot files", imports: []string{"internal/wire"}},
@@ -124,7 +125,7 @@ var layers = map[string]layer{
 	"store/storetest": {why: "failing disks, and stores written by a later release, for tests", testing: true},
 	"pipeline": {
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
-		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/rowvalue", "internal/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
+		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/incident", "internal/rowvalue", "internal/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",

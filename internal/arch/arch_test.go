@@ -53,6 +53,7 @@ var layers = map[string]layer{
 	"internal/recording":         {why: "reads a recorded cluster: both logs, and the brokers' responses to a sidecar", imports: []string{"internal/recordbatch"}},
 	"internal/cli":               {why: "keeps the released import path of the type of demo.Options.Out", imports: []string{"internal/display"}},
 	"internal/config":            {why: "the configuration of run: each setting is a flag, a file key and an environment variable", imports: []string{"internal/clientprops", "internal/textfile", "internal/nearest"}},
+	"internal/grouprules":        {why: "resolves the labels, lag objective and ignore flag that the configuration gives a group", pure: true},
 	"internal/clientprops":       {why: "parses the configuration files of Kafka clients, including the JAAS line", pure: true},
 	"internal/certfile":          {why: "decodes certificates and keys from PEM, JKS and PKCS12", imports: []string{"internal/textfile"}},
 	"internal/kafkaclient": {
@@ -259,7 +260,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/clients", "internal/departure", "internal/kafka", "internal/fault", "internal/human", "internal/sentence"}
+var everywhere = []string{"internal/clients", "internal/departure", "internal/kafka", "internal/fault", "internal/grouprules", "internal/human", "internal/sentence"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

@@ -1,0 +1,118 @@
+// Package grouprules matches group names against the rules in the groups.rules setting, in which operators state what
+// kraftside cannot observe: who owns a group, how far behind it may fall, and whether it matters at all.
+package grouprules
+
+import (
+	"encoding/binary"
+	"maps"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Settings is the combined effect of the rules that match one group. The zero value means that no rule applies.
+type Settings struct {
+	// Labels describe the group, such as the team that owns it. The map is nil if there are no labels, and has no empty
+	// values. It is shared between groups, and must not be modified.
+	Labels map[string]string
+	// MaxLag is the group's time lag objective: the greatest acceptable age of its oldest uncommitted message. It is 0 if
+	// the group has no objective.
+	MaxLag time.Duration
+	// Ignore means that the group never needs attention.
+	Ignore bool
+}
+
+// Rule is one entry of groups.rules. A nil field, like an absent label, leaves the decision to later rules. A zero
+// value, like an empty label value, exempts the group from them.
+type Rule struct {
+	Match  *regexp.Regexp // unanchored; never nil
+	Labels map[string]string
+	MaxLag *time.Duration
+	Ignore *bool
+}
+
+// The cache holds about 40,000 groups with names of typical length. Group names are untrusted, and short-lived groups
+// keep adding new ones, so the cache is emptied when it is full.
+const (
+	maxCacheBytes = 4 << 20
+	entryBytes    = 64 // approximate size of a map entry, without its key's content
+)
+
+// List is an immutable, ordered list of rules. It is safe for concurrent use, and a nil List has no rules.
+type List struct {
+	rules []Rule
+
+	mu        sync.RWMutex
+	byGroup   map[string]*Settings
+	byMatches map[string]*Settings // by the indexes of the matching rules, so that groups share their Settings
+	bytes     int                  // approximate size of both maps
+}
+
+// New returns a list of the rules, or nil if there are none. The caller must not modify the rules afterwards.
+func New(rules []Rule) *List {
+	if len(rules) == 0 {
+		return nil
+	}
+	return &List{rules: rules}
+}
+
+// For returns the settings of a group. For each label and field, the first matching rule that sets it wins. Results are
+// cached, so a repeated call neither allocates nor evaluates regular expressions.
+func (l *List) For(group string) Settings {
+	if l == nil {
+		return Settings{}
+	}
+	l.mu.RLock()
+	s := l.byGroup[group]
+	l.mu.RUnlock()
+	if s == nil {
+		s = l.resolve(group)
+	}
+	return *s
+}
+
+// resolve evaluates the rules for a group, and caches the result.
+func (l *List) resolve(group string) *Settings {
+	var matching []*Rule
+	var key []byte
+	for i := range l.rules {
+		if l.rules[i].Match.MatchString(group) {
+			matching, key = append(matching, &l.rules[i]), binary.AppendUvarint(key, uint64(i))
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.byGroup == nil || l.bytes > maxCacheBytes {
+		l.byGroup, l.byMatches, l.bytes = map[string]*Settings{}, map[string]*Settings{}, 0
+	}
+	s := l.byMatches[string(key)]
+	if s == nil {
+		s = combine(matching)
+		l.byMatches[string(key)] = s
+		l.bytes += len(key) + (2+len(s.Labels))*entryBytes
+	}
+	l.byGroup[strings.Clone(group)] = s // the name may be part of a larger buffer
+	l.bytes += len(group) + entryBytes
+	return s
+}
+
+// combine applies the rules from last to first, so that earlier rules override later ones.
+func combine(rules []*Rule) *Settings {
+	s, labels := new(Settings), map[string]string{}
+	for i := len(rules) - 1; i >= 0; i-- {
+		r := rules[i]
+		maps.Copy(labels, r.Labels)
+		if r.MaxLag != nil {
+			s.MaxLag = *r.MaxLag
+		}
+		if r.Ignore != nil {
+			s.Ignore = *r.Ignore
+		}
+	}
+	maps.DeleteFunc(labels, func(_, value string) bool { return value == "" })
+	if len(labels) > 0 {
+		s.Labels = labels
+	}
+	return s
+}

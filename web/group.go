@@ -46,6 +46,11 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
 		}
 		one.Diagnosis = api.NewDiagnosis(checker.Check(g))
+		for _, i := range v.Incidents.Of(id) {
+			if i.IsOpen() {
+				one.Diagnosis.OpenIncidents = append(one.Diagnosis.OpenIncidents, api.NewIncident(i, s.o.Now()))
+			}
+		}
 		return json.Marshal(one)
 	}
 	home := groupPartition(v, id)

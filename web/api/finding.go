@@ -15,6 +15,9 @@ type Diagnosis struct {
 	Findings []Finding `json:"findings"`
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string `json:"unchecked"`
+	// OpenIncidents lists the group's incidents that have not been seen to end, newest first. It is present only in the
+	// response for a single group.
+	OpenIncidents []Incident `json:"openIncidents,omitempty"`
 }
 
 // Finding is one problem with a group, or one notable fact about it.

@@ -154,6 +154,7 @@ export interface Coverage {
 export interface Diagnosis {
   findings: Array<Finding>;
   unchecked: Array<string>;
+  openIncidents?: Array<Incident>;
 }
 
 export interface DurabilityLoss {
@@ -375,6 +376,40 @@ export interface Health {
   clocksOff?: Array<ClockOff>;
   assumed?: string;
   partial?: string;
+}
+
+export interface Incident {
+  id: string;
+  group: string;
+  problem: string;
+  start: string;
+  startIsBound?: boolean;
+  end: string | null;
+  endIsBound?: boolean;
+  outcome: string | null;
+  lastSeen: string;
+  ongoing: boolean;
+  severity: string;
+  finding: Finding;
+  phases: Array<IncidentPhase>;
+  impact: IncidentImpact;
+  reconstructed?: boolean;
+  alertKind?: string;
+}
+
+export interface IncidentImpact {
+  partitions?: number;
+  waitingMessages?: number;
+  timeLagMs?: number;
+  lostMessages?: number;
+  repeatedMessages?: number;
+}
+
+export interface IncidentPhase {
+  at: string;
+  kind: string;
+  severity: string;
+  summary: string;
 }
 
 export interface KafkaStatus {

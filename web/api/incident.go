@@ -1,0 +1,105 @@
+package api
+
+import (
+	"time"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/incident"
+)
+
+// Incident is one problem of one group, from its start to the group's recovery, even if its finding changes in between.
+type Incident struct {
+	// ID identifies the incident. It changes if another sidecar turns out to have seen an earlier start.
+	ID string `json:"id"`
+	// Group is the group ID. The group may no longer exist.
+	Group string `json:"group"`
+	// Problem names the kinds of findings that belong together. A group has at most one open incident per problem. Later
+	// releases may add problems.
+	Problem string `json:"problem"`
+	// Start is when the problem began.
+	Start Time `json:"start"`
+	// StartIsBound is true if the problem began at or before [Incident.Start], because its start was not observed.
+	StartIsBound bool `json:"startIsBound,omitempty"`
+	// End is when the problem ended. It is null while the incident is open.
+	End *Time `json:"end"`
+	// EndIsBound is true if the problem ended at or before [Incident.End], because its end was not observed.
+	EndIsBound bool `json:"endIsBound,omitempty"`
+	// Outcome says why the incident ended, and is null while it is open. Later releases may add outcomes.
+	//   - recovered: the problem is gone.
+	//   - deleted: the group was deleted, or has expired.
+	//   - retired: the consumers have been gone for so long that they are no longer expected.
+	//   - ignored: a group rule now ignores the group.
+	Outcome *string `json:"outcome"`
+	// LastSeen is when the group was last diagnosed while the incident was open.
+	LastSeen Time `json:"lastSeen"`
+	// Ongoing is true if the incident is open and was seen in the last two minutes. An open incident that is not ongoing
+	// may have ended unobserved.
+	Ongoing bool `json:"ongoing"`
+	// Severity is the incident's peak severity: "critical" or "warning".
+	Severity string `json:"severity"`
+	// Finding is the latest finding that had the peak severity. It names no partitions, members or times.
+	Finding Finding `json:"finding"`
+	// Phases lists the leading finding over time, oldest first. It is never empty. The middle of a long list is omitted.
+	Phases []IncidentPhase `json:"phases"`
+	// Impact holds the highest values that were observed during the incident.
+	Impact IncidentImpact `json:"impact"`
+	// Reconstructed is true if the incident was derived from the logs afterward, without consumer lag.
+	Reconstructed bool `json:"reconstructed,omitempty"`
+	// AlertKind is the kind label of the incident's notifications. It is absent if none was sent.
+	AlertKind string `json:"alertKind,omitempty"`
+}
+
+// IncidentPhase is a period in which an incident's leading finding had one kind and one severity. It lasts until the next
+// phase.
+type IncidentPhase struct {
+	// At is when the phase was first observed.
+	At Time `json:"at"`
+	// Kind is the kind of the finding.
+	Kind string `json:"kind"`
+	// Severity is the severity of the finding.
+	Severity string `json:"severity"`
+	// Summary is the finding's latest summary in the phase, without a final period. Its wording may change.
+	Summary string `json:"summary"`
+}
+
+// IncidentImpact holds the highest values that were observed during an incident. Each is a lower bound, and is absent if
+// it is zero or unknown.
+type IncidentImpact struct {
+	// Partitions is the number of affected partitions.
+	Partitions int `json:"partitions,omitempty"`
+	// WaitingMessages is the number of messages that waited to be consumed.
+	WaitingMessages int64 `json:"waitingMessages,omitempty"`
+	// TimeLagMs is the age of the oldest waiting message, in milliseconds.
+	TimeLagMs int64 `json:"timeLagMs,omitempty"`
+	// LostMessages is the number of messages that were deleted, skipped or dropped before they were consumed.
+	LostMessages int64 `json:"lostMessages,omitempty"`
+	// RepeatedMessages is the number of messages that were consumed again.
+	RepeatedMessages int64 `json:"repeatedMessages,omitempty"`
+}
+
+// ongoingWithin is how recently an open incident must have been seen to count as ongoing. It spans a coordinator move or
+// a sidecar restart, during which no sidecar diagnoses the group.
+const ongoingWithin = 2 * time.Minute
+
+// NewIncident converts an incident to its API form as of now.
+func NewIncident(i *incident.Incident, now time.Time) Incident {
+	out := Incident{
+		ID: i.ID, Group: i.Group, Problem: i.Problem, Start: Time(i.Start), StartIsBound: i.StartIsBound,
+		End: timeOf(i.End), EndIsBound: i.EndIsBound, Outcome: text(string(i.Outcome)), LastSeen: Time(i.SeenAt),
+		Ongoing: i.IsOpen() && now.Sub(time.UnixMilli(i.SeenAt)) <= ongoingWithin, Severity: i.Peak.Severity,
+		Finding: Finding{
+			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
+			Evidence: i.Peak.Evidence, Remedy: i.Peak.Remedy, ManualURL: findings.Kind(i.Peak.Kind).ManualURL(),
+		},
+		Phases: make([]IncidentPhase, len(i.Phases)),
+		Impact: IncidentImpact{
+			Partitions: i.Impact.Partitions, WaitingMessages: i.Impact.Waiting, TimeLagMs: i.Impact.TimeLag,
+			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated,
+		},
+		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
+	}
+	for at, p := range i.Phases {
+		out.Phases[at] = IncidentPhase{At: Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary}
+	}
+	return out
+}

@@ -22,6 +22,10 @@ const (
 	OffsetsAdvancedWhileEmpty
 	// OffsetsRemoved means that committed offsets expired or were deleted. Kafka writes the same records for both.
 	OffsetsRemoved
+	// OffsetsInvalidated means that a member replaced a committed offset with a negative one, so that auto.offset.reset
+	// applied. KafkaJS does that when its offset is out of range. To is the first partition's next offset, or negative until
+	// it has one, and Distance is the sum of the distances by which the next offsets exceeded the replaced ones.
+	OffsetsInvalidated
 )
 
 // OffsetEvent is an irregular change of a group's committed offsets. It covers all changes of one kind that happen in
@@ -45,7 +49,8 @@ type OffsetEvent struct {
 	// PolledFrom is 0 unless the event was found by polling. The first change then happened between PolledFrom and
 	// First, and HadMembers and Epoch describe the group at one of those polls.
 	PolledFrom int64
-	// FromSince is when From was first committed, in Unix milliseconds. It is 0 unless the event is a member's rewind.
+	// FromSince is when From was first committed, in Unix milliseconds. It is 0 unless a member rewound or
+	// invalidated the offset.
 	FromSince int64
 	// Unconfirmed is the part of Distance that members rewound, and that no later commit shows them consuming again.
 	Unconfirmed int64
@@ -96,7 +101,12 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 	old, existed := t.get(partition)
 	hasBoth := existed && old.offset >= 0 && c.offset >= 0 // -1 means no offset
 	switch {
-	case !hasBoth || !sameTopicID(old.detail, c.detail):
+	case !existed || !sameTopicID(old.detail, c.detail):
+	case old.offset >= 0 && c.offset < 0 && g.hasMembers():
+		s.recordOffsetEvent(g, OffsetsInvalidated, t, partition, old, c)
+	case old.offset < 0 && c.offset >= 0:
+		s.settleRewinds(g, t, partition, c.offset)
+	case !hasBoth:
 	case c.offset == old.offset:
 		c.since = old.since
 	case c.offset < old.offset:
@@ -111,6 +121,9 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 // advanceOffset records what a commit that advances a partition's offset from old to c reveals.
 func (s *Shard) advanceOffset(g *group, t *topicOffsets, partition int32, old, c committed) {
 	s.settleRewinds(g, t, partition, c.offset)
+	if s.onAdvance != nil {
+		s.onAdvance(Advance{g.id, t.name.Value(), partition, old.since, c.since, c.offset - old.offset})
+	}
 	switch {
 	case old.commitTimestamp <= g.emptySince():
 		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old, c)
@@ -191,7 +204,7 @@ func (s *Shard) recordOffsetEvent(g *group, kind OffsetEventKind, t *topicOffset
 		Topic: t.name.Value(), Partition: partition, From: from, To: c.offset, PolledFrom: s.cur.PolledFrom,
 	}
 	byMember := kind == OffsetsRewound && e.HadMembers
-	if byMember {
+	if byMember || kind == OffsetsInvalidated {
 		e.FromSince = old.since
 	}
 	if g.classic != nil {
@@ -209,7 +222,10 @@ func (s *Shard) recordOffsetEvent(g *group, kind OffsetEventKind, t *topicOffset
 	if last.Topic == e.Topic && last.Partition == partition {
 		last.Repeats++
 	}
-	if kind != OffsetsRemoved {
+	switch kind {
+	case OffsetsInvalidated:
+		last.awaitNextCommit(openRewind{e.Topic, partition, from, c.offset})
+	case OffsetsRewound, OffsetsAdvancedWhileEmpty:
 		last.Distance += max(from-c.offset, c.offset-from)
 	}
 	if byMember {

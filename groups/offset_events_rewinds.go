@@ -13,7 +13,7 @@ import (
 // maxOpenRewinds limits the size of an event's row. Further rewinds are never confirmed.
 const maxOpenRewinds = 256
 
-// openRewind is a rewind that awaits its partition's next commit.
+// openRewind is a rewind or an invalidated offset that awaits its partition's next commit.
 type openRewind struct {
 	topic     string
 	partition int32
@@ -52,6 +52,10 @@ func (e *OffsetEvent) MayFollow(completedAt int64) bool {
 // may continue with every commit, so its rewinds are not tracked.
 func (e *OffsetEvent) awaitConfirmation(r openRewind) {
 	e.Unconfirmed += r.from - r.to
+	e.awaitNextCommit(r)
+}
+
+func (e *OffsetEvent) awaitNextCommit(r openRewind) {
 	if open := e.openRewinds(); len(open) < maxOpenRewinds && !e.Oscillates() {
 		e.setOpenRewinds(append(slices.Clip(open), r))
 	}
@@ -67,7 +71,13 @@ func (s *Shard) settleRewinds(g *group, t *topicOffsets, partition int32, offset
 			continue
 		}
 		for _, r := range e.openRewinds() {
-			if isSettled(r) && offset < r.from {
+			switch {
+			case !isSettled(r):
+			case e.Kind == OffsetsInvalidated:
+				if e.Distance += max(0, offset-r.from); e.To < 0 && r.topic == e.Topic && r.partition == e.Partition {
+					e.To = offset
+				}
+			case offset < r.from:
 				e.Unconfirmed -= r.from - r.to
 			}
 		}

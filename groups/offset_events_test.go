@@ -40,8 +40,13 @@ func TestOffsetEvents(t *testing.T) {
 		lines []string
 		want  []string
 	}{
-		"progress":                 {[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, 5), commitLine(3, 0, 9)}, nil},
-		"no offset":                {[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, -1), commitLine(3, 0, 9)}, nil},
+		"progress":                  {[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, 5), commitLine(3, 0, 9)}, nil},
+		"no offset":                 {[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, -1), commitLine(3, 0, 9)}, []string{"kind 4, members true: 5 to 9, changes 1, repeats 1, distance 4"}},
+		"no offset without members": {[]string{commitLine(1, 0, 5), commitLine(2, 0, -1), commitLine(3, 0, 9)}, nil},
+		"no offset, and then an earlier one": {
+			[]string{classicWithMember, commitLine(1, 0, 5), commitLine(2, 0, -1), commitLine(3, 0, 2)},
+			[]string{"kind 4, members true: 5 to 2, changes 1, repeats 1, distance 0"},
+		},
 		"progress without members": {[]string{commitLine(1, 0, 5), commitLine(2, 0, 900)}, nil},
 		"re-created topic": {
 			[]string{fmt.Sprintf(otherID, 9, "AAAAAAAAAAAAAAAAAAAAAg"), fmt.Sprintf(otherID, 1, "AAAAAAAAAAAAAAAAAAAAAw")}, nil,

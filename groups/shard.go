@@ -41,6 +41,7 @@ type Shard struct {
 	anomalies     Anomalies
 	offsetEvents  map[string][]OffsetEvent // by group ID, oldest first
 	frozenEvents  map[string][]OffsetEvent // cached result of FreezeOffsetEvents, or nil
+	onAdvance     func(Advance)            // may be nil
 
 	// The remaining fields are scratch state for the current call.
 	cur       Record

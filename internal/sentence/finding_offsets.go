@@ -76,6 +76,22 @@ func OffsetsOscillate(group string, c OffsetChange, rewinds int64) Diagnosis {
 	}
 }
 
+// OffsetsInvalidated describes committed offsets that members replaced with -1. c.To is negative until the first partition's
+// next commit.
+func OffsetsInvalidated(group string, c OffsetChange) Diagnosis {
+	d := Diagnosis{
+		Summary:  human.Name(group) + " discarded a committed offset, probably because it was out of range, so auto.offset.reset applied",
+		Evidence: c.Evidence() + " A member committed -1 there, as KafkaJS does when Kafka has deleted the next message.",
+	}
+	if c.Distance > 0 {
+		d.Summary = fmt.Sprintf("%s skipped up to %s, probably because Kafka had deleted the message at its offset",
+			human.Name(group), human.Count(c.Distance, "message"))
+		d.Remedy = "Recover the messages from their source, or reset the group to the earliest offset to read those that " +
+			"remain. To prevent this, increase the topic's retention or speed up the consumer."
+	}
+	return d
+}
+
 // OffsetsSkipped describes committed offsets that jumped forward while the group was empty.
 func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
 	if c.Polled {

@@ -34,6 +34,7 @@ type OffsetEvent struct {
 	//   - oscillating: one partition was rewound at least three times, as happens when two consumers commit to it.
 	//   - skipped: offsets jumped forward while the group had no members, as they do in an offset reset.
 	//   - removed: offsets expired or were deleted. Kafka writes the same records for both.
+	//   - invalidated: a member committed -1, as KafkaJS does when its offset is out of range.
 	Kind string `json:"kind"`
 	// Summary describes the event in one sentence.
 	Summary string `json:"summary"`
@@ -55,7 +56,7 @@ type OffsetEvent struct {
 	Partition int32 `json:"partition"`
 	// From is that partition's committed offset before the first change.
 	From int64 `json:"from"`
-	// To is that partition's committed offset after the first change, or null if it was removed.
+	// To is that partition's committed offset after the first change, or null if it has none.
 	To *int64 `json:"to"`
 	// Changes is the number of offset changes in all partitions.
 	Changes int64 `json:"changes"`
@@ -72,6 +73,7 @@ const (
 	eventOscillating = "oscillating"
 	eventSkipped     = "skipped"
 	eventRemoved     = "removed"
+	eventInvalidated = "invalidated"
 )
 
 // NewOffsetEvents returns the offset events in v that selects accepts, newest first.
@@ -119,6 +121,11 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
 		out.Kind, out.Confidence, out.Messages = eventSkipped, string(rebalance.Likely), new(e.Distance)
 		words = sentence.OffsetsSkipped(group, change)
+	case e.Kind == groups.OffsetsInvalidated:
+		if out.Kind, out.Confidence = eventInvalidated, string(rebalance.Likely); e.To < 0 {
+			out.To = nil
+		}
+		words = sentence.OffsetsInvalidated(group, change)
 	default:
 		out.Kind, out.To = eventRemoved, nil
 		words = sentence.OffsetsGone(group, change)
@@ -135,7 +142,7 @@ const chargeWindowMs = 60_000
 func chargedRebalance(list []*rebalance.Rebalance, e *groups.OffsetEvent) *rebalance.Rebalance {
 	// The epoch alone is ambiguous, because a re-created group repeats the epochs of its predecessor.
 	i := slices.IndexFunc(list, func(r *rebalance.Rebalance) bool { return !r.Replaced && r.ID.Offset < e.RecordOffset })
-	hasCost := e.Kind != groups.OffsetsRemoved && !e.Oscillates()
+	hasCost := e.Kind == groups.OffsetsAdvancedWhileEmpty || e.Kind == groups.OffsetsRewound && !e.Oscillates()
 	if i < 0 || !hasCost || list[i].Polled != nil {
 		return nil
 	}

@@ -1,0 +1,139 @@
+package baseline
+
+import (
+	"sync"
+
+	"github.com/kraftside/kraftside/internal/rowvalue"
+)
+
+// Registry holds the profiles of all followed groups. It is safe for concurrent use. The zero value is empty, and Read also
+// accepts a nil Registry.
+type Registry struct {
+	mu      sync.Mutex
+	entries map[string]*entry
+	// last caches the entry of lastGroup, because a client commits all of its partitions together.
+	last      *entry
+	lastGroup string
+}
+
+type entry struct {
+	Profile
+	isSaved bool
+}
+
+// Read copies a group's profile to out, and reuses its memory. If there is no profile, out knows nothing afterward.
+func (r *Registry) Read(group string, out *Profile) {
+	var none Profile
+	if r == nil {
+		none.copyTo(out)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if e := r.entries[group]; e != nil {
+		e.copyTo(out)
+	} else {
+		none.copyTo(out)
+	}
+}
+
+// Update calls change with the profile of a group in a __consumer_offsets partition, and creates the profile if necessary.
+// change must not retain the profile or call the Registry.
+func (r *Registry) Update(group string, partition int32, change func(*Profile)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e := r.entry(group)
+	e.Partition, e.isSaved = partition, false
+	change(&e.Profile)
+}
+
+func (r *Registry) entry(group string) *entry {
+	if r.last != nil && r.lastGroup == group {
+		return r.last
+	}
+	e := r.entries[group]
+	if e == nil {
+		if e = new(entry); r.entries == nil {
+			r.entries = make(map[string]*entry)
+		}
+		r.entries[group] = e
+	}
+	r.last, r.lastGroup = e, group
+	return e
+}
+
+// Delete forgets a group.
+func (r *Registry) Delete(group string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.entries, group)
+	r.last = nil
+}
+
+// Select returns the IDs of the groups whose profile matches. isSaved reports whether Row has been called since the
+// profile last changed.
+func (r *Registry) Select(matches func(group string, p *Profile, isSaved bool) bool) (groups []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for group, e := range r.entries {
+		if matches(group, &e.Profile, e.isSaved) {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
+
+// OfPartition returns copies of the profiles in a __consumer_offsets partition, by group ID.
+func (r *Registry) OfPartition(partition int32) map[string]*Profile {
+	copies := make(map[string]*Profile)
+	for _, group := range r.Select(func(_ string, p *Profile, _ bool) bool { return p.Partition == partition }) {
+		copies[group] = new(Profile)
+		r.Read(group, copies[group])
+	}
+	return copies
+}
+
+// Row returns the storage row of a group's profile, or nil if there is none. The profile counts as saved afterward.
+func (r *Registry) Row(group string) []byte {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e := r.entries[group]
+	if e == nil {
+		return nil
+	}
+	e.isSaved = true
+	return rowvalue.Encode(&e.Profile)
+}
+
+// Restore adds a profile from a result of Row, and reports whether the row was valid.
+func (r *Registry) Restore(group string, row []byte) bool {
+	var p Profile
+	if rowvalue.Decode(row, &p) != nil || !p.isValid() {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	*r.entry(group) = entry{p, true}
+	return true
+}
+
+// Adopt replaces a group's profile with that of a peer that has watched the group for longer. It does nothing for a group
+// that has no profile here, because the group may have been deleted since.
+func (r *Registry) Adopt(group string, theirs *Profile) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e := r.entries[group]
+	if e == nil || theirs == nil || !theirs.isValid() {
+		return
+	}
+	own := e.Activity
+	theirs.Partition, theirs.Pauses = e.Partition, e.Pauses
+	theirs.SetMembers(own.MembersSince, int(own.Members), 0) // in case this sidecar has read further
+	*e = entry{Profile: *theirs}
+}
+
+// isValid reports whether a decoded profile is within the limits on which the methods rely.
+func (p *Profile) isValid() bool {
+	a := &p.Activity
+	return len(p.Topics) <= maxTopics+1 && len(a.Cycles) <= maxCycles && len(a.Breaks) <= maxBreaks && p.TimeLag.LastAt >= 0
+}

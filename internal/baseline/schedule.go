@@ -1,0 +1,115 @@
+package baseline
+
+import "slices"
+
+const (
+	// maxBreaks is enough for two weeks of a job that runs only during office hours.
+	maxBreaks = 12
+	// onDemandCycles is the number of irregular returns that make a habit. A person may start a consumer a few times.
+	onDemandCycles = 5
+)
+
+// cyclicHabit returns Scheduled or OnDemand for a group that normally empties and returns, and Unknown otherwise.
+func (a *Activity) cyclicHabit() Habit {
+	switch {
+	case len(a.Cycles) == 0 || a.outgrewCycles():
+		return Unknown
+	case a.Period() > 0:
+		return Scheduled
+	case len(a.Cycles) >= onDemandCycles:
+		return OnDemand
+	}
+	return Unknown
+}
+
+// Period returns the time between the starts of a scheduled job's runs, or 0 if the runs are not regular. It is the median
+// of the last cycles, if most of them are within 10% of it.
+func (a *Activity) Period() int64 {
+	if len(a.Cycles) < 2 {
+		return 0
+	}
+	var buffer [maxCycles]int32
+	periods := buffer[:0]
+	for _, c := range a.Cycles {
+		periods = append(periods, c.Period)
+	}
+	slices.Sort(periods)
+	median, regular, needed := int64(periods[(len(periods)-1)/2]), 0, 2
+	for _, period := range periods {
+		if isNear(int64(period), median, max(median/10, 10*second)) {
+			regular++
+		}
+	}
+	if median < hour/2 { // two short periods are easily equal by chance
+		needed = 3
+	}
+	if regular < needed || 5*regular < 3*len(periods) {
+		return 0
+	}
+	return median
+}
+
+// usualWait returns how long messages usually wait for the next run.
+func (a *Activity) usualWait() int64 {
+	var buffer [maxCycles]int32
+	waits := buffer[:0]
+	for _, c := range a.Cycles {
+		if c.Wait > 0 {
+			waits = append(waits, c.Wait)
+		} else {
+			waits = append(waits, c.Absence)
+		}
+	}
+	return typical(waits)
+}
+
+// dueAt returns the start of the scheduled run that should consume a message that has been waiting since the given time.
+// pause is the usual time between that run and the previous one.
+func (p *Profile) dueAt(waitingSince, period int64) (due, pause int64) {
+	a := &p.Activity
+	// A job may fix the offsets up to which it reads shortly before it joins.
+	earliest, previous := waitingSince+minAbsence, a.RunStart
+	for i, c := range a.Cycles {
+		// A run that has made progress may have left the newest messages for the next run.
+		if previous <= earliest || i == 0 && a.Progressed && c.Start <= earliest {
+			break
+		}
+		previous = c.Start
+	}
+	if previous > earliest && previous != a.RunStart { // the message is older than all known runs
+		return waitingSince + period, period
+	}
+	runs := max(0, earliest-previous)/period + 1
+	pause = max(period, p.usualBreak(previous, period))
+	return previous + max(runs*period, pause), pause
+}
+
+// usualBreak returns the time from the run at start to the next run, if the job usually takes a break at that time of the
+// day or week, and 0 otherwise. One missed run is no habit, so a break must have occurred twice, unless it was a weekend
+// or occurred on the only earlier day.
+func (p *Profile) usualBreak(start, period int64) (length int64) {
+	for _, repeatsAfter := range [...]int64{day, week} {
+		matches, shortest := 0, int64(2*week)
+		for _, b := range p.Activity.Breaks {
+			isSameTime := b.Start < start && (start-b.Start+period/4)%repeatsAfter <= period/2
+			if !isSameTime || period > repeatsAfter/2 {
+				continue
+			}
+			matches, shortest = matches+1, min(shortest, int64(b.Period))
+			wasWeekend := mayStartWeekend(b.Start+period) && isNear(int64(b.Period)-period, 2*day+6*hour, 18*hour)
+			if wasWeekend && repeatsAfter == week || start-p.FirstSeen < 2*day {
+				matches++
+			}
+		}
+		if matches >= 2 {
+			length = max(length, shortest)
+		}
+	}
+	return length
+}
+
+// mayStartWeekend reports whether it is Friday evening or Saturday in some time zone at the given time.
+func mayStartWeekend(at int64) bool {
+	sinceFriday := (at - day) % week // Unix time began on a Thursday
+	return 6*hour <= sinceFriday && sinceFriday < 2*day+12*hour
+}

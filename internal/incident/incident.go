@@ -32,6 +32,10 @@ type Incident struct {
 	End        int64   `cbor:"End,omitempty"`
 	EndIsBound bool    `cbor:"EndIsBound,omitempty"`
 	Outcome    Outcome `cbor:"Outcome,omitempty"`
+	// ClosedAt is the time of the diagnosis that ended the incident, or 0.
+	ClosedAt int64 `cbor:"ClosedAt,omitempty"`
+	// LastEvent is the time of the last event, if the incident's finding outlasts its events. It becomes End.
+	LastEvent int64 `cbor:"LastEvent,omitempty"`
 
 	// Peak is the latest finding that had the incident's highest severity.
 	Peak Finding `cbor:"Peak"`
@@ -57,6 +61,7 @@ const (
 	Deleted   Outcome = "deleted" // the group was deleted, or has expired
 	Retired   Outcome = "retired" // the consumers have been gone for so long that they are no longer expected
 	Ignored   Outcome = "ignored" // a group rule now ignores the group
+	Unknown   Outcome = "unknown" // the problem could not be checked any longer
 )
 
 // Finding is the part of a finding that an incident keeps. Summary has no final period.
@@ -133,7 +138,7 @@ func Merge(a, b *Incident) *Incident {
 		first, second = b, a
 	}
 	earlier, latest := first, second
-	if cmp.Or(cmp.Compare(first.SeenAt, second.SeenAt), cmp.Compare(first.End, second.End)) > 0 {
+	if cmp.Or(cmp.Compare(max(first.SeenAt, first.ClosedAt), max(second.SeenAt, second.ClosedAt)), cmp.Compare(first.End, second.End)) > 0 {
 		earlier, latest = second, first
 	}
 	out := *latest
@@ -148,6 +153,7 @@ func Merge(a, b *Incident) *Incident {
 		out.Phases = appendPhase(out.Phases, p)
 	}
 	out.Impact, out.AlertKind = a.Impact.Max(b.Impact), cmp.Or(first.AlertKind, second.AlertKind)
+	out.SeenAt = max(a.SeenAt, b.SeenAt)
 	out.Reconstructed = a.Reconstructed && b.Reconstructed
 	return &out
 }

@@ -15,8 +15,8 @@ const (
 	maxIncidents = 5000
 )
 
-// Log holds the retained incidents of all groups. It is safe for concurrent use. The zero value is empty, and the methods
-// that only read also accept a nil Log.
+// Log holds the retained incidents of all groups. It is safe for concurrent use. The zero value is empty, and Of, All and
+// Latest also accept a nil Log.
 type Log struct {
 	mu      sync.Mutex
 	byGroup map[string][]*Incident // newest first; neither the slices nor their elements are modified
@@ -25,6 +25,7 @@ type Log struct {
 	unsaved map[string]*Incident
 	// isUrgent is set if an unsaved incident has started, ended or entered another phase.
 	isUrgent bool
+	watched  map[int32]bool // see Watch
 }
 
 // Of returns a group's incidents, newest first. The result is shared and must not be modified.
@@ -49,13 +50,22 @@ func (l *Log) All() []*Incident {
 	return all
 }
 
-// Open returns a group's open incident for a problem, or nil.
-func (l *Log) Open(group, problem string) *Incident {
-	if i := newest(l.Of(group), problem); i != nil && i.IsOpen() {
-		return i
+// AllOpen returns the open incidents of all groups, in no particular order.
+func (l *Log) AllOpen() (open []*Incident) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, list := range l.byGroup {
+		for _, i := range list {
+			if i.IsOpen() {
+				open = append(open, i)
+			}
+		}
 	}
-	return nil
+	return open
 }
+
+// Latest returns a group's newest incident of a problem, or nil.
+func (l *Log) Latest(group, problem string) *Incident { return newest(l.Of(group), problem) }
 
 func newest(list []*Incident, problem string) *Incident {
 	if at := slices.IndexFunc(list, func(i *Incident) bool { return i.Problem == problem }); at >= 0 {
@@ -89,7 +99,7 @@ func (l *Log) closeSuperseded(group string) {
 	for at, i := range list {
 		if later := newest(list[:at], i.Problem); later != nil && i.IsOpen() {
 			ended := *i
-			ended.End, ended.EndIsBound, ended.Outcome = later.Start, true, Recovered
+			ended.End, ended.ClosedAt, ended.EndIsBound, ended.Outcome = later.Start, later.Start, true, Unknown
 			l.put(&ended)
 		}
 	}

@@ -155,7 +155,11 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 		}
 		r := &merged[len(merged)-1]
 		// A changed offset was committed after the previous round, regardless of the coordinator's clock.
-		r.commit(mark{max(c.at, since-tolerance, r.movedAt), c.offset}, g.empty)
+		next := mark{max(c.at, since-tolerance, r.movedAt), c.offset}
+		if next.offset > r.committed && r.committed >= 0 {
+			t.advances = append(t.advances, r.describeAdvance(next))
+		}
+		r.commit(next, g.empty)
 		r.share, r.log.readAt, g.activeAt = c.share, g.at, max(g.activeAt, c.recordedAt)
 	}
 	g.readStates, t.merged = append(g.readStates[:0], merged...), merged

@@ -19,6 +19,7 @@
 //	read_state.go  one group's progress in one partition
 //	uncommitted.go partitions without a committed offset
 //	history.go     a group's lag over time
+//	baseline.go    what the group's baseline learns from its lag
 //	doubt.go       a backlog that may hold no messages
 //	trend.go       whether a group is catching up
 //	retention.go   messages lost to retention
@@ -185,7 +186,8 @@ type Group struct {
 	ID string
 	At int64 // time of the measurement
 	Lag
-	// Dormant reports that the group has had no members and has not committed for hours, so it may be abandoned.
+	// Dormant reports that the group appears to be abandoned. A Tracker sets it if the group has had no members and has not
+	// committed for hours. findings.Checker.Lag corrects that from the group's baseline.
 	Dormant    bool
 	Partitions []PartitionLag // sorted by topic and partition
 }

@@ -56,8 +56,9 @@ type Tracker struct {
 
 	recoveries map[bump]*recovery
 
-	offsets []groups.CommittedOffset // scratch space
-	merged  []readState
+	offsets  []groups.CommittedOffset // scratch space
+	merged   []readState
+	advances []advance
 }
 
 const (
@@ -252,6 +253,7 @@ func (t *Tracker) takeGroup(
 		t.take(g, v, commits, since)
 		t.refresh(of.ID, g, v.Answers(of), wanted)
 		t.watchUncommitted(g, v, of.Group)
+		t.teach(g, v, of)
 		measured = g.measure()
 	}
 	if len(g.readStates) > 0 {

@@ -19,8 +19,8 @@ var (
 	errNoProgress = errors.New("the peer sent an empty page before the last page")
 )
 
-// Backfill copies the history that one peer has and this sidecar lacks: ended rebalances and offset events in the
-// __consumer_offsets partitions that both follow, and older metadata changes. It calls fetch once per page, with a
+// Backfill copies the history that one peer has and this sidecar lacks: ended rebalances, offset events, baselines
+// and incidents in the __consumer_offsets partitions that both follow, and older metadata changes. It calls fetch once per page, with a
 // request for the peer's ServeBackfill, and does not block the writer meanwhile. It returns the number of rebalances
 // and changes that it added or improved. After an error, a later call may be able to copy more.
 func (p *Pipeline) Backfill(shared []int32, fetch func(request []byte) ([]byte, error)) (copied int, err error) {
@@ -78,6 +78,7 @@ func (s *state) newBackfillRequest(partitions []int32) *backfillRequest {
 			}
 		}
 	}
+	s.listMemory(q)
 	return q
 }
 
@@ -119,6 +120,7 @@ func (s *state) backfill(q *backfillRequest, got *backfillResponse) (copied int,
 			delete(q.Partitions, number)
 			continue
 		}
+		s.adoptMemory(number, &c.Memory)
 		n, failed := s.adoptPartition(l, has, c)
 		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("partition %d: %w", number, failed))

@@ -36,6 +36,7 @@ type inventory struct {
 	// CompleteSince is the sender's rebalance.Coverage.Since.
 	CompleteSince int64                             `cbor:"CompleteSince"`
 	Held          map[kafka.Offset]rebalance.Detail `cbor:"Held"`
+	Memory        memoryInventory                   `cbor:"Memory,omitempty"`
 
 	gapEnd kafka.Offset // the sender's rebalance.Coverage.GapEnd when it requested the first page
 	// deferred is set if the sender has left a rebalance for a later round, because it had not read far enough.
@@ -61,6 +62,8 @@ type partitionCopy struct {
 	More       bool                    `cbor:"More"`
 	// OffsetEvents is sent with the last page, and only if the peer's history goes further back.
 	OffsetEvents map[string][]groups.OffsetEvent `cbor:"OffsetEvents"`
+	// Memory is sent with the last page.
+	Memory memoryCopy `cbor:"Memory,omitempty"`
 }
 
 type changesCopy struct {
@@ -93,6 +96,7 @@ func (p *Pipeline) ServeBackfill(broker kafka.NodeID, request []byte, now time.T
 				out.Partitions[number] = c
 			}
 		}
+		v.copyMemory(&q, &out, p.learnedSince(), &room)
 		out.Changes = v.copyChanges(&q, &room)
 	}
 	return rowvalue.Encode(&out), nil

@@ -128,9 +128,13 @@ func TestCorruptRows(t *testing.T) {
 	}
 	t.Log(reported)
 	for family := range families {
-		require.Positive(t, reported[family], "%s: the pipeline reads every kind of row", family)
+		if family == "Tbaseline" || family == "Tlearned-since" {
+			require.Zero(t, reported[family], "%s: a baseline is learned again, and must not cost the history", family)
+		} else {
+			require.Positive(t, reported[family], "%s: the pipeline reads every kind of row", family)
+		}
 	}
-	require.Equal(t, 19, len(families), "the row kinds in docs/format/store.md, except the group hashes of earlier versions")
+	require.Equal(t, 21, len(families), "the row kinds in docs/format/store.md, except the group hashes of earlier versions")
 }
 
 // setRow writes a row. It returns false if an identical row already exists.

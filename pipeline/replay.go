@@ -11,6 +11,10 @@ import (
 func (s *state) replay(l *groupLog, b *offsetslog.Batch) {
 	l.bumps.SetFollowing(l.phase != loadingFresh || l.explained > 0)
 	l.bumps.SkipTo(l.explained)
+	if l.phase != loaded {
+		l.OnAdvance(s.learner.onAdvance)
+		defer l.OnAdvance(nil)
+	}
 	var e offsetslog.Entry
 	for first := true; b.Read(&e); first = false {
 		if first && !l.isPolled() { // all records of an operation share a timestamp
@@ -24,14 +28,18 @@ func (s *state) replay(l *groupLog, b *offsetslog.Batch) {
 			if e.Offset >= l.explained {
 				l.bumps.Pass(e.Offset)
 			}
+			s.learner.before(l, &e.Record)
 			s.note(l, l.EndTransaction(e.ProducerID, e.End == offsetslog.Commit))
 		default:
 			s.stats.GroupRecords++
 			if e.Offset >= l.explained {
 				l.bumps.Before(&e.Record)
 			}
+			s.learner.before(l, &e.Record)
 			o := l.Replay(&e.Record)
-			s.note(l, o)
+			if s.note(l, o); o.Change&^groups.OffsetsChanged != 0 {
+				s.learnMembers(l, o.Group, e.Timestamp)
+			}
 			s.checks.record(l, &e.Record, o.Group, s.now)
 		}
 	}
@@ -79,6 +87,7 @@ func (s *state) follow(l *groupLog, progress offsetslog.Progress) {
 	}
 	if ends {
 		s.verdicts.markLog(l)
+		s.endReplay(l)
 	}
 	s.viewBuilder.moved.Store(true)
 	s.viewBuilder.changed = s.viewBuilder.changed || !wasRead || !l.isCaughtUp()

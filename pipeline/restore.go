@@ -46,6 +46,7 @@ func restoredState(o Options, q *quarantine) (*state, error) {
 	}
 	s := newState(o, base)
 	s.ends = endsIn(model)
+	s.restoreMemory(model)
 	if err := errors.Join(
 		s.restoreVoters(model), s.restoreSkippedTypes(model),
 		s.restoreBrokerConfigs(model), s.verdicts.restoreCoordinators(model),

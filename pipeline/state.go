@@ -29,6 +29,7 @@ type state struct {
 	explainer       *rebalance.Explainer
 	notifier        *notifier
 	outbox          *outbox
+	learner         *learner
 	incidents       *incident.Log
 	begun           map[string]*Begun
 	viewBuilder     *viewBuilder // builds the next view
@@ -55,6 +56,7 @@ func newState(o Options, base *image.MetadataImage) *state {
 		Options:      o,
 		followed:     followed{logs: make(map[int32]*groupLog)},
 		viewBuilder:  newViewBuilder(),
+		learner:      newLearner(),
 		incidents:    new(incident.Log),
 		startedEmpty: base.Provenance().Offset == kafka.UnknownOffset,
 	}
@@ -93,6 +95,7 @@ func (s *state) tick(now time.Time) {
 	fault.Point("tick", "")
 	s.expire()
 	s.expireTallies()
+	s.remember(false)
 	if s.metadata.progress.Lag() == 0 {
 		s.explainer.Overtake(now)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pollreport"
@@ -51,7 +52,8 @@ type View struct {
 	Partitions []Partition
 	// ChangesSince is the time, in Unix milliseconds, before which Changes may be incomplete, or 0.
 	ChangesSince int64
-	// Incidents holds the retained incidents of the followed groups. Unlike the rest of a view, it keeps changing.
+	// Baselines and Incidents belong to the followed groups. Unlike the rest of a view, they keep changing.
+	Baselines *baseline.Registry
 	Incidents *incident.Log
 
 	tables
@@ -127,6 +129,7 @@ func (s *state) newView() *View {
 		Assignment: s.followed.assignment,
 		tables:     s.viewBuilder.copy(),
 
+		Baselines:    s.learner.Registry,
 		Incidents:    s.incidents,
 		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),
 		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),

@@ -1,0 +1,70 @@
+package lag
+
+import (
+	"github.com/kraftside/kraftside/internal/baseline"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// advance is a commit that raised a partition's offset since the previous round.
+type advance struct {
+	baseline.Commit
+	isFirst bool // the Tracker has seen no earlier change of the offset
+}
+
+// describeAdvance describes commit c. It must be called before the commit is applied to r.
+func (r *readState) describeAdvance(c mark) advance {
+	a := advance{baseline.Commit{Topic: r.log.Topic, Previous: r.movedAt, At: c.at, KeptUp: true}, r.older.at == 0}
+	ends := r.log.ends
+	if len(ends) == 0 {
+		return a
+	}
+	if r.first >= r.end { // the message arrived after the previous round's sample
+		a.Written = ends[max(0, len(ends)-2)].at
+		if r.first >= ends.last().end {
+			a.Written = ends.last().at
+		}
+	} else if at, _ := r.written(); at.earliest > 0 {
+		a.Written = at.likely
+	}
+	// A consumer that commits after each batch is one interval behind when it commits.
+	if c.offset < ends.last().end {
+		a.KeptUp = c.at-ends.when(c.offset).likely <= (c.at-r.movedAt)*5/4+tolerance
+	}
+	return a
+}
+
+// teach passes the round's commits and time lag to a group's baseline.
+func (t *Tracker) teach(g *group, v *pipeline.View, of *pipeline.Group) {
+	advances := t.advances
+	if t.advances = t.advances[:0]; len(advances) == 0 || v.Baselines == nil {
+		return
+	}
+	home, _ := v.Partition(of.Partition)
+	lag, isKnown := g.lagAtCommit()
+	v.Baselines.Update(of.ID, of.Partition, func(p *baseline.Profile) {
+		for i := range advances {
+			a, completeSince := &advances[i], home.CompleteSince
+			if a.isFirst && (of.Polled || g.readStates[0].share != nil) { // no record dates the previous offset
+				completeSince = max(completeSince, a.Previous)
+			}
+			p.Commit(a.Commit, completeSince)
+		}
+		if isKnown {
+			p.SetTimeLag(g.at, lag)
+		}
+	})
+}
+
+// lagAtCommit returns the highest time lag that any partition had at its last commit.
+func (g *group) lagAtCommit() (lag int64, isKnown bool) {
+	for i := range g.readStates {
+		if r := &g.readStates[i]; r.state != Unknown && r.hasBacklog() && g.subscribes(r.log.Topic) {
+			at, _ := r.written()
+			if at.earliest == 0 {
+				return 0, false
+			}
+			lag = max(lag, r.movedAt-at.likely)
+		}
+	}
+	return lag, true
+}

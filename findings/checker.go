@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/findings/internal/rules"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -41,8 +42,14 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 	return r
 }
 
-// Lag is like lag.Tracker.Group, but the states agree with the group's findings: a partition that only waits while its
-// owner works through another partition's backlog is not stalled.
+// WithRules makes the Checker apply the operators' group rules, which may be nil, and returns it.
+func (c *Checker) WithRules(list *grouprules.List) *Checker {
+	c.rules.GroupRules = list
+	return c
+}
+
+// Lag is like lag.Tracker.Group, but the states agree with the group's findings. A partition is not stalled while it waits
+// for a commit or a run that is not due yet, or while its owner works through another partition's backlog.
 func (c *Checker) Lag(g *pipeline.Group) *lag.Group { return c.rules.Lag(g) }
 
 // Lags is like lag.Tracker.Groups, with the states that Lag returns.

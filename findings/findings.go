@@ -1,8 +1,8 @@
 // Package findings diagnoses a consumer group. A message is processed once and on time only if a chain of conditions
 // holds, and each finding reports a condition that fails. docs/findings.md describes them.
 //
-// A condition that cannot be checked is reported as such, and never counts as holding. The package keeps no state, reads
-// no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
+// A condition that cannot be checked is reported as such, and never counts as holding. The package keeps no state of its
+// own, reads no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
 package findings
 
 import (
@@ -15,6 +15,9 @@ type Kind string
 
 // ManualURL returns the URL of the kind's section in the manual.
 func (k Kind) ManualURL() string { return rules.Kind(k).ManualURL() }
+
+// Problem names the incidents that findings of this kind belong to. Several kinds may share a problem.
+func (k Kind) Problem() string { return rules.Kind(k).Problem() }
 
 // ConcernsCluster reports whether findings of this kind describe the effect of a problem that cluster health reports.
 func (k Kind) ConcernsCluster() bool { return rules.Kind(k).Subject() == rules.Cluster }

@@ -8,6 +8,8 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/baseline"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
@@ -30,10 +32,13 @@ type Checker struct {
 	configs   brokerconfig.Configs
 	commits   func(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset
 	lag       *lag.Tracker
+	// GroupRules holds what operators have configured for the groups. It may be nil.
+	GroupRules *grouprules.List
 
 	// A scrape checks every group, so these are reused or cached between groups.
 	current      diagnosis
 	groupLag     lag.Group
+	profile      baseline.Profile
 	availability availability
 	retentions   map[kafka.NodeID]int64 // offsets.retention.minutes by coordinator, in milliseconds
 }
@@ -55,13 +60,15 @@ func NewChecker(
 func (c *Checker) Check(g *pipeline.Group) Report {
 	d, fresh := &c.current, c.freshness.OfPartition(g.Partition)
 	*d = diagnosis{
-		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability,
+		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability, configs: c.configs,
 		noMetadata: !c.view.MetadataKnown(), polledMetadata: c.view.Image.Provenance().Polled(),
 		outdatedMetadata: c.freshness.Metadata() != pipeline.Current,
 		outdated:         max(fresh.Metadata(), fresh.Offsets()) != pipeline.Current,
 		offline:          c.view.Metadata.Offline, rebalances: c.view.Rebalances(g.ID),
 		offsets: d.offsets[:0], pending: d.pending[:0], Report: Report{Findings: d.Findings[:0]},
+		baseline: &c.profile, settings: c.GroupRules.For(g.ID), uncheckedBy: d.uncheckedBy[:0],
 	}
+	c.view.Baselines.Read(g.ID, &c.profile)
 	if !d.outdated && g.MembersProblem() == "" {
 		c.gather(d)
 	}
@@ -115,6 +122,7 @@ type diagnosis struct {
 	hiddenTopics     []string // the subscribed topics that the metadata lacks, but that may exist
 	offline          bool     // the logs are files that no longer grow, so now does not advance
 	availability     availability
+	configs          brokerconfig.Configs
 	rebalances       []*rebalance.Rebalance // newest first
 	remedies         []rebalance.Remedy     // computed on first use, see remediesSince
 	hasRemedies      bool
@@ -133,7 +141,15 @@ type diagnosis struct {
 	lag         *lag.Group // nil if lag is not tracked, or the group has no committed offsets
 	uncommitted []lag.Uncommitted
 	starved     partitions // see findStarved
+	isRevised   bool       // lag differs from what the tracker reported
 
-	rule *rule // the running rule
+	baseline   *baseline.Profile
+	settings   grouprules.Settings
+	dropped    []droppedTopic // see findDroppedTopics
+	isRetired  bool           // the group has not consumed a topic for so long that it is no longer expected to
+	disposable decision       // see isDisposable
+
+	rule        *rule    // the running rule
+	uncheckedBy []string // for each entry of Unchecked, the problem whose rule reported it, or ""
 	Report
 }

@@ -37,14 +37,16 @@ func (r *rule) dependsOn(other *rule) bool {
 // run checks every rule whose inputs are available, and that no finding replaces.
 func (d *diagnosis) run() {
 	d.setAsidePending()
-	available, isRevised := d.takeStock(), false
+	d.applyBaseline()
+	d.rule = nil
+	available, knowsStarved := d.takeStock(), false
 	for _, r := range schedule() {
 		if r.Needs&^available != 0 || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
 			continue
 		}
-		if (r.Needs|r.Uses)&available&Backlog != 0 && !isRevised {
+		if (r.Needs|r.Uses)&available&Backlog != 0 && !knowsStarved {
 			d.findStarved()
-			isRevised = true
+			knowsStarved = true
 		}
 		d.rule = r
 		r.Check(d)
@@ -62,12 +64,24 @@ func (d *diagnosis) add(f Finding, text wording) {
 		f.Confidence = rebalance.Likely
 	}
 	f.SinceIsBound = f.Since != 0 && (f.SinceIsBound || d.Polled) // a poll sees a change only afterward
+	if f.Severity == Warning && !f.Persists && slices.Contains(d.rule.Explains, anyStall) {
+		d.inheritStall(&f)
+	}
+	if d.settings.Ignore {
+		f.Severity = Info
+	}
 	d.Findings = append(d.Findings, f)
 }
 
 // notChecked reports a condition that could not be checked. The text names the condition, and then the reason in
 // parentheses.
-func (d *diagnosis) notChecked(text string) { d.Unchecked = append(d.Unchecked, text) }
+func (d *diagnosis) notChecked(text string) {
+	problem := ""
+	if d.rule != nil {
+		problem = d.rule.Kind.Problem()
+	}
+	d.Unchecked, d.uncheckedBy = append(d.Unchecked, text), append(d.uncheckedBy, problem)
+}
 
 func (d *diagnosis) isReplaced(kind Kind) bool {
 	return slices.ContainsFunc(d.Findings, func(f Finding) bool { return slices.Contains(f.rule.Replaces, kind) })

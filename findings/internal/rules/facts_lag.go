@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -97,9 +98,14 @@ func (d *diagnosis) eachAssigned(m *groups.Member, f func(lag.Partition, *lag.Pa
 
 // inState returns the partitions that are in a lag state, their combined rates, and their number.
 func (d *diagnosis) inState(state lag.State) (found partitions, rates combinedRates, count int) {
+	return d.combine(func(p *lag.PartitionLag) bool { return p.State == state })
+}
+
+// combine is like inState, for the partitions that match.
+func (d *diagnosis) combine(matches func(*lag.PartitionLag) bool) (found partitions, rates combinedRates, count int) {
 	rates.Age, rates.Messages = measure.Exact(0), measure.Exact(0)
 	for p := range d.lagging {
-		if p.State == state {
+		if matches(p) {
 			count++
 			found.add(p.Topic, p.Number)
 			if d.starved.contains(p.Topic, p.Number) {
@@ -115,8 +121,31 @@ func (d *diagnosis) inState(state lag.State) (found partitions, rates combinedRa
 // growingLag returns the finding for partitions that fall behind.
 func (d *diagnosis) growingLag(falling partitions, rates combinedRates) Finding {
 	ids, _ := describeMembers(d.owners(falling))
-	severity := d.byDuration("the backlog", rates.Age, behindWarning, never)
-	return Finding{Severity: severity, Partitions: falling, Members: ids, Messages: rates.Messages}
+	return Finding{Severity: d.lagSeverity(rates.Age, behindWarning), Partitions: falling, Members: ids, Messages: rates.Messages}
+}
+
+// lagSeverity judges a time lag that is not shrinking by the group's objective or baseline. A lag below floor is no warning.
+func (d *diagnosis) lagSeverity(age measure.Value, floor int64) Severity {
+	warning, critical := d.baseline.TimeLag.Limits()
+	if d.objective() > 0 {
+		return d.byDuration("the backlog", age, d.objective(), d.objective())
+	}
+	return d.byDuration("the backlog", age, max(warning, floor), critical)
+}
+
+// withUsualLag adds what is normal for the group to the evidence of a finding about its time lag.
+func (d *diagnosis) withUsualLag(text wording) wording {
+	usual := ""
+	switch t := &d.baseline.TimeLag; {
+	case d.objective() > 0:
+		usual = d.describeExpectation(nil)
+	case t.Highest() > caughtUp:
+		usual = "It is usually up to " + human.Seconds(t.Highest()) + " behind."
+	case t.IsSteady:
+		usual = "It usually keeps up."
+	}
+	text.Evidence = joinSentences(text.Evidence, usual, d.describeSize())
+	return text
 }
 
 // combinedRates describes partitions whose lag is growing. The rates are in messages per second, and Age is the time lag.

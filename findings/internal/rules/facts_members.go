@@ -61,6 +61,16 @@ func (d *diagnosis) isSimple() bool {
 	return d.Type == groups.Classic && len(d.Members) == 0 && !hasProtocol
 }
 
+// distributesWork reports whether the members use the group for something other than consuming, as Kafka Connect workers and
+// Schema Registry do. Such a group has no lag.
+func (d *diagnosis) distributesWork() bool {
+	return d.Classic != nil && len(d.Members) > 0 && !d.IsConsumerGroup() && len(d.offsets) == 0
+}
+
+func awaitsDepartedWorker(m *groups.Member) bool {
+	return m.Classic != nil && m.Classic.Connect != nil && m.Classic.Connect.Delay > 0
+}
+
 // balance describes how a group's partitions are divided among its members.
 type balance struct {
 	idle        []string // the IDs of the members without a current or target assignment

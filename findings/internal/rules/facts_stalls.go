@@ -1,18 +1,18 @@
 package rules
 
 import (
+	"cmp"
+	"math"
+
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 )
 
-// A stall is a warning after stallWarning, and critical after stallCritical, the default max.poll.interval.ms. A shorter
-// stall may be a long commit interval that the lag tracker has not learned yet.
-const (
-	stallWarning  = 90 * second
-	stallCritical = 5 * minute
-)
+// stallWarning is how long messages must wait before a condition that holds them up is a warning, if no baseline applies.
+const stallWarning = 90 * second
 
 // anyStall stands for all of stalls, because a finding that explains one of them explains the others.
 const anyStall Kind = "stuck"
@@ -33,33 +33,92 @@ type stall struct {
 	// measurement. since is the latest time at which that can have begun.
 	lasted measure.Value
 	since  int64
+	// expected holds the limits of the partition that is furthest beyond them, and overdueBy is how far it is beyond the
+	// critical limit, which may be negative. judge sets them.
+	expected  baseline.Expectation
+	overdueBy int64
 }
+
+func newStall() stall { return stall{messages: measure.Exact(0), lasted: measure.Exact(0)} }
 
 // finding returns the finding for the stall, with the given severity.
 func (s *stall) finding(severity Severity) Finding {
 	return Finding{
 		Severity: severity, Partitions: s.partitions, Since: s.since, SinceIsBound: !s.lasted.IsExact(), Messages: s.messages,
+		Persists: true,
 	}
 }
 
 // stalled returns the stalled partitions that match. It omits a partition whose whole backlog has been deleted.
 func (d *diagnosis) stalled(matches func(*lag.PartitionLag) bool) stall {
-	s := stall{messages: measure.Exact(0), lasted: measure.Exact(0)}
+	s := newStall()
 	for p := range d.lagging {
-		isDeleted := p.Lost > 0 && p.Age.Likely <= 0
-		if p.State == lag.Stalled && !isDeleted && matches(p) {
-			s.partitions.add(p.Topic, p.Number)
-			s.at = append(s.at, sentence.Position{Topic: p.Topic, Partition: p.Number, Offset: p.Committed})
-			s.messages = s.messages.Plus(waiting(p))
-			s.lasted = s.lasted.Max(d.unchangedFor(p.CommittedAt, d.lag.At).Min(ageOf(p)).Within(agePrecision))
-			s.since = d.lag.At - s.lasted.Least()
+		if isDeleted := p.Lost > 0 && p.Age.Likely <= 0; p.State == lag.Stalled && !isDeleted && matches(p) {
+			d.addToStall(&s, p)
 		}
 	}
 	return s
 }
 
-func (d *diagnosis) stallSeverity(s *stall) Severity {
-	return d.byDuration("the stall", s.lasted, stallWarning, stallCritical)
+func (d *diagnosis) addToStall(s *stall, p *lag.PartitionLag) {
+	s.partitions.add(p.Topic, p.Number)
+	s.at = append(s.at, sentence.Position{Topic: p.Topic, Partition: p.Number, Offset: p.Committed})
+	s.messages, s.lasted = s.messages.Plus(waiting(p)), s.lasted.Max(d.stalledFor(p))
+	s.since = d.lag.At - s.lasted.Least()
+}
+
+// stalledFor returns how long a partition had had a message waiting without a commit at the last measurement.
+func (d *diagnosis) stalledFor(p *lag.PartitionLag) measure.Value {
+	return d.unchangedFor(p.CommittedAt, d.lag.At).Min(ageOf(p)).Within(agePrecision)
+}
+
+// judge returns the finding for a stall, with the severity that the group's baseline or objective gives it. hasCause is set if
+// there is evidence of a fault besides lateness, so that an unknown habit is no excuse.
+func (d *diagnosis) judge(s *stall, hasCause bool) Finding {
+	f, isUndecided := s.finding(Info), false
+	s.overdueBy = math.MinInt64
+	for i := range d.lag.Partitions {
+		p := &d.lag.Partitions[i]
+		if !s.partitions.contains(p.Topic, p.Number) {
+			continue
+		}
+		e, lasted := d.expect(p), d.stalledFor(p)
+		switch {
+		case d.objective() > 0 && !d.isDisposable():
+			e.Warning, e.Critical, e.Due, lasted = d.objective(), d.objective(), 0, ageOf(p)
+		case hasCause && e.Habit == baseline.Unknown:
+			e.Critical = max(e.Warning, baseline.EstablishedAfter)
+		}
+		severity := severityOf(lasted, e.Warning, e.Critical)
+		isUndecided = isUndecided || e.Warning != baseline.Never && !lasted.IsBelow(e.Warning)
+		if by := lasted.Least() - e.Critical; cmp.Or(f.Severity.Compare(severity), cmp.Compare(by, s.overdueBy)) > 0 {
+			f.Severity, s.expected, s.overdueBy = severity, e, by
+		}
+	}
+	if f.Severity == Info && isUndecided {
+		d.notChecked(uncheckedAge("the stall"))
+	}
+	switch {
+	case s.expected.Due > 0:
+		f.Since, f.SinceIsBound = min(s.expected.Due, d.lag.At), false
+	case d.objective() == 0 && s.expected.Warning != baseline.Never:
+		f.Grace = s.expected.Warning
+	default:
+		f.Grace = min(d.objective(), s.lasted.Least())
+	}
+	return f
+}
+
+// inheritStall makes a finding critical if the stall that it explains would be.
+func (d *diagnosis) inheritStall(f *Finding) {
+	s := d.stalled(func(p *lag.PartitionLag) bool {
+		return partitions(f.Partitions).contains(p.Topic, p.Number) && !mayBeEmpty(p)
+	})
+	if s.lasted.Reaches(stallWarning) && len(d.Members) > 0 {
+		if stalled := d.judge(&s, true); stalled.Severity == Critical {
+			f.Severity = Critical
+		}
+	}
 }
 
 // unexplainedStall returns the stalled partitions that certainly hold messages, and that no finding accounts for.
@@ -109,6 +168,6 @@ func (d *diagnosis) findStarved() {
 			owned[i].CatchUpIn = lag.None // the estimate assumed that the member consumes only this partition
 		}
 	}
-	d.starved.sorted()
+	d.isRevised = d.isRevised || d.starved.sorted() != nil
 	d.lag.State = lag.Sum(d.lag.Partitions).State
 }

@@ -39,6 +39,9 @@ type Finding struct {
 	Messages     measure.Value
 	Background   bool
 	Text         sentence.Diagnosis
+	// Grace, Until and Persists are documented on incident.Symptom.
+	Grace, Until int64
+	Persists     bool
 
 	rule *rule
 }
@@ -52,15 +55,25 @@ type Report struct {
 // byDuration returns the severity of a condition that has lasted for the given time. If the time is only a bound that
 // does not prove a problem, it also reports the subject, such as "the stall", as not checked.
 func (d *diagnosis) byDuration(subject string, lasted measure.Value, warningAfter, criticalAfter int64) Severity {
+	severity := severityOf(lasted, warningAfter, criticalAfter)
+	if severity == Info && !lasted.IsBelow(warningAfter) {
+		d.notChecked(uncheckedAge(subject))
+	}
+	return severity
+}
+
+func severityOf(lasted measure.Value, warningAfter, criticalAfter int64) Severity {
 	switch {
 	case lasted.Reaches(criticalAfter):
 		return Critical
 	case lasted.Reaches(warningAfter):
 		return Warning
-	case !lasted.IsBelow(warningAfter):
-		d.notChecked("the age of " + subject + " (it may be older than kraftside has observed)")
 	}
 	return Info
+}
+
+func uncheckedAge(subject string) string {
+	return "the age of " + subject + " (it may be older than kraftside has observed)"
 }
 
 // ifActive returns the given severity for a group with members, and Info for a group without.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -47,6 +48,7 @@ func healthy(c *webtest.Cluster) *diagnosis {
 		Group: &pipeline.Group{Group: g, Coordinator: 1}, now: now, topics: c.View().Image.Topics(),
 		availability: newAvailability(brokerconfig.Configs{Log: c.View().Image.Configs()}),
 		rebalances:   []*rebalance.Rebalance{{Epoch: 1, StartedAt: now - 2*hour, CompletedAt: now - 2*hour}},
+		configs:      brokerconfig.Configs{Log: c.View().Image.Configs()}, baseline: established(),
 		knowsCommits: true, tracksLag: true, lag: &lag.Group{At: now, Lag: lag.Lag{State: lag.KeepsUp}},
 	}
 	for i, id := range []string{"a", "b"} {
@@ -62,6 +64,23 @@ func healthy(c *webtest.Cluster) *diagnosis {
 		})
 	}
 	return d
+}
+
+// established returns the baseline of a group that has run for a month, and commits every 5 s.
+func established() *baseline.Profile {
+	p := runningFor(10*minute, 5*second)
+	p.FirstSeen, p.Activity.RunStart, p.Activity.MembersSince = now-30*24*hour, now-30*24*hour, now-30*24*hour
+	return p
+}
+
+// runningFor returns the baseline of a group whose two members have committed to orders at an interval for the given time.
+func runningFor(lasted, interval int64) *baseline.Profile {
+	p := new(baseline.Profile)
+	p.SetMembers(now-lasted, 2, 0)
+	for at := now - lasted + interval; at <= now; at += interval {
+		p.Commit(baseline.Commit{Topic: "orders", Previous: at - interval, At: at, KeptUp: true}, 0)
+	}
+	return p
 }
 
 func orders(numbers ...int32) []groups.TopicPartitions {
@@ -110,6 +129,7 @@ func (d *diagnosis) awaitValidation(waited int64) {
 // empty removes all members, the given time ago.
 func (d *diagnosis) empty(ago int64) {
 	d.Members, d.SubscribedTopics, d.Classic.StateTimestamp = nil, nil, now-ago
+	d.baseline.SetMembers(now-ago, 0, 0)
 }
 
 // depart adds one rebalance per client, 20 s apart and ending 10 s ago, in which the client leaves partition 0.
@@ -143,6 +163,24 @@ func (d *diagnosis) uncommit(partition int32) *lag.Uncommitted {
 	d.offsets, d.lag.Partitions = d.offsets[:len(d.offsets)-1], d.lag.Partitions[:len(d.offsets)-1]
 	d.uncommitted = append(d.uncommitted, lag.Uncommitted{Partition: lag.Partition{Topic: "orders", Number: partition}, At: now})
 	return &d.uncommitted[len(d.uncommitted)-1]
+}
+
+// runEvery turns the group into a job that has run ten times at the given period, for 10 s each, and last began ago.
+func (d *diagnosis) runEvery(period, ago int64) {
+	d.baseline = new(baseline.Profile)
+	for at := now - ago - 9*period; at <= now-ago; at += period {
+		d.baseline.SetMembers(at, 1, 0)
+		d.baseline.Commit(baseline.Commit{Topic: "orders", Previous: at - period, At: at + 5*second, KeptUp: true}, 0)
+		d.baseline.SetMembers(at+10*second, 0, 0)
+	}
+	d.empty(ago - 10*second)
+}
+
+// lagFor makes the baseline see a constant time lag for the given time, until now.
+func (d *diagnosis) lagFor(lasted, lag int64) {
+	for at := now - lasted; at <= now; at += 10 * second {
+		d.baseline.SetTimeLag(at, lag)
+	}
 }
 
 func (d *diagnosis) withoutLag() { d.lag, d.tracksLag = nil, false }

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -73,6 +75,10 @@ func (d *diagnosis) commitInputs() input {
 
 func (d *diagnosis) lagInputs() (available input) {
 	switch {
+	case d.distributesWork():
+		if slices.ContainsFunc(d.Members, awaitsDepartedWorker) {
+			d.notChecked("the tasks of a departed worker (Kafka Connect delays their reassignment)")
+		}
 	case !d.tracksLag:
 		d.notChecked(uncheckedLag("log end offsets are not available"))
 	case d.lag == nil && (len(d.uncommitted) == 0 || len(d.Members) == 0):

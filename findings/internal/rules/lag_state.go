@@ -10,7 +10,7 @@ import (
 // Lag returns the lag of group g with the states that its findings are based on, or nil if it has no committed offsets.
 func (c *Checker) Lag(g *pipeline.Group) *lag.Group {
 	l := c.lag.Group(g.ID)
-	if l != nil && mayBeStarved(l) {
+	if l != nil && mayBeRevised(l) {
 		c.revise(g, l)
 	}
 	return l
@@ -19,7 +19,7 @@ func (c *Checker) Lag(g *pipeline.Group) *lag.Group {
 // Lags is like Lag, for the groups that lag.Tracker.Groups yields. Each value is valid only until the next iteration.
 func (c *Checker) Lags(yield func(*lag.Group) bool) {
 	for l := range c.lag.Groups(c.view) {
-		if mayBeStarved(l) {
+		if mayBeRevised(l) {
 			g, _ := c.view.Group(l.ID)
 			c.revise(g, l)
 		}
@@ -29,14 +29,14 @@ func (c *Checker) Lags(yield func(*lag.Group) bool) {
 	}
 }
 
-// mayBeStarved reports whether diagnosis.findStarved can change l, so that other groups need no diagnosis.
-func mayBeStarved(l *lag.Group) bool {
-	return l.State == lag.Stalled && slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool { return isWorkingOff(&p) })
+// mayBeRevised reports whether a diagnosis can change l, so that other groups need none.
+func mayBeRevised(l *lag.Group) bool {
+	return slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool { return p.State == lag.Stalled })
 }
 
-// revise replaces l with the lag that the rules saw, if they found a starved partition.
+// revise replaces l with the lag that the rules saw, if they revised it.
 func (c *Checker) revise(g *pipeline.Group, l *lag.Group) {
-	if c.Check(g); c.current.starved != nil {
+	if c.Check(g); c.current.isRevised {
 		own := l.Partitions[:0]
 		*l = c.groupLag
 		l.Partitions = append(own, l.Partitions...)

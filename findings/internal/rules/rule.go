@@ -12,6 +12,11 @@ type rule struct {
 	Stage stage
 	// Rank orders findings of the same severity, lowest first. Give a cause a lower rank than its symptoms.
 	Rank int
+	// Problem puts the rule's findings into the same incident as those of other rules. By default, a kind is its own problem.
+	Problem problem
+	// LooksBack is set if the check needs only rebalances, offset events and takeovers, so that it also works for a past time.
+	// Its findings must set Until.
+	LooksBack bool
 	// Needs lists the inputs without which the check does not run.
 	Needs input
 	// Uses lists further inputs that the check examines if they are available.
@@ -38,6 +43,15 @@ const (
 	Stability    stage = "Stability"    // members stay long enough to make progress
 	Progress     stage = "Progress"     // commits advance as fast as producers write
 	Continuity   stage = "Continuity"   // commits move only forward, without gaps, and will continue to do so
+)
+
+// problem names several kinds of findings that are stages or views of the same trouble. Released names are API.
+type problem string
+
+const (
+	progress  problem = "progress"  // messages are held up
+	stability problem = "stability" // the membership keeps changing
+	loss      problem = "loss"      // messages will never be processed
 )
 
 // Subject identifies a problem that is also reported outside a group's diagnosis. The zero value means none.
@@ -72,6 +86,14 @@ func (k Kind) Subject() Subject {
 		return r.Subject
 	}
 	return 0
+}
+
+// Problem returns the problem of the incidents that findings of this kind belong to.
+func (k Kind) Problem() string {
+	if r := defined[k]; r != nil && r.Problem != "" {
+		return string(r.Problem)
+	}
+	return string(k)
 }
 
 // ManualURL returns the URL of the kind's section in the manual.

@@ -2,30 +2,37 @@ package rules
 
 import (
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
 var _ = define(rule{
-	Kind: "behind", Stage: Progress, Rank: 300,
-	Needs: Backlog,
+	Kind: "behind", Stage: Progress, Rank: 300, Problem: progress,
+	Needs: Lag, Uses: Backlog,
 	Check: (*diagnosis).checkBehind,
 	Manual: manual{
 		Meaning: "The group has a backlog that is not growing.",
-		Evidence: "The lag is constant or shrinking. A warning from 5 min of constant lag. Until the consumption rate is " +
+		Evidence: "The lag is constant or shrinking. A warning from 5 min of constant lag, unless that is " +
+			"[usual](baselines.md#time-lag). Critical if it is 1 h above the usual lag, or misses the group's objective. " +
+			"Until the consumption rate is " +
 			"known, a lag that may exceed 1 min is also `not checked`.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. The current offset advances, and the lag does not " +
 			"grow.",
 		Fix: "To work off a constant backlog, add members or speed up processing.",
-		FalseAlarms: "An application that delays messages on purpose, such as the consumer of a retry topic, is always " +
-			"behind.",
+		FalseAlarms: "An application that delays messages on purpose, such as the consumer of a retry topic, is " +
+			"reported until its lag has been constant for 15 min.",
 	},
 })
 
 // backlogWarning is the time lag above which a constant lag is a warning.
 const backlogWarning = 5 * minute
 
-// checkBehind reports a backlog that is not growing. It is a warning only if it is old and is not shrinking either.
+// checkBehind reports a backlog that is not growing. It is a problem only if it is unusually old and is not shrinking
+// either, or if it misses the group's objective.
 func (d *diagnosis) checkBehind() {
+	if d.checkObjective() {
+		return
+	}
 	// Until it has seen two commits, the lag tracker cannot tell a constant lag from one that grows, or from a stall.
 	if unrated := d.partitionsWhere(func(p *lag.PartitionLag) bool {
 		return p.State == lag.Behind && p.ReadRate == 0 && !timeLag(p).IsBelow(behindWarning)
@@ -35,13 +42,40 @@ func (d *diagnosis) checkBehind() {
 	if steady, rates, _ := d.inState(lag.Behind); steady != nil {
 		severity := Info
 		if rates.Consumed > 0 { // otherwise, the rate is not known yet
-			severity = d.byDuration("the backlog", rates.Age, backlogWarning, never)
+			severity = d.lagSeverity(rates.Age, backlogWarning)
 		}
-		d.add(Finding{Severity: severity, Partitions: steady, Messages: rates.Messages}, describeBehind(d.ID, steady, rates, false))
+		d.add(Finding{Severity: severity, Partitions: steady, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
+			d.withUsualLag(describeBehind(d.ID, steady, rates, false)))
 	} else if shrinking, rates, _ := d.inState(lag.CatchingUp); shrinking != nil {
-		d.add(Finding{Severity: Info, Partitions: shrinking, Messages: rates.Messages},
+		d.add(Finding{Severity: Info, Partitions: shrinking, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
 			describeBehind(d.ID, shrinking, rates, true))
 	}
+}
+
+// checkObjective reports the partitions that advance, but miss the group's objective. It returns whether there are any.
+func (d *diagnosis) checkObjective() bool {
+	isLate := func(p *lag.PartitionLag) bool { return p.State != lag.Stalled && d.missesObjective(p) }
+	late, rates, _ := d.combine(isLate)
+	if late == nil {
+		return false
+	}
+	for p := range d.lagging {
+		if isLate(p) {
+			rates.Age = rates.Age.Max(measure.Exact(p.Age.Likely)) // an objective also covers the wait for the next commit
+		}
+	}
+	text := describeBehind(d.ID, late, rates, d.lag.State == lag.CatchingUp)
+	if d.lag.State == lag.KeepsUp {
+		text.Remedy = "The group keeps up, but commits too rarely for its objective. Commit more often, or raise max-lag."
+	}
+	d.add(Finding{Severity: Critical, Partitions: late, Messages: rates.Messages}, d.withUsualLag(text))
+	return true
+}
+
+// isFarBehind reports whether a time lag would be critical if it stopped shrinking. The group has then not recovered yet.
+func (d *diagnosis) isFarBehind(age measure.Value) bool {
+	_, critical := d.baseline.TimeLag.Limits()
+	return d.objective() == 0 && age.Reaches(critical)
 }
 
 // describeBehind describes a group whose lag is constant or, if catchingUp is set, shrinking.

@@ -12,7 +12,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "commitsOneShort", Stage: Progress, Rank: 210,
+	Kind: "commitsOneShort", Stage: Progress, Rank: 210, Problem: progress,
 	Needs: Members | Backlog, Replaces: stalls,
 	Check: (*diagnosis).checkCommitsOneShort,
 	Manual: manual{

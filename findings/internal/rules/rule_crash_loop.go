@@ -13,7 +13,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "crashLoop", Stage: Stability, Rank: 120,
+	Kind: "crashLoop", Stage: Stability, Rank: 120, Problem: progress,
 	Needs: State, Explains: missingCommits, Replaces: []Kind{"memberTimeouts"},
 	Check: (*diagnosis).checkCrashLoop,
 	Manual: manual{

@@ -4,28 +4,62 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
 var _ = define(rule{
-	Kind: "fallingBehind", Stage: Progress, Rank: 290,
+	Kind: "fallingBehind", Stage: Progress, Rank: 290, Problem: progress,
 	Needs: Backlog, Replaces: []Kind{"behind"},
 	Check: (*diagnosis).checkFallingBehind,
 	Manual: manual{
 		Meaning: "The group's lag is growing, although it commits.",
-		Evidence: "The group consumes more slowly than producers write. A warning from 1 min of lag. Includes " +
+		Evidence: "The group consumes more slowly than producers write. A warning from 1 min of lag, and critical " +
+			"once the lag has grown by 1 h, both [relative to its baseline](baselines.md#time-lag). Includes " +
 			"partitions that wait while their owner works through another partition's backlog.",
-		Confirm:     "Run `kafka-consumer-groups.sh --describe` twice. Both the current offset and the lag grow.",
-		Fix:         "Speed up processing, or add members. If every partition already has its own member, add partitions.",
-		FalseAlarms: "A burst of traffic that the group later works off looks the same while it lasts.",
+		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. Both the current offset and the lag grow.",
+		Fix:     "Speed up processing, or add members. If every partition already has its own member, add partitions.",
+		FalseAlarms: "A burst of traffic that the group later works off looks the same while it lasts, " +
+			"unless it is a daily peak.",
 	},
 })
 
 func (d *diagnosis) checkFallingBehind() {
 	if falling, rates, _ := d.inState(lag.FallingBehind); falling != nil {
 		canScale := d.Type == groups.Share || len(d.Members) < len(slices.Collect(d.lagging))
-		d.add(d.growingLag(falling, rates), describeFallingBehind(d.ID, falling, rates, canScale))
+		d.add(d.growingLag(falling, rates), d.withUsualLag(describeFallingBehind(d.ID, falling, rates, canScale)))
+	} else {
+		d.checkRunsFallBehind()
+	}
+}
+
+// checkRunsFallBehind reports a scheduled job whose runs end before they have caught up. Each run consumes faster than
+// producers write, so the rates do not show that.
+func (d *diagnosis) checkRunsFallBehind() {
+	a := &d.baseline.Activity
+	period, leftover := a.Period(), int64(a.Leftover)
+	if len(d.Members) == 0 {
+		leftover = int64(a.Lag)
+	}
+	limit := int64(d.baseline.TimeLag.Usual) + period
+	if period == 0 || leftover < limit || d.objective() > 0 {
+		return
+	}
+	if behind, rates, _ := d.combine(func(p *lag.PartitionLag) bool { return isWorkingOff(p) && p.Age.Least >= limit }); behind != nil {
+		severity := severityOf(measure.Exact(leftover), limit, limit+baseline.GrowthLimit)
+		d.add(Finding{Severity: severity, Partitions: behind, Messages: rates.Messages}, describeRunsFallBehind(d.ID, behind, leftover, period))
+	}
+}
+
+// describeRunsFallBehind describes a job that runs every period, and whose last complete run left a time lag behind.
+func describeRunsFallBehind(group string, partitions map[string][]int32, leftover, period int64) wording {
+	return wording{
+		Summary: human.Name(group) + " is falling behind in " + somePartitions(partitions) + ": its last run ended with a lag of " +
+			human.Seconds(leftover),
+		Evidence: "It usually runs every " + human.Seconds(period) + ".",
+		Remedy:   "Let each run consume more messages, or run the job more often.",
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "hotPartition", Stage: Progress, Rank: 280,
+	Kind: "hotPartition", Stage: Progress, Rank: 280, Problem: progress,
 	Needs: Backlog, Replaces: []Kind{"fallingBehind", "behind"},
 	Check: (*diagnosis).checkHotPartition,
 	Manual: manual{
@@ -22,7 +22,7 @@ var _ = define(rule{
 func (d *diagnosis) checkHotPartition() {
 	falling, rates, count := d.inState(lag.FallingBehind)
 	if count == 1 && d.Type != groups.Share && d.isHot(falling, rates.Produced) {
-		d.add(d.growingLag(falling, rates), describeHotPartition(d.ID, falling, rates))
+		d.add(d.growingLag(falling, rates), d.withUsualLag(describeHotPartition(d.ID, falling, rates)))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "instanceIdConflict", Stage: Stability, Rank: 110,
+	Kind: "instanceIdConflict", Stage: Stability, Rank: 110, Problem: stability, LooksBack: true,
 	Needs: Members,
 	Check: (*diagnosis).checkInstanceIDConflict,
 	Manual: manual{
@@ -26,10 +26,10 @@ func (d *diagnosis) checkInstanceIDConflict() {
 	if len(d.Takeovers) == 0 {
 		return
 	}
-	if t := &d.Takeovers[0]; t.Count >= groups.ManyTakeovers && d.now-t.Last <= groups.TakeoverPause {
+	if t := &d.Takeovers[0]; t.Count >= groups.ManyTakeovers && t.First <= d.now && d.now-t.Last <= groups.TakeoverPause {
 		first := slices.DeleteFunc(slices.Clone(d.Members), func(m *groups.Member) bool { return m.InstanceID != t.InstanceID })
 		ids, members := describeMembers(first)
-		d.add(Finding{Severity: Warning, Members: ids, Since: t.First},
+		d.add(Finding{Severity: Warning, Members: ids, Since: t.First, Until: t.Last},
 			describeInstanceIDConflict(t.InstanceID, t.Count, t.Last-t.First, members))
 	}
 }

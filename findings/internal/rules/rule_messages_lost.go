@@ -7,7 +7,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "messagesLost", Stage: Continuity, Rank: 130,
+	Kind: "messagesLost", Stage: Continuity, Rank: 130, Problem: loss,
 	Needs: Lag,
 	Check: (*diagnosis).checkMessagesLost,
 	Manual: manual{

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -18,7 +19,8 @@ var _ = define(rule{
 		Meaning: "An assigned partition has no committed offset, so `auto.offset.reset` decides where each restart " +
 			"begins.",
 		Evidence: "A partition has been assigned for 30 s without a commit. With lag, it is a warning 90 s after a " +
-			"message was written to the partition while it had an owner.",
+			"message was written to the partition while it had an owner. It is critical after 30 min if the group " +
+			"is less than a day old, unless its ID is generated or the topic is compacted.",
 		Confirm: "`kafka-consumer-groups.sh --describe` shows no current offset for the partition.",
 		Fix:     "Check that the application commits, and that it is not stuck on its first batch.",
 		FalseAlarms: "An application that stores its offsets elsewhere never commits. Some clients commit nothing until " +
@@ -57,7 +59,11 @@ func (d *diagnosis) checkNeverCommitted() {
 	}
 	if delivered != nil {
 		ids, owners := describeMembers(d.owners(delivered.sorted()))
-		d.add(Finding{Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt, SinceIsBound: true},
+		f := Finding{Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt, SinceIsBound: true}
+		if d.uncommitted[0].At-deliveredAt >= baseline.UnknownLimit && d.shouldCommit(delivered) {
+			f.Severity = Critical
+		}
+		d.add(f,
 			describeReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners, len(d.offsets) > 0))
 		return
 	}
@@ -73,6 +79,21 @@ func (d *diagnosis) checkNeverCommitted() {
 	case slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return countPartitions(m.Assigned) > 0 }):
 		d.add(Finding{Severity: Info, Since: since, SinceIsBound: true}, describeNothingToConsume(d.ID, d.SubscribedTopics))
 	}
+}
+
+// shouldCommit reports whether nothing suggests that the group consumes some of the partitions without commits on purpose.
+// Applications read compacted topics as tables and broadcasts under generated IDs, and a day without commits is a habit.
+func (d *diagnosis) shouldCommit(of partitions) bool {
+	a := &d.baseline.Activity
+	if a.StartIsBound || d.now-d.baseline.FirstSeen >= baseline.FadeAfter || generatedID.MatchString(d.ID) {
+		return false
+	}
+	for topic := range of {
+		if !d.configs.Retention(topic, d.Coordinator).Compact {
+			return true
+		}
+	}
+	return false
 }
 
 // worksOffBacklog reports whether a member is advancing through a backlog, which can keep it from its other partitions.

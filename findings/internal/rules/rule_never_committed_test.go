@@ -4,6 +4,12 @@ import "testing"
 
 func TestNeverCommitted(t *testing.T) {
 	testRule(t, "neverCommitted", cases{
+		"broken from its first minute": {func(d *diagnosis) {
+			d.baseline = runningFor(hour, 2*hour)
+			u := d.uncommit(1)
+			u.Messages, u.DeliveredAt = 9, now-30*minute
+		}, []string{"critical neverCommitted"}},
+		"has never committed there":     {func(d *diagnosis) { u := d.uncommit(1); u.Messages, u.DeliveredAt = 9, now-30*minute }, []string{"warning neverCommitted"}},
 		"never committed":               {func(d *diagnosis) { d.offsets, d.lag = nil, nil }, []string{"info neverCommitted"}},
 		"just started":                  {func(d *diagnosis) { d.offsets, d.lag, d.rebalances[0].CompletedAt = nil, nil, now-second }, nil},
 		"empty topic":                   {func(d *diagnosis) { d.uncommit(0); d.uncommit(1); d.offsets, d.lag = nil, nil }, []string{"info neverCommitted"}},

@@ -4,22 +4,24 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
 var _ = define(rule{
-	Kind: "noConsumers", Stage: Progress, Rank: 240,
+	Kind: "noConsumers", Stage: Progress, Rank: 240, Problem: progress,
 	Needs: Backlog,
 	Check: (*diagnosis).checkNoConsumers,
 	Manual: manual{
-		Meaning:  "No consumer is running.",
-		Evidence: "Messages are waiting, and the group has no members.",
-		Confirm:  "`kafka-consumer-groups.sh --describe` shows lag, and no active members.",
-		Fix:      "Start the application. If it has been retired, delete the group.",
-		FalseAlarms: "A batch job between runs, or an application that was scaled to zero, is stopped on purpose. The " +
-			"finding is therefore never critical.",
+		Meaning: "No consumer is running.",
+		Evidence: "Messages are waiting, and the group has no members or, if it never joins, commits nothing. Its " +
+			"[baseline](baselines.md#groups-without-members) sets the limits. A job between its runs is no finding.",
+		Confirm: "`kafka-consumer-groups.sh --describe` shows lag, and no active members.",
+		Fix:     "Start the application. If it has been retired, delete the group, or [ignore](baselines.md#retirement) it.",
+		FalseAlarms: "An application that was retired looks the same, until the finding fades. So does a job that stays at " +
+			"the log end for more than 5 min, until it has shown a schedule.",
 	},
 })
 
@@ -31,18 +33,43 @@ func (d *diagnosis) checkNoConsumers() {
 	if s.partitions == nil {
 		return
 	}
-	f, warningAfter := s.finding(Info), int64(stallWarning)
-	if d.commitsWithoutMembers() {
-		warningAfter = activeCommits
+	f, e := d.judge(&s, false), &s.expected
+	isExpected := !d.lag.Dormant || d.objective() > 0 && s.overdueBy < baseline.RetiredAfter && !d.isDisposable()
+	mayBeBetweenCommits := d.commitsWithoutMembers() && e.Usual == 0 && d.objective() == 0
+	switch {
+	case !isExpected:
+		f.Severity, f.Persists = Info, false
+	case e.Habit == baseline.OneOff && d.objective() == 0:
+		f.Persists = false
+	case mayBeBetweenCommits && f.Severity == Warning:
+		f.Severity = Info
+	case s.overdueBy >= baseline.FadeAfter:
+		f.Severity = Warning
 	}
-	if !d.lag.Dormant {
-		f.Severity = d.byDuration("the stall", s.lasted, warningAfter, never)
+	if e.Habit == baseline.OneOff && !d.lag.Dormant && d.objective() == 0 {
+		d.notChecked("whether the group should be running (it ran too briefly to show a habit)")
 	}
-	if d.commitsWithoutMembers() && f.Severity == Info {
+	if mayBeBetweenCommits && f.Severity == Info {
 		d.add(f, describeBetweenCommits(d.ID, s.messages, s.lasted))
 		return
 	}
-	d.add(f, describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple(), d.lastMemberTimedOut()))
+	text := describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple(), d.lastMemberTimedOut())
+	if 0 < e.Due && e.Due < d.lag.At {
+		text.Summary = describeMissedRun(d.ID, d.lag.At-e.Due, s.messages)
+	}
+	text.Evidence = joinSentences(d.describeExpectation(e), text.Evidence)
+	if e.Habit == baseline.Commits {
+		text.Evidence = joinSentences(d.describeSize(), text.Evidence)
+	} else if d.isDisposable() {
+		text.Remedy = ""
+	}
+	d.add(f, text)
+}
+
+// describeMissedRun returns the summary for a scheduled job whose run was due lateMs ago.
+func describeMissedRun(group string, lateMs int64, messages measure.Value) string {
+	return fmt.Sprintf("%s was due to run %s ago, but has not committed a new offset, and %s waiting", human.Name(group),
+		human.Seconds(lateMs), messages.Plural("message is", "messages are"))
 }
 
 func (d *diagnosis) lastMemberTimedOut() bool {
@@ -61,7 +88,8 @@ func describeNoConsumers(group string, messages, lasted measure.Value, neverHadM
 	d := wording{
 		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", human.Name(group), state,
 			messages.Plural("message is", "messages are"), human.Seconds(lasted.Least())),
-		Remedy: "Check that the application is running. If it has been retired, delete the group.",
+		Remedy: "Check that the application is running. If it has been retired, confirm that with " +
+			"kafka-consumer-groups.sh --delete --group " + human.ShellWord(group) + ".",
 	}
 	if timedOut {
 		d.Evidence = "The last member probably timed out instead of leaving, so its process was killed or is hung."

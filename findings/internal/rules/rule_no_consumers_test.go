@@ -3,6 +3,9 @@ package rules
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
@@ -15,15 +18,62 @@ func TestNoConsumers(t *testing.T) {
 			d.stall(0, 9, hour)
 			d.Rebalancing = new(pipeline.Rebalancing)
 		}, nil},
-		"stopped":                               {func(d *diagnosis) { d.empty(hour); d.stall(0, 9, hour) }, []string{"warning noConsumers"}},
+		"stopped":           {func(d *diagnosis) { d.empty(hour); d.stall(0, 9, hour) }, []string{"critical noConsumers"}},
+		"being redeployed":  {func(d *diagnosis) { d.empty(minute); d.stall(0, 9, minute) }, []string{"info noConsumers"}},
+		"fades after a day": {func(d *diagnosis) { d.empty(25 * hour); d.stall(0, 9, 25*hour); d.lag.Dormant = true }, []string{"warning noConsumers"}},
+		"retired":           {func(d *diagnosis) { d.empty(9 * 24 * hour); d.stall(0, 9, 9*24*hour) }, []string{"info noConsumers"}},
+		"ran briefly":       {func(d *diagnosis) { d.baseline = runningFor(62*minute, 2*hour); d.empty(hour); d.stall(0, 9, hour) }, []string{"info noConsumers"}},
+		"was stuck from its start": {func(d *diagnosis) {
+			d.baseline = runningFor(64*minute, 2*hour)
+			d.empty(hour)
+			d.stall(0, 9, 64*minute)
+		}, []string{"critical noConsumers"}},
+		"never seen running": {func(d *diagnosis) { d.baseline = new(baseline.Profile); d.empty(hour); d.stall(0, 9, hour) }, []string{"warning noConsumers"}},
+		"generated ID": {func(d *diagnosis) {
+			d.ID = "cache-7d3f0c1e-52a4-4b1f-9c55-0e8d2b6f4a19"
+			d.empty(hour)
+			d.stall(0, 9, hour).LossIn = hour
+		}, []string{"info noConsumers", "info retentionRisk"}},
+		"generated ID that has outlived a process": {func(d *diagnosis) {
+			d.ID, d.baseline.Activity.HasReturned = "tenant-7d3f0c1e-52a4-4b1f-9c55-0e8d2b6f4a19", true
+			d.empty(hour)
+			d.stall(0, 9, hour)
+		}, []string{"critical noConsumers"}},
+		"scheduled job between runs": {func(d *diagnosis) { d.runEvery(hour, 65*minute); d.stall(0, 9, 64*minute).LossIn = 20 * hour }, nil},
+		"scheduled job that retention will overtake": {
+			func(d *diagnosis) { d.runEvery(hour, 20*minute); d.stall(0, 9, 19*minute).LossIn = 10 * minute }, []string{"warning retentionRisk"},
+		},
+		"scheduled job has missed a run":               {func(d *diagnosis) { d.runEvery(hour, 71*minute); d.stall(0, 9, 70*minute) }, []string{"critical noConsumers"}},
+		"scheduled job skipped a run without messages": {func(d *diagnosis) { d.runEvery(hour, 100*minute); d.stall(0, 9, 20*minute) }, nil},
+		"job that never joins has stopped committing": {func(d *diagnosis) {
+			d.Members, d.SubscribedTopics, d.Classic = nil, nil, nil
+			d.baseline.Activity.Members, d.baseline.Activity.ActiveAt = 0, now-2*minute
+			d.stall(0, 9, 2*minute)
+		}, []string{"critical noConsumers", "info commitsWithoutMembers"}},
 		"stopped, no lag":                       {func(d *diagnosis) { d.empty(hour) }, nil},
 		"stopped before an aborted transaction": {func(d *diagnosis) { d.empty(hour); d.stall(0, 4, hour).Note = lag.MayBeAborted }, nil},
 		"job between commits": {
-			func(d *diagnosis) { d.empty(0); d.Classic = nil; d.stall(0, 9, 2*minute) }, []string{"info noConsumers", "info commitsWithoutMembers"},
+			func(d *diagnosis) {
+				d.baseline = new(baseline.Profile)
+				d.empty(0)
+				d.Classic = nil
+				d.stall(0, 9, 2*minute)
+			}, []string{"info noConsumers", "info commitsWithoutMembers"},
 		},
 	},
 		describeBetweenCommits("g", measure.Exact(222), measure.Exact(112_000)),
 		describeNoConsumers("g", measure.Exact(90), measure.Exact(120_000), false, true),
-		describeNoConsumers("g", measure.Exact(1), measure.Exact(700_000), true, false),
 	)
+}
+
+func TestGeneratedIDs(t *testing.T) {
+	for _, id := range []string{
+		"console-consumer-48211", "perf-consumer-7", "anonymous.0B6E4C1A-93D2-4F57-8A10-5C7E2D9B3F64", "ws-9f86d081884c7d659a2f",
+		"probe_1798653195493", "run-1798653195", "gateway-6d4cf56db6-x7k2p",
+	} {
+		assert.True(t, generatedID.MatchString(id), id)
+	}
+	for _, id := range []string{"payments", "orders-v2-20260301", "connect-s3-sink", "billing-123456789012", "web-0", "notifications-email"} {
+		assert.False(t, generatedID.MatchString(id), id)
+	}
 }

@@ -38,7 +38,7 @@ func (d *diagnosis) checkOffsetsExpiring() {
 	if d.isAssumed(e.first) {
 		f.Confidence = rebalance.Likely
 	}
-	if e.isIntended {
+	if e.isIntended || d.isDisposable() {
 		f.Severity = Info
 	}
 	firstIn := max(0, e.first.end()-d.now)

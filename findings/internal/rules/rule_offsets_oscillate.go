@@ -7,7 +7,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "offsetsOscillate", Stage: Continuity, Rank: 160,
+	Kind: "offsetsOscillate", Stage: Continuity, Rank: 160, LooksBack: true,
 	Needs: OffsetEvents,
 	Check: (*diagnosis).checkOffsetsOscillate,
 	Manual: manual{

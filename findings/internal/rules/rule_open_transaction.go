@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "openTransaction", Stage: Availability, Rank: 40,
+	Kind: "openTransaction", Stage: Availability, Rank: 40, Problem: progress,
 	Needs: Lag, Explains: stalls,
 	Check: (*diagnosis).checkOpenTransaction,
 	Manual: manual{
@@ -33,7 +33,8 @@ const clockTolerance = 10 * second
 func (d *diagnosis) checkOpenTransaction() {
 	// No record holds a consumer's isolation level, so a transaction is blamed only if the group has also stopped.
 	if s := d.stalled(func(p *lag.PartitionLag) bool { return p.Note == lag.OpenTransaction }); s.partitions != nil {
-		f := s.finding(d.ifActive(d.stallSeverity(&s)))
+		f := d.judge(&s, true)
+		f.Severity = d.ifActive(f.Severity)
 		f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the transaction may abort its records
 		d.add(f, describeBlockedByTransaction(d.ID, s.partitions, s.lasted, d.blockingTransaction(&s)))
 	}

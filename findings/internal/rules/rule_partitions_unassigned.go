@@ -9,7 +9,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "partitionsUnassigned", Stage: Ownership, Rank: 100,
+	Kind: "partitionsUnassigned", Stage: Ownership, Rank: 100, Problem: progress,
 	Needs: Members, Explains: stalls, Replaces: []Kind{"unevenAssignment", "idleMembers"},
 	Check: (*diagnosis).checkPartitionsUnassigned,
 	Manual: manual{

@@ -12,7 +12,10 @@ func TestPartitionsUnassigned(t *testing.T) {
 			d.Type, d.Classic, d.Members[1].Assigned, d.rebalances[0].StartedAt = groups.Share, nil, nil, now-second
 		}, nil},
 		"unassigned partition explains the stall": {
-			func(d *diagnosis) { d.Members[1].Assigned = nil; d.stall(1, 9, hour) }, []string{"warning partitionsUnassigned"},
+			func(d *diagnosis) { d.Members[1].Assigned = nil; d.stall(1, 9, hour) }, []string{"critical partitionsUnassigned"},
+		},
+		"unassigned partition has a short stall": {
+			func(d *diagnosis) { d.Members[1].Assigned = nil; d.stall(1, 9, minute) }, []string{"warning partitionsUnassigned"},
 		},
 		"partition in a cooperative handover": {func(d *diagnosis) {
 			d.Members[1].Assigned, d.Members[1].Classic.Owned, d.rebalances[0].Unfinished = nil, orders(1), true

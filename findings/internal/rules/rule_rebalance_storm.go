@@ -9,7 +9,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "rebalanceStorm", Stage: Stability, Rank: 250,
+	Kind: "rebalanceStorm", Stage: Stability, Rank: 250, Problem: stability, LooksBack: true,
 	Needs: State, Subject: PastRebalances,
 	Check: (*diagnosis).checkRebalanceStorm,
 	Manual: manual{
@@ -48,7 +48,7 @@ func (d *diagnosis) checkRebalanceStorm() {
 		if remedies := d.remediesSince(since); len(remedies) > 0 {
 			fix = remedies[0].Do
 		}
-		d.add(Finding{Severity: Warning, Since: since, SinceIsBound: true},
+		d.add(Finding{Severity: Warning, Since: since, SinceIsBound: true, Until: d.rebalances[0].StartedAt},
 			describeRebalanceStorm(d.ID, count, d.now-since, fix))
 	}
 }

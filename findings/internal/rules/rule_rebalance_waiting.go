@@ -13,7 +13,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "rebalanceWaiting", Stage: Stability, Rank: 50,
+	Kind: "rebalanceWaiting", Stage: Stability, Rank: 50, Problem: progress,
 	Needs: Members, Uses: Backlog, Subject: OpenRebalance,
 	Check: (*diagnosis).checkRebalanceWaiting,
 	Manual: manual{
@@ -57,7 +57,7 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 		wait.Elapsed, evidence = measure.AtLeast(d.now-r.Since), describeLateStart(d.sinceProgress())
 		// The rebalance hides any stall, and may be as old. An old commit alone proves nothing, because the group may be idle.
 		if s := d.unexplainedStall(); s.lasted.Reaches(stallWarning) {
-			f.Severity, f.Messages = d.stallSeverity(&s), s.messages
+			f.Severity, f.Messages = d.judge(&s, true).Severity, s.messages
 			evidence += " Messages have been waiting for " + s.lasted.Seconds() + "."
 		}
 	}

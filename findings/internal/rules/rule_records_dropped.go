@@ -11,7 +11,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "recordsDropped", Stage: Continuity, Rank: 140,
+	Kind: "recordsDropped", Stage: Continuity, Rank: 140, Problem: loss,
 	Needs: State,
 	Check: (*diagnosis).checkRecordsDropped,
 	Manual: manual{

@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/human"
@@ -13,19 +12,18 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "stuck", Stage: Progress, Rank: 220,
+	Kind: "stuck", Stage: Progress, Rank: 220, Problem: progress,
 	Needs: Members | Backlog,
 	Check: (*diagnosis).checkStuck,
 	Manual: manual{
 		Meaning: "The group has members, but makes no progress in a partition, as with a poison pill or a hung handler.",
-		Evidence: "Messages are waiting and the members commit no new offset. A warning after 90 s, and critical after " +
-			"5 min.",
+		Evidence: "Messages are waiting and the members commit no new offset. The group's " +
+			"[baseline](baselines.md#stalls) sets the limits: at the earliest, a warning after 90 s and critical after 2 min.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. The current offset stays the same, although there is " +
 			"lag.",
 		Fix: "Check the consumer's log for a message that keeps failing, or take a thread dump to find a hung handler.",
-		FalseAlarms: "A group that commits less often than every 20 s is reported between commits until kraftside has " +
-			"seen two commits. That is a warning only if the interval exceeds 90 s. A partition that the application has " +
-			"paused looks the same as a stuck one.",
+		FalseAlarms: "A group that commits rarely is reported during its first commit interval, and for three cycles " +
+			"after its interval has more than doubled. A partition that the application has paused looks the same as a stuck one.",
 		Limits: "A hung partition is not reported while its owner is working through a backlog in another partition. " +
 			"The evidence of `fallingBehind` or `behind` names it instead, and its lag state is the state of its owner's " +
 			"whole backlog.",
@@ -39,11 +37,13 @@ func (d *diagnosis) checkStuck() {
 	}
 	members := d.owners(s.partitions)
 	ids, owners := describeMembers(members)
-	f := s.finding(d.stallSeverity(&s))
+	recommits := d.recommits(&s)
+	f := d.judge(&s, recommits || len(d.rebalances) > 0 && d.rebalances[0].Open())
 	f.Members = ids
 	d.add(f, describeStuck(d.ID, stuckFacts{
 		At: s.at, Messages: s.messages, Lasted: s.lasted, Owners: owners, Share: d.Type == groups.Share,
-		Brief: f.Severity == Info, Recommits: d.recommits(&s), AdvancesElsewhere: d.advances(members, s.since),
+		Brief: f.Severity == Info, Recommits: recommits, AdvancesElsewhere: d.advances(members, s.since),
+		Usual: d.describeExpectation(&s.expected), KnowsHabit: s.expected.Usual > 0 || d.objective() > 0,
 	}))
 }
 
@@ -75,10 +75,13 @@ type stuckFacts struct {
 	Messages, Lasted measure.Value
 	Owners           []sentence.GroupMember
 	Share            bool // members acknowledge records instead of committing offsets
-	Brief            bool // the stall is short enough to be the group's commit interval
+	Brief            bool // the stall is too short to be a problem
 	// Recommits is set if the same offset is still being committed. AdvancesElsewhere is set if the owners commit new
 	// offsets in other partitions.
 	Recommits, AdvancesElsewhere bool
+	// Usual is the sentence that says what is normal for the group. KnowsHabit is false if it says that this is unknown.
+	Usual      string
+	KnowsHabit bool
 }
 
 const mayCommitRarely = "This is normal if the application commits rarely."
@@ -91,8 +94,8 @@ func describeStuck(group string, s stuckFacts) wording {
 		Remedy: "Check the consumer's log for a message that keeps failing (a poison pill), or take a thread dump to " +
 			"find a hung handler. If it is processing messages, it has stopped committing them.",
 	}
-	if len(s.Owners) > 0 {
-		d.Evidence = "Assigned to " + someMembers(s.Owners) + ", still in the group."
+	if d.Evidence = s.Usual; len(s.Owners) > 0 {
+		d.Evidence = joinSentences(s.Usual, "Assigned to "+someMembers(s.Owners)+", still in the group.")
 	}
 	switch {
 	case s.AdvancesElsewhere:
@@ -113,7 +116,22 @@ func describeStuck(group string, s stuckFacts) wording {
 		d.Remedy = "Check that the members acknowledge records, and that none is holding a record that it cannot process."
 	case s.Brief:
 		d.Summary = fmt.Sprintf("%s has not committed past %s for %s", human.Name(group), positions(s.At), s.Lasted.Seconds())
-		d.Evidence, d.Remedy = strings.TrimSpace(d.Evidence+" "+mayCommitRarely), ""
+		if d.Remedy = ""; !s.KnowsHabit {
+			d.Evidence = joinSentences(d.Evidence, mayCommitRarely)
+		}
+	}
+	return d
+}
+
+// describePause describes a past period without commits, as __consumer_offsets alone shows it.
+func describePause(group string, partitions map[string][]int32, lasted measure.Value, usual int64, wasEmpty bool) wording {
+	d := wording{
+		Summary: fmt.Sprintf("%s committed no new offset in %s for %s, probably while messages were waiting",
+			human.Name(group), somePartitions(partitions), lasted.Seconds()),
+		Evidence: "It usually committed every " + human.Seconds(max(usual, second)) + ", and afterward advanced much faster than before.",
+	}
+	if wasEmpty {
+		d.Evidence += " It had no members for part of that time."
 	}
 	return d
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -51,4 +52,9 @@ func isOrAre(n int) string {
 		return "is"
 	}
 	return "are"
+}
+
+// joinSentences joins the sentences that are not empty.
+func joinSentences(sentences ...string) string {
+	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
 }

@@ -1,0 +1,100 @@
+package rules
+
+import (
+	"math"
+
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// UpdateIncidents implements findings.Checker.UpdateIncidents.
+func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observation)) {
+	v, current := c.view, make(map[int32]bool)
+	for i := range v.Partitions {
+		p := &v.Partitions[i]
+		fresh := c.freshness.OfPartition(p.Partition)
+		current[p.Partition] = p.Answers && max(fresh.Metadata(), fresh.Offsets()) == pipeline.Current
+	}
+	wasCurrent := v.Incidents.Watch(current)
+	var o incident.Observation
+	for g := range v.GroupsFrom("") {
+		if !v.Answers(g) {
+			continue
+		}
+		c.Check(g)
+		o = c.current.observation()
+		if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {
+			v.Incidents.Reconstruct(c.current.past())
+		}
+		if visit != nil {
+			visit(g, &o)
+		}
+	}
+	for _, i := range v.Incidents.AllOpen() {
+		if _, exists := v.Group(i.Group); !exists && current[i.Partition] {
+			v.Incidents.Observe(&incident.Observation{Group: i.Group, Partition: i.Partition, At: c.now, Outcome: incident.Deleted})
+		}
+	}
+}
+
+func (d *diagnosis) observation() incident.Observation {
+	o := incident.Observation{Group: d.ID, Partition: d.Partition, At: d.now, Outcome: incident.Recovered, NumUnchecked: len(d.Unchecked)}
+	switch {
+	case d.settings.Ignore:
+		o.Outcome = incident.Ignored
+	case d.outdated || d.MembersProblem() != "":
+		o.Outcome = ""
+	case d.isRetired || d.lag != nil && d.lag.Dormant:
+		o.Outcome = incident.Retired
+	}
+	for i := range d.Findings {
+		o.Symptoms = append(o.Symptoms, d.symptomOf(&d.Findings[i]))
+	}
+	if len(d.uncheckedBy) > 0 {
+		o.Unchecked = make(map[string]int)
+		for _, problem := range d.uncheckedBy {
+			o.Unchecked[problem]++
+		}
+		o.Unchecked[""] += d.unmeasuredLag()
+	}
+	return o
+}
+
+// unmeasuredLag returns a number that grows with the part of the group whose lag is unknown.
+func (d *diagnosis) unmeasuredLag() int {
+	switch {
+	case d.lag == nil && (len(d.offsets) > 0 || len(d.Members) == 0), d.lag != nil && len(d.lag.Partitions) == 0:
+		return math.MaxInt16
+	case d.lag != nil:
+		return d.lag.Unknown
+	}
+	return 0
+}
+
+func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
+	s := incident.Symptom{
+		Finding: incident.Finding{
+			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
+			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy,
+		},
+		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
+		Persists: (f.Persists || f.rule.Subject == Cluster) && !d.settings.Ignore,
+	}
+	for _, numbers := range f.Partitions {
+		s.Impact.Partitions += len(numbers)
+	}
+	switch {
+	case f.rule.Problem == loss:
+		s.Impact.Lost = f.Messages.Least()
+	case f.Kind == "offsetsRewound":
+		s.Impact.Repeated = f.Messages.Least()
+	case f.rule.Problem == progress && d.lag != nil:
+		for i := range d.lag.Partitions {
+			p := &d.lag.Partitions[i]
+			if f.Partitions == nil && d.subscribes(p.Topic) || partitions(f.Partitions).contains(p.Topic, p.Number) {
+				s.Impact.Waiting, s.Impact.TimeLag = s.Impact.Waiting+waiting(p).Least(), max(s.Impact.TimeLag, p.Age.Least)
+			}
+		}
+	}
+	return s
+}

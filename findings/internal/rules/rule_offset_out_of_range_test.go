@@ -1,0 +1,21 @@
+package rules
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/groups"
+)
+
+func TestOffsetOutOfRange(t *testing.T) {
+	invalidate := func(to, distance int64) func(*diagnosis) {
+		return func(d *diagnosis) {
+			d.event(groups.OffsetsInvalidated, 10*minute, 1, true)
+			d.events[0].To, d.events[0].Distance = to, distance
+		}
+	}
+	testRule(t, "offsetOutOfRange", cases{
+		"has resumed further ahead": {invalidate(520, 500), []string{"critical offsetOutOfRange"}},
+		"has not resumed":           {invalidate(-1, 0), []string{"warning offsetOutOfRange"}},
+		"has resumed further back":  {invalidate(3, 0), []string{"info offsetOutOfRange"}},
+	})
+}

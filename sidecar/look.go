@@ -68,6 +68,7 @@ func Look(ctx context.Context, c *config.Config, version string, progress func(s
 			return nil, err
 		}
 	}
+	s.updateIncidents()
 	return s.server.handler, nil
 }
 

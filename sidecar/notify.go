@@ -6,21 +6,12 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/notify"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/sidecar/internal/alerts"
 	"github.com/kraftside/kraftside/web/api"
-)
-
-const (
-	// Alerts are evaluated every alertInterval, or every alertSpacing per group if that is longer, since each
-	// evaluation diagnoses every group.
-	alertInterval    = 5 * time.Second
-	alertSpacing     = 2 * time.Millisecond
-	maxAlertInterval = time.Minute
 )
 
 func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.looking }
@@ -37,9 +28,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 	rules := &alerts.Rules{
 		Config: &s.config.Notify, UIURL: notify.UIURL(s.config), Started: n.Started(), Health: s.healthOf,
 		ReportsCluster: s.server.handler.ReportsCluster, Diagnosis: s.server.handler.Diagnosis,
-		Checker: func(v *pipeline.View, now time.Time) *findings.Checker {
-			return findings.NewChecker(v, now, s.commits, s.lag)
-		},
+		Checker: s.checker, Firing: n.Firing, GroupRules: s.groupRules,
 	}
 	tasks := map[string]func(context.Context){"alert evaluation": func(ctx context.Context) { s.evaluateAlerts(ctx, rules, n) }}
 	for name, send := range n.Senders() {
@@ -49,7 +38,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 }
 
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
-	for pause.For(ctx, min(max(alertInterval, time.Duration(s.View().NumGroups())*alertSpacing), maxAlertInterval)) == nil {
+	for pause.For(ctx, s.diagnosisInterval()) == nil {
 		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
 		if cluster == "" {
 			continue // the labels would change once the ID is known
@@ -57,7 +46,7 @@ func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *no
 		v := s.server.handler.OwnedView()
 		o := rules.Observe(ctx, v, cluster, time.Now())
 		// Alerts whose owner has not responded by then are checked in the next evaluation.
-		lookups, cancel := context.WithTimeout(ctx, alertInterval)
+		lookups, cancel := context.WithTimeout(ctx, minDiagnosisInterval)
 		n.Update(o.Active, func(a *notify.Alert) notify.Status { return o.Status(lookups, a) })
 		cancel()
 	}

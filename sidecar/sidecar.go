@@ -319,6 +319,7 @@ func (s *Sidecar) Wait(ctx context.Context) error {
 		running.Go(func() { s.supervise(ctx, name, task) })
 	}
 	running.Wait()
+	s.pipeline.Remember()
 	s.pipeline.Tick(time.Now()) // so that the store receives everything that was read
 	err := s.close()
 	if cause := context.Cause(ctx); errors.Is(cause, errOtherCluster) || errors.Is(cause, errLocated) ||

@@ -56,7 +56,9 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		tasks["the export loop"] = s.export
 	}
 	if s.notifies() {
-		maps.Copy(tasks, s.notifyTasks())
+		maps.Copy(tasks, s.notifyTasks()) // which also maintain the incidents
+	} else if !s.looking {
+		tasks["incident tracking"] = s.trackIncidents
 	}
 	return tasks
 }

@@ -36,6 +36,7 @@ var layers = map[string]layer{
 	"internal/textfile":          {why: "reads hand-edited text files, including files saved on Windows"},
 	"internal/reload":            {why: "reloads parsed files when they are replaced", imports: []string{"internal/textfile"}},
 	"internal/rowvalue":          {why: "encodes struct values in the store as CBOR", pure: true},
+	"internal/baseline":          {why: "learns what is normal for each group, and derives the limits for its findings", imports: []string{"internal/rowvalue"}},
 	"internal/incident":          {why: "remembers the problems of groups from start to recovery, and merges the sidecars' records", imports: []string{"internal/rowvalue"}},
 	"internal/recordgen":         {why: "generates record codecs from field tables (make generate)"},
 	"internal/recordgen/vectors": {why: "codec test vectors encoded by Kafka's own classes", testing: true},
@@ -126,21 +127,21 @@ var layers = map[string]layer{
 	"store/storetest": {why: "failing disks, and stores written by a later release, for tests", testing: true},
 	"pipeline": {
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
-		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/incident", "internal/rowvalue", "internal/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
+		imports: []string{"brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/baseline", "internal/incident", "internal/rowvalue", "internal/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",
-		imports: []string{"brokerconfig", "image", "groups", "rebalance", "pipeline"}},
+		imports: []string{"internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
 	"lag/logends": {
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
 		imports: []string{"internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
 	"findings": {
 		why:     "diagnoses a group from its state, commits, lag and metadata",
-		imports: []string{"findings/internal/rules", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"findings/internal/rules", "internal/incident", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"findings/internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/measure", "brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"internal/baseline", "internal/incident", "internal/measure", "brokerconfig", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -174,7 +175,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
-		imports: []string{"internal/config", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
+		imports: []string{"internal/config", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
@@ -202,7 +203,7 @@ var layers = map[string]layer{
 		imports: []string{"cmd/internal/cli", "internal/textfile"}},
 	"cmd/internal/offline": {
 		why:     "serves queries from log files, using the sidecar's pipeline and server",
-		imports: []string{"cmd/internal/ask", "cmd/internal/cli", "cmd/internal/logfile", "internal/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "web", "web/api", "whatif", "internal/display"}},
+		imports: []string{"cmd/internal/ask", "cmd/internal/cli", "cmd/internal/logfile", "internal/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "findings", "web", "web/api", "whatif", "internal/display"}},
 	"cmd/internal/dump": {
 		why:     "prints the records of log files, as JSON like Kafka's own dump tool",
 		imports: []string{"cmd/internal/cli", "cmd/internal/logfile", "internal/logdir", "internal/recordbatch", "internal/wire", "metadatalog/record", "groups/record", "internal/sharerecord", "internal/transactionrecord", "internal/display"}},

@@ -4,6 +4,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -40,6 +41,14 @@ type Alert struct {
 	Key
 	// Episode is the ID of the first rebalance of a Pause.
 	Episode string `json:"episode,omitempty"`
+	// Incident is the ID of the incident that a Finding follows, if it has one. Its Kind is then the kind with which it was
+	// first sent, and CurrentKind is the kind of the finding that the text describes.
+	Incident    string `json:"incident,omitempty"`
+	CurrentKind string `json:"currentKind,omitempty"`
+	// Outcome says why the incident ended. A status function sets it together with Ended.
+	Outcome string `json:"outcome,omitempty"`
+	// Labels holds the labels that group rules give the group. It is shared and must not be modified.
+	Labels map[string]string `json:"labels,omitempty"`
 	// Severity is "critical", "warning" or "info".
 	Severity   string `json:"severity"`
 	Confidence string `json:"confidence,omitempty"`
@@ -62,6 +71,13 @@ type Alert struct {
 func (a *Alert) id() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", []string{a.Cluster, a.Kind, a.Group, a.Broker, a.Episode}))
 	return hex.EncodeToString(sum[:12])
+}
+
+// pendingKey identifies the alert until it fires. An incident's finding may change while its alert waits.
+func (a *Alert) pendingKey() Key {
+	key := a.Key
+	key.Kind = cmp.Or(a.Incident, a.Kind)
+	return key
 }
 
 // rank returns a number that grows with the severity.

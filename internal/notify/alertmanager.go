@@ -24,7 +24,7 @@ func alertmanagerBody(batch []*message, expiry time.Time) (alerts []postableAler
 		alert := postableAlert{
 			Annotations: asText(map[string]string{
 				"summary": m.Summary, "description": m.Evidence, "remedy": m.Remedy, "confidence": m.Confidence,
-				"runbook_url": m.ManualURL,
+				"runbook_url": m.ManualURL, "current_kind": m.CurrentKind, "incident": m.Incident, "outcome": m.Outcome,
 			}),
 			StartsAt: m.Since.UTC(), EndsAt: expiry.UTC(), GeneratorURL: m.URL,
 		}
@@ -32,10 +32,13 @@ func alertmanagerBody(batch []*message, expiry time.Time) (alerts []postableAler
 			alert.EndsAt = m.At.UTC()
 		}
 		for _, severity := range m.Severities {
-			alert.Labels = asText(map[string]string{
+			labels := make(map[string]string)
+			maps.Copy(labels, m.Labels)
+			maps.Copy(labels, map[string]string{
 				"alertname": string(m.Class), "cluster": m.Cluster, "kind": m.Kind, "severity": severity,
 				"group": m.Group, "broker": m.Broker,
 			})
+			alert.Labels = asText(labels)
 			alerts = append(alerts, alert)
 		}
 	}

@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"log/slog"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -61,7 +62,7 @@ type Notifier struct {
 	saving sync.Mutex // keeps an older state from overwriting a newer one
 
 	mu       sync.Mutex
-	firing   map[Key]*incident
+	firing   map[Key]*firingAlert
 	resolved []*resolution
 	queues   map[string][]*message // has an entry for each enabled output
 	problems map[string]string     // the last logged error, by subject
@@ -73,8 +74,8 @@ type candidate struct {
 	suppressed bool // counted as exceeding maxAlerts
 }
 
-// incident is a firing alert.
-type incident struct {
+// firingAlert is an alert that fires, with the state of its delivery.
+type firingAlert struct {
 	Alert
 	// Severities lists every severity at which the alert has fired, lowest first. It is never empty.
 	Severities []string `json:"severities"`
@@ -88,9 +89,9 @@ type incident struct {
 }
 
 // severity returns the highest severity at which the alert has fired.
-func (i *incident) severity() string { return i.Severities[len(i.Severities)-1] }
+func (i *firingAlert) severity() string { return i.Severities[len(i.Severities)-1] }
 
-func (i *incident) message(at time.Time) *message {
+func (i *firingAlert) message(at time.Time) *message {
 	return &message{Alert: i.Alert, Severities: slices.Clone(i.Severities), At: at}
 }
 
@@ -100,7 +101,7 @@ func New(o Options) *Notifier {
 	n := &Notifier{
 		o: o, outputs: newOutputs(o.Config, o.Version), started: time.Now(),
 		limiter: rate.NewLimiter(rate.Limit(perHour)/3600, max(1, perHour/6)),
-		pending: make(map[Key]*candidate), firing: make(map[Key]*incident),
+		pending: make(map[Key]*candidate), firing: make(map[Key]*firingAlert),
 		queues: make(map[string][]*message), problems: make(map[string]string),
 	}
 	for _, out := range n.outputs {
@@ -114,6 +115,9 @@ func New(o Options) *Notifier {
 // Started returns when a Notifier first ran with this state. Earlier events must not be sent.
 func (n *Notifier) Started() time.Time { return n.started }
 
+// Firing returns the keys of the firing alerts. It must be called from the goroutine that calls Update.
+func (n *Notifier) Firing() []Key { return slices.Collect(maps.Keys(n.firing)) }
+
 // Update advances the alerts by one observation. active lists the problems for which this sidecar may start an alert.
 // status is called for each firing alert that is not among them, with its highest severity, and for each resolution that
 // is about to be repeated. It may block.
@@ -124,18 +128,19 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 		i := n.firing[a.Key]
 		return i != nil && a.Class == Cluster && rank(a.Severity) < rank(i.severity())
 	})
-	statuses := make(map[Key]Status)
+	statuses, outcomes := make(map[Key]Status), make(map[Key]string)
 	for i := range active {
 		statuses[active[i].Key] = Continues
 	}
-	for key, i := range n.firing { // only this goroutine modifies the map and its incidents
+	for key, i := range n.firing { // only this goroutine modifies the map and its alerts
 		if _, isActive := statuses[key]; !isActive {
 			a := i.Alert
 			a.Severity = i.severity()
 			statuses[key] = status(&a)
+			outcomes[key] = a.Outcome
 		}
 	}
-	if n.apply(active, statuses, time.Now()) {
+	if n.apply(active, statuses, outcomes, time.Now()) {
 		n.save() // before sending, so that no alert is delivered and then forgotten in a crash
 	}
 	n.repeatResolutions(status)
@@ -148,7 +153,7 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 }
 
 // apply updates the state, and reports whether an alert started, escalated or ended.
-func (n *Notifier) apply(active []Alert, statuses map[Key]Status, now time.Time) (changed bool) {
+func (n *Notifier) apply(active []Alert, statuses map[Key]Status, outcomes map[Key]string, now time.Time) (changed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	slices.SortFunc(active, func(a, b Alert) int { return byUrgency(&a, &b) })
@@ -158,16 +163,16 @@ func (n *Notifier) apply(active []Alert, statuses map[Key]Status, now time.Time)
 			changed = i.observe(a) || changed
 			continue
 		}
-		c := cmp.Or(n.pending[a.Key], &candidate{firstSeen: now})
+		c := cmp.Or(n.pending[a.pendingKey()], &candidate{firstSeen: now})
 		if n.start(a, c, now) {
 			changed = true
 		} else {
-			pending[a.Key] = c
+			pending[a.pendingKey()] = c
 		}
 	}
 	n.pending = pending
 	for key, i := range n.firing {
-		if !n.advance(i, statuses[key], now) {
+		if i.Outcome = outcomes[key]; !n.advance(i, statuses[key], now) {
 			delete(n.firing, key)
 			changed = true
 		}
@@ -205,14 +210,14 @@ func (n *Notifier) start(a Alert, c *candidate, now time.Time) bool {
 		}
 		return false
 	}
-	n.firing[a.Key] = &incident{Alert: a, Severities: []string{a.Severity}}
+	n.firing[a.Key] = &firingAlert{Alert: a, Severities: []string{a.Severity}}
 	n.o.Log.Info("alert is firing", "id", a.id(), "kind", a.Kind, "summary", a.Summary)
 	return true
 }
 
 // observe updates the description of a firing alert, and reports whether its severity has risen.
-func (i *incident) observe(a Alert) (escalated bool) {
-	a.Since, a.Episode = i.Since, i.Episode
+func (i *firingAlert) observe(a Alert) (escalated bool) {
+	a.Since, a.Episode, a.Labels = i.Since, i.Episode, i.Labels // labels are part of an alert's identity in Alertmanager
 	i.Alert = a
 	if escalated = rank(a.Severity) > rank(i.severity()); escalated {
 		i.Severities, i.posted = append(i.Severities, a.Severity), time.Time{}
@@ -221,7 +226,7 @@ func (i *incident) observe(a Alert) (escalated bool) {
 }
 
 // advance re-posts or resolves a firing alert, and reports whether it is still firing.
-func (n *Notifier) advance(i *incident, status Status, now time.Time) bool {
+func (n *Notifier) advance(i *firingAlert, status Status, now time.Time) bool {
 	switch status {
 	case Transferred:
 		return false
@@ -246,7 +251,7 @@ func (n *Notifier) advance(i *incident, status Status, now time.Time) bool {
 	return true
 }
 
-func (n *Notifier) resolve(i *incident, now time.Time) {
+func (n *Notifier) resolve(i *firingAlert, now time.Time) {
 	m := i.message(now)
 	m.Resolved = true
 	n.enqueue(alertmanager, m)
@@ -263,13 +268,13 @@ func (n *Notifier) announce(now time.Time) bool {
 	if !n.o.Config.Webhook.Enabled() {
 		return false
 	}
-	var waiting []*incident
+	var waiting []*firingAlert
 	for _, i := range n.firing {
 		if i.Announced != i.severity() && i.confirmed.Equal(now) {
 			waiting = append(waiting, i)
 		}
 	}
-	slices.SortFunc(waiting, func(a, b *incident) int { return byUrgency(&a.Alert, &b.Alert) })
+	slices.SortFunc(waiting, func(a, b *firingAlert) int { return byUrgency(&a.Alert, &b.Alert) })
 	allowed := 0
 	for allowed < len(waiting) && n.limiter.AllowN(now, 1) {
 		allowed++

@@ -17,7 +17,7 @@ const stateFile = "notifications.json"
 // state is what a Notifier needs in order to neither repeat nor lose messages in a restart.
 type state struct {
 	Started  time.Time             `json:"started"`
-	Firing   []*incident           `json:"firing"`
+	Firing   []*firingAlert        `json:"firing"`
 	Queues   map[string][]*message `json:"queues"`
 	Resolved []*resolution         `json:"resolved,omitempty"`
 }

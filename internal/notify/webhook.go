@@ -1,7 +1,10 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +30,11 @@ type webhookMessage struct {
 	StartsAt   time.Time  `json:"startsAt"`
 	EndsAt     *time.Time `json:"endsAt,omitempty"`
 	Suppressed int        `json:"suppressed"`
+
+	Incident    string            `json:"incident,omitempty"`
+	CurrentKind string            `json:"currentKind,omitempty"`
+	Outcome     string            `json:"outcome,omitempty"`
+	Labels      map[string]string `json:"labels,omitempty"`
 }
 
 func (m *message) highestSeverity() string { return m.Severities[len(m.Severities)-1] }
@@ -37,6 +45,7 @@ func jsonBody(m *message) webhookMessage {
 		Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary, Evidence: m.Evidence,
 		Remedy: m.Remedy, URL: m.URL, ManualURL: m.ManualURL,
 		StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,
+		Incident: m.Incident, CurrentKind: m.CurrentKind, Outcome: m.Outcome, Labels: m.Labels,
 	}
 	if m.Resolved {
 		body.Status, body.EndsAt = "resolved", new(m.At.UTC().Truncate(time.Second))
@@ -79,10 +88,16 @@ func plainText(text string) slackText {
 	return slackText{Type: "plain_text", Text: slackEscape(text), Emoji: new(false)}
 }
 
+// endings describes the outcomes of incidents that are not a recovery.
+var endings = map[string]string{
+	"deleted": "the group no longer exists", "retired": "the consumers are presumed retired",
+	"ignored": "a rule now ignores the group", "unknown": "it can no longer be checked",
+}
+
 func slackBody(m *message) slackMessage {
 	paragraphs := []string{strings.ToUpper(m.highestSeverity()) + ": " + m.Summary}
 	if m.Resolved {
-		paragraphs[0] = "RESOLVED (no longer true): " + m.Summary
+		paragraphs[0] = "RESOLVED (" + cmp.Or(endings[m.Outcome], "no longer true") + "): " + m.Summary
 	} else {
 		if m.Evidence != "" {
 			paragraphs = append(paragraphs, "Evidence: "+m.Evidence)
@@ -99,9 +114,12 @@ func slackBody(m *message) slackMessage {
 	for _, p := range paragraphs {
 		body.Blocks = append(body.Blocks, slackBlock{Type: "section", Text: new(plainText(p))})
 	}
-	details := fmt.Sprintf("cluster %s, %s", human.Name(m.Cluster), m.Kind)
+	details := fmt.Sprintf("cluster %s, %s", human.Name(m.Cluster), cmp.Or(m.CurrentKind, m.Kind))
 	if m.Confidence == "likely" {
 		details += " (likely)"
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.Labels)) {
+		details += ", " + name + "=" + human.Name(m.Labels[name])
 	}
 	footer := slackBlock{Type: "context", Elements: []slackText{plainText(details + ", id " + m.id())}}
 	addLink := func(url, label string) {

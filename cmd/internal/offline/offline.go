@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -74,6 +75,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		return nil, err
 	}
 	f := &Files{view: r.View(), Newest: r.now()}
+	findings.NewChecker(f.view, f.Newest, r.AppendOffsets, nil).UpdateIncidents(nil)
 	f.Notes, f.Damage = classifyErrors(unread)
 	switch {
 	case len(d.Offsets) == 0:

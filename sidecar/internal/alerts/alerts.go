@@ -11,6 +11,8 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/grouprules"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/notify"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -27,6 +29,10 @@ type Rules struct {
 	Started time.Time
 	// Checker returns a checker for the groups in a view.
 	Checker func(*pipeline.View, time.Time) *findings.Checker
+	// Firing returns the keys of this sidecar's firing alerts.
+	Firing func() []notify.Key
+	// GroupRules returns the operators' group rules, which may be nil.
+	GroupRules func() *grouprules.List
 	// Health returns the cluster's health, or nil if it cannot be computed.
 	Health func(*pipeline.View) *api.Health
 	// ReportsCluster reports whether this sidecar is the one that reports cluster problems. It may query the peers.
@@ -51,7 +57,8 @@ type Observation struct {
 	freshness        pipeline.Freshness
 	checker          *findings.Checker
 	outages          outages
-	include, exclude *regexp.Regexp // nil if not set
+	firingKinds      map[groupProblem]string // the kind of each firing alert about a finding
+	include, exclude *regexp.Regexp          // nil if not set
 	// previouslyConfirmed is the previous observation's confirmedByOwner.
 	previouslyConfirmed map[notify.Key]time.Time
 	// clusterProblems holds the severity of each cluster problem, including those that another alert or sidecar reports.
@@ -59,7 +66,10 @@ type Observation struct {
 	clusterProblems map[notify.Key]findings.Severity
 }
 
-// Observe finds the problems in v, which must omit the groups that another sidecar owns. cluster is the value of the
+// groupProblem identifies a group's open incident.
+type groupProblem struct{ group, problem string }
+
+// Observe updates the incidents and finds the problems in v, which must omit the groups that another sidecar owns. cluster is the value of the
 // cluster label.
 func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, now time.Time) *Observation {
 	o := &Observation{
@@ -70,11 +80,17 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	if found := o.clusterAlerts(); len(found) > 0 && r.ReportsCluster(ctx) {
 		o.Active = found
 	}
-	for g := range v.GroupsFrom("") {
-		if v.Answers(g) && o.selects(g.ID) {
-			o.Active = append(o.Active, o.groupAlerts(g)...)
+	o.firingKinds = make(map[groupProblem]string)
+	for _, key := range r.Firing() {
+		if key.Class == notify.Finding && key.Cluster == cluster {
+			o.firingKinds[groupProblem{key.Group, findings.Kind(key.Kind).Problem()}] = key.Kind
 		}
 	}
+	o.checker.UpdateIncidents(func(g *pipeline.Group, diagnosis *incident.Observation) {
+		if o.selects(g.ID) && diagnosis.Outcome != incident.Ignored {
+			o.Active = append(o.Active, o.groupAlerts(g, diagnosis)...)
+		}
+	})
 	return o
 }
 

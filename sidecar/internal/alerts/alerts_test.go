@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/notify"
 	"github.com/kraftside/kraftside/lag/lagtest"
@@ -25,10 +26,12 @@ import (
 
 type world struct {
 	*lagtest.World
-	t       *testing.T
-	rules   *Rules
-	reports bool
-	ceded   bool // another sidecar has taken over the groups
+	t          *testing.T
+	rules      *Rules
+	reports    bool
+	firing     []notify.Key
+	groupRules *grouprules.List
+	ceded      bool // another sidecar has taken over the groups
 }
 
 func simulate(t *testing.T, test func(*world)) {
@@ -38,8 +41,9 @@ func simulate(t *testing.T, test func(*world)) {
 		w.rules = &Rules{
 			Config: &config.Default().Notify, UIURL: "http://ui/", Started: time.Now(),
 			Checker: func(v *pipeline.View, now time.Time) *findings.Checker {
-				return findings.NewChecker(v, now, w.AppendOffsets, w.Tracker)
+				return findings.NewChecker(v, now, w.AppendOffsets, w.Tracker).WithRules(w.groupRules)
 			},
+			Firing: func() []notify.Key { return w.firing }, GroupRules: func() *grouprules.List { return w.groupRules },
 			Health:         func(v *pipeline.View) *api.Health { return api.NewHealth(v, health.Of(v.Image, nil)) },
 			ReportsCluster: func(context.Context) bool { return w.reports },
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/notify"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
@@ -27,25 +28,31 @@ const (
 	pauseKind = "rebalancePause"
 )
 
-// groupAlerts returns the alerts for a group that this sidecar owns.
-func (o *Observation) groupAlerts(g *pipeline.Group) (all []notify.Alert) {
-	report := o.checker.Check(g)
-	if slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return f.Kind.ConcernsCluster() }) {
+// groupAlerts returns the alerts for a group that this sidecar owns: at most one per problem, or else one for its pauses.
+func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (all []notify.Alert) {
+	if slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return findings.Kind(s.Kind).ConcernsCluster() }) {
 		return nil
 	}
 	now, hasProblem := o.now.UnixMilli(), false
-	for _, f := range report.Findings { // most severe first
-		isListed := slices.ContainsFunc(all, func(a notify.Alert) bool { return a.Kind == string(f.Kind) })
-		if isListed || f.Severity.Compare(findings.Severity(o.Config.Severity)) > 0 {
+	for i := range d.Symptoms { // most severe first
+		s := &d.Symptoms[i]
+		if slices.ContainsFunc(d.Symptoms[:i], func(earlier incident.Symptom) bool { return earlier.Problem == s.Problem }) {
 			continue
 		}
-		if hasProblem = hasProblem || f.Severity != findings.Info; !o.outages.mutes(cmp.Or(f.Since, now), now) {
-			all = append(all, notify.Alert{
-				Key:      notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: string(f.Kind), Group: g.ID},
-				Severity: string(f.Severity), Confidence: string(f.Confidence), Since: timeOf(f.Since),
-				Summary: f.Summary + ".", Evidence: f.Evidence, Remedy: cmp.Or(f.Remedy, sentence.RunExplain(g.ID)),
-				URL: o.link("group", url.Values{"id": {g.ID}}), ManualURL: f.Kind.ManualURL(), Unchecked: len(report.Unchecked),
-			})
+		open := o.view.Incidents.Latest(g.ID, s.Problem)
+		if open != nil && !open.IsOpen() {
+			open = nil
+		}
+		firingKind := o.firingKinds[groupProblem{g.ID, s.Problem}]
+		continuesAlert := firingKind != "" && open != nil && d.Leading(s.Problem) != nil
+		if continuesAlert {
+			s = d.Leading(s.Problem)
+			o.view.Incidents.SetAlertKind(g.ID, s.Problem, firingKind)
+		} else if findings.Severity(s.Severity).Compare(findings.Severity(o.Config.Severity)) > 0 {
+			continue
+		}
+		if hasProblem = hasProblem || continuesAlert || s.IsProblem(); !o.outages.mutes(cmp.Or(s.Since, now), now) {
+			all = append(all, o.findingAlert(d, s, open, firingKind))
 		}
 	}
 	// The pauses of a crash loop, for example, are a symptom of a problem that has its own alert.
@@ -55,6 +62,23 @@ func (o *Observation) groupAlerts(g *pipeline.Group) (all []notify.Alert) {
 		}
 	}
 	return all
+}
+
+// findingAlert returns the alert for symptom s. open is its incident, or nil for an informational finding. firingKind is the
+// kind of the problem's firing alert, if it has one.
+func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom, open *incident.Incident, firingKind string) notify.Alert {
+	a := notify.Alert{
+		Key:         notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group},
+		CurrentKind: s.Kind, Severity: s.Severity, Confidence: s.Confidence, Labels: o.GroupRules().For(d.Group).Labels,
+		Summary: s.Summary + ".", Evidence: s.Evidence, Remedy: cmp.Or(s.Remedy, sentence.RunExplain(d.Group)),
+		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: findings.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
+		// notify.for counts from when the condition became a problem.
+		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,
+	}
+	if open != nil {
+		a.Incident, a.Kind = open.ID, cmp.Or(firingKind, open.AlertKind, s.Kind)
+	}
+	return a
 }
 
 func (o *Observation) isCurrent(partition int32) bool {
@@ -87,6 +111,7 @@ func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert
 		Summary: api.Headline(human.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false),
 		Remedy:  sentence.RunExplain(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}
+	a.Labels = o.GroupRules().For(g.ID).Labels
 	if e.Advice != nil {
 		a.Remedy = *e.Advice
 	}
@@ -107,33 +132,60 @@ func (o *Observation) pauseStatus(a *notify.Alert) notify.Status {
 	switch partition, _ := o.ownsPartitionOf(a.Group); {
 	case !o.isCurrent(partition):
 		return notify.Unknown
-	case o.costlyEpisode(a.Group) != nil:
+	case o.costlyEpisode(a.Group) != nil && !o.GroupRules().For(a.Group).Ignore:
 		return notify.Continues
 	}
 	return notify.Ended
 }
 
-// findingStatus checks a finding with the group's owner. After a coordinator move, the previous owner keeps the alert
-// until the new owner must have started its own, so that a finding that ends in between is still resolved.
+// findingStatus checks an alert's incident with the group's owner. After a coordinator move, the previous owner keeps the alert
+// until the new owner must have started its own, so that an incident that ends in between is still resolved.
 func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify.Status {
 	d, isOwn, known := o.diagnose(ctx, a.Group)
 	if !known {
 		return notify.Unknown
 	}
-	at := slices.IndexFunc(d.Findings, func(f api.Finding) bool { return f.Kind == a.Kind })
-	if at >= 0 && !isOwn && o.ownerSends(d, &d.Findings[at], a) {
-		o.confirmedByOwner[a.Key] = cmp.Or(o.previouslyConfirmed[a.Key], o.now)
-		if o.now.Sub(o.confirmedByOwner[a.Key]) >= o.Config.For+handover {
-			return notify.Transferred
+	problem := findings.Kind(a.Kind).Problem()
+	at := slices.IndexFunc(d.Findings, func(f api.Finding) bool {
+		return findings.Kind(f.Kind).Problem() == problem && f.Severity != string(findings.Info)
+	})
+	open := slices.IndexFunc(d.OpenIncidents, func(i api.Incident) bool { return i.Problem == problem })
+	if at >= 0 && !isOwn {
+		ownersKind := d.Findings[at].Kind
+		if open >= 0 {
+			ownersKind = cmp.Or(d.OpenIncidents[open].AlertKind, ownersKind)
+		}
+		if ownersKind == a.Kind && o.ownerSends(d, &d.Findings[at], a) {
+			o.confirmedByOwner[a.Key] = cmp.Or(o.previouslyConfirmed[a.Key], o.now)
+			if o.now.Sub(o.confirmedByOwner[a.Key]) >= o.Config.For+handover {
+				return notify.Transferred
+			}
 		}
 	}
+	latest := o.view.Incidents.Latest(a.Group, problem)
 	switch {
-	case at >= 0:
+	case at >= 0, open >= 0 && o.isConfirmed(&d.OpenIncidents[open], isOwn):
+		return notify.Continues
+	case open >= 0:
+		return notify.Unknown
+	case latest != nil && latest.ClosedAt > a.Since.UnixMilli() && a.Incident != "":
+		a.Outcome = string(latest.Outcome)
+		return notify.Ended
+	// No incident decides, because the finding is informational, or the owner runs an older release or has just taken over.
+	case slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return f.Kind == cmp.Or(a.CurrentKind, a.Kind) }):
+		if o.GroupRules().For(a.Group).Ignore {
+			return notify.Ended
+		}
 		return notify.Continues
 	case len(d.Unchecked) > a.Unchecked || hasClusterProblem(d):
 		return notify.Unknown
 	}
 	return notify.Ended
+}
+
+// isConfirmed reports whether the latest diagnosis showed that an open incident continues.
+func (o *Observation) isConfirmed(i *api.Incident, isOwn bool) bool {
+	return int64(i.LastSeen) >= o.now.UnixMilli() || !isOwn && i.Ongoing
 }
 
 func hasClusterProblem(d *api.Diagnosis) bool {
@@ -161,6 +213,11 @@ func (o *Observation) diagnose(ctx context.Context, group string) (d *api.Diagno
 	d = new(api.Diagnosis)
 	if g, exists := o.view.Group(group); exists {
 		d = api.NewDiagnosis(o.checker.Check(g))
+	}
+	for _, i := range o.view.Incidents.Of(group) {
+		if i.IsOpen() {
+			d.OpenIncidents = append(d.OpenIncidents, api.NewIncident(i, o.now))
+		}
 	}
 	return d, true, o.isCurrent(partition)
 }

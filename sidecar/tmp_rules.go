@@ -1,0 +1,5 @@
+package sidecar
+
+import "github.com/kraftside/kraftside/internal/grouprules"
+
+func (s *Sidecar) groupRules() *grouprules.List { return nil }

@@ -11,8 +11,9 @@ type advance struct {
 	isFirst bool // the Tracker has seen no earlier change of the offset
 }
 
-// describeAdvance describes commit c. It must be called before the commit is applied to r.
-func (r *readState) describeAdvance(c mark) advance {
+// describeAdvance describes commit c, which the round at lastRound had not seen. It must be called before the commit is applied
+// to r.
+func (r *readState) describeAdvance(c mark, lastRound int64) advance {
 	a := advance{baseline.Commit{Topic: r.log.Topic, Previous: r.movedAt, At: c.at, KeptUp: true}, r.older.at == 0}
 	ends := r.log.ends
 	if len(ends) == 0 {
@@ -25,6 +26,9 @@ func (r *readState) describeAdvance(c mark) advance {
 		}
 	} else if at, _ := r.written(); at.earliest > 0 {
 		a.Written = at.likely
+	}
+	if a.Written > 0 { // the coordinator's clock may be behind, which must not shorten the wait
+		a.Written -= max(0, lastRound-c.at)
 	}
 	// A consumer that commits after each batch is one interval behind when it commits.
 	if c.offset < ends.last().end {

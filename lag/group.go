@@ -157,7 +157,7 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 		// A changed offset was committed after the previous round, regardless of the coordinator's clock.
 		next := mark{max(c.at, since-tolerance, r.movedAt), c.offset}
 		if next.offset > r.committed && r.committed >= 0 {
-			t.advances = append(t.advances, r.describeAdvance(next))
+			t.advances = append(t.advances, r.describeAdvance(next, since))
 		}
 		r.commit(next, g.empty)
 		r.share, r.log.readAt, g.activeAt = c.share, g.at, max(g.activeAt, c.recordedAt)

@@ -24,6 +24,13 @@ type memoryCopy struct {
 	Incidents    []*incident.Incident         `cbor:"Incidents,omitempty"`
 }
 
+// These limits per partition keep a response within the size that a peer accepts. Older incidents follow in later exchanges,
+// whereas further baselines are learned again.
+const (
+	maxCopiedIncidents = 300
+	maxCopiedBaselines = 2000
+)
+
 // versionOf returns a number that grows whenever the sidecar that observes an incident changes it.
 func versionOf(i *incident.Incident) int64 {
 	version := 4 * max(i.SeenAt, i.ClosedAt)
@@ -57,7 +64,9 @@ func (p *Pipeline) learnedSince() map[int32]int64 {
 func (v *View) copyMemory(q *backfillRequest, out *backfillResponse, learnedSince map[int32]int64, room *int) {
 	lacked := make(map[int32][]*incident.Incident)
 	for _, i := range v.Incidents.All() {
-		if has := q.Partitions[i.Partition]; has != nil && i.SeenAt >= q.ChangesSince && versionOf(i) > has.Memory.Incidents[i.ID] {
+		has := q.Partitions[i.Partition]
+		isLacked := has != nil && i.SeenAt >= q.ChangesSince && versionOf(i) > has.Memory.Incidents[i.ID]
+		if isLacked && len(lacked[i.Partition]) < maxCopiedIncidents {
 			lacked[i.Partition] = append(lacked[i.Partition], i)
 		}
 	}
@@ -71,7 +80,7 @@ func (v *View) copyMemory(q *backfillRequest, out *backfillResponse, learnedSinc
 			continue
 		}
 		if c.Memory.Incidents = lacked[number]; knowsMore {
-			c.Memory.Baselines, c.Memory.LearnedSince = v.Baselines.OfPartition(number), ours
+			c.Memory.Baselines, c.Memory.LearnedSince = v.Baselines.OfPartition(number, maxCopiedBaselines), ours
 		}
 		*room -= len(rowvalue.Encode(&c.Memory))
 	}

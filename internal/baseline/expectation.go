@@ -80,7 +80,7 @@ func (p *Profile) expectCycle(since int64) (Expectation, bool) {
 	case Scheduled:
 		return p.expectRun(since), true
 	case OnDemand:
-		usual := p.Activity.usualWait()
+		usual := p.Activity.UsualWait()
 		overdue := overdueAfter(usual)
 		return Expectation{Habit: OnDemand, Usual: usual, Normal: overdue, Warning: overdue, Critical: criticalAfter(usual)}, true
 	}

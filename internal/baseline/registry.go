@@ -83,10 +83,11 @@ func (r *Registry) Select(matches func(group string, p *Profile, isSaved bool) b
 	return groups
 }
 
-// OfPartition returns copies of the profiles in a __consumer_offsets partition, by group ID.
-func (r *Registry) OfPartition(partition int32) map[string]*Profile {
+// OfPartition returns copies of up to limit profiles in a __consumer_offsets partition, by group ID.
+func (r *Registry) OfPartition(partition int32, limit int) map[string]*Profile {
 	copies := make(map[string]*Profile)
-	for _, group := range r.Select(func(_ string, p *Profile, _ bool) bool { return p.Partition == partition }) {
+	groups := r.Select(func(_ string, p *Profile, _ bool) bool { return p.Partition == partition })
+	for _, group := range groups[:min(len(groups), limit)] {
 		copies[group] = new(Profile)
 		r.Read(group, copies[group])
 	}

@@ -9,6 +9,18 @@ const (
 	onDemandCycles = 5
 )
 
+// Habit returns Scheduled or OnDemand for a group that normally empties and returns, Commits for one that runs all the time, and
+// Unknown otherwise.
+func (a Activity) Habit(now int64) Habit {
+	if a.Members > 0 {
+		a.ActiveAt = now
+	}
+	if habit := a.cyclicHabit(); habit != Unknown || !a.isService() {
+		return habit
+	}
+	return Commits
+}
+
 // cyclicHabit returns Scheduled or OnDemand for a group that normally empties and returns, and Unknown otherwise.
 func (a *Activity) cyclicHabit() Habit {
 	switch {
@@ -49,8 +61,8 @@ func (a *Activity) Period() int64 {
 	return median
 }
 
-// usualWait returns how long messages usually wait for the next run.
-func (a *Activity) usualWait() int64 {
+// UsualWait returns how long messages usually wait for the next run.
+func (a *Activity) UsualWait() int64 {
 	var buffer [maxCycles]int32
 	waits := buffer[:0]
 	for _, c := range a.Cycles {

@@ -204,6 +204,38 @@ func TestResolutionsAreRepeated(t *testing.T) {
 	}
 }
 
+func TestAlertFollowsItsIncident(t *testing.T) {
+	simulate(t, func(w *world) {
+		of := func(kind, current string, labels map[string]string) []Alert {
+			a := stuck("g", "critical")
+			a.Kind, a.CurrentKind, a.Incident, a.Labels = kind, current, "1f", labels
+			return []Alert{a}
+		}
+		for _, kind := range []string{"noConsumers", "crashLoop", "stuck"} { // the finding changes while the alert waits
+			w.active = of(kind, kind, map[string]string{"team": "payments", "severity": "low", "broker": "7"})
+			w.run(45 * time.Second)
+		}
+		w.active = of("stuck", "noConsumers", map[string]string{"team": "other"})
+		w.run(2 * time.Minute)
+		for _, a := range w.alerts {
+			require.Equal(t, map[string]string{
+				"alertname": "KraftsideFinding", "cluster": "prod", "group": "g", "kind": "stuck", "severity": "critical", "team": "payments",
+			}, a.Labels)
+		}
+		require.Equal(t, "noConsumers", w.alerts[len(w.alerts)-1].Annotations["current_kind"])
+
+		for range 10 {
+			<-time.After(5 * time.Second)
+			w.n.Update(nil, func(a *Alert) Status { a.Outcome = "deleted"; return Ended })
+			synctest.Wait()
+		}
+		require.Len(t, w.messages, 2)
+		firing, resolved := w.messages[0], w.messages[1]
+		require.Equal(t, []string{firing.ID, "stuck", "noConsumers", "deleted", "payments"},
+			[]string{resolved.ID, resolved.Kind, resolved.CurrentKind, resolved.Outcome, resolved.Labels["team"]})
+	})
+}
+
 func TestKnownStartShortensTheWait(t *testing.T) {
 	simulate(t, func(w *world) {
 		a := stuck("g", "critical")

@@ -48,8 +48,12 @@ func later(key, value []byte) ([]byte, error) {
 		return more, nil
 	case 'T':
 		name := string(key[1:])
-		if slices.Contains([]string{"voters", "skipped-types", "horizons"}, name) || strings.HasPrefix(name, "broker/") {
+		kind, _, _ := strings.Cut(name, "/")
+		if slices.Contains([]string{"voters", "skipped-types", "horizons", "broker", "baseline", "incident"}, kind) {
 			return grow(value)
+		}
+		if kind == "learned-since" { // a map keyed by partition
+			return value, nil
 		}
 		return more, nil
 	case 'M':

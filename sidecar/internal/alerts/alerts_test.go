@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -110,6 +111,34 @@ func TestPoisonPill(t *testing.T) {
 		w.Run(time.Minute)
 		require.Empty(t, w.active())
 		require.Equal(t, notify.Ended, w.status(a))
+	})
+}
+
+func TestKillingAStuckConsumerKeepsItsAlert(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 10)
+		reader := w.Reader("g", "orders", 100)
+		w.Run(6 * time.Minute)
+		reader.Rate = 0
+		w.Run(130 * time.Second)
+		require.Equal(t, []string{"stuck critical g"}, w.active())
+		a := w.observe().Active[0]
+		require.Contains(t, a.Evidence, "usually commits every")
+		w.firing = []notify.Key{a.Key}
+
+		reader.Leave()
+		w.Run(time.Minute)
+		next := w.observe().Active
+		require.Len(t, next, 1)
+		require.Equal(t, []any{a.Key, a.Incident, "noConsumers"}, []any{next[0].Key, next[0].Incident, next[0].CurrentKind})
+
+		w.firing = nil // another sidecar has taken over, and has a copy of the incident
+		require.Equal(t, a.Key, w.observe().Active[0].Key)
+
+		w.groupRules = grouprules.New([]grouprules.Rule{{Match: regexp.MustCompile("^g$"), Ignore: new(true)}})
+		require.Empty(t, w.active())
+		require.Equal(t, notify.Ended, w.observe().Status(t.Context(), &a))
+		require.Equal(t, "ignored", a.Outcome)
 	})
 }
 

@@ -55,7 +55,8 @@ type GroupLag struct {
 	AsOf Time `json:"asOf"`
 	// UnknownPartitions is the number of partitions whose lag is unknown.
 	UnknownPartitions int `json:"unknownPartitions,omitempty"`
-	// Dormant is true if the group has had no members and has not committed for 6 hours.
+	// Dormant is true if the group appears to be abandoned. It has then had no members and no commit for 6 hours, and no
+	// habit explains that, or it belonged to a single process.
 	Dormant bool `json:"dormant,omitempty"`
 	// Partitions holds the lag per partition, sorted by topic and partition number. List responses omit it.
 	Partitions []PartitionLag `json:"partitions,omitempty"`

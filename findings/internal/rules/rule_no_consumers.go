@@ -39,8 +39,6 @@ func (d *diagnosis) checkNoConsumers() {
 	switch {
 	case !isExpected:
 		f.Severity, f.Persists = Info, false
-	case e.Habit == baseline.OneOff && d.objective() == 0:
-		f.Persists = false
 	case mayBeBetweenCommits && f.Severity == Warning:
 		f.Severity = Info
 	case s.overdueBy >= baseline.FadeAfter:

@@ -126,6 +126,7 @@ func TestKillingAStuckConsumerKeepsItsAlert(t *testing.T) {
 		require.Contains(t, a.Evidence, "usually commits every")
 		w.firing = []notify.Key{a.Key}
 
+		w.Wait(time.Since(w.Now()))
 		reader.Leave()
 		w.Run(time.Minute)
 		next := w.observe().Active

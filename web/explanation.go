@@ -31,6 +31,17 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusBadRequest, codeBadRequest, "the group parameter is required")
 	}
 	got, err := s.findRebalances(r, q.Get("group"), url.Values{"last": {"1"}, "id": q["id"], "epoch": q["epoch"]})
+	var incidents api.IncidentList
+	f, failed := errors.AsType[*failure](err)
+	if isKnown := err == nil || failed && f.code == codeNotFound; isKnown && q.Get("id")+q.Get("epoch") == "" {
+		var listErr error
+		if incidents, listErr = s.findIncidents(r, url.Values{"group": q["group"]}); listErr != nil {
+			return listErr
+		}
+	}
+	if err != nil && len(incidents.Incidents) > 0 { // only the incidents remain of a removed group
+		got, err = &api.Rebalances{Group: q.Get("group"), Completeness: incidents.Completeness}, nil
+	}
 	if err != nil {
 		return err
 	}
@@ -41,7 +52,10 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusNotFound, codeNotFound,
 			"this rebalance of group %.300q was not found on any sidecar that responded", got.Group)
 	}
-	writeJSON(w, http.StatusOK, s.explain(r, got, human.Clock{Now: s.o.Now(), Zone: zone}))
+	clock := human.Clock{Now: s.o.Now(), Zone: zone}
+	out := s.explain(r, got, clock)
+	out.Incidents, out.Words.Sentence = incidents.Incidents, api.WithRecentIncident(out.Words.Sentence, clock, incidents.Incidents)
+	writeJSON(w, http.StatusOK, out)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -17,6 +18,9 @@ type newestFirst[E any] struct {
 	join    func(parts ...[]E) []E
 	compare func(a, b *E) int // negative if a comes first
 	token   func(*E) string
+
+	path     string // the route to request from peers; by default the route of the client's request
+	optional bool   // a peer may lack the route, as in fanOut
 }
 
 // part holds the elements that one sidecar contributes to a page of a list.
@@ -45,7 +49,8 @@ func (p *part[E]) add(e E) error {
 func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, own func(*pipeline.View) (part[E], error)) (
 	list []E, next string, has api.Completeness, err error) {
 	v := viewOf(r)
-	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, p.bytes)
+	asked := s.peers.get(r, v, cmp.Or(n.path, r.URL.EscapedPath()), q, p.bytes)
+	asked.optional = n.optional
 	ours, err := own(v)
 	if err != nil {
 		return nil, "", has, err

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -74,7 +75,7 @@ func (c *client) dialTLS(ctx context.Context, network, address string) (net.Conn
 type answer struct {
 	peer     peer
 	body     []byte
-	metadata *authority.Metadata // set if err is nil
+	metadata *authority.Metadata // set if err is nil or a *statusError
 	err      error
 }
 
@@ -88,6 +89,8 @@ type fanOut struct {
 	answers chan answer
 	cancel  context.CancelFunc
 	missing []api.Missing // peers whose address is unknown
+	// optional is set if older releases lack the route, and have nothing to contribute to the response.
+	optional bool
 }
 
 // get sends a GET request for a /v1 path to every peer sidecar in v concurrently. bytes is the size budget that their
@@ -186,6 +189,10 @@ func (p peer) missing(err error) api.Missing {
 func (a *fanOut) parsed(claims []int32, take func(answer) ([]int32, error)) *outcome {
 	sidecars := []authority.Sidecar{{Metadata: *a.own, Claims: slices.Clone(claims)}}
 	missing := a.each(func(got answer) (bool, error) {
+		if refused, is := errors.AsType[*statusError](got.err); is && a.optional && refused.body.Code == codeNotFound {
+			sidecars = append(sidecars, authority.Sidecar{Metadata: *got.metadata, Claims: a.ledBy(got.peer.broker)})
+			return true, nil
+		}
 		if got.err != nil {
 			return true, got.err
 		}
@@ -196,6 +203,16 @@ func (a *fanOut) parsed(claims []int32, take func(answer) ([]int32, error)) *out
 		return true, err
 	})
 	return &outcome{Roles: authority.Decide(sidecars), fanOut: a, missing: missing}
+}
+
+// ledBy returns the __consumer_offsets partitions that a broker leads in this sidecar's metadata.
+func (a *fanOut) ledBy(broker kafka.NodeID) (partitions []int32) {
+	for partition, leader := range a.own.Leaders {
+		if leader.Broker == broker {
+			partitions = append(partitions, int32(partition))
+		}
+	}
+	return partitions
 }
 
 // statusError is an error response from a peer.

@@ -166,6 +166,7 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/brokers", s.fromFreshest(s.brokers))
 	v1("/v1/rebalances", s.allRebalances)
 	v1("/v1/offset-events", s.offsetEvents)
+	v1("/v1/incidents", s.incidents)
 	v1("/v1/advice", s.advice)
 	v1("/v1/changes", s.changes)
 	v1("/v1/coverage", s.coverage)

@@ -19,6 +19,8 @@ type Explanation struct {
 	Episode *Episode `json:"episode"`
 	// Group is the group's current state. It is null if the group no longer exists or its sidecar did not respond.
 	Group *Group `json:"group"`
+	// Incidents lists the group's incidents, latest start first. It is absent if a particular rebalance was requested.
+	Incidents []Incident `json:"incidents,omitempty"`
 	// FormerTopics maps the IDs of deleted topics, as they appear in the rebalance, to their names.
 	FormerTopics map[string]string `json:"formerTopics,omitempty"`
 	// TraceURL links to the rebalance's trace. It is null unless http.trace-url is set.
@@ -30,8 +32,7 @@ type Explanation struct {
 
 // Words holds the human-readable text of an Explanation. The wording may change between kraftside versions.
 type Words struct {
-	// Sentence is the headline of the explain command, in up to three sentences. It is empty if there is nothing to
-	// report.
+	// Sentence is the headline of the explain command, in a few sentences. It is empty if there is nothing to report.
 	Sentence string `json:"sentence"`
 	// Cost holds the lines about the cost of the rebalance.
 	Cost []string `json:"cost"`

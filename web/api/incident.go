@@ -1,11 +1,22 @@
 package api
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/incident"
 )
+
+// IncidentList is the response of /v1/incidents.
+type IncidentList struct {
+	// Incidents lists the incidents, latest start first.
+	Incidents []Incident `json:"incidents"`
+	Completeness
+	// Next is the value of the after parameter for the next page. It is opaque, and absent on the last page.
+	Next string `json:"next,omitempty"`
+}
 
 // Incident is one problem of one group, from its start to the group's recovery, even if its finding changes in between.
 type Incident struct {
@@ -102,4 +113,59 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 		out.Phases[at] = IncidentPhase{At: Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary}
 	}
 	return out
+}
+
+// record is the inverse of NewIncident.
+func (i *Incident) record() *incident.Incident {
+	f := &i.Finding
+	out := &incident.Incident{
+		ID: i.ID, Group: i.Group, Problem: i.Problem, Start: int64(i.Start), StartIsBound: i.StartIsBound,
+		SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
+		Peak: incident.Finding{
+			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
+			Remedy: f.Remedy,
+		},
+		Impact: incident.Impact{
+			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
+			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages,
+		},
+		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
+	}
+	if i.End != nil {
+		out.End = int64(*i.End)
+	}
+	if i.Outcome != nil {
+		out.Outcome = incident.Outcome(*i.Outcome)
+	}
+	for _, p := range i.Phases {
+		out.Phases = append(out.Phases, incident.Phase{At: int64(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary})
+	}
+	return out
+}
+
+// CompareIncidents is the sort order of incident lists, which is the latest start first.
+func CompareIncidents(a, b *Incident) int {
+	return cmp.Or(cmp.Compare(b.Start, a.Start), cmp.Compare(b.ID, a.ID))
+}
+
+// JoinIncidents merges the records that describe the same incident, and returns the incidents newest first.
+func JoinIncidents(lists ...[]Incident) []Incident {
+	type series struct{ group, problem string }
+	newestFirst := func(a, b Incident) int { return CompareIncidents(&a, &b) }
+	all := slices.Concat(lists...)
+	slices.SortFunc(all, newestFirst)
+	joined, latest := []Incident{}, make(map[series]int)
+	for _, i := range slices.Backward(all) {
+		key := series{i.Group, i.Problem}
+		if at, ok := latest[key]; ok && incident.IsSame(joined[at].record(), i.record()) {
+			merged := NewIncident(incident.Merge(joined[at].record(), i.record()), time.Time{})
+			// Each sidecar has judged its own record by its own clock.
+			merged.Ongoing = merged.End == nil && (joined[at].Ongoing || i.Ongoing)
+			joined[at] = merged
+			continue
+		}
+		latest[key], joined = len(joined), append(joined, i)
+	}
+	slices.SortFunc(joined, newestFirst)
+	return joined
 }

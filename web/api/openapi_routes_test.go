@@ -169,6 +169,20 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
+			pattern: "GET /v1/incidents", id: "listIncidents", tag: "Groups", response: IncidentList{},
+			summary: "List the open and past incidents of groups",
+			description: "Merges the records of all sidecars, and includes groups that have been removed. Without `group`, " +
+				"each sidecar filters and pages its own records first. Until the sidecars have exchanged their records, an " +
+				"incident that spans a coordinator move can therefore appear in part, or on two pages.",
+			parameters: paged(
+				timeParameter("since", "Include only incidents that are ongoing, or were open at or after this time."),
+				stringParameter("group", "Include only this group."),
+				queryParameter("severity", openapi3.NewStringSchema().WithEnum("critical", "warning"),
+					"Include only incidents that reached this severity."),
+			),
+			failures: invalid,
+		},
+		{
 			pattern: "GET /v1/coverage", id: "getCoverage", tag: "Rebalances", response: Coverage{},
 			summary:     "Get how far back the history is complete",
 			description: "Covers the merged history of the sidecars that respond.",

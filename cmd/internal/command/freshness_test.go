@@ -158,7 +158,7 @@ var (
 		"/v1/groups/absent/rebalances", "/v1/explanation?group=billing", "/v1/explanation?group=billing&epoch=9",
 		"/v1/summaries",
 		"/v1/timeline", "/v1/brokers", "/v1/rebalances", "/v1/advice", "/v1/changes", "/v1/topics", "/v1/topics/orders",
-		"/v1/topics/absent", "/v1/subscriptions?first=a&last=z", "/v1/verify", "/v1/offset-events",
+		"/v1/topics/absent", "/v1/subscriptions?first=a&last=z", "/v1/verify", "/v1/offset-events", "/v1/incidents",
 		`/v1/whatif [{"kind":"restartBroker","broker":1}]`,
 		`/v1/whatif [{"kind":"deleteTopic","topic":"absent"}]`,
 	}

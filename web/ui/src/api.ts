@@ -212,6 +212,7 @@ export interface Explanation {
   rebalance: Rebalance | null;
   episode: Episode | null;
   group: Group | null;
+  incidents?: Array<Incident>;
   formerTopics?: Record<string, string>;
   traceUrl: string | null;
   now: string;

@@ -1,0 +1,71 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/incident"
+)
+
+// WithRecentIncident appends a sentence to a group's headline if one of its critical incidents ended in the last hour,
+// because the group's current state no longer shows that problem. The wording may change.
+func WithRecentIncident(headline string, clock human.Clock, incidents []Incident) string {
+	since := Time(cmp.Or(clock.End, clock.Now).Add(-time.Hour).UnixMilli())
+	var latest *Incident
+	others := -1
+	for at := range incidents {
+		if i := &incidents[at]; i.Severity == string(findings.Critical) && i.End != nil && *i.End >= since {
+			if others++; latest == nil || *i.End > *latest.End {
+				latest = i
+			}
+		}
+	}
+	if latest == nil {
+		return headline
+	}
+	verb, when := "occurred", "at "+clock.Minute(int64(*latest.End))
+	if lasted := latest.Lasted(); lasted != "" {
+		verb = "lasted " + lasted + " and ended"
+	}
+	if latest.EndIsBound {
+		when = "by " + clock.Minute(int64(*latest.End))
+	}
+	if ago := clock.Ago(int64(*latest.End)); ago != "" && !latest.EndIsBound {
+		when += " (" + ago + ")"
+	}
+	text := fmt.Sprintf("A critical incident (%s) %s %s", human.Name(latest.Finding.Kind), verb, when)
+	if latest.Outcome != nil {
+		text += endReasons[incident.Outcome(*latest.Outcome)]
+	}
+	if others > 0 {
+		text += fmt.Sprintf("; %d more ended within the hour", others)
+	}
+	return strings.TrimSpace(headline + " " + text + ".")
+}
+
+// endReasons qualifies the end of an incident from which the group did not recover.
+var endReasons = map[incident.Outcome]string{
+	incident.Deleted: " because the group was deleted",
+	incident.Retired: " because its consumers are no longer expected to return",
+	incident.Ignored: " because a group rule now ignores the group",
+}
+
+// Lasted returns the observed duration of the incident as text, such as "7 min" or "at least 40 s". It returns "" for an
+// incident that was observed at a single instant.
+func (i *Incident) Lasted() string {
+	until, isBound := i.LastSeen, true
+	if i.End != nil && !i.EndIsBound {
+		until, isBound = *i.End, i.StartIsBound
+	}
+	switch {
+	case until <= i.Start:
+		return ""
+	case isBound:
+		return "at least " + human.Millis(int64(until-i.Start))
+	}
+	return human.Millis(int64(until - i.Start))
+}

@@ -1,0 +1,51 @@
+package api
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/incident"
+)
+
+// Sidecars merge incidents in their JSON form, so a field that the conversion drops would be lost in a cluster.
+func TestIncidentRoundTrip(t *testing.T) {
+	record := &incident.Incident{
+		ID: "1", Group: "g", Problem: "progress", Start: 1, StartIsBound: true, SeenAt: 2, End: 3, EndIsBound: true,
+		Outcome: incident.Retired, Reconstructed: true, AlertKind: "behind",
+		Peak:   incident.Finding{Kind: "stuck", Severity: "critical", Confidence: "likely", Summary: "s", Evidence: "e", Remedy: "r"},
+		Phases: []incident.Phase{{At: 1, Kind: "behind", Severity: "warning", Summary: "p"}},
+		Impact: incident.Impact{Partitions: 1, Waiting: 2, TimeLag: 3, Lost: 4, Repeated: 5},
+	}
+	converted := NewIncident(record, time.UnixMilli(3))
+	require.Equal(t, record, converted.record())
+}
+
+func TestWithRecentIncident(t *testing.T) {
+	const minute = 60_000
+	ended := func(severity string, from, until Time) Incident {
+		return Incident{
+			Severity: severity, Finding: Finding{Kind: "stuck"}, Start: from * minute, LastSeen: (until - 1) * minute,
+			End: new(until * minute), Outcome: new("recovered"),
+		}
+	}
+	bounded, ignored, open := ended("critical", 100, 110), ended("critical", 100, 110), ended("critical", 100, 120)
+	bounded.EndIsBound, ignored.Outcome, open.End = true, new("ignored"), nil
+	const prefix = "Fine. A critical incident (stuck) "
+	for want, incidents := range map[string][]Incident{
+		"Fine.": {open, ended("warning", 100, 110), ended("critical", 10, 59)},
+		prefix + "occurred at 01:50 UTC (10 min ago).":                                                           {ended("critical", 110, 110)},
+		prefix + "lasted at least 9 min and ended by 01:50 UTC.":                                                 {bounded},
+		prefix + "lasted 10 min and ended at 01:50 UTC (10 min ago) because a group rule now ignores the group.": {ignored},
+		prefix + "lasted 1 h 45 min and ended at 01:55 UTC (5 min ago); 1 more ended within the hour.": {
+			ended("critical", 100, 110), ended("critical", 10, 115),
+		},
+	} {
+		require.Equal(t, want, WithRecentIncident("Fine.", human.Clock{Now: time.UnixMilli(120 * minute)}, incidents))
+	}
+	offline := human.Clock{Now: time.UnixMilli(1000 * minute), End: time.UnixMilli(120 * minute)}
+	require.Equal(t, "A critical incident (stuck) lasted 10 min and ended at 01:50 UTC (10 min before the end of the log).",
+		WithRecentIncident("", offline, []Incident{ended("critical", 100, 110)}))
+}

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Explanation is the output of `explain`: a group's rebalances and their causes.
+// Explanation is the output of `explain`: a group's problems, and its rebalances with their causes.
 type Explanation struct {
 	Group      string          `json:"group"`
 	Rebalances []api.Rebalance `json:"rebalances"` // newest first
@@ -22,6 +22,8 @@ type Explanation struct {
 	Scope
 	// Diagnosis lists what is wrong with the group now. It is absent if the group no longer exists.
 	Diagnosis *api.Diagnosis `json:"diagnosis,omitempty"`
+	// Incidents lists the group's open and past incidents, newest first.
+	Incidents []api.Incident `json:"incidents,omitempty"`
 	// Now is the current state of the group, or nil if the group no longer exists.
 	Now *api.Group `json:"-"`
 	// Unanswered means that Now is nil only because no sidecar reported the group.
@@ -30,14 +32,15 @@ type Explanation struct {
 	Selection string `json:"-"`
 }
 
-// Text prints the headline, and then the rebalances, newest first.
+// Text prints the headline, the current findings, and then the incidents and rebalances, newest first.
 func (e *Explanation) Text(t *display.Text) {
 	defer e.historyNote(t)
 	var newest *api.Episode
 	if len(e.Episodes) > 0 { // sidecars of an earlier release do not report episodes
 		newest = &e.Episodes[0]
 	}
-	if line := api.Headline(t.Clock, e.Group, newest, e.Now, e.Unanswered); line != "" {
+	headline := api.Headline(t.Clock, e.Group, newest, e.Now, e.Unanswered)
+	if line := api.WithRecentIncident(headline, t.Clock, e.Incidents); line != "" {
 		t.Printf("%s\n\n", line)
 	}
 	if e.Now != nil {
@@ -50,6 +53,7 @@ func (e *Explanation) Text(t *display.Text) {
 	} else {
 		t.Printf("%s   the group no longer exists\n", t.Bold(human.Name(e.Group)))
 	}
+	e.incidents(t)
 	if len(e.Rebalances) == 0 {
 		t.Printf("\nno rebalances are known %s\n", cmp.Or(e.Selection, "for this group"))
 	}
@@ -116,10 +120,7 @@ func epochWord(r *api.Rebalance) string {
 }
 
 func rebalanceHead(t *display.Text, r *api.Rebalance) string {
-	at := t.Format(int64(r.StartedAt))
-	if ago := t.Ago(int64(r.StartedAt)); ago != "" {
-		at += " (" + ago + ")"
-	}
+	at := withAge(t, t.Format(int64(r.StartedAt)), r.StartedAt)
 	if r.Polled != nil {
 		at = polledText(t, r.Polled)
 	}

@@ -11,16 +11,20 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// History lists metadata changes, rebalances and offset events in chronological order.
+// History lists metadata changes, rebalances, offset events and incidents in chronological order.
 type History struct {
 	Events []Event   `json:"events"` // oldest first
 	Gaps   []api.Gap `json:"gaps"`   // not set for the history of one topic
 	// OffsetEvents is ordered oldest first. It is separate from Events, because scripts may rely on every element of
 	// Events being a change or a rebalance.
 	OffsetEvents []api.OffsetEvent `json:"offsetEvents,omitempty"`
+	// Incidents is ordered by start, oldest first. It is not set for the history of one topic.
+	Incidents []api.Incident `json:"incidents,omitempty"`
 	Scope
 	// Period names the time range, as the end of a sentence.
 	Period string `json:"-"`
+
+	printed map[string]bool // the keys of the entries that --follow has already printed
 }
 
 // Event is one entry in a History: a metadata change or a rebalance.
@@ -29,7 +33,10 @@ type Event struct {
 	Change    *api.Change    `json:"change,omitempty"`
 	Rebalance *api.Rebalance `json:"rebalance,omitempty"`
 
-	offsets *api.OffsetEvent // set only in the result of History.interleaved
+	// These fields are set only in the result of History.interleaved.
+	offsets  *api.OffsetEvent
+	incident *api.Incident
+	isEnd    bool // the entry marks the incident's end or last observation, instead of its start
 }
 
 // NewHistory merges metadata changes and rebalances into a History in chronological order.
@@ -46,14 +53,15 @@ func NewHistory(changes []api.Change, rebalances []api.Rebalance, period string,
 }
 
 // IsEmpty reports whether h has no events of any kind.
-func (h *History) IsEmpty() bool { return len(h.Events)+len(h.OffsetEvents) == 0 }
+func (h *History) IsEmpty() bool { return len(h.Events)+len(h.OffsetEvents)+len(h.Incidents) == 0 }
 
-// interleaved returns the events of all kinds, oldest first. On a tie, offset events come last.
+// interleaved returns the events of all kinds, oldest first. On a tie, offset events and then incidents come last.
 func (h *History) interleaved() []Event {
 	all := slices.Clone(h.Events)
 	for i := range h.OffsetEvents {
 		all = append(all, Event{At: h.OffsetEvents[i].At, offsets: &h.OffsetEvents[i]})
 	}
+	all = append(all, h.incidentEvents()...)
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return all
 }
@@ -122,6 +130,8 @@ func (h *History) lines(t *display.Text, events []Event) {
 		switch e := &events[i]; {
 		case e.Change != nil:
 			changeLines(t, e.Change)
+		case e.incident != nil:
+			incidentLines(t, e)
 		case e.offsets != nil:
 			line(t, e.At, offsetEventWhere(e.offsets), t.Yellow(human.Escape(e.offsets.Summary)))
 			beneath(t, e.At, human.Escape(e.offsets.Detail))
@@ -257,7 +267,7 @@ type Followed struct{ seen map[string]bool }
 
 // New returns the events that were not reported before. A rebalance is reported when its causes are known, again when
 // it completes, and again when its partitions have caught up. An offset event is reported again only if its kind
-// changes.
+// changes, and an incident if it escalates, ends or resumes.
 func (f *Followed) New(h *History) *History {
 	now, fresh := make(map[string]bool), *h
 	fresh.Events, fresh.Gaps = []Event{}, []api.Gap{}
@@ -272,7 +282,13 @@ func (f *Followed) New(h *History) *History {
 		now[e.Kind+e.ID] = true
 		return f.seen[e.Kind+e.ID]
 	})
-	f.seen = now
+	fresh.Incidents = slices.DeleteFunc(slices.Clone(h.Incidents), func(i api.Incident) bool {
+		state := fmt.Sprint(incidentStartKey(&i), i.Ongoing, i.End != nil)
+		now[incidentStartKey(&i)], now[state] = true, true
+		// fresh may omit the offset event, so its text could not detect the repetition.
+		return f.seen[state] || f.seen != nil && h.repeatsOffsetEvent(&i)
+	})
+	fresh.printed, f.seen = f.seen, now
 	return &fresh
 }
 

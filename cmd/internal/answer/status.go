@@ -22,6 +22,8 @@ type Status struct {
 	*api.Status
 	// Committed is as in Scope.
 	Committed *bool `json:"committed,omitempty"`
+	// EndedIncidents lists the critical incidents that ended in the last hour, latest start first.
+	EndedIncidents []api.Incident `json:"endedIncidents,omitempty"`
 	// OneShot is set if the command read the cluster itself, so that there is no sidecar to describe.
 	OneShot bool `json:"-"`
 }
@@ -79,6 +81,7 @@ func (a *Status) Text(t *display.Text) {
 	a.cluster(t)
 	a.problems(t)
 	a.attention(t)
+	a.endedIncidents(t)
 	a.open(t)
 	a.lagging(t)
 	a.busiest(t)

@@ -12,13 +12,14 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// page is one page of a list of groups, topics, rebalances, changes or offset events.
+// page is one page of a list of groups, topics, rebalances, changes, offset events or incidents.
 type page[E any] struct {
 	Groups       []E `json:"groups"`
 	Topics       []E `json:"topics"`
 	Rebalances   []E `json:"rebalances"`
 	Changes      []E `json:"changes"`
 	OffsetEvents []E `json:"offsetEvents"`
+	Incidents    []E `json:"incidents"`
 	// Examined and Harm are set only for predictions, and are the same on every page.
 	Examined []api.Examined `json:"examined"`
 	api.Harm
@@ -62,7 +63,7 @@ func pages[E any](
 		if err != nil {
 			return nil, err
 		}
-		items := slices.Concat(p.Groups, p.Topics, p.Rebalances, p.Changes, p.OffsetEvents)
+		items := slices.Concat(p.Groups, p.Topics, p.Rebalances, p.Changes, p.OffsetEvents, p.Incidents)
 		total += size
 		// Without these checks, a server that repeats a page would cause an infinite loop.
 		if !isAscending(all.items, items, o) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os/signal"
@@ -33,7 +34,8 @@ func explainCommand(out *display.Output) *cobra.Command {
 		GroupID: live,
 		Short:   "Explain what is wrong with a group, and why it rebalanced",
 		Long: `explain first shows a group's current problems, such as a stuck partition or a crash loop, each with its
-evidence and fix.
+evidence and fix. Its recent incidents follow, each with its start, end, peak severity and impact. Text output shows
+three incidents, preferring ongoing and critical ones; -o wide shows all of them, with their evidence and fix.
 
 It then shows why the group rebalanced: the member, topic, partition or rack that changed, and the record that proves
 it. A cause that no record proves is marked as likely, followed by the reasoning. If a later event made the coordinator
@@ -59,7 +61,7 @@ or as unsettled until the metadata log has been read far enough.
 	f := c.Flags()
 	f.IntVar(&flags.last, "last", 1, "explain the `N` most recent rebalances")
 	f.Int32Var(&flags.epoch, "epoch", -1, "explain only the rebalance that produced epoch or generation `N`")
-	flags.addFlag(c, "rebalances", "default with --all: "+lastHour+", or everything when reading files")
+	flags.addFlag(c, "rebalances and incidents", "default with --all: "+lastHour+", or everything when reading files")
 	f.BoolVar(&flags.all, "all", false, "explain the rebalances of all groups, organized by cause")
 	f.BoolVarP(&flags.watch, "watch", "w", false,
 		"poll every 2 seconds and print changes until interrupted; not available for files")
@@ -125,11 +127,18 @@ func (f *explainFlags) explain(
 		which.Since = since
 		return a.Rebalances(ctx, group, which)
 	})
-	if err != nil {
+	if err != nil && cli.ExitCode(err) != cli.NotFound {
 		return nil, err
 	}
+	incidents, incidentsErr := a.Incidents(ctx, ask.Incidents{Since: which.Since, Group: &group})
+	switch {
+	case incidentsErr != nil || err != nil && len(incidents) == 0:
+		return nil, cmp.Or(err, incidentsErr)
+	case err != nil: // only the incidents remain of a removed group
+		got = &api.Rebalances{Rebalances: []api.Rebalance{}, Episodes: []api.Episode{}, Gaps: []api.Gap{}}
+	}
 	e := &answer.Explanation{
-		Group: group, Rebalances: got.Rebalances, Episodes: got.Episodes, Gaps: got.Gaps,
+		Group: group, Rebalances: got.Rebalances, Episodes: got.Episodes, Gaps: got.Gaps, Incidents: incidents,
 		Scope: a.scope(&got.Completeness),
 	}
 	switch {

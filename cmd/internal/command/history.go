@@ -30,14 +30,16 @@ func historyCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "history",
 		GroupID: live,
-		Short:   "Show a timeline of metadata changes, rebalances and offset jumps",
+		Short:   "Show a timeline of metadata changes, rebalances, offset jumps and incidents",
 		Long: `history shows a timeline of rebalances and cluster changes, oldest first. Each rebalance comes with its cause
 and cost. Each change to a broker, disk, topic or configuration comes with its record and the groups that it rebalanced.
 Rewinds, skips and expiries of committed offsets appear too, up to the last four of each group. JSON output lists them
-under offsetEvents. Text output shows the last 100 events; -o wide shows all of them.
+under offsetEvents. The start and end of each incident appear as well, under incidents in JSON output. Text output shows
+the last 100 events; -o wide shows all of them.
 
 With --group, the changes behind the group's rebalances are shown even if they are older than --since. With --follow, a
-rebalance is printed when its cause is known, when it completes, and when its partitions have caught up.
+rebalance is printed when its cause is known, when it completes, and when its partitions have caught up. An incident is
+printed when it begins, escalates and ends.
 
 ` + sourceHelp,
 		Example: `  kraftside history --since 15m
@@ -48,7 +50,7 @@ rebalance is printed when its cause is known, when it completes, and when its pa
 	}
 	f := c.Flags()
 	f.StringVar(&flags.group, "group", "",
-		"show only the rebalances and offset events of `GROUP`, and the changes that triggered them")
+		"show only the rebalances, offset events and incidents of `GROUP`, and the changes that triggered its rebalances")
 	f.StringVar(&flags.topic, "topic", "",
 		"show only changes to `TOPIC` or its brokers, its offset events, and the rebalances that it caused")
 	flags.addFlag(c, "events", "default: "+lastHour+", or everything when reading files")
@@ -93,7 +95,7 @@ func (f *historyFlags) run(c *cobra.Command, out *display.Output, s *source) err
 	return a.print(out, h, h.Text)
 }
 
-// history returns the changes, rebalances and offset events since the given time.
+// history returns the changes, rebalances, offset events and incidents since the given time.
 func (f *historyFlags) history(
 	ctx context.Context, out *display.Output, a *openSource, since time.Time,
 ) (*answer.History, error) {
@@ -102,15 +104,31 @@ func (f *historyFlags) history(
 		return nil, err
 	}
 	got, eventsErr := a.OffsetEvents(ctx, since, f.group, f.topic)
-	switch {
-	case eventsErr != nil || err != nil && len(got.OffsetEvents) == 0:
+	if eventsErr != nil {
 		return nil, cmp.Or(err, eventsErr)
-	case err != nil: // only the offset events remain of a removed group
+	}
+	incidents, incidentsErr := f.incidents(ctx, a, since)
+	switch {
+	case incidentsErr != nil || err != nil && len(got.OffsetEvents)+len(incidents) == 0:
+		return nil, cmp.Or(err, incidentsErr)
+	case err != nil: // only the offset events and incidents remain of a removed group
 		h = answer.NewHistory(nil, nil, f.text(out), a.scope(&got.Completeness))
 	}
-	h.OffsetEvents = got.OffsetEvents
+	h.OffsetEvents, h.Incidents = got.OffsetEvents, incidents
 	slices.Reverse(h.OffsetEvents)
+	slices.Reverse(h.Incidents)
 	return h, nil
+}
+
+// incidents returns the incidents that were open at or after the given time, newest first.
+func (f *historyFlags) incidents(ctx context.Context, a *openSource, since time.Time) ([]api.Incident, error) {
+	switch {
+	case f.topic != "":
+		return nil, nil // incidents do not record their topics
+	case f.group != "":
+		return a.Incidents(ctx, ask.Incidents{Since: since, Group: &f.group})
+	}
+	return a.Incidents(ctx, ask.Incidents{Since: since})
 }
 
 // changesAndRebalances returns the changes and rebalances since the given time.

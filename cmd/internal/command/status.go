@@ -3,14 +3,17 @@ package command
 import (
 	"context"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
+	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // watchInterval is the polling interval of -w and -f.
@@ -26,7 +29,7 @@ func statusCommand(out *display.Output) *cobra.Command {
 		Long: `status shows a one-screen summary, with the worst problems first: offline and under-replicated partitions,
 brokers that are down or unsafe to restart, and coordinators whose clock is off by a minute or more. It also lists the
 groups that need attention, rebalances in progress, the groups with the most consumer lag, groups that rebalanced more
-than once in 15 minutes, and recent metadata changes.
+than once in 15 minutes, critical incidents that ended in the last hour, and recent metadata changes.
 
 The last part shows which sidecars are responding, how far each has read the metadata log and __consumer_offsets, and
 why any sidecar is not ready.
@@ -43,21 +46,22 @@ why any sidecar is not ready.
 			if err != nil {
 				return err
 			}
-			ask := func(ctx context.Context) (answer.Answer, error) {
+			question := func(ctx context.Context) (answer.Answer, error) {
 				status, err := a.Status(ctx)
 				if err != nil {
 					return nil, err
 				}
 				shown := answer.NewStatus(status, a.files != nil)
 				shown.OneShot = len(s.oneShot.bootstrap) > 0
+				shown.EndedIncidents = a.endedIncidents(ctx, a.now(out).Add(-time.Hour))
 				return shown, nil
 			}
 			if watch {
 				ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGTERM, syscall.SIGINT)
 				defer stop()
-				return answer.Watch(ctx, out, watchInterval, ask)
+				return answer.Watch(ctx, out, watchInterval, question)
 			}
-			status, err := ask(c.Context())
+			status, err := question(c.Context())
 			if err != nil {
 				return err
 			}
@@ -67,4 +71,11 @@ why any sidecar is not ready.
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh every 2 seconds until interrupted")
 	s.addFlags(c)
 	return c
+}
+
+// endedIncidents returns the critical incidents that have ended since the given time, latest start first.
+func (a *openSource) endedIncidents(ctx context.Context, since time.Time) []api.Incident {
+	// The status must still be printed while a sidecar is too troubled to list its incidents.
+	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true})
+	return slices.DeleteFunc(all, func(i api.Incident) bool { return i.End == nil })
 }

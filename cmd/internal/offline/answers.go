@@ -173,6 +173,11 @@ func (f *Files) OffsetEvents(ctx context.Context, since time.Time, group, topic 
 	return answer, nil
 }
 
+// Incidents returns the selected incidents, newest first.
+func (f *Files) Incidents(ctx context.Context, which ask.Incidents) ([]api.Incident, error) {
+	return f.client.Incidents(ctx, which)
+}
+
 // unreadPartitions returns the __consumer_offsets partitions that were not read, grouped by leader.
 func unreadPartitions(v *pipeline.View) []api.Missing {
 	topic, ok := v.Image.Topics().ByName(kafka.OffsetsTopic)

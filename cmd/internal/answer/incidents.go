@@ -1,0 +1,248 @@
+package answer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// maxIncidents is how many incidents explain prints without -o wide.
+const maxIncidents = 3
+
+// incidents prints the group's incidents, newest first.
+func (e *Explanation) incidents(t *display.Text) {
+	shown := slices.Clone(e.Incidents)
+	if !t.Wide && len(shown) > maxIncidents {
+		// A flapping warning must not hide last night's outage.
+		slices.SortStableFunc(shown, func(a, b api.Incident) int { return cmp.Compare(importance(&b), importance(&a)) })
+		shown = shown[:maxIncidents]
+		slices.SortFunc(shown, func(a, b api.Incident) int { return api.CompareIncidents(&a, &b) })
+	}
+	for at := range shown {
+		i := &shown[at]
+		t.Printf("\n%s   %s\n", t.Bold(incidentTitle(t, i)), incidentPeriod(t, i))
+		t.Fit("  ", e.incidentFacts(t, i))
+	}
+	if more := len(e.Incidents) - len(shown); more > 0 {
+		t.Printf("\n%s\n", t.Dim(human.Count(more, "more incident")+" (use -o wide to show all)"))
+	}
+}
+
+func importance(i *api.Incident) int {
+	switch {
+	case i.Ongoing:
+		return 2
+	case i.Severity == "critical":
+		return 1
+	}
+	return 0
+}
+
+// incidentTitle returns "critical incident" or "warning incident".
+func incidentTitle(t *display.Text, i *api.Incident) string {
+	return bySeverity(t, human.Name(i.Severity)+" incident", &i.Finding)
+}
+
+// incidentPeriod returns an incident's start and its duration.
+func incidentPeriod(t *display.Text, i *api.Incident) string {
+	text := "began " + boundTime(t, i.Start, i.StartIsBound)
+	switch elapsed, lasted := t.Elapsed(int64(i.Start)), i.Lasted(); {
+	case i.Ongoing && elapsed != "" && i.StartIsBound:
+		return text + "   ongoing for at least " + elapsed
+	case i.Ongoing && elapsed != "":
+		return text + "   ongoing for " + elapsed
+	case i.Ongoing:
+		return text + "   ongoing"
+	case lasted != "":
+		return text + "   lasted " + lasted
+	}
+	return text
+}
+
+func boundTime(t *display.Text, at api.Time, isBound bool) string {
+	if isBound {
+		return t.Format(int64(at)) + " or earlier"
+	}
+	return t.Format(int64(at))
+}
+
+func withAge(t *display.Text, text string, at api.Time) string {
+	if ago := t.Ago(int64(at)); ago != "" {
+		return text + " (" + ago + ")"
+	}
+	return text
+}
+
+func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows) {
+	f := &i.Finding
+	if e.isCurrent(i, f.Kind, f.Severity, f.Summary) {
+		out.add("what", human.Name(f.Kind)+" (see above)")
+	} else {
+		out.add("what", human.Escape(f.Summary))
+		for _, row := range [][]string{{"  evidence", f.Evidence}, {"  fix", f.Remedy}, {"  manual", f.ManualURL}} {
+			if t.Wide && row[1] != "" {
+				out.add(row[0], human.Escape(row[1]))
+			}
+		}
+	}
+	if len(i.Phases) > 1 {
+		var lines []string
+		for _, p := range i.Phases {
+			line := fmt.Sprintf("%s  %s %s", t.Format(int64(p.At)), human.Name(p.Severity), human.Name(p.Kind))
+			if p.Kind != f.Kind && !e.isCurrent(i, p.Kind, p.Severity, p.Summary) {
+				line += ": " + human.Escape(p.Summary)
+			}
+			lines = append(lines, line)
+		}
+		out.add("phases", lines...)
+	}
+	if text := impactText(&i.Impact); text != "" {
+		out.add("impact", text)
+	}
+	switch {
+	case i.End != nil:
+		out.add("ended", withAge(t, boundTime(t, *i.End, i.EndIsBound), *i.End)+incidentOutcome(i))
+	case !i.Ongoing:
+		out.add("last seen", withAge(t, t.Format(int64(i.LastSeen)), i.LastSeen)+"; "+endUnknown)
+	}
+	if i.Reconstructed {
+		out.add("source", t.Dim("reconstructed from the logs, without consumer lag"))
+	}
+	return out
+}
+
+const endUnknown = "its end was not observed"
+
+// isCurrent reports whether a finding of incident i is among the current findings, which explain has already printed.
+func (e *Explanation) isCurrent(i *api.Incident, kind, severity, summary string) bool {
+	return e.Diagnosis != nil && slices.ContainsFunc(e.Diagnosis.Findings, func(f api.Finding) bool {
+		return f.Kind == kind && (i.Ongoing && f.Severity == severity || f.Summary == summary)
+	})
+}
+
+// incidentOutcome returns the end of a sentence that says why an incident ended, or "".
+func incidentOutcome(i *api.Incident) string {
+	if i.Outcome == nil {
+		return ""
+	}
+	return ": " + cmp.Or(map[string]string{
+		"deleted": "the group was deleted",
+		"retired": "the consumers are no longer expected to return",
+		"ignored": "a group rule now ignores the group",
+	}[*i.Outcome], human.Name(*i.Outcome))
+}
+
+// impactText lists the known parts of an impact, worst first. It returns "" if none is known.
+func impactText(i *api.IncidentImpact) string {
+	var parts []string
+	add := func(n int64, text string) {
+		if n > 0 {
+			parts = append(parts, text)
+		}
+	}
+	add(i.LostMessages, human.Count(i.LostMessages, "message")+" lost or skipped")
+	add(i.RepeatedMessages, human.Count(i.RepeatedMessages, "message")+" consumed again")
+	add(i.WaitingMessages, human.Count(i.WaitingMessages, "message")+" waiting")
+	add(i.TimeLagMs, human.Seconds(i.TimeLagMs)+" of time lag")
+	add(int64(i.Partitions), human.Count(i.Partitions, "partition")+" affected")
+	if len(parts) == 0 {
+		return ""
+	}
+	return "at least " + human.And(parts)
+}
+
+// incidentEvents returns the timeline entries for the start and the end of each incident.
+func (h *History) incidentEvents() (events []Event) {
+	for at := range h.Incidents {
+		i := &h.Incidents[at]
+		if h.repeatsOffsetEvent(i) {
+			continue
+		}
+		if !h.printed[incidentStartKey(i)] || i.Ongoing {
+			events = append(events, Event{At: i.Start, incident: i})
+		}
+		switch {
+		case i.End != nil && *i.End > i.Start:
+			events = append(events, Event{At: *i.End, incident: i, isEnd: true})
+		case i.End == nil && !i.Ongoing:
+			events = append(events, Event{At: i.LastSeen, incident: i, isEnd: true})
+		}
+	}
+	return events
+}
+
+// offsetEventFindings are the kinds of findings that restate an offset event.
+var offsetEventFindings = []string{"offsetsOscillate", "offsetsRemoved", "offsetsRewound", "offsetsSkipped"}
+
+// repeatsOffsetEvent reports whether i was reconstructed from an offset event that the timeline shows anyway.
+func (h *History) repeatsOffsetEvent(i *api.Incident) bool {
+	return i.Reconstructed && slices.Contains(offsetEventFindings, i.Finding.Kind) &&
+		slices.ContainsFunc(h.OffsetEvents, func(e api.OffsetEvent) bool {
+			return e.Group == i.Group && e.At <= max(i.Start, i.LastSeen) && i.Start <= e.Until
+		})
+}
+
+// incidentLines prints the timeline entry for the start or the end of an incident.
+func incidentLines(t *display.Text, e *Event) {
+	i := e.incident
+	what, detail := "", impactText(&i.Impact)
+	switch {
+	case i.End != nil && *i.End <= i.Start:
+		what, detail = tense(i.StartIsBound, "occurred", "had occurred"), human.Escape(i.Finding.Summary)
+	case !e.isEnd:
+		what, detail = tense(i.StartIsBound, "began", "had begun"), human.Escape(i.Finding.Summary)
+		if i.Ongoing {
+			what += ", and is ongoing"
+		}
+	case i.End == nil:
+		what = "was last seen; " + endUnknown
+	default:
+		what = tense(i.EndIsBound, "ended", "had ended") + incidentEnding(i)
+	}
+	line(t, e.At, "incident", fmt.Sprintf("%s  %s %s", t.Bold(human.Name(i.Group)), incidentTitle(t, i), what))
+	if detail != "" {
+		beneath(t, e.At, detail)
+	}
+}
+
+// tense returns the verb for an entry that happened at its time, or at some point before it if that time is a bound.
+func tense(isBound bool, at, before string) string {
+	if isBound {
+		return before
+	}
+	return at
+}
+
+// incidentEnding returns the duration and the outcome of an ended incident, as the end of a sentence.
+func incidentEnding(i *api.Incident) string {
+	if lasted := i.Lasted(); lasted != "" {
+		return " after " + lasted + incidentOutcome(i)
+	}
+	return incidentOutcome(i)
+}
+
+// incidentStartKey identifies the timeline entry for an incident's start. An escalation changes it.
+func incidentStartKey(i *api.Incident) string { return "incident " + i.ID + " " + i.Severity }
+
+// endedIncidents prints the critical incidents that ended in the last hour, latest start first.
+func (a *Status) endedIncidents(t *display.Text) {
+	if len(a.EndedIncidents) == 0 {
+		return
+	}
+	t.Printf("\n%s ended %s\n", human.Count(len(a.EndedIncidents), "critical incident"), t.InTheLast("hour"))
+	shown := a.EndedIncidents[:min(len(a.EndedIncidents), maxIncidents)]
+	var out rows
+	for at := range shown {
+		i := &shown[at]
+		text := "ended " + boundTime(t, *i.End, i.EndIsBound) + incidentEnding(i)
+		out = append(out, []string{human.Name(i.Group), human.Name(i.Finding.Kind), text})
+	}
+	t.Fit("  ", out)
+	if more := len(a.EndedIncidents) - len(shown); more > 0 {
+		t.Printf("  and %d more; see kraftside history\n", more)
+	}
+}

@@ -1,0 +1,111 @@
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/cmd/internal/answer"
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web"
+	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/web/webtest"
+)
+
+func TestIncidents(t *testing.T) {
+	c := webtest.New(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
+	c.Metadata(
+		`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`,
+		`TopicRecord {"name":"__consumer_offsets","topicId":"$9"}`,
+		`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`,
+	)
+	c.Groups(0, `2 {"group":"payments"} {"protocolType":"consumer","generation":1,"members":[{"memberId":"m"}]}`)
+	add := func(group, severity string, fromSeconds, untilSeconds int64, outcome incident.Outcome) {
+		start, end := c.Now().UnixMilli()-1000*fromSeconds, c.Now().UnixMilli()-1000*untilSeconds
+		summary := fmt.Sprintf("%s is stuck at offset %d", group, fromSeconds)
+		c.View().Incidents.Adopt(&incident.Incident{
+			ID: fmt.Sprint(group, fromSeconds), Group: group, Problem: "progress", Start: start, SeenAt: end, End: end,
+			Outcome: outcome, Peak: incident.Finding{Kind: "stuck", Severity: severity, Summary: summary},
+			Phases: []incident.Phase{{At: start, Kind: "stuck", Severity: severity, Summary: summary}},
+		})
+	}
+	add("payments", "critical", 450, 30, incident.Recovered)
+	add("payments", "warning", 9000, 8000, incident.Recovered)
+	add("job", "critical", 7000, 6000, incident.Deleted)
+
+	handler, err := web.New(web.Options{View: c.View, Now: c.Now})
+	require.NoError(t, err)
+	released := http.NewServeMux()
+	released.Handle("/", handler)
+	released.HandleFunc("/v1/incidents", func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusNotFound)
+		_ = json.NewEncoder(w).Encode(api.Error{Error: api.ErrorBody{Code: "notFound"}}) // a failure shows in stderr below
+	})
+	current, older := httptest.NewServer(handler), httptest.NewServer(released)
+	defer current.Close()
+	defer older.Close()
+	query := func(line string, servers ...*httptest.Server) outcome {
+		var stdout, stderr bytes.Buffer
+		args := strings.Fields(line)
+		for _, s := range servers {
+			args = append(args, "--server", s.URL)
+		}
+		code := run(args, &display.Output{
+			Out: &stdout, Err: &stderr, Format: display.TextFormat, Clock: human.Clock{Now: c.Now()}, Now: c.Now,
+		})
+		return outcome{stdout.String(), stderr.String(), code}
+	}
+	output := func(line string, servers ...*httptest.Server) string {
+		got := query(line, servers...)
+		require.Empty(t, got.stderr, line)
+		return got.stdout
+	}
+
+	t.Run("explain", func(t *testing.T) {
+		text := output("explain payments", current)
+		firstLine, _, _ := strings.Cut(text, "\n")
+		require.Regexp(t, `A critical incident \(stuck\) lasted 7 min and ended at .* \(30 s ago\)\.$`, firstLine)
+		require.Regexp(t, `(?s)classic group.*stuck at offset 450.*stuck at offset 9000.*\ngeneration 1`, text)
+		for flags, want := range map[string]int{"": 2, "--since 1m": 1, "--since 10s": 0} {
+			var e answer.Explanation
+			require.NoError(t, json.Unmarshal([]byte(output("explain payments -o json "+flags, current)), &e))
+			require.Len(t, e.Incidents, want, flags)
+		}
+	})
+	t.Run("history", func(t *testing.T) {
+		require.Regexp(t, `(?s)payments  critical incident began.*ended after 7 min: recovered.*generation 1`,
+			output("history", current))
+		for flags, want := range map[string]int{
+			"": 1, "--since 1d": 3, "--since 1d --group payments": 2, "--topic __consumer_offsets": 0,
+		} {
+			var h answer.History
+			require.NoError(t, json.Unmarshal([]byte(output("history -o json "+flags, current)), &h))
+			require.Len(t, h.Incidents, want, flags)
+		}
+	})
+	t.Run("status", func(t *testing.T) {
+		require.Regexp(t, `\n1 critical incident ended in the last hour\n +payments +stuck +ended .* after 7 min: recovered\n`,
+			output("status", current))
+	})
+	t.Run("removed group", func(t *testing.T) {
+		require.Regexp(t, `(?s)no longer exists.*job is stuck.*the group was deleted`, output("explain job", current))
+		require.Contains(t, output("history --group job --since 1d", current), "job is stuck")
+		require.Contains(t, query("explain other", current).stderr, `no group "other"`)
+	})
+	t.Run("older sidecar", func(t *testing.T) {
+		for _, line := range []string{"explain payments", "history", "status"} {
+			require.NotContains(t, output(line, older), "incident", line)
+			require.Contains(t, output(line, older, current), "7 min", line)
+		}
+	})
+}

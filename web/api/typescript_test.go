@@ -24,7 +24,7 @@ func TestTypeScript(t *testing.T) {
 	all := declarations{}
 	for _, v := range []any{
 		Status{}, Timeline{}, Explanation{}, Groups[Summary]{}, TopicList[Topic]{}, OneTopic{}, BrokerList{}, Whatif[Prediction]{}, whatif.Change{}, Error{},
-		Coverage{},
+		Coverage{}, IncidentList{},
 	} {
 		all.typeOf(reflect.TypeOf(v))
 	}

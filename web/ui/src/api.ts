@@ -406,6 +406,16 @@ export interface IncidentImpact {
   repeatedMessages?: number;
 }
 
+export interface IncidentList {
+  incidents: Array<Incident>;
+  missing: Array<Missing>;
+  loading?: Array<Loading>;
+  offsetsPartitions: Array<number>;
+  notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
+  next?: string;
+}
+
 export interface IncidentPhase {
   at: string;
   kind: string;

@@ -10,6 +10,7 @@ import { ask, needsToken, token } from "./server";
 import { Cluster } from "./views/cluster";
 import { Group } from "./views/group";
 import { Groups } from "./views/groups";
+import { Incidents } from "./views/incidents";
 import { Rebalance } from "./views/rebalance";
 import { Sidecars } from "./views/sidecars";
 import { Start } from "./views/start";
@@ -22,6 +23,7 @@ import { shown } from "./words";
 const tabs: Record<string, Record<string, FunctionComponent<{ status: Answer<api.Status> }>>> = {
   Timeline: { "": Start, rebalance: Rebalance },
   Groups: { groups: Groups, group: Group },
+  Incidents: { incidents: Incidents },
   Topics: { topics: Topics, topic: Topic },
   "What if": { whatif: Whatif },
   Cluster: { cluster: Cluster },

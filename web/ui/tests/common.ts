@@ -33,6 +33,7 @@ export const views = {
   rebalance: ["#/rebalance?group=payments&epoch=4", "Racks after"],
   groups: ["#/groups", "6 of 6 groups"],
   group: ["#/group?id=mailer", "Metadata change at that time"],
+  incidents: ["#/incidents", "Newest first"],
   topics: ["#/topics", "orders-eu"],
   topic: ["#/topic?name=orders", "not registered"],
   whatif: ['#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":6}]', "4 will rebalance"],

@@ -5,6 +5,7 @@ import { Answered, Badge, Card, Lines, State, severityTone, Table, Title, TopicL
 import { ask, explain } from "../server";
 import { Timeline } from "../timeline/timeline";
 import { callers, dated, host, named, partitions, shown, spaced, span } from "../words";
+import { IncidentTable } from "./incidents";
 import { LagByPartition, memberLagColumn } from "./lag";
 import { epochText } from "./rebalance";
 
@@ -16,11 +17,11 @@ export function Group() {
     <>
       <Title text={named(id)}>{g && <Standing {...g} />}</Title>
       <Answered answer={answer}>
-        {({ words, rebalance }) => (
+        {({ words, rebalance, incidents }) => (
           <>
             {words.sentence && (
               <p class="sentence">
-                {shown(words.sentence)} {rebalance && <a href={href("rebalance", { group: id, id: rebalance.id })}>Details</a>}
+                {shown(words.sentence)} {rebalance && <a href={href("rebalance", { group: id, id: rebalance.id })}>Rebalance details</a>}
               </p>
             )}
             <Remarks lines={words.remarks} />
@@ -28,6 +29,11 @@ export function Group() {
               {({ lanes: [lane], offsetEvents }) => (
                 <>
                   {g && <Facts g={g} words={words} />}
+                  {incidents && (
+                    <Card title="Incidents">
+                      <IncidentTable incidents={incidents} />
+                    </Card>
+                  )}
                   {g && !g.polled?.membersProblem && <Members {...g} />}
                   {g?.lag?.partitions && <LagByPartition members={g.members} partitions={g.lag.partitions} />}
                   {offsetEvents && <OffsetEvents events={offsetEvents} />}

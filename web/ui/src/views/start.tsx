@@ -11,6 +11,7 @@ import { Timeline } from "../timeline/timeline";
 import { effectOf, pointable, summaryOf } from "../timeline/tip";
 import { clock, count, named, shown, spaced, span } from "../words";
 import { troubles } from "./cluster";
+import { period } from "./incidents";
 
 const few = 4;
 
@@ -31,6 +32,7 @@ export function Start({ status }: { status: Answer<api.Status> }) {
       <Timeline>
         {(timeline, changes) => (
           <div class="cards">
+            <RecentIncidents />
             <TopTriggers changes={changes} partial={lacks(timeline)} />
             <AboutTo />
             <Longest {...timeline} />
@@ -113,6 +115,26 @@ const TopTriggers = ({ changes, partial }: { changes: Change[]; partial: boolean
     second={(c) => `${clock(c.from)} · ${effectOf(c)}`}
   />
 );
+
+/** Shows nothing if there are no incidents, or if the sidecar is too old to record them. */
+function RecentIncidents() {
+  // A page can shrink when the sidecars' records are merged, so request more than are shown.
+  const { value } = useAnswer([], () => ask<api.IncidentList>("incidents", { limit: 3 * few }));
+  return value?.incidents.length ? (
+    <Ranking
+      title="Recent incidents"
+      rows={value.incidents}
+      first={(i) => (
+        <>
+          <Badge tone={severityTone(i.severity)}>{shown(i.severity)}</Badge> <GroupLink id={i.group} />
+        </>
+      )}
+      second={(i) => `${shown(spaced(i.finding.kind))} · ${period(i)}`}
+    >
+      <a href={href("incidents")}>View all incidents</a>
+    </Ranking>
+  ) : null;
+}
 
 function AboutTo() {
   const verdict = "stale,pending";

@@ -123,7 +123,9 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 	}
 	after := &api.Incident{Start: api.Time(start), ID: id}
 	return func(i *api.Incident) bool {
-		wasOpen := i.Ongoing || i.LastSeen >= api.Time(since) || i.End != nil && *i.End >= api.Time(since)
+		// A reconstructed incident was last seen when it was reconstructed, which can be long after its end.
+		wasSeen := i.Ongoing || i.LastSeen >= api.Time(since) && !i.Reconstructed
+		wasOpen := wasSeen || i.End != nil && *i.End >= api.Time(since)
 		isSevere := severity != findings.Critical || i.Severity == string(findings.Critical)
 		return wasOpen && isSevere && (!p.hasAfter || api.CompareIncidents(after, i) < 0)
 	}, nil

@@ -18,7 +18,7 @@ func WithRecentIncident(headline string, clock human.Clock, incidents []Incident
 	var latest *Incident
 	others := -1
 	for at := range incidents {
-		if i := &incidents[at]; i.Severity == string(findings.Critical) && i.End != nil && *i.End >= since {
+		if i := &incidents[at]; i.Severity == string(findings.Critical) && i.HasEnded() && *i.End >= since {
 			if others++; latest == nil || *i.End > *latest.End {
 				latest = i
 			}
@@ -58,7 +58,7 @@ var endReasons = map[incident.Outcome]string{
 // incident that was observed at a single instant.
 func (i *Incident) Lasted() string {
 	until, isBound := i.LastSeen, true
-	if i.End != nil && !i.EndIsBound {
+	if i.HasEnded() && !i.EndIsBound {
 		until, isBound = *i.End, i.StartIsBound
 	}
 	switch {

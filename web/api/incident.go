@@ -40,7 +40,10 @@ type Incident struct {
 	//   - deleted: the group was deleted, or has expired.
 	//   - retired: the consumers have been gone for so long that they are no longer expected.
 	//   - ignored: a group rule now ignores the group.
+	//   - unknown: the problem could not be checked any longer, so it may have continued.
 	Outcome *string `json:"outcome"`
+	// ClosedAt is when the incident was closed, which can be later than its end. It is absent while the incident is open.
+	ClosedAt *Time `json:"closedAt,omitempty"`
 	// LastSeen is when the group was last diagnosed while the incident was open.
 	LastSeen Time `json:"lastSeen"`
 	// Ongoing is true if the incident is open and was seen in the last two minutes. An open incident that is not ongoing
@@ -107,7 +110,7 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 			Partitions: i.Impact.Partitions, WaitingMessages: i.Impact.Waiting, TimeLagMs: i.Impact.TimeLag,
 			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated,
 		},
-		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
+		ClosedAt: timeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
 	}
 	for at, p := range i.Phases {
 		out.Phases[at] = IncidentPhase{At: Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary}
@@ -115,7 +118,13 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 	return out
 }
 
-// record is the inverse of NewIncident.
+// HasEnded reports whether the problem is known to be over. It is false if the incident is open, or if it was closed only
+// because the problem could not be checked any longer.
+func (i *Incident) HasEnded() bool {
+	return i.End != nil && (i.Outcome == nil || *i.Outcome != string(incident.Unknown))
+}
+
+// record is the inverse of NewIncident, for the fields that incident.Merge needs or that clients see.
 func (i *Incident) record() *incident.Incident {
 	f := &i.Finding
 	out := &incident.Incident{
@@ -133,6 +142,9 @@ func (i *Incident) record() *incident.Incident {
 	}
 	if i.End != nil {
 		out.End = int64(*i.End)
+	}
+	if i.ClosedAt != nil {
+		out.ClosedAt = int64(*i.ClosedAt)
 	}
 	if i.Outcome != nil {
 		out.Outcome = incident.Outcome(*i.Outcome)

@@ -13,7 +13,7 @@ import (
 // Sidecars merge incidents in their JSON form, so a field that the conversion drops would be lost in a cluster.
 func TestIncidentRoundTrip(t *testing.T) {
 	record := &incident.Incident{
-		ID: "1", Group: "g", Problem: "progress", Start: 1, StartIsBound: true, SeenAt: 2, End: 3, EndIsBound: true,
+		ID: "1", Group: "g", Problem: "progress", Start: 1, StartIsBound: true, SeenAt: 2, End: 3, ClosedAt: 4, EndIsBound: true,
 		Outcome: incident.Retired, Reconstructed: true, AlertKind: "behind",
 		Peak:   incident.Finding{Kind: "stuck", Severity: "critical", Confidence: "likely", Summary: "s", Evidence: "e", Remedy: "r"},
 		Phases: []incident.Phase{{At: 1, Kind: "behind", Severity: "warning", Summary: "p"}},
@@ -33,9 +33,11 @@ func TestWithRecentIncident(t *testing.T) {
 	}
 	bounded, ignored, open := ended("critical", 100, 110), ended("critical", 100, 110), ended("critical", 100, 120)
 	bounded.EndIsBound, ignored.Outcome, open.End = true, new("ignored"), nil
+	unknown := ended("critical", 100, 110)
+	unknown.Outcome = new("unknown")
 	const prefix = "Fine. A critical incident (stuck) "
 	for want, incidents := range map[string][]Incident{
-		"Fine.": {open, ended("warning", 100, 110), ended("critical", 10, 59)},
+		"Fine.": {open, unknown, ended("warning", 100, 110), ended("critical", 10, 59)},
 		prefix + "occurred at 01:50 UTC (10 min ago).":                                                           {ended("critical", 110, 110)},
 		prefix + "lasted at least 9 min and ended by 01:50 UTC.":                                                 {bounded},
 		prefix + "lasted 10 min and ended at 01:50 UTC (10 min ago) because a group rule now ignores the group.": {ignored},

@@ -283,7 +283,7 @@ func (f *Followed) New(h *History) *History {
 		return f.seen[e.Kind+e.ID]
 	})
 	fresh.Incidents = slices.DeleteFunc(slices.Clone(h.Incidents), func(i api.Incident) bool {
-		state := fmt.Sprint(incidentStartKey(&i), i.Ongoing, i.End != nil)
+		state := fmt.Sprint(incidentStartKey(&i), i.Ongoing, i.HasEnded())
 		now[incidentStartKey(&i)], now[state] = true, true
 		// fresh may omit the offset event, so its text could not detect the repetition.
 		return f.seen[state] || f.seen != nil && h.repeatsOffsetEvent(&i)

@@ -104,7 +104,7 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 		out.add("impact", text)
 	}
 	switch {
-	case i.End != nil:
+	case i.HasEnded():
 		out.add("ended", withAge(t, boundTime(t, *i.End, i.EndIsBound), *i.End)+incidentOutcome(i))
 	case !i.Ongoing:
 		out.add("last seen", withAge(t, t.Format(int64(i.LastSeen)), i.LastSeen)+"; "+endUnknown)
@@ -166,9 +166,9 @@ func (h *History) incidentEvents() (events []Event) {
 			events = append(events, Event{At: i.Start, incident: i})
 		}
 		switch {
-		case i.End != nil && *i.End > i.Start:
+		case i.HasEnded() && *i.End > i.Start:
 			events = append(events, Event{At: *i.End, incident: i, isEnd: true})
-		case i.End == nil && !i.Ongoing:
+		case !i.HasEnded() && !i.Ongoing:
 			events = append(events, Event{At: i.LastSeen, incident: i, isEnd: true})
 		}
 	}
@@ -182,7 +182,7 @@ var offsetEventFindings = []string{"offsetsOscillate", "offsetsRemoved", "offset
 func (h *History) repeatsOffsetEvent(i *api.Incident) bool {
 	return i.Reconstructed && slices.Contains(offsetEventFindings, i.Finding.Kind) &&
 		slices.ContainsFunc(h.OffsetEvents, func(e api.OffsetEvent) bool {
-			return e.Group == i.Group && e.At <= max(i.Start, i.LastSeen) && i.Start <= e.Until
+			return e.Group == i.Group && e.At <= *cmp.Or(i.End, &i.LastSeen) && i.Start <= e.Until
 		})
 }
 
@@ -191,14 +191,14 @@ func incidentLines(t *display.Text, e *Event) {
 	i := e.incident
 	what, detail := "", impactText(&i.Impact)
 	switch {
-	case i.End != nil && *i.End <= i.Start:
+	case i.HasEnded() && *i.End <= i.Start:
 		what, detail = tense(i.StartIsBound, "occurred", "had occurred"), human.Escape(i.Finding.Summary)
 	case !e.isEnd:
 		what, detail = tense(i.StartIsBound, "began", "had begun"), human.Escape(i.Finding.Summary)
 		if i.Ongoing {
 			what += ", and is ongoing"
 		}
-	case i.End == nil:
+	case !i.HasEnded():
 		what = "was last seen; " + endUnknown
 	default:
 		what = tense(i.EndIsBound, "ended", "had ended") + incidentEnding(i)

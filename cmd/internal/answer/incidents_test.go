@@ -36,7 +36,7 @@ func printed(format display.Format, text func(*display.Text)) string {
 }
 
 func TestIncidentsInExplanation(t *testing.T) {
-	changing, unobserved := stall("critical", 20, 27, "recovered"), stall("critical", 5, 10, "")
+	changing, unobserved := stall("critical", 20, 27, "recovered"), stall("critical", 5, 10, "unknown")
 	changing.Impact = api.IncidentImpact{Partitions: 2, WaitingMessages: 4200, TimeLagMs: 420_000}
 	changing.Phases = []api.IncidentPhase{
 		{At: 21 * minute, Kind: "stuck", Severity: "critical", Summary: "g is stuck"},

@@ -77,5 +77,5 @@ why any sidecar is not ready.
 func (a *openSource) endedIncidents(ctx context.Context, since time.Time) []api.Incident {
 	// The status must still be printed while a sidecar is too troubled to list its incidents.
 	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true})
-	return slices.DeleteFunc(all, func(i api.Incident) bool { return i.End == nil })
+	return slices.DeleteFunc(all, func(i api.Incident) bool { return !i.HasEnded() || *i.End < api.Time(since.UnixMilli()) })
 }

@@ -388,6 +388,7 @@ export interface Incident {
   end: string | null;
   endIsBound?: boolean;
   outcome: string | null;
+  closedAt?: string;
   lastSeen: string;
   ongoing: boolean;
   severity: string;

@@ -47,8 +47,8 @@ export const IncidentTable = (p: { incidents: api.Incident[]; withGroup?: boolea
       Start: (i) => bounded(i.start, i.startIsBound),
       End: (i) => (
         <>
-          {i.end ? bounded(i.end, i.endIsBound) : i.ongoing ? <strong>ongoing</strong> : "not observed"}{" "}
-          {!i.ongoing && <small>{i.end ? outcome(i) : `last seen ${dated(i.lastSeen)}`}</small>}
+          {hasEnded(i) ? bounded(i.end, i.endIsBound) : i.ongoing ? <strong>ongoing</strong> : "not observed"}{" "}
+          {!i.ongoing && <small>{hasEnded(i) ? outcome(i) : `last seen ${dated(i.lastSeen)}`}</small>}
         </>
       ),
       Duration: (i) => lasted(i) || "–",
@@ -81,6 +81,9 @@ const Problem = ({ severity, finding, phases, reconstructed }: api.Incident) => 
   </>
 );
 
+/** An incident with an unknown outcome was closed without evidence that the problem is over. */
+const hasEnded = (i: api.Incident): i is api.Incident & { end: string } => i.end !== null && i.outcome !== "unknown";
+
 const bounded = (at: string, isBound?: boolean) => `${dated(at)}${isBound ? " or earlier" : ""}`;
 
 const outcomes = new Map([
@@ -92,7 +95,7 @@ const outcome = (i: api.Incident) => outcomes.get(i.outcome ?? "") ?? shown(i.ou
 
 /** Formats the observed duration, which is a lower bound unless both the start and the end were observed. */
 function lasted(i: api.Incident): string {
-  const end = i.endIsBound ? null : i.end;
+  const end = hasEnded(i) && !i.endIsBound ? i.end : null;
   const ms = Date.parse(end ?? i.lastSeen) - Date.parse(i.start);
   return ms > 0 ? `${end && !i.startIsBound ? "" : "at least "}${span(ms)}` : "";
 }
@@ -100,7 +103,7 @@ function lasted(i: api.Incident): string {
 /** Summarizes in one line when an incident happened. */
 export function period(i: api.Incident): string {
   if (i.ongoing) return `ongoing since ${bounded(i.start, i.startIsBound)}`;
-  if (!i.end) return `last seen ${dated(i.lastSeen)}`;
+  if (!hasEnded(i)) return `last seen ${dated(i.lastSeen)}`;
   return `ended ${bounded(i.end, i.endIsBound)}${lasted(i) && ` after ${lasted(i)}`}`;
 }
 

@@ -51,12 +51,12 @@ func incidentTitle(t *display.Text, i *api.Incident) string {
 func incidentPeriod(t *display.Text, i *api.Incident) string {
 	text := "began " + boundTime(t, i.Start, i.StartIsBound)
 	switch elapsed, lasted := t.Elapsed(int64(i.Start)), i.Lasted(); {
-	case i.Ongoing && elapsed != "" && i.StartIsBound:
-		return text + "   ongoing for at least " + elapsed
-	case i.Ongoing && elapsed != "":
-		return text + "   ongoing for " + elapsed
-	case i.Ongoing:
+	case i.Ongoing && (elapsed == "" || lasted == ""):
 		return text + "   ongoing"
+	case i.Ongoing && i.StartIsBound:
+		return text + "   ongoing for at least " + elapsed
+	case i.Ongoing:
+		return text + "   ongoing for " + elapsed
 	case lasted != "":
 		return text + "   lasted " + lasted
 	}

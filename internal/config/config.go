@@ -99,7 +99,7 @@ func (c *Config) sections() []section {
 		{"kafka", "How to connect to brokers.", c.Kafka.settings()},
 		{"controllers", "How to connect to controllers. Unset values are inherited from `kafka`. A username and its " +
 			"password are inherited only as a pair, as are a certificate and its key.", c.Controllers.settings()},
-		{"groups", "Which groups to follow.", c.Groups.settings()},
+		{"groups", "Which groups to follow, and their labels and objectives: see [group-rules.md](group-rules.md).", c.Groups.settings()},
 		{"offsets", "Where to read the offsets topic, `__consumer_offsets`.", c.Offsets.settings()},
 		{"poll", "Polling, for clusters whose logs cannot be read: see [access-levels.md](access-levels.md). The limits " +
 			"apply unless both logs are configured as sources.", c.Poll.settings()},

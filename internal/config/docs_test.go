@@ -31,7 +31,8 @@ A [client.properties file](secured-clusters.md#use-your-clientproperties) provid
 
 **Validation.** An unknown key, an unknown ` + "`KRAFTSIDE_`" + ` variable or an invalid value makes ` + "`run`" + ` exit with code 2.
 Variables that Kubernetes injects for a Service named kraftside are ignored. With ` + "`--follow-config`" + `, ` + "`run`" + ` reloads the
-file when it changes, and reports errors on ` + "`/readyz`" + ` instead of exiting.
+file when it changes, and reports errors on ` + "`/readyz`" + ` instead of exiting. Changes to
+[group rules](group-rules.md) are always reloaded.
 [` + "`kraftside config check FILE`" + `](commands.md#config-check) prints the effective settings and the source of each.
 
 **Secrets** are files, which are reread for every connection or authentication, so you can rotate them without a restart.

@@ -31,9 +31,13 @@ func (c *Config) text(comment func(key string) string) (string, error) {
 			}
 			parent, name = child(parent, section), rest
 		}
-		n := s.value.node()
-		n.LineComment = comment(s.key)
-		parent.Content = append(parent.Content, textNode(name), n)
+		key, n := textNode(name), s.value.node()
+		if n.Kind == yaml.SequenceNode && n.Style != yaml.FlowStyle {
+			key.LineComment = comment(s.key) // the items are on the following lines
+		} else {
+			n.LineComment = comment(s.key)
+		}
+		parent.Content = append(parent.Content, key, n)
 	}
 	var b bytes.Buffer
 	e := yaml.NewEncoder(&b)

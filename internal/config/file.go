@@ -102,8 +102,14 @@ func (f *file) entry(key string, name, n *yaml.Node) {
 
 func (f *file) value(s *setting, line int, n *yaml.Node) {
 	var items []string
-	switch {
+	switch rules, isRules := s.value.(*ruleList); {
 	case isNull(n):
+		return
+	case isRules && n.Kind != yaml.ScalarNode:
+		for _, p := range rules.parse(n) {
+			f.fail(p.line, "%s: %w", s.key, rulesError{errors.New(p.text)})
+		}
+		f.origins[s.key] = Origin{FromFile, fmt.Sprintf("%s:%d", f.path, line)}
 		return
 	case n.Kind == yaml.ScalarNode:
 		items = split(s.value, n.Value)

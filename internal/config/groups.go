@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -18,10 +19,14 @@ const (
 	ScopeAll   Scope = "all"
 )
 
-// Groups configures which groups a sidecar tracks, and the rate limit for reading their records.
+// Groups configures which groups a sidecar tracks, the rate limit for reading their records, and their rules.
 type Groups struct {
 	Scope             Scope
 	MaxBytesPerSecond Bytes // 0 means no limit
+	Rules             []grouprules.Rule
+	// RulesFile is not a setting. It is the configuration file from which Rules can be reloaded, or empty if there is no
+	// such file or if a flag or an environment variable overrides its rules.
+	RulesFile string
 }
 
 func (g *Groups) settings() []setting {
@@ -32,6 +37,9 @@ func (g *Groups) settings() []setting {
 				"local if there is a local broker, otherwise all"},
 		{"max-bytes-per-second", size(&g.MaxBytesPerSecond),
 			"combined read rate limit for all partitions that are catching up; 0 means no limit"},
+		{"rules", &ruleList{&g.Rules},
+			"YAML or JSON list of rules that give the groups whose ID matches an expression labels, a time lag " +
+				"objective or the ignore flag; changes in the configuration file apply without a restart"},
 	}
 }
 

@@ -149,9 +149,16 @@ func (l *Loader) read(environ []string) (*Config, map[string]Origin, error) {
 		c.Kafka.CommandConfig, k.origins[commandConfigKey] = file, Origin{FromFile, file}
 	case file != "":
 		fileErr = k.loadFile(file)
+		// A pipe cannot be read twice.
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
+			c.Groups.RulesFile = file
+		}
 	}
-	return c, k.origins, errors.Join(fileErr, envErr, k.loadEnvironment(env), k.loadFlags(l.flags),
-		k.loadCommandConfig(&c.Kafka))
+	err := errors.Join(fileErr, envErr, k.loadEnvironment(env), k.loadFlags(l.flags), k.loadCommandConfig(&c.Kafka))
+	if from := k.origins[rulesKey].From; from == FromEnvironment || from == FromFlag {
+		c.Groups.RulesFile = ""
+	}
+	return c, k.origins, err
 }
 
 // keys indexes settings by key.
@@ -226,6 +233,9 @@ func (f *argument) Words() []string {
 
 // shown formats a value on one line, joining list items with commas.
 func shown(v value) string {
+	if rules, isRules := v.(*ruleList); isRules {
+		return rules.line()
+	}
 	n := v.node()
 	if len(n.Content) == 0 {
 		return n.Value

@@ -116,3 +116,8 @@ func combine(rules []*Rule) *Settings {
 	}
 	return s
 }
+
+var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
+
+// IsLabelName reports whether every version of Prometheus and Alertmanager accepts name as a label name.
+func IsLabelName(name string) bool { return labelName.MatchString(name) }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/grouprules"
 )
 
 // configuration returns the configuration that kraftside loads from the environment of container c and from the
@@ -151,4 +153,14 @@ func TestStandalone(t *testing.T) {
 	require.Equal(t, config.SourceQuorum, c.Metadata.Source)
 	require.Equal(t, config.OffsetsKafka, c.Offsets.Source)
 	require.Equal(t, []string{"c:9093"}, c.Metadata.Controllers)
+}
+
+// Helm converts the values to JSON and back, which must not change the group rules.
+func TestGroupRules(t *testing.T) {
+	values := read(t, "chart", "ci", "strimzi-rules-values.yaml")
+	sidecar, _ := injected(t, newPolicy(t, values).admit(t, brokerPod(t, "strimzi")))
+	rules := grouprules.New(configuration(t, values, sidecar).Groups.Rules)
+	require.Equal(t, grouprules.Settings{Labels: map[string]string{"team": "payments", "tier": "1"}, MaxLag: 5 * time.Minute},
+		rules.For("payments-1"))
+	require.Equal(t, grouprules.Settings{Ignore: true}, rules.For("load-test-1"))
 }

@@ -69,6 +69,7 @@ controllers:
 groups:
   scope:
   max-bytes-per-second: 10MiB
+  rules: []
 offsets:
   source: kafka
   dirs: []

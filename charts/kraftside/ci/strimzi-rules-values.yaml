@@ -1,0 +1,12 @@
+# Strimzi, with labels, a time lag objective and ignored groups.
+cluster: prod
+injection: {enabled: true}
+peers: {tokenSecret: prod-token}
+config:
+  groups:
+    rules:
+      - match: '^payments-\d+$'
+        labels: {team: payments, tier: 1}
+        max-lag: 5m
+      - {match: ^load-test-, ignore: true, max-lag: 0}
+image: {repository: registry.example.com/kraftside}

@@ -26,6 +26,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/lag"
@@ -63,6 +64,8 @@ type Options struct {
 	LagSeries LagSeries
 	// Commits returns a group's committed offsets. If it is nil, findings that depend on commits are not counted.
 	Commits findings.Commits
+	// GroupRules returns the rules in groups.rules. Both the function and its result may be nil.
+	GroupRules func() *grouprules.List
 	// Exporter returns the rebalance exporter, or nil if export is disabled. The function itself may be nil.
 	Exporter func() *Exporter
 	// AdminConnections returns the number of Kafka clients connected to the Admin API endpoint. It is nil if the
@@ -97,6 +100,9 @@ func NewMeter(o Options) (*Meter, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.GroupRules == nil {
+		o.GroupRules = func() *grouprules.List { return nil }
+	}
 	if o.Health == nil {
 		o.Health = new(health.Cache)
 	}
@@ -121,7 +127,7 @@ const maxScrapes = 4
 // Handler serves the metrics in the OpenMetrics format if the client accepts it, and otherwise in the Prometheus
 // format.
 func (m *Meter) Handler() http.Handler {
-	return m.withPartitions(promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
+	return m.withStreams(promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
 		EnableOpenMetrics: true, MaxRequestsInFlight: maxScrapes, Timeout: 10 * time.Second,
 	}))
 }

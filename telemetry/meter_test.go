@@ -105,6 +105,7 @@ func allFamilies(t *testing.T, cluster string) map[string]*dto.MetricFamily {
 	for _, series := range []LagSeries{nativeSeries(100), exporterSeries(100)} {
 		streaming := threeBrokersMeter(t, kafka.NoNode, series, map[string]int{"a": 1})
 		streaming.o.ClusterName = cluster
+		labelGroups(streaming, map[string]string{"team": "a"})
 		for name, family := range families(t, streaming) {
 			if streamedLine.MatchString(name + "\n") {
 				all[name] = family
@@ -192,7 +193,7 @@ func TestDocument(t *testing.T) {
 			rows = append(rows, row(name, family)+"\n")
 		}
 	}
-	streamed := []gauge{partitionLag, partitionTimeLag, partitionCommitted, omittedPairs, omittedPartitions}
+	streamed := []gauge{partitionLag, partitionTimeLag, partitionCommitted, omittedPairs, omittedPartitions, groupInfo}
 	require.Len(t, rows, len(observed)+len(counted)+len(timed)+len(streamed))
 	slices.Sort(rows)
 	file := filepath.Join("..", "docs", "metrics.md")

@@ -15,9 +15,9 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// streamer serves the registry's metrics, followed by the per-partition series. The registry would allocate and sort
-// every sample, so these series are formatted straight into the response. They are copied first, so no lock is held
-// while the client reads.
+// streamer serves the registry's metrics, followed by the group labels and the per-partition series. The registry would
+// allocate and sort every sample, so these series are formatted straight into the response. They are copied first, so
+// no lock is held while the client reads.
 type streamer struct {
 	meter    *Meter
 	registry http.Handler
@@ -26,11 +26,8 @@ type streamer struct {
 	idle atomic.Pointer[scrapeBuffers]
 }
 
-// withPartitions adds the per-partition series to the responses of the registry's handler, if they are enabled.
-func (m *Meter) withPartitions(registry http.Handler) http.Handler {
-	if !m.o.LagSeries.Partitions {
-		return registry
-	}
+// withStreams adds the streamed series to the responses of the registry's handler.
+func (m *Meter) withStreams(registry http.Handler) http.Handler {
 	return &streamer{meter: m, registry: registry, scrapes: make(chan struct{}, maxScrapes)}
 }
 
@@ -39,6 +36,7 @@ type scrapeBuffers struct {
 	registry bufferedResponse
 	groups   groupSeries
 	topics   topicSeries
+	labels   labelSeries
 	out      seriesWriter
 	gzip     *gzip.Writer
 }
@@ -47,6 +45,12 @@ type scrapeBuffers struct {
 const openMetricsEnd = "# EOF\n"
 
 func (s *streamer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	o := &s.meter.o
+	rules := o.GroupRules()
+	if !o.LagSeries.Partitions && rules == nil {
+		s.registry.ServeHTTP(w, r)
+		return
+	}
 	select {
 	case s.scrapes <- struct{}{}:
 		defer func() { <-s.scrapes }()
@@ -67,13 +71,15 @@ func (s *streamer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = b.registry.WriteTo(w) // a write fails only if the client is gone
 		return
 	}
-	o := &s.meter.o
 	// After a panic the response has only the registry's metrics. The next scrape reports the panic.
 	failed := o.Guard.Run(fault.Subject{Component: fault.Request, Name: "a metrics scrape"}, func() {
 		v := o.View().Known()
-		fresh := v.Freshness(o.Now())
-		b.groups.collect(o, v, fresh)
-		b.topics.collect(&o.LagSeries, v, fresh)
+		b.labels.collect(rules, v)
+		if o.LagSeries.Partitions {
+			fresh := v.Freshness(o.Now())
+			b.groups.collect(o, v, fresh)
+			b.topics.collect(&o.LagSeries, v, fresh)
+		}
 	})
 
 	to := io.Writer(w)
@@ -90,6 +96,9 @@ func (s *streamer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.out.reset(to, o.ClusterName, r.URL.Query()["name[]"])
 	b.out.buf = append(b.out.buf, text...)
 	if failed == nil {
+		b.labels.write(&b.out)
+	}
+	if failed == nil && o.LagSeries.Partitions {
 		b.groups.write(&b.out)
 		b.topics.write(&b.out)
 	}

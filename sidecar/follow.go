@@ -89,7 +89,11 @@ func (w *follower) load() (*config.Config, string, error) {
 	if err := c.Readable(); err != nil { // a Secret may appear after the configuration that refers to its files
 		return nil, "", err
 	}
-	fingerprint, err := c.Fingerprint()
+	fixed := *c
+	if c.Groups.RulesFile != "" {
+		fixed.Groups.Rules = nil // the running sidecar reloads them
+	}
+	fingerprint, err := fixed.Fingerprint()
 	return c, fingerprint, err
 }
 
@@ -158,9 +162,9 @@ func (w *follower) run(ctx context.Context, s *Sidecar, fingerprint string) (nex
 		case <-ticker.C:
 		}
 		switch next, nextFingerprint, err := w.successor(s, fingerprint); {
-		case err != nil:
+		case err != nil && !config.OnlyRulesInvalid(err):
 			w.note(unusable, err)
-		case next == nil:
+		case next == nil: // the sidecar warns about invalid rules, and stays ready
 			w.problem.Store(nil)
 		default:
 			w.log.Info("configuration changed, restarting")

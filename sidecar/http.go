@@ -38,6 +38,7 @@ func (s *Sidecar) newServer() (*server, error) {
 		BrokerApplied:  s.brokerApplied,
 		Health:         &s.health,
 		Guard:          s.guard,
+		GroupRules:     s.groupRules,
 		Access: web.Access{
 			TokenFile:        h.TokenFile,
 			TLS:              tlsFiles(h),
@@ -54,7 +55,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
 		return s.pipeline.ServeBackfill(broker, request, now)
 	}
-	o.Metrics, o.Reasons, o.Warnings = s.meter.Handler(), s.reasons, restartWarnings
+	o.Metrics, o.Reasons, o.Warnings = s.meter.Handler(), s.reasons, s.warnings
 	if s.config.Store.Dir != "" {
 		o.Store = s.storeStatus
 	}
@@ -84,6 +85,7 @@ func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 		Ready:         func() bool { return s.server.handler.Ready() },
 		Lag:           s.Lag,
 		Commits:       s.commits,
+		GroupRules:    s.groupRules,
 		LagSeries:     s.lagSeries(),
 		SlowAfter:     s.config.Telemetry.SlowAfter,
 		Exporter:      func() *telemetry.Exporter { return s.exporter },

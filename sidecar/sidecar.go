@@ -53,6 +53,7 @@ type Sidecar struct {
 	lag      *lag.Tracker // nil if lag tracking is disabled
 	ends     ends
 	health   health.Cache // for status and metrics
+	rules    *liveRules
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]
@@ -129,6 +130,7 @@ func (s *Sidecar) run(ctx context.Context) error {
 			return err
 		}
 		again.extraReasons, again.follows, again.reopened = s.extraReasons, s.follows, errors.Is(ended, errReadable)
+		again.rules = s.rules // s.config has the rules from startup
 		s = again
 	}
 }
@@ -154,6 +156,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
 		backfilled: make(chan struct{}), sourcesChosen: make(chan struct{}), guard: fault.NewGuard(log),
 	}
+	s.rules = newLiveRules(&c.Groups)
 	s.source.Store(new(string))
 	s.applied.Store(-1)
 	s.clusterID.Store(&clusterID)

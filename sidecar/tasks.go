@@ -43,6 +43,7 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"the history backfill":           s.backfill,
 		"the suspension check":           s.suspension.watch,
 		"the bootstrap fallback":         s.fallBackToStoredBrokers,
+		"the group rules check":          s.watchRules,
 		"the lag loop":                   s.trackLag,
 		"the cluster id check":           restartOnError(s.identify),
 		"the access level check":         restartOnError(s.watchAccess),

@@ -22,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
@@ -60,6 +61,8 @@ type Options struct {
 	Lag func() *lag.Tracker
 	// Commits returns a group's committed offsets. If it is nil, diagnoses report commits as unchecked.
 	Commits findings.Commits
+	// GroupRules returns the rules in groups.rules. Both the function and its result may be nil.
+	GroupRules func() *grouprules.List
 	// Ends serves peers' requests about the partitions that the local broker leads. It may be nil.
 	Ends lag.Source
 	// Backfill is pipeline.Pipeline.ServeBackfill. It may be nil.
@@ -126,6 +129,9 @@ func New(o Options) (*Server, error) {
 	}
 	if o.Lag == nil {
 		o.Lag = func() *lag.Tracker { return nil }
+	}
+	if o.GroupRules == nil {
+		o.GroupRules = func() *grouprules.List { return nil }
 	}
 	if o.Events == nil {
 		o.Events = NewEvents()

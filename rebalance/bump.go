@@ -438,6 +438,7 @@ func (e *Explainer) conclude(b *bump, s *settlement) {
 	for n := range s.timeouts {
 		t.backdate(i, &s.timeouts[n])
 	}
+	t.dropRest(i)
 	n := t.edit(t.rebalances[i])
 	n.Settled, n.Causes = true, s.causes
 	n.ReadSince = max(n.ReadSince, e.past.Oldest().Provenance().AppendTime)

@@ -47,7 +47,8 @@ func (x *extractor) pauses() {
 	if !n.PausesKnown || x.b.Fresh {
 		return
 	}
-	if last := x.track.current(); last != nil && last.Type == n.Type && last.Epoch == n.PreviousEpoch {
+	if last := x.track.current(); last != nil && last.Type == n.Type && last.Epoch == n.PreviousEpoch &&
+		last.emptyFor(n) <= longestRestart {
 		n.Pauses = last.Unended()
 	}
 	if n.Type == groups.Classic {

@@ -41,6 +41,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 	if g, ok := v.Group(id); ok && v.Answers(g) {
 		one := api.NewSingleGroup(v, g)
 		one.SetNotCurrent(reasons)
+		s.addSettings(one)
 		checker := s.checker(v)
 		if one.SetLag(checker.Lag(g)); one.Lag != nil {
 			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))

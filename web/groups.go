@@ -3,8 +3,10 @@ package web
 import (
 	"net/http"
 	"net/url"
+	"strconv"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -24,15 +26,21 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	checker := s.pageChecker()
-	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
-		if !filter.Selects(g) {
-			return nil, api.ReadAt{}
-		}
-		one := api.NewSummary(v, g, checker(v).Lag(g))
-		one.Problem = api.NewDiagnosis(checker(v).Check(g)).Problem()
-		return one, one.ReadAt
-	})
+	return s.pageOfSelected(w, r, q, filter,
+		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis) (any, api.ReadAt) {
+			one, settings := api.NewSummary(v, g, l), s.o.GroupRules().For(g.ID)
+			one.Labels, one.Ignored, one.Problem = settings.Labels, settings.Ignore, d.Problem()
+			for i := range d.Findings {
+				one.FindingKinds = append(one.FindingKinds, d.Findings[i].Kind)
+			}
+			return one, one.ReadAt
+		})
+}
+
+// addSettings adds what groups.rules says about g.
+func (s *Server) addSettings(g *api.Group) {
+	settings := s.o.GroupRules().For(g.Group)
+	g.Labels, g.MaxLagMs, g.Ignored = settings.Labels, settings.MaxLag.Milliseconds(), settings.Ignore
 }
 
 // pageChecker returns a function that returns one checker for the groups of a page, which all come from the same view.
@@ -78,39 +86,89 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
+	return s.pageOfSelected(w, r, q, filter,
+		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis) (any, api.ReadAt) {
+			one := api.NewGroup(v, g)
+			one.Lag, one.Diagnosis = api.NewGroupLag(l), d
+			s.addSettings(one)
+			return one, one.ReadAt
+		})
+}
+
+// pageOfSelected is like pageOfGroups, but describes only the groups that match the filter and the selector in q.
+func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter,
+	describe func(*pipeline.View, *pipeline.Group, *lag.Group, *api.Diagnosis) (any, api.ReadAt),
+) error {
+	selector, err := parseSelector(q)
+	if err != nil {
+		return err
+	}
 	checker := s.pageChecker()
-	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+	return s.writePage(w, r, q, selector, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !filter.Selects(g) {
 			return nil, api.ReadAt{}
 		}
-		one := api.NewGroup(v, g)
-		one.Lag, one.Diagnosis = api.NewGroupLag(checker(v).Lag(g)), api.NewDiagnosis(checker(v).Check(g))
-		return one, one.ReadAt
+		d := api.NewDiagnosis(checker(v).Check(g))
+		if !selector.Selects(s.o.GroupRules().For(g.ID).Labels, d) {
+			return nil, api.ReadAt{}
+		}
+		return describe(v, g, checker(v).Lag(g), d)
 	})
 }
 
 // pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
 func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
-	p, err := parsePage(q)
+	return s.writePage(w, r, q, nil, describe)
+}
+
+// writePage is like pageOfGroups, but applies the selector, which may be nil, to the groups of the peers.
+func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values, selector *api.Selector,
+	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
+) error {
+	requested, err := parsePage(q)
 	if err != nil {
 		return err
 	}
+	for p := requested; ; {
+		merged, err := s.mergePage(r, q, p, selector, describe)
+		if err != nil {
+			return err
+		}
+		examined := merged.nextToken()
+		if merged.dropRejected(requested.limit); len(merged.groups) > 0 || !merged.more {
+			writeJSON(w, http.StatusOK, merged.encoded())
+			return nil
+		}
+		// Clients reject an empty page that is not the last, so continue after the rejected groups, in larger steps.
+		q.Set("after", examined)
+		q.Set("limit", strconv.Itoa(maxLimit))
+		if p, err = parsePage(q); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *Server) mergePage(r *http.Request, q url.Values, p page, selector *api.Selector,
+	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
+) (*groupList, error) {
 	v := viewOf(r)
 	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, p.bytes)
 	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) { return describe(v, g) })
 	if err != nil {
-		return err
+		return nil, err
 	}
 	own.Completeness = api.NewCompleteness(v, s.o.Now())
 	parts := []*groupList{own}
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part, err := parseGroups(a, p)
+		if err == nil {
+			err = part.reselect(selector, a.peer)
+		}
 		if err != nil {
 			return nil, err
 		}
 		parts = append(parts, part)
 		return part.OffsetsPartitions, nil
 	})
-	writeJSON(w, http.StatusOK, roles.page(parts, p))
-	return nil
+	return roles.merge(parts, p), nil
 }

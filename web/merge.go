@@ -23,6 +23,8 @@ type encodedGroup struct {
 	id   string
 	at   api.ReadAt
 	json json.RawMessage
+	// rejected is set if a peer listed the group although the request does not select it.
+	rejected bool
 }
 
 // ownGroups returns up to a page of the groups that v is responsible for. describe returns the response value for a
@@ -93,6 +95,10 @@ func parseGroup(raw []byte) (encodedGroup, error) {
 
 // page merges the parts of a page of groups, without the groups of superseded sidecars.
 func (o *outcome) page(parts []*groupList, p page) api.Groups[json.RawMessage] {
+	return o.merge(parts, p).encoded()
+}
+
+func (o *outcome) merge(parts []*groupList, p page) *groupList {
 	for _, part := range parts {
 		if o.Superseded(part.broker) {
 			part.groups, part.more = nil, false
@@ -100,7 +106,7 @@ func (o *outcome) page(parts []*groupList, p page) api.Groups[json.RawMessage] {
 	}
 	merged := mergeGroups(parts, p)
 	o.complete(&merged.Completeness)
-	return merged.encoded()
+	return merged
 }
 
 // mergeGroups merges the sidecars' lists of groups into one page. The page ends as soon as a truncated list runs out,
@@ -159,8 +165,14 @@ func (l *groupList) encoded() api.Groups[json.RawMessage] {
 	for _, g := range l.groups {
 		out.Groups = append(out.Groups, g.json)
 	}
-	if l.more {
-		out.Next = newToken(l.groups[len(l.groups)-1].id)
-	}
+	out.Next = l.nextToken()
 	return out
+}
+
+// nextToken returns the token of the next page, or "" if this page is the last.
+func (l *groupList) nextToken() string {
+	if !l.more {
+		return ""
+	}
+	return newToken(l.groups[len(l.groups)-1].id)
 }

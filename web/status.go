@@ -81,6 +81,11 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		RecentChanges:  api.NewRecentChanges(v),
 		Version:        s.o.Version,
 	}
+	if a := out.Attention; a != nil {
+		for i := range a.Groups {
+			a.Groups[i].Labels = s.o.GroupRules().For(a.Groups[i].Group).Labels
+		}
+	}
 	if s.o.Lag() != nil {
 		out.Lag = api.SummarizeLag(checker.Lags())
 	}

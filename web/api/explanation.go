@@ -32,7 +32,7 @@ type Explanation struct {
 
 // Words holds the human-readable text of an Explanation. The wording may change between kraftside versions.
 type Words struct {
-	// Sentence is the headline of the explain command, in a few sentences. It is empty if there is nothing to report.
+	// Sentence is the headline of the explain command. It is empty if there is nothing to report.
 	Sentence string `json:"sentence"`
 	// Cost holds the lines about the cost of the rebalance.
 	Cost []string `json:"cost"`

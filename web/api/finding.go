@@ -1,11 +1,7 @@
 package api
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/pipeline"
 )
 
 // Diagnosis is the result of checking a group. The group is healthy only if Unchecked is empty and every finding has the
@@ -93,54 +89,4 @@ func (d *Diagnosis) Problem() *Finding {
 		return nil
 	}
 	return &d.Findings[0]
-}
-
-// Attention summarizes the groups that have a critical finding or a warning.
-type Attention struct {
-	// Count is the number of such groups.
-	Count int `json:"count"`
-	// Groups lists up to 10 of them, most severe first.
-	Groups []GroupFinding `json:"groups"`
-}
-
-// GroupFinding is a group with its most severe finding.
-type GroupFinding struct {
-	// Group is the group ID.
-	Group string `json:"group"`
-	Finding
-}
-
-const maxAttention = 10
-
-// NewAttention checks the groups that v is responsible for. It returns nil if none needs attention.
-func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
-	var all []GroupFinding
-	for g := range v.GroupsFrom("") {
-		if !v.Answers(g) {
-			continue
-		}
-		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != findings.Info {
-			all = append(all, GroupFinding{g.ID, newFinding(&found[0])})
-		}
-	}
-	if len(all) == 0 {
-		return nil
-	}
-	return &Attention{Count: len(all), Groups: mostSevere(all)}
-}
-
-func mostSevere(all []GroupFinding) []GroupFinding {
-	slices.SortFunc(all, func(a, b GroupFinding) int {
-		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)), cmp.Compare(a.Group, b.Group))
-	})
-	all = dedupeGroups(all, func(g GroupFinding) string { return g.Group })
-	return all[:min(len(all), maxAttention)]
-}
-
-// joinAttention merges the summaries of two sidecars, either of which may be nil. counts combines two group counts.
-func joinAttention(a, b *Attention, counts func(a, b int) int) *Attention {
-	if a == nil || b == nil {
-		return cmp.Or(a, b)
-	}
-	return &Attention{Count: counts(a.Count, b.Count), Groups: mostSevere(slices.Concat(a.Groups, b.Groups))}
 }

@@ -11,6 +11,12 @@ import (
 type Group struct {
 	// Group is the group ID.
 	Group string `json:"group"`
+	// Labels holds the labels that groups.rules gives the group. It is absent if there are none.
+	Labels map[string]string `json:"labels,omitempty"`
+	// MaxLagMs is the time lag objective that groups.rules gives the group. It is absent if there is none.
+	MaxLagMs int64 `json:"maxLagMs,omitempty"`
+	// Ignored is true if groups.rules says to ignore the group. All of its findings then have the severity "info".
+	Ignored bool `json:"ignored,omitempty"`
 	// Type is the group type.
 	Type string `json:"type"`
 	// State is the group state, under Kafka's name.

@@ -89,6 +89,10 @@ var (
 		listParameter("type", Types(), "Include only groups of these types."),
 		listParameter("state", States(), "Include only groups in one of these states."),
 		matchParameter("group ID"),
+		listParameter("severity", Severities(), "Include only groups whose most severe finding has one of these severities."),
+		listParameter("kind", FindingKinds(), "Include only groups that have a finding of one of these kinds."),
+		stringParameter("label", "Include only groups with these comma-separated labels, each written as NAME=VALUE. "+
+			"A repeated name accepts any of its values, and an empty value selects the groups without that label."),
 	}
 )
 

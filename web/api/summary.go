@@ -11,6 +11,10 @@ import (
 type Summary struct {
 	// Group is the group ID.
 	Group string `json:"group"`
+	// Labels is the same as [Group.Labels].
+	Labels map[string]string `json:"labels,omitempty"`
+	// Ignored is the same as [Group.Ignored].
+	Ignored bool `json:"ignored,omitempty"`
 	// Type is the group type.
 	Type string `json:"type"`
 	// ProtocolType is the protocol type of a classic group.
@@ -29,6 +33,8 @@ type Summary struct {
 	OutdatedTopics []string `json:"outdatedTopics,omitempty"`
 	// Problem is the group's most severe finding. It is absent if the group has no critical finding or warning.
 	Problem *Finding `json:"problem,omitempty"`
+	// FindingKinds lists the kind of each of the group's findings, most severe first. It is absent if there are none.
+	FindingKinds []string `json:"findingKinds,omitempty"`
 	// Lag is the group's total consumer lag. It is absent if the group has no committed offsets, or if the sidecar does
 	// not report lag.
 	Lag *GroupLag `json:"lag,omitempty"`

@@ -16,7 +16,7 @@ type Advice struct {
 	Rebalances int          `json:"rebalances"`
 	Groups     int          `json:"groups"`
 	Remedies   []api.Remedy `json:"remedies"` // highest cost first
-	// Findings lists current problems: all of them for one group, and otherwise the worst of up to 10 groups.
+	// Findings lists current problems: all of them for one group, and otherwise the worst of each group that status lists.
 	Findings []api.GroupFinding `json:"findings,omitempty"`
 	// Polled is true if some of the groups are polled, so that most remedies could not be checked.
 	Polled bool `json:"polled,omitempty"`

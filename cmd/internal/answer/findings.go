@@ -1,7 +1,9 @@
 package answer
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
@@ -39,8 +41,8 @@ func findingText(t *display.Text, f *api.Finding) {
 	t.Printf("\n")
 }
 
-// addProblems adds a column with each group's most severe finding, if any group has a problem. It comes last, so that
-// the other columns keep their positions for scripts.
+// addProblems adds a column with each group's most severe finding, if any group has a problem. It follows the fixed
+// columns, so that they keep their positions for scripts.
 func (a *Groups) addProblems(t *display.Text, rows [][]string) {
 	if !slices.ContainsFunc(a.Groups, func(g api.Group) bool { return g.Diagnosis.Problem() != nil }) {
 		return
@@ -61,14 +63,49 @@ func (a *Status) attention(t *display.Text) {
 		return
 	}
 	t.Printf("\n%s\n", t.Yellow(human.Plural(a.Attention.Count, "group needs attention", "groups need attention")))
-	shown := a.Attention.Groups[:min(len(a.Attention.Groups), human.MaxListed)]
+	// Critical groups come first, and are all shown.
+	all := a.Attention.Groups
+	critical := slices.IndexFunc(all, func(g api.GroupFinding) bool { return g.Severity != "critical" })
+	shown := all
+	if critical >= 0 {
+		shown = all[:min(len(all), max(critical, human.MaxListed))]
+	}
 	var rows [][]string
 	for i := range shown {
 		f := &shown[i].Finding
-		rows = append(rows, []string{bySeverity(t, human.Name(f.Severity), f), human.Escape(f.Summary)})
+		text := human.Escape(f.Summary)
+		if len(shown[i].Labels) > 0 {
+			text += " " + t.Dim("["+labelsText(shown[i].Labels)+"]")
+		}
+		rows = append(rows, []string{bySeverity(t, human.Name(f.Severity), f), text})
 	}
 	t.Fit("  ", rows)
-	if more := a.Attention.Count - len(shown); more > 0 {
-		t.Printf("  and %d more\n", more)
+	if a.Attention.Count > len(shown) {
+		t.Printf("  %s\n", unlistedText(a.Attention, len(shown)))
 	}
+}
+
+// unlistedText counts the groups that need attention after the first listed ones, and says how to list them.
+func unlistedText(a *api.Attention, listed int) string {
+	critical, warning := a.Unlisted(listed)
+	more := a.Count - listed
+	var counts, severities []string
+	if critical > 0 {
+		counts = append(counts, fmt.Sprintf("%d critical", critical))
+	}
+	if warning > 0 {
+		counts = append(counts, human.Count(warning, "warning"))
+	}
+	unknown := more - critical - warning // from sidecars of an earlier release
+	if unknown > 0 {
+		counts = append(counts, fmt.Sprintf("%d of unknown severity", unknown))
+	}
+	if critical > 0 || unknown > 0 {
+		severities = append(severities, "critical")
+	}
+	if warning > 0 || unknown > 0 {
+		severities = append(severities, "warning")
+	}
+	return fmt.Sprintf("and %d more (%s); to list them, run kraftside groups --severity %s", more,
+		strings.Join(counts, ", "), strings.Join(severities, ","))
 }

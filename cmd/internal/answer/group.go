@@ -31,7 +31,7 @@ func (a *Groups) details(t *display.Text, g *api.Group) {
 // facts returns the table rows that describe g, which are printed between its heading and its members.
 func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 	lines := g.Describe(t)
-	out := findingRows(lines.Findings)
+	out := append(ruleRows(g), findingRows(lines.Findings)...)
 	add := out.add
 	add("lag", lines.Lag...)
 	add("hash", hashLines(g)...)

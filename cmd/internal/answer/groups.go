@@ -35,6 +35,7 @@ func (a *Groups) Text(t *display.Text) {
 		a.addLag(t, rows)
 	}
 	a.addProblems(t, rows)
+	a.addLabels(t, rows)
 	t.Fit("", rows)
 }
 

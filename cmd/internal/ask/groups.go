@@ -3,23 +3,38 @@ package ask
 import (
 	"context"
 	"net/url"
+	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Query filters groups. Each field uses the syntax of api.ParseFilter, and an empty field matches all groups.
-type Query struct{ Verdict, Type, State, Match string }
+// Query filters groups. Each field uses the syntax of api.ParseFilter or api.ParseSelector, and an empty field matches
+// all groups.
+type Query struct{ Verdict, Type, State, Match, Severity, Kind, Label string }
 
 // Groups returns the groups that match q, sorted by ID. All pages are fetched, so the result's Next field is not set.
 func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], error) {
+	selector, err := api.ParseSelector(q.Severity, q.Kind, q.Label)
+	if err != nil {
+		return nil, err
+	}
 	selected := url.Values{}
-	for name, value := range map[string]string{"verdict": q.Verdict, "type": q.Type, "state": q.State, "match": q.Match} {
+	for name, value := range map[string]string{
+		"verdict": q.Verdict, "type": q.Type, "state": q.State, "match": q.Match,
+		"severity": q.Severity, "kind": q.Kind, "label": q.Label,
+	} {
 		if value != "" {
 			selected.Set(name, value)
 		}
 	}
-	return c.groups(ctx, "/groups", selected)
+	list, err := c.groups(ctx, "/groups", selected)
+	if err != nil {
+		return nil, err
+	}
+	// A server of an earlier release ignores the selector.
+	list.Groups = slices.DeleteFunc(list.Groups, func(g api.Group) bool { return !selector.Selects(g.Labels, g.Diagnosis) })
+	return list, nil
 }
 
 // Verify returns the groups whose hash verdict is neither "match" nor "none", sorted by ID. The result's Next field is

@@ -24,7 +24,10 @@ import (
 
 // lists maps the value placeholder of each flag that takes a comma-separated list to the items that the list may
 // contain.
-var lists = map[string][]string{"VERDICTS": api.Verdicts(), "TYPES": api.Types(), "STATES": api.States()}
+var lists = map[string][]string{
+	"VERDICTS": api.Verdicts(), "TYPES": api.Types(), "STATES": api.States(), "SEVERITIES": api.Severities(),
+	"KINDS": api.FindingKinds(),
+}
 
 // completeFlags registers completion for the flags of c and its subcommands.
 func completeFlags(c *cobra.Command) {

@@ -19,6 +19,7 @@ func groupsCommand(out *display.Output) *cobra.Command {
 	var q ask.Query
 	var scheme *string
 	var order string
+	var severities, kinds, labels []string
 	c := &cobra.Command{
 		Use:     "groups [GROUP]",
 		GroupID: live,
@@ -32,17 +33,25 @@ Consumer lag is the age of the oldest message that the group has not committed; 
 a GROUP, it shows the lag of each partition and whether the group is catching up. Lag requires a running sidecar and
 is not available from files.
 
+A group must match every filter. --severity selects by a group's most severe finding, and --kind by any of its findings.
+Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE_GROUPS_RULES.
+
 ` + sourceHelp,
 		Example: `  kraftside groups --sort lag
   kraftside groups --verdict stale,drift
+  kraftside groups --severity critical,warning --label team=payments
   kraftside groups payments --server http://broker-1:9464`,
 		Args: takes(0, 1, "specify at most one group"),
 		RunE: func(c *cobra.Command, args []string) error {
+			q.Severity, q.Kind, q.Label = strings.Join(severities, ","), strings.Join(kinds, ","), strings.Join(labels, ",")
 			if len(args) == 1 && q != (ask.Query{}) {
-				return cli.Errorf(cli.BadUsage, "groups: --verdict, --type, --state and --match filter the list and "+
-					"cannot be combined with a group ID")
+				return cli.Errorf(cli.BadUsage, "groups: --verdict, --type, --state, --match, --severity, --kind and "+
+					"--label filter the list and cannot be combined with a group ID")
 			}
 			if _, err := api.ParseFilter(q.Verdict, q.Type, q.State, q.Match); err != nil {
+				return cli.Errorf(cli.BadUsage, "groups: --%w", err)
+			}
+			if _, err := api.ParseSelector(q.Severity, q.Kind, q.Label); err != nil {
 				return cli.Errorf(cli.BadUsage, "groups: --%w", err)
 			}
 			byLag := strings.EqualFold(order, "lag")
@@ -80,6 +89,10 @@ is not available from files.
 	f.StringVar(&q.Type, "type", "", "filter by these group `TYPES`: classic, consumer, share, streams")
 	f.StringVar(&q.State, "state", "", "filter by these group `STATES`, such as Stable or Empty")
 	f.StringVar(&q.Match, "match", "", "filter by a `REGEX` (RE2) that matches any part of the group ID")
+	f.StringArrayVar(&severities, "severity", nil, "filter by these `SEVERITIES`: critical, warning, info")
+	f.StringArrayVar(&kinds, "kind", nil, "filter by these `KINDS` of findings, such as stuck or crashLoop")
+	f.StringArrayVar(&labels, "label", nil,
+		"filter by the label `NAME=VALUE`; can be repeated, and an empty value selects groups without the label")
 	f.StringVar(&order, "sort", "name",
 		"sort `ORDER` for groups, or for one group's partitions: name, or lag (highest first)")
 	_ = c.RegisterFlagCompletionFunc("sort",

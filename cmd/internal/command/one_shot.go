@@ -27,8 +27,8 @@ func (o *oneShotFlags) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.commandConfig, "command-config", "", "client properties `FILE` for --bootstrap-server")
 }
 
-// config returns the configuration for reading the cluster. It ignores the environment variables that do not concern
-// the connection, because they may be meant for a sidecar on the same host.
+// config returns the configuration for reading the cluster. It ignores the environment variables that concern neither
+// the connection nor the group rules, because they may be meant for a sidecar on the same host.
 func (o *oneShotFlags) config() (*config.Config, error) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	settings := config.NewLoader(flags)
@@ -42,7 +42,8 @@ func (o *oneShotFlags) config() (*config.Config, error) {
 		return nil, err
 	}
 	return settings.Load(slices.DeleteFunc(os.Environ(), func(variable string) bool {
-		return !strings.HasPrefix(variable, "KRAFTSIDE_KAFKA_") && !strings.HasPrefix(variable, "KRAFTSIDE_POLL_")
+		return !strings.HasPrefix(variable, "KRAFTSIDE_KAFKA_") && !strings.HasPrefix(variable, "KRAFTSIDE_POLL_") &&
+			!strings.HasPrefix(variable, "KRAFTSIDE_GROUPS_RULES=")
 	}))
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,7 +14,9 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	files "github.com/kraftside/kraftside/cmd/internal/offline"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -92,6 +95,11 @@ func (s *source) open(out *display.Output) (*openSource, error) {
 					s.command.Name(), flag)
 			}
 		}
+		rules, err := config.RulesFromEnvironment(os.Getenv)
+		if err != nil {
+			return nil, cli.Errorf(cli.BadUsage, "%s: %w", s.command.Name(), err)
+		}
+		s.dirs.Rules = grouprules.New(rules)
 		f, err := files.Open(s.command.Context(), s.dirs, programVersion(), out)
 		if err != nil {
 			return nil, err

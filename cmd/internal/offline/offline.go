@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -29,6 +30,8 @@ type Dirs struct {
 	// Offsets are __consumer_offsets-N directories, or log directories that contain them. If a partition has several
 	// replicas, the most up-to-date one is read.
 	Offsets []string
+	// Rules applies to the groups in the files. It may be nil.
+	Rules *grouprules.List
 }
 
 // Files serves the same queries as ask.Client, but from log files. It is safe for concurrent use.
@@ -69,6 +72,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		GroupsSource:   "dir",
 		Access:         web.Access{AllowAnonymous: true},
 		Commits:        r.AppendOffsets,
+		GroupRules:     func() *grouprules.List { return d.Rules },
 		Now:            r.now,
 	})
 	if err != nil {

@@ -22,6 +22,8 @@ export interface Anomaly {
 
 export interface Attention {
   count: number;
+  critical?: number;
+  warning?: number;
   groups: Array<GroupFinding>;
 }
 
@@ -241,6 +243,9 @@ export interface Finding {
 
 export interface Group {
   group: string;
+  labels?: Record<string, string>;
+  maxLagMs?: number;
+  ignored?: boolean;
   type: string;
   state: string;
   epoch: number;
@@ -272,6 +277,8 @@ export interface Group {
 
 export interface GroupFinding {
   group: string;
+  labels?: Record<string, string>;
+  lagMessages?: number;
   kind: string;
   severity: string;
   confidence: string;
@@ -957,6 +964,8 @@ export interface Subtopology {
 
 export interface Summary {
   group: string;
+  labels?: Record<string, string>;
+  ignored?: boolean;
   type: string;
   protocolType?: string;
   assignor: string | null;
@@ -966,6 +975,7 @@ export interface Summary {
   verdict: string;
   outdatedTopics?: Array<string>;
   problem?: Finding;
+  findingKinds?: Array<string>;
   lag?: GroupLag;
   topicLags?: Record<string, Lag>;
   readAt: ReadAt;

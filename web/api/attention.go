@@ -1,0 +1,139 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// Attention summarizes the groups that have a critical finding or a warning.
+type Attention struct {
+	// Count is the number of such groups.
+	Count int `json:"count"`
+	// Critical is the number of groups with a critical finding.
+	Critical int `json:"critical,omitempty"`
+	// Warning is the number of groups whose most severe finding is a warning. Sidecars of earlier releases report neither
+	// number, so the two may add up to less than [Attention.Count].
+	Warning int `json:"warning,omitempty"`
+	// Groups lists up to 50 groups with a critical finding, and then groups with a warning, up to a total of 10. Within a
+	// severity, groups that have lost messages come first, then the groups with the most affected messages, and then the
+	// oldest problems.
+	Groups []GroupFinding `json:"groups"`
+}
+
+// GroupFinding is a group with its most severe finding.
+type GroupFinding struct {
+	// Group is the group ID.
+	Group string `json:"group"`
+	// Labels is the same as [Group.Labels].
+	Labels map[string]string `json:"labels,omitempty"`
+	// LagMessages is the group's consumer lag in messages. It is absent if it is 0 or unknown.
+	LagMessages int64 `json:"lagMessages,omitempty"`
+	Finding
+}
+
+const (
+	maxAttention = 10
+	maxCritical  = 50
+)
+
+// NewAttention checks the groups that v is responsible for. It returns nil if none needs attention. The result has no
+// labels.
+func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
+	var all []GroupFinding
+	for g := range v.GroupsFrom("") {
+		if !v.Answers(g) {
+			continue
+		}
+		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != findings.Info {
+			one := GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
+			if l := checker.Lag(g); l != nil {
+				one.LagMessages = max(l.Messages, 0)
+			}
+			all = append(all, one)
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	critical := countCritical(all)
+	return &Attention{Count: len(all), Critical: critical, Warning: len(all) - critical, Groups: mostUrgent(all)}
+}
+
+func countCritical(all []GroupFinding) (n int) {
+	for i := range all {
+		if all[i].Severity == string(findings.Critical) {
+			n++
+		}
+	}
+	return n
+}
+
+// mostUrgent sorts all, and returns the groups that Attention lists.
+func mostUrgent(all []GroupFinding) []GroupFinding {
+	slices.SortFunc(all, func(a, b GroupFinding) int {
+		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)),
+			cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.affected(), a.affected()), cmp.Compare(a.began(), b.began()),
+			cmp.Compare(a.Group, b.Group))
+	})
+	all = dedupeGroups(all, func(g GroupFinding) string { return g.Group })
+	return all[:min(len(all), max(maxAttention, min(countCritical(all), maxCritical)))]
+}
+
+// lost returns the number of messages that the group will never process.
+func (g *GroupFinding) lost() int64 {
+	if g.Messages == nil || !slices.Contains([]string{"messagesLost", "offsetsSkipped", "recordsDropped"}, g.Kind) {
+		return 0
+	}
+	return g.Messages.Value
+}
+
+// affected returns the finding's message count. Some findings, such as a crash loop, have none although messages wait.
+func (g *GroupFinding) affected() int64 {
+	if g.Messages == nil {
+		return g.LagMessages
+	}
+	return g.Messages.Value
+}
+
+// began returns when the problem began. An unknown time sorts last.
+func (g *GroupFinding) began() Time { return *cmp.Or(g.Since, new(Time(math.MaxInt64))) }
+
+// bySeverity returns the number of groups that are known to have each severity. For a sidecar of an earlier release, it
+// derives them from the list, which has the critical groups first.
+func (a *Attention) bySeverity() (critical, warning int) {
+	if a.Critical+a.Warning > 0 {
+		return a.Critical, a.Warning
+	}
+	if critical = countCritical(a.Groups); critical < len(a.Groups) {
+		warning = a.Count - critical
+	}
+	return critical, warning
+}
+
+// Unlisted returns the number of groups that are known to have each severity, without the first listed groups.
+func (a *Attention) Unlisted(listed int) (critical, warning int) {
+	critical, warning = a.bySeverity()
+	listedCritical := countCritical(a.Groups[:listed])
+	return max(critical-listedCritical, 0), max(warning-(listed-listedCritical), 0)
+}
+
+// joinAttention merges the summaries of two sidecars, either of which may be nil. counts combines two group counts.
+func joinAttention(a, b *Attention, counts func(a, b int) int) *Attention {
+	if a == nil && b == nil {
+		return nil
+	}
+	a, b = cmp.Or(a, new(Attention)), cmp.Or(b, new(Attention)) // an earlier release's list must be sorted again
+	criticalA, warningA := a.bySeverity()
+	criticalB, warningB := b.bySeverity()
+	out := &Attention{
+		Count: counts(a.Count, b.Count), Critical: counts(criticalA, criticalB),
+		Groups: mostUrgent(slices.Concat(a.Groups, b.Groups)),
+	}
+	out.Count = max(out.Count, len(out.Groups))
+	out.Warning = min(counts(warningA, warningB), max(out.Count-out.Critical, 0))
+	return out
+}

@@ -45,7 +45,8 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if len(got.Rebalances) == 0 && q.Get("id")+q.Get("epoch") != "" {
+	selected := q.Get("id")+q.Get("epoch") != ""
+	if len(got.Rebalances) == 0 && selected {
 		if len(got.NotCurrent) > 0 {
 			return notCurrentError(got.NotCurrent, "group %.300q has no recorded rebalance that matches the request", got.Group)
 		}
@@ -53,13 +54,14 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 			"this rebalance of group %.300q was not found on any sidecar that responded", got.Group)
 	}
 	clock := human.Clock{Now: s.o.Now(), Zone: zone}
-	out := s.explain(r, got, clock)
+	out := s.explain(r, got, clock, selected)
 	out.Incidents, out.Words.Sentence = incidents.Incidents, api.WithRecentIncident(out.Words.Sentence, clock, incidents.Incidents)
 	writeJSON(w, http.StatusOK, out)
 	return nil
 }
 
-func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock) *api.Explanation {
+// explain describes a rebalance and its group. selected is set if the request names the rebalance.
+func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock, selected bool) *api.Explanation {
 	out := &api.Explanation{
 		Rebalance: first(got.Rebalances), Episode: first(got.Episodes), Now: api.Time(clock.Now.UnixMilli()),
 		Completeness: got.Completeness,
@@ -69,7 +71,11 @@ func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock
 	}
 	unknown := out.Group == nil && (got.Exists || len(got.Missing)+len(got.Loading)+len(got.NotCurrent) > 0)
 	out.Words = describe(&display.Text{Clock: clock}, out.Rebalance, out.Group)
-	out.Words.Sentence = api.Headline(clock, got.Group, out.Episode, out.Group, unknown)
+	headline := api.Headline
+	if selected {
+		headline = api.EpisodeHeadline
+	}
+	out.Words.Sentence = headline(clock, got.Group, out.Episode, out.Group, unknown)
 	if one := out.Rebalance; one != nil && one.TraceID != nil && s.o.TraceURL != "" {
 		out.TraceURL = new(strings.ReplaceAll(s.o.TraceURL, "{traceId}", url.QueryEscape(*one.TraceID)))
 	}

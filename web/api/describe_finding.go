@@ -40,7 +40,7 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 	switch {
 	case len(d.Unchecked) > 0:
 		add("not checked", human.Escape(strings.Join(d.Unchecked, "; ")))
-	case d.Problem() == nil && !slices.ContainsFunc(d.Findings, castsDoubt):
+	case d.Problem() == nil && !slices.ContainsFunc(d.Findings, castsDoubt) && !g.hidesProblem():
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", sentence.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
 	}
@@ -50,6 +50,11 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 // castsDoubt reports whether an informational finding concerns the current progress of some partitions, in which case the
 // group is not called healthy.
 func castsDoubt(f Finding) bool { return f.Partitions != nil && !f.Background }
+
+// hidesProblem reports whether a finding of g may be informational only because the group is ignored.
+func (g *Group) hidesProblem() bool {
+	return g.Ignored && slices.ContainsFunc(g.Diagnosis.Findings, func(f Finding) bool { return !f.Background })
+}
 
 // summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses
 // about a single group contain.

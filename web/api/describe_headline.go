@@ -16,13 +16,10 @@ import (
 // headlineLength is the length in characters beyond which a headline drops its optional sentences.
 const headlineLength = 250
 
-// Headline summarizes a group in up to three sentences, for an incident channel: what happened and why, the impact,
-// and the current state. A current problem comes first. The result is empty if there is nothing to report, and its
-// wording may change.
-//
-// episode is the newest episode, and now the current state; either may be nil. unknown means that now is nil because no
-// sidecar reported the group, and not because the group no longer exists.
-func Headline(clock human.Clock, group string, episode *Episode, now *Group, unknown bool) string {
+// EpisodeHeadline is like Headline, but is for a reader who asked about the episode. It describes the episode however old
+// or harmless it is, in up to three sentences: what happened and why, the impact, and the current state. A current
+// problem still comes first.
+func EpisodeHeadline(clock human.Clock, group string, episode *Episode, now *Group, unknown bool) string {
 	h := headline{clock: clock, group: human.Name(group), Episode: episode}
 	problem, remark := "", ""
 	unknown = unknown || now != nil && len(now.NotCurrent) > 0

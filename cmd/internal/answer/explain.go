@@ -30,6 +30,10 @@ type Explanation struct {
 	Unanswered bool `json:"-"`
 	// Selection says which rebalances were requested, as in "in the last 1 h". It is empty for the most recent ones.
 	Selection string `json:"-"`
+	// Selected is set if the user asked for particular rebalances, so that the headline must describe the newest of them.
+	Selected bool `json:"-"`
+	// Labels holds the labels that groups.rules gives the group.
+	Labels map[string]string `json:"labels,omitempty"`
 }
 
 // Text prints the headline, the current findings, and then the incidents and rebalances, newest first.
@@ -39,13 +43,16 @@ func (e *Explanation) Text(t *display.Text) {
 	if len(e.Episodes) > 0 { // sidecars of an earlier release do not report episodes
 		newest = &e.Episodes[0]
 	}
-	headline := api.Headline(t.Clock, e.Group, newest, e.Now, e.Unanswered)
-	if line := api.WithRecentIncident(headline, t.Clock, e.Incidents); line != "" {
+	headline := api.Headline
+	if e.Selected && newest != nil {
+		headline = api.EpisodeHeadline
+	}
+	if line := api.WithRecentIncident(headline(t.Clock, e.Group, newest, e.Now, e.Unanswered), t.Clock, e.Incidents); line != "" {
 		t.Printf("%s\n\n", line)
 	}
 	if e.Now != nil {
 		head(t, e.Now)
-		if found := findingRows(e.Now.Describe(t).Findings); len(found) > 0 {
+		if found := append(ruleRows(e.Now), findingRows(e.Now.Describe(t).Findings)...); len(found) > 0 {
 			t.Fit("  ", found)
 		}
 	} else if e.Unanswered {

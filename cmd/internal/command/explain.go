@@ -139,7 +139,7 @@ func (f *explainFlags) explain(
 	}
 	e := &answer.Explanation{
 		Group: group, Rebalances: got.Rebalances, Episodes: got.Episodes, Gaps: got.Gaps, Incidents: incidents,
-		Scope: a.scope(&got.Completeness),
+		Scope: a.scope(&got.Completeness), Selected: f.epoch >= 0 || f.since != "" || f.last > 1,
 	}
 	switch {
 	case f.since != "":
@@ -156,7 +156,7 @@ func (f *explainFlags) explain(
 		}
 	}
 	if e.Now != nil {
-		e.Diagnosis = e.Now.Diagnosis
+		e.Diagnosis, e.Labels = e.Now.Diagnosis, e.Now.Labels
 	}
 	e.Unanswered = e.Now == nil && e.Partial()
 	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch &&

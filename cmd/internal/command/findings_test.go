@@ -13,14 +13,36 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// TestRecordedFindings diagnoses groups from logs that real clients produced on Kafka 4.4.0.
-func TestRecordedFindings(t *testing.T) {
+// recordedFindings extracts the logs that real clients produced on Kafka 4.4.0, and returns their directory.
+func recordedFindings(t *testing.T) string {
 	archive, err := zip.OpenReader("testdata/findings.zip")
 	require.NoError(t, err)
 	defer archive.Close()
 	root := t.TempDir()
 	require.NoError(t, os.CopyFS(root, archive))
+	return root
+}
 
+func TestGroupsAreSelectedInLogFiles(t *testing.T) {
+	dir := filepath.Join(recordedFindings(t), "crash-loop-on-one-message")
+	run := func(args ...string) string {
+		got := runArgs(append(args, "--metadata-dir", dir, "--offsets-dir", dir))
+		return got.stdout + got.stderr
+	}
+	t.Setenv("KRAFTSIDE_GROUPS_RULES", "[{match: ^mail, labels: {team: post}, max-lag: 5m}]")
+	require.Regexp(t, `mailer .* team=post\n`, run("groups", "--kind=rebalanceStorm", "--severity=warning", "--label=team=post"))
+	require.Contains(t, run("groups", "--label=team=shop"), "no groups")
+	require.Contains(t, run("groups", "--kind=crashlop"), "groups: --kind: \"crashlop\" is not a kind of finding; did you mean crashLoop?")
+	require.Regexp(t, `labels +team=post\n +objective +time lag of at most 5 min\n`, run("explain", "mailer"))
+	require.Contains(t, run("status"), "[team=post]")
+
+	t.Setenv("KRAFTSIDE_GROUPS_RULES", "[{match: ^mail}]")
+	require.Contains(t, run("groups"), "KRAFTSIDE_GROUPS_RULES is invalid at line 1 of its value: rule 1: the rule has no effect")
+}
+
+// TestRecordedFindings diagnoses groups from logs that real clients produced on Kafka 4.4.0.
+func TestRecordedFindings(t *testing.T) {
+	root := recordedFindings(t)
 	for _, c := range []struct {
 		recording, group string
 		kinds            []string

@@ -1,0 +1,104 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/human"
+)
+
+const (
+	// recentRebalance is how long a rebalance stays in the headline of a group without problems.
+	recentRebalance = 15 * time.Minute
+	// A rebalance that paused a partition for costlyPause, which is the default of notify.pause, or after which messages
+	// were repeated or skipped, stays there for recentCostlyRebalance.
+	costlyPause           = 30 * time.Second
+	recentCostlyRebalance = 24 * time.Hour
+)
+
+// Headline summarizes a group in a few sentences, for an incident channel. It starts with the group's current problem,
+// or says that there is none. The newest episode follows if it is recent or was costly, with its cause and impact. The
+// result is empty if there is nothing to report, and its wording may change.
+//
+// episode is the newest episode, and now the current state; either may be nil. unknown means that now is nil because no
+// sidecar reported the group, and not because the group no longer exists. Without a diagnosis of the group, the result
+// is the same as for EpisodeHeadline.
+func Headline(clock human.Clock, group string, episode *Episode, now *Group, unknown bool) string {
+	h := headline{clock: clock, group: human.Name(group), Episode: episode}
+	if unknown || !h.isSettled(now) {
+		return EpisodeHeadline(clock, group, episode, now, unknown)
+	}
+	if episode != nil && !h.isNotable() {
+		h.Episode = nil
+	}
+	verdict, remark := h.verdict(now), ""
+	if all := now.Diagnosis.Findings; len(all) > 0 {
+		// Where the group began to consume matters least.
+		remark = summaryOf(now, &all[max(0, slices.IndexFunc(all, func(f Finding) bool { return !f.Background }))])
+	}
+	switch {
+	case verdict == "":
+		return EpisodeHeadline(clock, group, h.Episode, now, false)
+	case h.Episode == nil:
+		return joinSentences(verdict, remark)
+	}
+	h.group = "The group" // the verdict has named it
+	event, impact := h.event(), h.impact()
+	if len(now.Members) == 0 {
+		remark = cmp.Or(remark, h.state(now, false))
+	}
+	shorter := joinSentences(event, remark)
+	if remark == "" || h.Cost != nil && (h.Cost.LongestMs > 0 || h.Cost.redelivery() != "") {
+		shorter = joinSentences(event, impact)
+	}
+	return joinSentences(verdict) + " " + firstThatFits(joinSentences(event, impact, remark), shorter)
+}
+
+// isSettled reports whether group g is known to have no problem, and has completed and recovered from the episode.
+func (h *headline) isSettled(g *Group) bool {
+	if g == nil || g.Diagnosis == nil || len(g.NotCurrent) > 0 {
+		return false
+	}
+	inEpisode := h.Episode != nil &&
+		(h.CompletedAt == nil || h.Cost != nil && h.Cost.Recovery != nil && h.Cost.Recovery.State == "catchingUp")
+	isSteady := (g.State == "Stable" || g.State == "Empty") && !g.awaitsRejoin()
+	return g.Diagnosis.Problem() == nil && isSteady && !inEpisode
+}
+
+// isNotable reports whether the completed episode is recent or costly enough to explain without being asked.
+func (h *headline) isNotable() bool {
+	reference := h.clock.Now
+	if !h.clock.End.IsZero() {
+		reference = h.clock.End
+	}
+	age, c := reference.Sub(time.UnixMilli(int64(*h.CompletedAt))), h.Cost
+	isCostly := c != nil && (c.LongestMs >= costlyPause.Milliseconds() || c.redelivery() != "")
+	return age <= recentRebalance || isCostly && age <= recentCostlyRebalance
+}
+
+// verdict returns the sentence that opens the headline of group g, which has no problem. It returns "" if an
+// informational finding should open the headline instead.
+func (h *headline) verdict(g *Group) string {
+	d := g.Diagnosis
+	switch {
+	case g.hidesProblem():
+		return h.group + " is ignored by a group rule"
+	case slices.ContainsFunc(d.Findings, castsDoubt):
+		return ""
+	case len(d.Unchecked) == 0:
+		return h.group + " is healthy"
+	}
+	var conditions []string
+	for _, text := range d.Unchecked {
+		// The reasons are long, and are listed below the headline.
+		if condition, _, _ := strings.Cut(human.Escape(text), " ("); !slices.Contains(conditions, condition) {
+			conditions = append(conditions, condition)
+		}
+	}
+	if len(conditions) > 2 {
+		conditions = []string{conditions[0], human.Count(len(conditions)-1, "other condition")}
+	}
+	return "No problem was found in " + h.group + ", but " + human.And(conditions) + " could not be checked"
+}

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/grouprules"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -106,7 +108,13 @@ func TestFindings(t *testing.T) {
 		c.Groups(0, fmt.Sprintf(`1 {"group":"replay","topic":"orders","partition":0} {"offset":%d,"commitTimestamp":%d}`,
 			offset, c.Now().UnixMilli()))
 	}
-	play(t, "findings", behindProxy(t, c, web.Options{Access: web.Access{AllowAnonymous: true}}), nil)
+	rules := grouprules.New([]grouprules.Rule{
+		{Match: regexp.MustCompile("billing|typo"), Labels: map[string]string{"team": "<b>shop</b>"}},
+		{Match: regexp.MustCompile("billing"), Labels: map[string]string{"tier": "1"}, MaxLag: new(5 * time.Minute)},
+	})
+	play(t, "findings", behindProxy(t, c, web.Options{
+		Access: web.Access{AllowAnonymous: true}, GroupRules: func() *grouprules.List { return rules },
+	}), nil)
 }
 
 // TestFreshness opens the web UI during the initial replay of the metadata log, and then takes the whole cluster down.

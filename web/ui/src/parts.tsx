@@ -11,6 +11,19 @@ export type Tone = "good" | "warn" | "bad" | "plain";
 
 export const Badge = (p: { tone?: Tone; children: ComponentChildren }) => <span class={`badge ${p.tone ?? "plain"}`}>{p.children}</span>;
 export const severityTone = (severity?: string): Tone => (severity === "critical" ? "bad" : severity === "warning" ? "warn" : "plain");
+/** Returns a group's labels as NAME=VALUE. */
+export const labelsOf = (g: { labels?: Record<string, string> }) =>
+  Object.entries(g.labels ?? {}).map(([name, value]) => `${name}=${value}`);
+/** Shows a group's labels, each as a link to the groups that have it. */
+export const Labels = ({ of }: { of: { labels?: Record<string, string> } }) => (
+  <>
+    {labelsOf(of).map((label) => (
+      <a key={label} href={href("groups", { label })} class="badge plain label">
+        {shown(label)}
+      </a>
+    ))}
+  </>
+);
 export const GroupLink = ({ id }: { id: string }) => <a href={href("group", { id })}>{named(id)}</a>;
 export const TopicLink = ({ name }: { name: string }) => <a href={href("topic", { name })}>{named(name)}</a>;
 export const Lines = ({ of }: { of: string[] }) => (

@@ -29,3 +29,17 @@ test("the list of groups names each group's problem", async ({ page }) => {
   await expect(page.locator("[data-column=Group]")).toHaveText(["billing", "replay offsets rewound", "typo topic missing"]);
   await accessible(page);
 });
+
+test("a label leads to the groups that have it", async ({ page }) => {
+  await page.goto("#/group?id=billing");
+  await says(page, "lag objective: 5 min");
+  await says(page, "No problem was found in billing");
+  await accessible(page);
+  await link(page, "team=<b>shop</b>").click();
+  await expect(page.locator("[data-column=Group]")).toHaveText(["billing", "typo topic missing"]);
+});
+
+test("the rebalance page describes the latest rebalance unless the link names another", async ({ page }) => {
+  await page.goto("#/rebalance?group=billing");
+  await expect(page.locator(".sentence")).toHaveText(/^billing rebalanced at/);
+});

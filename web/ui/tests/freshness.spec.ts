@@ -30,14 +30,20 @@ test("no view makes claims without current data", async ({ page }) => {
     sidecars: "not ready",
   });
   await next();
-  await visit(page, "outdated", "Not current: this is the last known state", /does not exist|stable again|0 records behind|No group has/, {
-    "": "None known",
-    groups: "Stable (last known)",
-    "group?id=billing": "Stable (last known)",
-    topics: "orders",
-    "topic?name=absent": "cannot determine whether",
-    [whatif]: "Of 1 group",
-    cluster: "up (last known)not known",
-    sidecars: "not known to be current",
-  });
+  await visit(
+    page,
+    "outdated",
+    "Not current: this is the last known state",
+    /does not exist|stable again|is healthy|No problem was found|0 records behind|No group has/,
+    {
+      "": "None known",
+      groups: "Stable (last known)",
+      "group?id=billing": "Stable (last known)",
+      topics: "orders",
+      "topic?name=absent": "cannot determine whether",
+      [whatif]: "Of 1 group",
+      cluster: "up (last known)not known",
+      sidecars: "not known to be current",
+    },
+  );
 });

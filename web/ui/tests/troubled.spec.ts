@@ -25,7 +25,7 @@ test("names stay text", async ({ page }) => {
     await says(page, "3 of 3 groups");
     await link(page, name).click();
     await expect(page.getByRole("table", { name: "Members" })).toContainText(name);
-    await link(page, "Rebalance details").click();
+    await link(page, "Latest rebalance").click();
     await expect(page.getByRole("table", { name: "Moves" })).toContainText(name);
     await expect(link(page, "View trace")).toHaveAttribute("href", /^https:\/\/traces.example\/trace\/[0-9a-f]{32}$/);
     await expect(page.locator("main img")).toHaveCount(0);

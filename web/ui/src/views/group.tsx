@@ -1,7 +1,7 @@
 import { href, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, Card, Lines, State, severityTone, Table, Title, TopicLink, withoutMetadata } from "../parts";
+import { Answered, Badge, Card, Labels, Lines, State, severityTone, Table, Title, TopicLink, withoutMetadata } from "../parts";
 import { ask, explain } from "../server";
 import { Timeline } from "../timeline/timeline";
 import { callers, dated, host, named, partitions, shown, spaced, span } from "../words";
@@ -21,7 +21,7 @@ export function Group() {
           <>
             {words.sentence && (
               <p class="sentence">
-                {shown(words.sentence)} {rebalance && <a href={href("rebalance", { group: id, id: rebalance.id })}>Rebalance details</a>}
+                {shown(words.sentence)} {rebalance && <a href={href("rebalance", { group: id, id: rebalance.id })}>Latest rebalance</a>}
               </p>
             )}
             <Remarks lines={words.remarks} />
@@ -91,6 +91,9 @@ const Standing = (g: api.Group) => (
           ? "no coordinator"
           : `coordinator: broker ${g.coordinator}`}
     </Badge>
+    {g.maxLagMs && <Badge>lag objective: {span(g.maxLagMs)}</Badge>}
+    {g.ignored && <Badge>ignored</Badge>}
+    <Labels of={g} />
     {g.classic?.generationAt && !g.classic.rebalancing && <span class="dim">as of {dated(g.classic.generationAt)}</span>}
     {g.polled && <span class="dim">{g.polled.from ? `polled at ${dated(g.polled.from)}` : "not polled yet"}</span>}
     {[g.polled?.membersProblem, g.polled?.offsetsProblem].map(

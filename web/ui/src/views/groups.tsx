@@ -6,7 +6,9 @@ import {
   Badge,
   GroupLink,
   grows,
+  Labels,
   Lag,
+  labelsOf,
   lacks,
   Search,
   State,
@@ -31,6 +33,8 @@ const filters: Record<string, (g: api.Summary) => string[]> = {
   Verdict: (g) => [g.verdict],
   Lag: (g) => Object.entries(ages).flatMap(([word, ms]) => ((g.lag?.ageMs ?? 0) > ms ? word : [])),
   Trend: (g) => (g.lag ? [grows(g.lag) ? "grows" : spaced(g.lag.state)] : []),
+  Severity: (g) => (g.problem ? [g.problem.severity] : []),
+  Label: labelsOf,
 };
 
 function selected(groups: api.Summary[]): api.Summary[] {
@@ -62,13 +66,15 @@ function List(all: api.Groups) {
   const lastKnown = Boolean(all.notCurrent);
   if (!groups.length && lacks(all)) return <p class="dim">No known groups.</p>;
   const rows = selected(groups);
+  const hasLabels = groups.some((g) => g.labels);
   return (
     <>
       <div class="controls">
         <Search label="Find a group" />
-        {Object.entries(filters).map(([name, wordsOf]) => (
-          <Filter key={name} name={name} words={groups.flatMap(wordsOf)} />
-        ))}
+        {Object.entries(filters).map(
+          ([name, wordsOf]) =>
+            (name !== "Label" || hasLabels || param("label")) && <Filter key={name} name={name} words={groups.flatMap(wordsOf)} />,
+        )}
       </div>
       <p class="dim" role="status">
         {number(rows.length)} of {count(groups.length, "group")}, with lagging groups first.
@@ -81,8 +87,10 @@ function List(all: api.Groups) {
             Group: (g) => (
               <>
                 <GroupLink id={g.group} /> {g.problem && <Badge tone={severityTone(g.problem.severity)}>{spaced(g.problem.kind)}</Badge>}
+                {g.ignored && <Badge>ignored</Badge>}
               </>
             ),
+            ...(hasLabels && { Labels: (g: api.Summary) => <Labels of={g} /> }),
             Type: (g) => g.type,
             Protocol: (g) => shown(protocolOf(g).join(", ")) || "–",
             State: (g) => <State of={g.state} lastKnown={lastKnown} />,

@@ -8,7 +8,11 @@ import { Gantt, Moves } from "./members";
 
 export function Rebalance() {
   const [group, id, epoch] = [param("group") ?? "", param("id"), param("epoch")];
-  const answer = useAnswer([group, id, epoch], () => explain(group, id, epoch));
+  const answer = useAnswer([group, id, epoch], async () => {
+    const e = await explain(group, id, epoch);
+    // Unless the request names a rebalance, the headline is about the group's health.
+    return id || epoch || !e.rebalance ? e : explain(group, e.rebalance.id);
+  });
   const r = answer.value?.rebalance;
   return (
     <>

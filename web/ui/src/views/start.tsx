@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { href } from "../address";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
-import { Badge, Card, GroupLink, Lag, lacks, severityTone, Title } from "../parts";
+import { Badge, Card, GroupLink, Labels, Lag, lacks, severityTone, Title } from "../parts";
 import { ask } from "../server";
 import { choosing } from "../timeline/lanes";
 import { type Change, mostFirst } from "../timeline/marks";
@@ -51,22 +51,36 @@ export function Start({ status }: { status: Answer<api.Status> }) {
   );
 }
 
-/** Lists the groups that have a critical finding or a warning, most severe first. */
+/** Lists the groups that have a critical finding or a warning, by severity and impact. */
 const Attention = (a: api.Attention) => (
   <Card title={`${count(a.count, "group")} ${a.count === 1 ? "needs" : "need"} attention`}>
     <ol class="ranking">
       {a.groups.map((f) => (
         <li key={f.group}>
           <div>
-            <Badge tone={severityTone(f.severity)}>{shown(f.severity)}</Badge> <GroupLink id={f.group} />
+            <Badge tone={severityTone(f.severity)}>{shown(f.severity)}</Badge> <GroupLink id={f.group} /> <Labels of={f} />
           </div>
           <small>{shown(f.summary)}</small>
         </li>
       ))}
     </ol>
-    {a.count > a.groups.length && <p class="dim">and {a.count - a.groups.length} more</p>}
+    {a.count > a.groups.length && <Unlisted {...a} />}
   </Card>
 );
+
+/** Counts the groups that need attention but are not listed. Sidecars of earlier releases do not report their severities. */
+function Unlisted({ groups, count: total, critical = 0, warning = 0 }: api.Attention) {
+  const rest = (n: number, severity: string) => n - groups.filter((g) => g.severity === severity).length;
+  const [moreCritical, moreWarnings] = [rest(critical, "critical"), rest(warning, "warning")];
+  const counts = [moreCritical > 0 && `${moreCritical} critical`, moreWarnings > 0 && count(moreWarnings, "warning")].filter(Boolean);
+  return (
+    <p>
+      <a href={href("groups", { severity: "critical,warning" })}>
+        and {total - groups.length} more{counts.length > 0 && ` (${counts.join(", ")})`}
+      </a>
+    </p>
+  );
+}
 
 /** Counts classic groups that are rebalancing. The log records their rebalances only on completion, so no lane shows them yet. */
 function Waiting({ groups, peers }: api.Status) {

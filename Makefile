@@ -128,7 +128,7 @@ scenarios: ## play the scenarios of test/reports with real clients on real Kafka
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/reports $(RECORD)
 
 score: ## replay the recorded scenarios at each access level and as one-shot queries, and explain every miss (make test runs it too)
-	$(TEST) -tags $(TAGS),detectors -count 1 -v -run '^TestScore$$' ./test/reports
+	$(TEST) -tags $(TAGS),detectors -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/reports ./sidecar/internal/alerts
 
 record-score: ## like scenarios, but save each batch as test/reports/testdata/BATCH.zip, which make test replays
 	$(MAKE) scenarios RECORD='-record testdata'

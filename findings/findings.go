@@ -13,6 +13,14 @@ import (
 // Kind identifies the condition that a finding reports as failed. docs/findings.md lists the evidence for each kind.
 type Kind string
 
+// Kinds returns all kinds of findings, sorted.
+func Kinds() (all []Kind) {
+	for _, kind := range rules.Kinds() {
+		all = append(all, Kind(kind))
+	}
+	return all
+}
+
 // ManualURL returns the URL of the kind's section in the manual.
 func (k Kind) ManualURL() string { return rules.Kind(k).ManualURL() }
 

@@ -24,7 +24,7 @@ func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
 
 // checker returns a findings.Checker for the groups in v, for use within one request.
 func (s *Server) checker(v *pipeline.View) *findings.Checker {
-	return findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag())
+	return findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules())
 }
 
 // groupPath returns the URL path of a group.
@@ -46,7 +46,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 		if one.SetLag(checker.Lag(g)); one.Lag != nil {
 			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
 		}
-		one.Diagnosis = api.NewDiagnosis(checker.Check(g))
+		one.Diagnosis, one.Baseline = api.NewDiagnosis(checker.Check(g)), api.NewBaseline(v, id, s.o.Now().UnixMilli())
 		for _, i := range v.Incidents.Of(id) {
 			if i.IsOpen() {
 				one.Diagnosis.OpenIncidents = append(one.Diagnosis.OpenIncidents, api.NewIncident(i, s.o.Now()))

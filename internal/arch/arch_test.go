@@ -152,7 +152,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
-		imports: []string{"internal/authority", "internal/consumerprotocol", "internal/incident", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
+		imports: []string{"internal/authority", "internal/baseline", "internal/consumerprotocol", "internal/incident", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
 		imports: []string{"web/api", "groups", "history", "pipeline", "rebalance"}},

@@ -85,7 +85,7 @@ func mostUrgent(all []GroupFinding) []GroupFinding {
 
 // lost returns the number of messages that the group will never process.
 func (g *GroupFinding) lost() int64 {
-	if g.Messages == nil || !slices.Contains([]string{"messagesLost", "offsetsSkipped", "recordsDropped"}, g.Kind) {
+	if g.Messages == nil || findings.Kind(g.Kind).Problem() != "loss" {
 		return 0
 	}
 	return g.Messages.Value

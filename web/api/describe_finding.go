@@ -44,6 +44,7 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", sentence.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
 	}
+	add("usually", g.Baseline.describe())
 	return all
 }
 

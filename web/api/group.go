@@ -68,6 +68,8 @@ type Group struct {
 	Polled *GroupPoll `json:"polled,omitempty"`
 	// Diagnosis lists what is wrong with the group now. Sidecars of earlier releases omit it.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+	// Baseline is what is normal for the group. It is absent in lists, and until something has been learned.
+	Baseline *Baseline `json:"baseline,omitempty"`
 	// Lag is absent if the group has no committed offsets, or if the sidecar does not report lag.
 	Lag *GroupLag `json:"lag,omitempty"`
 

@@ -10,19 +10,8 @@ import (
 	"github.com/kraftside/kraftside/internal/nearest"
 )
 
-// findingKinds lists the kinds of findings. TestFindingKinds checks it against the manual.
-var findingKinds = []string{
-	"aheadOfLog", "assignedToNonSubscriber", "assignedTopicDeleted", "behind", "commitsOneShort",
-	"commitsWithoutMembers", "coordinatorUnavailable", "crashLoop", "fallingBehind", "hotPartition", "idleMembers",
-	"instanceIdConflict", "memberTimeouts", "messagesLost", "neverCommitted", "noConsumers", "offsetResetApplied",
-	"offsetsExpiring", "offsetsOscillate", "offsetsRemoved", "offsetsRewound", "offsetsSkipped", "openTransaction",
-	"partitionsOffline", "partitionsUnassigned", "rebalanceStorm", "rebalanceWaiting", "recordsDropped",
-	"retentionRisk", "stuck", "subscriptionsDiffer", "topicMissing", "topologyInvalid", "underMinIsr",
-	"unevenAssignment",
-}
-
 // FindingKinds returns the kinds of findings that a Selector accepts.
-func FindingKinds() []string { return slices.Clone(findingKinds) }
+func FindingKinds() []string { return texts(findings.Kinds()) }
 
 // Severities returns the severities that a Selector accepts, most urgent first.
 func Severities() []string {
@@ -44,8 +33,8 @@ func ParseSelector(severity, kind, label string) (s *Selector, err error) {
 		return nil, err
 	}
 	for one := range strings.SplitSeq(kind, ",") {
-		chosen, err := choices("kind", one, findingKinds)
-		if near := nearest.Of(strings.TrimSpace(one), slices.Values(findingKinds)); err != nil && near != "" {
+		chosen, err := choices("kind", one, FindingKinds())
+		if near := nearest.Of(strings.TrimSpace(one), slices.Values(FindingKinds())); err != nil && near != "" {
 			return nil, fmt.Errorf("kind: %q is not a kind of finding; did you mean %s?", one, near)
 		} else if err != nil {
 			return nil, err

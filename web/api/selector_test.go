@@ -1,23 +1,10 @@
 package api
 
 import (
-	"os"
-	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
-
-// The manual is generated from the rules, and has a section for each kind.
-func TestFindingKinds(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/findings.md")
-	require.NoError(t, err)
-	var kinds []string
-	for _, heading := range regexp.MustCompile("(?m)^### `?([a-z][A-Za-z]+)`?$").FindAllStringSubmatch(string(manual), -1) {
-		kinds = append(kinds, heading[1])
-	}
-	require.ElementsMatch(t, kinds, findingKinds)
-}
 
 func TestSelector(t *testing.T) {
 	labels := map[string]string{"team": "pay ments", "tier": "1"}

@@ -62,7 +62,7 @@ func (d *diagnosis) expect(p *lag.PartitionLag) baseline.Expectation {
 // given time.
 func (d *diagnosis) isAbandoned(e *baseline.Expectation, lasted int64) bool {
 	switch e.Habit {
-	case baseline.OneOff, baseline.Unseen:
+	case baseline.OneOff, baseline.Unseen, baseline.Unknown:
 		return d.lag.Dormant || d.isDisposable()
 	}
 	return lasted-e.Critical >= baseline.RetiredAfter

@@ -45,10 +45,14 @@ func (d *diagnosis) eventTimes() (times []int64) {
 // asOf returns the facts that records had shown by a past time. It has no lag and no committed offsets.
 func (d *diagnosis) asOf(at int64) *diagnosis {
 	newer := sort.Search(len(d.rebalances), func(i int) bool { return d.rebalances[i].StartedAt <= at })
+	isOmitted := func(e groups.OffsetEvent) bool {
+		// Only the rates at the time would tell a member's rewind from the few messages that any rebalance repeats.
+		return e.Last > at || e.Kind == groups.OffsetsRewound && e.HadMembers && !e.Oscillates()
+	}
 	return &diagnosis{
 		Group: d.Group, now: at, topics: d.topics, noMetadata: d.noMetadata, offline: d.offline, baseline: d.baseline,
 		rebalances: d.rebalances[newer:],
-		events:     slices.DeleteFunc(slices.Clone(d.events), func(e groups.OffsetEvent) bool { return e.Last > at }),
+		events:     slices.DeleteFunc(slices.Clone(d.events), isOmitted),
 	}
 }
 

@@ -1,6 +1,10 @@
 package rules
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Kind identifies a rule, and the findings that it reports. Released kinds are API.
 type Kind string
@@ -79,6 +83,9 @@ func define(r rule) Kind {
 	defined[r.Kind] = &r
 	return r.Kind
 }
+
+// Kinds returns the kinds of all rules, sorted.
+func Kinds() []Kind { return slices.Sorted(maps.Keys(defined)) }
 
 // Subject returns the subject of the kind's rule, or 0 if this release has no such rule.
 func (k Kind) Subject() Subject {

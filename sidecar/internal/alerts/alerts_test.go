@@ -94,6 +94,7 @@ func TestPoisonPill(t *testing.T) {
 
 		// The consumer keeps committing the same offset.
 		w.Start()
+		<-time.After(time.Second)
 		require.Equal(t, notify.Unknown, w.status(a), "before the first round")
 		w.Run(10 * time.Second)
 		require.Equal(t, []string{"stuck critical pay ments"}, w.active(), "after a restart")

@@ -108,7 +108,7 @@ func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert
 	a := notify.Alert{
 		Key:     notify.Key{Class: notify.Pause, Cluster: o.cluster, Kind: pauseKind, Group: g.ID},
 		Episode: e.Steps[0].ID, Severity: string(findings.Warning), Since: timeOf(int64(e.StartedAt)),
-		Summary: api.Headline(human.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false),
+		Summary: api.EpisodeHeadline(human.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false),
 		Remedy:  sentence.RunExplain(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}
 	a.Labels = o.GroupRules().For(g.ID).Labels

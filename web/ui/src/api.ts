@@ -27,6 +27,16 @@ export interface Attention {
   groups: Array<GroupFinding>;
 }
 
+export interface Baseline {
+  since: string;
+  pattern: string;
+  periodMs?: number;
+  waitMs?: number;
+  members?: number;
+  timeLagMs?: number;
+  topics: Array<TopicBaseline>;
+}
+
 export interface Broker {
   broker: number;
   rack: string | null;
@@ -266,6 +276,7 @@ export interface Group {
   readAt: ReadAt;
   polled?: GroupPoll;
   diagnosis?: Diagnosis;
+  baseline?: Baseline;
   lag?: GroupLag;
   classic?: Classic;
   share?: Share;
@@ -1029,6 +1040,11 @@ export interface Topic {
   hash: TopicHash;
   groups: Array<string>;
   changedAt: ChangedAt | null;
+}
+
+export interface TopicBaseline {
+  topic: string;
+  commitIntervalMs: number;
 }
 
 export interface TopicHash {

@@ -131,6 +131,9 @@ func (c *Cluster) Load(partition int32, took time.Duration, end kafka.Offset, li
 	c.GroupsProgress(offsetslog.Progress{Partition: partition, End: end, Loading: true, LoadEnd: end, Since: c.now.Add(-took)})
 }
 
+// LoadMore appends records to a partition that is loading, and leaves it in that state.
+func (c *Cluster) LoadMore(partition int32, lines ...string) { c.append(partition, lines) }
+
 func (c *Cluster) start(partition int32) {
 	c.offsets[partition] = 0
 	require.NoError(c.tb, c.GroupsSink().Start(offsetslog.Start{

@@ -60,6 +60,8 @@ func TestRecordedFindings(t *testing.T) {
 		{"commits-without-members", "flink-job", []string{"commitsWithoutMembers"}, "has no members, but is in use"},
 		// A kafka-go reader, which declares a subscription version that it does not send, misses two new partitions.
 		{"kafka-go-new-partitions", "search", []string{"partitionsUnassigned"}, "search-in 2-3; kafka-go discovers new partitions only if"},
+		// Retention overtakes a KafkaJS consumer seven times. Each time, it commits -1 and continues at the log end.
+		{"reset-after-out-of-range", "csv-import", []string{"offsetOutOfRange"}, "skipped up to 48606 messages"},
 		// The range assignor gives six single-partition topics to the first of three kafka-python members.
 		{"range-leaves-members-idle", "tenants", []string{"unevenAssignment"}, "2 of 3 members of tenants are idle"},
 	} {
@@ -80,4 +82,18 @@ func TestRecordedFindings(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Two processes with one group.instance.id fence each other 18 times. The broker is shut down five minutes later.
+func TestLogFilesShowAProblemThatHasEnded(t *testing.T) {
+	dir := filepath.Join(recordedFindings(t), "logs-of-a-stopped-broker")
+	var got struct{ Incidents []api.Incident }
+	out := runArgs([]string{"explain", "static-k8s", "--metadata-dir", dir, "--offsets-dir", dir, "-o", "json"})
+	require.NoError(t, json.Unmarshal([]byte(out.stdout), &got))
+	require.Len(t, got.Incidents, 2)
+	conflict := got.Incidents[1]
+	require.Equal(t, "instanceIdConflict", conflict.Finding.Kind)
+	require.Contains(t, conflict.Finding.Summary, "replaced 18 times")
+	require.InDelta(t, 39_000, int64(*conflict.End-conflict.Start), 1000)
+	require.True(t, conflict.Reconstructed)
 }

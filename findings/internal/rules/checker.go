@@ -68,7 +68,10 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 		offsets: d.offsets[:0], pending: d.pending[:0], Report: Report{Findings: d.Findings[:0]},
 		baseline: &c.profile, settings: c.GroupRules.For(g.ID), uncheckedBy: d.uncheckedBy[:0],
 	}
-	c.view.Baselines.Read(g.ID, &c.profile)
+	// A run that seems to begin in the future would excuse every stall until then.
+	if c.view.Baselines.Read(g.ID, &c.profile); c.profile.Activity.RunStart > c.now+minute {
+		c.profile = baseline.Profile{}
+	}
 	if !d.outdated && g.MembersProblem() == "" {
 		c.gather(d)
 	}

@@ -33,7 +33,7 @@ const (
 
 // versionOf returns a number that grows whenever the sidecar that observes an incident changes it.
 func versionOf(i *incident.Incident) int64 {
-	version := 4 * max(i.SeenAt, i.ClosedAt)
+	version := 2 * max(i.SeenAt, i.ClosedAt) // the lowest bit says whether it has been sent
 	if i.AlertKind != "" {
 		version++
 	}

@@ -23,7 +23,7 @@ type Activity struct {
 	ActiveAt int64 `cbor:"5,keyasint,omitempty"`
 	// Run is the current or the last run. Its start is 0 if the group was never seen running.
 	Run `cbor:"6,keyasint,omitempty"`
-	// WasService is set if an earlier run was a service's. HasReturned is set if the group has emptied and got members again.
+	// WasService is set if an earlier run was a service's. HasReturned is set if there was an earlier run.
 	WasService  bool `cbor:"7,keyasint,omitempty"`
 	HasReturned bool `cbor:"8,keyasint,omitempty"`
 	// Cycles lists the latest runs that were followed by a comparably long absence, newest first. Breaks lists those
@@ -74,7 +74,7 @@ func (a *Activity) setMembers(at int64, members int32, completeSince int64) (sta
 	case members == 0:
 		a.ActiveAt = max(a.ActiveAt, at)
 	case a.Members == 0:
-		if a.HasReturned = a.HasReturned || a.RunStart > 0; a.RunStart == 0 || at-a.ActiveAt >= minAbsence {
+		if a.RunStart == 0 || at-a.ActiveAt >= minAbsence {
 			a.startRun(at, at <= completeSince, completeSince)
 		}
 	}
@@ -126,7 +126,7 @@ func (a *Activity) startRun(at int64, isBound bool, completeSince int64) {
 		if a.WasService = a.isService(); !a.StartIsBound && a.RunStart > completeSince {
 			a.addCycle(Cycle{Start: a.RunStart, Period: pack(at - a.RunStart), Absence: next.AbsentBefore})
 		}
-		a.Leftover = a.Lag
+		a.Leftover, a.HasReturned = a.Lag, true
 	}
 	a.Run = next
 }
@@ -135,8 +135,10 @@ func (a *Activity) startRun(at int64, isBound bool, completeSince int64) {
 func (a *Activity) addCycle(c Cycle) {
 	ran, absence := a.ActiveAt-a.RunStart, int64(c.Absence)
 	isCycle := ran <= 4*absence
-	if a.WasService { // a service in a crash loop also comes and goes regularly
-		isCycle = ran <= absence && a.Progressed && !a.IsBehind
+	if a.WasService {
+		// A service in a crash loop also comes and goes regularly, but it falls further behind with each run.
+		keepsUp := a.Progressed && (!a.IsBehind || int64(a.Lag) <= max(int64(a.Leftover), ran)+lagTolerance)
+		isCycle = isCycle && keepsUp && absence >= min(ran, hour)
 	}
 	if a.outgrewCycles() || !isCycle && a.cyclicHabit() == Unknown {
 		a.Cycles, a.Breaks = nil, nil
@@ -144,7 +146,7 @@ func (a *Activity) addCycle(c Cycle) {
 	if !isCycle {
 		return
 	}
-	if period := a.Period(); period > 0 && int64(c.Period) > period*3/2 {
+	if period := a.Period(); period > 0 && int64(c.Period) > period+allowedDelay(period) {
 		a.Breaks = slices.Insert(a.Breaks[:min(len(a.Breaks), maxBreaks-1)], 0, c)
 	}
 	a.Cycles = slices.Insert(a.Cycles[:min(len(a.Cycles), maxCycles-1)], 0, c)

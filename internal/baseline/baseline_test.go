@@ -162,6 +162,89 @@ func TestHabitsOfGroupsWithoutMembers(t *testing.T) {
 	}
 }
 
+// limitAfter returns how long after now a message that is written now makes the group critical.
+func (h *history) limitAfter() int64 { return h.Expect("t", h.now, h.Activity.Members > 0).Critical }
+
+// run adds a run that begins at the given time and commits every 5 s.
+func (h *history) run(start, length int64) *history {
+	h.now = monday + start
+	h.SetMembers(h.now, 1, 0)
+	return h.commit(int(length/(5*second)), 5*second).leave()
+}
+
+func TestKillingAHungJobIsNoRecovery(t *testing.T) {
+	h := new(history)
+	for start := int64(0); start < 5*hour; start += hour {
+		h.run(start, minute)
+	}
+	h.returnAfter(59*minute).commit(3, 5*second)
+	h.now += 10 * minute
+	e := h.leave().expect()
+	require.Zero(t, e.Normal)
+	require.LessOrEqual(t, e.Critical, int64(5*minute))
+}
+
+func TestServiceThatIsOffAtNight(t *testing.T) {
+	h := new(history)
+	for start := int64(0); start < 5*day; start += day {
+		h.run(start, 16*hour)
+	}
+	require.Greater(t, h.limitAfter(), int64(8*hour))
+	require.EqualValues(t, 2*minute, h.run(5*day, 3*hour).limitAfter(), "it crashed during the day")
+}
+
+func TestScheduledTrafficIsNoSchedule(t *testing.T) {
+	var h history // a job that never joins, and whose topic is idle at night
+	for start := int64(monday); start < monday+5*day; start += day {
+		for h.now = start; h.now < start+8*hour; h.now += 10 * second {
+			h.Commit(Commit{Topic: "t", Previous: h.committedAt, Written: h.now - 10*second, At: h.now, KeptUp: true}, 0)
+			h.committedAt = h.now
+		}
+	}
+	require.EqualValues(t, 2*minute, h.limitAfter())
+}
+
+func TestJobThatLookedLikeAServiceShowsItsSchedule(t *testing.T) {
+	h := new(history)
+	for start := int64(0); start < 5*hour; start += hour {
+		if h.run(start, 8*minute); start > 0 { // it reads up to the log end as of its start
+			h.SetTimeLag(h.now, 8*minute)
+		}
+	}
+	require.Equal(t, Scheduled, h.expect().Habit)
+}
+
+func TestJobOnMondayWednesdayAndFriday(t *testing.T) {
+	h := new(history)
+	for start := int64(2 * hour); start < 4*week; start += week {
+		h.run(start, minute).run(start+2*day, minute).run(start+4*day, minute)
+	}
+	require.Greater(t, h.limitAfter(), int64(3*day))
+	require.Less(t, h.run(4*week+2*hour, minute).limitAfter(), int64(2*day+12*hour))
+}
+
+func TestManualRunDoesNotShiftTheSchedule(t *testing.T) {
+	h := new(history)
+	for start := int64(2 * hour); start < 9*day; start += day {
+		h.run(start, minute)
+	}
+	h.run(8*day+14*hour, minute)
+	require.EqualValues(t, monday+9*day+2*hour, h.expect().Due)
+	require.EqualValues(t, monday+10*day+2*hour, h.run(9*day+2*hour, minute).expect().Due)
+}
+
+func TestSlowestPartitionBecomesTheRhythm(t *testing.T) {
+	h := started()
+	for n := int64(1); n <= 3*19; n++ {
+		for _, minutes := range []int64{1, 7, 11, 19} {
+			if at := monday + n*minute; n%minutes == 0 {
+				h.Commit(Commit{Topic: "t", Previous: at - minutes*minute, At: at, KeptUp: true}, 0)
+			}
+		}
+	}
+	require.EqualValues(t, 19*minute, h.usual())
+}
+
 func TestSlowDegradationDoesNotBecomeUsual(t *testing.T) {
 	var p Profile
 	for at := int64(0); at < 3*day; at += minute {

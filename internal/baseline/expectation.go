@@ -55,12 +55,18 @@ func criticalAfter(usual int64) int64 { return max(stallCritical, 3*usual) }
 func (p *Profile) Expect(topic string, since int64, hasMembers bool) Expectation {
 	a, e := &p.Activity, p.expectCommit(topic)
 	absent, isCyclic := p.expectCycle(since)
-	switch {
+	hasLeft := a.ActiveAt <= a.MembersSince // it has not committed without members
+	if !hasMembers && hasLeft {
+		e.Normal = 0
+	}
+	switch wasStuck := hasLeft && a.RunStart > 0 && a.ActiveAt-max(since, a.RunStart) >= e.Warning; {
 	case hasMembers:
-	case isCyclic:
-		return absent
+	case wasStuck && !a.isService(): // stopping a stuck consumer is no recovery, whatever its schedule
+		return e
+	case isCyclic && !wasStuck && !a.endedEarly():
+		return absent.atLeast(e)
 	default:
-		return p.expectReturn(e, since)
+		return p.expectReturn(e, hasLeft)
 	}
 	// Messages that waited for the group to start are not overdue until it has had time to commit.
 	waited := max(0, a.RunStart-since)
@@ -71,6 +77,15 @@ func (p *Profile) Expect(topic string, since int64, hasMembers bool) Expectation
 		e.Normal = e.Warning
 	}
 	e.Critical = max(e.Critical, e.Warning)
+	return e
+}
+
+// atLeast raises the limits of a group between its runs to those of the running group, if it has a rhythm.
+func (e Expectation) atLeast(running Expectation) Expectation {
+	if running.Usual > 0 {
+		e.Normal, e.Warning = max(e.Normal, running.Normal), max(e.Warning, running.Warning)
+		e.Critical = max(e.Critical, criticalAfter(running.Usual))
+	}
 	return e
 }
 
@@ -106,7 +121,7 @@ func (p *Profile) expectCommit(topic string) Expectation {
 func (p *Profile) expectRun(since int64) Expectation {
 	period := p.Activity.Period()
 	due, pause := p.dueAt(since, period)
-	limit := max(due+max(period/6, minute)-since, stallCritical)
+	limit := max(due+allowedDelay(period)-since, stallCritical)
 	e := Expectation{Habit: Scheduled, Usual: period, Due: due, Normal: limit, Warning: limit, Critical: limit}
 	if isDaily := isNear(pause, day, 12*hour); isDaily && due-p.FirstSeen < week && mayStartWeekend(due) {
 		e.Critical += 2 * day // it may run only on weekdays
@@ -115,18 +130,14 @@ func (p *Profile) expectRun(since int64) Expectation {
 }
 
 // expectReturn returns the limits for a group without members that does not regularly empty. running holds the limits that
-// would apply if it had members.
-func (p *Profile) expectReturn(running Expectation, since int64) Expectation {
+// would apply if it had members. hasLeft is set unless it commits without members.
+func (p *Profile) expectReturn(running Expectation, hasLeft bool) Expectation {
 	a := &p.Activity
 	var longestAbsence int64
 	for _, c := range a.Cycles {
 		longestAbsence = max(longestAbsence, int64(c.Absence))
 	}
-	hasLeft := a.ActiveAt <= a.MembersSince // it has not committed without members
-	if hasLeft {
-		running.Normal = 0
-	}
-	wasBehind, wasStuck := a.IsBehind && a.ActiveAt-a.RunStart >= EstablishedAfter, hasLeft && a.ActiveAt-since >= running.Warning
+	wasBehind := a.IsBehind && a.ActiveAt-a.RunStart >= EstablishedAfter
 	switch {
 	case a.RunStart == 0:
 		return Expectation{Habit: Unseen, Warning: stallWarning, Critical: Never}
@@ -139,7 +150,7 @@ func (p *Profile) expectReturn(running Expectation, since int64) Expectation {
 		// A daily job may skip a weekend.
 		warning := max(UnknownLimit, longestAbsence*7/2)
 		return Expectation{Habit: Occasional, Normal: longestAbsence, Warning: warning, Critical: max(day, 4*longestAbsence)}
-	case a.StartIsBound || wasBehind || wasStuck:
+	case a.StartIsBound || wasBehind:
 		return Expectation{Normal: running.Normal, Warning: running.Warning, Critical: max(UnknownLimit, running.Critical)}
 	}
 	return Expectation{Habit: OneOff, Normal: max(running.Normal, longestAbsence), Warning: Never, Critical: Never}

@@ -17,7 +17,7 @@ const (
 // maxTopics is the number of topics per group that have a rhythm of their own. Further topics share one.
 const maxTopics = 8
 
-// Profile is the baseline of one group. It is stored and sent to peers as CBOR. The zero value knows nothing.
+// Profile is the baseline of one group. It is stored and sent to peers as CBOR. The zero value is empty.
 type Profile struct {
 	// Partition is the group's __consumer_offsets partition.
 	Partition int32 `cbor:"1,keyasint,omitempty"`

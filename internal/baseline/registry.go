@@ -21,7 +21,7 @@ type entry struct {
 	isSaved bool
 }
 
-// Read copies a group's profile to out, and reuses its memory. If there is no profile, out knows nothing afterward.
+// Read copies a group's profile to out, and reuses its memory. If there is no profile, out is empty afterward.
 func (r *Registry) Read(group string, out *Profile) {
 	var none Profile
 	if r == nil {

@@ -10,7 +10,8 @@ const (
 )
 
 // Rhythm tracks how long a topic's messages wait for a commit. Time is divided into cycles of about one commit interval,
-// and each cycle contributes the longest interval of any partition. Busy partitions therefore cannot outvote slow ones.
+// and each cycle contributes the longest interval of any partition. The rhythm is thus that of the slowest partition
+// that commits regularly.
 type Rhythm struct {
 	// Usual is the usual commit interval, or 0 until three cycles have been seen.
 	Usual int32 `cbor:"1,keyasint,omitempty"`
@@ -67,6 +68,7 @@ func (r *Rhythm) extendStreak(at, interval int64, keptUp bool) {
 	case !keptUp:
 		r.StreakLength, r.StreakCount = 0, 0
 	case r.StreakCount > 0 && at-r.StreakEnd < length/2: // another partition's part of the same cycle
+	case r.StreakCount > 0 && !isSimilar && interval < length && at-r.StreakEnd <= 2*length: // a faster partition
 	case r.StreakCount > 0 && isSimilar && isConsecutive:
 		r.StreakLength, r.StreakCount, r.StreakEnd = pack(max(length, interval)), r.StreakCount+1, at
 	default:

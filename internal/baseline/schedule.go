@@ -27,6 +27,10 @@ func (a *Activity) cyclicHabit() Habit {
 	case len(a.Cycles) == 0 || a.outgrewCycles():
 		return Unknown
 	case a.Period() > 0:
+		// If messages never wait for long, the producers follow the schedule, and the group follows the producers.
+		if wait := a.UsualWait(); 0 < wait && wait <= min(EstablishedAfter, a.Period()/60) {
+			return OnDemand
+		}
 		return Scheduled
 	case len(a.Cycles) >= onDemandCycles:
 		return OnDemand
@@ -75,6 +79,9 @@ func (a *Activity) UsualWait() int64 {
 	return typical(waits)
 }
 
+// allowedDelay returns how late a scheduled job's run may be.
+func allowedDelay(period int64) int64 { return max(period/6, minute) }
+
 // dueAt returns the start of the scheduled run that should consume a message that has been waiting since the given time.
 // pause is the usual time between that run and the previous one.
 func (p *Profile) dueAt(waitingSince, period int64) (due, pause int64) {
@@ -83,7 +90,8 @@ func (p *Profile) dueAt(waitingSince, period int64) (due, pause int64) {
 	earliest, previous := waitingSince+minAbsence, a.RunStart
 	for i, c := range a.Cycles {
 		// A run that has made progress may have left the newest messages for the next run.
-		if previous <= earliest || i == 0 && a.Progressed && c.Start <= earliest {
+		isBefore := previous <= earliest || i == 0 && a.Progressed && c.Start <= earliest
+		if isBefore && !isExtraRun(previous, a.Cycles[i:], period) {
 			break
 		}
 		previous = c.Start
@@ -94,6 +102,19 @@ func (p *Profile) dueAt(waitingSince, period int64) (due, pause int64) {
 	runs := max(0, earliest-previous)/period + 1
 	pause = max(period, p.usualBreak(previous, period))
 	return previous + max(runs*period, pause), pause
+}
+
+// isExtraRun reports whether a run came early and off the schedule of the earlier runs, as a manual rerun does.
+func isExtraRun(start int64, earlier []Cycle, period int64) bool {
+	isInStep := func(c Cycle) bool { return (start-c.Start+period/10)%period <= period/5 }
+	return start-earlier[0].Start < period*9/10 && !slices.ContainsFunc(earlier, isInStep)
+}
+
+// endedEarly reports whether a group that always runs for the same hours has stopped well before their end.
+func (a *Activity) endedEarly() bool {
+	usual := int64(a.Cycles[0].Period - a.Cycles[0].Absence)
+	varies := slices.ContainsFunc(a.Cycles, func(c Cycle) bool { return !isNear(int64(c.Period-c.Absence), usual, usual/10) })
+	return a.WasService && usual >= hour && !varies && a.ActiveAt-a.RunStart < usual*4/5
 }
 
 // usualBreak returns the time from the run at start to the next run, if the job usually takes a break at that time of the

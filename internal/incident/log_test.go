@@ -48,9 +48,9 @@ func TestIncidentOutlastsItsFindings(t *testing.T) {
 		[]any{i.Start, i.End, i.EndIsBound, i.Outcome, i.Peak.Summary, i.Impact.Waiting})
 
 	again := symptom("stuck", "warning", 1)
-	again.Since = start + 10*minute
-	observe(&l, 12*minute, again)
+	observe(&l, 12*minute, again) // its start lies within the incident that has ended
 	require.Len(t, l.All(), 2)
+	require.False(t, IsSame(l.All()[0], l.All()[1]))
 }
 
 func TestShortGapContinuesTheIncident(t *testing.T) {

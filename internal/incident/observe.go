@@ -78,17 +78,19 @@ func (l *Log) Observe(o *Observation) {
 func (l *Log) observe(s *Symptom, o *Observation) {
 	seen, last := o.record(s), newest(l.byGroup[o.Group], s.Problem)
 	switch {
-	case last != nil && (last.IsOpen() || s.IsProblem() && IsSame(last, seen)):
+	case last != nil && (last.IsOpen() || s.IsProblem() && o.At-last.ClosedAt <= reopenWithin):
 		// Start and ID stay as they are, although the new finding may date the problem differently.
 		seen.ID, seen.Start, seen.StartIsBound = last.ID, last.Start, last.StartIsBound
 		seen.SeenAt = max(seen.SeenAt, last.SeenAt+1, last.ClosedAt+1)
 		if seen = Merge(last, seen); last.IsOpen() {
 			seen.Unchecked = min(seen.Unchecked, last.Unchecked)
-		} else if o.At-last.ClosedAt > reopenWithin {
-			seen.AlertKind = "" // its alert has been resolved
 		}
 		l.put(seen)
 	case s.IsProblem():
+		if last != nil && IsSame(last, seen) { // the finding reaches back into an incident that has ended
+			seen.Start, seen.StartIsBound = max(last.SeenAt, last.End)+reopenWithin+1, true
+			seen.ID = newID(seen.Group, seen.Problem, seen.Start)
+		}
 		l.put(seen)
 	}
 }

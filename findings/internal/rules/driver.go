@@ -80,6 +80,11 @@ func (d *diagnosis) notChecked(text string) {
 	if d.rule != nil {
 		problem = d.rule.Kind.Problem()
 	}
+	d.notCheckedFor(problem, text)
+}
+
+// notCheckedFor is like notChecked, for a condition that can hide only the given problem, or any problem if that is "".
+func (d *diagnosis) notCheckedFor(problem, text string) {
 	d.Unchecked, d.uncheckedBy = append(d.Unchecked, text), append(d.uncheckedBy, problem)
 }
 

@@ -20,13 +20,14 @@ func (d *diagnosis) applyBaseline() {
 		return
 	}
 	d.findDroppedTopics()
+	d.omitFormerTopics()
 	hasStall, isAbandoned := false, len(d.Members) == 0
 	for p := range d.lagging {
 		if p.State != lag.Stalled {
 			continue
 		}
 		e, lasted := d.expect(p), d.stalledFor(p)
-		hasStall, isAbandoned = true, isAbandoned && d.isAbandoned(&e, lasted.Least())
+		hasStall, isAbandoned = true, isAbandoned && d.isAbandoned(&e, max(lasted.Least(), d.overtakenFor(p)))
 		keepsHabit := lasted.IsBelow(e.Normal) && !d.missesObjective(p) && p.Lost == 0 && d.subscribes(p.Topic)
 		if !keepsHabit {
 			continue
@@ -45,6 +46,34 @@ func (d *diagnosis) applyBaseline() {
 	}
 	if hasStall && d.lag.Dormant != isAbandoned {
 		d.lag.Dormant, d.isRevised = isAbandoned, true
+	}
+}
+
+// omitFormerTopics marks the stalled topics that a group had stopped consuming before its last members left. Without members,
+// every topic with a committed offset would otherwise count as consumed.
+func (d *diagnosis) omitFormerTopics() {
+	a := &d.baseline.Activity
+	if len(d.Members) > 0 || d.lag.State != lag.Stalled || a.ActiveAt > a.MembersSince {
+		return
+	}
+	var owned []string
+	for _, r := range d.rebalances {
+		if r.StartedAt < d.rebalances[0].StartedAt-deploymentTime || r.OfTasks() || r.RecordsMissing {
+			break
+		}
+		for i := range r.Members {
+			for _, t := range r.Members[i].Before {
+				if name := topicName(d.topics, &t); !slices.Contains(owned, name) {
+					owned = append(owned, name)
+				}
+			}
+		}
+	}
+	for i := 0; owned != nil && i < len(d.lag.Partitions); i++ {
+		p := &d.lag.Partitions[i]
+		if isOld := p.CommittedAt < d.rebalances[0].StartedAt-deploymentTime; isOld && !slices.Contains(owned, p.Topic) {
+			p.Note, d.isRevised = lag.Unsubscribed, true
+		}
 	}
 }
 
@@ -75,7 +104,7 @@ var generatedID = regexp.MustCompile(`^(console|perf)-(share-)?consumer-\d+$` +
 	`|-[bcdfghjklmnpqrstvwxz24-9]{8,10}-[bcdfghjklmnpqrstvwxz24-9]{5}($|[^a-z0-9])`) // the pod name of a Kubernetes Deployment
 
 // isDisposable reports whether a group without members belonged to a single process, or only to console consumers. A
-// generated ID that has outlived a process is an ordinary ID.
+// generated ID is an ordinary ID if it has outlived a process, or if operators have given it an objective.
 func (d *diagnosis) isDisposable() bool {
 	if len(d.Members) > 0 || d.Rebalancing != nil {
 		return false
@@ -89,8 +118,10 @@ func (d *diagnosis) isDisposable() bool {
 			}
 			isConsole = isConsole && !slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.ClientID != "console-consumer" })
 		}
-		isReused := hasSeveralHosts || d.baseline.Activity.HasReturned
-		if d.disposable = no; isConsole && host != "" || !isReused && generatedID.MatchString(d.ID) {
+		a := &d.baseline.Activity
+		isLongRunningJob := a.ActiveAt > a.MembersSince && a.RunStart > 0 && a.ActiveAt-a.RunStart >= baseline.FadeAfter
+		isOrdinary := hasSeveralHosts || a.HasReturned || isLongRunningJob || d.objective() > 0
+		if d.disposable = no; isConsole && host != "" || !isOrdinary && generatedID.MatchString(d.ID) {
 			d.disposable = yes
 		}
 	}

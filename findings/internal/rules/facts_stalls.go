@@ -17,11 +17,13 @@ const stallWarning = 90 * second
 // anyStall stands for all of stalls, because a finding that explains one of them explains the others.
 const anyStall Kind = "stuck"
 
+const neverCommitted Kind = "neverCommitted"
+
 var (
 	// stalls lists the kinds that report a committed offset that does not advance.
 	stalls = []Kind{anyStall, "noConsumers"}
 	// missingCommits also covers partitions that have no committed offset yet.
-	missingCommits = append([]Kind{"neverCommitted"}, stalls...)
+	missingCommits = append([]Kind{neverCommitted}, stalls...)
 )
 
 // stall is a set of partitions in which messages are waiting and the committed offset does not advance.
@@ -67,6 +69,15 @@ func (d *diagnosis) addToStall(s *stall, p *lag.PartitionLag) {
 	s.since = d.lag.At - s.lasted.Least()
 }
 
+// overtakenFor returns how long a partition that has lost messages has been without a commit, and 0 for other partitions. Its
+// stall is longer than stalledFor says, because retention limits the age of the waiting messages.
+func (d *diagnosis) overtakenFor(p *lag.PartitionLag) int64 {
+	if p.Lost == 0 {
+		return 0
+	}
+	return d.lag.At - p.CommittedAt
+}
+
 // stalledFor returns how long a partition had had a message waiting without a commit at the last measurement.
 func (d *diagnosis) stalledFor(p *lag.PartitionLag) measure.Value {
 	return d.unchangedFor(p.CommittedAt, d.lag.At).Min(ageOf(p)).Within(agePrecision)
@@ -91,7 +102,7 @@ func (d *diagnosis) judge(s *stall, hasCause bool) Finding {
 		}
 		severity := severityOf(lasted, e.Warning, e.Critical)
 		isUndecided = isUndecided || e.Warning != baseline.Never && !lasted.IsBelow(e.Warning)
-		if by := lasted.Least() - e.Critical; cmp.Or(f.Severity.Compare(severity), cmp.Compare(by, s.overdueBy)) > 0 {
+		if by := max(lasted.Least(), d.overtakenFor(p)) - e.Critical; cmp.Or(f.Severity.Compare(severity), cmp.Compare(by, s.overdueBy)) > 0 {
 			f.Severity, s.expected, s.overdueBy = severity, e, by
 		}
 	}

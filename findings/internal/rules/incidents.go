@@ -2,8 +2,10 @@ package rules
 
 import (
 	"math"
+	"slices"
 
 	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -56,6 +58,12 @@ func (d *diagnosis) observation() incident.Observation {
 			o.Unchecked[problem]++
 		}
 		o.Unchecked[""] += d.unmeasuredLag()
+		// Another finding may explain a missing commit, which does not make up for it.
+		isMissing := func(u lag.Uncommitted) bool { return !u.Committed && u.DeliveredAt > 0 }
+		isReported := func(f Finding) bool { return f.Kind == neverCommitted && f.Severity != Info }
+		if slices.ContainsFunc(d.uncommitted, isMissing) && !slices.ContainsFunc(d.Findings, isReported) {
+			o.Unchecked[string(neverCommitted)]++
+		}
 	}
 	return o
 }

@@ -52,7 +52,7 @@ func (d *diagnosis) takeStock() (available input) {
 		available |= Members
 		// Only the difference between two polls shows a rebalance, or a static member that replaces another.
 		if d.Polled && d.now-d.completeSince < minute {
-			d.notChecked("the group's stability (it has been polled for less than a minute)")
+			d.notCheckedFor(string(stability), "the group's stability (it has been polled for less than a minute)")
 		}
 	}
 	if len(d.events) > 0 {
@@ -87,7 +87,7 @@ func (d *diagnosis) lagInputs() (available input) {
 		d.notChecked(d.lagProblem())
 	default:
 		if unmeasured := d.unmeasured(); unmeasured != nil {
-			d.notChecked(uncheckedLagIn(unmeasured, "no committed offset"))
+			d.notCheckedFor(string(neverCommitted), uncheckedLagIn(unmeasured, "no committed offset"))
 		}
 	}
 	if d.lag == nil {

@@ -33,3 +33,12 @@ func TestEmptyGroupWithoutOffsetsIsNotHealthy(t *testing.T) {
 	d.run()
 	require.NotEmpty(t, d.Unchecked)
 }
+
+func TestQuietPartitionDoesNotHideARecovery(t *testing.T) {
+	d := healthy(newCluster(t))
+	d.uncommit(1).Messages = 9
+	d.run()
+	require.NotEmpty(t, d.Unchecked)
+	unchecked := d.observation().Unchecked
+	require.Zero(t, unchecked[""]+unchecked[string(progress)])
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/internal/baseline"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/measure"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -34,6 +35,16 @@ func (d *diagnosis) checkNoConsumers() {
 		return
 	}
 	f, e := d.judge(&s, false), &s.expected
+	if s.overdueBy >= baseline.FadeAfter { // a topic that was retired long ago must not hide an outage of the others
+		recent := d.stalled(func(p *lag.PartitionLag) bool {
+			return s.partitions.contains(p.Topic, p.Number) && max(d.stalledFor(p).Least(), d.overtakenFor(p)) < baseline.FadeAfter
+		})
+		if recent.partitions != nil {
+			if outage := d.judge(&recent, false); outage.Severity == Critical {
+				f, s = outage, recent
+			}
+		}
+	}
 	isExpected := !d.lag.Dormant || d.objective() > 0 && s.overdueBy < baseline.RetiredAfter && !d.isDisposable()
 	mayBeBetweenCommits := d.commitsWithoutMembers() && e.Usual == 0 && d.objective() == 0
 	switch {

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -21,8 +22,29 @@ func TestNoConsumers(t *testing.T) {
 		"stopped":           {func(d *diagnosis) { d.empty(hour); d.stall(0, 9, hour) }, []string{"critical noConsumers"}},
 		"being redeployed":  {func(d *diagnosis) { d.empty(minute); d.stall(0, 9, minute) }, []string{"info noConsumers"}},
 		"fades after a day": {func(d *diagnosis) { d.empty(25 * hour); d.stall(0, 9, 25*hour); d.lag.Dormant = true }, []string{"warning noConsumers"}},
-		"retired":           {func(d *diagnosis) { d.empty(9 * 24 * hour); d.stall(0, 9, 9*24*hour) }, []string{"info noConsumers"}},
-		"ran briefly":       {func(d *diagnosis) { d.baseline = runningFor(62*minute, 2*hour); d.empty(hour); d.stall(0, 9, hour) }, []string{"info noConsumers"}},
+		"died long after it dropped a topic": {func(d *diagnosis) {
+			d.empty(5 * minute)
+			d.stall(0, 9, 3*minute)
+			d.stall(1, 900, 48*hour)
+		}, []string{"critical noConsumers"}},
+		"job has dropped a topic": {func(d *diagnosis) {
+			d.runEvery(hour, 20*minute)
+			d.drop(5*hour, hour, true)
+			d.lag.Partitions[2].Note, d.lag.State = "", lag.Stalled
+			d.depart("a")
+		}, nil},
+		"retention limits the age of the backlog": {func(d *diagnosis) {
+			d.empty(9 * 24 * hour)
+			p := d.stall(0, 9, 9*24*hour)
+			p.Age, p.Lost, d.lag.Lost = lag.Age{Least: hour, Likely: hour, Most: hour}, 5, 5
+		}, []string{"info messagesLost", "info noConsumers"}},
+		"generated ID with an objective": {func(d *diagnosis) {
+			d.ID, d.settings.MaxLag = "tenant-7d3f0c1e-52a4-4b1f-9c55-0e8d2b6f4a19", time.Minute
+			d.empty(hour)
+			d.stall(0, 9, hour)
+		}, []string{"critical noConsumers"}},
+		"retired":     {func(d *diagnosis) { d.empty(9 * 24 * hour); d.stall(0, 9, 9*24*hour) }, []string{"info noConsumers"}},
+		"ran briefly": {func(d *diagnosis) { d.baseline = runningFor(62*minute, 2*hour); d.empty(hour); d.stall(0, 9, hour) }, []string{"info noConsumers"}},
 		"was stuck from its start": {func(d *diagnosis) {
 			d.baseline = runningFor(64*minute, 2*hour)
 			d.empty(hour)

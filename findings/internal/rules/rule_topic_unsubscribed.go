@@ -36,7 +36,7 @@ const deploymentTime = 30 * minute
 // droppedTopic is a topic with waiting messages that the group used to consume.
 type droppedTopic struct {
 	name string
-	// at is when the last subscriber gave up the topic, or 0 if no retained rebalance shows that.
+	// at is when the last subscriber left or unsubscribed, or 0 if no retained rebalance shows that.
 	at         int64
 	subscriber sentence.GroupMember
 	hasLeft    bool // the subscriber left the group, instead of changing its subscription
@@ -58,7 +58,7 @@ func (d *diagnosis) findDroppedTopics() {
 		if drop.isLost {
 			kept = baseline.RetiredAfter
 		}
-		if isRetired := d.stalledFor(p).Reaches(kept); wasHabit && isRetired {
+		if isRetired := max(d.stalledFor(p).Least(), d.overtakenFor(p)) >= kept; wasHabit && isRetired {
 			d.isRetired = true
 		} else if wasHabit {
 			d.dropped = append(d.dropped, drop)

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.cli.ConnectDistributed;
 import org.apache.kafka.connect.runtime.Connect;
+import org.apache.kafka.connect.storage.StringConverter;
 
 /**
  * A worker of Kafka Connect in distributed mode, told what to do on standard input: one answer line a request line.
@@ -20,6 +21,8 @@ import org.apache.kafka.connect.runtime.Connect;
  *   set KEY VALUE         a property of the next start
  *   start                 joins the group
  *   connector NAME TASKS  creates a connector that does nothing, or gives it another number of tasks
+ *   sink NAME TOPIC       creates a sink connector with one task, which discards the records
+ *   pause NAME            pauses a connector
  *   running NAME          how many of its tasks run
  *   stop                  leaves the group
  *
@@ -66,6 +69,10 @@ public class ConnectWorker {
             case "start" -> worker = new ConnectDistributed().startConnect(properties);
             case "connector" -> ask("PUT", "/connectors/" + words.get(1) + "/config",
                 "{\"connector.class\": \"" + IdleConnector.class.getName() + "\", \"tasks.max\": \"" + words.get(2) + "\"}");
+            case "sink" -> ask("PUT", "/connectors/" + words.get(1) + "/config", """
+                {"connector.class": "%s", "topics": "%s", "key.converter": "%3$s", "value.converter": "%3$s"}"""
+                .formatted(DiscardingConnector.class.getName(), words.get(2), StringConverter.class.getName()));
+            case "pause" -> ask("PUT", "/connectors/" + words.get(1) + "/pause", "");
             case "running" -> {
                 return String.valueOf(ask("GET", "/connectors/" + words.get(1) + "/status", "").split("\"id\":\\d+,\"state\":\"RUNNING\"", -1).length - 1);
             }

@@ -3,6 +3,7 @@ package score
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -19,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/test/simcluster"
 )
 
-// Board holds the grade of each scenario, by group ID and mode.
+// Board holds the grade of each scenario, by name and mode.
 type Board map[string]map[string]grade
 
 // Replay grades the scenarios in the recordings in every mode. Each recording and mode is a parallel subtest, which logs
@@ -55,47 +56,50 @@ func Replay(t *testing.T, recordings []string, truths map[string]Truth) Board {
 func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[string]Truth) map[string]grade {
 	var manifest Manifest
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
-	observed, grades := m.observe(t, recording, manifest.Runs), make(map[string]grade)
+	observed, grades := m.observe(t, recording, &manifest), make(map[string]grade)
 	for _, run := range manifest.Runs {
-		truth, isListed := truths[run.Group]
-		require.True(t, isListed, "the recorded scenario %s is not in the table", run.Group)
-		j := judge{Truth: &truth, Run: &run, observation: observed[run.Group], recording: recording, restarts: manifest.Restarts}
+		truth, isListed := truths[run.name()]
+		require.True(t, isListed, "the recorded scenario %s is not in the table", run.name())
+		j := judge{
+			Truth: &truth, Run: &run, observation: observed[run.Group], recording: recording,
+			restarts: manifest.Restarts, sidecarRestarts: manifest.SidecarRestarts,
+		}
 		g := j.run()
 		for _, kind := range slices.Sorted(maps.Keys(g.errors)) {
-			t.Logf("%s: %s: %s", run.Group, kind, g.errors[kind])
+			t.Logf("%s: %s: %s", run.name(), kind, g.errors[kind])
 		}
 		if g.verdict != right {
-			t.Logf("%s: %s: the cause is one of %v, and the claims are %v", run.Group, g.verdict, truth.Causes, g.claims)
+			t.Logf("%s: %s: the cause is one of %v, and the claims are %v", run.name(), g.verdict, truth.Causes, g.claims)
 		}
-		grades[run.Group] = g
+		grades[run.name()] = g
 	}
 	return grades
 }
 
 func (c claim) String() string { return strings.TrimSuffix(c.term+"@"+c.client, "@") }
 
-// String returns the board as three tables: the totals, the verdicts with the time to detection, and the errors.
+// String returns the board as tables: the totals, the totals of each cohort, the verdicts with the time to detection, the
+// times to page, and the errors.
 func (b Board) String() string {
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	row := func(title string, cell func(mode string) any) {
-		for _, m := range modes {
-			title += fmt.Sprint("\t", cell(m.name))
-		}
-		fmt.Fprintln(w, title)
-	}
+	row := func(title string, cell func(mode string) any) { writeRow(w, modes, title, cell) }
 	count := func(title string, in func(grade) int) { row(title, func(mode string) any { return b.sum(mode, in) }) }
 	row(fmt.Sprint(len(b), " SCENARIOS"), func(mode string) any { return mode })
 	for _, v := range []verdict{right, symptom, wrong, silent} {
 		count(string(v), func(g grade) int { return one(g.verdict == v) })
 	}
-	has := func(g grade, kind string) int { return one(g.errors[kind] != "") }
-	count("false statements", func(g grade) int { return len(g.errors) - has(g, falsePage) - has(g, missedPage) })
-	count("false pages", func(g grade) int { return has(g, falsePage) })
-	count("missed pages", func(g grade) int { return has(g, missedPage) })
+	count("false statements", func(g grade) int {
+		return len(g.errors) - g.has(falsePage, missedPage, latePage) - g.has(lifecycleErrors...)
+	})
+	count("false pages", func(g grade) int { return g.has(falsePage) })
+	count("missed pages", func(g grade) int { return g.has(missedPage) })
+	count("late pages", func(g grade) int { return g.has(latePage) })
+	count("lifecycle errors", func(g grade) int { return g.has(lifecycleErrors...) })
 	for _, confidence := range []string{"certain", "likely"} {
 		row("true of "+confidence, func(mode string) any { return b.calibration(mode, confidence) })
 	}
+	b.writeCohorts(w)
 	fmt.Fprintln(w)
 	ids := slices.Sorted(maps.Keys(b))
 	row("SCENARIO", func(mode string) any { return mode })
@@ -107,6 +111,7 @@ func (b Board) String() string {
 			return b[id][mode].verdict
 		})
 	}
+	b.writePages(w)
 	fmt.Fprintln(w, "\nSCENARIO\tERROR\tMODES")
 	for _, id := range ids {
 		modesOf := make(map[string][]string)
@@ -121,6 +126,70 @@ func (b Board) String() string {
 	}
 	_ = w.Flush() // a strings.Builder does not fail
 	return text.String()
+}
+
+func writeRow(w io.Writer, columns []mode, title string, cell func(mode string) any) {
+	for _, m := range columns {
+		title += fmt.Sprint("\t", cell(m.name))
+	}
+	fmt.Fprintln(w, title)
+}
+
+// truth returns a scenario's truth, which is the same in all of its grades.
+func (b Board) truth(name string) (truth *Truth) {
+	for _, g := range b[name] {
+		truth = g.truth
+	}
+	return truth
+}
+
+// writeCohorts writes a table for each Truth.Cohort.
+func (b Board) writeCohorts(w io.Writer) {
+	cohorts := make(map[string]Board)
+	for id, grades := range b {
+		if name := b.truth(id).Cohort; name != "" {
+			if cohorts[name] == nil {
+				cohorts[name] = make(Board)
+			}
+			cohorts[name][id] = grades
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(cohorts)) {
+		count := func(title string, in func(grade) int) {
+			writeRow(w, modes, title, func(mode string) any { return cohorts[name].sum(mode, in) })
+		}
+		fmt.Fprintln(w)
+		writeRow(w, modes, fmt.Sprint(len(cohorts[name]), " ", strings.ToUpper(name)), func(mode string) any { return mode })
+		count(name+" ever critical", func(g grade) int { return one(g.wasCritical) })
+		count(name+" pages", func(g grade) int { return g.pages })
+		count(name+" other notifications", func(g grade) int { return g.warnings })
+		count(name+" needing attention at the end", func(g grade) int { return one(g.needsAttention) })
+	}
+}
+
+// writePages writes the time to page of each scenario that has a Truth.PageWithin.
+func (b Board) writePages(w io.Writer) {
+	watching := slices.DeleteFunc(slices.Clone(modes), func(m mode) bool { return m.oneShot })
+	fmt.Fprintln(w)
+	writeRow(w, watching, "TIME TO PAGE\tDEADLINE", func(mode string) any { return mode })
+	for _, id := range slices.Sorted(maps.Keys(b)) {
+		if deadline := b.truth(id).PageWithin; deadline > 0 {
+			writeRow(w, watching, fmt.Sprintf("%s\t%.0fs", id, deadline.Seconds()), func(mode string) any {
+				if after := b[id][mode].timeToPage; after >= 0 {
+					return fmt.Sprintf("%.0fs", after.Seconds())
+				}
+				return "none"
+			})
+		}
+	}
+}
+
+// has returns how many of the given kinds of errors the grade has.
+func (g *grade) has(kinds ...string) (count int) {
+	for _, kind := range kinds {
+		count += one(g.errors[kind] != "")
+	}
+	return count
 }
 
 func one(condition bool) int { return map[bool]int{true: 1}[condition] }

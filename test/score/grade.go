@@ -18,29 +18,32 @@ const (
 	silent  verdict = "silent"
 )
 
-const (
-	// recoveryTime is how long the effects of a broker restart may outlast it.
-	recoveryTime = 30 * time.Second
-	// pageDeadline is how long a fault must have lasted before a missing page counts: Java's default
-	// max.poll.interval.ms, during which a pause may be intended, plus a minute.
-	pageDeadline = 6 * time.Minute
-)
+// recoveryTime is how long the effects of a broker restart may outlast it.
+const recoveryTime = 30 * time.Second
 
 // grade is the result of one scenario in one mode.
 type grade struct {
 	verdict verdict
 	// detection is the time from the fault to the first finding that names it, or -1.
 	detection time.Duration
-	// errors holds each kind of false statement or wrong page, with the details of its first occurrence.
+	// timeToPage is the time from the fault to the first page, or -1.
+	timeToPage time.Duration
+	// errors holds each kind of false statement or wrong notification, with the details of its first occurrence.
 	errors map[string]string
 	claims []claim
+	truth  *Truth
+	noise
 }
 
-// These are the errors that concern pages. All others are false statements.
-const (
-	falsePage  = "false page"
-	missedPage = "missed page"
-)
+// noise is what an operator sees of a group. Unlike the errors, it includes the time of a broker restart.
+type noise struct {
+	// wasCritical is set if the group ever had a critical finding.
+	wasCritical bool
+	// pages counts the group's critical firing messages, and warnings its other firing messages.
+	pages, warnings int
+	// needsAttention is set if the answer has a warning or a critical finding.
+	needsAttention bool
+}
 
 // claim is one thing that an answer says is the matter.
 type claim struct {
@@ -56,24 +59,32 @@ type judge struct {
 	*Truth
 	*Run
 	*observation
-	recording *simcluster.Recording
-	restarts  []Period
+	recording       *simcluster.Recording
+	restarts        []Period
+	sidecarRestarts []SidecarRestart
 	grade
 }
 
 func (j *judge) run() grade {
-	j.errors, j.detection = make(map[string]string), -1
+	j.grade = grade{truth: j.Truth, detection: -1, timeToPage: -1, errors: make(map[string]string)}
 	j.collectClaims()
 	j.verdict = j.judgeCause()
 	j.checkStatements()
 	j.checkSamples()
 	j.checkPages()
+	j.checkIncident()
+	j.measureNoise()
 	return j.grade
 }
 
 func (j *judge) isTrue(term string) bool { return j.isCause(term) || slices.Contains(j.Symptoms, term) }
 
 func (j *judge) isCause(term string) bool { return slices.Contains(j.Causes, term) }
+
+// hasProblem reports whether the answer has a warning or a critical finding.
+func (j *judge) hasProblem() bool {
+	return slices.ContainsFunc(j.claims, func(c claim) bool { return c.isProblem })
+}
 
 // duringRestart reports whether a broker restart may affect the group at the given time.
 func (j *judge) duringRestart(at time.Time) bool {
@@ -150,7 +161,8 @@ func (j *judge) judgeCause() verdict {
 	switch {
 	case leadsWithFalsehood:
 		return wrong
-	case j.Fault == "" && j.group != nil, has(func(c claim) bool { return j.isCause(c.term) && blamesRightly(c) }):
+	case j.Fault == "" && (j.group != nil || !j.recording.HasGroup(j.Group, j.answeredAt)),
+		has(func(c claim) bool { return j.isCause(c.term) && blamesRightly(c) }):
 		return right
 	case has(func(c claim) bool { return c.isExplanation && !c.isTrue }):
 		return wrong
@@ -168,26 +180,23 @@ func (j *judge) checkSamples() {
 		}
 		for _, f := range s.diagnosis.Findings {
 			j.checkKind(&f, s.at)
-			if j.detection < 0 && f.Severity != "info" && j.isCause(f.Kind) && s.at.After(j.Began) {
+			if j.detection < 0 && f.Severity != "info" && j.isCause(f.Kind) && s.at.After(j.Began) && !j.isOutsideFault(s.at) {
 				j.detection = s.at.Sub(j.Began)
 			}
 		}
 	}
 }
 
-func (j *judge) checkPages() {
-	isClusterFault := j.isCause("partitionsOffline") || j.isCause("coordinatorUnavailable") || j.isCause("underMinIsr")
-	paged := false
-	for _, p := range j.pages {
-		concernsGroup := p.Group != "" || isClusterFault
-		if !concernsGroup || p.at.After(j.Ended) {
-			continue
-		}
-		if paged = true; !j.Pages || p.at.Before(j.Began) {
-			j.fail(falsePage, "%s", p.Kind)
-		}
+func (j *judge) measureNoise() {
+	hasCritical := func(d diagnosis) bool {
+		return slices.ContainsFunc(d.Findings, func(f finding) bool { return f.Severity == "critical" })
 	}
-	if j.Pages && !paged && j.samples != nil && j.Ended.Sub(j.Began) >= pageDeadline {
-		j.fail(missedPage, "after %v", j.Ended.Sub(j.Began))
+	j.wasCritical = j.group != nil && hasCritical(j.group.Diagnosis) ||
+		slices.ContainsFunc(j.samples, func(s sample) bool { return !s.at.After(j.Ended) && hasCritical(s.diagnosis) })
+	j.needsAttention = j.hasProblem()
+	for _, n := range j.notifications {
+		if n.Group != "" && n.isFiring() {
+			j.pages, j.warnings = j.pages+one(n.isPage()), j.warnings+one(!n.isPage())
+		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -45,6 +47,8 @@ const (
 	sampleInterval = 5 * time.Second
 	// Scenarios whose questions are asked within the same lookInterval share a one-shot query, which starts at its end.
 	lookInterval = 5 * time.Second
+	// downtime is how long a sidecar is down during a restart.
+	downtime = 5 * time.Second
 
 	apiAddress, webhookAddress = "127.0.0.1:9464", "127.0.0.1:9465"
 )
@@ -55,9 +59,9 @@ type observation struct {
 	watchedFrom, answeredAt time.Time
 	group                   *group // nil if it was not found
 	rebalances              api.Rebalances
-	// samples and pages cover the whole scenario. A one-shot query has neither.
-	samples []sample
-	pages   []page
+	// samples and notifications cover the whole scenario. A one-shot query has neither.
+	samples       []sample
+	notifications []notification
 }
 
 // group is an api.Group, with the fields that earlier commits lack, so that those can be graded too.
@@ -91,16 +95,10 @@ type sample struct {
 	diagnosis diagnosis
 }
 
-// page is a critical notification. Group is empty if it is about the cluster.
-type page struct {
-	at                            time.Time
-	Status, Severity, Kind, Group string
-}
-
-// observe replays a recording in one mode, and returns the observation of each run.
-func (m *mode) observe(t *testing.T, r *simcluster.Recording, runs []Run) map[string]*observation {
+// observe replays a recording in one mode, and returns the observation of each run, by group ID.
+func (m *mode) observe(t *testing.T, r *simcluster.Recording, manifest *Manifest) map[string]*observation {
 	all := make(map[string]*observation)
-	for _, run := range runs {
+	for _, run := range manifest.Runs {
 		all[run.Group] = new(observation)
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -108,10 +106,10 @@ func (m *mode) observe(t *testing.T, r *simcluster.Recording, runs []Run) map[st
 		network := simcluster.NewNetwork(r, m.latency)
 		defer network.Wait()
 		if m.oneShot {
-			m.look(t, network, runs, all)
+			m.look(t, network, manifest.Runs, all)
 			<-time.After(time.Minute) // a one-shot query shuts down in the background
 		} else {
-			m.watch(t, network, runs, all)
+			m.watch(t, network, manifest, all)
 		}
 	})
 	return all
@@ -168,18 +166,60 @@ func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// watch runs one sidecar for the whole recording.
-func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all map[string]*observation) {
+// watch runs one sidecar for the whole recording, and restarts it as the manifest says.
+func (m *mode) watch(t *testing.T, network *simcluster.Network, manifest *Manifest, all map[string]*observation) {
 	c := m.config(network)
 	c.Notify.Webhook.URL = "http://" + webhookAddress
 	// The scenarios are independent, so they must not compete for the rate limit.
 	c.Notify.Webhook.MaxPerHour = 6000
-	pages := receivePages(t, network)
+	if len(manifest.SidecarRestarts) > 0 {
+		c.Store.Dir = filepath.Join(t.TempDir(), "store")
+	}
+	received := receiveNotifications(t, network)
+	client := &http.Client{Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true, DisableCompression: true}}
+	stop := startSidecar(t, c, client, all)
+	var asking sync.WaitGroup
+	for i, run := range manifest.Runs {
+		o := all[run.Group]
+		o.watchedFrom = time.Now()
+		for _, r := range manifest.SidecarRestarts {
+			if r.Wipes && r.At.Before(run.Asked) {
+				o.watchedFrom = r.At
+			}
+		}
+		asking.Go(func() {
+			// The HTTP API limits concurrent requests.
+			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))) + time.Duration(i+1)*time.Millisecond)
+			o.ask(t, client, run.Group)
+			<-time.After(time.Until(run.Ended))
+		})
+	}
+	for _, r := range manifest.SidecarRestarts {
+		<-time.After(time.Until(r.At))
+		stop()
+		if r.Wipes {
+			assert.NoError(t, os.RemoveAll(c.Store.Dir))
+		}
+		<-time.After(downtime)
+		stop = startSidecar(t, c, client, all)
+	}
+	asking.Wait()
+	stop()
+	for _, n := range received() {
+		for _, run := range manifest.Runs {
+			if o := all[run.Group]; (n.Group == run.Group || n.Group == "") && !n.at.After(run.Ended) {
+				o.notifications = append(o.notifications, n)
+			}
+		}
+	}
+}
+
+// startSidecar runs a sidecar, and samples its diagnoses, until stop is called.
+func startSidecar(t *testing.T, c *config.Config, client *http.Client, all map[string]*observation) (stop func()) {
 	s, err := sidecar.Start(c, "", "score", slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
-	client := &http.Client{Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true, DisableCompression: true}}
 	ctx, cancel := context.WithCancel(t.Context())
-	var running, asking sync.WaitGroup
+	var running sync.WaitGroup
 	running.Go(func() { assert.NoError(t, s.Wait(ctx)) })
 	running.Go(func() {
 		for pause.For(ctx, time.Until(betweenTicks(time.Now().Add(sampleInterval)))) == nil {
@@ -197,45 +237,27 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, runs []Run, all 
 			}
 		}
 	})
-	for i, run := range runs {
-		asking.Go(func() {
-			all[run.Group].watchedFrom = time.Now()
-			// The HTTP API limits concurrent requests.
-			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))) + time.Duration(i+1)*time.Millisecond)
-			all[run.Group].ask(t, client, run.Group)
-			<-time.After(time.Until(run.Ended))
-		})
-	}
-	asking.Wait()
-	cancel()
-	running.Wait()
-	for _, p := range pages() {
-		for id, o := range all {
-			if p.Group == id || p.Group == "" {
-				o.pages = append(o.pages, p)
-			}
-		}
-	}
+	return func() { cancel(); running.Wait() }
 }
 
 // betweenTicks moves t within its second, away from the whole second at which a sidecar's periodic tasks run.
 func betweenTicks(t time.Time) time.Time { return t.Truncate(time.Second).Add(337 * time.Millisecond) }
 
-// receivePages serves the webhook. The returned function stops it, and returns the pages.
-func receivePages(t *testing.T, network *simcluster.Network) func() []page {
+// receiveNotifications serves the webhook. The returned function stops it, and returns the messages in order.
+func receiveNotifications(t *testing.T, network *simcluster.Network) func() []notification {
 	listener, err := network.Listen("tcp", webhookAddress)
 	require.NoError(t, err)
-	var pages []page // the notifier sends one message at a time
+	var received []notification // the notifier sends one message at a time
 	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		p := page{at: time.Now()}
-		if assert.NoError(t, json.NewDecoder(r.Body).Decode(&p)) && p.Status == "firing" && p.Severity == "critical" {
-			pages = append(pages, p)
+		n := notification{at: time.Now()}
+		if assert.NoError(t, json.NewDecoder(r.Body).Decode(&n)) {
+			received = append(received, n)
 		}
 	})}
 	go func() { _ = server.Serve(listener) }() // it ends with Shutdown
-	return func() []page {
+	return func() []notification {
 		assert.NoError(t, server.Shutdown(context.Background()))
-		return pages
+		return received
 	}
 }
 

@@ -39,7 +39,7 @@ func (j *judge) checkStatements() {
 		return
 	}
 	d := &j.group.Diagnosis
-	if j.Ongoing && len(d.Unchecked) == 0 && !slices.ContainsFunc(j.claims, func(c claim) bool { return c.isProblem }) {
+	if j.Ongoing && len(d.Unchecked) == 0 && !j.hasProblem() {
 		j.fail("healthy", "the claims are %v", j.claims)
 	}
 	for i := range d.Findings {
@@ -61,7 +61,8 @@ func (j *judge) checkKind(f *finding, at time.Time) {
 	// On a busy machine, any group may take long to start. A sidecar learns of the end with its next poll.
 	isRecorded := f.Kind == "rebalanceWaiting" &&
 		(j.recording.WasRebalancing(j.Group, at) || j.recording.WasRebalancing(j.Group, at.Add(-ageError)))
-	isTrue := j.isTrue(f.Kind) || isRecorded || j.duringRestart(at)
+	isMistimed := j.isCause(f.Kind) && j.isOutsideFault(at)
+	isTrue := j.isTrue(f.Kind) && !isMistimed || isRecorded || j.duringRestart(at)
 	if f.Severity != "info" && !isTrue {
 		j.fail("finding "+f.Kind, "%v after the start: %s. %s", at.Sub(j.Started).Round(time.Second), f.Summary, f.Evidence)
 	}
@@ -91,7 +92,7 @@ func (j *judge) checkFinding(f *finding) {
 // start is false only if it is merely the time at which kraftside began to look.
 func (j *judge) checkStart(of string, said api.Time, isBound bool) {
 	start := timeOf(said)
-	isTooEarly := start.Before(j.Began.Add(-startError))
+	isTooEarly := start.Before(j.Began.Add(-startError - j.Interval))
 	if of == "rebalanceStorm" { // which counts the workload's first rebalances too
 		isTooEarly = start.Before(j.Started)
 	}

@@ -2,7 +2,10 @@
 // recorded clusters to real sidecars in simulated time, and compares structured fields with the truth.
 package score
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Truth is what is known about a scenario before it runs. Changing it does not require a new recording.
 //
@@ -29,18 +32,54 @@ type Truth struct {
 	Ongoing bool
 	// Pages is set if messages are not being processed or have been lost, which deserves a page if it lasts.
 	Pages bool
+	// PageWithin is the time from the fault by which the page must have arrived. Zero means DefaultDeadline.
+	PageWithin time.Duration
+	// Interval is the usual time between the group's commits or runs, if it is longer than 5 s. A finding may date the
+	// fault from the last commit before it.
+	Interval time.Duration
+	// Cohort names a set of healthy scenarios for which the board has separate totals. It may be empty.
+	Cohort string
+}
+
+func (t *Truth) deadline() time.Duration { return cmp.Or(t.PageWithin, DefaultDeadline) }
+
+// notifyFor is the default of notify.for.
+const notifyFor = 2 * time.Minute
+
+const (
+	// DefaultDeadline is Java's default max.poll.interval.ms, during which a pause may be intended, plus a minute.
+	DefaultDeadline = 6 * time.Minute
+	// UnknownHabitDeadline is the Truth.PageWithin of a group that breaks before it has a habit: the documented limit of
+	// 30 minutes, notify.for, and a margin of 2 minutes.
+	UnknownHabitDeadline = 30*time.Minute + notifyFor + 2*time.Minute
+)
+
+// HabitDeadline returns the Truth.PageWithin of a group with an established commit interval.
+func HabitDeadline(interval time.Duration) time.Duration {
+	return max(3*interval, 2*time.Minute) + notifyFor
+}
+
+// ScheduleDeadline returns the Truth.PageWithin of a scheduled job, whose fault begins with the first missed run.
+func ScheduleDeadline(period time.Duration) time.Duration {
+	return max(period/4, notifyFor+30*time.Second)
 }
 
 // Run holds the facts that were measured when a scenario was recorded.
 type Run struct {
-	// Group is the group ID, which is also the name of the scenario.
+	// Group is the group ID.
 	Group string `json:"group"`
+	// Scenario is the name of the scenario, if it differs from the group ID.
+	Scenario string `json:"scenario,omitempty"`
 	// Started is when the workload began to start.
 	Started time.Time `json:"started"`
 	// Began is when the fault was injected. It is zero for a healthy group.
 	Began time.Time `json:"began,omitzero"`
 	// Asked is when a user asks what is wrong. Nothing about the scenario changes for the following Hold.
 	Asked time.Time `json:"asked"`
+	// Repaired is when the repair began, and Recovered when the group had committed the messages that were then waiting.
+	// Both are zero if the fault was not repaired.
+	Repaired  time.Time `json:"repaired,omitzero"`
+	Recovered time.Time `json:"recovered,omitzero"`
 	// Ended is when the workload began to stop.
 	Ended time.Time `json:"ended"`
 	// Partitions holds the affected partitions by topic. It is nil if the fault concerns the whole group.
@@ -52,6 +91,8 @@ type Run struct {
 	// Cost is the cost of the last rebalance episode, or nil if the members did not measure it.
 	Cost *Cost `json:"cost,omitempty"`
 }
+
+func (r *Run) name() string { return cmp.Or(r.Scenario, r.Group) }
 
 // Hold is how long a workload keeps running after Run.Asked, so that a slow one-shot query sees the same situation.
 const Hold = 30 * time.Second
@@ -77,6 +118,15 @@ type Manifest struct {
 	// Restarts lists the rolling restarts of the brokers. They are no group's fault and deserve no page, but findings that
 	// they cause are true.
 	Restarts []Period `json:"restarts,omitempty"`
+	// SidecarRestarts lists the times at which a replay restarts kraftside, in order.
+	SidecarRestarts []SidecarRestart `json:"sidecarRestarts,omitempty"`
+}
+
+// SidecarRestart is a restart of kraftside.
+type SidecarRestart struct {
+	At time.Time `json:"at"`
+	// Wipes is set if the store is deleted before kraftside starts again.
+	Wipes bool `json:"wipes,omitempty"`
 }
 
 // Period is a time range.

@@ -29,3 +29,9 @@ func (r *Recording) WasRebalancing(group string, at time.Time) bool {
 	g, _ := valueAt[kmsg.ListGroupsResponseGroup](r, Subject{kmsg.ListGroups, anyBroker, group}, at.UnixMilli())
 	return strings.HasSuffix(g.GroupState, "Rebalance")
 }
+
+// HasGroup reports whether a coordinator listed the group at the given time.
+func (r *Recording) HasGroup(group string, at time.Time) bool {
+	_, listed := valueAt[kmsg.ListGroupsResponseGroup](r, Subject{kmsg.ListGroups, anyBroker, group}, at.UnixMilli())
+	return listed
+}

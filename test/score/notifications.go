@@ -1,0 +1,122 @@
+package score
+
+import (
+	"slices"
+	"time"
+)
+
+// resolutionDeadline is how long after a group's recovery its incident must have been resolved.
+const resolutionDeadline = 2 * time.Minute
+
+// These are the errors that concern notifications. All others are false statements.
+const (
+	falsePage           = "false page"
+	missedPage          = "missed page"
+	latePage            = "late page"
+	duplicateFiring     = "duplicate firing"
+	earlyResolution     = "early resolution"
+	missedResolution    = "missed resolution"
+	duplicateResolution = "duplicate resolution"
+	changedIdentity     = "changed id or kind"
+)
+
+// lifecycleErrors lists the errors in the messages of an incident that was notified.
+var lifecycleErrors = []string{duplicateFiring, earlyResolution, missedResolution, duplicateResolution, changedIdentity}
+
+// notification is a webhook message. Group is empty if it is about the cluster.
+type notification struct {
+	at                                time.Time
+	ID, Status, Severity, Kind, Group string
+}
+
+func (n notification) isFiring() bool { return n.Status == "firing" }
+
+func (n notification) isPage() bool { return n.isFiring() && n.Severity == "critical" }
+
+// isOutsideFault reports whether the group was healthy at the given time, although it has a fault that is repaired.
+func (j *judge) isOutsideFault(at time.Time) bool {
+	return !j.Recovered.IsZero() && (at.Before(j.Began) || at.After(j.Recovered.Add(resolutionDeadline)))
+}
+
+// checkPages finds the time to page, and false, late and missed pages.
+func (j *judge) checkPages() {
+	isClusterFault := j.isCause("partitionsOffline") || j.isCause("coordinatorUnavailable") || j.isCause("underMinIsr")
+	for _, n := range j.notifications {
+		concernsGroup := n.Group != "" || isClusterFault
+		switch {
+		case !n.isPage() || !concernsGroup:
+		case !j.Pages || n.at.Before(j.Began) || j.isOutsideFault(n.at):
+			j.fail(falsePage, "%s, %v after the start", n.Kind, n.at.Sub(j.Started).Round(time.Second))
+		case j.timeToPage < 0:
+			j.timeToPage = n.at.Sub(j.Began)
+		}
+	}
+	if j.timeToPage > j.deadline() {
+		j.fail(latePage, "after %v instead of %v", j.timeToPage.Round(time.Second), j.deadline())
+	}
+	if lasted := j.Ended.Sub(j.Began); j.Pages && j.timeToPage < 0 && j.samples != nil && lasted >= j.deadline() {
+		j.fail(missedPage, "after %v", lasted)
+	}
+}
+
+// incident returns the group's messages about findings, starting with the first firing message after the fault.
+func (j *judge) incident() (messages []notification) {
+	for _, n := range j.notifications {
+		isFinding := n.Group != "" && n.Kind != "rebalancePause"
+		begins := n.isFiring() && !n.at.Before(j.Began) && !j.isOutsideFault(n.at)
+		if isFinding && (begins || len(messages) > 0) {
+			messages = append(messages, n)
+		}
+	}
+	return messages
+}
+
+// checkIncident checks that a fault sends one firing message per severity and one timely resolution, all with the same ID
+// and kind.
+func (j *judge) checkIncident() {
+	messages := j.incident()
+	if j.Fault == "" || len(messages) == 0 {
+		return
+	}
+	brokenUntil := j.Repaired
+	if brokenUntil.IsZero() && j.Ongoing {
+		brokenUntil = j.Asked.Add(Hold)
+	}
+	first := messages[0]
+	var severities []string
+	var resolutions []time.Time
+	for i, n := range messages {
+		after := n.at.Sub(j.Began).Round(time.Second)
+		if n.isFiring() && j.isOutsideFault(n.at) { // a false alert, not a part of this incident
+			break
+		}
+		// As docs/notifications.md says, a sidecar that has lost its store repeats the alerts that were firing.
+		if i > 0 && messages[i-1].isFiring() && j.wasWiped(messages[i-1].at, n.at) {
+			severities = nil
+		}
+		if n.ID != first.ID || n.Kind != first.Kind {
+			j.fail(changedIdentity, "%s %s after %v, but first %s %s", n.Kind, n.ID, after, first.Kind, first.ID)
+		}
+		switch {
+		case n.isFiring() && slices.Contains(severities, n.Severity):
+			j.fail(duplicateFiring, "%s %s after %v", n.Severity, n.Kind, after)
+		case n.isFiring():
+			severities = append(severities, n.Severity)
+		case n.at.Before(brokenUntil):
+			j.fail(earlyResolution, "%s after %v", n.Kind, after)
+		default:
+			resolutions = append(resolutions, n.at)
+		}
+	}
+	if len(resolutions) > 1 {
+		j.fail(duplicateResolution, "%d resolutions", len(resolutions))
+	}
+	if !j.Recovered.IsZero() && (len(resolutions) == 0 || resolutions[0].Sub(j.Recovered) > resolutionDeadline) {
+		j.fail(missedResolution, "none within %v of the recovery", resolutionDeadline)
+	}
+}
+
+// wasWiped reports whether kraftside lost its store between two times.
+func (j *judge) wasWiped(from, until time.Time) bool {
+	return slices.ContainsFunc(j.sidecarRestarts, func(r SidecarRestart) bool { return r.Wipes && r.At.After(from) && r.At.Before(until) })
+}

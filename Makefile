@@ -124,8 +124,8 @@ access: ## check the three access levels on real Kafka, and measure their traffi
 notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (13 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
-scenarios: ## play the scenarios of test/reports with real clients on real Kafka, and discard the recordings (27 minutes; BATCH=name for one batch)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/reports $(RECORD)
+scenarios: ## play the scenarios of test/reports with real clients on real Kafka, and discard the recordings (72 minutes; BATCH=name for one batch)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/reports $(RECORD)
 
 score: ## replay the recorded scenarios at each access level and as one-shot queries, and explain every miss (make test runs it too)
 	$(TEST) -tags $(TAGS),detectors -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/reports ./sidecar/internal/alerts
@@ -138,7 +138,7 @@ soak: ## check three sidecars against real Kafka during random faults (DURATION=
 
 members-check: ## type-check the Python and JavaScript group members of test/reports
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0
-	PYTHONPATH=bin/mypy python3 -m mypy --strict --no-namespace-packages --no-site-packages --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py
+	PYTHONPATH=bin/mypy python3 -m mypy --strict --no-namespace-packages --no-site-packages --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py test/reports/members/quix/counter.py
 	cd test/reports/members && npm ci --ignore-scripts --no-audit --no-fund && npx tsc
 
 judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, starting at SEED=1, with about 50 plans each (KAFKA, PLANS=plan types, SCORES=directory to resume from)

@@ -28,6 +28,8 @@ type cluster struct {
 	concurrency int
 	// rollingRestart delays every question until the faults have lasted long enough for a page, and then restarts each broker.
 	rollingRestart bool
+	// timetable is set if the scenarios, a rolling restart and the restarts of kraftside follow timetable_test.go.
+	timetable bool
 }
 
 // shortTimeouts has two brokers with the short sessions and heartbeats of realkafka.
@@ -72,5 +74,16 @@ var production = cluster{
 		"offsets.topic.num.partitions": fmt.Sprint(offsetsPartitions),
 		// An empty group's offsets are more than half expired when the question is asked, and are never removed.
 		"offsets.retention.minutes": "11", "offsets.retention.check.interval.ms": "3600000",
+	},
+}
+
+// longRunning has three brokers with Kafka's default timeouts, and follows the timetable. It enforces retention promptly.
+var longRunning = cluster{
+	brokers: 3, timetable: true, prepare: (*reproduction).prepareApplications,
+	properties: map[string]string{
+		"broker.session.timeout.ms": "9000", "broker.heartbeat.interval.ms": "2000", "replica.lag.time.max.ms": "30000",
+		"default.replication.factor": "3", "min.insync.replicas": "2", "offsets.topic.num.partitions": fmt.Sprint(offsetsPartitions),
+		"group.consumer.session.timeout.ms": "45000", "group.consumer.heartbeat.interval.ms": "5000",
+		"group.initial.rebalance.delay.ms": "3000", "log.retention.check.interval.ms": "5000",
 	},
 }

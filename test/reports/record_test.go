@@ -42,6 +42,7 @@ func (b batch) record(t *testing.T) {
 		roll = newRollingRestart()
 	}
 
+	c.origin = time.Now()
 	var played, finished sync.WaitGroup
 	runs := make([]score.Run, len(b.scenarios))
 	slots := make(chan struct{}, cmp.Or(b.cluster.concurrency, len(b.scenarios)))
@@ -56,7 +57,11 @@ func (b batch) record(t *testing.T) {
 				s := &reproduction{testCluster: c, t: t, group: one.name, run: score.Run{Group: one.name, Started: time.Now()}}
 				one.play(s)
 				done()
-				s.observe(&one, roll)
+				if b.cluster.timetable {
+					s.finishTimetable()
+				} else {
+					s.observe(&one, roll)
+				}
 				require.Equal(t, one.truth.Fault != "", !s.run.Began.IsZero(), "play must call begin if and only if there is a fault")
 				if !t.Failed() {
 					runs[i] = s.run
@@ -71,6 +76,9 @@ func (b batch) record(t *testing.T) {
 		period, err := roll.run(t, c)
 		assert.NoError(t, err)
 		manifest.Restarts = append(manifest.Restarts, period)
+	}
+	if b.cluster.timetable {
+		manifest = c.followTimetable(t)
 	}
 	finished.Wait()
 	manifest.Runs = slices.DeleteFunc(runs, func(r score.Run) bool { return r.Group == "" })
@@ -107,4 +115,18 @@ func (s *reproduction) observe(one *scenario, roll *rollingRestart) {
 	}
 	s.run.Ended = time.Now()
 	s.logState("at the end")
+}
+
+// finishTimetable keeps the workload running until the timetable ends. It sets the times of the question and of
+// the end, unless the play function has set them.
+func (s *reproduction) finishTimetable() {
+	if s.run.Asked.IsZero() {
+		s.askAt(healthyAsked)
+	}
+	s.at(timetableEnds)
+	if s.run.Ended.IsZero() {
+		s.run.Ended = time.Now()
+	}
+	s.logState("at the end")
+	time.Sleep(5 * time.Second) // the groups of other scenarios may depend on this scenario's processes
 }

@@ -20,6 +20,7 @@ type testCluster struct {
 	*realkafka.Cluster
 	client *kgo.Client // for the requests that kadm lacks
 	mu     sync.Mutex  // Cluster's methods are not safe for concurrent use
+	origin time.Time   // when the first scenario started
 }
 
 // reproduction is the environment in which one scenario is played. The scenario's name is the group ID and the prefix of
@@ -30,6 +31,11 @@ type reproduction struct {
 	group string
 	// run collects the facts about the scenario. The play function calls begin, and sets the counts that it knows.
 	run score.Run
+}
+
+// setGroup replaces the group ID, for an application that generates its own.
+func (s *reproduction) setGroup(id string) {
+	s.run.Scenario, s.run.Group, s.group = s.group, id, id
 }
 
 // begin marks the moment at which a fault that concerns the whole group is injected, or the faulty workload starts.

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/score"
 )
@@ -54,6 +56,21 @@ func (r *rollingRestart) run(t *testing.T, c *testCluster) (period score.Period,
 	period.Until = time.Now()
 	time.Sleep(2 * recoveryTime)
 	return period, err
+}
+
+// followTimetable restarts each broker at the time of the timetable, and returns a manifest without runs.
+func (c *testCluster) followTimetable(t *testing.T) score.Manifest {
+	c.at(brokersRestart)
+	from := time.Now()
+	for _, id := range c.BrokerIDs() {
+		assert.NoError(t, c.locked(func() error { return errors.Join(c.StopBroker(id), c.StartBroker(id)) }))
+		c.awaitInSync(t)
+	}
+	t.Logf("the rolling restart took %v", time.Since(from))
+	return score.Manifest{
+		Restarts:        []score.Period{{From: from, Until: time.Now()}},
+		SidecarRestarts: []score.SidecarRestart{{At: c.timeOf(sidecarRestarts)}, {At: c.timeOf(sidecarIsWiped), Wipes: true}},
+	}
 }
 
 func (c *testCluster) locked(f func() error) error {

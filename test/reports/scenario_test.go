@@ -15,7 +15,7 @@ import (
 // scenario is a workload with one injected fault or none. Its truth is model-labelled, from the injection and from
 // Kafka's behavior, without regard to what kraftside reports.
 type scenario struct {
-	name   string // the group ID, unique across all batches
+	name   string // unique across all batches, and the group ID unless play calls setGroup
 	client string
 	asked  string // the user's question, based on the public reports that source names; both may be empty
 	source string
@@ -57,10 +57,11 @@ func batches() []batch {
 		{"trial", singleReplica, slices.Concat(firstTrial(), secondTrial())},
 		{"reports", shortTimeouts, slices.Concat(programs(), gone(), slow(), static(), started(), unread(), changed())},
 		{"findings", production, slices.Concat(membershipWorkloads(), offsetWorkloads(), shareWorkloads(), healthyWorkloads())},
+		{"baselines", longRunning, slices.Concat(deaths(), habits())},
 	}
 }
 
-// truths returns the truth of every scenario, by group ID.
+// truths returns the truth of every scenario, by name.
 func truths() map[string]score.Truth {
 	all := make(map[string]score.Truth)
 	for _, b := range batches() {
@@ -80,8 +81,9 @@ func TestTableIsConsistent(t *testing.T) {
 			assert.Equal(t, s.asked == "", s.source == "", "%s: a question needs a source", s.name)
 			assert.True(t, b.cluster.rollingRestart || !s.askDuringRestart, "%s: the cluster is never restarted", s.name)
 			if s.truth.Fault == "" {
-				assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms}, s.truth, "%s is healthy", s.name)
+				assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms, Cohort: s.truth.Cohort}, s.truth, "%s is healthy", s.name)
 			}
+			assert.True(t, s.truth.Pages || s.truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
 			for _, cause := range s.truth.Causes {
 				assert.NotContains(t, s.truth.Symptoms, cause, s.name)
 			}

@@ -51,6 +51,7 @@ func (t *Tracker) teach(g *group, v *pipeline.View, of *pipeline.Group) {
 			if a.isFirst && (of.Polled || g.readStates[0].share != nil) { // no record dates the previous offset
 				completeSince = max(completeSince, a.Previous)
 			}
+			a.MayHaveJoined = of.Polled && g.empty
 			p.Commit(a.Commit, completeSince)
 		}
 		if isKnown {

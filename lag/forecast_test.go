@@ -137,6 +137,23 @@ func TestOvertaken(t *testing.T) {
 
 // Records that Kafka Streams purges after committing them do not count as lost, even if the sidecar sees the deletion
 // before the commit.
+// KafkaJS commits -1 when its offset is out of range, and later an offset near the log end.
+func TestLossOutlastsAnInvalidatedOffset(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 10)
+		r := w.Reader("g", "orders", 0)
+		w.Run(time.Minute)
+		r.GoTo(100)
+		w.Run(4 * time.Second)
+		orders.Start, r.Every = 400, 0
+		r.GoTo(-1)
+		w.Run(time.Minute)
+		r.GoTo(orders.End())
+		w.Run(4 * time.Second)
+		require.EqualValues(t, 300, w.lag().Lost)
+	})
+}
+
 func TestPurgeIsNoLoss(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		orders := w.Topic("orders", 100)

@@ -32,6 +32,7 @@ type group struct {
 	uncommitted []uncommitted // sorted by topic and partition
 	established bool          // the group had members and committed offsets in the previous round
 	history     history
+	vanished    []vanished
 
 	round    int   // last round that included the group
 	at       int64 // time of that round
@@ -144,12 +145,14 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 	for i := range commits {
 		c := &commits[i]
 		for len(old) > 0 && old[0].log.Partition != c.Partition && old[0].log.Compare(c.Partition) < 0 {
+			g.noteVanished(&old[0])
 			old = old[1:]
 		}
 		if len(old) > 0 && old[0].log.Partition == c.Partition && !old[0].log.gone {
-			merged = append(merged, old[0])
+			merged, old = append(merged, old[0]), old[1:]
 		} else if l := t.log(v, c); l != nil {
 			merged = append(merged, newReadState(l, c.mark))
+			merged[len(merged)-1].loss = g.takeVanished(l)
 		} else {
 			continue
 		}
@@ -162,6 +165,10 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 		r.commit(next, g.empty)
 		r.share, r.log.readAt, g.activeAt = c.share, g.at, max(g.activeAt, c.recordedAt)
 	}
+	for i := range old {
+		g.noteVanished(&old[i])
+	}
+	g.watchVanished()
 	g.readStates, t.merged = append(g.readStates[:0], merged...), merged
 }
 

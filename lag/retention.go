@@ -1,6 +1,9 @@
 package lag
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 const (
 	// lossGrace is how long a commit may take to reach the sidecar. Kafka Streams deletes committed records from its
@@ -78,6 +81,43 @@ func (r *readState) jumps(c mark) bool {
 	r.loss = cmp.Or(r.loss, new(loss))
 	r.loss.jumped = mark{c.at, r.committed}
 	return true
+}
+
+// vanished is the loss of a partition whose committed offset has disappeared while the group was behind. A client that finds
+// its offset out of range may commit -1 until it has consumed something at its new position.
+type vanished struct {
+	log *log
+	*loss
+}
+
+// noteVanished is called with a read state that no longer has a committed offset.
+func (g *group) noteVanished(r *readState) {
+	if isActive := g.members > 0 && g.subscribes(r.log.Topic); isActive && !r.log.gone && r.share == nil && (r.hasBacklog() || r.loss != nil) {
+		v := vanished{r.log, cmp.Or(r.loss, new(loss))}
+		v.jumped = mark{g.at, r.committed}
+		g.vanished = append(g.vanished, v)
+	}
+}
+
+// watchVanished counts the messages that were deleted just before their partition's offset disappeared.
+func (g *group) watchVanished() {
+	g.vanished = slices.DeleteFunc(g.vanished, func(v vanished) bool {
+		if g.at-v.jumped.at <= 2*lossGrace && v.jumped.offset+1 < v.log.start {
+			v.add(v.jumped.offset, v.log.start, g.at)
+		}
+		return v.log.gone || g.at-v.jumped.at > lossKept
+	})
+}
+
+// takeVanished returns the loss of a partition that has a committed offset again, or nil.
+func (g *group) takeVanished(l *log) *loss {
+	i := slices.IndexFunc(g.vanished, func(v vanished) bool { return v.log == l })
+	if i < 0 {
+		return nil
+	}
+	found := g.vanished[i].loss
+	g.vanished = slices.Delete(g.vanished, i, i+1)
+	return found
 }
 
 // lossIn returns the time, in milliseconds, until retention may delete messages that a group with the given lag has not

@@ -223,6 +223,17 @@ func TestJobOnMondayWednesdayAndFriday(t *testing.T) {
 	require.Less(t, h.run(4*week+2*hour, minute).limitAfter(), int64(2*day+12*hour))
 }
 
+func TestRunsBetweenTwoPollsShowASchedule(t *testing.T) {
+	h := &history{now: monday, committedAt: monday}
+	h.SetMembers(h.now, 0, h.now)
+	for range 5 {
+		h.now += 4 * minute
+		h.Commit(Commit{Topic: "t", Previous: h.committedAt, At: h.now, KeptUp: true, MayHaveJoined: true}, 0)
+		h.committedAt = h.now
+	}
+	require.Equal(t, h.now+4*minute, h.expect().Due)
+}
+
 func TestManualRunDoesNotShiftTheSchedule(t *testing.T) {
 	h := new(history)
 	for start := int64(2 * hour); start < 9*day; start += day {

@@ -55,7 +55,7 @@ func criticalAfter(usual int64) int64 { return max(stallCritical, 3*usual) }
 func (p *Profile) Expect(topic string, since int64, hasMembers bool) Expectation {
 	a, e := &p.Activity, p.expectCommit(topic)
 	absent, isCyclic := p.expectCycle(since)
-	hasLeft := a.ActiveAt <= a.MembersSince // it has not committed without members
+	hasLeft := a.HasLeft()
 	if !hasMembers && hasLeft {
 		e.Normal = 0
 	}
@@ -66,7 +66,7 @@ func (p *Profile) Expect(topic string, since int64, hasMembers bool) Expectation
 	case isCyclic && !wasStuck && !a.endedEarly():
 		return absent.atLeast(e)
 	default:
-		return p.expectReturn(e, hasLeft)
+		return p.expectReturn(e)
 	}
 	// Messages that waited for the group to start are not overdue until it has had time to commit.
 	waited := max(0, a.RunStart-since)
@@ -130,8 +130,8 @@ func (p *Profile) expectRun(since int64) Expectation {
 }
 
 // expectReturn returns the limits for a group without members that does not regularly empty. running holds the limits that
-// would apply if it had members. hasLeft is set unless it commits without members.
-func (p *Profile) expectReturn(running Expectation, hasLeft bool) Expectation {
+// would apply if it had members.
+func (p *Profile) expectReturn(running Expectation) Expectation {
 	a := &p.Activity
 	var longestAbsence int64
 	for _, c := range a.Cycles {
@@ -141,7 +141,7 @@ func (p *Profile) expectReturn(running Expectation, hasLeft bool) Expectation {
 	switch {
 	case a.RunStart == 0:
 		return Expectation{Habit: Unseen, Warning: stallWarning, Critical: Never}
-	case a.isService() && hasLeft:
+	case a.isService() && a.HasLeft():
 		running.Habit, running.Critical = Commits, max(criticalAfter(running.Usual), running.Warning)
 		return running
 	case a.isService():

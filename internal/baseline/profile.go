@@ -47,12 +47,18 @@ type Commit struct {
 	Written int64
 	// KeptUp is false if the commit left the group further behind than one commit interval explains.
 	KeptUp bool
+	// MayHaveJoined is set if the group may have had members that were not seen, because they came and went between two polls.
+	MayHaveJoined bool
 }
 
 // Commit learns from a commit. completeSince is the time before which the group's records may be missing.
 func (p *Profile) Commit(c Commit, completeSince int64) {
 	a, followsGap := &p.Activity, c.Previous <= completeSince
 	p.see(c.At)
+	if c.MayHaveJoined && a.Members == 0 && c.At-a.ActiveAt >= minAbsence {
+		a.setMembers(c.At, max(a.Size, 1), 0)
+		a.setMembers(c.At, 0, 0)
+	}
 	a.commit(c.At, max(c.Previous, c.Written), followsGap, completeSince)
 	// Time for which the group was not running says nothing about its commit interval.
 	interval := c.At - max(c.Previous, a.RunStart)

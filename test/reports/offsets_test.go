@@ -131,6 +131,7 @@ func offsetWorkloads() []scenario {
 			truth: score.Truth{
 				Fault:  "the handler hangs",
 				Causes: []string{"stuck"}, Clients: []string{"hung-handler"}, Ongoing: true, Pages: true,
+				PageWithin: score.UnknownHabitDeadline, // it hangs within a minute of its first commit
 			},
 			play: func(s *reproduction) {
 				forever := fmt.Sprint(hangingTimeout.Milliseconds())

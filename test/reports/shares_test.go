@@ -26,7 +26,8 @@ func shareWorkloads() []scenario {
 			truth: score.Truth{
 				Fault:  "the handler hangs",
 				Causes: []string{"stuck"}, Ongoing: true, Pages: true,
-				Symptoms: []string{"recordsDropped"},
+				PageWithin: score.UnknownHabitDeadline, // it hangs within a minute of its first commit
+				Symptoms:   []string{"recordsDropped"},
 			},
 			play: func(s *reproduction) {
 				hung := make(chan struct{})

@@ -53,7 +53,7 @@ func (d *diagnosis) applyBaseline() {
 // every topic with a committed offset would otherwise count as consumed.
 func (d *diagnosis) omitFormerTopics() {
 	a := &d.baseline.Activity
-	if len(d.Members) > 0 || d.lag.State != lag.Stalled || a.ActiveAt > a.MembersSince {
+	if len(d.Members) > 0 || d.lag.State != lag.Stalled || !a.HasLeft() {
 		return
 	}
 	var owned []string
@@ -119,7 +119,7 @@ func (d *diagnosis) isDisposable() bool {
 			isConsole = isConsole && !slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.ClientID != "console-consumer" })
 		}
 		a := &d.baseline.Activity
-		isLongRunningJob := a.ActiveAt > a.MembersSince && a.RunStart > 0 && a.ActiveAt-a.RunStart >= baseline.FadeAfter
+		isLongRunningJob := !a.HasLeft() && a.RunStart > 0 && a.ActiveAt-a.RunStart >= baseline.FadeAfter
 		isOrdinary := hasSeveralHosts || a.HasReturned || isLongRunningJob || d.objective() > 0
 		if d.disposable = no; isConsole && host != "" || !isOrdinary && generatedID.MatchString(d.ID) {
 			d.disposable = yes

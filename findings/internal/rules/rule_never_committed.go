@@ -20,7 +20,7 @@ var _ = define(rule{
 			"begins.",
 		Evidence: "A partition has been assigned for 30 s without a commit. With lag, it is a warning 90 s after a " +
 			"message was written to the partition while it had an owner. It is critical after 30 min if the group " +
-			"is less than a day old, unless its ID is generated or the topic is compacted.",
+			"is less than a day old, unless the topic is compacted. A group with a generated ID need not commit.",
 		Confirm: "`kafka-consumer-groups.sh --describe` shows no current offset for the partition.",
 		Fix:     "Check that the application commits, and that it is not stuck on its first batch.",
 		FalseAlarms: "An application that stores its offsets elsewhere never commits. Some clients commit nothing until " +
@@ -60,7 +60,9 @@ func (d *diagnosis) checkNeverCommitted() {
 	if delivered != nil {
 		ids, owners := describeMembers(d.owners(delivered.sorted()))
 		f := Finding{Severity: Warning, Partitions: delivered, Members: ids, Since: deliveredAt, SinceIsBound: true}
-		if d.uncommitted[0].At-deliveredAt >= baseline.UnknownLimit && d.shouldCommit(delivered) {
+		if len(d.offsets) == 0 && generatedID.MatchString(d.ID) { // no later process could resume from a commit
+			f.Severity = Info
+		} else if d.uncommitted[0].At-deliveredAt >= baseline.UnknownLimit && d.shouldCommit(delivered) {
 			f.Severity = Critical
 		}
 		d.add(f,

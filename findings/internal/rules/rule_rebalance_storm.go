@@ -15,7 +15,7 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "The group rebalances more often than a deployment explains.",
 		Evidence: "At least 10 rebalances in 15 min, more than 3 per member, the latest within 2 min. Resets of share " +
-			"group offsets do not count.",
+			"group offsets do not count, and neither do the starts and stops of a job that keeps up.",
 		Confirm: "`kraftside explain GROUP` shows the rebalances and their causes.",
 		Fix: "`kraftside advise` names the settings that would have avoided them. Otherwise, check the clients' logs " +
 			"for the reason why they rejoin.",
@@ -43,7 +43,7 @@ func (d *diagnosis) checkRebalanceStorm() {
 			count, size, since = count+1, max(size, len(r.Members)), r.StartedAt
 		}
 	}
-	if count >= stormRebalances && count > 3*size {
+	if count-d.routineRebalances(since) >= stormRebalances && count > 3*size {
 		fix := ""
 		if remedies := d.remediesSince(since); len(remedies) > 0 {
 			fix = remedies[0].Do
@@ -51,6 +51,19 @@ func (d *diagnosis) checkRebalanceStorm() {
 		d.add(Finding{Severity: Warning, Since: since, SinceIsBound: true, Until: d.rebalances[0].StartedAt},
 			describeRebalanceStorm(d.ID, count, d.now-since, fix))
 	}
+}
+
+// routineRebalances returns the number of rebalances since the given time with which a job or an autoscaled consumer started
+// and stopped. Runs count only while they keep up, because a crash loop also comes and goes.
+func (d *diagnosis) routineRebalances(since int64) (count int) {
+	if a := &d.baseline.Activity; !a.IsBehind && !d.lastMemberTimedOut() {
+		for _, c := range a.Cycles {
+			if c.Start+int64(c.Period) >= since {
+				count += 2
+			}
+		}
+	}
+	return count
 }
 
 // describeRebalanceStorm describes a group that rebalanced count times within withinMs. remedy is empty if no setting is known

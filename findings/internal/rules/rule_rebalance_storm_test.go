@@ -8,6 +8,11 @@ import (
 
 func TestRebalanceStorm(t *testing.T) {
 	testRule(t, "rebalanceStorm", cases{
+		"job that starts and stops every minute": {func(d *diagnosis) {
+			d.churn(12, 1)
+			d.runEvery(minute, 20*second)
+			d.rebalances[11].StartedAt = now - 6*minute
+		}, nil},
 		"storm":      {func(d *diagnosis) { d.churn(12, 2) }, []string{"warning rebalanceStorm"}},
 		"deployment": {func(d *diagnosis) { d.churn(40, 20) }, nil},
 		"many resets of a share group are not a storm": {func(d *diagnosis) {

@@ -49,7 +49,7 @@ func (d *diagnosis) findDroppedTopics() {
 	checked := ""
 	for i := range d.lag.Partitions {
 		p := &d.lag.Partitions[i]
-		if p.Note != lag.Unsubscribed || p.State != lag.Stalled || p.Topic == checked {
+		if p.Note != lag.Unsubscribed || p.State <= lag.KeepsUp || p.Topic == checked {
 			continue
 		}
 		checked = p.Topic
@@ -109,6 +109,10 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 			if p := &d.lag.Partitions[i]; p.Topic == drop.name && p.State == lag.Stalled {
 				d.addToStall(&s, p)
 			}
+		}
+		if s.partitions == nil {
+			d.notChecked(uncheckedAge("the backlog in " + human.Name(drop.name)))
+			continue
 		}
 		f := d.judge(&s, false)
 		if f.Severity == Critical && (!drop.isLost || s.overdueBy >= baseline.FadeAfter) {

@@ -9,15 +9,17 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// All groups are diagnosed every minDiagnosisInterval, or every diagnosisSpacing per group if that is longer.
+// All groups are diagnosed every minDiagnosisInterval, or after a spacing per group if that is longer. Incidents alone are less
+// urgent than notifications.
 const (
 	minDiagnosisInterval = 5 * time.Second
-	diagnosisSpacing     = 2 * time.Millisecond
 	maxDiagnosisInterval = time.Minute
+	alertSpacing         = 2 * time.Millisecond
+	incidentSpacing      = 6 * time.Millisecond
 )
 
-func (s *Sidecar) diagnosisInterval() time.Duration {
-	return min(max(minDiagnosisInterval, time.Duration(s.View().NumGroups())*diagnosisSpacing), maxDiagnosisInterval)
+func (s *Sidecar) diagnosisInterval(spacing time.Duration) time.Duration {
+	return min(max(minDiagnosisInterval, time.Duration(s.View().NumGroups())*spacing), maxDiagnosisInterval)
 }
 
 func (s *Sidecar) checker(v *pipeline.View, now time.Time) *findings.Checker {
@@ -26,7 +28,7 @@ func (s *Sidecar) checker(v *pipeline.View, now time.Time) *findings.Checker {
 
 // trackIncidents maintains the incidents of a sidecar that sends no notifications, until ctx is done.
 func (s *Sidecar) trackIncidents(ctx context.Context) {
-	for pause.For(ctx, s.diagnosisInterval()) == nil {
+	for pause.For(ctx, s.diagnosisInterval(incidentSpacing)) == nil {
 		s.updateIncidents()
 	}
 }

@@ -38,7 +38,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 }
 
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
-	for pause.For(ctx, s.diagnosisInterval()) == nil {
+	for pause.For(ctx, s.diagnosisInterval(alertSpacing)) == nil {
 		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
 		if cluster == "" {
 			continue // the labels would change once the ID is known

@@ -18,8 +18,12 @@ const (
 	learnedModel  = "learned-since"
 )
 
-// rememberInterval is how often gradual changes of baselines and incidents are stored.
-const rememberInterval = 5 * time.Minute
+// Gradual changes of baselines and incidents are stored in every cycle of rememberSteps steps. Each step stores the baselines of
+// some partitions, which keeps the batches small.
+const (
+	rememberStep  = 30 * time.Second
+	rememberSteps = 10
+)
 
 // learner feeds __consumer_offsets to the groups' baselines. It passes on membership at all times, but commits only while a
 // partition is loading. Afterward, package lag passes them on, because it also knows how long their messages had waited.
@@ -28,6 +32,7 @@ type learner struct {
 	// since holds, by partition, when this sidecar or a peer that it copied from began to learn, in Unix milliseconds.
 	since   map[int32]int64
 	savedAt time.Time
+	step    int32 // the number of steps so far, modulo rememberSteps
 
 	// These describe the record that is being replayed.
 	partition     int32
@@ -130,18 +135,23 @@ func (p *Pipeline) Remember() {
 
 // remember expires and stores baselines and incidents when that is due, or if force is set.
 func (s *state) remember(force bool) {
-	if s.learner.savedAt.IsZero() {
-		s.learner.savedAt = s.now
+	b, endsCycle := s.learner, force
+	if b.savedAt.IsZero() {
+		b.savedAt = s.now
 	}
-	if force = force || s.now.Sub(s.learner.savedAt).Abs() >= rememberInterval; force {
-		s.learner.savedAt = s.now
-		s.forgetBaselines()
-		s.expireIncidents()
-		for _, group := range s.learner.Select(func(_ string, _ *baseline.Profile, isSaved bool) bool { return !isSaved }) {
+	if force || s.now.Sub(b.savedAt).Abs() >= rememberStep {
+		b.savedAt, b.step = s.now, (b.step+1)%rememberSteps
+		if endsCycle = force || b.step == 0; endsCycle {
+			s.forgetBaselines()
+			s.expireIncidents()
+		}
+		for _, group := range b.Select(func(_ string, p *baseline.Profile, isSaved bool) bool {
+			return !isSaved && (force || p.Partition%rememberSteps == b.step)
+		}) {
 			s.saveBaseline(group)
 		}
 	}
-	s.incidents.Save(force, func(id string, row []byte) {
+	s.incidents.Save(endsCycle, func(id string, row []byte) {
 		if s.Store != nil {
 			s.Store.Model(incidentModel+id, row)
 		}

@@ -126,7 +126,8 @@ func (p *Partition) Coverage() Coverage {
 // Filled records that every rebalance since the given time, in Unix milliseconds, has been offered to Adopt.
 func (p *Partition) Filled(since int64) {
 	if p.gap != nil && since < p.Coverage().Since {
-		p.gap.Filled, p.gap.stored = &since, false
+		p.gap.Filled = &since
+		p.markGapChanged()
 	}
 }
 

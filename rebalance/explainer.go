@@ -77,6 +77,7 @@ type Explainer struct {
 	kept          references
 	members       int       // total number of members in kept
 	removed       []removal // deletions that TakeRows has yet to yield
+	hasNewGap     bool      // the gap of some partition may have changed since TakeRows
 	// partitions holds the __consumer_offsets partitions being followed.
 	partitions map[int32]*Partition
 	archive    archive

@@ -209,6 +209,7 @@ func (p *Partition) Pass(offset kafka.Offset) {
 	if offset > p.next && !kafka.IsPolled(offset) {
 		p.End() // the gap follows the current operation
 		p.gap = &gap{Initial: !p.following}
+		p.markGapChanged()
 	}
 	p.next = offset + 1
 }
@@ -217,7 +218,8 @@ func (p *Partition) Pass(offset kafka.Offset) {
 func (p *Partition) Before(r *groups.Record) {
 	p.Pass(r.Offset)
 	if p.gap != nil && p.gap.Until == 0 {
-		p.gap.Until, p.gap.End, p.gap.stored = r.Timestamp, r.Offset, false
+		p.gap.Until, p.gap.End = r.Timestamp, r.Offset
+		p.markGapChanged()
 	}
 	if isOffset(r.Key) && !p.inOp {
 		return // fast path: nearly all records are offset commits

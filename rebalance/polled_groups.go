@@ -37,6 +37,7 @@ type polledStep struct {
 // earlier rebalances are unknown. start is the offset of the first polled record.
 func (p *Partition) PolledSince(at int64, start kafka.Offset) {
 	p.gap = &gap{Until: at, Initial: true, End: start}
+	p.markGapChanged()
 }
 
 // polledBump starts a rebalance for the difference between two polls. It returns nil if they show no rebalance.

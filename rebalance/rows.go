@@ -94,12 +94,19 @@ func (e *Explainer) TakeRows(groups []string, yield func(Row)) {
 			t.rows(group, yield)
 		}
 	}
+	if !e.hasNewGap {
+		return
+	}
+	e.hasNewGap = false
 	for _, p := range e.partitions {
 		if e.Stored && p.gap != nil && !p.gap.stored {
 			yield(p.takeGap())
 		}
 	}
 }
+
+// markGapChanged makes TakeRows yield the partition's gap.
+func (p *Partition) markGapChanged() { p.gap.stored, p.e.hasNewGap = false, true }
 
 // takeGap returns the storage row for the partition's last compaction gap, and marks the gap as stored.
 func (p *Partition) takeGap() Row {

@@ -14,15 +14,17 @@ const (
 
 // Activity tracks when a group runs. A run lasts while the group has members, or keeps committing without members.
 type Activity struct {
-	Members      int32 `cbor:"1,keyasint,omitempty"`
+	// Run is the current or the last run. Its start is 0 if the group was never seen running.
+	Run `cbor:"6,keyasint,omitempty"`
+	// ActiveAt is when the last member left, or the time of the last commit since then.
+	ActiveAt     int64 `cbor:"5,keyasint,omitempty"`
 	MembersSince int64 `cbor:"2,keyasint,omitempty"`
+	Members      int32 `cbor:"1,keyasint,omitempty"`
 	// Size is the usual number of members before MembersSince, and SizeHeld is how long the group had that size.
 	Size     int32 `cbor:"3,keyasint,omitempty"`
 	SizeHeld int32 `cbor:"4,keyasint,omitempty"`
-	// ActiveAt is when the last member left, or the time of the last commit since then.
-	ActiveAt int64 `cbor:"5,keyasint,omitempty"`
-	// Run is the current or the last run. Its start is 0 if the group was never seen running.
-	Run `cbor:"6,keyasint,omitempty"`
+	// Leftover is the time lag that the previous run left behind.
+	Leftover int32 `cbor:"11,keyasint,omitempty"`
 	// WasService is set if an earlier run was a service's. HasReturned is set if there was an earlier run.
 	WasService  bool `cbor:"7,keyasint,omitempty"`
 	HasReturned bool `cbor:"8,keyasint,omitempty"`
@@ -30,25 +32,23 @@ type Activity struct {
 	// that were followed by a longer absence than the schedule explains.
 	Cycles []Cycle `cbor:"9,keyasint,omitempty"`
 	Breaks []Cycle `cbor:"10,keyasint,omitempty"`
-	// Leftover is the time lag that the previous run left behind.
-	Leftover int32 `cbor:"11,keyasint,omitempty"`
 }
 
 // Run is a period of activity.
 type Run struct {
 	RunStart int64 `cbor:"1,keyasint,omitempty"`
-	// StartIsBound is set if the run may have begun earlier, in records that are missing.
-	StartIsBound bool `cbor:"2,keyasint,omitempty"`
-	// AbsentBefore is how long the group had been absent when the run began.
-	AbsentBefore int32 `cbor:"3,keyasint,omitempty"`
 	// BehindUntil is when the run was last seen working off its first backlog, or 0. CaughtUp is set once it has done so.
 	BehindUntil int64 `cbor:"4,keyasint,omitempty"`
 	CaughtUp    bool  `cbor:"5,keyasint,omitempty"`
+	// StartIsBound is set if the run may have begun earlier, in records that are missing.
+	StartIsBound bool `cbor:"2,keyasint,omitempty"`
 	// Progressed is set if the run has committed a new offset. Lag is the time lag at its last commit, and IsBehind is
 	// set if that was more than usual.
 	Progressed bool  `cbor:"6,keyasint,omitempty"`
-	Lag        int32 `cbor:"7,keyasint,omitempty"`
 	IsBehind   bool  `cbor:"8,keyasint,omitempty"`
+	Lag        int32 `cbor:"7,keyasint,omitempty"`
+	// AbsentBefore is how long the group had been absent when the run began.
+	AbsentBefore int32 `cbor:"3,keyasint,omitempty"`
 }
 
 // Cycle is a run and the absence that followed it.

@@ -17,10 +17,12 @@ const (
 // maxTopics is the number of topics per group that have a rhythm of their own. Further topics share one.
 const maxTopics = 8
 
-// Profile is the baseline of one group. It is stored and sent to peers as CBOR. The zero value is empty.
+// Profile is the baseline of one group. It is stored and sent to peers as CBOR. The zero value is empty. The fields
+// are ordered to fit into 256 bytes.
 type Profile struct {
 	// Partition is the group's __consumer_offsets partition.
 	Partition int32 `cbor:"1,keyasint,omitempty"`
+	isSaved   bool  // the Registry has returned the profile's row since its last change
 	// FirstSeen is the time of the group's earliest known activity.
 	FirstSeen int64    `cbor:"2,keyasint,omitempty"`
 	Activity  Activity `cbor:"3,keyasint,omitempty"`
@@ -129,6 +131,7 @@ func (p *Profile) rhythmFor(topic string, now int64) *Rhythm {
 func (p *Profile) copyTo(out *Profile) {
 	topics, cycles, breaks := out.Topics[:0], out.Activity.Cycles[:0], out.Activity.Breaks[:0]
 	*out = *p
+	out.isSaved = false
 	out.Topics = append(topics, p.Topics...)
 	out.Activity.Cycles, out.Activity.Breaks = append(cycles, p.Activity.Cycles...), append(breaks, p.Activity.Breaks...)
 }

@@ -10,15 +10,10 @@ import (
 // accepts a nil Registry.
 type Registry struct {
 	mu      sync.Mutex
-	entries map[string]*entry
+	entries map[string]*Profile
 	// last caches the entry of lastGroup, because a client commits all of its partitions together.
-	last      *entry
+	last      *Profile
 	lastGroup string
-}
-
-type entry struct {
-	Profile
-	isSaved bool
 }
 
 // Read copies a group's profile to out, and reuses its memory. If there is no profile, out is empty afterward.
@@ -44,17 +39,17 @@ func (r *Registry) Update(group string, partition int32, change func(*Profile)) 
 	defer r.mu.Unlock()
 	e := r.entry(group)
 	e.Partition, e.isSaved = partition, false
-	change(&e.Profile)
+	change(e)
 }
 
-func (r *Registry) entry(group string) *entry {
+func (r *Registry) entry(group string) *Profile {
 	if r.last != nil && r.lastGroup == group {
 		return r.last
 	}
 	e := r.entries[group]
 	if e == nil {
-		if e = new(entry); r.entries == nil {
-			r.entries = make(map[string]*entry)
+		if e = new(Profile); r.entries == nil {
+			r.entries = make(map[string]*Profile)
 		}
 		r.entries[group] = e
 	}
@@ -76,7 +71,7 @@ func (r *Registry) Select(matches func(group string, p *Profile, isSaved bool) b
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for group, e := range r.entries {
-		if matches(group, &e.Profile, e.isSaved) {
+		if matches(group, e, e.isSaved) {
 			groups = append(groups, group)
 		}
 	}
@@ -103,7 +98,7 @@ func (r *Registry) Row(group string) []byte {
 		return nil
 	}
 	e.isSaved = true
-	return rowvalue.Encode(&e.Profile)
+	return rowvalue.Encode(e)
 }
 
 // Restore adds a profile from a result of Row, and reports whether the row was valid.
@@ -114,7 +109,8 @@ func (r *Registry) Restore(group string, row []byte) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	*r.entry(group) = entry{p, true}
+	p.isSaved = true
+	*r.entry(group) = p
 	return true
 }
 
@@ -130,7 +126,8 @@ func (r *Registry) Adopt(group string, theirs *Profile) {
 	own := e.Activity
 	theirs.Partition, theirs.Pauses = e.Partition, e.Pauses
 	theirs.SetMembers(own.MembersSince, int(own.Members), 0) // in case this sidecar has read further
-	*e = entry{Profile: *theirs}
+	*e = *theirs
+	e.isSaved = false
 }
 
 // isValid reports whether a decoded profile is within the limits on which the methods rely.

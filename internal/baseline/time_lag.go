@@ -13,20 +13,20 @@ const (
 
 // TimeLag tracks a group's time lag at its commits.
 type TimeLag struct {
-	// Usual is the usual time lag if IsSteady is set, and otherwise the lowest time lag so far.
-	Usual    int32 `cbor:"1,keyasint,omitempty"`
-	IsSteady bool  `cbor:"2,keyasint,omitempty"`
 	// Last is the latest time lag, as of LastAt. The lag has been close to Level since LevelSince.
 	Last       int32 `cbor:"3,keyasint,omitempty"`
-	LastAt     int64 `cbor:"4,keyasint,omitempty"`
 	Level      int32 `cbor:"5,keyasint,omitempty"`
+	LastAt     int64 `cbor:"4,keyasint,omitempty"`
 	LevelSince int64 `cbor:"6,keyasint,omitempty"`
 	// Peak is the highest lag since the group was last at its usual lag, which was at UsualAt. It is -1 if a stall has
 	// added to the lag.
-	Peak    int32 `cbor:"7,keyasint,omitempty"`
 	UsualAt int64 `cbor:"8,keyasint,omitempty"`
+	Peak    int32 `cbor:"7,keyasint,omitempty"`
 	// Peaks holds the highest peak from which the group recovered on each of the last days, indexed by the day's number.
 	Peaks [7]int32 `cbor:"9,keyasint"`
+	// Usual is the usual time lag if IsSteady is set, and otherwise the lowest time lag so far.
+	Usual    int32 `cbor:"1,keyasint,omitempty"`
+	IsSteady bool  `cbor:"2,keyasint,omitempty"`
 }
 
 func (t *TimeLag) add(at, lag int64) {

@@ -37,7 +37,8 @@ func TestDocumentedJSON(t *testing.T) {
 	guide, err := os.ReadFile("../../docs/notifications.md")
 	require.NoError(t, err)
 	m := sampleMessage("payments")
-	m.Resolved = true
+	m.Resolved, m.Outcome = true, "recovered"
+	m.Incident, m.CurrentKind, m.Labels = "5be1c0a97d3f2e48", "stuck", map[string]string{"team": "payments"}
 	require.JSONEq(t, string(regexp.MustCompile("(?s)```json\n(.*?)```").FindSubmatch(guide)[1]), encode(t, jsonBody(m)))
 }
 

@@ -33,6 +33,9 @@ func TestFindingOffsetsGolden(t *testing.T) {
 			OffsetsRewound(g, unconfirmed(1052), true, true), OffsetsRewound(g, unconfirmed(1000), true, true),
 			OffsetsRewound(g, polled(change(130)), false, false), OffsetsRewound(g, polled(change(130)), true, false),
 		},
+		"OffsetsInvalidated": {
+			OffsetsInvalidated(g, change(1718)), OffsetsInvalidated(g, OffsetChange{From: Position{"orders", 1, 666}, To: -1, Changes: 1, RecordOffset: 31}),
+		},
 		"OffsetsOscillate": {OffsetsOscillate(g, change(130), 5)},
 		"OffsetsSkipped":   {OffsetsSkipped(g, change(1200)), OffsetsSkipped(g, polled(change(1200)))},
 	})

@@ -192,7 +192,7 @@ race: ## run all tests under the race detector
 	CGO_ENABLED=1 $(TEST) $(RACE) ./...
 
 # These tests run on one goroutine, and are very slow under the race detector. make test and make race still run them.
-SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|TopicsMatchModel)$$
+SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicsMatchModel)$$
 
 race-concurrent: ## run the race detector on the packages that start goroutines
 	CGO_ENABLED=1 $(TEST) $(RACE) -skip '$(SEQUENTIAL)' $(CONCURRENT)

@@ -182,8 +182,8 @@ func (s *state) forgetBaselines() {
 		s.learner.Delete(group)
 		s.saveBaseline(group)
 	}
-	for _, partition := range slices.Collect(maps.Keys(s.learner.since)) {
-		if s.learner.since[partition] != 0 && isReassigned(partition) {
+	for partition, since := range s.learner.since {
+		if since != 0 && isReassigned(partition) {
 			s.setLearnedSince(partition, 0)
 		}
 	}

@@ -91,8 +91,8 @@ func (a *Activity) UsualSize(now int64) int32 {
 	return a.Size
 }
 
-// HasLeft reports whether the last run ended because its members left, and did not go on with commits of a consumer that never
-// joins. A poll may see a member's last commit after its departure.
+// HasLeft reports whether the last run ended because its members left, and no consumer without membership has committed
+// since. A poll may see a member's last commit after its departure.
 func (a *Activity) HasLeft() bool { return a.ActiveAt-a.MembersSince < minAbsence }
 
 // commit records a commit whose oldest message had been waiting since the given time.

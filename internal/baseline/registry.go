@@ -114,7 +114,7 @@ func (r *Registry) Restore(group string, row []byte) bool {
 	return true
 }
 
-// Adopt replaces a group's profile with that of a peer that has watched the group for longer. It does nothing for a group
+// Adopt replaces a group's profile with the profile from a peer that has watched it for longer. It does nothing for a group
 // that has no profile here, because the group may have been deleted since.
 func (r *Registry) Adopt(group string, theirs *Profile) {
 	r.mu.Lock()

@@ -10,12 +10,12 @@ const (
 )
 
 // Rhythm tracks how long a topic's messages wait for a commit. Time is divided into cycles of about one commit interval,
-// and each cycle contributes the longest interval of any partition. The rhythm is thus that of the slowest partition
+// and each cycle contributes the longest interval of any partition. The rhythm thus follows the slowest partition
 // that commits regularly.
 type Rhythm struct {
 	// Usual is the usual commit interval, or 0 until three cycles have been seen.
 	Usual int32 `cbor:"1,keyasint,omitempty"`
-	// Peaks holds the longest interval of each recent cycle, newest first, or 0. Peak is that of the open cycle.
+	// Peaks holds the longest interval of each recent cycle, newest first, or 0. Peak is for the open cycle.
 	Peaks [8]int32 `cbor:"2,keyasint"`
 	Peak  int32    `cbor:"3,keyasint,omitempty"`
 	// Since is when the first interval began, and Last is when the latest interval ended.

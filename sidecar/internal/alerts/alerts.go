@@ -69,8 +69,8 @@ type Observation struct {
 // groupProblem identifies a group's open incident.
 type groupProblem struct{ group, problem string }
 
-// Observe updates the incidents and finds the problems in v, which must omit the groups that another sidecar owns. cluster is the value of the
-// cluster label.
+// Observe updates the incidents and finds the problems in v, which must omit the groups that another sidecar owns.
+// cluster is the value of the cluster label.
 func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, now time.Time) *Observation {
 	o := &Observation{
 		Rules: r, view: v, cluster: cluster, now: now, freshness: v.Freshness(now), checker: r.Checker(v, now),

@@ -102,6 +102,7 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 		case err != nil:
 			s.log.Debug("cannot check the access level", "error", err) // the sources report the outage
 		case old == nil:
+			s.clients.growBudget(report.Brokers)
 			s.sources.Store(chooseSources(s.config, report))
 			s.logAccess()
 			close(s.sourcesChosen)
@@ -208,7 +209,8 @@ func (u *sources) describe(c *config.Config, denied []string) *api.Access {
 			a.Notes = slices.Insert(a.Notes, 0, access.FirstACLWarning)
 		}
 	}
-	if wanted := connectionsPerBroker*u.report.Brokers + 1; c.MayPoll() && wanted > c.Poll.MaxConnections {
+	isFixed := c.MayPoll() && c.Poll.MaxConnections > 0
+	if wanted := connectionsPerBroker*u.report.Brokers + 1; isFixed && wanted > c.Poll.MaxConnections {
 		a.Missing = append(a.Missing, api.Reason{
 			What: fmt.Sprintf("%d brokers share %d connections, which delays updates", u.report.Brokers, c.Poll.MaxConnections),
 			Do:   fmt.Sprintf("set poll.max-connections to %d, if the cluster's quota allows it", wanted),

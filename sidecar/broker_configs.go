@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -127,7 +128,7 @@ var errNoConfigs = errors.New("the response contains no configuration")
 func describeBroker(
 	ctx context.Context, client *kgo.Client, id kafka.NodeID, polled bool,
 ) (configs []brokerconfig.Config, err error) {
-	ctx, cancel := context.WithTimeout(ctx, configsTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, configsTimeout)
 	defer cancel()
 	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance, "offsets.retention.minutes",
 		"group.max.size", "group.consumer.max.size", "group.share.max.size", "group.streams.max.size",

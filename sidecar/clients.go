@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -24,6 +25,8 @@ type clients struct {
 	queries *kgo.Client // sends optional requests that a broker answers by itself
 	shares  *kgo.Client // sends the requests about share groups, for which a broker waits on other brokers
 	quorum  *kgo.Client // queries the voters, for which a broker waits on the active controller
+
+	budget *kafkaclient.Budget // nil unless the process may poll
 
 	brokerAccess      *kafkaclient.Access
 	controllerAccess  *kafkaclient.Access
@@ -44,8 +47,8 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 	}
 	options := []kgo.Opt{kgo.WithHooks(meter.Requests(telemetry.Brokers))}
 	if c.MayPoll() {
-		budget := kafkaclient.NewBudget(c.Poll.MaxRequestsPerSecond, c.Poll.MaxConnections)
-		options = append(options, kgo.Dialer(budget.Limit(made.brokerAccess.Dial)))
+		made.budget = kafkaclient.NewBudget(c.Poll.MaxRequestsPerSecond, c.Poll.MaxConnections)
+		options = append(options, kgo.Dialer(made.budget.Limit(made.brokerAccess.Dial)))
 	}
 	for _, client := range made.all() {
 		var err error
@@ -55,6 +58,21 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 		}
 	}
 	return made, nil
+}
+
+// excuseDelays returns a context whose request timeouts exclude the time spent waiting for the budget.
+func (c *clients) excuseDelays(ctx context.Context) context.Context {
+	if c.budget == nil {
+		return ctx
+	}
+	return c.budget.Delays.Excuse(ctx)
+}
+
+// growBudget sizes the automatic limits for a number of brokers.
+func (c *clients) growBudget(brokers int) {
+	if c.budget != nil {
+		c.budget.Grow(brokers)
+	}
 }
 
 func (c *clients) all() []**kgo.Client {
@@ -96,7 +114,7 @@ const identifyTimeout = 10 * time.Second
 
 // clusterID fetches the cluster ID from any broker.
 func (c *clients) clusterID(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
 	return kafkaclient.ClusterID(ctx, c.brokers)
 }

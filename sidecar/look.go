@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/pollreport"
@@ -99,7 +100,7 @@ func (s *Sidecar) awaitLookups(ctx context.Context) error {
 // lookAtVoters returns the state of the quorum's voters, which pollVoters first queries only after several seconds. It
 // returns nil if the state is unknown.
 func (s *Sidecar) lookAtVoters(ctx context.Context) []metadatalog.Replication {
-	ctx, cancel := context.WithTimeout(ctx, votersTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, votersTimeout)
 	defer cancel()
 	voters, _ := metadatalog.DescribeReplication(ctx, s.clients.queries.Broker(int(runningBroker(s.View(), kafka.NoNode))))
 	return voters
@@ -170,7 +171,7 @@ func CheckAccess(ctx context.Context, c *config.Config, version string) (a *api.
 	if !c.ChoosesMetadata() && len(c.Metadata.Controllers) == 0 {
 		quorum = nil
 	}
-	report, err := access.Probe(ctx, s.clients.queries, quorum)
+	report, err := access.Probe(s.clients.excuseDelays(ctx), s.clients.queries, quorum)
 	if err != nil {
 		return nil, nil, s.unreachable(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -67,7 +68,7 @@ func classicCoordinators(v *pipeline.View) map[kafka.NodeID]bool {
 }
 
 func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) (map[string]*pipeline.Rebalancing, error) {
-	ctx, cancel := context.WithTimeout(ctx, configsTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, configsTimeout)
 	defer cancel()
 	broker, asked := client.Broker(int(id)), time.Now().UnixMilli()
 	list := kmsg.NewPtrListGroupsRequest()

@@ -326,7 +326,7 @@ func (s *Sidecar) ClusterID() string { return *s.clusterID.Load() }
 
 // Wait runs the log sources until ctx is done, and then shuts all components down in the reverse order of startup.
 func (s *Sidecar) Wait(ctx context.Context) error {
-	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(s.clients.excuseDelays(ctx))
 	defer cancel(nil)
 	var running sync.WaitGroup
 	for name, task := range s.tasks(cancel) {
@@ -359,6 +359,7 @@ func (s *Sidecar) close() error {
 func (s *Sidecar) tick(ctx context.Context) {
 	for {
 		again := s.pipeline.Tick(time.Now())
+		s.clients.growBudget(s.pipeline.View().Image.Cluster().NumBrokers())
 		s.logs.note(s.log, s.pipeline.View())
 		if s.store != nil {
 			s.logs.noteStore(s.log, s.store.Status())

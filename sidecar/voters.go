@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -51,7 +52,7 @@ func watchVoters(
 		var voters []metadatalog.Replication
 		var err error
 		if via = runningBroker(v, via); works && worked && via != kafka.NoNode {
-			limited, cancel := context.WithTimeout(ctx, votersTimeout)
+			limited, cancel := inflight.WithTimeout(ctx, votersTimeout)
 			voters, err = query(limited, via)
 			cancel()
 		}

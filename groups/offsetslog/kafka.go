@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -166,7 +167,7 @@ func (k *Kafka) drain() {
 func (k *Kafka) goRequest(ctx context.Context, timeout time.Duration, request func(context.Context) func() error) {
 	k.inFlight++
 	go func() {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
+		ctx, cancel := inflight.WithTimeout(ctx, timeout)
 		defer cancel()
 		k.responses <- request(ctx)
 	}()

@@ -28,6 +28,7 @@ var layers = map[string]layer{
 	"internal/fault":             {why: "recovers from panics, and decides which input to quarantine"},
 	"internal/loopback":          {why: "decides which source addresses identify a client on the same host"},
 	"internal/pause":             {why: "sleeps for a duration or until a context is done"},
+	"internal/inflight":          {why: "keeps a slow broker or a tight request budget from delaying or failing other requests"},
 	"internal/supervisor":        {why: "keeps the container running: restarts the worker, and stops it before it exhausts the memory"},
 	"internal/refusal":           {why: "classifies the Kafka request errors that the readers of both logs share", pure: true},
 	"internal/pollreport":        {why: "the results of polling that no record can express", pure: true},
@@ -65,7 +66,7 @@ var layers = map[string]layer{
 	"internal/certfile":          {why: "decodes certificates and keys from PEM, JKS and PKCS12", imports: []string{"internal/textfile"}},
 	"internal/kafkaclient": {
 		why:     "connections to brokers and controllers: TLS, authentication and advice on failures",
-		imports: []string{"internal/certfile", "internal/config", "internal/textfile"}},
+		imports: []string{"internal/inflight", "internal/certfile", "internal/config", "internal/pause", "internal/textfile"}},
 	"internal/notify": {
 		why:     "decides when alerts fire and resolve, and delivers them to Alertmanager and a webhook",
 		imports: []string{"internal/config", "internal/pause", "internal/textfile"}},
@@ -112,7 +113,7 @@ var layers = map[string]layer{
 		imports: []string{"groups"}, pure: true},
 	"groups/offsetslog": {
 		why:     "reads partitions of __consumer_offsets, at a limited rate",
-		imports: []string{"internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
+		imports: []string{"internal/inflight", "internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
 	"rebalance/internal/turnover": {why: "tracks the members that join and leave during an episode", pure: true},
 	"rebalance/internal/episode": {
 		why:     "groups rebalances into episodes, such as the rebalances of one deployment",
@@ -137,10 +138,10 @@ var layers = map[string]layer{
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",
-		imports: []string{"internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
+		imports: []string{"internal/inflight", "internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
 	"lag/logends": {
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
-		imports: []string{"internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
+		imports: []string{"internal/inflight", "internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
 	"findings": {
 		why:     "diagnoses a group from its state, commits, lag and metadata",
@@ -174,22 +175,22 @@ var layers = map[string]layer{
 		why: "follows a broker's application log in files or datagrams", imports: []string{"internal/pause"}},
 	"sidecar/internal/connectstatus": {
 		why:     "reads a Kafka Connect status topic",
-		imports: []string{"image", "internal/connect", "internal/recordbatch", "internal/refusal"}},
+		imports: []string{"internal/inflight", "image", "internal/connect", "internal/recordbatch", "internal/refusal"}},
 	"sidecar/internal/access": {
 		why:     "finds out what a cluster lets kraftside read, and which ACLs are missing",
-		imports: []string{"internal/config", "internal/kafkaclient", "internal/refusal", "metadatalog"}},
+		imports: []string{"internal/inflight", "internal/config", "internal/kafkaclient", "internal/refusal", "metadatalog"}},
 	"sidecar/internal/metadatapoll": {
 		why:     "polls brokers for the metadata, and converts the differences to metadata records",
-		imports: []string{"internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
+		imports: []string{"internal/inflight", "internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
-		imports: []string{"internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
+		imports: []string{"internal/inflight", "internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
 		imports: []string{"internal/config", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings"}},

@@ -64,7 +64,7 @@ func Default() *Config {
 		},
 		Groups:  Groups{MaxBytesPerSecond: 10 * MiB},
 		Offsets: Offsets{Source: OffsetsKafka},
-		Poll:    Poll{Interval: 2 * time.Second, MaxRequestsPerSecond: 50, MaxConnections: 16},
+		Poll:    Poll{Interval: 2 * time.Second},
 		Lag: Lag{Source: LagAuto, Interval: 2 * time.Second, Metrics: LagMetrics{
 			Worst: 20, Partitions: PartitionsNone, MaxPartitions: 100_000,
 		}},

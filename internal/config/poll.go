@@ -8,7 +8,8 @@ import (
 
 // Poll configures polling, and the budget for a cluster whose logs may not be readable.
 type Poll struct {
-	Interval             time.Duration
+	Interval time.Duration
+	// MaxRequestsPerSecond and MaxConnections are 0 if they follow the number of brokers.
 	MaxRequestsPerSecond int
 	MaxConnections       int
 }
@@ -26,8 +27,9 @@ func (p *Poll) settings() []setting {
 		{"interval", duration(&p.Interval), "how often to poll, from 500ms to 5m. The effective interval for metadata " +
 			"is at least 1s per 2,500 partitions"},
 		{"max-requests-per-second", count(&p.MaxRequestsPerSecond, maxBudget),
-			"combined limit for all requests to brokers; further requests are delayed"},
+			"combined limit for all requests to brokers; further requests are delayed. 0 means 15 per broker, but at least 50"},
 		{"max-connections", count(&p.MaxConnections, maxBudget), "combined limit for all connections to brokers. " +
+			"0 means 5 per broker, but at least 16. " +
 			"With fewer than 3 per broker, connections are closed and reopened in turn, which delays updates"},
 	}
 }
@@ -59,10 +61,8 @@ func (c *Config) validatePoll() error {
 	case p.Interval < minPollInterval || p.Interval > maxPollInterval:
 		return fmt.Errorf("poll.interval: %v is not between %v and %s", p.Interval, minPollInterval,
 			durationText(maxPollInterval))
-	case p.MaxRequestsPerSecond < 1:
-		return errors.New("poll.max-requests-per-second must be at least 1")
-	case p.MaxConnections < minConnections:
-		return fmt.Errorf("poll.max-connections must be at least %d", minConnections)
+	case p.MaxConnections > 0 && p.MaxConnections < minConnections:
+		return fmt.Errorf("poll.max-connections must be at least %d, or 0 to follow the number of brokers", minConnections)
 	case !c.MayPoll():
 		return nil
 	case len(c.Kafka.Bootstrap) == 0:

@@ -1,62 +1,134 @@
 package kafkaclient
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
 	"fmt"
 	"net"
 	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/pause"
 )
 
 const (
-	// dialsPerSecond is below the 5 connection attempts per second of the smallest hosted clusters.
-	dialsPerSecond = 4
-	// minConnectionAge protects a connection that is still authenticating from being closed as idle.
-	minConnectionAge = time.Second
-	evictInterval    = 100 * time.Millisecond
+	// These are the automatic limits for a small cluster, and the two rates are also the most that any one broker gets. They
+	// are below the quotas of the smallest hosted plans.
+	baseRequestsPerSecond = 50
+	baseDialsPerSecond    = 4
+	baseConnections       = 16
+
+	// These size the automatic limits for a larger cluster. A broker gets a connection each for fetching, polling, optional
+	// requests, share group offsets and share state.
+	requestsPerBroker    = 15
+	connectionsPerBroker = 5
+
+	evictInterval = 100 * time.Millisecond
 )
 
 // Dialer opens a connection, like Access.Dial.
 type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Budget limits the combined request rate and the number of connections of several clients. A request over the limit is
-// delayed. A connection over the limit replaces the one that has been idle longest, which franz-go reopens on its next
+// delayed. A connection over the limit waits for its turn, and then replaces an idle one, which franz-go reopens on its next
 // use without failing the request. A Budget is safe for concurrent use.
 type Budget struct {
-	requests, dials *rate.Limiter
-	slots           chan struct{} // one element per connection
+	// Delays lets timeouts exclude the time that requests wait for the budget.
+	Delays inflight.Delays
 
-	mu      sync.Mutex
-	open    map[*budgetConn]struct{}
-	waiting int // dials that found no idle connection to replace
+	fixedRequests, fixedConnections int           // 0 if the limit is automatic
+	turn                            chan struct{} // held by the dial that is next
+	freed                           chan struct{} // signals that a connection was closed
+
+	mu          sync.Mutex
+	brokers     int
+	combined    rates
+	byAddress   map[string]rates
+	used, limit int // connections, including those that are being opened
+	open        map[*budgetConn]struct{}
+	isWanted    bool // a dial found no idle connection to replace
 }
 
-// NewBudget returns a Budget with the given limits, which must be positive.
+type rates struct{ requests, dials *rate.Limiter }
+
+// NewBudget returns a Budget with the given limits. A limit of 0 is automatic: it grows with the number of brokers.
 func NewBudget(requestsPerSecond, connections int) *Budget {
-	return &Budget{
-		requests: rate.NewLimiter(rate.Limit(requestsPerSecond), max(1, requestsPerSecond/2)),
-		dials:    rate.NewLimiter(dialsPerSecond, connections),
-		slots:    make(chan struct{}, connections),
-		open:     make(map[*budgetConn]struct{}),
+	b := &Budget{
+		fixedRequests: requestsPerSecond, fixedConnections: connections, turn: make(chan struct{}, 1),
+		freed: make(chan struct{}, 1), byAddress: make(map[string]rates), open: make(map[*budgetConn]struct{}),
+		combined: rates{
+			rate.NewLimiter(rate.Limit(requestsPerSecond), max(1, requestsPerSecond/2)),
+			rate.NewLimiter(baseDialsPerSecond, connections),
+		},
 	}
+	b.Grow(1)
+	return b
+}
+
+// Grow sizes the automatic limits for a number of brokers. They never shrink, because brokers that are down usually return.
+func (b *Budget) Grow(brokers int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if brokers <= b.brokers {
+		return
+	}
+	b.brokers, b.limit = brokers, cmp.Or(b.fixedConnections, max(baseConnections, connectionsPerBroker*brokers))
+	if perSecond := max(baseRequestsPerSecond, requestsPerBroker*brokers); b.fixedRequests == 0 {
+		b.combined.requests = rate.NewLimiter(rate.Limit(perSecond), perSecond)
+	}
+	if b.fixedConnections == 0 {
+		b.combined.dials = rate.NewLimiter(rate.Limit(max(baseDialsPerSecond, brokers)), b.limit)
+	}
+}
+
+// ratesFor returns the limits for one broker and for all brokers. An explicit limit applies only to their sum.
+func (b *Budget) ratesFor(address string) (own, combined rates) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	own, exists := b.byAddress[address]
+	if exists {
+		return own, b.combined
+	}
+	own = rates{rate.NewLimiter(rate.Inf, 0), rate.NewLimiter(rate.Inf, 0)}
+	if b.fixedRequests == 0 {
+		own.requests = rate.NewLimiter(baseRequestsPerSecond, baseRequestsPerSecond)
+	}
+	if b.fixedConnections == 0 {
+		own.dials = rate.NewLimiter(baseDialsPerSecond, baseConnections)
+	}
+	if len(b.byAddress) > baseConnections*b.brokers { // brokers that advertise pod IPs leave old addresses behind
+		clear(b.byAddress)
+	}
+	b.byAddress[address] = own
+	return own, b.combined
+}
+
+// wait waits until a rate limit allows one more event.
+func (b *Budget) wait(ctx context.Context, limit *rate.Limiter) error {
+	delay := limit.Reserve().Delay()
+	if delay == 0 {
+		return nil
+	}
+	b.Delays.Begin()
+	defer b.Delays.End()
+	return pause.For(ctx, delay)
 }
 
 // Limit returns a Dialer whose connections count toward the budget.
 func (b *Budget) Limit(dial Dialer) Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		if err := b.reserve(ctx); err != nil {
-			return nil, fmt.Errorf("wait for one of the %d connections that poll.max-connections allows: %w",
-				cap(b.slots), err)
+		if err := b.reserve(ctx, address); err != nil {
+			return nil, fmt.Errorf("wait for a connection within poll.max-connections: %w", err)
 		}
 		conn, err := dial(ctx, network, address)
 		if err != nil {
-			<-b.slots
+			b.release()
 			return nil, err
 		}
-		c := &budgetConn{Conn: conn, budget: b, opened: time.Now()}
+		c := newBudgetConn(conn, b, address)
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.open[c] = struct{}{}
@@ -64,130 +136,70 @@ func (b *Budget) Limit(dial Dialer) Dialer {
 	}
 }
 
-// reserve waits until another connection may be opened, and takes a slot for it.
-func (b *Budget) reserve(ctx context.Context) error {
-	if err := b.dials.Wait(ctx); err != nil {
+// reserve waits until another connection may be opened, and counts it. Dials take turns, so that no broker is starved.
+func (b *Budget) reserve(ctx context.Context, address string) error {
+	own, combined := b.ratesFor(address)
+	if err := b.wait(ctx, own.dials); err != nil {
 		return err
 	}
 	select {
-	case b.slots <- struct{}{}:
-		return nil
-	default:
+	case b.turn <- struct{}{}:
+		defer func() { <-b.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
 	}
-	b.addWaiting(1)
-	defer b.addWaiting(-1)
-	retry := time.NewTicker(evictInterval)
-	defer retry.Stop()
-	for {
+	if err := b.wait(ctx, combined.dials); err != nil {
+		return err
+	}
+	b.Delays.Begin()
+	defer b.Delays.End()
+	for !b.take() {
 		b.evictIdle()
 		select {
-		case b.slots <- struct{}{}:
-			return nil
+		case <-b.freed:
+		case <-time.After(evictInterval):
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-retry.C:
 		}
+	}
+	return nil
+}
+
+// take counts one more connection if the limit allows it.
+func (b *Budget) take() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.isWanted = b.used >= b.limit; !b.isWanted {
+		b.used++
+	}
+	return !b.isWanted
+}
+
+func (b *Budget) release() {
+	b.mu.Lock()
+	b.used--
+	b.mu.Unlock()
+	select {
+	case b.freed <- struct{}{}:
+	default: // the signal is already pending
 	}
 }
 
-func (b *Budget) addWaiting(n int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.waiting += n
-}
-
-// evictIdle closes the connection that has been idle longest, if the budget has no free slot for a waiting dial.
+// evictIdle closes the connection that has been idle longest, if a dial is waiting for its place.
 func (b *Budget) evictIdle() {
 	b.mu.Lock()
 	var oldest *budgetConn
-	if b.waiting > cap(b.slots)-len(b.slots) {
+	if b.isWanted {
 		for c := range b.open {
-			idle := c.pending == 0 && time.Since(c.opened) >= minConnectionAge
-			if idle && (oldest == nil || c.used.Before(oldest.used)) {
+			if c.isIdle() && (oldest == nil || c.wantedUntil().Before(oldest.wantedUntil())) {
 				oldest = c
 			}
 		}
 		delete(b.open, oldest) // under the lock, so that no request is written in between
+		b.isWanted = oldest == nil
 	}
 	b.mu.Unlock()
 	if oldest != nil {
 		_ = oldest.release() // no response is outstanding
 	}
-}
-
-// budgetConn is a connection that counts toward a Budget. It relies on franz-go writing each request in one call.
-type budgetConn struct {
-	net.Conn
-	budget *Budget
-	opened time.Time
-
-	// These fields are protected by budget.mu.
-	pending int // requests without a complete response
-	used    time.Time
-
-	// These fields track the response that is being read.
-	size      [4]byte
-	sizeRead  int
-	remaining int
-}
-
-func (c *budgetConn) Write(p []byte) (int, error) {
-	b := c.budget
-	b.mu.Lock()
-	_, open := b.open[c]
-	c.pending++
-	b.mu.Unlock()
-	if !open {
-		return 0, net.ErrClosed
-	}
-	// At most one request per connection waits here, which bounds the delay.
-	time.Sleep(b.requests.Reserve().Delay())
-	return c.Conn.Write(p)
-}
-
-func (c *budgetConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if ended := c.responsesIn(p[:n]); ended > 0 {
-		c.budget.mu.Lock()
-		c.pending, c.used = c.pending-ended, time.Now()
-		c.budget.mu.Unlock()
-		c.budget.evictIdle() // a connection that long-polls is only idle for this moment
-	}
-	return n, err
-}
-
-// responsesIn consumes the next bytes of the stream, and returns the number of responses that end in them.
-func (c *budgetConn) responsesIn(data []byte) (ended int) {
-	for len(data) > 0 {
-		var n int
-		if c.sizeRead < len(c.size) {
-			n = copy(c.size[c.sizeRead:], data)
-			c.sizeRead += n
-			c.remaining = int(binary.BigEndian.Uint32(c.size[:]))
-		} else {
-			n = min(c.remaining, len(data))
-			c.remaining -= n
-		}
-		if data = data[n:]; c.sizeRead == len(c.size) && c.remaining == 0 {
-			c.sizeRead = 0
-			ended++
-		}
-	}
-	return ended
-}
-
-func (c *budgetConn) Close() error {
-	c.budget.mu.Lock()
-	_, open := c.budget.open[c]
-	delete(c.budget.open, c)
-	c.budget.mu.Unlock()
-	if !open {
-		return nil
-	}
-	return c.release()
-}
-
-func (c *budgetConn) release() error {
-	defer func() { <-c.budget.slots }()
-	return c.Conn.Close()
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -116,7 +117,7 @@ func (l *Leader) endOffsets(ctx context.Context, partitions []lag.Partition) ([]
 }
 
 func (l *Leader) read(ctx context.Context, now time.Time) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	maps.DeleteFunc(l.wanted, func(_ lag.Partition, at time.Time) bool { return now.Sub(at) > wantedFor+l.fresh })
 	wanted := slices.SortedFunc(maps.Keys(l.wanted), lag.Partition.Compare)
@@ -138,7 +139,7 @@ func (l *Leader) read(ctx context.Context, now time.Time) {
 // look runs the timestamp lookups and returns their results. It charges the rate limiter only afterward, because a
 // search that is interrupted midway yields nothing useful.
 func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
-	ctx, cancel := context.WithTimeout(ctx, min(max(lookupTimeout, time.Duration(l.roundTrips.Load())), maxLookupTimeout))
+	ctx, cancel := inflight.WithTimeout(ctx, min(max(lookupTimeout, time.Duration(l.roundTrips.Load())), maxLookupTimeout))
 	defer cancel()
 	l.looking.Lock()
 	defer l.looking.Unlock()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/sharerecord"
@@ -135,7 +136,7 @@ func (s *shareState) want(topics *image.TopicsImage, homes int32, of map[string]
 
 // fetch reads up to about maxBytes from the given partitions. After a failure, they are not caught up.
 func (s *shareState) fetch(ctx context.Context, b *Broker, numbers []int32, maxBytes int32) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	s.findStarts(ctx, b, numbers)
 	topic := kmsg.FetchRequestTopic{Topic: kafka.ShareStateTopic, TopicID: s.topic}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/lag"
@@ -88,7 +89,7 @@ func (s *Shares) ask(ctx context.Context, broker kmsg.Requestor, ids []string, o
 	if len(req.Groups) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	at := time.Now().UnixMilli()
 	resp, err := req.RequestWith(ctx, broker)

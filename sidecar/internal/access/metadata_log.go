@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 )
@@ -23,7 +24,7 @@ func (p *probe) checkMetadataLog(ctx context.Context, quorum metadatalog.QuorumC
 	if p.ZooKeeper {
 		return Check{Data: MetadataLog, Problem: "the cluster runs in ZooKeeper mode, and has none"}
 	}
-	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
 	if len(quorum.Controllers) == 0 {
 		var err error

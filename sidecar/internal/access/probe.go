@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -43,7 +44,7 @@ type probe struct {
 // refusal.
 func Probe(ctx context.Context, client *kgo.Client, quorum *metadatalog.QuorumConfig) (*Report, error) {
 	p := &probe{client: client, offers: make(map[kmsg.Key]int16)}
-	required, cancel := context.WithTimeout(ctx, requiredTimeout)
+	required, cancel := inflight.WithTimeout(ctx, requiredTimeout)
 	defer cancel()
 	if err := p.connect(required); err != nil {
 		return nil, err
@@ -111,7 +112,7 @@ func (p *probe) connect(ctx context.Context) error {
 
 // check adds the result of an optional request. acl grants access to it.
 func (p *probe) check(ctx context.Context, data Data, acl string, send func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
 	p.Checks = append(p.Checks, resultOf(data, acl, send(ctx)))
 }

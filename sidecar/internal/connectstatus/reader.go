@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/connect"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -91,7 +92,7 @@ type fetchByName struct{ *kmsg.FetchRequest }
 func (fetchByName) MaxVersion() int16 { return 12 }
 
 func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, partitions []kmsg.FetchRequestTopicPartition) (hasMore bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := inflight.WithTimeout(ctx, timeout)
 	defer cancel()
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxBytes, req.Topics = maxBytes, []kmsg.FetchRequestTopic{{Topic: r.Topic, Partitions: partitions}}

@@ -15,18 +15,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
 )
 
-// requestTimeout bounds one request, including the time that it waits for the request budget.
+// requestTimeout bounds one request.
 const requestTimeout = 30 * time.Second
 
 // stateDead is the state that DescribeGroups reports for a group that does not exist or is not a classic group.
 const stateDead = "Dead"
 
 func send[R kmsg.Response](ctx context.Context, to kmsg.Requestor, req kmsg.Request) (resp R, err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	raw, err := to.Request(ctx, req)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -76,7 +77,7 @@ func (d *details) try(ctx context.Context, key kmsg.Key, send func(context.Conte
 	if time.Now().Before(d.blocked[key].until) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, detailTimeout)
 	defer cancel()
 	switch err := send(ctx); {
 	case err == nil:
@@ -118,7 +119,7 @@ func (d *details) addFencedBrokers(ctx context.Context, c *cluster, via *kgo.Bro
 // is inferred. A broker is queried when it comes back, and occasionally in case no poll saw it restart.
 func (d *details) addFeatures(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID) {
 	maps.DeleteFunc(d.versions, func(id kafka.NodeID, _ versions) bool { return c.brokers[id] == nil })
-	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, detailTimeout)
 	defer cancel()
 	if c.replaces {
 		c.features = make(map[string]int16)

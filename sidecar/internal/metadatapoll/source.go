@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -187,7 +188,7 @@ var errNoBrokers = errors.New("the response lists no brokers")
 func (s *Source) metadata(
 	ctx context.Context, to kmsg.Requestor, topics []kmsg.MetadataRequestTopic,
 ) (*kmsg.MetadataResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = topics

@@ -30,10 +30,13 @@ func (s *Source) partitionOf(id string) *partition {
 	return s.partitions[groups.PartitionFor(id, int32(len(s.partitions)))]
 }
 
-// committedPartitions returns the partitions in which the sink has a committed offset for a group, sorted by topic. It
-// is safe to call from any goroutine during a poll.
-func (s *Source) committedPartitions(id string) (list []topicPartition) {
-	s.config.ReadShard(s.partitionOf(id).number, func(shard *groups.Shard) {
+// committedPartitions returns the partitions in which the sink has a committed offset for a group, sorted by topic. count is
+// the number of __consumer_offsets partitions. It is safe to call from any goroutine.
+func (s *Source) committedPartitions(id string, count int32) (list []topicPartition) {
+	if count == 0 {
+		return nil
+	}
+	s.config.ReadShard(groups.PartitionFor(id, count), func(shard *groups.Shard) {
 		for _, o := range shard.Offsets(id) {
 			list = append(list, topicPartition{o.Topic, o.Partition})
 		}
@@ -54,16 +57,16 @@ type update struct {
 	invalid error
 }
 
-// apply delivers the differences between a broker's result for a group and the sink's state. until is the time of the
-// response, in Unix milliseconds. It returns an error only if the sink fails.
-func (s *Source) apply(r *round, broker kafka.NodeID, res *result, until int64) error {
-	p, g := s.partitionOf(res.id), s.known[res.id]
+// apply delivers the differences between a broker's result for a group and the sink's state.
+// It returns an error only if the sink fails.
+func (s *Source) apply(b *brokerPoll, res *result) error {
+	p, g, broker := s.partitionOf(res.id), s.known[res.id], b.broker
 	switch {
-	case g != nil && g.round == s.round: // during a coordinator move, two brokers may list the group
+	case g != nil && g.round >= b.round: // during a coordinator move, two brokers may list the group
 		return nil
 	case isMoving(res.describeErr) || isMoving(res.fetchErr):
 		if g == nil && !res.unlisted {
-			r.problems[p.number] = problemOf(broker, errNoCoordinator)
+			b.moving = append(b.moving, p.number)
 		}
 		return nil
 	case g == nil && (res.unlisted || res.notFound() && len(res.offsets) == 0): // it was deleted during the poll
@@ -75,12 +78,12 @@ func (s *Source) apply(r *round, broker kafka.NodeID, res *result, until int64) 
 		}
 		s.known[res.id] = g
 	}
-	u := &update{Source: s, result: res, group: g, started: r.started, until: until}
+	u := &update{Source: s, result: res, group: g, started: b.started, until: res.at}
 	s.offsets = s.offsets[:0]
 	s.config.ReadShard(p.number, func(shard *groups.Shard) {
 		u.before, s.offsets = shard.Freeze(res.id), shard.AppendOffsets(s.offsets, res.id)
 	})
-	g.round = s.round
+	g.round, g.broker = b.round, broker
 	// Every broker refuses an unauthorized request, so a refusal does not show which one is the coordinator.
 	if res.unlisted && errors.Is(res.describeErr, kerr.GroupAuthorizationFailed) {
 		broker = kafka.NoNode

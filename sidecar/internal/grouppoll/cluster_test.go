@@ -128,6 +128,7 @@ func (c *cluster) newSource() {
 		Client: c.client, Interval: interval, ReadShard: c.pipeline.ReadShard,
 		Image: func() *image.MetadataImage { return c.pipeline.View().Image },
 	})
+	c.source.patience = time.Hour // each poll must be complete, however busy the machine is
 	c.source.now, c.source.sink = c.now, c.pipeline.GroupsSink()
 }
 

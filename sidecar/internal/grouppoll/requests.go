@@ -65,6 +65,8 @@ type listing struct {
 	unlisted     bool // the group is known only from an earlier poll
 }
 
+func (l listing) compare(other listing) int { return strings.Compare(l.id, other.id) }
+
 // listGroups lists a broker's groups.
 func listGroups(ctx context.Context, broker *kgo.Broker) (listed []listing, err error) {
 	resp, err := send[*kmsg.ListGroupsResponse](ctx, broker, kmsg.NewPtrListGroupsRequest())
@@ -83,13 +85,14 @@ func listGroups(ctx context.Context, broker *kgo.Broker) (listed []listing, err 
 		}
 		listed = append(listed, l)
 	}
-	slices.SortFunc(listed, func(a, b listing) int { return strings.Compare(a.id, b.id) })
+	slices.SortFunc(listed, listing.compare)
 	return slices.CompactFunc(listed, func(a, b listing) bool { return a.id == b.id }), nil
 }
 
 // result is a coordinator's response for one group.
 type result struct {
 	listing
+	at int64 // when the response arrived, in Unix milliseconds
 	// Exactly one of classic, modern and describeErr is set. describeErr is GROUP_ID_NOT_FOUND for a group that the
 	// coordinator does not have.
 	classic     *kmsg.DescribeGroupsResponseGroup

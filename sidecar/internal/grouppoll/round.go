@@ -2,210 +2,160 @@ package grouppoll
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"time"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-const (
-	// groupsPerRequest bounds the size of requests and responses. 10,000 groups take 40 requests of each kind.
-	groupsPerRequest = 250
-	// maxConcurrentBrokers is the maximum number of brokers that are queried concurrently.
-	maxConcurrentBrokers = 8
-)
+// groupsPerRequest bounds the size of requests and responses. 10,000 groups take 40 requests of each kind.
+const groupsPerRequest = 250
 
-// round is the state of one poll.
-type round struct {
+// maxTransit is the longest time from when a broker builds a response until it arrives. franz-go's read timeout enforces it.
+const maxTransit = 10 * time.Second
+
+// brokerPoll is one poll of one broker. If it is slow, it ends in a later round than it began.
+type brokerPoll struct {
+	broker  kafka.NodeID
+	round   int
 	started int64 // Unix milliseconds
-	image   *image.MetadataImage
-	brokers []kafka.NodeID
-	listed  map[kafka.NodeID][]listing // only brokers that have groups
-	// failed holds the brokers whose results are incomplete, and problems the partitions with a group that is moving.
-	failed   map[kafka.NodeID]*offsetslog.Problem
-	problems map[int32]*offsetslog.Problem
+
+	hasGroups bool
+	results   []*result           // nil once they have been applied
+	failure   *offsetslog.Problem // why the results are incomplete, or nil
+	moving    []int32             // the partitions with a new group that could not be described, because it is moving
 }
 
 // poll runs one round. It returns an error only if ctx is done or the sink fails.
 func (s *Source) poll(ctx context.Context) error {
 	s.round++
-	r := &round{
-		started: s.now().UnixMilli(), listed: make(map[kafka.NodeID][]listing),
-		failed: make(map[kafka.NodeID]*offsetslog.Problem), problems: make(map[int32]*offsetslog.Problem),
-	}
-	var err error
-	if r.brokers, err = s.findBrokers(ctx); err != nil {
-		r.failed[kafka.NoNode] = problemOf(kafka.NoNode, err)
-	}
-	if err := s.list(ctx, r); err != nil {
+	started := s.now().UnixMilli()
+	s.updateBrokers(ctx)
+	if err := s.resize(s.knownCount()); err != nil {
 		return err
 	}
-	r.image = s.config.Image()
-	switch count := s.partitionCount(r); {
-	case count == 0 && len(r.listed) > 0:
+	if err := s.applyFinished(); err != nil {
+		return err
+	}
+	c, err := s.pollBrokers(ctx, started)
+	if err == nil && c.hasMovedGroups {
+		s.round++
+		c, err = s.pollBrokers(ctx, started)
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(s.partitions) > 0:
+		return s.report(c, started)
+	case c.hasGroups, c.failure == nil && c.oldest == 0:
 		return nil
-	case count == 0:
-		if len(r.failed) == 0 {
-			s.emptyAt = r.started
-		}
-		return s.assign(r.anyFailure())
-	case int(count) != len(s.partitions):
-		if err := s.start(count); err != nil {
-			return err
-		}
+	case c.failure == nil:
+		s.emptyAt = c.oldest
 	}
-	if err := s.describe(ctx, r, func(id kafka.NodeID) []listing { return r.listed[id] }); err != nil {
-		return err
+	return s.assign(c.failure)
+}
+
+// pollBrokers polls the brokers, and applies the results that arrive in time.
+func (s *Source) pollBrokers(ctx context.Context, started int64) (*coverage, error) {
+	s.startPolls(ctx, started)
+	if s.requests.Collect(s.patience); ctx.Err() != nil {
+		return nil, ctx.Err()
 	}
-	// Any broker may have become the coordinator of a group that was not listed. The others respond NOT_COORDINATOR.
-	var unlisted []listing
+	err := s.applyFinished()
+	return s.coverage(), err
+}
+
+// updateBrokers refreshes the list of running brokers. The client sends each such request to another broker, so a failure says
+// nothing about the rest, and the previous list stays in use.
+func (s *Source) updateBrokers(ctx context.Context) {
+	s.requests.Collect(0)
+	s.requests.Start(kafka.NoNode, func() func() {
+		ids, err := s.findBrokers(ctx)
+		return func() {
+			if err == nil {
+				s.brokers, s.noBrokers = ids, nil
+			} else if len(s.brokers) == 0 || errors.Is(err, errWrongCluster) {
+				s.brokers, s.noBrokers = nil, problemOf(kafka.NoNode, err)
+			}
+		}
+	})
+	if len(s.brokers) == 0 {
+		s.requests.Finish()
+	}
+	s.requests.Collect(s.patience / 2)
+}
+
+// startPolls polls each broker whose previous poll has ended.
+func (s *Source) startPolls(ctx context.Context, started int64) {
+	// Any broker may have become the coordinator of a group that was missed. The others respond NOT_COORDINATOR.
+	expected := make(map[kafka.NodeID][]string)
 	for id, g := range s.known {
-		if g.round != s.round {
-			unlisted = append(unlisted, listing{id: id, kind: groups.Classic, unlisted: true})
-		}
+		expected[g.broker] = append(expected[g.broker], id)
 	}
-	if err := s.describe(ctx, r, func(kafka.NodeID) []listing { return unlisted }); err != nil {
-		return err
-	}
-	return s.report(r, s.uncovered(r))
-}
-
-// list lists the groups of every broker.
-func (s *Source) list(ctx context.Context, r *round) error {
-	return r.eachBroker(ctx, func(ctx context.Context, id kafka.NodeID, then func(func() error)) error {
-		listed, err := listGroups(ctx, s.config.Client.Broker(int(id)))
-		if len(listed) > 0 {
-			then(func() error {
-				r.listed[id] = listed
-				return nil
-			})
-		}
-		return err
-	})
-}
-
-// describe queries each broker about its groups, as given by groupsOf, and applies the results as they arrive.
-func (s *Source) describe(ctx context.Context, r *round, groupsOf func(kafka.NodeID) []listing) error {
-	return r.eachBroker(ctx, func(ctx context.Context, id kafka.NodeID, then func(func() error)) error {
-		c := coordinator{broker: s.config.Client.Broker(int(id))}
-		for chunk := range slices.Chunk(groupsOf(id), groupsPerRequest) {
-			results, err := c.query(ctx, chunk, s.committedPartitions)
-			if err != nil {
-				return err
+	count := int32(len(s.partitions))
+	for _, id := range s.brokers {
+		b := &brokerPoll{broker: id, round: s.round, started: started}
+		s.requests.Start(id, func() func() {
+			if err := s.query(ctx, b, slices.Concat(expected[id], expected[anyBroker]), count); err != nil {
+				b.failure = problemOf(id, err)
+				b.failure.Since = time.UnixMilli(started)
 			}
-			until := s.now().UnixMilli()
-			then(func() error {
-				for _, result := range results {
-					if err := s.apply(r, id, result, until); err != nil {
-						return err
-					}
-				}
-				return nil
-			})
-		}
-		return nil
-	})
+			return func() { s.finished = append(s.finished, b) }
+		})
+	}
 }
 
-// eachBroker calls query concurrently for each broker that has not failed in this round, and records its error as the
-// broker's failure. The functions that query passes to then run on the caller's goroutine, as the sink requires, and
-// the first error of such a function is returned.
-func (r *round) eachBroker(
-	ctx context.Context, query func(ctx context.Context, id kafka.NodeID, then func(func() error)) error,
-) error {
-	brokers := slices.DeleteFunc(slices.Clone(r.brokers), func(id kafka.NodeID) bool { return r.failed[id] != nil })
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	steps := make(chan func() error)
-	then := func(step func() error) {
-		select {
-		case steps <- step:
-		case <-ctx.Done():
-		}
-	}
-	var panics fault.Relay
-	go func() {
-		defer close(steps)
-		var queries errgroup.Group
-		queries.SetLimit(maxConcurrentBrokers)
-		for _, id := range brokers {
-			queries.Go(func() error {
-				defer panics.Recover()
-				if err := query(ctx, id, then); err != nil {
-					then(func() error {
-						r.failed[id] = problemOf(id, err)
-						return nil
-					})
-				}
-				return nil
-			})
-		}
-		_ = queries.Wait() // errors were passed to then
-	}()
-	var err error
-	for step := range steps {
-		if err == nil && ctx.Err() == nil {
-			if err = step(); err != nil {
-				cancel()
-			}
-		}
-	}
-	panics.Repanic()
+// query describes the groups that a broker lists, and the expected groups that it does not list. count is the number of
+// partitions. query does not run on the source's goroutine.
+func (s *Source) query(ctx context.Context, b *brokerPoll, expected []string, count int32) error {
+	c := coordinator{broker: s.config.Client.Broker(int(b.broker))}
+	listed, err := listGroups(ctx, c.broker)
 	if err != nil {
 		return err
 	}
-	return ctx.Err()
+	// A long wait for the request budget precedes the first response.
+	b.started, b.hasGroups = max(b.started, s.now().Add(-maxTransit).UnixMilli()), len(listed) > 0
+	wanted := slices.Clip(listed)
+	for _, id := range expected {
+		if _, isListed := slices.BinarySearchFunc(listed, listing{id: id}, listing.compare); !isListed {
+			wanted = append(wanted, listing{id: id, kind: groups.Classic, unlisted: true})
+		}
+	}
+	for chunk := range slices.Chunk(wanted, groupsPerRequest) {
+		results, err := c.query(ctx, chunk, func(id string) []topicPartition { return s.committedPartitions(id, count) })
+		if err != nil {
+			return err
+		}
+		for _, r := range results {
+			r.at = s.now().UnixMilli()
+		}
+		b.results = append(b.results, results...)
+	}
+	return nil
 }
 
-// anyFailure returns the failure of the broker with the lowest ID, or nil if no broker failed.
-func (r *round) anyFailure() *offsetslog.Problem {
-	if len(r.failed) == 0 {
-		return nil
-	}
-	return r.failed[slices.Min(slices.Collect(maps.Keys(r.failed)))]
-}
-
-// uncovered returns the partitions that may have a group that the round missed, each with the reason.
-func (s *Source) uncovered(r *round) map[int32]*offsetslog.Problem {
-	failure := r.anyFailure()
-	reason := func(coordinator kafka.NodeID) *offsetslog.Problem {
-		switch {
-		case r.failed[coordinator] != nil:
-			return r.failed[coordinator]
-		case failure != nil:
-			return failure
-		}
-		return problemOf(kafka.NoNode, errNoCoordinator)
-	}
-	// All groups of a partition have the same coordinator, so a response for one group shows that the partition's
-	// coordinator was among the brokers that responded.
-	responded := make(map[int32]bool)
-	for _, g := range s.known {
-		number := g.partition.number
-		if g.round == s.round {
-			responded[number] = true
-			continue
-		}
-		if r.problems[number] == nil {
-			r.problems[number] = reason(groups.Coordinator(r.image, number))
-		}
-		g.report, g.absences = nil, 0
-	}
-	_, visible := r.image.Topics().ByName(kafka.OffsetsTopic)
-	for _, p := range s.partitions {
-		leader := groups.Coordinator(r.image, p.number)
-		switch {
-		case r.problems[p.number] != nil:
-		case visible && r.failed[leader] != nil, !visible && !responded[p.number] && failure != nil,
-			visible && !responded[p.number] && !slices.Contains(r.brokers, leader):
-			r.problems[p.number] = reason(leader)
+// applyFinished delivers the results of the polls that have ended.
+func (s *Source) applyFinished() error {
+	isGone := func(b *brokerPoll) bool { return !slices.Contains(s.brokers, b.broker) }
+	maps.DeleteFunc(s.latest, func(_ kafka.NodeID, b *brokerPoll) bool { return isGone(b) })
+	finished := slices.DeleteFunc(s.finished, isGone)
+	s.finished = nil
+	if len(s.partitions) == 0 && slices.ContainsFunc(finished, func(b *brokerPoll) bool { return b.hasGroups }) {
+		if err := s.resize(s.firstCount()); err != nil {
+			return err
 		}
 	}
-	return r.problems
+	for _, b := range finished {
+		for i := 0; i < len(b.results) && len(s.partitions) > 0; i++ {
+			if err := s.apply(b, b.results[i]); err != nil {
+				return err
+			}
+		}
+		s.latest[b.broker], b.results = b, nil
+	}
+	return nil
 }

@@ -4,6 +4,7 @@
 //
 //	source.go    the polling loop, and the partitions that the records are delivered to
 //	round.go     one poll: which broker is queried about which group
+//	coverage.go  which partitions the polls account for
 //	requests.go  the requests, and the handling of old versions and refusals
 //	apply.go     what the result for one group changes
 //	records.go   the records of classic groups and committed offsets
@@ -20,6 +21,7 @@ package grouppoll
 import (
 	"context"
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -28,6 +30,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/pollreport"
@@ -42,7 +45,7 @@ type Config struct {
 	Client *kgo.Client
 	// ClusterID is the expected cluster ID. If empty, any cluster is accepted.
 	ClusterID string
-	// Interval is the time between the starts of two polls. A poll that takes longer delays the next one.
+	// Interval is the time between the starts of two polls. A broker that takes longer skips a poll.
 	Interval time.Duration
 	// Image returns the newest metadata image, which need not contain __consumer_offsets.
 	Image func() *image.MetadataImage
@@ -66,6 +69,13 @@ type Source struct {
 	postponed int
 	problem   *offsetslog.Problem // why the last poll could not start
 
+	brokers   []kafka.NodeID      // running brokers, in ascending order
+	noBrokers *offsetslog.Problem // why that list is empty
+	patience  time.Duration       // how long a round waits for a broker
+	requests  inflight.Set[kafka.NodeID]
+	finished  []*brokerPoll // not applied yet
+	latest    map[kafka.NodeID]*brokerPoll
+
 	offsets []groups.CommittedOffset // scratch space
 	encoded []byte
 	decoder recordbatch.Decoder
@@ -87,7 +97,8 @@ type group struct {
 	// describedAt and fetchedAt are the starts of the polls that last updated the members and the committed offsets.
 	// They are 0 if there is no earlier state to compare with.
 	describedAt, fetchedAt int64
-	round                  int // the last poll in which a coordinator responded for the group
+	round                  int          // the last poll in which a coordinator responded for the group
+	broker                 kafka.NodeID // the broker that responded; kafka.NoNode if it is not known, or anyBroker
 	// absences and refusals count the consecutive polls in which the coordinator did not have the group, or refused to
 	// describe it.
 	absences, refusals int
@@ -96,15 +107,25 @@ type group struct {
 	report *pollreport.Group // nil if no coordinator responded in the last poll
 }
 
+// anyBroker is the broker of a group that its coordinator's last poll missed.
+const anyBroker = kafka.NoNode - 1
+
 // defaultPartitions is Kafka's default for offsets.topic.num.partitions, which is assumed if the topic is not visible.
 const defaultPartitions = 50
 
 // New returns a Source. It sends no requests until Run is called.
-func New(c Config) *Source { return &Source{config: c, now: time.Now, known: make(map[string]*group)} }
+func New(c Config) *Source {
+	return &Source{
+		config: c, now: time.Now, known: make(map[string]*group), patience: c.Interval, latest: make(map[kafka.NodeID]*brokerPoll),
+	}
+}
 
 // Run polls the coordinators and delivers the changes to sink, until ctx is done or the sink fails. Every other failure
 // is reported as an offsetslog.Problem. Run must be called at most once.
 func (s *Source) Run(ctx context.Context, sink offsetslog.Sink) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer s.requests.Finish()
+	defer cancel()
 	s.sink = sink
 	if err := s.awaitImage(ctx); err != nil {
 		return err
@@ -132,23 +153,23 @@ func (s *Source) awaitImage(ctx context.Context) error {
 	return nil
 }
 
-// partitionCount returns the number of partitions to deliver to, or 0 if there is nothing to deliver yet.
-func (s *Source) partitionCount(r *round) int32 {
-	if topic, ok := r.image.Topics().ByName(kafka.OffsetsTopic); ok && topic.NumPartitions() > 0 {
+// knownCount returns the number of partitions to deliver to, or 0 if it is not known.
+func (s *Source) knownCount() int32 {
+	if topic, ok := s.config.Image().Topics().ByName(kafka.OffsetsTopic); ok && topic.NumPartitions() > 0 {
 		return int32(topic.NumPartitions())
 	}
-	if len(s.partitions) > 0 {
-		return int32(len(s.partitions))
+	if len(s.partitions) == 0 && s.round == 1 {
+		return storedCount(s.sink.Resume(0))
 	}
-	if s.round == 1 {
-		if count := storedCount(s.sink.Resume(0)); count > 0 {
-			return count
-		}
-	}
+	return int32(len(s.partitions))
+}
+
+// firstCount returns the number of partitions for the first groups that are seen, or 0 to wait for another poll.
+func (s *Source) firstCount() int32 {
 	const maxPostponed = 2
-	switch {
-	case len(r.listed) == 0:
-		return 0
+	switch count := s.knownCount(); {
+	case count > 0:
+		return count
 	case s.emptyAt > 0 && s.postponed < maxPostponed: // the cluster's first group has just created the topic
 		s.postponed++
 		return 0
@@ -165,8 +186,13 @@ func storedCount(at offsetslog.Position) int32 {
 	return max(0, int32(at.Epoch))
 }
 
-// start starts count partitions. A partition resumes from the sink's state if that was polled with the same count.
-func (s *Source) start(count int32) error {
+// resize starts count partitions, unless there are that many already.
+// A partition resumes from the sink's state if that was polled with the same count.
+func (s *Source) resize(count int32) error {
+	if int(count) == len(s.partitions) {
+		return nil
+	}
+	maps.DeleteFunc(s.latest, func(_ kafka.NodeID, b *brokerPoll) bool { return b.hasGroups }) // those must be delivered again
 	s.partitions = make([]*partition, count)
 	clear(s.known)
 	for number := range count {
@@ -197,9 +223,10 @@ func (s *Source) start(count int32) error {
 // resume adopts the sink's groups in p, which were last polled at the given time, in Unix milliseconds.
 func (s *Source) resume(p *partition, polledAt int64) {
 	p.from = polledAt
+	coordinator := groups.Coordinator(s.config.Image(), p.number)
 	s.config.ReadShard(p.number, func(shard *groups.Shard) {
 		for _, id := range shard.GroupIDs() {
-			s.known[id] = &group{partition: p, describedAt: polledAt, fetchedAt: polledAt}
+			s.known[id] = &group{partition: p, broker: coordinator, describedAt: polledAt, fetchedAt: polledAt}
 		}
 	})
 }
@@ -236,8 +263,8 @@ func (s *Source) deliver(p *partition, records []recordbatch.Record, from, until
 	return s.sink.Append(b)
 }
 
-// report ends a poll. problems holds, by partition, why the poll did not cover that partition.
-func (s *Source) report(r *round, problems map[int32]*offsetslog.Problem) error {
+// report ends the round that began at started, in Unix milliseconds.
+func (s *Source) report(c *coverage, started int64) error {
 	reports := make([]map[string]*pollreport.Group, len(s.partitions))
 	for id, g := range s.known {
 		if reports[g.partition.number] == nil {
@@ -247,14 +274,15 @@ func (s *Source) report(r *round, problems map[int32]*offsetslog.Problem) error 
 	}
 	now := s.now().UnixMilli()
 	for _, p := range s.partitions {
-		if p.problem = continued(p.problem, problems[p.number], time.UnixMilli(r.started)); p.problem == nil {
+		p.problem = continued(p.problem, c.problems[p.number], time.UnixMilli(started))
+		if from := c.from[p.number]; p.problem == nil && from > 0 && (from != p.from || p.until == 0) {
 			// The first batch stores the partition count, which makes the position resumable.
 			if p.until == 0 {
 				if err := s.deliver(p, nil, 0, now); err != nil {
 					return err
 				}
 			}
-			p.from, p.until = r.started, now
+			p.from, p.until = from, now
 		}
 		polled := &pollreport.Partition{Groups: reports[p.number]}
 		if p.until > 0 {
@@ -271,13 +299,15 @@ func (s *Source) report(r *round, problems map[int32]*offsetslog.Problem) error 
 }
 
 // continued returns a copy of problem that continues the outage that old belongs to. Either may be nil. began is
-// when the outage began if it is new.
+// when the outage began if it is new, unless problem says so itself.
 func continued(old, problem *offsetslog.Problem, began time.Time) *offsetslog.Problem {
 	if problem == nil {
 		return nil
 	}
 	next := *problem
-	next.Since, next.Attempts = began, 1
+	if next.Attempts = 1; next.Since.IsZero() {
+		next.Since = began
+	}
 	if old != nil {
 		next.Since, next.Attempts = old.Since, old.Attempts+1
 	}

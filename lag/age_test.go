@@ -287,12 +287,14 @@ func TestShareGroupWithoutStartOffset(t *testing.T) {
 		w.Topic("unused", 0)
 		w.Groups(0, `11 {"groupId":"g"} {"epoch":1}`)
 		report := func(start, count int64) *lag.Group {
-			at := time.Now().UnixMilli()
-			w.Shares = map[string][]lag.ShareOffset{"g": {
-				{Partition: lag.Partition{Topic: "orders"}, At: at, Start: start, Lag: count},
-				{Partition: lag.Partition{Topic: "unused"}, At: at, Start: -1, Lag: -1},
-			}}
-			w.Run(40 * time.Second)
+			for range 4 {
+				at := time.Now().UnixMilli()
+				w.Shares = map[string][]lag.ShareOffset{"g": {
+					{Partition: lag.Partition{Topic: "orders"}, At: at, Start: start, Lag: count},
+					{Partition: lag.Partition{Topic: "unused"}, At: at, Start: -1, Lag: -1},
+				}}
+				w.Run(10 * time.Second)
+			}
 			return w.Tracker.Group("g")
 		}
 		orders.Write(100)

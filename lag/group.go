@@ -38,7 +38,7 @@ type group struct {
 	round    int   // last round that included the group
 	at       int64 // time of that round
 	outdated int64 // end offsets sampled before this time are stale
-	// polledAt is when the committed offsets were last polled, or 0 if they are read from __consumer_offsets.
+	// polledAt is when the committed offsets were last read, or 0 if they are at most a few seconds old.
 	polledAt int64
 }
 
@@ -69,15 +69,21 @@ func (g *group) follow(of *groups.Group) {
 	}
 }
 
-// followPoll updates g with what polling adds to the group snapshot. It must be called after follow.
-func (g *group) followPoll(v *pipeline.View, of *pipeline.Group) {
-	if g.polledAt = 0; !of.Polled || of.Type == groups.Share {
+// followSource updates g with how recently its commits were read, and with what polling adds to the group snapshot. It must be
+// called after follow.
+func (g *group) followSource(v *pipeline.View, of *pipeline.Group, commits []commit) {
+	if g.polledAt = 0; of.Type == groups.Share {
+		if len(commits) > 0 && g.at-commits[0].share.At > tolerance {
+			g.polledAt = commits[0].share.At
+		}
 		return
 	}
-	if home, _ := v.Partition(of.Partition); home.Polled != nil {
-		g.polledAt = home.Polled.From
+	if home, _ := v.Partition(of.Partition); !home.ReadAt().IsZero() {
+		g.polledAt = home.ReadAt().UnixMilli()
 	}
-	g.empty = g.empty && of.MembersProblem() == "" && of.Rebalancing == nil
+	if of.Polled {
+		g.empty = g.empty && of.MembersProblem() == "" && of.Rebalancing == nil
+	}
 }
 
 // commitsAsOf returns the time up to which the group's commits are known.

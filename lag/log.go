@@ -4,6 +4,7 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pollreport"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -32,6 +33,8 @@ type log struct {
 	ends    timeline
 	rate    float64 // write rate, in messages per second
 	problem string  // why the last poll failed
+	// isAwaited is set while the leader has not responded to the last request for the end offset.
+	isAwaited bool
 
 	// skew is the correction to add to a new message's timestamp to get the time at which it was observed.
 	skew span
@@ -80,4 +83,13 @@ func (l *log) take(e *End, now int64) {
 		l.start = e.Start
 	}
 	l.start = min(l.start, l.ends.last().end)
+}
+
+// isOutdated reports whether the last end offset is too old to prove that group g has consumed everything. A request that is
+// merely waiting for its turn in the request budget gets much longer than one that has failed.
+func (l *log) isOutdated(g *group) bool {
+	if l.isAwaited && l.problem == "" {
+		return l.ends.last().at < g.at-pollreport.MaxAge.Milliseconds()
+	}
+	return l.ends.last().at < g.outdated
 }

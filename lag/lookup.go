@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sort"
 )
 
 const (
@@ -37,13 +38,14 @@ func (s *stamp) corrected(skew span) span {
 	return span{max(1, s.earliest+min(skew.earliest, 0)), s.likely + skew.likely, s.latest + max(skew.latest, 0)}
 }
 
-// pendingLookup is a timestamp lookup and the read states that are waiting for its result. A lookup with no read states
+// pendingLookup is a timestamp lookup and the groups that are waiting for its result. A lookup with no groups
 // measures the log's clock skew and size instead.
 type pendingLookup struct {
 	Lookup
-	log        *log
-	readStates []groupReadState
-	lookedAt   int64 // time of the previous lookup; the longest waiting goes first
+	log      *log
+	groups   []*group
+	lookedAt int64 // time of the previous lookup; the longest waiting goes first
+	seen     span  // when the message was observed to arrive, if the lookup measures the skew
 }
 
 // groupReadState is a readState together with its group.
@@ -110,7 +112,7 @@ func (w lookupPlan) add(r groupReadState) {
 	}
 	if (wants || r.state > KeepsUp) && l.wantsCheck(now) {
 		at, _ := l.newest()
-		w.checks[l] = &pendingLookup{log: l, Lookup: Lookup{
+		w.checks[l] = &pendingLookup{log: l, seen: at, Lookup: Lookup{
 			Partition: l.Partition, Offset: r.end - 1, End: r.end, Guess: at.likely - l.skew.likely,
 			Size: l.retention.Bytes >= 0,
 		}}
@@ -130,11 +132,11 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 	guess -= l.skew.likely
 	switch e := all[l]; {
 	case e != nil && e.Offset == r.first:
-		e.readStates, e.Stuck, e.Batches = append(e.readStates, r), e.Stuck || r.mayBeHeld(now), e.Batches || r.wantsBatches(now)
+		e.groups, e.Stuck, e.Batches = append(e.groups, r.group), e.Stuck || r.mayBeHeld(now), e.Batches || r.wantsBatches(now)
 	case e == nil || lookedAt < e.lookedAt || lookedAt == e.lookedAt && r.first < e.Offset:
 		all[l] = &pendingLookup{
 			Lookup{Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now), Batches: r.wantsBatches(now)},
-			l, []groupReadState{r}, lookedAt,
+			l, []*group{r.group}, lookedAt, span{},
 		}
 	}
 }
@@ -155,14 +157,14 @@ func (all pendingLookups) questions() questions {
 
 // lookUp runs the given timestamp lookups. A failed lookup is scheduled again in the next polling round.
 func (t *Tracker) lookUp(ctx context.Context, all pendingLookups) {
-	t.ask(ctx, all.questions(), func(_ *Question, a *Answer, err error) {
-		if err != nil {
+	t.ask(ctx, all.questions(), func(a *response) {
+		if a.err != nil {
 			return
 		}
 		for i := range a.Found {
 			f := &a.Found[i]
 			if e := all[t.logs[f.Partition]]; e != nil && e.Offset <= f.Offset && f.Offset <= e.End {
-				e.done(f, t.now())
+				e.done(f, a.at)
 			}
 		}
 	})
@@ -170,23 +172,37 @@ func (t *Tracker) lookUp(ctx context.Context, all pendingLookups) {
 
 func (e *pendingLookup) done(f *Found, now int64) {
 	at := span{f.Earliest, f.Earliest + (f.Latest-f.Earliest)/2, f.Latest}
-	if e.readStates == nil {
-		if e.log.checked(at, f.Bytes); !f.Unfinished {
+	if e.groups == nil {
+		if e.log.checked(e.seen, at, f.Bytes); !f.Unfinished {
 			e.log.checkedAt = now
 		}
 	}
-	for _, r := range e.readStates {
+	for _, g := range e.groups {
+		r := g.readStateIn(e.log)
+		if r == nil || r.first < e.Offset { // the offset was deleted or reset during the lookup
+			continue
+		}
+		hasAdvanced := r.first > e.Offset
 		r.skipTo(f.Offset)
 		old := r.stamp
 		if r.stamp = nil; f.Offset < e.End {
 			r.stamp = &stamp{at, f.Offset, f.Note, now, e.Stuck, f.Unfinished, f.Transaction, f.Batches, e.Batches}
 			r.stamp.fallBackOn(old)
 		}
-		if e.Stuck && !f.Unfinished {
+		if e.Stuck && !f.Unfinished && !hasAdvanced {
 			r.weigh(f)
 		}
-		r.refresh(r.group)
+		r.refresh(g)
 	}
+}
+
+// readStateIn returns the group's progress in a log, or nil. The result is valid until the next round.
+func (g *group) readStateIn(l *log) *readState {
+	i := sort.Search(len(g.readStates), func(i int) bool { return g.readStates[i].log.Compare(l.Partition) >= 0 })
+	if i == len(g.readStates) || g.readStates[i].log != l {
+		return nil
+	}
+	return &g.readStates[i]
 }
 
 // fallBackOn keeps the previous lookup's result if this lookup found nothing. Otherwise, whenever the broker is too
@@ -207,8 +223,8 @@ func (s *stamp) fallBackOn(old *stamp) {
 
 // checked updates the log's clock skew from the timestamp of its newest message. It also uses the log's size in bytes
 // to update the log's capacity, which is the number of messages that fit within retention.bytes.
-func (l *log) checked(stamped span, bytes int64) {
-	if seen, _ := l.newest(); stamped.known() {
+func (l *log) checked(seen, stamped span, bytes int64) {
+	if stamped.known() {
 		l.skew = span{seen.earliest - stamped.latest, seen.likely - stamped.likely, seen.latest - stamped.earliest}
 		if l.skew.earliest <= inFlight && l.skew.latest >= -inFlight {
 			l.skew = span{}

@@ -8,12 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
@@ -32,6 +31,11 @@ type Options struct {
 	OnLoss func(group string, messages int64)
 	// ReadsBatches is set if Source can read batch headers. They are then requested once per stall.
 	ReadsBatches bool
+	// Patience is how long a round waits for partition leaders. A later response is used in a later round. With 0, a round waits
+	// for all responses.
+	Patience time.Duration
+	// Only, if not empty, is the ID of the only group to track.
+	Only string
 	// Now defaults to time.Now.
 	Now func() time.Time
 	// Guard enables recovery from panics, and is set by the sidecar. With nil, a panic reaches the caller of Round.
@@ -60,6 +64,8 @@ type Tracker struct {
 	configs   brokerconfig.Configs // configs from which the logs' retention was computed
 
 	recoveries map[bump]*recovery
+	requests   inflight.Set[request]
+	deadline   time.Time // when the current round stops waiting for leaders
 
 	offsets  []groups.CommittedOffset // scratch space
 	merged   []readState
@@ -72,8 +78,6 @@ const (
 	forgetAfter = 15 * minute
 	// outdatedAfter is how old an end offset may be, in addition to the time between rounds, before it is stale.
 	outdatedAfter = 30 * second
-	// maxConcurrentLeaders is the maximum number of leaders that are queried concurrently.
-	maxConcurrentLeaders = 32
 )
 
 // New returns a Tracker initialized with the end offsets from the pipeline's store.
@@ -89,7 +93,7 @@ func New(o Options) *Tracker {
 // reset discards all state and restores the stored end offsets from rows.
 func (t *Tracker) reset(rows map[string][]byte, failure error) {
 	t.roundAt, t.savedAt, t.configs = t.now(), t.now(), brokerconfig.Configs{}
-	t.recoveries = make(map[bump]*recovery)
+	t.recoveries, t.requests = make(map[bump]*recovery), inflight.Set[request]{}
 	logs := t.restore(rows)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -116,6 +120,8 @@ func (t *Tracker) Round(ctx context.Context) (leaders int) {
 func lagOf(group string) fault.Subject { return fault.Subject{Component: fault.Lag, Name: group} }
 
 func (t *Tracker) runRound(ctx context.Context) (leaders int) {
+	t.deadline = time.Now().Add(t.Patience)
+	t.requests.Collect(0)
 	asked := t.placeLogs(t.Pipeline.View())
 	t.ask(ctx, asked, t.takeEnds)
 	wanted := t.takeCommits(t.Pipeline.View())
@@ -126,36 +132,6 @@ func (t *Tracker) runRound(ctx context.Context) (leaders int) {
 		t.save(false)
 	}
 	return len(asked)
-}
-
-// questions holds the requests of one polling round, by partition leader.
-type questions map[kafka.NodeID]*Question
-
-func (all questions) of(leader kafka.NodeID) *Question {
-	if all[leader] == nil {
-		all[leader] = new(Question)
-	}
-	return all[leader]
-}
-
-// ask queries the leaders concurrently and passes each response to take. Calls to take are serialized.
-func (t *Tracker) ask(ctx context.Context, all questions, take func(*Question, *Answer, error)) {
-	var asking errgroup.Group
-	var panics fault.Relay
-	asking.SetLimit(maxConcurrentLeaders)
-	for leader, q := range all {
-		asking.Go(func() error {
-			defer panics.Recover()
-			fault.Point("ends", "")
-			a, err := t.Source(ctx, leader, q)
-			t.mu.Lock()
-			defer t.mu.Unlock()
-			take(q, a, err)
-			return nil
-		})
-	}
-	_ = asking.Wait() // errors were passed to take
-	panics.Repanic()
 }
 
 // placeLogs updates each partition log's leader from the metadata image, and returns the log end offset requests to
@@ -176,6 +152,7 @@ func (t *Tracker) placeLogs(v *pipeline.View) questions {
 			delete(t.logs, l.Partition)
 			continue
 		}
+		l.isAwaited = l.leader != kafka.NoNode
 		if configs != t.configs || l.leader != before {
 			l.configure(configs.Retention(l.Topic, l.leader))
 		}
@@ -186,22 +163,6 @@ func (t *Tracker) placeLogs(v *pipeline.View) questions {
 	}
 	t.configs = configs
 	return asked
-}
-
-func (t *Tracker) takeEnds(q *Question, a *Answer, err error) {
-	if err != nil {
-		problem := err.Error()
-		for _, p := range q.Ends {
-			t.logs[p].problem = problem
-		}
-		return
-	}
-	now := t.now()
-	for i := range a.Ends {
-		if l := t.logs[a.Ends[i].Partition]; l != nil {
-			l.take(&a.Ends[i], now)
-		}
-	}
 }
 
 // log returns the log that a commit refers to, creating it if necessary. It returns nil if the topic was deleted, even
@@ -229,7 +190,9 @@ func (t *Tracker) takeCommits(v *pipeline.View) lookupPlan {
 	t.freshness, t.intervals = v.Freshness(t.Now()), [2]int64{t.roundAt - since, t.intervals[0]}
 	var commits []commit
 	for of := range v.GroupsFrom("") {
-		commits = t.takeGroup(commits[:0], v, of, since, wanted)
+		if t.Only == "" || t.Only == of.ID {
+			commits = t.takeGroup(commits[:0], v, of, since, wanted)
+		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -254,7 +217,7 @@ func (t *Tracker) takeGroup(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	g, measured := t.group(v, of.Group), slot{messages: notKnown}
-	g.followPoll(v, of)
+	g.followSource(v, of, commits)
 	if g.problem, g.outdated = problem, since-outdatedAfter; problem == "" {
 		t.take(g, v, commits, since)
 		t.refresh(of.ID, g, v.Answers(of), wanted)

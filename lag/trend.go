@@ -68,7 +68,7 @@ func (r *readState) classify(g *group) State {
 	switch {
 	case r.loss.count() > 0 && r.overtaken():
 		return Stalled
-	case !r.hasBacklog() && r.log.ends.last().at < g.outdated:
+	case !r.hasBacklog() && r.log.isOutdated(g):
 		return Unknown // any number of messages may have arrived
 	case !r.hasBacklog():
 		return KeepsUp

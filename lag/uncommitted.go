@@ -205,7 +205,7 @@ func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
 	for i := range g.uncommitted {
 		u := &g.uncommitted[i]
 		one := Uncommitted{u.log.Partition, g.at, u.committed, -1, u.deliveredAt, u.reset}
-		if ends := u.log.ends; len(ends) > 0 && ends.last().at >= g.outdated {
+		if ends := u.log.ends; len(ends) > 0 && !u.log.isOutdated(g) {
 			one.Messages = ends.last().end - u.log.start
 		}
 		list = append(list, one)

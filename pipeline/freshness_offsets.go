@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pollreport"
 )
 
 const retryAdvice = "wait; kraftside keeps retrying"
@@ -150,6 +151,11 @@ func (v *View) partitionObstacle(p *Partition, now time.Time) (o Obstacle, found
 		o = problemObstacle(p.Problem, now)
 		o.Effect = max(o.Effect, p.loadingEffect())
 		return o, true
+	case !p.ReadAt().IsZero() && now.Sub(p.ReadAt()) > pollreport.MaxAge:
+		return Obstacle{
+			Effect: Outdated, Since: p.ReadAt(), What: "the last update is more than " + human.Seconds(pollreport.MaxAge.Milliseconds()) + " old",
+			Do: "raise poll.max-connections or poll.max-requests-per-second, if they are set",
+		}, true
 	case !p.Loading && !p.leaderReplaced.IsZero() && now.Sub(p.leaderReplaced) > gracePeriod:
 		// A broker that was frozen or cut off keeps serving its old log until it learns of the election.
 		return Obstacle{

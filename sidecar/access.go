@@ -91,7 +91,9 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 	}
 	var problem *metadatalog.Problem
 	for {
-		report, err := access.Probe(ctx, s.clients.queries, s.quorumToProbe())
+		report, err := access.Probe(ctx, s.clients.queries, access.Options{
+			Quorum: s.quorumToProbe(), OnBrokers: s.clients.growBudget,
+		})
 		old, delay := s.sources.Load(), accessInterval
 		switch {
 		case ctx.Err() != nil:
@@ -102,7 +104,6 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 		case err != nil:
 			s.log.Debug("cannot check the access level", "error", err) // the sources report the outage
 		case old == nil:
-			s.clients.growBudget(report.Brokers)
 			s.sources.Store(chooseSources(s.config, report))
 			s.logAccess()
 			close(s.sourcesChosen)

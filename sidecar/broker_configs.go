@@ -15,7 +15,6 @@ import (
 
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/brokerconfig"
-	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -46,6 +45,8 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 		return
 	}
 	queries := make(map[kafka.NodeID]*configQuery)
+	var requests inflight.Set[kafka.NodeID]
+	defer requests.Finish()
 	for {
 		v := s.View()
 		for b := range v.Image.Cluster().Brokers() {
@@ -53,10 +54,16 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 				continue
 			}
 			if q := queries[b.ID]; q == nil || q.epoch != b.Epoch {
-				queries[b.ID] = &configQuery{epoch: b.Epoch, wait: configsRetry}
+				queries[b.ID] = &configQuery{broker: b.ID, epoch: b.Epoch, wait: configsRetry}
 			}
-			s.queryBrokerConfigs(ctx, b, queries[b.ID], v.Image.Provenance().Polled())
+			if q, polled := queries[b.ID], v.Image.Provenance().Polled(); !q.done && !time.Now().Before(q.next) {
+				requests.Start(b.ID, func() func() {
+					configs, err := describeBroker(ctx, s.clients.queries, b.ID, polled)
+					return func() { s.takeBrokerConfigs(ctx, q, configs, err) }
+				})
+			}
 		}
+		requests.Collect(configsTimeout / 2)
 		interval := firstConfigsInterval
 		if len(queries) > 0 {
 			first()
@@ -85,18 +92,15 @@ func (s *Sidecar) awaitConfigs(ctx context.Context) {
 
 // configQuery tracks the attempts to fetch a broker's configs since its latest registration.
 type configQuery struct {
-	epoch int64 // broker epoch of the registration
-	done  bool
-	next  time.Time     // time of the next attempt, unless done
-	wait  time.Duration // delay after the next failure
+	broker kafka.NodeID
+	epoch  int64 // broker epoch of the registration
+	done   bool
+	next   time.Time     // time of the next attempt, unless done
+	wait   time.Duration // delay after the next failure
 }
 
-// queryBrokerConfigs fetches a broker's configs if an attempt is due. polled says whether the metadata is polled.
-func (s *Sidecar) queryBrokerConfigs(ctx context.Context, b *image.Broker, q *configQuery, polled bool) {
-	if q.done || time.Now().Before(q.next) {
-		return
-	}
-	configs, err := describeBroker(ctx, s.clients.queries, b.ID, polled)
+// takeBrokerConfigs applies the result of an attempt, and schedules the next one.
+func (s *Sidecar) takeBrokerConfigs(ctx context.Context, q *configQuery, configs []brokerconfig.Config, err error) {
 	if advice := s.configsAdvice(err); advice != "" {
 		err = fmt.Errorf("%w; %s", err, advice)
 	}
@@ -108,8 +112,8 @@ func (s *Sidecar) queryBrokerConfigs(ctx context.Context, b *image.Broker, q *co
 		s.pipeline.BrokerUntold(err)
 		q.next, q.wait = time.Now().Add(q.wait), min(2*q.wait, configsMaxRetry)
 	default:
-		s.pipeline.BrokerTold(b.ID, configs)
-		q.done, q.next = !polled, time.Now().Add(configsRefresh)
+		s.pipeline.BrokerTold(q.broker, configs)
+		q.done, q.next = !s.View().Image.Provenance().Polled(), time.Now().Add(configsRefresh)
 	}
 }
 

@@ -39,6 +39,7 @@ func (s *Sidecar) openLag() {
 	o := lag.Options{Pipeline: s.pipeline, Source: s.queryWithTransactions, Guard: s.guard, OnLoss: func(group string, messages int64) {
 		s.log.Warn("messages were deleted before the group committed them", "group", group, "messages", messages)
 	}}
+	o.Patience = brokerPatience
 	o.ReadsBatches = s.ends.disk != nil || s.config.Lag.FetchBatchHeaders
 	if s.clients.shares != nil {
 		o.ShareOffsets = s.ends.shares.Offsets
@@ -63,8 +64,7 @@ func (s *Sidecar) lagSeries() telemetry.LagSeries {
 		Partitions: m.Partitions != config.PartitionsNone, MaxPartitions: m.MaxPartitions,
 	}
 	if m.Partitions == config.PartitionsKafkaExporter {
-		offsets := &topicOffsets{interval: s.config.Lag.Interval, newReader: s.endsReader}
-		series.KafkaExporter = &telemetry.KafkaExporter{Bootstrap: s.config.Kafka.Bootstrap, Offsets: offsets.read}
+		series.KafkaExporter = &telemetry.KafkaExporter{Bootstrap: s.config.Kafka.Bootstrap, Offsets: s.topicOffsets.read}
 	}
 	return series
 }

@@ -32,26 +32,47 @@ func (s *Sidecar) pollCoordinators(ctx context.Context) {
 	if s.clients.queries == nil {
 		return
 	}
-	next, answered := make(map[kafka.NodeID]time.Time), make(map[kafka.NodeID]time.Time)
+	polls := newCoordinatorPolls()
+	defer polls.requests.Finish()
 	for pause.About(ctx, rebalancingInterval) == nil {
-		for id := range classicCoordinators(s.View()) {
-			if time.Now().Before(next[id]) {
-				continue
-			}
-			now, err := queryCoordinator(ctx, s.clients.queries, id)
+		polls.start(ctx, s)
+		polls.requests.Collect(brokerPatience)
+	}
+}
+
+// coordinatorPolls holds when each coordinator last responded, and when it may be polled again after a failure.
+type coordinatorPolls struct {
+	requests       inflight.Set[kafka.NodeID]
+	answered, next map[kafka.NodeID]time.Time
+}
+
+func newCoordinatorPolls() *coordinatorPolls {
+	return &coordinatorPolls{answered: make(map[kafka.NodeID]time.Time), next: make(map[kafka.NodeID]time.Time)}
+}
+
+// start polls the coordinators that are due.
+func (p *coordinatorPolls) start(ctx context.Context, s *Sidecar) {
+	p.requests.Collect(0)
+	for id := range classicCoordinators(s.View()) {
+		if time.Now().Before(p.next[id]) {
+			continue
+		}
+		answered := p.answered[id]
+		p.requests.Start(id, func() func() {
+			rebalancing, err := queryCoordinator(ctx, s.clients.queries, id)
 			if err != nil {
 				s.log.Debug("cannot poll for rebalancing groups", "error", err)
 			}
-			for _, r := range now {
-				r.Late = time.Since(answered[id]) > 2*rebalancingInterval
+			now := time.Now()
+			for _, r := range rebalancing {
+				r.Late = now.Sub(answered) > 2*rebalancingInterval
 			}
-			if now == nil {
-				next[id] = time.Now().Add(rebalancingRetry)
-			} else {
-				answered[id] = time.Now()
+			// This cannot wait for the other coordinators, because the rebalance may end in the meantime.
+			if s.pipeline.CoordinatorTold(id, rebalancing); rebalancing == nil {
+				return func() { p.next[id] = now.Add(rebalancingRetry) }
 			}
-			s.pipeline.CoordinatorTold(id, now)
-		}
+			return func() { p.answered[id] = now }
+		})
 	}
 }
 
@@ -70,7 +91,7 @@ func classicCoordinators(v *pipeline.View) map[kafka.NodeID]bool {
 func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) (map[string]*pipeline.Rebalancing, error) {
 	ctx, cancel := inflight.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	broker, asked := client.Broker(int(id)), time.Now().UnixMilli()
+	broker := client.Broker(int(id))
 	list := kmsg.NewPtrListGroupsRequest()
 	list.StatesFilter = []string{string(groups.PreparingRebalance), string(groups.CompletingRebalance)}
 	listed, err := list.RequestWith(ctx, broker)
@@ -80,10 +101,10 @@ func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) 
 	if err != nil {
 		return nil, fmt.Errorf("list groups on broker %d: %w", id, err)
 	}
-	now := make(map[string]*pipeline.Rebalancing)
+	now, seenAt := make(map[string]*pipeline.Rebalancing), time.Now().UnixMilli()
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	for _, g := range listed.Groups {
-		now[g.Group] = &pipeline.Rebalancing{State: groups.State(g.GroupState), Since: asked}
+		now[g.Group] = &pipeline.Rebalancing{State: groups.State(g.GroupState), Since: seenAt}
 		if len(describe.Groups) < rebalancingMembers {
 			describe.Groups = append(describe.Groups, g.Group)
 		}

@@ -44,18 +44,19 @@ type Sidecar struct {
 	node     kafka.NodeID
 	scope    pipeline.Scope
 
-	store     *store.Store // nil if persistence is disabled
-	pipeline  *pipeline.Pipeline
-	meter     *telemetry.Meter
-	server    *server
-	admin     *adminEndpoint
-	exporter  *telemetry.Exporter // nil if export is disabled
-	events    *web.Events
-	lag       *lag.Tracker // nil if lag tracking is disabled
-	ends      ends
-	health    health.Cache // for status and metrics
-	rules     *liveRules
-	brokerLog *brokerLog
+	store        *store.Store // nil if persistence is disabled
+	pipeline     *pipeline.Pipeline
+	meter        *telemetry.Meter
+	server       *server
+	admin        *adminEndpoint
+	exporter     *telemetry.Exporter // nil if export is disabled
+	events       *web.Events
+	lag          *lag.Tracker // nil if lag tracking is disabled
+	ends         ends
+	topicOffsets topicOffsets
+	health       health.Cache // for status and metrics
+	rules        *liveRules
+	brokerLog    *brokerLog
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]

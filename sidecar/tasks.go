@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/pause"
 )
@@ -13,6 +14,8 @@ const (
 	// restartInterval is the delay before a source is restarted after its sink rejects a record. Only an upgrade is
 	// likely to help.
 	restartInterval = time.Minute
+	// brokerPatience is how long a polling loop waits for a broker before it continues with the others.
+	brokerPatience = time.Second
 	// panicInterval is the delay before a task is restarted after a panic or a rollback. It keeps repeated panics
 	// within the limit on connections to a controller (invariant 8).
 	panicInterval = 5 * time.Second
@@ -55,6 +58,9 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 	}
 	if len(s.config.Connect.StatusTopics) > 0 {
 		tasks["the Kafka Connect status tail"] = s.readConnectStatus
+	}
+	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {
+		tasks["topic offset polling"] = s.pollTopicOffsets
 	}
 	s.brokerLog.addTasks(tasks, s.View)
 	if s.exporter != nil {

@@ -74,6 +74,8 @@ var observed = []instrument{
 
 	{"kraftside.lag.messages", "", false, "Total consumer lag of this sidecar's groups, in messages."},
 	{"kraftside.lag.max", "s", false, "Age of the oldest message that this sidecar's groups have not committed; 0 if there is none."},
+	{"kraftside.lag.end_offsets.age", "s", false, "Age of the oldest log end offset from which consumer lag is computed."},
+	{"kraftside.lag.commits.age", "s", false, "Time since the most overdue coordinator's committed offsets were read; 0 while __consumer_offsets is read without delay."},
 	{"kraftside.lag.groups", "", false, "Groups with committed offsets that this sidecar serves, by the lag state of their worst partition."},
 	{"kraftside.lag.incomplete.groups", "", false, "Groups whose lag is not known for at least one partition."},
 	{"kraftside.group.finding", "", false, "1 for each finding of a group, by group, kind and severity. Limited to 50 groups with a warning or a critical finding, and the groups that have a series in another kraftside metric with only a group label. As old as kraftside_findings."},

@@ -193,7 +193,7 @@ func TestDocument(t *testing.T) {
 			rows = append(rows, row(name, family)+"\n")
 		}
 	}
-	streamed := []gauge{partitionLag, partitionTimeLag, partitionCommitted, omittedPairs, omittedPartitions, groupInfo}
+	streamed := []gauge{partitionLag, partitionTimeLag, partitionCommitted, omittedPairs, omittedPartitions, offsetsAge, groupInfo}
 	require.Len(t, rows, len(observed)+len(counted)+len(timed)+len(streamed))
 	slices.Sort(rows)
 	file := filepath.Join("..", "docs", "metrics.md")

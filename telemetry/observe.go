@@ -92,6 +92,7 @@ func (m *Meter) observe(r *reading) {
 	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules()).WithoutCauses()
 	if tracker != nil {
 		ofGroups.lag(v, fresh, checker.Lags())
+		r.dataAges(v, tracker)
 	}
 	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker))
 	if m.o.Exporter != nil {

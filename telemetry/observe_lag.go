@@ -152,3 +152,21 @@ func (r *reading) groupLag(g *lag.Group) {
 		r.set("kraftside.group.until_caught_up", inSeconds(g.CatchUpIn), "group", id)
 	}
 }
+
+// dataAges reports how old the inputs of consumer lag are.
+func (r *reading) dataAges(v *pipeline.View, tracker *lag.Tracker) {
+	now, commits := r.meter.o.Now(), 0.0
+	if at := tracker.OldestEnd(); !at.IsZero() {
+		r.set("kraftside.lag.end_offsets.age", max(0, now.Sub(at).Seconds()))
+	}
+	for i := range v.Partitions {
+		p := &v.Partitions[i]
+		if at := p.ReadAt(); !at.IsZero() {
+			commits = max(commits, now.Sub(at).Seconds())
+		}
+		if p.Problem != nil {
+			commits = max(commits, now.Sub(p.Problem.Began()).Seconds())
+		}
+	}
+	r.set("kraftside.lag.commits.age", commits)
+}

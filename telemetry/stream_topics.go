@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -19,8 +20,8 @@ type KafkaExporter struct {
 	// kafka_broker_info reports.
 	Bootstrap []string
 	// Offsets returns the log start offsets and high watermarks of partitions, which are listed by leader and sorted.
-	// The result omits a partition or has a negative offset if the offset is unknown. Offsets is called concurrently,
-	// and may block for a few seconds.
+	// The result omits a partition or has a negative offset if the offset is unknown. Offsets is called concurrently
+	// during scrapes, so it should not wait for brokers: see LagSeries.TopicPartitions.
 	Offsets func(map[kafka.NodeID][]lag.Partition) map[lag.Partition]lag.End
 }
 
@@ -29,6 +30,8 @@ var (
 	omittedPartitions = gauge{"kraftside_topic_partitions_omitted",
 		"Partitions without kafka_topic_* series because of lag.metrics.max-partitions. " +
 			"Requires lag.metrics.partitions=kafka-exporter."}
+	offsetsAge = gauge{"kraftside_topic_offsets_age_seconds",
+		"Age of the oldest kafka_topic_partition_current_offset. Requires lag.metrics.partitions=kafka-exporter."}
 	exporterBrokers    = gauge{"kafka_brokers", "Unfenced brokers."}
 	exporterBrokerInfo = gauge{"kafka_broker_info", "Always 1. The labels give the ID and address of an unfenced broker."}
 	exporterPartitions = gauge{"kafka_topic_partitions", "Partitions of a topic."}
@@ -73,6 +76,7 @@ type topicSeries struct {
 	topics     []topicRow // sorted by name
 	partitions []partitionRow
 	omitted    int64
+	ageMs      int64 // of the oldest end offset
 }
 
 type topicRow struct {
@@ -89,12 +93,25 @@ type partitionRow struct {
 	start, end               int64
 }
 
+// TopicPartitions returns the partitions that a scrape would now pass to KafkaExporter.Offsets. It returns nil if the metadata
+// is not current.
+func (o *LagSeries) TopicPartitions(v *pipeline.View, now time.Time) map[kafka.NodeID][]lag.Partition {
+	return new(topicSeries).list(o, v, v.Freshness(now))
+}
+
 // collect replaces the contents of s.
 func (s *topicSeries) collect(o *LagSeries, v *pipeline.View, fresh pipeline.Freshness) {
+	if byLeader := s.list(o, v, fresh); s.known {
+		s.takeOffsets(o.KafkaExporter.Offsets(byLeader))
+	}
+}
+
+// list replaces the contents of s with what the metadata says, and returns the partitions by leader.
+func (s *topicSeries) list(o *LagSeries, v *pipeline.View, fresh pipeline.Freshness) map[kafka.NodeID][]lag.Partition {
 	*s = topicSeries{topics: s.topics[:0], partitions: s.partitions[:0]}
 	// With outdated metadata, another sidecar may have become the owner of any series.
 	if s.known = o.KafkaExporter != nil && fresh.Metadata() == pipeline.Current; !s.known {
-		return
+		return nil
 	}
 	for b := range v.Image.Cluster().Brokers() {
 		if !b.Fenced {
@@ -126,7 +143,7 @@ func (s *topicSeries) collect(o *LagSeries, v *pipeline.View, fresh pipeline.Fre
 		}
 		t.to = len(s.partitions)
 	}
-	s.takeOffsets(o.KafkaExporter.Offsets(byLeader))
+	return byLeader
 }
 
 func (s *topicSeries) owns(v *pipeline.View, p *image.Partition) bool {
@@ -169,7 +186,7 @@ func (s *topicSeries) takeOffsets(offsets map[lag.Partition]lag.End) {
 		for i := t.from; i < t.to; i++ {
 			p := &s.partitions[i]
 			if o, ok := offsets[lag.Partition{Topic: t.name, Number: p.number}]; ok && p.leader != kafka.NoNode {
-				p.start, p.end = o.Start, o.End
+				p.start, p.end, s.ageMs = o.Start, o.End, max(s.ageMs, o.Age)
 			}
 		}
 	}
@@ -194,6 +211,8 @@ func (s *topicSeries) write(w *seriesWriter) {
 	}
 	w.begin(omittedPartitions)
 	w.sample(s.omitted)
+	w.begin(offsetsAge)
+	w.sample(s.ageMs / 1000)
 	if s.ownsRest {
 		s.writeBrokers(w)
 	}

@@ -50,6 +50,8 @@ const (
 	steadyResponses = 10
 	// maxWait is how long a broker may delay an empty fetch response.
 	maxWait = 500 * time.Millisecond
+	// delayedAfter is how long a request may be pending before its partitions are reported as delayed.
+	delayedAfter = 5 * time.Second
 	// responseTimeout is how long a response may take, in addition to any such delay.
 	responseTimeout = 10 * time.Second
 )
@@ -179,6 +181,11 @@ func (k *Kafka) send(ctx context.Context) (next time.Time, err error) {
 	next = k.sendMetadata(ctx, now)
 	for _, b := range k.sortedBrokers() {
 		if b.pending {
+			if overdue := b.sent.Add(delayedAfter); overdue.After(now) {
+				next = earlier(next, overdue)
+			} else if err := k.reportDelay(b); err != nil {
+				return next, err
+			}
 			continue
 		}
 		if b.notBefore.After(now) {
@@ -186,9 +193,22 @@ func (k *Kafka) send(ctx context.Context) (next time.Time, err error) {
 			continue
 		}
 		due := k.sendTo(ctx, b, now)
-		next = earlier(next, due)
+		next = earlier(earlier(next, due), now.Add(delayedAfter))
 	}
 	return next, ctx.Err()
+}
+
+// reportDelay reports that a broker's partitions may lack recent commits, which must not be taken for a stall.
+func (k *Kafka) reportDelay(b *broker) error {
+	for _, p := range k.partitions {
+		if p.leader == b.id && p.at.DelayedSince.IsZero() {
+			p.at.DelayedSince = b.sent
+			if err := k.report(&p.partition); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (k *Kafka) sortedBrokers() []*broker {

@@ -131,7 +131,7 @@ func (r *reader) deliver(p *partition, b *recordbatch.Batch) error {
 
 // settle finishes a successful read. It records the high watermark, clears any problem, and reports progress.
 func (r *reader) settle(p *partition, end kafka.Offset) error {
-	p.failures, p.at.Problem = 0, nil
+	p.failures, p.at.Problem, p.at.DelayedSince = 0, nil, time.Time{}
 	p.at.End = end
 	if p.next >= end {
 		p.caughtUp = time.Now()

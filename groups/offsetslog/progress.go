@@ -38,6 +38,17 @@ type Progress struct {
 	Replica kafka.NodeID
 	// Polled is set if the partition's groups are polled. Its type is internal, and only for kraftside's own packages.
 	Polled *pollreport.Partition
+	// DelayedSince is when the pending fetch was issued, once it has taken several seconds. Otherwise it is zero.
+	DelayedSince time.Time
+}
+
+// ReadAt returns the time up to which the partition is known, if it is polled or delayed. It returns the zero time while records
+// arrive as they are written.
+func (p *Progress) ReadAt() time.Time {
+	if p.Polled != nil && p.Polled.From > 0 {
+		return time.UnixMilli(p.Polled.From)
+	}
+	return p.DelayedSince
 }
 
 // Lag returns the number of offsets below the high watermark that have not been delivered to the sink, or -1 if

@@ -138,7 +138,7 @@ var layers = map[string]layer{
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",
-		imports: []string{"internal/inflight", "internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
+		imports: []string{"internal/pollreport", "internal/inflight", "internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
 	"lag/logends": {
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
 		imports: []string{"internal/inflight", "internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
@@ -252,6 +252,7 @@ var layers = map[string]layer{
 	"test/e2e":                          {why: "runs scenarios on real Kafka (build tag e2e), and replays recordings of them", imports: []string{"*"}, testing: true},
 	"test/reports":                      {why: "the table of scenarios with real clients, and their recordings (make record-score)", imports: []string{"*"}, testing: true},
 	"test/reports/members":              {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
+	"test/manybrokers":                  {why: "checks large and distant clusters on mock brokers", imports: []string{"*"}, testing: true},
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},
 	"test/simcluster":                   {why: "serves a recorded cluster over Kafka's protocol in simulated time", imports: []string{"*"}, testing: true},
 	"test/score":                        {why: "replays recorded scenarios to real sidecars, and grades them against the truth (make score)", imports: []string{"*"}, testing: true},

@@ -4,6 +4,7 @@ package pollreport
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -51,3 +52,6 @@ func (g *Group) Equal(o *Group) bool {
 	return g.Coordinator == o.Coordinator && g.MembersProblem == o.MembersProblem && g.OffsetsProblem == o.OffsetsProblem &&
 		(a == b || a != nil && b != nil && a.State == b.State && a.Since == b.Since && slices.Equal(a.Members, b.Members))
 }
+
+// MaxAge is the age up to which data counts as current while its next request is waiting for the request budget.
+const MaxAge = 10 * time.Minute

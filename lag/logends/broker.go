@@ -101,7 +101,7 @@ func (b *Broker) list(
 	if err != nil {
 		return fmt.Errorf("fetch log end offsets from broker %d: %w", b.id, err)
 	}
-	at := asked.Add(time.Since(asked) / 2)
+	at := servedAt(asked)
 	for _, t := range resp.Topics {
 		for i := range t.Partitions {
 			p := &t.Partitions[i]
@@ -110,6 +110,13 @@ func (b *Broker) list(
 		}
 	}
 	return nil
+}
+
+// servedAt estimates when a broker served a request whose response has just arrived. Most of a long delay precedes that, because
+// it is spent connecting, or waiting for the request budget.
+func servedAt(asked time.Time) time.Time {
+	const maxTransit = 250 * time.Millisecond
+	return time.Now().Add(-min(time.Since(asked)/2, maxTransit))
 }
 
 func (b *Broker) refused(topic string, code int16) error {

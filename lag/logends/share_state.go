@@ -88,9 +88,14 @@ func (s *shareState) poll(
 			byLeader[p.Leader] = append(byLeader[p.Leader], number)
 		}
 	}
+	var requests inflight.Set[kafka.NodeID]
 	for leader, numbers := range byLeader {
-		s.fetch(ctx, NewBroker(leader, broker(leader)), numbers, int32(shareStateBytes/len(byLeader)))
+		requests.Start(leader, func() func() {
+			fetched := s.fetch(ctx, NewBroker(leader, broker(leader)), numbers, int32(shareStateBytes/len(byLeader)))
+			return func() { s.takeAll(fetched) }
+		})
 	}
+	requests.Finish()
 	for o, d := range targets {
 		if time.Since(time.UnixMilli(d.Last)) > dropsKept {
 			d.Records = 0
@@ -134,8 +139,9 @@ func (s *shareState) want(topics *image.TopicsImage, homes int32, of map[string]
 	return targets
 }
 
-// fetch reads up to about maxBytes from the given partitions. After a failure, they are not caught up.
-func (s *shareState) fetch(ctx context.Context, b *Broker, numbers []int32, maxBytes int32) {
+// fetch reads up to about maxBytes from the given partitions. It returns nil after a failure. Calls for different
+// partitions may be concurrent.
+func (s *shareState) fetch(ctx context.Context, b *Broker, numbers []int32, maxBytes int32) []kmsg.FetchResponseTopic {
 	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	s.findStarts(ctx, b, numbers)
@@ -148,15 +154,19 @@ func (s *shareState) fetch(ctx context.Context, b *Broker, numbers []int32, maxB
 		}
 	}
 	if len(topic.Partitions) == 0 {
-		return
+		return nil
 	}
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxBytes, req.Topics = maxBytes, []kmsg.FetchRequestTopic{topic}
 	resp, err := req.RequestWith(ctx, b.broker)
 	if err != nil {
-		return
+		return nil
 	}
-	for _, t := range resp.Topics {
+	return resp.Topics
+}
+
+func (s *shareState) takeAll(fetched []kmsg.FetchResponseTopic) {
+	for _, t := range fetched {
 		for i := range t.Partitions {
 			if p := &t.Partitions[i]; s.tails[p.Partition] != nil {
 				s.take(s.tails[p.Partition], p)

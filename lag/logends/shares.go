@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -69,11 +70,17 @@ func (s *Shares) describe(
 	ctx context.Context, client *kgo.Client, groups map[kafka.NodeID][]string,
 ) map[string]shareOffsets {
 	offsets := make(map[string]shareOffsets)
+	var requests inflight.Set[kafka.NodeID]
 	for coordinator, ids := range groups {
-		for some := range slices.Chunk(ids, maxShareGroups) {
-			s.ask(ctx, client.Broker(int(coordinator)), some, offsets)
-		}
+		requests.Start(coordinator, func() func() {
+			own := make(map[string]shareOffsets)
+			for some := range slices.Chunk(ids, maxShareGroups) {
+				s.ask(ctx, client.Broker(int(coordinator)), some, own)
+			}
+			return func() { maps.Copy(offsets, own) }
+		})
 	}
+	requests.Finish()
 	return offsets
 }
 
@@ -91,7 +98,7 @@ func (s *Shares) ask(ctx context.Context, broker kmsg.Requestor, ids []string, o
 	}
 	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	at := time.Now().UnixMilli()
+	asked := time.Now()
 	resp, err := req.RequestWith(ctx, broker)
 	if err != nil {
 		for _, g := range req.Groups {
@@ -99,6 +106,8 @@ func (s *Shares) ask(ctx context.Context, broker kmsg.Requestor, ids []string, o
 		}
 		return
 	}
+	// The offsets must not seem newer than they are, so only a long wait, as for the request budget, is excluded.
+	at := max(asked.UnixMilli(), time.Now().Add(-readTimeout).UnixMilli())
 	for i := range resp.Groups {
 		offsets[resp.Groups[i].GroupID] = s.read(&resp.Groups[i], resp.Version, at)
 	}

@@ -75,8 +75,8 @@ offsets:
   dirs: []
 poll:
   interval: 2s
-  max-requests-per-second: 50
-  max-connections: 16
+  max-requests-per-second: 0
+  max-connections: 0
 lag:
   source: auto
   interval: 2s

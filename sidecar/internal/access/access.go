@@ -2,7 +2,11 @@
 // cluster's responses alone, because hosted services refuse requests in many ways and change what they offer.
 package access
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
 
 // Level says where the metadata and the groups come from.
 type Level string
@@ -27,6 +31,7 @@ func LevelOf(pollsMetadata, pollsGroups bool) Level {
 
 // Report describes what a cluster allows.
 type Report struct {
+	Broker    kafka.NodeID // the broker that was checked
 	ClusterID string
 	Brokers   int
 	// ZooKeeper is set if the brokers run in ZooKeeper mode, and so have no metadata log.

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,32 +33,48 @@ type probe struct {
 	Report
 	client *kgo.Client
 	broker *kgo.Broker
-	id     int32                       // of broker
+	all    []kmsg.MetadataResponseBroker
 	topic  *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
 	offers map[kmsg.Key]int16          // the highest version of each request
 }
 
-// Probe sends about a dozen read-only requests to find out what the cluster allows. quorum says how to connect to
-// controllers, which are looked up if it lists none. If it is nil, the metadata log is not checked.
+// Options says what Probe checks.
+type Options struct {
+	// Quorum says how to connect to controllers, which are looked up if it lists none. If it is nil, the metadata log is not
+	// checked.
+	Quorum *metadatalog.QuorumConfig
+	// LevelOnly omits the checks that do not determine the access level.
+	LevelOnly bool
+	// OnBrokers, if not nil, is called with the number of brokers before any request goes to all of them.
+	OnBrokers func(int)
+}
+
+// Probe sends about a dozen read-only requests to find out what the cluster allows.
 //
 // Probe fails rather than report a lower level if a broker does not respond, so that an outage is not taken for a
 // refusal.
-func Probe(ctx context.Context, client *kgo.Client, quorum *metadatalog.QuorumConfig) (*Report, error) {
+func Probe(ctx context.Context, client *kgo.Client, o Options) (*Report, error) {
 	p := &probe{client: client, offers: make(map[kmsg.Key]int16)}
 	required, cancel := inflight.WithTimeout(ctx, requiredTimeout)
 	defer cancel()
 	if err := p.connect(required); err != nil {
 		return nil, err
 	}
+	if o.OnBrokers != nil {
+		o.OnBrokers(p.Brokers)
+	}
+	if o.LevelOnly {
+		return &p.Report, p.checkLogsConcurrently(required, o.Quorum)
+	}
 	p.check(ctx, Topics, "--operation Describe --topic '*'", func(ctx context.Context) error {
 		return kafkaclient.ProbeTopics(ctx, p.broker)
 	})
 	p.check(ctx, Groups, "--operation Describe --group '*'", p.describeGroup)
 	if err := p.checkOffsets(required); err != nil {
-		return nil, fmt.Errorf("check whether %s can be read: %w", kafka.OffsetsTopic, err)
+		return nil, err
 	}
-	if quorum != nil {
-		p.Checks = append(p.Checks, p.checkMetadataLog(ctx, *quorum))
+	if o.Quorum != nil {
+		p.Checks = append(p.Checks, p.checkMetadataLog(ctx, *o.Quorum))
 	}
 	p.check(ctx, TopicConfigs, "--operation DescribeConfigs --topic '*'", func(ctx context.Context) error {
 		// This request never creates a topic, and an illegal name would make the broker log a stack trace.
@@ -68,10 +85,22 @@ func Probe(ctx context.Context, client *kgo.Client, quorum *metadatalog.QuorumCo
 		return err
 	})
 	p.check(ctx, BrokerConfigs, "--operation DescribeConfigs --cluster", func(ctx context.Context) error {
-		return p.describeConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(p.id)))
+		return p.describeConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(p.Broker)))
 	})
 	p.check(ctx, Reassignments, "--operation Describe --cluster", p.listReassignments)
 	return &p.Report, ctx.Err()
+}
+
+func (p *probe) checkLogsConcurrently(ctx context.Context, quorum *metadatalog.QuorumConfig) error {
+	var checks inflight.Set[Data]
+	defer checks.Finish()
+	if quorum != nil {
+		checks.Start(MetadataLog, func() func() {
+			check := p.checkMetadataLog(ctx, *quorum)
+			return func() { p.Checks = append(p.Checks, check) }
+		})
+	}
+	return p.checkOffsets(ctx)
 }
 
 // connect chooses a broker, and finds out which requests it offers.
@@ -89,10 +118,10 @@ func (p *probe) connect(ctx context.Context) error {
 	if cluster.ClusterID != nil {
 		p.ClusterID = *cluster.ClusterID
 	}
-	p.Brokers, err = len(cluster.Brokers), errors.New("the cluster lists no brokers")
+	p.all, p.Brokers, err = cluster.Brokers, len(cluster.Brokers), errors.New("the cluster lists no brokers")
 	for _, b := range cluster.Brokers {
 		var versions *kmsg.ApiVersionsResponse
-		p.id, p.broker = b.NodeID, p.client.Broker(int(b.NodeID))
+		p.Broker, p.broker = kafka.NodeID(b.NodeID), p.client.Broker(int(b.NodeID))
 		if versions, err = kafkaclient.APIVersions(ctx, p.broker); err != nil {
 			err = fmt.Errorf("broker %d at its advertised address %.300q: %w", b.NodeID,
 				b.Host+":"+strconv.Itoa(int(b.Port)), err)
@@ -169,6 +198,7 @@ func (p *probe) checkOffsets(ctx context.Context) error {
 		p.Checks = append(p.Checks, Check{Data: Offsets, Problem: why})
 		return nil
 	}
+	undecided := func(err error) error { return fmt.Errorf("check whether %s can be read: %w", kafka.OffsetsTopic, err) }
 	err := p.findOffsetsTopic(ctx)
 	switch {
 	case strings.HasPrefix(p.ClusterID, "redpanda."):
@@ -176,7 +206,7 @@ func (p *probe) checkOffsets(ctx context.Context) error {
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.InvalidTopicException):
 		hidden, listErr := p.hasGroups(ctx)
 		if listErr != nil {
-			return listErr
+			return undecided(listErr)
 		}
 		if hidden {
 			return unavailable("the cluster has groups, but does not list the topic")
@@ -186,7 +216,7 @@ func (p *probe) checkOffsets(ctx context.Context) error {
 		err = p.fetchOffsets(ctx)
 	}
 	if err != nil && !refusal.IsPermanent(err) {
-		return err
+		return undecided(err)
 	}
 	p.ReadsOffsets = err == nil
 	p.Checks = append(p.Checks, resultOf(Offsets, "--operation Read --topic "+kafka.OffsetsTopic, err))
@@ -213,13 +243,25 @@ func (p *probe) findOffsetsTopic(ctx context.Context) error {
 	return kerr.ErrorForCode(p.topic.ErrorCode)
 }
 
-// hasGroups reports whether any broker lists a group.
-func (p *probe) hasGroups(ctx context.Context) (bool, error) {
-	resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, p.client)
-	if resp != nil && len(resp.Groups) > 0 {
+// hasGroups reports whether any broker lists a group. Once one has, it does not wait for the others.
+func (p *probe) hasGroups(ctx context.Context) (found bool, failure error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var requests inflight.Set[int32]
+	for _, b := range p.all {
+		requests.Start(b.NodeID, func() func() {
+			resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, p.client.Broker(int(b.NodeID)))
+			if err != nil || len(resp.Groups) == 0 {
+				return func() { failure = cmp.Or(failure, err) }
+			}
+			cancel()
+			return func() { found = true }
+		})
+	}
+	if requests.Finish(); found {
 		return true, nil
 	}
-	return false, err
+	return false, failure
 }
 
 // fetchOffsets returns an error if a Fetch from __consumer_offsets is refused. A broker checks authorization before it

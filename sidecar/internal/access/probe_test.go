@@ -55,7 +55,7 @@ func (h hosted) probe(t *testing.T) (r *Report, err error) {
 		require.NoError(t, failed)
 		defer client.Close()
 		existed := fake.TopicInfo(kafka.OffsetsTopic) != nil
-		r, err = Probe(t.Context(), client, &metadatalog.QuorumConfig{Dial: network.DialContext})
+		r, err = Probe(t.Context(), client, Options{Quorum: &metadatalog.QuorumConfig{Dial: network.DialContext}})
 		require.Equal(t, existed, fake.TopicInfo(kafka.OffsetsTopic) != nil, "no topic is created")
 	})
 	return r, err

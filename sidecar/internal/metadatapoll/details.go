@@ -1,10 +1,8 @@
 package metadatapoll
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -15,7 +13,6 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
@@ -36,7 +33,8 @@ type details struct {
 	// blocked holds the requests that have failed, by key.
 	blocked map[kmsg.Key]failure
 	// versions holds the features that each running broker supports.
-	versions map[kafka.NodeID]versions
+	versions        map[kafka.NodeID]versions
+	versionRequests inflight.Set[kafka.NodeID]
 	// described holds when the settings of each topic are due again, and groupsDue the same for all groups.
 	described map[kafka.TopicID]time.Time
 	groupsDue time.Time
@@ -46,11 +44,6 @@ type details struct {
 type failure struct {
 	until   time.Time
 	refused bool
-}
-
-type versions struct {
-	features []record.BrokerFeature
-	due      time.Time
 }
 
 func newDetails(client *kgo.Client) *details {
@@ -113,64 +106,6 @@ func (d *details) addFencedBrokers(ctx context.Context, c *cluster, via *kgo.Bro
 		}
 		return nil
 	})
-}
-
-// addFeatures adds the cluster's feature levels, and the levels that each broker supports, from which its Kafka version
-// is inferred. A broker is queried when it comes back, and occasionally in case no poll saw it restart.
-func (d *details) addFeatures(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID) {
-	maps.DeleteFunc(d.versions, func(id kafka.NodeID, _ versions) bool { return c.brokers[id] == nil })
-	ctx, cancel := inflight.WithTimeout(ctx, detailTimeout)
-	defer cancel()
-	if c.replaces {
-		c.features = make(map[string]int16)
-		for f := range base.Features().All() {
-			c.features[f.Name] = f.Level
-		}
-	}
-	// The polled broker goes first, because it is known to respond and the others share its timeout.
-	for _, id := range slices.Concat([]kafka.NodeID{via}, slices.Collect(maps.Keys(c.brokers))) {
-		b := c.brokers[id]
-		if b == nil {
-			continue
-		}
-		v, known := d.versions[id]
-		if old, ok := base.Cluster().Broker(id); ok && !known {
-			v.features = image.BrokerRecord(old).Features
-		}
-		switch {
-		case b.Fenced:
-			v.due = time.Time{}
-		case ctx.Err() == nil && time.Now().After(v.due):
-			v.due = time.Now().Add(failedInterval)
-			if supported, finalized, err := d.features(ctx, id); err == nil {
-				v = versions{supported, time.Now().Add(refreshInterval)}
-				if id == via {
-					c.features = finalized
-				}
-			}
-		}
-		d.versions[id], b.Features = v, v.features
-	}
-}
-
-func (d *details) features(
-	ctx context.Context, id kafka.NodeID,
-) (supported []record.BrokerFeature, finalized map[string]int16, err error) {
-	resp, err := kafkaclient.APIVersions(ctx, d.client.Broker(int(id)))
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, f := range resp.SupportedFeatures {
-		supported = append(supported, record.BrokerFeature{
-			Name: f.Name, MinSupportedVersion: f.MinVersion, MaxSupportedVersion: f.MaxVersion,
-		})
-	}
-	slices.SortFunc(supported, func(a, b record.BrokerFeature) int { return cmp.Compare(a.Name, b.Name) })
-	finalized = make(map[string]int16)
-	for _, f := range resp.FinalizedFeatures {
-		finalized[f.Name] = f.MaxVersionLevel
-	}
-	return supported, finalized, nil
 }
 
 // topicsWith returns the topics that have a partition for which match returns true.

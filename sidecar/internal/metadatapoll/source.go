@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -45,7 +46,9 @@ type Config struct {
 
 const (
 	requestTimeout = 10 * time.Second
-	maxBackoff     = 15 * time.Second
+	// hedgeAfter is how long a broker may take before another one is asked too.
+	hedgeAfter = 3 * time.Second
+	maxBackoff = 15 * time.Second
 	// partitionSpacing is the minimum interval per partition. A broker builds every response from scratch.
 	partitionSpacing = time.Second / 2500
 	// maxGap is the longest time without a poll, beyond the interval, across which changes still explain rebalances.
@@ -65,9 +68,10 @@ type Source struct {
 	// broker is the broker that is polled, or kafka.NoNode if any will do. Brokers apply changes at different times, so
 	// a change would seem to come and go if consecutive polls went to different brokers.
 	broker    kafka.NodeID
-	checked   time.Time // when another broker last confirmed it
-	lastStart time.Time // start of the last poll that was applied
-	outdated  int       // consecutive responses that were older than the image
+	standIn   kafka.NodeID // takes over if that broker hangs
+	checked   time.Time    // when another broker last confirmed the polled broker
+	lastStart time.Time    // start of the last poll that was applied
+	outdated  int          // consecutive responses that were older than the image
 }
 
 // New returns a Source. It sends no requests until Run is called.
@@ -137,14 +141,16 @@ func (s *Source) poll(ctx context.Context, base *image.MetadataImage) (*cluster,
 	if err != nil {
 		return nil, err
 	}
-	broker := s.config.Client.Broker(int(s.broker))
-	resp, err := s.metadata(ctx, broker, nil)
+	listed, err := inflight.Hedge(ctx, max(hedgeAfter, s.interval(base)), s.listTopics(s.broker), s.listTopics(s.standIn))
 	if err != nil {
-		return nil, fmt.Errorf("broker %d: %w", s.broker, err)
+		return nil, err
+	}
+	if listed.broker != s.broker {
+		s.broker, s.standIn, switched = listed.broker, s.broker, true
 	}
 	at := base.Provenance()
 	polled := at.Polled()
-	c := newCluster(resp, base)
+	c := newCluster(listed.MetadataResponse, base)
 	c.replaces = !polled || time.Since(time.UnixMilli(kafka.PollTime(at.Offset))) > s.interval(base)+maxGap
 	switch older := polled && c.isOlderThan(base, switched && !s.lastStart.IsZero()); {
 	case older && s.outdated < maxOutdated:
@@ -158,27 +164,46 @@ func (s *Source) poll(ctx context.Context, base *image.MetadataImage) (*cluster,
 	return c, nil
 }
 
-// chooseBroker sets s.broker, and reports whether it had to choose again. The request that it sends through the client
+// listing is a broker's list of all topics.
+type listing struct {
+	*kmsg.MetadataResponse
+	broker kafka.NodeID
+}
+
+// listTopics returns a function that requests a broker's listing.
+func (s *Source) listTopics(id kafka.NodeID) func(context.Context) (listing, error) {
+	return func(ctx context.Context) (listing, error) {
+		resp, err := s.metadata(ctx, s.config.Client.Broker(int(id)), nil)
+		if err != nil {
+			err = fmt.Errorf("broker %d: %w", id, err)
+		}
+		return listing{resp, id}, err
+	}
+}
+
+// chooseBroker sets s.broker and s.standIn, and reports whether it had to choose again. The request that it sends through the client
 // also updates the client's broker addresses.
 func (s *Source) chooseBroker(ctx context.Context) (switched bool, err error) {
 	if s.broker != kafka.NoNode && time.Since(s.checked) < checkInterval {
 		return false, nil
 	}
 	s.checked = time.Now()
-	resp, err := s.metadata(ctx, s.config.Client, []kmsg.MetadataRequestTopic{})
+	askAny := func(ctx context.Context) (*kmsg.MetadataResponse, error) {
+		return s.metadata(ctx, s.config.Client, []kmsg.MetadataRequestTopic{})
+	}
+	resp, err := inflight.Hedge(ctx, hedgeAfter, askAny, askAny)
 	if err != nil && s.broker != kafka.NoNode && !errors.Is(err, errWrongCluster) {
 		return false, nil // another broker is down
 	}
 	if err != nil {
 		return false, err
 	}
-	for _, b := range resp.Brokers {
-		if kafka.NodeID(b.NodeID) == s.broker {
-			return false, nil
-		}
+	i := slices.IndexFunc(resp.Brokers, func(b kmsg.MetadataResponseBroker) bool { return kafka.NodeID(b.NodeID) == s.broker })
+	if switched = i < 0; switched {
+		i = rand.IntN(len(resp.Brokers))
 	}
-	s.broker = kafka.NodeID(resp.Brokers[rand.IntN(len(resp.Brokers))].NodeID)
-	return true, nil
+	s.broker, s.standIn = kafka.NodeID(resp.Brokers[i].NodeID), kafka.NodeID(resp.Brokers[(i+1)%len(resp.Brokers)].NodeID)
+	return switched, nil
 }
 
 var errNoBrokers = errors.New("the response lists no brokers")

@@ -7,6 +7,8 @@ import "github.com/kraftside/kraftside/groups/offsetslog"
 type followed struct {
 	logs       map[int32]*groupLog
 	assignment offsetslog.Assignment
+	// unstarted holds why partitions could not be started. Views share it, so it is copied for each change.
+	unstarted map[int32]*offsetslog.Problem
 	// held lists extra topic subscriptions, one per element, in addition to the logs' own. A partition that is
 	// loading may turn out to subscribe to these topics, and a topic's hash history is lost with its last subscriber.
 	held []string

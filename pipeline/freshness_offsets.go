@@ -55,6 +55,7 @@ func (v *View) notStarted(number int32) Partition {
 	return Partition{
 		Progress: offsetslog.Progress{
 			Partition: number, Leader: kafka.NoNode, Next: kafka.UnknownOffset, End: kafka.UnknownOffset, Loading: true,
+			Problem: v.unstarted[number],
 		},
 		Answers:     v.owns(number, leader),
 		Coordinator: leader,

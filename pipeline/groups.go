@@ -62,8 +62,20 @@ func (g groupsSink) Progress(progress offsetslog.Progress) error {
 	return g.ofPartition(progress.Partition, kafka.UnknownOffset, func(s *state) {
 		if l := s.followed.logs[progress.Partition]; l != nil {
 			s.follow(l, progress)
+		} else {
+			s.setUnstarted(progress.Partition, progress.Problem)
 		}
 	})
+}
+
+// setUnstarted records why a partition cannot be started, so that it is not reported as loading. problem may be nil.
+func (s *state) setUnstarted(partition int32, problem *offsetslog.Problem) {
+	if s.followed.unstarted[partition] != problem {
+		all := make(map[int32]*offsetslog.Problem)
+		maps.Copy(all, s.followed.unstarted)
+		all[partition] = problem
+		s.followed.unstarted, s.viewBuilder.changed = all, true
+	}
 }
 
 // Stop implements offsetslog.Sink.
@@ -97,6 +109,7 @@ func (s *state) assign(a offsetslog.Assignment) {
 // drop removes a __consumer_offsets partition from the in-memory state. The partition's rows stay in the store, because
 // the partition may be followed again.
 func (s *state) drop(partition int32) {
+	s.setUnstarted(partition, nil)
 	if l := s.followed.logs[partition]; l != nil {
 		s.remove(l)
 		s.explainer.Forget(partition)

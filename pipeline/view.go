@@ -52,6 +52,7 @@ type View struct {
 	// Assignment describes the __consumer_offsets partitions that should be followed. Partitions lists the ones being
 	// followed, in ascending order.
 	Assignment offsetslog.Assignment
+	unstarted  map[int32]*offsetslog.Problem
 	Partitions []Partition
 	// ChangesSince is the time, in Unix milliseconds, before which Changes may be incomplete, or 0.
 	ChangesSince int64
@@ -136,6 +137,7 @@ func (s *state) newView() *View {
 		Scope:      s.Scope,
 		NodeID:     s.NodeID,
 		Assignment: s.followed.assignment,
+		unstarted:  s.followed.unstarted,
 		tables:     s.viewBuilder.copy(),
 
 		Baselines:    s.learner.Registry,

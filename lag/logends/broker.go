@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -22,6 +23,9 @@ type Broker struct {
 	denied denials
 
 	fetchesBatches bool
+
+	looking     sync.Mutex
+	interrupted map[lag.Partition]*search
 }
 
 // NewBroker returns a Reader that sends its requests to broker.

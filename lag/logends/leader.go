@@ -136,8 +136,8 @@ func (l *Leader) read(ctx context.Context, now time.Time) {
 	l.roundTrips.Store(int64(lookupRoundTrips * time.Since(sent)))
 }
 
-// look runs the timestamp lookups and returns their results. It charges the rate limiter only afterward, because a
-// search that is interrupted midway yields nothing useful.
+// look runs the timestamp lookups and returns their results. It charges the rate limiter only afterward, because
+// the length of a search is not known in advance.
 func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 	ctx, cancel := inflight.WithTimeout(ctx, min(max(lookupTimeout, time.Duration(l.roundTrips.Load())), maxLookupTimeout))
 	defer cancel()
@@ -150,6 +150,6 @@ func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 	slices.SortFunc(lookups, func(a, b lag.Lookup) int { return a.Compare(b.Partition) })
 	lookups = slices.CompactFunc(lookups, func(a, b lag.Lookup) bool { return a.Partition == b.Partition })
 	found, cost := l.reader.look(ctx, lookups)
-	l.budget.ReserveN(time.Now(), cost)
+	l.budget.ReserveN(time.Now(), min(cost, lookupBurst))
 	return found
 }

@@ -1,9 +1,12 @@
 package logends
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"time"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -12,9 +15,12 @@ import (
 // growing steps until two responses bracket the timestamp, and then bisects. A good guess takes three requests, and a
 // guess that is off by a week takes thirty.
 const (
-	firstStep = 500 // milliseconds
-	exactTo   = 250
-	maxSteps  = 50
+	firstStep   = 500 // milliseconds
+	exactTo     = 250
+	maxRequests = 75
+	// A step sends wideStep requests together if each takes longer than distant, which halves the number of steps.
+	wideStep  = 3
+	distant   = 100 * time.Millisecond
 	unbounded = math.MaxInt64
 )
 
@@ -37,49 +43,66 @@ func (s *search) over() bool {
 	return s.failed || s.from >= 0 && s.until-s.from <= exactTo || s.until == 0
 }
 
-// next returns the timestamp to query next.
-func (s *search) next() int64 {
+// probe returns the ith of the n timestamps to query in the next step.
+func (s *search) probe(i, n int) int64 {
+	step := min(s.step, unbounded>>(2*i)) << (2 * i)
 	switch {
 	case s.from < 0 && s.until == unbounded:
 		return s.Guess
 	case s.from < 0:
-		return max(0, s.until-s.step)
+		return max(0, s.until-step)
 	case s.until == unbounded:
-		return s.from + min(s.step, unbounded-s.from)
+		return s.from + min(step, unbounded-s.from)
 	}
-	return s.from + (s.until-s.from)/2
+	return s.from + (s.until-s.from)/int64(n+1)*int64(i+1)
 }
 
-// take narrows the search, given the offset and timestamp of the first record at or after the queried time, s.next().
+// take narrows the search, given the offset and timestamp of the first record at or after the time that was asked for.
 // The offset is -1 if there is no such record.
-func (s *search) take(o Offset, timestamp int64) {
-	switch asked := s.next(); {
+func (s *search) take(asked int64, o Offset, timestamp int64) {
+	switch {
+	case s.over():
 	case o.Err != nil:
 		s.failed = true
 	case o.Offset == s.Offset:
 		s.from, s.until = timestamp, timestamp
 	case o.Offset < 0 || o.Offset > s.Offset:
-		s.until = asked
+		s.until = max(min(s.until, asked), s.from)
 	default:
-		s.from = min(max(asked, timestamp), s.until)
+		s.from = min(max(s.from, asked, timestamp), s.until)
 	}
 	s.step = min(s.step, unbounded/4) * 4
 }
 
-// look implements Reader by running timestamp lookups with ListOffsets. Each request advances every search by one step.
+// look implements Reader by running timestamp lookups with ListOffsets. Each request advances every search. Searches that are
+// interrupted resume in the next call.
 func (b *Broker) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
+	b.looking.Lock()
+	defer b.looking.Unlock()
 	lookups = b.limitInspections(lookups)
 	searches := make(map[lag.Partition]*search, len(lookups))
 	for _, l := range lookups {
-		searches[l.Partition] = newSearch(l)
-	}
-	for ; cost < maxSteps; cost++ {
-		more, err := b.step(ctx, lookups, searches)
-		if err != nil {
-			return results(lookups, searches, false), cost + 1
+		if s := b.interrupted[l.Partition]; s != nil && s.Offset == l.Offset && !s.failed {
+			searches[l.Partition] = s
+		} else {
+			searches[l.Partition] = newSearch(l)
 		}
-		if !more {
+	}
+	b.interrupted = searches
+	for width, first := 1, time.Duration(0); cost < maxRequests; {
+		began := time.Now()
+		sent, err := b.step(ctx, lookups, searches, width)
+		if cost += sent; err != nil {
+			return results(lookups, searches, false), cost
+		}
+		if sent == 0 {
 			break
+		}
+		// A broker handles a connection's requests in order, so more of them only help if the network is what is slow.
+		if took := time.Since(began); cost == 1 && took > distant {
+			first, width = took, wideStep
+		} else if took > 2*first {
+			width = 1
 		}
 	}
 	found = results(lookups, searches, true)
@@ -88,27 +111,45 @@ func (b *Broker) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Fo
 	if ctx.Err() != nil {
 		return results(lookups, searches, false), cost
 	}
+	b.interrupted = nil
 	return found, cost
 }
 
-func (b *Broker) step(
-	ctx context.Context, lookups []lag.Lookup, searches map[lag.Partition]*search,
-) (more bool, err error) {
-	req := newListOffsets(readUncommitted)
-	for i := range lookups {
-		if s := searches[lookups[i].Partition]; !s.over() {
-			addTo(req, s.Partition, s.next())
+// step sends width requests together, unless all searches are over, and returns the number of requests.
+func (b *Broker) step(ctx context.Context, lookups []lag.Lookup, searches map[lag.Partition]*search, width int) (sent int, err error) {
+	var requests inflight.Set[int]
+	for ; sent < width; sent++ {
+		req, asked := newListOffsets(readUncommitted), make(map[lag.Partition]int64)
+		for i := range lookups {
+			if s := searches[lookups[i].Partition]; !s.over() {
+				asked[s.Partition] = s.probe(sent, width)
+				addTo(req, s.Partition, asked[s.Partition])
+			}
 		}
+		if len(asked) == 0 {
+			break
+		}
+		requests.Start(sent, func() func() {
+			var updates []func()
+			failure := b.list(ctx, req, func(p lag.Partition, o Offset, timestamp int64) {
+				if at, wasAsked := asked[p]; wasAsked {
+					updates = append(updates, func() { searches[p].take(at, o, timestamp) })
+				}
+			})
+			return func() {
+				err = cmp.Or(err, failure)
+				for _, update := range updates {
+					update()
+				}
+			}
+		})
 	}
-	return len(req.Topics) > 0, b.list(ctx, req, func(p lag.Partition, o Offset, timestamp int64) {
-		if s := searches[p]; s != nil {
-			s.take(o, timestamp)
-		}
-	})
+	requests.Finish()
+	return sent, err
 }
 
 // results returns one result per lookup. whole is false if the searches ran out of time. The results then hold the
-// timestamp bounds found so far, so that the next searches can resume from those bounds.
+// timestamp bounds found so far.
 func results(lookups []lag.Lookup, searches map[lag.Partition]*search, whole bool) []lag.Found {
 	found := make([]lag.Found, len(lookups))
 	for i := range lookups {

@@ -118,6 +118,9 @@ func (p *Proxy) rewrite(req kmsg.Request, message []byte) ([]byte, error) {
 			r.Brokers[i].Port = p.ports[r.Brokers[i].Port]
 		}
 	case *kmsg.DescribeClusterResponse:
+		if p.HidesControllers {
+			r.ClusterAuthorizedOperations &^= 1 << kmsg.ACLOperationClusterAction
+		}
 		for i := range r.Brokers {
 			r.Brokers[i].Port = p.ports[r.Brokers[i].Port]
 		}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -14,6 +15,10 @@ import (
 type Proxy struct {
 	// Source, if not nil, is the loopback address from which servers see the connections come. Set it before listening.
 	Source net.Addr
+	// Latency is added to each round trip, and HidesControllers makes Kafka report that the client lacks CLUSTER_ACTION. Set them
+	// before listening.
+	Latency          time.Duration
+	HidesControllers bool
 
 	t testing.TB
 
@@ -111,6 +116,9 @@ func (p *Proxy) listen(address, server string, forward func(client, server net.C
 }
 
 func (p *Proxy) serve(client net.Conn, address string, forward func(client, server net.Conn)) {
+	if p.Latency > 0 {
+		client = withLatency(client, p.Latency)
+	}
 	defer client.Close()
 	p.awaitFlow()
 	p.mu.Lock()

@@ -62,7 +62,7 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}
 	client, server := net.Pipe()
-	requests := make(chan request, 64) // stands for the socket buffers
+	requests, inTransit := make(chan request, 64), make(chan response, 64) // they stand for the socket buffers
 	n.serving.Go(func() {
 		defer close(requests)
 		for r, err := readRequest(server); err == nil; r, err = readRequest(server) {
@@ -70,10 +70,19 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 		}
 	})
 	n.serving.Go(func() {
+		defer close(inTransit)
 		for r := range requests { // a broker handles the requests of one connection in order
 			if resp := n.respond(id, &r); resp == nil {
 				server.Close()
-			} else if _, err := server.Write(r.frame(resp)); err != nil {
+			} else {
+				inTransit <- response{r.frame(resp), time.Now().Add(n.latency / 2)}
+			}
+		}
+	})
+	n.serving.Go(func() {
+		for r := range inTransit {
+			<-time.After(time.Until(r.due))
+			if _, err := server.Write(r.frame); err != nil {
 				server.Close()
 			}
 		}
@@ -99,8 +108,13 @@ func (n *Network) respond(id int32, r *request) kmsg.Response {
 	resp := b.respond(r.Request)
 	resp.SetVersion(r.GetVersion())
 	// Responses that are due at the same instant would arrive in random order.
-	<-time.After(n.latency/2 + time.Duration(r.Key())*time.Microsecond + time.Duration(id%10)*100*time.Nanosecond)
+	<-time.After(time.Duration(r.Key())*time.Microsecond + time.Duration(id%10)*100*time.Nanosecond)
 	return resp
+}
+
+type response struct {
+	frame []byte
+	due   time.Time
 }
 
 type request struct {

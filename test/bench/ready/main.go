@@ -30,6 +30,11 @@ const (
 	partitions = 500 // of the topic, all of which are in every commit
 )
 
+var clusterConfig = realkafka.Config{
+	Controllers: 1, Brokers: 1, JavaOptions: realkafka.AsDeployed("2g"),
+	Properties: map[string]string{"offsets.topic.num.partitions": "50", "offsets.topic.segment.bytes": "2000000000"},
+}
+
 func main() {
 	megabytes := flag.Int64("mb", 2000, "size of __consumer_offsets, in MB")
 	program := flag.String("program", "", "binary to measure, instead of building one from this tree")
@@ -51,10 +56,7 @@ func run(ctx context.Context, bytes int64, program string) (err error) {
 			return err
 		}
 	}
-	cluster, err := realkafka.Run(filepath.Join(dir, "kafka"), realkafka.Config{
-		Controllers: 1, Brokers: 1, JavaOptions: realkafka.AsDeployed("2g"),
-		Properties: map[string]string{"offsets.topic.num.partitions": "50", "offsets.topic.segment.bytes": "2000000000"},
-	})
+	cluster, err := realkafka.Run(filepath.Join(dir, "kafka"), clusterConfig)
 	if err != nil {
 		return err
 	}

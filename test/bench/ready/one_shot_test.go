@@ -1,0 +1,115 @@
+//go:build e2e
+
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/test/bench/traffic"
+	"github.com/kraftside/kraftside/test/groupmember"
+	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/proxy"
+	"github.com/kraftside/kraftside/test/realkafka"
+)
+
+var programs = flag.String("programs", "../../../bin/kraftside", "comma-separated kraftside binaries to measure")
+
+const (
+	healthy, poisoned = "healthy", "poisoned"
+	// stallTime is long enough for a stall to get a cause.
+	stallTime = 3 * time.Minute
+)
+
+// BenchmarkOneShot prints how long explain takes with --bootstrap-server, as medians of three, and checks its diagnosis:
+//
+//	make build && go test -tags e2e -timeout 30m -bench OneShot ./test/bench/ready
+func BenchmarkOneShot(b *testing.B) {
+	cluster := realkafka.Start(b, clusterConfig)
+	near := cluster.Bootstrap()[0]
+	link := proxy.New(b)
+	link.Latency, link.HidesControllers = 250*time.Millisecond, true
+	far := link.Kafka(near, nil)
+	startGroups(b, cluster)
+
+	classPath, err := jvm.ClassPath(b.Context(), jvm.Newest)
+	require.NoError(b, err)
+	// These are the options of kafka-run-class.sh.
+	timeCommand(b, "1,000 groups", "CURRENT-OFFSET", "java", "-Xmx256M", "-XX:+UseG1GC", "-cp", classPath,
+		"org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", "--describe", "--bootstrap-server", near, "--group", healthy)
+	explain := func(setup, address string, ids ...string) {
+		for program := range strings.SplitSeq(*programs, ",") {
+			for _, id := range ids {
+				want := map[string]string{healthy: "is healthy", poisoned: "a poison pill"}[id]
+				timeCommand(b, setup, want, program, "explain", "--bootstrap-server", address, id)
+			}
+		}
+	}
+	explain("1,000 groups", near, healthy, poisoned)
+	explain("250 ms", far, healthy, poisoned)
+	require.NoError(b, fill(b.Context(), cluster, 2e9))
+	*programs, _, _ = strings.Cut(*programs, ",")       // an earlier release would take 10 minutes per group
+	explain("2 GB", near, healthy, poisoned, "group-1") // the last one has written a sixth of the log
+	explain("2 GB and 250 ms", far, healthy, poisoned)
+}
+
+// startGroups starts two real consumers, of which one stops in one partition, and creates 998 groups that only have offsets.
+func startGroups(b *testing.B, cluster *realkafka.Cluster) {
+	const count, poison = 6, 30
+	ctx, seeds := b.Context(), kgo.SeedBrokers(cluster.Bootstrap()...)
+	created, err := cluster.Admin().CreateTopic(ctx, count, 1, nil, "payments")
+	require.NoError(b, err)
+	client, err := kgo.NewClient(seeds, kgo.DefaultProduceTopic(created.Topic), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	require.NoError(b, err)
+	b.Cleanup(client.Close)
+	go func() {
+		for pause.For(ctx, time.Second/count) == nil {
+			client.Produce(ctx, kgo.StringRecord("payment"), nil)
+		}
+	}()
+	for _, id := range []string{healthy, poisoned} {
+		groupmember.ForTest(b, func(_ context.Context, member *kgo.Client, r *kgo.Record) {
+			if id == healthy || r.Partition != 0 || r.Offset < poison {
+				member.MarkCommitRecords(r)
+			}
+		}, seeds, kgo.ConsumerGroup(id), kgo.ConsumeTopics(created.Topic), kgo.AutoCommitMarks())
+	}
+	<-time.After(poison * time.Second)
+	stalled := time.After(stallTime)
+	var commits errgroup.Group
+	commits.SetLimit(20)
+	for n := range int64(998) {
+		g := traffic.NewGroup(client, fmt.Sprint("idle-", n), traffic.Topic{Name: created.Topic, ID: created.ID, Partitions: count})
+		commits.Go(func() error { return g.Commit(ctx, n%20) })
+	}
+	require.NoError(b, commits.Wait())
+	<-stalled
+}
+
+// timeCommand runs a command three times, and checks that its output contains want.
+func timeCommand(b *testing.B, setup, want, program string, args ...string) {
+	var seconds []float64
+	var output []byte
+	for range 3 {
+		began := time.Now()
+		var err error
+		output, err = exec.CommandContext(b.Context(), program, args...).CombinedOutput()
+		seconds = append(seconds, time.Since(began).Seconds())
+		assert.NoError(b, err, "%s", output)
+		assert.Contains(b, strings.Join(strings.Fields(string(output)), " "), want)
+	}
+	slices.Sort(seconds)
+	fmt.Printf("%s, %s, %s: %.2f s %.2f\n    %.200q\n", setup, program, args[len(args)-1], seconds[1], seconds, output)
+}

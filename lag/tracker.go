@@ -116,6 +116,14 @@ func (t *Tracker) Round(ctx context.Context) (leaders int) {
 	return leaders
 }
 
+// Discover finds the partitions in which groups have commits, so that the next round already measures their lag. It sends no
+// requests, and must be called from the goroutine that calls Round.
+func (t *Tracker) Discover() {
+	if err := t.Guard.Run(lagOf(""), func() { t.takeCommits(t.Pipeline.View()) }); err != nil {
+		t.reset(t.Pipeline.LoadEnds(), err)
+	}
+}
+
 // lagOf returns the quarantine subject for a group's lag, or for all lag tracking if group is empty.
 func lagOf(group string) fault.Subject { return fault.Subject{Component: fault.Lag, Name: group} }
 

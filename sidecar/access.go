@@ -92,7 +92,7 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 	var problem *metadatalog.Problem
 	for {
 		report, err := access.Probe(ctx, s.clients.queries, access.Options{
-			Quorum: s.quorumToProbe(), OnBrokers: s.clients.growBudget,
+			Quorum: s.quorumToProbe(), OnBrokers: s.clients.growBudget, LevelOnly: s.config.Focus != "",
 		})
 		old, delay := s.sources.Load(), accessInterval
 		switch {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -49,8 +50,9 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 	defer requests.Finish()
 	for {
 		v := s.View()
+		only := s.onlyConfigsOf(v)
 		for b := range v.Image.Cluster().Brokers() {
-			if b.Fenced || !v.MetadataKnown() || s.scope == pipeline.Local && b.ID != s.node {
+			if b.Fenced || !v.MetadataKnown() || only != kafka.NoNode && b.ID != only {
 				continue
 			}
 			if q := queries[b.ID]; q == nil || q.epoch != b.Epoch {
@@ -73,6 +75,19 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// onlyConfigsOf returns the one broker whose configs are needed, or kafka.NoNode if all are.
+func (s *Sidecar) onlyConfigsOf(v *pipeline.View) kafka.NodeID {
+	if s.scope == pipeline.Local {
+		return s.node
+	}
+	if s.looking && s.config.Focus != "" {
+		if number, isKnown := v.PartitionOf(s.config.Focus); isKnown {
+			return groups.Coordinator(v.Image, number)
+		}
+	}
+	return kafka.NoNode
 }
 
 // awaitConfigs waits briefly for the first broker configs to be fetched, unless the store already has some. The configs

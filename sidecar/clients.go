@@ -3,6 +3,7 @@ package sidecar
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -75,6 +76,16 @@ func (c *clients) growBudget(brokers int) {
 	}
 }
 
+// shareConnections sends the optional requests through the client that reads the logs. That saves a one-shot query several round
+// trips per broker, and Fetch requests still have their own connections.
+func (c *clients) shareConnections() {
+	if c.queries != nil {
+		c.queries.Close()
+		c.shares.Close()
+		c.queries, c.shares = c.brokers, c.brokers
+	}
+}
+
 func (c *clients) all() []**kgo.Client {
 	return []**kgo.Client{&c.brokers, &c.queries, &c.shares, &c.quorum}
 }
@@ -88,7 +99,7 @@ func (c *clients) setSeeds(addresses []string) (err error) {
 }
 
 func (c *clients) close() {
-	for _, client := range c.all() {
+	for _, client := range slices.CompactFunc(c.all(), func(a, b **kgo.Client) bool { return *a == *b }) {
 		if *client != nil {
 			(*client).Close()
 		}

@@ -101,7 +101,11 @@ func (s *Sidecar) leader(id kafka.NodeID) *logends.Leader {
 		if !s.isOurs(id) {
 			sidecars = s.View().Image.Cluster().NumBrokers()
 		}
-		e.leaders[id] = logends.NewLeader(s.endsReader(id), s.config.Lag.Interval, sidecars)
+		interval := s.config.Lag.Interval
+		if s.looking {
+			interval = lookLagInterval
+		}
+		e.leaders[id] = logends.NewLeader(s.endsReader(id), interval, sidecars)
 	}
 	return e.leaders[id]
 }

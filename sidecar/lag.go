@@ -80,7 +80,6 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 		if leaders := s.lag.Round(ctx); s.scope == pipeline.Local {
 			interval = max(interval, time.Duration(leaders)*peerSpacing)
 		}
-		s.lagRounds.Add(1)
 		if pause.About(ctx, max(interval-time.Since(began), interval/4)) != nil {
 			return
 		}
@@ -90,12 +89,16 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 // pollShareOffsets polls the offsets of the share groups that this sidecar is responsible for.
 func (s *Sidecar) pollShareOffsets(ctx context.Context) {
 	for s.lag != nil && s.clients.shares != nil && pause.About(ctx, max(sharesInterval, s.config.Lag.Interval)) == nil {
-		v, byCoordinator := s.View(), make(map[kafka.NodeID][]string)
-		for g := range v.GroupsFrom("") {
-			if g.Type == groups.Share && g.Coordinator != kafka.NoNode && v.Answers(g) {
-				byCoordinator[g.Coordinator] = append(byCoordinator[g.Coordinator], g.ID)
-			}
-		}
-		s.ends.shares.Poll(ctx, s.clients.shares, byCoordinator, v.Image.Topics())
+		s.readShareOffsets(ctx)
 	}
+}
+
+func (s *Sidecar) readShareOffsets(ctx context.Context) {
+	v, byCoordinator := s.View(), make(map[kafka.NodeID][]string)
+	for g := range v.GroupsFrom("") {
+		if g.Type == groups.Share && g.Coordinator != kafka.NoNode && v.Answers(g) {
+			byCoordinator[g.Coordinator] = append(byCoordinator[g.Coordinator], g.ID)
+		}
+	}
+	s.ends.shares.Poll(ctx, s.clients.shares, byCoordinator, v.Image.Topics())
 }

@@ -2,99 +2,164 @@ package sidecar
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/groups"
+	libraries "github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/pollreport"
 	"github.com/kraftside/kraftside/metadatalog"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/sidecar/internal/access"
-	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/sidecar/internal/metadatapoll"
 )
 
 const (
-	lookInterval = 50 * time.Millisecond
-	// lookLagInterval replaces a longer lag.interval, because a user is waiting.
-	lookLagInterval = 500 * time.Millisecond
-	// maxStall is how long Look waits without progress before it settles for an incomplete result.
-	maxStall = 20 * time.Second
-	// lookRounds is the number of lag rounds that Look waits for. The first may have begun before the groups were read,
-	// the second fetches log end offsets, and the third the ages of the waiting messages.
-	lookRounds = 3
+	// lookLagInterval is the time between two samples of the log end offsets, which the lag tracker can just tell apart.
+	lookLagInterval = 300 * time.Millisecond
+	// focusBytesPerSecond limits the read rate of a query about one group, which reads one partition with one request at a time.
+	focusBytesPerSecond = 50 << 20
+	// othersLoading and othersLag limit how long a query about an unhealthy group reads the other groups, and measures their lag.
+	othersLoading = 2 * time.Second
+	othersLag     = 1500 * time.Millisecond
 )
 
 // Look reads a cluster for a single command, and returns a handler for the HTTP API that works until ctx is done. It
 // opens no port and exports nothing. It calls progress with a description of what it is waiting for, and fails if no
-// broker responds.
+// broker responds. If c.Focus is set, the handler is only for requests about that group.
 func Look(ctx context.Context, c *config.Config, version string, progress func(string)) (http.Handler, error) {
-	hurried := *c
-	hurried.Lag.Interval = min(c.Lag.Interval, lookLagInterval)
-	s, err := prepare(&hurried, "", version, slog.New(slog.DiscardHandler))
+	if c = new(*c); c.Focus != "" {
+		c.Groups.MaxBytesPerSecond = focusBytesPerSecond
+	}
+	s, err := prepare(c, "", version, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}
-	s.looking = true
+	if s.looking, s.looked = true, make(chan struct{}); c.Focus != "" {
+		s.clients.shareConnections()
+	}
 	if err := s.open(); err != nil {
 		return nil, err
 	}
 	go func() { _ = s.Wait(ctx) }() // there is no store to close
 	defer os.RemoveAll(s.snapshotDir())
+	defer close(s.looked) // ui and mcp keep using the handler
+
 	if err := s.awaitLoaded(ctx, progress); err != nil {
 		return nil, err
 	}
-	if err := s.awaitLookups(ctx); err != nil {
+	s.awaitLookups(ctx)
+	progress("measuring consumer lag")
+	if err := s.measure(s.clients.excuseDelays(ctx), progress); err != nil {
 		return nil, err
 	}
-	progress("measuring consumer lag")
-	// A classic group's rebalance is in no log until it ends.
-	polled, rounds := time.Now(), s.lagRounds.Load()+lookRounds
-	if len(classicCoordinators(s.View())) > 0 {
-		polled = polled.Add(rebalancingInterval + rebalancingInterval/4)
-	}
-	s.pipeline.SetReplication(s.lookAtVoters(ctx))
-	for limit := time.Now().Add(maxStall); time.Now().Before(limit); {
-		hasLag := s.lag == nil || s.lagRounds.Load() >= rounds
-		hasConnectors := len(c.Connect.StatusTopics) == 0 || s.statusRead.Load()
-		if time.Now().After(polled) && hasLag && hasConnectors {
-			break
-		}
-		if err := pause.For(ctx, lookInterval); err != nil {
-			return nil, err
-		}
-	}
+	s.pipeline.Tick(time.Now())
 	s.updateIncidents()
-	go s.supervise(ctx, "incident tracking", s.trackIncidents) // ui and mcp keep using the handler
 	return s.server.handler, nil
 }
 
-// awaitLookups waits for the poll that finds out whether the groups' unlisted topics exist, if there are any.
-func (s *Sidecar) awaitLookups(ctx context.Context) error {
-	v := s.View()
-	if !v.Image.Provenance().Polled() {
+// afterLook returns a task that starts only once Look has done the same work for its first answer.
+func (s *Sidecar) afterLook(task func(context.Context)) func(context.Context) {
+	if !s.looking {
+		return task
+	}
+	return func(ctx context.Context) {
+		<-s.looked
+		task(ctx)
+	}
+}
+
+// hurry returns how to shorten the first poll of the metadata, or nil if no user is waiting for it.
+func (s *Sidecar) hurry(chosen *sources) *metadatapoll.Hurry {
+	if !s.looking {
 		return nil
 	}
-	unlisted := s.pipeline.UnlistedTopics(func(name string) bool { return !v.TopicMayBeHidden(name) })
-	isSettled := func(name string) bool {
-		v := s.View()
-		_, isAwaited := slices.BinarySearch(unlisted, name)
-		return !isAwaited || !v.TopicMayBeHidden(name) || v.Metadata.Unlisted.Lookup(name) != pollreport.Pending
-	}
-	// The topics are listed again, because one that no group uses any more is never looked up.
-	for limit := time.Now().Add(maxStall); len(s.pipeline.UnlistedTopics(isSettled)) > 0 && time.Now().Before(limit); {
-		if err := pause.For(ctx, lookInterval); err != nil {
-			return err
+	return &metadatapoll.Hurry{Broker: chosen.report.Broker, Group: s.config.Focus}
+}
+
+// measure fetches what neither log has: consumer lag, classic rebalances in progress, and the state of the quorum.
+func (s *Sidecar) measure(ctx context.Context, progress func(string)) error {
+	polls := newCoordinatorPolls()
+	polls.start(ctx, s)
+	polls.requests.Start(kafka.NoNode, func() func() {
+		voters := s.lookAtVoters(ctx)
+		return func() { s.pipeline.SetReplication(voters) }
+	})
+	rounds := lookRounds{Sidecar: s}
+	rounds.begin(ctx, s.config.Focus)
+	rounds.sample(ctx, maxStall)
+	var widened time.Time
+	widenIfNeeded := func() {
+		if widened.IsZero() && s.needsOtherGroups() {
+			widened = time.Now()
+			s.loadOrder.Widen()
+			progress("comparing with other groups")
 		}
 	}
-	return nil
+	widenIfNeeded()
+	// A second sample shows write rates and clock skew, and proves that a commit is ahead of its log.
+	rounds.sample(ctx, maxStall)
+	polls.requests.Finish()
+	awaitCondition(ctx, maxStall, func() bool { return len(s.config.Connect.StatusTopics) == 0 || s.statusRead.Load() })
+
+	if widenIfNeeded(); !widened.IsZero() {
+		awaitCondition(ctx, othersLoading-time.Since(widened), func() bool { return !s.isLoading(s.View()) })
+		rounds.begin(ctx, "")
+		rounds.sample(ctx, othersLag)
+	} else if s.config.Focus == "" { // a round looks up only one offset per partition
+		rounds.sample(ctx, maxStall)
+	}
+	return ctx.Err()
+}
+
+// needsOtherGroups reports whether a query about one group depends on others: to find the cause of a problem, to find the workers
+// of a connector, or to suggest a similar name.
+func (s *Sidecar) needsOtherGroups() bool {
+	if s.config.Focus == "" {
+		return false
+	}
+	v := s.View()
+	g, exists := v.Group(s.config.Focus)
+	if !exists || strings.HasPrefix(g.ID, libraries.SinkGroupPrefix) {
+		return true
+	}
+	report := s.checker(v, time.Now()).WithoutCauses().Check(g)
+	return slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return f.Severity != findings.Info })
+}
+
+// lookRounds runs the lag tracker's rounds for Look.
+type lookRounds struct {
+	*Sidecar
+	last time.Time // when the last round began
+}
+
+// begin starts to track one group, or all groups if only is empty.
+func (r *lookRounds) begin(ctx context.Context, only string) {
+	if r.lag == nil {
+		return
+	}
+	g, isKnown := r.View().Group(only)
+	if r.config.Focus == "" || isKnown && g.Type == groups.Share {
+		r.readShareOffsets(ctx)
+	}
+	r.lag.Only = only
+	r.lag.Discover()
+}
+
+// sample fetches the log end offsets and the ages of waiting messages, for at most patience.
+func (r *lookRounds) sample(ctx context.Context, patience time.Duration) {
+	if r.lag == nil || pause.For(ctx, lookLagInterval-time.Since(r.last)) != nil {
+		return
+	}
+	r.last, r.lag.Patience = time.Now(), patience
+	r.lag.Round(ctx)
+	r.lag.Patience = brokerPatience
 }
 
 // lookAtVoters returns the state of the quorum's voters, which pollVoters first queries only after several seconds. It
@@ -102,106 +167,10 @@ func (s *Sidecar) awaitLookups(ctx context.Context) error {
 func (s *Sidecar) lookAtVoters(ctx context.Context) []metadatalog.Replication {
 	ctx, cancel := inflight.WithTimeout(ctx, votersTimeout)
 	defer cancel()
-	voters, _ := metadatalog.DescribeReplication(ctx, s.clients.queries.Broker(int(runningBroker(s.View(), kafka.NoNode))))
+	via := kafka.NoNode
+	if chosen := s.sources.Load(); chosen != nil {
+		via = chosen.report.Broker
+	}
+	voters, _ := metadatalog.DescribeReplication(ctx, s.clients.queries.Broker(int(runningBroker(s.View(), via))))
 	return voters
-}
-
-// awaitLoaded waits until the sidecar has read everything that it can.
-func (s *Sidecar) awaitLoaded(ctx context.Context, progress func(string)) error {
-	var position kafka.Offset
-	for advanced := time.Now(); ; {
-		v := s.View()
-		if p := v.Metadata.Problem; p != nil && !v.MetadataKnown() {
-			// The access check tries every bootstrap address, whereas a source tries one per attempt.
-			if s.sources.Load() == nil || p.Attempts > max(1, len(s.config.Kafka.Bootstrap)) {
-				return p
-			}
-		}
-		loading := slices.ContainsFunc(v.FollowedPartitions(), func(p pipeline.Partition) bool {
-			return p.Loading && p.Problem == nil
-		})
-		if v.MetadataKnown() && v.Assignment.Known && !loading {
-			return nil
-		}
-		if now := readPosition(v); now != position {
-			position, advanced = now, time.Now()
-		}
-		if obstacles := v.Freshness(time.Now()); s.sources.Load() == nil {
-			progress("connecting")
-		} else if len(obstacles) > 0 {
-			progress(obstacles[len(obstacles)-1].What)
-		}
-		if time.Since(advanced) > maxStall {
-			return nil // responses say what is missing
-		}
-		if err := pause.For(ctx, lookInterval); err != nil {
-			return err
-		}
-	}
-}
-
-// readPosition returns a number that changes whenever loading makes progress.
-func readPosition(v *pipeline.View) (sum kafka.Offset) {
-	if !v.MetadataKnown() {
-		sum = v.Metadata.Delivered.Offset
-	}
-	if v.Metadata.Snapshot != nil {
-		sum += kafka.Offset(v.Metadata.Snapshot.Position)
-	}
-	for i := range v.Partitions {
-		if v.Partitions[i].Loading {
-			sum += v.Partitions[i].Next
-		}
-	}
-	return sum
-}
-
-// CheckAccess connects to the cluster, and returns the access level that Run would use with configuration c, together
-// with the names of the data that the cluster allows.
-func CheckAccess(ctx context.Context, c *config.Config, version string) (a *api.Access, allowed []string, err error) {
-	if len(c.Kafka.Bootstrap) == 0 {
-		return nil, nil, errors.New("kafka.bootstrap is not set")
-	}
-	s, err := prepare(c, "", version, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, nil, err
-	}
-	defer s.close()
-	quorum := s.clients.quorumConfig(c.Metadata.Controllers, os.TempDir())
-	if !c.ChoosesMetadata() && len(c.Metadata.Controllers) == 0 {
-		quorum = nil
-	}
-	report, err := access.Probe(s.clients.excuseDelays(ctx), s.clients.queries, access.Options{Quorum: quorum, OnBrokers: s.clients.growBudget})
-	if err != nil {
-		return nil, nil, s.unreachable(err)
-	}
-	for _, check := range report.Checks {
-		if check.Problem == "" {
-			allowed = append(allowed, string(check.Data))
-		}
-	}
-	chosen := chooseSources(c, report)
-	if err := chosen.refused(c); err != nil {
-		return nil, nil, fmt.Errorf("a configured source does not work: %w", err)
-	}
-	return chosen.describe(c, nil), allowed, nil
-}
-
-// refused returns an error if the cluster refuses a log that configuration c requires.
-func (u *sources) refused(c *config.Config) error {
-	for _, check := range u.report.Checks {
-		required := check.Data == access.Offsets && c.Offsets.Source == config.OffsetsKafka ||
-			check.Data == access.MetadataLog && !u.pollsMetadata && c.Metadata.Dir == ""
-		if !required || check.Problem == "" {
-			continue
-		}
-		switch do, addsACL := check.Do(&c.Kafka); {
-		case addsACL:
-			return fmt.Errorf("cannot read %s: %s; %s; to fix: %s", check.Data, check.Problem, access.FirstACLWarning, do)
-		case do != "":
-			return fmt.Errorf("cannot read %s: %s; %s", check.Data, check.Problem, do)
-		}
-		return fmt.Errorf("cannot read %s: %s", check.Data, check.Problem)
-	}
-	return nil
 }

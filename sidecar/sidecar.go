@@ -21,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/loadorder"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -56,6 +57,7 @@ type Sidecar struct {
 	topicOffsets topicOffsets
 	health       health.Cache // for status and metrics
 	rules        *liveRules
+	loadOrder    *loadorder.Order
 	brokerLog    *brokerLog
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
@@ -78,7 +80,7 @@ type Sidecar struct {
 	extraReasons func() []api.Reason // additional reasons for not being ready; may be nil
 	follows      bool                // started by Follow, and therefore running in a container
 	looking      bool                // started by Look, and therefore without listeners and export
-	lagRounds    atomic.Int64
+	looked       chan struct{}       // closed once Look no longer polls by itself
 	claims       alerts.Claims
 	statusRead   atomic.Bool // see readConnectStatus
 	wrongNodeID  atomic.Pointer[api.Reason]
@@ -166,7 +168,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
 		backfilled: make(chan struct{}), sourcesChosen: make(chan struct{}), guard: fault.NewGuard(log),
 	}
-	s.rules = newLiveRules(&c.Groups)
+	s.rules, s.loadOrder = newLiveRules(&c.Groups), loadorder.New(c.Focus)
 	s.source.Store(new(string))
 	s.applied.Store(-1)
 	s.clusterID.Store(&clusterID)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -38,6 +39,7 @@ func (s *Sidecar) readMetadata(ctx context.Context) {
 			return metadatapoll.New(metadatapoll.Config{
 				Client: s.clients.brokers, Optional: s.clients.queries, ClusterID: s.ClusterID(),
 				Interval: s.config.Poll.Interval, Unlisted: s.pipeline.UnlistedTopics, Advice: s.clients.brokerAccess.Advice,
+				Hurry: s.hurry(chosen),
 			}).Run(ctx, s.pipeline.PollSink())
 		}
 		sink := s.metadataSink() // before the position, so that a rollback in between invalidates the sink
@@ -91,12 +93,17 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 	if s.awaitSources(ctx) == nil {
 		return
 	}
-	s.awaitConfigs(ctx)
-	if awaitReplay(ctx, s.View) {
+	awaitMetadata := sync.OnceFunc(func() {
 		s.awaitConfigs(ctx)
+		if awaitReplay(ctx, s.View) {
+			s.awaitConfigs(ctx)
+		}
+	})
+	if !s.looking { // a one-shot query connects and fetches in the meantime
+		awaitMetadata()
 	}
 	s.runSource(ctx, "the "+kafka.OffsetsTopic+" reader", s.rebuilt, func(ctx context.Context) error {
-		return s.groupsSource().Run(ctx, s.groupsSink())
+		return s.groupsSource().Run(ctx, gatedSink{s.groupsSink(), awaitMetadata})
 	}, func(bug error) error {
 		all := s.View().Assignment
 		all.Problem = &offsetslog.Problem{
@@ -106,13 +113,24 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 	})
 }
 
+// gatedSink calls await before it starts a partition.
+type gatedSink struct {
+	offsetslog.Sink
+	await func()
+}
+
+func (g gatedSink) Start(start offsetslog.Start) error {
+	g.await()
+	return g.Sink.Start(start)
+}
+
 // awaitReplay waits while the initial replay of the metadata log is making progress, and reports whether it waited.
 // Until the replay ends, the sidecar does not know which groups its broker coordinates, and so what to export.
 func awaitReplay(ctx context.Context, view func() *pipeline.View) (waited bool) {
 	for {
 		v := view()
 		if !v.Metadata.Replaying || v.Metadata.Problem != nil || v.Refused != nil ||
-			pause.For(ctx, configsInterval) != nil {
+			pause.For(ctx, firstConfigsInterval) != nil {
 			return waited
 		}
 		waited = true
@@ -125,11 +143,12 @@ func (s *Sidecar) groupsSource() interface {
 	if chosen := s.sources.Load(); chosen != nil && chosen.pollsGroups {
 		return grouppoll.New(grouppoll.Config{
 			Client: s.clients.brokers, ClusterID: s.ClusterID(), Interval: s.config.Poll.Interval,
-			Image: func() *image.MetadataImage { return s.View().Image }, ReadShard: s.pipeline.ReadShard,
+			Image: func() *image.MetadataImage { return s.View().Image }, ReadShard: s.pipeline.ReadShard, Order: s.loadOrder,
 		})
 	}
 	if s.config.Offsets.Source == config.OffsetsDir {
 		return offsetslog.NewDir(offsetslog.DirConfig{
+			Order:           s.loadOrder,
 			LogDirs:         s.offsetsDirs(),
 			ClusterID:       s.ClusterID(),
 			BytesPerSecond:  bytesPerSecond(s.config.Groups.MaxBytesPerSecond),
@@ -139,6 +158,7 @@ func (s *Sidecar) groupsSource() interface {
 	return offsetslog.NewKafka(offsetslog.KafkaConfig{
 		Client:          s.clients.brokers,
 		ClusterID:       s.ClusterID(),
+		Order:           s.loadOrder,
 		Follow:          s.follow(),
 		BytesPerSecond:  bytesPerSecond(s.config.Groups.MaxBytesPerSecond),
 		DeleteRetention: s.deleteRetention,

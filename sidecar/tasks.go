@@ -38,8 +38,8 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"the metadata log tail":          s.readMetadata,
 		"the offsets topic tail":         s.readGroups,
 		"broker configuration polling":   s.pollBrokerConfigs,
-		"classic group polling":          s.pollCoordinators,
-		"share group offset polling":     s.pollShareOffsets,
+		"classic group polling":          s.afterLook(s.pollCoordinators),
+		"share group offset polling":     s.afterLook(s.pollShareOffsets),
 		"broker metadata offset polling": s.pollAppliedOffset,
 		"quorum voter polling":           s.pollVoters,
 		"the node id check":              s.checkNodeID,
@@ -47,7 +47,7 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"the suspension check":           s.suspension.watch,
 		"the bootstrap fallback":         s.fallBackToStoredBrokers,
 		"the group rules check":          s.watchRules,
-		"the lag loop":                   s.trackLag,
+		"the lag loop":                   s.afterLook(s.trackLag),
 		"the cluster id check":           restartOnError(s.identify),
 		"the access level check":         restartOnError(s.watchAccess),
 		"the log directory check":        restartOnError(s.awaitLocation),
@@ -68,8 +68,8 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 	}
 	if s.notifies() {
 		maps.Copy(tasks, s.notifyTasks()) // which also maintain the incidents
-	} else if !s.looking {
-		tasks["incident tracking"] = s.trackIncidents
+	} else {
+		tasks["incident tracking"] = s.afterLook(s.trackIncidents)
 	}
 	return tasks
 }

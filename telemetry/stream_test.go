@@ -48,7 +48,7 @@ func exporterSeries(limit int) LagSeries {
 	}}
 }
 
-var streamedLine = regexp.MustCompile(`(?m)^(kafka_|kraftside_(group|topic)_partition|kraftside_group_info).*\n`)
+var streamedLine = regexp.MustCompile(`(?m)^(kafka_|kraftside_(group|topic)_partition|kraftside_group_info|kraftside_topic_offsets).*\n`)
 
 // streamed returns the streamed samples, after checking that Prometheus can parse them and that none is a duplicate.
 func streamed(t *testing.T, m *Meter) []string {

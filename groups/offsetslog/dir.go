@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/loadorder"
 	"github.com/kraftside/kraftside/internal/logdir"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
@@ -28,6 +29,8 @@ type DirConfig struct {
 	DeleteRetention func() time.Duration
 	// Jitter returns a number in [0, 1) that is used to spread out retries. If nil, a random source is used.
 	Jitter func() float64
+	// Order is as in KafkaConfig.
+	Order *loadorder.Order
 }
 
 const (
@@ -114,17 +117,21 @@ func (d *Dir) Run(ctx context.Context, sink Sink) error {
 
 // readAll reads once from each readable partition. busy is true if any partition has more to read.
 func (d *Dir) readAll(ctx context.Context) (busy bool, err error) {
-	for _, id := range slices.Sorted(maps.Keys(d.partitions)) {
+	ids, first, isFirstBusy := slices.Sorted(maps.Keys(d.partitions)), d.config.Order.First(), false
+	if i := slices.Index(ids, first); i > 0 {
+		ids[0], ids[i] = first, ids[0]
+	}
+	for _, id := range ids {
 		p := d.partitions[id]
-		now := time.Now()
-		if p.lost || p.notBefore.After(now) {
+		yields := isFirstBusy && p.at.Loading && p.started
+		if p.lost || p.notBefore.After(time.Now()) || yields {
 			continue
 		}
 		left, err := d.turn(ctx, p)
 		if err != nil {
 			return false, err
 		}
-		busy = busy || left
+		busy, isFirstBusy = busy || left, isFirstBusy || id == first && left && p.at.Loading
 		if wait := time.Until(d.budget.free); left && wait > 0 {
 			if err := pause.For(ctx, wait); err != nil {
 				return false, err

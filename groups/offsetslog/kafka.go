@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/loadorder"
 )
 
 // KafkaConfig configures a Kafka source.
@@ -29,6 +30,8 @@ type KafkaConfig struct {
 	// BytesPerSecond limits the combined read rate of the partitions that are catching up. Zero means
 	// DefaultBytesPerSecond, and a negative value means no limit.
 	BytesPerSecond int
+	// Order says which partitions to load first, and may be nil. Its type is internal, and only for kraftside's own packages.
+	Order *loadorder.Order
 	// DeleteRetention returns the topic's last known delete.retention.ms. It is called on Run's goroutine. A nil
 	// function or a result <= 0 means unknown.
 	DeleteRetention func() time.Duration
@@ -133,7 +136,7 @@ func (k *Kafka) Run(ctx context.Context, sink Sink) error {
 	defer k.drain()
 	defer cancel()
 	k.sink = sink
-	for {
+	for widened := k.config.Order.Widened(); ; {
 		next, err := k.send(ctx)
 		if err != nil {
 			return err
@@ -149,6 +152,8 @@ func (k *Kafka) Run(ctx context.Context, sink Sink) error {
 			}
 		case <-k.refresh:
 			k.metadata.refreshSoon()
+		case <-widened:
+			widened = nil
 		case <-timer.C:
 		}
 		timer.Stop()
@@ -220,8 +225,9 @@ func (k *Kafka) sendTo(ctx context.Context, b *broker, now time.Time) (due time.
 	due = now.Add(time.Hour)
 	ready := make([]*kafkaPartition, 0, len(k.partitions))
 	starting := false
+	only, isRestricted := k.config.Order.Only(k.metadata.count)
 	for _, p := range k.partitions {
-		if p.leader != b.id {
+		if p.leader != b.id || isRestricted && p.id != only {
 			continue
 		}
 		if p.notBefore.After(now) {

@@ -20,6 +20,8 @@ const (
 	// them, and a single batch may exceed them.
 	fetchBytes     = 2 << 20
 	partitionBytes = 1 << 20
+	// lonePartitionBytes replaces both while only one partition is read, which round trips would otherwise slow down.
+	lonePartitionBytes = 8 << 20
 
 	earliest = -2 // ListOffsetsRequest.EARLIEST_TIMESTAMP
 )
@@ -88,6 +90,10 @@ func (k *Kafka) startAt(p *kafkaPartition, b *broker, rp *kmsg.ListOffsetsRespon
 // may exceed that limit (KIP-74). With a fixed order, the last partitions would starve while the first ones are
 // loading.
 func (k *Kafka) fetch(ctx context.Context, b *broker, ready []*kafkaPartition, due, now time.Time) time.Time {
+	if first := k.partitions[k.config.Order.First()]; first != nil && first.isLoading() {
+		ready = slices.DeleteFunc(ready, func(p *kafkaPartition) bool { return p != first && p.behind && p.at.Loading })
+		due = earlier(due, now.Add(maxWait))
+	}
 	if k.budget.free.After(now) {
 		// The rate limit is exhausted. Caught-up partitions are still fetched, because they have little to read and
 		// users are waiting for their updates.
@@ -142,8 +148,11 @@ func (k *Kafka) fetchRequest(partitions []*kafkaPartition, wait time.Duration) *
 		rp := kmsg.NewFetchRequestTopicPartition()
 		rp.Partition, rp.CurrentLeaderEpoch = p.id, int32(p.leaderEpoch)
 		rp.FetchOffset, rp.LastFetchedEpoch, rp.PartitionMaxBytes = int64(p.next), int32(p.epoch), p.maxBytes
+		if _, isAlone := k.config.Order.Only(k.metadata.count); isAlone {
+			rp.PartitionMaxBytes = max(p.maxBytes, k.budget.most(lonePartitionBytes))
+		}
 		topic.Partitions = append(topic.Partitions, rp)
-		req.MaxBytes = max(req.MaxBytes, p.maxBytes)
+		req.MaxBytes = max(req.MaxBytes, rp.PartitionMaxBytes)
 	}
 	req.Topics = append(req.Topics, topic)
 	return req

@@ -38,6 +38,7 @@ type metadata struct {
 	leaderless int
 
 	topic      kafka.TopicID
+	count      int32 // of the topic's partitions
 	assignment Assignment
 	notified   bool
 }
@@ -171,7 +172,7 @@ func (k *Kafka) assignPartitions(topic *kmsg.MetadataResponseTopic) error {
 			p.startOver(Recreated)
 		}
 	}
-	m.assignment.Known = true
+	m.assignment.Known, m.count = true, int32(len(topic.Partitions))
 	wanted := make(map[int32]bool, len(topic.Partitions))
 	leaderless := false
 	for i := range topic.Partitions {

@@ -84,6 +84,11 @@ func (r *reader) tooOld(p *partition) bool {
 // This does not apply during the initial load, which reads all records for the first time.
 func (r *reader) wentStale(p *partition) bool { return p.started && !p.at.Loading && r.tooOld(p) }
 
+// isLoading reports whether the partition is being loaded, and nothing holds it up.
+func (p *partition) isLoading() bool {
+	return p.at.Loading && p.at.Problem == nil && p.at.DelayedSince.IsZero() && !p.notBefore.After(time.Now())
+}
+
 // startOver schedules the partition to be reread from its log start offset.
 func (p *partition) startOver(reason Reason) {
 	now := time.Now()

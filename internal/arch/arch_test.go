@@ -111,9 +111,10 @@ var layers = map[string]layer{
 	"groups/assignor": {
 		why:     "reimplements Kafka's assignors to predict which partitions a rebalance moves",
 		imports: []string{"groups"}, pure: true},
+	"internal/loadorder": {why: "says which partitions of __consumer_offsets to load first", imports: []string{"groups"}},
 	"groups/offsetslog": {
 		why:     "reads partitions of __consumer_offsets, at a limited rate",
-		imports: []string{"internal/inflight", "internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
+		imports: []string{"internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
 	"rebalance/internal/turnover": {why: "tracks the members that join and leave during an episode", pure: true},
 	"rebalance/internal/episode": {
 		why:     "groups rebalances into episodes, such as the rebalances of one deployment",
@@ -181,16 +182,16 @@ var layers = map[string]layer{
 		imports: []string{"internal/inflight", "internal/config", "internal/kafkaclient", "internal/refusal", "metadatalog"}},
 	"sidecar/internal/metadatapoll": {
 		why:     "polls brokers for the metadata, and converts the differences to metadata records",
-		imports: []string{"internal/inflight", "internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
+		imports: []string{"groups", "internal/inflight", "internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
-		imports: []string{"internal/inflight", "internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
+		imports: []string{"internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
 		imports: []string{"internal/config", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings"}},

@@ -142,26 +142,36 @@ func (m *mode) config(network *simcluster.Network) *config.Config {
 	return c
 }
 
-// look runs one-shot queries.
+// look runs one-shot queries. With latency, each is about one group, like explain. Otherwise they read all groups, like status.
 func (m *mode) look(t *testing.T, network *simcluster.Network, runs []Run, all map[string]*observation) {
-	byStart := make(map[time.Time][]string)
+	type query struct {
+		start time.Time
+		focus string
+	}
+	queries := make(map[query][]string)
 	for _, run := range runs {
-		start := run.Asked.Truncate(lookInterval).Add(lookInterval)
-		byStart[start] = append(byStart[start], run.Group)
+		q := query{start: run.Asked.Truncate(lookInterval).Add(lookInterval)}
+		if m.latency > 0 {
+			q.focus = run.Group
+		}
+		queries[q] = append(queries[q], run.Group)
 	}
 	var looking sync.WaitGroup
 	defer looking.Wait()
-	for start, groups := range byStart {
+	for q, groups := range queries {
 		looking.Go(func() {
+			start, c := q.start, m.config(network)
+			c.Focus = q.focus
 			<-time.After(time.Until(start))
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			handler, err := sidecar.Look(ctx, m.config(network), "score", func(string) {})
+			handler, err := sidecar.Look(ctx, c, "score", func(string) {})
 			if err != nil { // the scenarios count as silent
 				t.Logf("the one-shot query about %v failed: %v", groups, err)
 				return
 			}
 			for _, id := range groups {
+				t.Logf("%s: the one-shot query about %s took %.1f s", m.name, id, time.Since(start).Seconds())
 				all[id].watchedFrom = start
 				all[id].ask(t, &http.Client{Transport: inProcess{handler}}, id)
 			}

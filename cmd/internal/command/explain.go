@@ -90,6 +90,9 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	if err := f.check(c, out, s.isFiles()); err != nil {
 		return err
 	}
+	if !f.all && !f.watch {
+		s.onlyGroup = args[0]
+	}
 	a, err := s.openForGroups(out)
 	if err != nil {
 		return err

@@ -66,6 +66,9 @@ Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE
 			if err != nil {
 				return err
 			}
+			if len(args) == 1 {
+				s.onlyGroup = args[0]
+			}
 			a, err := s.openForGroups(out)
 			if err != nil {
 				return err

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/target"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/sidecar"
 )
 
@@ -55,11 +56,15 @@ func (o *oneShotFlags) config() (*config.Config, error) {
 	}))
 }
 
-// connect reads the cluster, and returns a client for the result and a note on its limits.
-func (o *oneShotFlags) connect(ctx context.Context, command string, out *display.Output) (client *ask.Client, notes []string, err error) {
+// connect reads the cluster, and returns a client for the result and a note on its limits. If group is not empty, the
+// client is only for requests about that group.
+func (o *oneShotFlags) connect(ctx context.Context, command, group string, out *display.Output) (client *ask.Client, notes []string, err error) {
 	cfg, err := o.config()
 	if err != nil {
 		return nil, nil, cli.ForEach(cli.BadUsage, command, err)
+	}
+	if len(human.Unescape(group)) == 0 { // otherwise the group's ID is not certain yet
+		cfg.Focus = group
 	}
 	progress := out.NewProgress(0)
 	handler, err := sidecar.Look(ctx, cfg, programVersion(), progress.Show)

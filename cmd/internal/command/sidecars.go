@@ -24,6 +24,8 @@ type sidecarFlags struct {
 	allTargets bool
 	given      target.Target
 	timeout    time.Duration
+	// onlyGroup is not a flag. A command sets it if all its requests are about one group, which shortens a one-shot query.
+	onlyGroup string
 }
 
 func (s *sidecarFlags) addFlags(c *cobra.Command) {
@@ -66,7 +68,7 @@ func (s *sidecarFlags) connectTo(ctx context.Context, t *target.Target, out *dis
 		return nil, nil, cli.Errorf(cli.BadUsage, "%s: --timeout must be positive, got %v", s.command.Name(), s.timeout)
 	}
 	if len(t.Bootstrap) > 0 {
-		return oneShotOf(t).connect(ctx, s.command.Name(), out)
+		return oneShotOf(t).connect(ctx, s.command.Name(), s.onlyGroup, out)
 	}
 	c := clientConfig(t)
 	c.Timeout = s.timeout

@@ -124,7 +124,7 @@ func (s *source) openCluster(out *display.Output) (*openSource, error) {
 			return nil, cli.Errorf(cli.BadUsage, "%s: --%s cannot be combined with --bootstrap-server", s.command.Name(), flag)
 		}
 	}
-	client, notes, err := s.oneShot.connect(s.command.Context(), s.command.Name(), out)
+	client, notes, err := s.oneShot.connect(s.command.Context(), s.command.Name(), s.onlyGroup, out)
 	if err != nil {
 		return nil, err
 	}

@@ -116,6 +116,8 @@ func (q *inquiry) testCoordinatorFault() outcome {
 		return cannotTell("The progress of the coordinator's other groups is not known.")
 	case own.lastProgress > max(q.latest, (q.latest+q.now)/2), q.now-own.lastProgress < minGrace:
 		return ruledOut(fmt.Sprintf("Groups commit new offsets on the same coordinator, broker %d.", q.Coordinator))
+	case own.isPartial:
+		return cannotTell("Not all of the coordinator's other groups have been read.")
 	case q.now-own.lastProgress < minute:
 		return cannotTell("The coordinator's groups have not been silent for long enough to compare.")
 	}
@@ -134,6 +136,9 @@ func (q *inquiry) testCoordinatorFault() outcome {
 	evidence := fmt.Sprintf("%s on that coordinator stopped at the same time, and none has advanced since.", human.Count(others, "other group"))
 	for id, c := range all {
 		if id != q.Coordinator && stoppedTogether(c) > 0 && c.lastProgress <= q.latest+minute {
+			if c.isPartial {
+				return suspect(evidence + " So did groups on another coordinator, so the cause may be elsewhere.")
+			}
 			return suspect(evidence + " So did all groups on another coordinator, so the cause may be elsewhere.")
 		}
 	}

@@ -26,6 +26,8 @@ type coordinatorProgress struct {
 	lastProgress int64
 	// stops holds the last progress of each group that is stalled in all partitions that have waiting messages.
 	stops []int64
+	// isPartial is set while some of its groups have not been read. The busiest ones take the longest.
+	isPartial bool
 }
 
 // partitionProgress describes the groups that consume one partition.
@@ -48,6 +50,11 @@ func findNeighbors(v *pipeline.View, tracker *lag.Tracker) *neighbors {
 	for g := range v.GroupsFrom("") {
 		if tracker.ReadGroup(g.ID, &l) && !l.Dormant {
 			n.add(&l, g.Coordinator, v.Image.Topics())
+		}
+	}
+	for _, p := range v.FollowedPartitions() {
+		if c := n.coordinators[p.Coordinator]; c != nil && p.Loading {
+			c.isPartial = true
 		}
 	}
 	return n

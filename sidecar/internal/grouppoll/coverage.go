@@ -84,7 +84,7 @@ func (s *Source) coverPartitions(c *coverage) {
 		case c.problems[p.number] != nil:
 		case s.latestOf(leader).failure != nil:
 			c.problems[p.number] = s.reason(c, leader)
-		case hasGroups:
+		case hasGroups, slices.ContainsFunc(s.brokers, func(id kafka.NodeID) bool { return !s.latestOf(id).covers(p.number) }):
 		case visible && slices.Contains(s.brokers, leader):
 			c.from[p.number] = s.latestOf(leader).started
 		case !visible && c.failure == nil:

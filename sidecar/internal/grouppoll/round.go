@@ -1,6 +1,7 @@
 package grouppoll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -23,12 +24,17 @@ type brokerPoll struct {
 	broker  kafka.NodeID
 	round   int
 	started int64 // Unix milliseconds
+	// only is the one partition that the poll covers, if isRestricted is set.
+	only         int32
+	isRestricted bool
 
 	hasGroups bool
 	results   []*result           // nil once they have been applied
 	failure   *offsetslog.Problem // why the results are incomplete, or nil
 	moving    []int32             // the partitions with a new group that could not be described, because it is moving
 }
+
+func (b *brokerPoll) covers(partition int32) bool { return !b.isRestricted || b.only == partition }
 
 // poll runs one round. It returns an error only if ctx is done or the sink fails.
 func (s *Source) poll(ctx context.Context) error {
@@ -97,8 +103,15 @@ func (s *Source) startPolls(ctx context.Context, started int64) {
 		expected[g.broker] = append(expected[g.broker], id)
 	}
 	count := int32(len(s.partitions))
-	for _, id := range s.brokers {
-		b := &brokerPoll{broker: id, round: s.round, started: started}
+	only, isRestricted := s.config.Order.Only(cmp.Or(count, defaultPartitions))
+	brokers := s.brokers
+	if isRestricted {
+		if coordinator := groups.Coordinator(s.config.Image(), only); slices.Contains(brokers, coordinator) {
+			brokers = []kafka.NodeID{coordinator}
+		}
+	}
+	for _, id := range brokers {
+		b := &brokerPoll{broker: id, round: s.round, started: started, only: only, isRestricted: isRestricted}
 		s.requests.Start(id, func() func() {
 			if err := s.query(ctx, b, slices.Concat(expected[id], expected[anyBroker]), count); err != nil {
 				b.failure = problemOf(id, err)
@@ -119,6 +132,7 @@ func (s *Source) query(ctx context.Context, b *brokerPoll, expected []string, co
 	}
 	// A long wait for the request budget precedes the first response.
 	b.started, b.hasGroups = max(b.started, s.now().Add(-maxTransit).UnixMilli()), len(listed) > 0
+	listed = slices.DeleteFunc(listed, func(l listing) bool { return !b.covers(groups.PartitionFor(l.id, cmp.Or(count, defaultPartitions))) })
 	wanted := slices.Clip(listed)
 	for _, id := range expected {
 		if _, isListed := slices.BinarySearchFunc(listed, listing{id: id}, listing.compare); !isListed {

@@ -32,6 +32,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/loadorder"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/pollreport"
 	"github.com/kraftside/kraftside/internal/recordbatch"
@@ -47,6 +48,8 @@ type Config struct {
 	ClusterID string
 	// Interval is the time between the starts of two polls. A broker that takes longer skips a poll.
 	Interval time.Duration
+	// Order may restrict the first polls to one partition. It may be nil.
+	Order *loadorder.Order
 	// Image returns the newest metadata image, which need not contain __consumer_offsets.
 	Image func() *image.MetadataImage
 	// ReadShard calls read with the state that the sink has built for a partition, unless it has none.
@@ -130,14 +133,18 @@ func (s *Source) Run(ctx context.Context, sink offsetslog.Sink) error {
 	if err := s.awaitImage(ctx); err != nil {
 		return err
 	}
-	for {
+	for widened := s.config.Order.Widened(); ; {
 		started := time.Now()
 		if err := s.poll(ctx); err != nil {
 			return err
 		}
 		// A slow poll is followed by a pause too, which leaves a share of the request budget to the other components.
-		if err := pause.For(ctx, max(s.config.Interval-time.Since(started), s.config.Interval/4)); err != nil {
-			return err
+		select {
+		case <-time.After(max(s.config.Interval-time.Since(started), s.config.Interval/4)):
+		case <-widened:
+			widened = nil
+		case <-ctx.Done():
+			return ctx.Err()
 		}
 	}
 }

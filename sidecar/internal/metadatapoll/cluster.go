@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -123,6 +124,15 @@ func (c *cluster) partition(name string, number int32) *record.PartitionRecord {
 		return &t.partitions[number]
 	}
 	return nil
+}
+
+// coordinator returns a group's coordinator, or kafka.NoNode if it is not known.
+func (c *cluster) coordinator(group string) kafka.NodeID {
+	t := c.topic(kafka.OffsetsTopic)
+	if t == nil || len(t.partitions) == 0 {
+		return kafka.NoNode
+	}
+	return kafka.NodeID(t.partitions[groups.PartitionFor(group, int32(len(t.partitions)))].Leader)
 }
 
 // isOlderThan reports whether c lacks a change that m has, since leader epochs and partition counts never decrease. If

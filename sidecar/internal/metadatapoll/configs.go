@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
@@ -23,7 +22,7 @@ var topicSettings = []string{
 const maxResources = 1000
 
 // addTopicConfigs adds the settings of new topics, and of the topics whose settings are due for a refresh.
-func (d *details) addTopicConfigs(ctx context.Context, c *cluster, via *kgo.Broker) {
+func (d *details) addTopicConfigs(ctx context.Context, c *cluster, via kmsg.Requestor) {
 	now, due := time.Now(), make(map[kafka.TopicID]time.Time, len(c.topics))
 	var resources []kmsg.DescribeConfigsRequestResource
 	for i := range c.topics {
@@ -57,7 +56,7 @@ func (d *details) addTopicConfigs(ctx context.Context, c *cluster, via *kgo.Brok
 
 // addGroupConfigs adds the settings of the groups that override the brokers' timeouts. Brokers list those groups from
 // Kafka 4.1 on (KIP-1142).
-func (d *details) addGroupConfigs(ctx context.Context, c *cluster, base *image.MetadataImage, via *kgo.Broker) {
+func (d *details) addGroupConfigs(ctx context.Context, c *cluster, base *image.MetadataImage, via kmsg.Requestor) {
 	if !c.replaces && time.Now().Before(d.groupsDue) {
 		return
 	}
@@ -97,7 +96,7 @@ func (d *details) addGroupConfigs(ctx context.Context, c *cluster, base *image.M
 
 // describe returns the settings of the given resources, or nil if they cannot be fetched now.
 func (d *details) describe(
-	ctx context.Context, via *kgo.Broker, resources []kmsg.DescribeConfigsRequestResource,
+	ctx context.Context, via kmsg.Requestor, resources []kmsg.DescribeConfigsRequestResource,
 ) (described []kmsg.DescribeConfigsResponseResource) {
 	if len(resources) == 0 {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -30,6 +31,11 @@ const (
 // details adds the results of the optional requests to a poll.
 type details struct {
 	client *kgo.Client
+	group  string // see Hurry.Group
+	// isConcurrent is set for one poll at most, because a request that hangs would fail the others on its connection in every poll.
+	isConcurrent bool
+	// mu guards the other fields and the poll's cluster. A step of the poll holds it, except while it waits for a broker.
+	mu sync.Mutex
 	// blocked holds the requests that have failed, by key.
 	blocked map[kmsg.Key]failure
 	// versions holds the features that each running broker supports.
@@ -53,15 +59,44 @@ func newDetails(client *kgo.Client) *details {
 // add completes c, which the given broker reported. base is the previous image, and missing holds the topics that
 // groups use but c lacks.
 func (d *details) add(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID, missing []string) {
-	broker := d.client.Broker(int(via))
-	listed := d.addFencedBrokers(ctx, c, broker)
-	c.addAbsentBrokers(base, !listed && !d.blocked[kmsg.DescribeCluster].refused)
-	d.addFeatures(ctx, c, base, via)
-	d.addReassignments(ctx, c, base, broker)
-	d.addEligibleLeaders(ctx, c, broker)
-	d.addTopicConfigs(ctx, c, broker)
-	d.addGroupConfigs(ctx, c, base, broker)
-	d.lookUpUnlisted(ctx, broker, missing, c)
+	broker := unlocking{d.client.Broker(int(via)), &d.mu}
+	var running inflight.Set[int]
+	for i, step := range []func(){
+		func() {
+			listed := d.addFencedBrokers(ctx, c, broker)
+			c.addAbsentBrokers(base, !listed && !d.blocked[kmsg.DescribeCluster].refused)
+			d.addFeatures(ctx, c, base, via)
+		},
+		func() { d.addReassignments(ctx, c, base, broker) },
+		func() { d.addEligibleLeaders(ctx, c, broker) },
+		func() { d.addTopicConfigs(ctx, c, broker) },
+		func() { d.addGroupConfigs(ctx, c, base, broker) },
+		func() { d.lookUpUnlisted(ctx, broker, missing, c) },
+	} {
+		running.Start(i, func() func() {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			step()
+			return func() {}
+		})
+		if !d.isConcurrent {
+			running.Finish()
+		}
+	}
+	running.Finish()
+	d.isConcurrent = false
+}
+
+// unlocking releases a lock during each request.
+type unlocking struct {
+	to kmsg.Requestor
+	mu *sync.Mutex
+}
+
+func (u unlocking) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	u.mu.Unlock()
+	defer u.mu.Lock()
+	return u.to.Request(ctx, req)
 }
 
 // try calls send, which sends a request with the given key, unless that request has failed recently. It reports whether
@@ -85,7 +120,7 @@ func (d *details) try(ctx context.Context, key kmsg.Key, send func(context.Conte
 }
 
 // addFencedBrokers adds the brokers that Metadata omits (KIP-1073), and reports whether the cluster listed them.
-func (d *details) addFencedBrokers(ctx context.Context, c *cluster, via *kgo.Broker) bool {
+func (d *details) addFencedBrokers(ctx context.Context, c *cluster, via kmsg.Requestor) bool {
 	return d.try(ctx, kmsg.DescribeCluster, func(ctx context.Context) error {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.IncludeFencedBrokers = true
@@ -123,7 +158,7 @@ func (c *cluster) topicsWith(match func(*record.PartitionRecord) bool) (names []
 
 // addReassignments marks the replicas that are being added or removed. A reassignment lasts until its new replicas are
 // in sync, so the request is only needed while some replica is not.
-func (d *details) addReassignments(ctx context.Context, c *cluster, base *image.MetadataImage, via *kgo.Broker) {
+func (d *details) addReassignments(ctx context.Context, c *cluster, base *image.MetadataImage, via kmsg.Requestor) {
 	names := c.topicsWith(func(p *record.PartitionRecord) bool { return len(p.Isr) < len(p.Replicas) })
 	if len(names) == 0 {
 		return
@@ -138,7 +173,7 @@ func (d *details) addReassignments(ctx context.Context, c *cluster, base *image.
 		req := kmsg.NewPtrListPartitionReassignmentsRequest()
 		resp, err := req.RequestWith(ctx, via)
 		if err == nil && resp.ErrorCode == kerr.NotController.Code {
-			resp, err = req.RequestWith(ctx, d.client)
+			resp, err = req.RequestWith(ctx, unlocking{d.client, &d.mu})
 		}
 		if err != nil {
 			return err
@@ -166,7 +201,7 @@ func (d *details) addReassignments(ctx context.Context, c *cluster, base *image.
 const maxLeaderlessTopics = 100
 
 // addEligibleLeaders adds the replicas that can bring offline partitions back (KIP-966).
-func (d *details) addEligibleLeaders(ctx context.Context, c *cluster, via *kgo.Broker) {
+func (d *details) addEligibleLeaders(ctx context.Context, c *cluster, via kmsg.Requestor) {
 	names := c.topicsWith(func(p *record.PartitionRecord) bool { return p.Leader < 0 })
 	if len(names) == 0 {
 		return

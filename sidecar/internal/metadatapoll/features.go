@@ -38,13 +38,13 @@ func (d *details) addFeatures(ctx context.Context, c *cluster, base *image.Metad
 		}
 		if b.Fenced {
 			v.due = time.Time{}
-		} else if time.Now().After(v.due) {
+		} else if isWanted := d.group == "" || id == via || id == c.coordinator(d.group); isWanted && time.Now().After(v.due) {
 			v.due = time.Now().Add(failedInterval)
 			d.requestVersions(ctx, id)
 		}
 		d.versions[id] = v
 	}
-	d.versionRequests.Collect(detailTimeout)
+	d.awaitVersions()
 	for id, b := range c.brokers {
 		v := d.versions[id]
 		if id == via && v.finalized != nil {
@@ -52,6 +52,13 @@ func (d *details) addFeatures(ctx context.Context, c *cluster, base *image.Metad
 		}
 		d.versions[id], b.Features = versions{features: v.features, due: v.due}, v.features
 	}
+}
+
+// awaitVersions lets the poll's other steps run while it waits. None of them uses d.versions.
+func (d *details) awaitVersions() {
+	d.mu.Unlock()
+	defer d.mu.Lock()
+	d.versionRequests.Collect(detailTimeout)
 }
 
 func (d *details) requestVersions(ctx context.Context, id kafka.NodeID) {

@@ -42,6 +42,16 @@ type Config struct {
 	Unlisted func(listed func(name string) bool) []string
 	// Advice suggests a fix for a connection error, or returns "".
 	Advice func(error) string
+	// Hurry is set if a user is waiting for the first poll.
+	Hurry *Hurry
+}
+
+// Hurry shortens the first poll, whose optional requests are then sent concurrently.
+type Hurry struct {
+	// Broker is the broker to poll, to which the client is already connected.
+	Broker kafka.NodeID
+	// Group, if not empty, limits the brokers that are asked for their versions to Broker and the group's coordinator.
+	Group string
 }
 
 const (
@@ -76,7 +86,12 @@ type Source struct {
 
 // New returns a Source. It sends no requests until Run is called.
 func New(c Config) *Source {
-	return &Source{config: c, details: newDetails(c.Optional), broker: kafka.NoNode}
+	s := &Source{config: c, details: newDetails(c.Optional), broker: kafka.NoNode}
+	if h := c.Hurry; h != nil {
+		s.broker, s.standIn, s.checked = h.Broker, h.Broker, time.Now()
+		s.details.isConcurrent, s.details.group = true, h.Group
+	}
+	return s
 }
 
 // Run polls until ctx is done or the sink fails. Other failures are reported as problems and retried.

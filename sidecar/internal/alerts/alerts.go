@@ -64,6 +64,7 @@ type Observation struct {
 	firingKinds      map[groupProblem]string // the kind of each firing alert about a finding
 	sharedCauses     map[notify.Key]string   // see differential.Candidate.SharedID
 	hosts            map[string]bool         // see isInUse
+	fetchedClaims    []claim                 // nil until peerClaims has queried the peers
 	include, exclude *regexp.Regexp          // nil if not set
 	// previouslyConfirmed is the previous observation's confirmedByOwner.
 	previouslyConfirmed map[notify.Key]time.Time

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -74,16 +75,8 @@ func (o *Observation) merge(ctx context.Context) {
 		all = append(all, o.peerClaims(ctx)...)
 	}
 	slices.SortFunc(all, byPrecedence)
-	var sets [][]*claim // the first claim of each set stands for the others
-	for i := range all {
-		if at := slices.IndexFunc(sets, func(set []*claim) bool { return set[0].covers(&all[i]) }); at >= 0 {
-			sets[at] = append(sets[at], &all[i])
-		} else {
-			sets = append(sets, []*claim{&all[i]})
-		}
-	}
 	withheld := make(map[notify.Key]bool)
-	for _, set := range sets {
+	for _, set := range claimSets(all) {
 		nameOthers(set)
 		for _, c := range set {
 			if c.alert != nil && !c.Firing {
@@ -94,17 +87,41 @@ func (o *Observation) merge(ctx context.Context) {
 	o.Active = slices.DeleteFunc(o.Active, func(a notify.Alert) bool { return withheld[a.Key] })
 }
 
-func (o *Observation) peerClaims(ctx context.Context) (all []claim) {
-	if o.PeerClaims == nil {
-		return nil
+// claimSets adds each claim to the first set whose first claim covers it, or else to a new set. A large cluster can have tens of
+// thousands of claims, so it compares only those with the same cause or hosts. TestClaimSets checks it against a full comparison.
+func claimSets(all []claim) (sets [][]*claim) {
+	type key struct{ audience, cause, hosts string }
+	candidates := make(map[key][]int) // indexes of sets
+	for i := range all {
+		c := &all[i]
+		k := key{audience: c.Audience, cause: c.Cause}
+		if c.Cause == "" && c.Exit != nil {
+			k.hosts = strings.Join(c.Exit.Hosts, ",")
+		}
+		similar := candidates[k]
+		if at := slices.IndexFunc(similar, func(n int) bool { return sets[n][0].covers(c) }); at >= 0 {
+			sets[similar[at]] = append(sets[similar[at]], c)
+		} else {
+			candidates[k], sets = append(similar, len(sets)), append(sets, []*claim{c})
+		}
 	}
+	return sets
+}
+
+// peerClaims returns the peers' claims. It queries the peers once per observation, although a coordinator move needs the claims
+// for each of its alerts.
+func (o *Observation) peerClaims(ctx context.Context) []claim {
+	if o.PeerClaims == nil || o.fetchedClaims != nil {
+		return o.fetchedClaims
+	}
+	o.fetchedClaims = []claim{}
 	for _, encoded := range o.PeerClaims(ctx) {
 		var theirs []claim
 		if json.Unmarshal(encoded, &theirs) == nil {
-			all = append(all, theirs[:min(len(theirs), maxClaims)]...)
+			o.fetchedClaims = append(o.fetchedClaims, theirs[:min(len(theirs), maxClaims)]...)
 		}
 	}
-	return all
+	return o.fetchedClaims
 }
 
 // isWithheldByPeer reports whether a group's new owner has merged its alert, and would therefore never resolve it.

@@ -3,7 +3,9 @@ package alerts
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -120,4 +122,32 @@ func TestWarningDoesNotDelayAPage(t *testing.T) {
 		o.merge(t.Context())
 		require.Len(t, o.Active, step.active)
 	}
+}
+
+func TestClaimSets(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	word := func() string { return []string{"", "a", "b"}[random.IntN(3)] }
+	all := make([]claim, 500)
+	var want [][]*claim
+	for i := range all {
+		all[i] = claim{Group: fmt.Sprint(i), Kind: word(), Audience: word(), Cause: word()}
+		if i%4 > 0 {
+			all[i].Exit = &exit{Hosts: []string{word()}, At: random.Int64N(4 * together)}
+		}
+		if at := slices.IndexFunc(want, func(set []*claim) bool { return set[0].covers(&all[i]) }); at >= 0 {
+			want[at] = append(want[at], &all[i])
+		} else {
+			want = append(want, []*claim{&all[i]})
+		}
+	}
+	require.Equal(t, want, claimSets(all))
+}
+
+func TestPeerClaimsAreFetchedOnce(t *testing.T) {
+	requests := 0
+	o := &Observation{Rules: &Rules{PeerClaims: func(context.Context) [][]byte { requests++; return nil }}}
+	for range 3 {
+		require.False(t, o.isWithheldByPeer(t.Context(), new(notify.Alert)))
+	}
+	require.Equal(t, 1, requests)
 }

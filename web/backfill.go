@@ -54,6 +54,9 @@ func (s *Server) BackfillFromPeers(ctx context.Context, p *pipeline.Pipeline) (c
 	v := s.o.View()
 	peers, _ := s.peers.find(v) // status reports the peers whose address is unknown
 	shared := sharedPartitions(v)
+	// Start after the local broker, or every sidecar without a shared partition would query the same peers.
+	next := max(0, slices.IndexFunc(peers, func(p peer) bool { return p.broker > v.NodeID }))
+	peers = slices.Concat(peers[next:], peers[:next])
 	slices.SortStableFunc(peers, func(a, b peer) int { return len(shared[b.broker]) - len(shared[a.broker]) })
 	for i, from := range peers {
 		if i >= minBackfillPeers && len(shared[from.broker]) == 0 {

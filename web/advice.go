@@ -17,7 +17,7 @@ func (s *Server) advice(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.pageOfGroups(w, r, q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+	return s.pageOfGroups(w, aboutSelectedGroup(r, q), q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !q.Has("group") || q.Get("group") == g.ID {
 			if one := api.NewGroupAdvice(v, g, since); one != nil {
 				return one, one.ReadAt

@@ -93,7 +93,7 @@ func (s *Server) fresherPeer(v *pipeline.View, own *authority.Metadata) *answer 
 	defer s.survey.Unlock()
 	if now := s.o.Now(); now.Sub(s.survey.at).Abs() >= surveyInterval {
 		s.survey.at, s.survey.freshest = now, nil
-		s.peers.send(context.Background(), v, "/v1/brokers", nil, maxPageBytes, nil).each(func(a answer) (bool, error) {
+		s.peers.send(context.Background(), v, peerRequest{path: "/v1/brokers"}).each(func(a answer) (bool, error) {
 			if best := s.survey.freshest; a.err == nil && (best == nil || a.metadata.Fresher(best.metadata)) {
 				s.survey.freshest = &answer{peer: a.peer, metadata: a.metadata}
 			}

@@ -20,7 +20,7 @@ func (s *Server) coverage(w http.ResponseWriter, r *http.Request) error {
 
 func (s *Server) findCoverage(r *http.Request, q url.Values) *api.Coverage {
 	v := viewOf(r)
-	asked := s.peers.get(r, v, "/v1/coverage", q, maxPageBytes)
+	asked := s.peers.get(aboutSelectedGroup(r, q), v, "/v1/coverage", q, maxPageBytes)
 	parts := []*api.Coverage{api.NewCoverage(v, q.Get("group"), s.o.Now())}
 	asked.each(func(a answer) (bool, error) {
 		if part := new(api.Coverage); a.err == nil && json.Unmarshal(a.body, part) == nil {

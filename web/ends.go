@@ -76,5 +76,8 @@ func (s *Server) postEnds(ctx context.Context, leader kafka.NodeID, q *lag.Quest
 		return nil, err
 	}
 	got := s.peers.request(ctx, p, "/v1/ends", sentBy(v), body)
+	if s.peers.timeouts.isUnresponsive(leader) {
+		go s.peers.probe(p) // a healthy sidecar times out too while its broker hangs
+	}
 	return got.body, got.err
 }

@@ -64,10 +64,11 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 		return nil, fail(http.StatusNotFound, codeNotFound,
 			"group %.300q was not found among the groups that this sidecar serves", id)
 	}
-	// Query all peers rather than only the coordinator, since our metadata may be behind and name a former coordinator.
+	// The other peers remain in reserve, since our metadata may be behind and name a former coordinator.
 	number, hasTopic := v.PartitionOf(id)
 	l := lookup{coordinator: home.Coordinator, partition: number, denied: !hasTopic}
-	missing := s.peers.post(r, v, groupPath(id), nil, maxPageBytes, postedBrokerLog(r)).each(l.take)
+	request := peerRequest{path: groupPath(id), body: postedBrokerLog(r), first: []kafka.NodeID{home.Coordinator}}
+	missing := s.peers.forward(aboutGroup(r, id), v, request).each(l.take)
 	switch {
 	case l.best != nil:
 		return l.best.json, nil

@@ -93,7 +93,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 		}
 		return ours, nil
 	}
-	if out.Incidents, out.Next, out.Completeness, err = incidentList.page(s, r, q, gathered, own); err != nil {
+	if out.Incidents, out.Next, out.Completeness, err = incidentList.page(s, aboutSelectedGroup(r, q), q, gathered, own); err != nil {
 		return out, err
 	}
 	out.Incidents = api.JoinIncidents(out.Incidents)

@@ -40,7 +40,7 @@ func (s *Server) findLag(r *http.Request, q url.Values) ([]api.LagSpan, error) {
 		return nil, err
 	}
 	v, group := viewOf(r), q.Get("group")
-	asked := s.peers.get(r, v, "/v1/lag", q, maxPageBytes)
+	asked := s.peers.get(aboutSelectedGroup(r, q), v, "/v1/lag", q, maxPageBytes)
 	own := lagarchive.Fill(s.o.Lag().RecentSpans(group), v.LagArchive.Of(group))
 	lists := [][]api.LagSpan{nil, api.NewLagSpans(own)}
 	coordinator := groupPartition(v, group).Coordinator

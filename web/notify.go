@@ -6,7 +6,9 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -17,7 +19,14 @@ import (
 func (s *Server) ReportsCluster(ctx context.Context) bool {
 	v := s.o.View()
 	own, outranked := s.summarize(v), false
-	s.peers.send(ctx, v, "/v1/brokers", nil, maxPageBytes, nil).each(func(a answer) (more bool, _ error) {
+	// One peer that takes precedence settles the question, and the running broker with the next lower ID usually does.
+	request := peerRequest{path: "/v1/brokers"}
+	for b := range v.Image.Cluster().Brokers() {
+		if b.ID < v.NodeID && isUp(b) {
+			request.first = []kafka.NodeID{b.ID}
+		}
+	}
+	s.peers.send(ctx, v, request).each(func(a answer) (more bool, _ error) {
 		outranked = a.err == nil && a.metadata.ReportsBefore(own)
 		return !outranked, nil
 	})
@@ -38,7 +47,11 @@ func (s *Server) alertClaims(w http.ResponseWriter, _ *http.Request) error {
 
 // PeerAlertClaims returns the Options.AlertClaims of the peers that respond. It may block for Peers.Timeout.
 func (s *Server) PeerAlertClaims(ctx context.Context) (all [][]byte) {
-	s.peers.send(ctx, s.o.View(), "/v1/alert-claims", nil, maxPageBytes, nil).each(func(a answer) (more bool, _ error) {
+	v, request := s.o.View(), peerRequest{path: "/v1/alert-claims", omitsMetadata: true}
+	for _, leader := range summarize(v, s.o.Now()).Leaders { // only the owners of groups have claims
+		request.only = append(request.only, leader.Broker)
+	}
+	s.peers.send(ctx, v, request).each(func(a answer) (more bool, _ error) {
 		if a.err == nil {
 			all = append(all, a.body)
 		}
@@ -72,6 +85,8 @@ func (s *Server) Diagnosis(ctx context.Context, group string) (*api.Diagnosis, e
 func (s *Server) summarize(v *pipeline.View) *authority.Metadata {
 	m := summarize(v, s.o.Now())
 	b, registered := v.Image.Cluster().Broker(v.NodeID)
-	m.Notifies, m.BrokerUp = s.o.Notifies, registered && !b.Fenced && !b.InControlledShutdown
+	m.Notifies, m.BrokerUp = s.o.Notifies, registered && isUp(b)
 	return m
 }
+
+func isUp(b *image.Broker) bool { return !b.Fenced && !b.InControlledShutdown }

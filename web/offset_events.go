@@ -48,7 +48,7 @@ func (s *Server) offsetEvents(w http.ResponseWriter, r *http.Request) error {
 		return e.Last >= since && (!p.hasAfter || e.First <= at) &&
 			(!q.Has("group") || group == q.Get("group")) && (!q.Has("topic") || e.Topic == q.Get("topic"))
 	}
-	list, next, has, err := offsetEventList.page(s, r, q, p, func(v *pipeline.View) (out part[api.OffsetEvent], err error) {
+	list, next, has, err := offsetEventList.page(s, aboutSelectedGroup(r, q), q, p, func(v *pipeline.View) (out part[api.OffsetEvent], err error) {
 		for _, e := range api.NewOffsetEvents(v, selects) {
 			if p.hasAfter && api.CompareOffsetEvents(after, &e) >= 0 {
 				continue

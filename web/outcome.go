@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// outcome is the result of a request to all peers.
+// outcome is the result of a request to the peers.
 type outcome struct {
 	*authority.Roles
 	fanOut  *fanOut
@@ -25,17 +25,27 @@ func (o *outcome) complete(has *api.Completeness) {
 		return
 	}
 	has.Missing = slices.DeleteFunc(has.Missing, func(m api.Missing) bool { return !o.Needed(m.Broker) })
-	has.Loading = slices.DeleteFunc(has.Loading, func(l api.Loading) bool { return o.unneeded(l.Broker) })
+	has.Loading = slices.DeleteFunc(has.Loading, func(l api.Loading) bool { return o.unneeded(l.Broker) || !o.Concerns(l.Partition) })
 	has.NotCurrent = o.relevant(has.NotCurrent)
 	has.OffsetsPartitions = slices.DeleteFunc(has.OffsetsPartitions, func(p int32) bool { return !o.Owned(p) })
+	// The other partitions hold nothing that was requested, and a client would report them as lacking.
+	var unrelated []int32
+	for partition := range int32(len(o.Cluster.Leaders)) {
+		if !o.Concerns(partition) {
+			unrelated = append(unrelated, partition)
+		}
+	}
+	has.Add(api.Completeness{OffsetsPartitions: unrelated})
 	o.addUncovered(has)
 }
 
 func (o *outcome) unneeded(broker *kafka.NodeID) bool { return broker != nil && !o.Needed(*broker) }
 
-// relevant removes the reasons that concern sidecars on which the response does not depend.
+// relevant removes the reasons that concern sidecars or partitions on which the response does not depend.
 func (o *outcome) relevant(reasons []api.NotCurrent) []api.NotCurrent {
-	return slices.DeleteFunc(reasons, func(n api.NotCurrent) bool { return o.unneeded(n.Broker) })
+	return slices.DeleteFunc(reasons, func(n api.NotCurrent) bool {
+		return o.unneeded(n.Broker) || len(n.Partitions) > 0 && !slices.ContainsFunc(n.Partitions, o.Concerns)
+	})
 }
 
 // addUncovered lists as missing the sidecars that responded but did not cover every partition that their broker leads
@@ -45,7 +55,7 @@ func (o *outcome) addUncovered(to *api.Completeness) {
 	lacking := make(map[kafka.NodeID][]int32)
 	for i, leader := range o.Cluster.Leaders {
 		listed := slices.ContainsFunc(to.Missing, func(m api.Missing) bool { return m.Broker == leader.Broker })
-		if !o.Owned(int32(i)) && !listed {
+		if o.Concerns(int32(i)) && !o.Owned(int32(i)) && !listed {
 			lacking[leader.Broker] = append(lacking[leader.Broker], int32(i))
 		}
 	}

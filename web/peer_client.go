@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -13,13 +12,10 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
-	"strconv"
 	"syscall"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/authority"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -32,6 +28,7 @@ type client struct {
 	guard     *guard
 	http      http.Client
 	dial      func(ctx context.Context, network, address string) (net.Conn, error)
+	timeouts  timeouts
 }
 
 func newClient(o Peers, clusterID func() string, now func() time.Time, g *guard) (*client, error) {
@@ -79,97 +76,8 @@ type answer struct {
 	err      error
 }
 
-// fanOut is an in-flight request that was sent to all peer sidecars.
-type fanOut struct {
-	client  *client
-	view    *pipeline.View
-	own     *authority.Metadata // summarizes view
-	local   bool                // no peer was contacted, because the request is local-only
-	peers   []peer
-	answers chan answer
-	cancel  context.CancelFunc
-	missing []api.Missing // peers whose address is unknown
-	// optional is set if older releases lack the route, and have nothing to contribute to the response.
-	optional bool
-}
-
-// get sends a GET request for a /v1 path to every peer sidecar in v concurrently. bytes is the size budget that their
-// responses share. If r is a local-only request, no peer is contacted.
-func (c *client) get(r *http.Request, v *pipeline.View, path string, q url.Values, bytes int) *fanOut {
-	return c.post(r, v, path, q, bytes, nil)
-}
-
-// post sends a request for a /v1 path to every peer sidecar in v concurrently. The request is a POST if body is not
-// nil, and a GET otherwise. bytes is the size budget that the responses share. If r is a local-only request, no peer is
-// contacted.
-func (c *client) post(r *http.Request, v *pipeline.View, path string, q url.Values, bytes int, body []byte) *fanOut {
-	if isLocal(r) {
-		return &fanOut{own: summarize(v, c.now()), local: true, cancel: func() {}}
-	}
-	return c.send(r.Context(), v, path, q, bytes, body)
-}
-
-// send is like post, but does not belong to a client's request.
-func (c *client) send(
-	ctx context.Context, v *pipeline.View, path string, q url.Values, bytes int, body []byte,
-) *fanOut {
-	a := &fanOut{client: c, view: v, own: summarize(v, c.now())}
-	header := sentBy(v)
-	writeMetadata(header, a.own)
-	a.peers, a.missing = c.find(v)
-	a.answers = make(chan answer, len(a.peers))
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
-	a.cancel = cancel
-	target := path + "?" + peerQuery(q, bytes/max(len(a.peers), 1)).Encode()
-	// Limit concurrency. A cluster may have a thousand brokers, and each response occupies memory until it is merged.
-	slots := make(chan struct{}, maxPeerRequests)
-	for _, p := range a.peers {
-		go func() {
-			select {
-			case slots <- struct{}{}:
-				a.answers <- c.request(ctx, p, target, header, body)
-				<-slots
-			case <-ctx.Done():
-				a.answers <- answer{peer: p, err: c.explain(p, ctx.Err())}
-			}
-		}()
-	}
-	return a
-}
-
 // sentBy returns the header of a request that the peer must serve without querying other sidecars.
 func sentBy(v *pipeline.View) http.Header { return http.Header{peerHeader: {nodeText(v.NodeID)}} }
-
-// peerQuery returns q with added parameters that keep each peer from querying other sidecars, and that limit the size
-// of each peer's response.
-func peerQuery(q url.Values, bytes int) url.Values {
-	out := url.Values{"local": {"true"}, "bytes": {strconv.Itoa(max(bytes, minPageBytes))}}
-	for name, values := range q {
-		if _, ours := out[name]; !ours {
-			out[name] = values
-		}
-	}
-	return out
-}
-
-// each passes the peers' responses to take as they arrive, until take returns false. If take returns an error, that
-// peer is reported as missing, with the error as the reason. The result lists the missing peers, sorted by broker ID.
-func (a *fanOut) each(take func(answer) (more bool, err error)) []api.Missing {
-	defer a.cancel()
-	missing := append([]api.Missing{}, a.missing...)
-	for range a.peers {
-		got := <-a.answers // every peer sends exactly one, even on timeout
-		more, err := take(got)
-		if err != nil {
-			missing = append(missing, got.peer.missing(err))
-		}
-		if !more {
-			break
-		}
-	}
-	slices.SortFunc(missing, func(a, b api.Missing) int { return cmp.Compare(a.Broker, b.Broker) })
-	return missing
-}
 
 // missing describes peer p, a request to which failed with err.
 func (p peer) missing(err error) api.Missing {
@@ -181,38 +89,6 @@ func (p peer) missing(err error) api.Missing {
 		m.Unauthorized = refused.status == http.StatusUnauthorized || refused.status == http.StatusForbidden
 	}
 	return m
-}
-
-// parsed passes each successful response to take, and then decides which sidecar is authoritative for what. claims are
-// the __consumer_offsets partitions that this sidecar's part of the response covers, and take returns the
-// peer's claims.
-func (a *fanOut) parsed(claims []int32, take func(answer) ([]int32, error)) *outcome {
-	sidecars := []authority.Sidecar{{Metadata: *a.own, Claims: slices.Clone(claims)}}
-	missing := a.each(func(got answer) (bool, error) {
-		if refused, is := errors.AsType[*statusError](got.err); is && a.optional && refused.body.Code == codeNotFound {
-			sidecars = append(sidecars, authority.Sidecar{Metadata: *got.metadata, Claims: a.ledBy(got.peer.broker)})
-			return true, nil
-		}
-		if got.err != nil {
-			return true, got.err
-		}
-		claims, err := take(got)
-		if err == nil {
-			sidecars = append(sidecars, authority.Sidecar{Metadata: *got.metadata, Claims: claims})
-		}
-		return true, err
-	})
-	return &outcome{Roles: authority.Decide(sidecars), fanOut: a, missing: missing}
-}
-
-// ledBy returns the __consumer_offsets partitions that a broker leads in this sidecar's metadata.
-func (a *fanOut) ledBy(broker kafka.NodeID) (partitions []int32) {
-	for partition, leader := range a.own.Leaders {
-		if leader.Broker == broker {
-			partitions = append(partitions, int32(partition))
-		}
-	}
-	return partitions
 }
 
 // statusError is an error response from a peer.
@@ -251,6 +127,7 @@ func (c *client) open(
 		r.Header.Set("Authorization", "Bearer "+c.guard.tokens.Get()[0].text)
 	}
 	response, err := c.http.Do(r)
+	c.timeouts.record(p.broker, err)
 	if err != nil {
 		return nil, c.explain(p, err)
 	}

@@ -98,6 +98,18 @@ func (w *rebalancesQuery) own(v *pipeline.View, group string) ([]api.Rebalance, 
 	return list, nil
 }
 
+// join merges the sidecars' lists, and returns the requested rebalances.
+func (w *rebalancesQuery) join(lists [][]api.Rebalance) []api.Rebalance {
+	// Peers running an earlier release do not filter by ID.
+	list := slices.DeleteFunc(api.JoinRebalances(lists...), func(r api.Rebalance) bool { return w.id != "" && r.ID != w.id })
+	return list[:min(len(list), w.last)]
+}
+
+// isSatisfiedBy reports whether a result of join leaves no room for further rebalances.
+func (w *rebalancesQuery) isSatisfiedBy(list []api.Rebalance) bool {
+	return len(list) == w.last && len(api.FindGaps(list)) == 0
+}
+
 // rebalances serves /v1/groups/{group}/rebalances.
 func (s *Server) rebalances(w http.ResponseWriter, r *http.Request) error {
 	q, err := query(r)
@@ -111,15 +123,17 @@ func (s *Server) rebalances(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// findRebalances returns a group's rebalances, merged from all sidecars. Any sidecar that follows the group's
-// __consumer_offsets partition may have some of them, and the coordinator may have moved.
+// findRebalances returns a group's rebalances, merged from the sidecars that follow its __consumer_offsets partition.
+// If those have fewer than requested, it queries all peers, because a former replica may have retained more.
 func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.Rebalances, error) {
 	which, err := parseRebalancesQuery(q)
 	if err != nil {
 		return nil, err
 	}
-	v := viewOf(r)
-	asked := s.peers.post(r, v, groupPath(id)+"/rebalances", q, which.bytes, postedBrokerLog(r))
+	v, r := viewOf(r), aboutGroup(r, id)
+	asked := s.peers.forward(r, v, peerRequest{
+		path: groupPath(id) + "/rebalances", query: q, body: postedBrokerLog(r), bytes: which.bytes, first: replicasOf(r),
+	})
 	own, err := which.own(v, id)
 	if err != nil {
 		return nil, err
@@ -128,6 +142,10 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	out := api.Rebalances{Group: id, Exists: exists, BrokerLog: api.NewBrokerLog(v, id), Completeness: api.NewCompleteness(v, s.o.Now())}
 	out.NotCurrent = api.GroupNotCurrent(v, id, s.o.Now())
 	lists, episodes := [][]api.Rebalance{own}, [][]api.Episode{api.NewGroupEpisodes(v, id)}
+	asked.suffices = func() bool {
+		isUnmoved := asked.freshest.MayLead(groupPartition(v, id).Coordinator, asked.partition)
+		return isUnmoved && slices.Contains(out.OffsetsPartitions, asked.partition) && which.isSatisfiedBy(which.join(lists))
+	}
 	asked.parsed(out.OffsetsPartitions, func(a answer) ([]int32, error) {
 		var part api.Rebalances
 		if err := json.Unmarshal(a.body, &part); err != nil {
@@ -141,9 +159,7 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	if g, found := v.Group(id); found { // other partitions cannot hold its rebalances
 		out.Loading = slices.DeleteFunc(out.Loading, func(l api.Loading) bool { return l.Partition != g.Partition })
 	}
-	// Peers running an earlier release do not filter by ID.
-	out.Rebalances = slices.DeleteFunc(api.JoinRebalances(lists...), func(r api.Rebalance) bool { return which.id != "" && r.ID != which.id })
-	out.Rebalances = out.Rebalances[:min(len(out.Rebalances), which.last)]
+	out.Rebalances = which.join(lists)
 	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
 	out.Gaps = api.FindGaps(out.Rebalances)
 	if !isLocal(r) && !out.Exists && len(out.Rebalances) == 0 {

@@ -50,7 +50,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	asked := s.peers.post(r, v, r.URL.EscapedPath(), q, p.bytes, body)
+	asked := s.peers.forward(r, v, peerRequest{path: r.URL.EscapedPath(), query: q, body: body, bytes: p.bytes})
 	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) {
 		prediction, concerned := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer})
 		if !concerned {

@@ -73,6 +73,18 @@ func (m *Metadata) Lost(newer *Metadata) map[int32]kafka.NodeID {
 	return lost
 }
 
+// AllPartitions stands for every __consumer_offsets partition.
+const AllPartitions int32 = -1
+
+// MayLead reports whether the broker leads the partition, or any partition for AllPartitions. It also returns true if m
+// does not list the leader.
+func (m *Metadata) MayLead(broker kafka.NodeID, partition int32) bool {
+	if partition != AllPartitions {
+		return int(partition) >= len(m.Leaders) || m.Leaders[partition].Broker == broker
+	}
+	return len(m.Leaders) == 0 || slices.ContainsFunc(m.Leaders, func(l Leader) bool { return l.Broker == broker })
+}
+
 // Sidecar is a sidecar that contributed to a response.
 type Sidecar struct {
 	Metadata
@@ -85,8 +97,9 @@ type Roles struct {
 	// Cluster is the freshest metadata. Its sidecar answers questions about the cluster.
 	Cluster *Metadata
 
-	claims map[kafka.NodeID][]int32
-	owners map[int32]*Metadata
+	claims    map[kafka.NodeID][]int32
+	owners    map[int32]*Metadata
+	partition int32 // see About
 }
 
 // Decide assigns the roles among the given sidecars, of which there must be at least one. The result does not depend on
@@ -94,6 +107,7 @@ type Roles struct {
 func Decide(sidecars []Sidecar) *Roles {
 	r := &Roles{
 		Cluster: &sidecars[0].Metadata, claims: make(map[kafka.NodeID][]int32), owners: make(map[int32]*Metadata),
+		partition: AllPartitions,
 	}
 	for i := range sidecars {
 		if m := &sidecars[i].Metadata; m.Fresher(r.Cluster) {
@@ -132,9 +146,7 @@ func (r *Roles) Owned(partition int32) bool { return r.owners[partition] != nil 
 
 // Rejected returns the partitions that the broker's sidecar claimed but does not own.
 func (r *Roles) Rejected(broker kafka.NodeID) []int32 {
-	return slices.DeleteFunc(slices.Clone(r.claims[broker]), func(partition int32) bool {
-		return r.Owned(partition) && r.owners[partition].Broker == broker
-	})
+	return slices.DeleteFunc(slices.Clone(r.claims[broker]), func(partition int32) bool { return r.owns(broker, partition) })
 }
 
 // Superseded reports whether the broker's sidecar claimed partitions and owns none of them. The groups that it reported
@@ -143,11 +155,27 @@ func (r *Roles) Superseded(broker kafka.NodeID) bool {
 	return len(r.claims[broker]) > 0 && len(r.Rejected(broker)) == len(r.claims[broker])
 }
 
+// About returns the roles for a response that describes only one partition's groups, or AllPartitions.
+func (r *Roles) About(partition int32) *Roles {
+	about := *r
+	about.partition = partition
+	return &about
+}
+
+// Concerns reports whether the response describes the groups in a partition.
+func (r *Roles) Concerns(partition int32) bool {
+	return r.partition == AllPartitions || r.partition == partition
+}
+
 // Needed reports whether a complete and current response depends on the broker's sidecar: it has the freshest metadata,
-// it owns a partition, or its broker leads one. While no leaders are known, every sidecar is needed.
+// or it owns or its broker leads a partition that the response concerns. While no leaders are known, every sidecar is
+// needed.
 func (r *Roles) Needed(broker kafka.NodeID) bool {
-	leaders := r.Cluster.Leaders
-	return broker == kafka.NoNode || broker == r.Cluster.Broker || len(leaders) == 0 ||
-		slices.ContainsFunc(leaders, func(l Leader) bool { return l.Broker == broker }) ||
-		len(r.Rejected(broker)) < len(r.claims[broker])
+	isOwner := slices.ContainsFunc(r.claims[broker], func(p int32) bool { return r.Concerns(p) && r.owns(broker, p) })
+	isFreshest := broker == kafka.NoNode || broker == r.Cluster.Broker
+	return isFreshest || isOwner || r.Cluster.MayLead(broker, r.partition)
+}
+
+func (r *Roles) owns(broker kafka.NodeID, partition int32) bool {
+	return r.Owned(partition) && r.owners[partition].Broker == broker
 }

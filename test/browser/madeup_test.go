@@ -80,14 +80,15 @@ func behindProxy(t testing.TB, c *webtest.Cluster, o web.Options) string {
 func TestTroubled(t *testing.T) {
 	events := web.NewEvents()
 	c := newCluster(t, pipeline.Options{NodeID: 1, Scope: pipeline.Local, OnChange: events.OnChange, OnRebalance: events.OnRebalance})
-	c.Metadata( // a sidecar is only missed if its broker is a coordinator; none of the groups is in partition 0
-		`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[2],"isr":[2],"leader":2}`,
+	c.Metadata( // a sidecar is only missed if its broker is a coordinator; only group c is in partition 0
+		`PartitionRecord {"topicId":"$9","partitionId":0,"replicas":[2,1],"isr":[2,1],"leader":2}`,
 		`PartitionRecord {"topicId":"$9","partitionId":1,"replicas":[1],"isr":[1],"leader":1}`,
 		`PartitionRecord {"topicId":"$9","partitionId":2,"replicas":[1],"isr":[1],"leader":1}`,
 	)
 	for _, group := range []string{hostile, "..", "__proto__"} {
 		c.Groups(groups.PartitionFor(group, 3), joins(group)...)
 	}
+	c.Groups(0, joins("c")...)
 	tokens := filepath.Join(t.TempDir(), "tokens")
 	require.NoError(t, os.WriteFile(tokens, []byte("a-token-of-the-tests\n"), 0o600))
 	away := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))

@@ -38,7 +38,7 @@ test("names stay text", async ({ page }) => {
 test("each view says whose groups it lacks", async ({ page }) => {
   for (const view of [
     "groups",
-    "group?id=..",
+    "group?id=c",
     "topics",
     "topic?name=orders",
     'whatif?plan=[{"kind":"deleteTopic","topic":"orders"}]',

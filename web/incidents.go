@@ -106,7 +106,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 	return out, nil
 }
 
-// parseIncidentFilter returns a function that applies the "since", "severity" and "after" parameters.
+// parseIncidentFilter returns a function that applies the "since", "severity", "ended" and "after" parameters.
 func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error) {
 	since, err := parseSince(q)
 	if err != nil {
@@ -122,7 +122,11 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "after: %v", errBadToken)
 	}
 	after := &api.Incident{Start: api.Time(start), ID: id}
+	onlyEnded := q.Get("ended") == "true"
 	return func(i *api.Incident) bool {
+		if onlyEnded && i.End == nil {
+			return false
+		}
 		// A reconstructed incident was last seen when it was reconstructed, which can be long after its end.
 		wasSeen := i.Ongoing || i.LastSeen >= api.Time(since) && !i.Reconstructed
 		wasOpen := wasSeen || i.End != nil && *i.End >= api.Time(since)

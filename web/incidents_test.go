@@ -144,3 +144,13 @@ func TestIncidentsInExplanation(t *testing.T) {
 		require.Equal(t, http.StatusNotFound, s.sidecars[1].get("/v1/explanation?group=other").StatusCode)
 	})
 }
+
+func TestEndedIncidents(t *testing.T) {
+	s := replicated(t)
+	s.observed(2, "open", "stuck", "critical", 30, 0, "")
+	s.observed(2, "ended", "stuck", "critical", 20, 10, incident.Recovered)
+	s.observed(3, "ended", "stuck", "critical", 20, 11, "") // an older copy
+	got := s.incidents(t, "ended=true").Incidents
+	require.Equal(t, []string{"ended20"}, incidentIDs(got))
+	require.True(t, got[0].HasEnded())
+}

@@ -186,6 +186,8 @@ func routes(s *schemas) []route {
 				stringParameter("group", "Include only this group."),
 				queryParameter("severity", openapi3.NewStringSchema().WithEnum("critical", "warning"),
 					"Include only incidents that reached this severity."),
+				queryParameter("ended", openapi3.NewBoolSchema(),
+					"Include only incidents that have an `end`. Sidecars of earlier releases also contribute their open incidents."),
 			),
 			failures: invalid,
 		},

@@ -50,7 +50,7 @@ func BenchmarkPeers(b *testing.B) {
 	command := func(args ...string) func() {
 		return func() {
 			if out, err := exec.Command(binary, append(args, "--server", c.url)...).CombinedOutput(); err != nil {
-				fmt.Printf("  %s: %v: %q\n", args[0], err, out[max(0, len(out)-200):])
+				fmt.Printf("  %s: %v: %q\n", args[0], err, out[max(0, len(out)-80):])
 			}
 		}
 	}
@@ -59,13 +59,15 @@ func BenchmarkPeers(b *testing.B) {
 	printHeading("one query")
 	c.measure("kraftside status", status)
 	c.measure("kraftside explain", explain)
-	for _, path := range []string{"status", "explanation?group=" + groupID(stuck), "summaries?limit=1000", "timeline"} {
+	for _, path := range []string{
+		"status", "status?local=true", "explanation?group=" + groupID(stuck), "summaries?limit=1000", "timeline",
+	} {
 		c.measure("/v1/"+path, func() { c.get(path) })
 	}
 	frozen := func(n int, name string, run func()) {
 		c.sidecars[n].frozen.Store(true)
 		defer c.sidecars[n].frozen.Store(false)
-		c.measure(name, run)
+		c.measure(name, run) // only the first run has to discover that the peer is frozen
 	}
 	frozen(80, "status, a peer without groups frozen", status)
 	frozen(30, "status, a coordinator frozen", status)

@@ -14,6 +14,7 @@ type Incidents struct {
 	Since    time.Time // only the incidents that were open at or after this time
 	Group    *string   // only this group's incidents; a group ID can be empty
 	Critical bool      // only the incidents that became critical
+	Ended    bool      // only the incidents that have ended; earlier releases also return open ones
 }
 
 // Incidents returns the selected incidents, newest first. They supplement another result, which reports any missing
@@ -28,6 +29,9 @@ func (c *Client) Incidents(ctx context.Context, which Incidents) ([]api.Incident
 	}
 	if which.Critical {
 		q.Set("severity", "critical")
+	}
+	if which.Ended {
+		q.Set("ended", "true")
 	}
 	lists, _, err := split(each(ctx, c, func(ctx context.Context, s *server) ([]api.Incident, error) {
 		l, err := pages(ctx, c, s, "/incidents", maps.Clone(q), nil, api.CompareIncidents)

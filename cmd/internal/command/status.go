@@ -85,6 +85,6 @@ With several targets, status prints one line per cluster, as soon as that cluste
 // endedIncidents returns the critical incidents that have ended since the given time, latest start first.
 func (a *openSource) endedIncidents(ctx context.Context, since time.Time) []api.Incident {
 	// The status must still be printed while a sidecar is too troubled to list its incidents.
-	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true})
+	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true, Ended: true})
 	return slices.DeleteFunc(all, func(i api.Incident) bool { return !i.HasEnded() || *i.End < api.Time(since.UnixMilli()) })
 }

@@ -83,7 +83,7 @@ func (q *inquiry) testMembersLost() outcome {
 	switch {
 	case len(q.Members) == 0:
 		return outcome{}
-	case before <= 0:
+	case before <= 0, len(q.Members) >= before && q.completeSince > q.now-q.lag.Age.Likely: // the backlog is older than the history
 		return cannotTell("The group's earlier size is not known.")
 	case len(q.Members) >= before:
 		return ruledOut("The group has as many members as before.")

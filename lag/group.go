@@ -159,7 +159,11 @@ func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64
 			merged, old = append(merged, old[0]), old[1:]
 		} else if l := t.log(v, c); l != nil {
 			merged = append(merged, newReadState(l, c.mark))
-			merged[len(merged)-1].loss = g.takeVanished(l)
+			r := &merged[len(merged)-1]
+			r.loss = g.takeVanished(l)
+			if isDated := c.share == nil && g.polledAt == 0; t.QuickRates && isDated && g.at-c.at <= tolerance {
+				r.older, r.newer = c.mark, c.mark
+			}
 		} else {
 			continue
 		}

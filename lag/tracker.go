@@ -34,6 +34,9 @@ type Options struct {
 	// Patience is how long a round waits for partition leaders. A later response is used in a later round. With 0, a round waits
 	// for all responses.
 	Patience time.Duration
+	// QuickRates measures the first consumption rate from the last commit before the Tracker started, instead of waiting for two
+	// new commits.
+	QuickRates bool
 	// Only, if not empty, is the ID of the only group to track.
 	Only string
 	// Now defaults to time.Now.

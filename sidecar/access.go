@@ -104,6 +104,9 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 		case err != nil:
 			s.log.Debug("cannot check the access level", "error", err) // the sources report the outage
 		case old == nil:
+			if s.looking {
+				_ = s.setClusterID(report.ClusterID) // without a store, there is no other ID
+			}
 			s.sources.Store(chooseSources(s.config, report))
 			s.logAccess()
 			close(s.sourcesChosen)

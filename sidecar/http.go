@@ -34,6 +34,7 @@ func (s *Sidecar) newServer() (*server, error) {
 		ClusterID:      s.ClusterID,
 		MetadataSource: func() string { return *s.source.Load() },
 		GroupsSource:   string(s.config.Offsets.Source),
+		OnGroupQuery:   s.loadFirst,
 		AccessLevel:    s.access,
 		BrokerApplied:  s.brokerApplied,
 		Health:         &s.health,

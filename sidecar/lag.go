@@ -39,7 +39,7 @@ func (s *Sidecar) openLag() {
 	o := lag.Options{Pipeline: s.pipeline, Source: s.queryWithTransactions, Guard: s.guard, OnLoss: func(group string, messages int64) {
 		s.log.Warn("messages were deleted before the group committed them", "group", group, "messages", messages)
 	}}
-	o.Patience = brokerPatience
+	o.Patience, o.QuickRates = brokerPatience, s.looking
 	o.ReadsBatches = s.ends.disk != nil || s.config.Lag.FetchBatchHeaders
 	if s.clients.shares != nil {
 		o.ShareOffsets = s.ends.shares.Offsets

@@ -113,6 +113,15 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 	})
 }
 
+// loadFirst gives a group's partition of __consumer_offsets the whole read rate, if it is still loading.
+func (s *Sidecar) loadFirst(group string) {
+	v := s.View()
+	number, isKnown := v.PartitionOf(group)
+	if p, isStarted := v.Partition(number); isKnown && isStarted && p.Loading {
+		s.loadOrder.Prefer(number)
+	}
+}
+
 // gatedSink calls await before it starts a partition.
 type gatedSink struct {
 	offsetslog.Sink
@@ -144,6 +153,7 @@ func (s *Sidecar) groupsSource() interface {
 		return grouppoll.New(grouppoll.Config{
 			Client: s.clients.brokers, ClusterID: s.ClusterID(), Interval: s.config.Poll.Interval,
 			Image: func() *image.MetadataImage { return s.View().Image }, ReadShard: s.pipeline.ReadShard, Order: s.loadOrder,
+			Metadata: s.connectedBroker(),
 		})
 	}
 	if s.config.Offsets.Source == config.OffsetsDir {
@@ -159,6 +169,7 @@ func (s *Sidecar) groupsSource() interface {
 		Client:          s.clients.brokers,
 		ClusterID:       s.ClusterID(),
 		Order:           s.loadOrder,
+		Metadata:        s.connectedBroker(),
 		Follow:          s.follow(),
 		BytesPerSecond:  bytesPerSecond(s.config.Groups.MaxBytesPerSecond),
 		DeleteRetention: s.deleteRetention,

@@ -50,3 +50,13 @@ func replicasOf(r *http.Request) []kafka.NodeID {
 	}
 	return slices.Clone(p.Replicas)
 }
+
+// announcing passes the requested group to Options.OnGroupQuery before it calls next.
+func (s *Server) announcing(next func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if s.o.OnGroupQuery != nil {
+			s.o.OnGroupQuery(r.PathValue("group"))
+		}
+		return next(w, r)
+	}
+}

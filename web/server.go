@@ -67,6 +67,8 @@ type Options struct {
 	Ends lag.Source
 	// Backfill is pipeline.Pipeline.ServeBackfill. It may be nil.
 	Backfill func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error)
+	// OnGroupQuery is called with the ID of each group that is requested by name. It may be nil.
+	OnGroupQuery func(id string)
 	// AlertClaims returns a JSON array that tells peers which alerts this sidecar may send. It may be nil.
 	AlertClaims func() []byte
 	// Tallies is pipeline.Pipeline.Tallies. If it is nil, timelines omit the rebalances that are retained only as
@@ -167,8 +169,8 @@ func (s *Server) handlers() map[string]http.Handler {
 	}
 	v1("/v1/status", s.status)
 	v1("/v1/groups", s.groups)
-	all["/v1/groups/{group}"] = groupHandler(inV1(withBrokerLog(s.group)))
-	all["/v1/groups/{group}/rebalances"] = groupHandler(inV1(withBrokerLog(s.rebalances)))
+	all["/v1/groups/{group}"] = groupHandler(inV1(withBrokerLog(s.announcing(s.group))))
+	all["/v1/groups/{group}/rebalances"] = groupHandler(inV1(withBrokerLog(s.announcing(s.rebalances))))
 	v1("/v1/explanation", s.explanation)
 	v1("/v1/lag", s.lagHistory)
 	v1("/v1/report", serialized(s.report))

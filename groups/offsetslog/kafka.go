@@ -22,6 +22,8 @@ type KafkaConfig struct {
 	// Client is a client for the cluster's brokers, and may be shared. It must use kgo.RequestRetries(0), because the
 	// source controls retries.
 	Client *kgo.Client
+	// Metadata receives the Metadata requests. If it is nil, Client sends each to another broker.
+	Metadata kmsg.Requestor
 	// ClusterID is the expected cluster ID. If empty, any cluster is accepted.
 	ClusterID string
 	// Follow selects the partitions to follow, given their replicas. It is called on Run's goroutine. If nil, all
@@ -107,6 +109,9 @@ type broker struct {
 
 // NewKafka returns a Kafka source. It sends no requests until Run is called.
 func NewKafka(c KafkaConfig) *Kafka {
+	if c.Metadata == nil {
+		c.Metadata = c.Client
+	}
 	if c.Jitter == nil {
 		c.Jitter = rand.Float64
 	}

@@ -63,7 +63,7 @@ func (k *Kafka) sendMetadata(ctx context.Context, now time.Time) time.Time {
 	req.Topics = append(req.Topics, topic)
 	req.AllowAutoTopicCreation = false
 	k.goRequest(ctx, responseTimeout, func(ctx context.Context) func() error {
-		resp, err := req.RequestWith(ctx, k.config.Client)
+		resp, err := req.RequestWith(ctx, k.config.Metadata)
 		return func() error {
 			m.pending = false
 			return k.handleMetadata(resp, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/loadorder"
 )
 
 // These are the request limits for one broker in any 5 s period, and for three brokers together in two minutes. In
@@ -144,4 +145,49 @@ func TestKafkaLoadIsRateLimited(t *testing.T) {
 		require.Zero(t, p.Remaining(time.Now()))
 		require.Zero(t, p.Lag())
 	})
+}
+
+func TestKafkaLoadsThePreferredPartitionFirst(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.createTopic(3)
+		for i := range int32(300) { // 10 s worth for each partition
+			w.produce(i%3, "key="+strings.Repeat("v", 100<<10))
+		}
+		sink, order := newRecorder(), loadorder.New(nil)
+		sink.quiet = true
+		r := w.start(sink, func(c *KafkaConfig) { c.BytesPerSecond, c.Order = 1<<20, order })
+		r.after(time.Second)
+		order.Prefer(2)
+		r.after(13 * time.Second)
+		require.Equal(t, []bool{true, true, false}, sink.loading(3))
+		r.after(20 * time.Second)
+		require.Equal(t, []bool{false, false, false}, sink.loading(3))
+	})
+}
+
+func TestDirLoadsThePreferredPartitionFirst(t *testing.T) {
+	onDisk(t, func(t *testing.T, d *disk) {
+		for id := range int32(3) {
+			log := d.create(id, 9)
+			for range 100 {
+				log.Append(1, strings.Repeat("v", 100<<10))
+			}
+			d.commit(id, log.End())
+		}
+		order := loadorder.New(nil)
+		order.Prefer(2)
+		d.sink.quiet = true
+		d.start(func(c *DirConfig) { c.BytesPerSecond, c.Order = 1<<20, order })
+		d.after(14 * time.Second)
+		require.Equal(t, []bool{true, true, false}, d.sink.loading(3))
+		d.after(20 * time.Second)
+		require.Equal(t, []bool{false, false, false}, d.sink.loading(3))
+	})
+}
+
+func (r *recorder) loading(partitions int32) (all []bool) {
+	for id := range partitions {
+		all = append(all, r.progress(id).Loading)
+	}
+	return all
 }

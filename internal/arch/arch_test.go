@@ -111,7 +111,7 @@ var layers = map[string]layer{
 	"groups/assignor": {
 		why:     "reimplements Kafka's assignors to predict which partitions a rebalance moves",
 		imports: []string{"groups"}, pure: true},
-	"internal/loadorder": {why: "says which partitions of __consumer_offsets to load first", imports: []string{"groups"}},
+	"internal/loadorder": {why: "says which partitions of __consumer_offsets to load first"},
 	"groups/offsetslog": {
 		why:     "reads partitions of __consumer_offsets, at a limited rate",
 		imports: []string{"internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},

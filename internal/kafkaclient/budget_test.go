@@ -14,6 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+
+	"github.com/kraftside/kraftside/internal/inflight"
 )
 
 // countedConn decrements a count of open connections when it is closed.
@@ -92,4 +96,47 @@ func TestBudgetFindsResponseEnds(t *testing.T) {
 		require.Equal(t, 2, c.responsesIn(stream[:split])+c.responsesIn(stream[split:len(stream)-1]))
 		require.Equal(t, 1, c.responsesIn(stream[len(stream)-1:]))
 	}
+}
+
+// slowLogin is a SASL mechanism that takes its time, as when it has to obtain a token.
+type slowLogin struct{ sasl.Mechanism }
+
+func (m slowLogin) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
+	<-time.After(3 * time.Second)
+	return m.Mechanism.Authenticate(ctx, host)
+}
+
+// However long requests wait for their turn, none times out, and no connection is closed while it authenticates.
+func TestBudgetFailsNoRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network kfake.VirtualNetwork
+		ports := make([]int, 30)
+		for i := range ports {
+			ports[i] = 9000 + i
+		}
+		cluster := kfake.MustCluster(kfake.Ports(ports...), kfake.ListenFn(network.Listen), kfake.EnableSASL(),
+			kfake.Superuser("PLAIN", "user", "secret"))
+		defer cluster.Close()
+		budget := NewBudget(1, 16)
+		var dials atomic.Int32
+		client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()[0]), kgo.RequestRetries(0), kgo.DisableClientMetrics(),
+			kgo.SASL(slowLogin{plain.Auth{User: "user", Pass: "secret"}.AsMechanism()}),
+			kgo.Dialer(budget.Limit(func(ctx context.Context, protocol, address string) (net.Conn, error) {
+				dials.Add(1)
+				return network.DialContext(ctx, protocol, address)
+			})))
+		require.NoError(t, err)
+		defer client.Close()
+		var all sync.WaitGroup
+		for id := range ports {
+			all.Go(func() {
+				ctx, cancel := inflight.WithTimeout(budget.Delays.Excuse(t.Context()), 10*time.Second)
+				defer cancel()
+				_, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client.Broker(id))
+				assert.NoError(t, err)
+			})
+		}
+		all.Wait()
+		require.EqualValues(t, 1+len(ports), dials.Load())
+	})
 }

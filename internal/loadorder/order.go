@@ -1,27 +1,24 @@
 // Package loadorder tells the sources of group state which partitions of __consumer_offsets a user is waiting for.
 package loadorder
 
-import (
-	"sync/atomic"
-
-	"github.com/kraftside/kraftside/groups"
-)
+import "sync/atomic"
 
 // Order is safe for concurrent use. A nil Order treats all partitions alike.
 type Order struct {
-	only    string
+	only    func(count int32) int32
 	widened chan struct{}
 	first   atomic.Int32 // a partition, or -1
 }
 
-// New returns an Order. If only is not empty, it defers every partition but that group's until Widen is called.
-func New(only string) *Order {
+// New returns an Order. Unless only is nil, it defers all partitions until Widen is called, except the one that only returns for
+// the partition count.
+func New(only func(count int32) int32) *Order {
 	o := &Order{only: only, widened: make(chan struct{})}
 	o.first.Store(-1)
 	return o
 }
 
-// Widen ends the restriction to one group. It must be called at most once.
+// Widen ends the restriction to one partition. It must be called at most once.
 func (o *Order) Widen() { close(o.widened) }
 
 // Widened returns a channel that Widen closes.
@@ -37,8 +34,8 @@ func (o *Order) Only(count int32) (partition int32, isRestricted bool) {
 	select {
 	case <-o.Widened():
 	default:
-		if o != nil && o.only != "" && count > 0 {
-			return groups.PartitionFor(o.only, count), true
+		if o != nil && o.only != nil && count > 0 {
+			return o.only(count), true
 		}
 	}
 	return -1, false

@@ -29,8 +29,8 @@ func (c *counting) Ends(ctx context.Context, list []lag.Partition) (map[lag.Part
 }
 
 func (c *counting) look(context.Context, []lag.Lookup) ([]lag.Found, int) {
-	c.cost += maxSteps
-	return nil, maxSteps
+	c.cost += maxRequests
+	return nil, maxRequests
 }
 
 // Requests to the broker stay within the rate limits, no matter how often peers query or what they query for.
@@ -45,7 +45,7 @@ func TestRates(t *testing.T) {
 			<-time.After(100 * time.Millisecond)
 		}
 		require.Equal(t, 50, reader.ends)
-		require.InDelta(t, lookupBurst+90*lookupRate, reader.cost, maxSteps)
+		require.InDelta(t, lookupBurst+90*lookupRate, reader.cost, maxRequests)
 		require.Less(t, len(leader.wanted), 700, "partitions that are no longer requested are not read")
 	})
 }
@@ -95,5 +95,19 @@ func TestLookupAtDistantBroker(t *testing.T) {
 		require.NoError(t, err)
 		written := now - 13*60_000
 		require.Equal(t, []lag.Found{{Partition: orders, Offset: 3600 - 13*60, Earliest: written, Latest: written}}, a.Found)
+	})
+}
+
+func TestInterruptedSearchResumes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now().UnixMilli()
+		broker, found := NewBroker(1, distant{now - 3600_000}), []lag.Found{{Unfinished: true}}
+		for attempts := 0; found[0].Unfinished; attempts++ {
+			require.Less(t, attempts, 10)
+			ctx, cancel := context.WithTimeout(t.Context(), 600*time.Millisecond) // two steps
+			found, _ = broker.look(ctx, []lag.Lookup{{Partition: lag.Partition{Topic: "orders"}, Offset: 100, End: 3600, Guess: now}})
+			cancel()
+		}
+		require.Equal(t, now-3500_000, found[0].Earliest)
 	})
 }

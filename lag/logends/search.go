@@ -18,10 +18,10 @@ const (
 	firstStep   = 500 // milliseconds
 	exactTo     = 250
 	maxRequests = 75
-	// A step sends wideStep requests together if each takes longer than distant, which halves the number of steps.
-	wideStep  = 3
-	distant   = 100 * time.Millisecond
-	unbounded = math.MaxInt64
+	// A step sends wideStep requests together if each takes longer than longRoundTrip, which halves the number of steps.
+	wideStep      = 3
+	longRoundTrip = 100 * time.Millisecond
+	unbounded     = math.MaxInt64
 )
 
 // search holds the state of a search for one message's timestamp. The from and until fields bound the timestamp.
@@ -99,7 +99,7 @@ func (b *Broker) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Fo
 			break
 		}
 		// A broker handles a connection's requests in order, so more of them only help if the network is what is slow.
-		if took := time.Since(began); cost == 1 && took > distant {
+		if took := time.Since(began); cost == 1 && took > longRoundTrip {
 			first, width = took, wideStep
 		} else if took > 2*first {
 			width = 1

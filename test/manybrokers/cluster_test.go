@@ -3,6 +3,8 @@ package manybrokers
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -39,7 +41,17 @@ type cluster struct {
 	stalled string // a group that has stopped committing
 }
 
-func name(i int) string { return fmt.Sprint("app-", i) }
+// names holds a group ID for each partition of __consumer_offsets. Kafka gives all groups of a partition the same coordinator,
+// which the mock brokers do not, so no two groups may share one.
+var names = sync.OnceValue(func() (all [groupCount]string) {
+	for n := 0; slices.Contains(all[:], ""); n++ {
+		id := fmt.Sprint("app-", n)
+		all[groups.PartitionFor(id, offsetsPartitions)] = id
+	}
+	return all
+})
+
+func name(i int) string { return names()[i] }
 
 func newCluster(t *testing.T, brokers int, level string, latency time.Duration) *cluster {
 	n := &network{VirtualNetwork: new(kfake.VirtualNetwork), latency: latency, traffic: make(map[string]*traffic)}

@@ -40,7 +40,7 @@ func send[R kmsg.Response](ctx context.Context, to kmsg.Requestor, req kmsg.Requ
 func (s *Source) findBrokers(ctx context.Context) (ids []kafka.NodeID, err error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics, req.AllowAutoTopicCreation = []kmsg.MetadataRequestTopic{}, false
-	resp, err := send[*kmsg.MetadataResponse](ctx, s.config.Client, req)
+	resp, err := send[*kmsg.MetadataResponse](ctx, s.config.Metadata, req)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("list brokers: %w", err)

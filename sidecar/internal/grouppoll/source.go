@@ -26,6 +26,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
@@ -44,6 +45,8 @@ type Config struct {
 	// Client is a client for the cluster's brokers, and may be shared. It must use kgo.RequestRetries(0), because the
 	// next poll is the retry.
 	Client *kgo.Client
+	// Metadata receives the Metadata requests. If it is nil, Client sends each to another broker.
+	Metadata kmsg.Requestor
 	// ClusterID is the expected cluster ID. If empty, any cluster is accepted.
 	ClusterID string
 	// Interval is the time between the starts of two polls. A broker that takes longer skips a poll.
@@ -118,6 +121,9 @@ const defaultPartitions = 50
 
 // New returns a Source. It sends no requests until Run is called.
 func New(c Config) *Source {
+	if c.Metadata == nil {
+		c.Metadata = c.Client
+	}
 	return &Source{
 		config: c, now: time.Now, known: make(map[string]*group), patience: c.Interval, latest: make(map[kafka.NodeID]*brokerPoll),
 	}

@@ -1,0 +1,173 @@
+package sidecar
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/groups"
+	libraries "github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+const (
+	// lookLagInterval is the time between two samples of the log end offsets, which the lag tracker can just tell apart.
+	lookLagInterval = 300 * time.Millisecond
+	// commitInterval is how long undecided groups are watched for their next commit. Most clients commit every 5 s.
+	commitInterval = 5500 * time.Millisecond
+	// othersLoading and othersLag limit how long a query about an unhealthy group reads the other groups, and measures their lag.
+	othersLoading = 2 * time.Second
+	othersLag     = 1500 * time.Millisecond
+)
+
+// measurement fetches, for Look, what neither log has: consumer lag, classic rebalances in progress, and the state of the quorum.
+type measurement struct {
+	*Sidecar
+	progress func(string)
+	polls    *coordinatorPolls
+
+	sampled, polled time.Time // when leaders and coordinators were last queried
+	widened         time.Time // when the other groups were requested, or zero
+}
+
+func (m *measurement) run(ctx context.Context) {
+	began, committed := time.Now(), m.committed()
+	m.polls.requests.Start(kafka.NoNode, func() func() {
+		voters := m.lookAtVoters(ctx)
+		return func() { m.pipeline.SetReplication(voters) }
+	})
+	m.pollCoordinators(ctx)
+	m.track(m.config.Focus)
+	// The second sample shows write rates and clock skew, and proves that a commit is ahead of its log.
+	for range 2 {
+		m.sample(ctx, maxStall)
+		m.widenIfNeeded()
+	}
+	m.polls.requests.Finish()
+	awaitCondition(ctx, maxStall, func() bool { return len(m.config.Connect.StatusTopics) == 0 || m.statusRead.Load() })
+
+	if m.widenIfNeeded(); !m.widened.IsZero() {
+		awaitCondition(ctx, othersLoading-time.Since(m.widened), func() bool { return !m.isLoading(m.View()) })
+		m.track("")
+		m.sample(ctx, othersLag)
+	}
+	m.watch(ctx, began.Add(commitInterval))
+	if m.View().Assignment.Polled && m.committed() > committed { // polls do not date the earlier commit, so a rate takes one more
+		m.watch(ctx, began.Add(2*commitInterval))
+	}
+}
+
+// committed returns the sum of the committed offsets of the group that the query is about.
+func (m *measurement) committed() (sum int64) {
+	for _, o := range m.pipeline.Offsets(m.config.Focus) {
+		sum += o.Offset
+	}
+	return sum
+}
+
+// watch keeps sampling until no group is undecided, or until the deadline.
+func (m *measurement) watch(ctx context.Context, deadline time.Time) {
+	for ctx.Err() == nil && time.Now().Before(deadline) && m.anyGroup(m.isUndecided) {
+		m.progress("watching for commits")
+		if time.Since(m.polled) >= rebalancingInterval {
+			m.pollCoordinators(ctx)
+		}
+		m.sample(ctx, lookLagInterval)
+	}
+}
+
+func (m *measurement) pollCoordinators(ctx context.Context) {
+	m.polled = time.Now()
+	m.polls.start(ctx, m.Sidecar)
+	if m.lag != nil && m.anyGroup(func(_ *findings.Checker, g *pipeline.Group) bool { return g.Type == groups.Share }) {
+		m.readShareOffsets(ctx)
+	}
+}
+
+// track starts to track the lag of one group, or of all groups if only is empty.
+func (m *measurement) track(only string) {
+	if m.lag != nil {
+		m.lag.Only = only
+		m.lag.Discover()
+	}
+}
+
+// sample fetches the log end offsets and the ages of waiting messages, for at most patience.
+func (m *measurement) sample(ctx context.Context, patience time.Duration) {
+	err := pause.For(ctx, lookLagInterval-min(time.Since(m.sampled), time.Since(m.lag.OldestEnd())))
+	if m.sampled = time.Now(); err == nil && m.lag != nil {
+		m.lag.Patience = patience
+		m.lag.Round(ctx)
+		m.lag.Patience = brokerPatience
+	}
+}
+
+// anyGroup reports whether test holds for any group that the query is about.
+func (m *measurement) anyGroup(test func(*findings.Checker, *pipeline.Group) bool) bool {
+	v := m.View()
+	checker := m.checker(v, time.Now()).WithoutCauses()
+	for g := range v.GroupsFrom(m.config.Focus) {
+		if m.config.Focus != "" && g.ID != m.config.Focus {
+			break
+		}
+		if test(checker, g) {
+			return true
+		}
+	}
+	return false
+}
+
+// widenIfNeeded requests the other groups if a query about one group depends on them: to find the cause of a problem, to find the
+// workers of a connector, or to suggest a similar name.
+func (m *measurement) widenIfNeeded() {
+	standsAlone := func(c *findings.Checker, g *pipeline.Group) bool {
+		return !hasProblem(c, g) && !m.isUndecided(c, g) && !strings.HasPrefix(g.ID, libraries.SinkGroupPrefix)
+	}
+	if m.config.Focus != "" && m.widened.IsZero() && !m.anyGroup(standsAlone) {
+		m.widened = time.Now()
+		m.loadOrder.Widen()
+		m.progress("comparing with other groups")
+	}
+}
+
+func hasProblem(c *findings.Checker, g *pipeline.Group) bool {
+	return slices.ContainsFunc(c.Check(g).Findings, func(f findings.Finding) bool { return f.Severity != findings.Info })
+}
+
+// isUndecided reports whether a few more seconds may change a group's diagnosis: its rebalance may end, new messages may prove that
+// its backlog is more than transaction markers, or its next commits may show whether it is catching up.
+func (m *measurement) isUndecided(c *findings.Checker, g *pipeline.Group) bool {
+	l := m.lag.Group(g.ID)
+	if l == nil || l.Dormant {
+		return g.Rebalancing != nil
+	}
+	hasOpenPartition := slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool {
+		isUnrated, isInDoubt := p.State == lag.Behind && p.ReadRate == 0, p.State == lag.Unknown && p.Messages > 0
+		// A commit that is newer than the sample may well be beyond it.
+		mayBeAhead := p.End >= 0 && p.Committed > p.End && p.CommittedAt < m.sampled.UnixMilli()
+		isOpen := isUnrated || isInDoubt || mayBeAhead && p.Ahead == 0
+		return isOpen && p.Note != lag.Unsubscribed
+	})
+	isSuspect := g.Rebalancing != nil || l.State == lag.Stalled
+	return hasOpenPartition || isSuspect && !hasProblem(c, g)
+}
+
+// lookAtVoters returns the state of the quorum's voters, which pollVoters first queries only after several seconds. It
+// returns nil if the state is unknown.
+func (s *Sidecar) lookAtVoters(ctx context.Context) []metadatalog.Replication {
+	ctx, cancel := inflight.WithTimeout(ctx, votersTimeout)
+	defer cancel()
+	via := kafka.NoNode
+	if chosen := s.sources.Load(); chosen != nil {
+		via = chosen.report.Broker
+	}
+	voters, _ := metadatalog.DescribeReplication(ctx, s.clients.queries.Broker(int(runningBroker(s.View(), via))))
+	return voters
+}

@@ -27,6 +27,8 @@ HELM_DOCS   ?= $(GO) run github.com/norwoodj/helm-docs/cmd/helm-docs@v1.14.2
 TAGS ?= grpcnotrace
 # The sidecar binary also omits the Kubernetes client.
 BESIDE_TAGS ?= $(TAGS),beside
+# `kraftside run` executes the kraftside-run in its directory, which needs less memory. Build both in one command.
+BINARIES = ./cmd/kraftside ./cmd/kraftside-run
 
 # The project has no C code. Disabling cgo also avoids compiling the C code of dependencies.
 export CGO_ENABLED ?= 0
@@ -66,10 +68,10 @@ comma := ,
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: ## compile all packages, the full binary (bin/kraftside) and the sidecar binary (bin/beside/kraftside)
+build: ## compile all packages, the full binary (bin/kraftside) and the sidecar binary (bin/beside/kraftside), each with kraftside-run
 	$(GO) build -tags $(TAGS) ./...
-	$(GO) build -tags $(TAGS) -o bin/kraftside ./cmd/kraftside
-	$(GO) build -tags $(BESIDE_TAGS) -o bin/beside/kraftside ./cmd/kraftside
+	$(GO) build -tags $(TAGS) -o bin/ $(BINARIES)
+	$(GO) build -tags $(BESIDE_TAGS) -o bin/beside/ $(BINARIES)
 
 test: $(UNIT) chart ## run the tests that only need Go: unit and property tests, the simulation, recorded scenarios, compatibility checks and the chart
 
@@ -267,7 +269,7 @@ dist: export ARCH = $(or $(GOARCH),$(shell $(GO) env GOHOSTARCH))
 dist: export TREE = $(DIST_DIR)/tree-$(ARCH)
 dist: ## build a Debian package and a tarball in DIST_DIR (GOARCH=arm64 to cross-compile)
 	rm -rf $(TREE)
-	GOOS=linux GOARCH=$(ARCH) $(GO) build -trimpath -ldflags "-s -w" -tags $(BESIDE_TAGS) -o $(TREE)/bin/kraftside ./cmd/kraftside
+	GOOS=linux GOARCH=$(ARCH) $(GO) build -trimpath -ldflags "-s -w" -tags $(BESIDE_TAGS) -o $(TREE)/bin/ $(BINARIES)
 	install -D -m 0644 dist/systemd/kraftside.service $(TREE)/lib/systemd/system/kraftside.service
 	install -D -m 0644 dist/package/kraftside.yaml $(TREE)/share/kraftside/kraftside.yaml
 	tar -C $(TREE) --sort=name --mtime=@$(SOURCE_DATE_EPOCH) --owner=0 --group=0 --numeric-owner -czf $(DIST_DIR)/kraftside-$(VERSION)-linux-$(ARCH).tar.gz bin lib share

@@ -44,21 +44,22 @@ type sources struct {
 	keepPaths bool
 }
 
-// program is a compiled binary and its embedded build information.
+// program holds the compiled binaries, and kraftside's embedded build information.
 type program struct {
 	platform v1.Platform
-	content  []byte
+	content  []byte // kraftside
+	runner   []byte // kraftside-run
 	info     *debug.BuildInfo
 }
 
-// compile builds the binary into the named file, and reads it back. It reports progress on standard error.
-func (s sources) compile(ctx context.Context, p v1.Platform, name string) (*program, error) {
-	name, err := filepath.Abs(name)
+// compile builds the binaries into dir, and reads them back. It reports progress on standard error.
+func (s sources) compile(ctx context.Context, p v1.Platform, dir string) (*program, error) {
+	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
 	}
 	build := exec.CommandContext(ctx, "go", "build", fmt.Sprint("-trimpath=", !s.keepPaths), "-buildvcs=auto",
-		"-tags", s.tags, "-ldflags", "-s -w -buildid=", "-o", name, "./cmd/kraftside")
+		"-tags", s.tags, "-ldflags", "-s -w -buildid=", "-o", dir+"/", "./cmd/kraftside", "./cmd/kraftside-run")
 	build.Dir = s.dir
 	build.Env = append(append(os.Environ(), buildEnv...), "GOOS="+p.OS, "GOARCH="+p.Architecture)
 	build.Stderr = os.Stderr
@@ -66,12 +67,17 @@ func (s sources) compile(ctx context.Context, p v1.Platform, name string) (*prog
 	if err := build.Run(); err != nil {
 		return nil, fmt.Errorf("compile %s for %s: %w", s.dir, p, err)
 	}
+	name := filepath.Join(dir, programPath)
 	info, err := buildinfo.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
 	content, err := os.ReadFile(name)
-	return &program{p, content, info}, err
+	if err != nil {
+		return nil, err
+	}
+	runner, err := os.ReadFile(filepath.Join(dir, runnerPath))
+	return &program{p, content, runner, info}, err
 }
 
 // reportProgress prints what is being done, now and every 15 s, until the returned function is called.

@@ -21,6 +21,7 @@ const (
 	userID      = 65532
 	userAndID   = "65532:65532"
 	programPath = "/kraftside"
+	runnerPath  = "/kraftside-run"
 	statePath   = "/var/lib/kraftside"
 	rootsPath   = "/etc/ssl/certs/ca-certificates.crt" // the first path that Go checks
 	httpPort    = "9464/tcp"
@@ -59,8 +60,9 @@ func newVariant(p *program) (v variant, err error) {
 	if err != nil {
 		return v, err
 	}
+	binaries := []file{{path: programPath, mode: 0o755, content: p.content}, {path: runnerPath, mode: 0o755, content: p.runner}}
 	// Files that rarely change get their own layer, which a node that ran an older image already has.
-	for _, files := range [][]file{baseFiles(), {{path: programPath, mode: 0o755, content: p.content}}} {
+	for _, files := range [][]file{baseFiles(), binaries} {
 		l, err := layer(files, p.time())
 		if err != nil {
 			return v, err
@@ -95,7 +97,7 @@ type file struct {
 	content []byte
 }
 
-// baseFiles returns every file in the image except the binary.
+// baseFiles returns every file in the image except the binaries.
 func baseFiles() []file {
 	return []file{
 		{path: "/etc", mode: 0o755, dir: true},

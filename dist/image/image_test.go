@@ -75,6 +75,8 @@ func TestImage(t *testing.T) {
 			files := filesOf(t, image)
 			checkFiles(t, files)
 			checkProgram(t, files[programPath].content, p, revision)
+			require.EqualValues(t, 0o755, files[runnerPath].mode)
+			checkStatic(t, files[runnerPath].content, p)
 			bill := bills[d.Digest.String()]
 			require.NotEmpty(t, bill, "the index has no SBOM for %s", p)
 			beside, err := os.ReadFile(out + "-linux-" + p.Architecture + ".spdx.json")
@@ -232,8 +234,7 @@ func checkFiles(t *testing.T, files map[string]file) {
 	require.NotZero(t, n, "the image has no trusted CAs")
 }
 
-// checkProgram inspects the binary's ELF headers, and runs it if it was built for this platform.
-func checkProgram(t *testing.T, content []byte, p v1.Platform, revision string) {
+func checkStatic(t *testing.T, content []byte, p v1.Platform) {
 	f, err := elf.NewFile(bytes.NewReader(content))
 	require.NoError(t, err)
 	require.Equal(t, map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}[p.Architecture], f.Machine)
@@ -243,6 +244,11 @@ func checkProgram(t *testing.T, content []byte, p v1.Platform, revision string) 
 	for _, part := range f.Progs {
 		require.NotEqual(t, elf.PT_INTERP, part.Type, "the binary needs a dynamic loader, which the image does not contain")
 	}
+}
+
+// checkProgram inspects the binary's ELF headers, and runs it if it was built for this platform.
+func checkProgram(t *testing.T, content []byte, p v1.Platform, revision string) {
+	checkStatic(t, content, p)
 	if p.OS != runtime.GOOS || p.Architecture != runtime.GOARCH {
 		return
 	}
@@ -326,7 +332,7 @@ func TestDockerfile(t *testing.T) {
 		"USER " + userAndID, `ENTRYPOINT ["` + programPath + `"]`, "EXPOSE " + strings.TrimSuffix(httpPort, "/tcp"),
 		"COPY --from=build /kraftside " + programPath, "COPY --from=build /etc/ssl/certs/ca-certificates.crt " + rootsPath,
 		"COPY --from=build --chown=" + userAndID + " --chmod=750 /state " + statePath,
-		"COPY --from=build --chmod=1777 /empty /tmp",
+		"COPY --from=build --chmod=1777 /empty /tmp", "COPY --from=build /kraftside-run " + runnerPath,
 	} {
 		require.Contains(t, "\n"+last, "\n"+line+"\n")
 	}

@@ -2,7 +2,7 @@
 // an OCI image layout with one multi-platform index. It is a separate module, so that kraftside does not depend on the
 // image libraries.
 //
-// The image contains only the binary, public CA certificates and a directory for the store. The build is reproducible:
+// The image contains only the binaries, public CA certificates and a directory for the store. The build is reproducible:
 // the same sources and Go release yield the same digest in any directory. The index includes a software bill of
 // materials (SBOM) for each platform (see attestation), which is also written to a file next to the layout.
 package main

@@ -23,7 +23,8 @@ import (
 const unknown = "NOASSERTION"
 
 // bill returns the binary's SBOM, based on its embedded build information: the linked modules with their versions and
-// hashes, and the Go release. Test-only dependencies in go.mod are not included.
+// hashes, and the Go release. Test-only dependencies in go.mod are not included. kraftside-run links a subset of these
+// modules.
 func bill(p *program) ([]byte, error) {
 	d := &spdx.Document{
 		SPDXVersion: spdx.Version, DataLicense: spdx.DataLicense, SPDXIdentifier: "DOCUMENT",

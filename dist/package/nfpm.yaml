@@ -15,6 +15,7 @@ section: admin
 priority: optional
 contents:
   - {src: "${TREE}/bin/kraftside", dst: /usr/bin/kraftside, expand: true, file_info: {mode: 0755}}
+  - {src: "${TREE}/bin/kraftside-run", dst: /usr/bin/kraftside-run, expand: true, file_info: {mode: 0755}}
   - {src: dist/systemd/kraftside.service, dst: /usr/lib/systemd/system/kraftside.service, file_info: {mode: 0644}}
   - {src: dist/package/kraftside.yaml, dst: /usr/share/kraftside/kraftside.yaml, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/kraftside/copyright, file_info: {mode: 0644}}

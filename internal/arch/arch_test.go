@@ -235,6 +235,12 @@ var layers = map[string]layer{
 	"cmd/internal/kubernetes": {
 		why:     "inspects and modifies broker pods and their sidecars, using the user's kubeconfig",
 		imports: []string{"internal/pause", "internal/supervisor", "cmd/internal/cli", "internal/display"}},
+	"cmd/internal/runner": {
+		why:     "the run command, which both binaries share",
+		imports: []string{"cmd/internal/cli", "internal/config", "internal/display", "internal/supervisor", "sidecar"}},
+	"cmd/kraftside-run": {
+		why:     "the run command alone, which needs less memory",
+		imports: []string{"cmd/internal/cli", "cmd/internal/runner", "internal/display"}},
 	"cmd/kraftside": {why: "the kraftside binary", imports: []string{"cmd/internal/command"}},
 	"cmd/sidecar":   {why: "the same binary under its former name", imports: []string{"cmd/internal/command"}},
 	"dist/image":    {why: "builds the container image as an OCI layout without Docker; a separate module"},
@@ -297,7 +303,7 @@ var libraries = map[string][]string{
 	"github.com/jcmturner/":          {"internal/kafkaclient"},
 	"k8s.io/":                        {"cmd/internal/kubernetes"},
 	"github.com/spf13/cobra":         {"cmd/internal/command"},
-	"github.com/spf13/pflag":         {"cmd/internal/command", "internal/config"},
+	"github.com/spf13/pflag":         {"cmd/internal/command", "cmd/internal/runner", "cmd/kraftside-run", "internal/config"},
 }
 
 // mutators lists the packages that may derive one image from another. All others may only read images.

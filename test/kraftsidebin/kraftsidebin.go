@@ -13,7 +13,8 @@ import (
 )
 
 // Path returns the absolute path of the full binary with the detectors build tag. The first call builds it, so call
-// Path before starting Kafka, which must not compete with the compiler for the CPU.
+// Path before starting Kafka, which must not compete with the compiler for the CPU. kraftside-run is in the same
+// directory.
 func Path(t testing.TB) string {
 	t.Helper()
 	path, err := build()
@@ -31,7 +32,8 @@ var build = sync.OnceValues(func() (string, error) {
 	// The path is fixed, so that go build can skip linking if nothing changed.
 	const path = "bin/e2e/kraftside"
 	// -C selects the main module, since test/kube is a module of its own.
-	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,detectors", "-ldflags", "-w", "-o", path, "./cmd/kraftside")
+	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,detectors", "-ldflags", "-w",
+		"-o", filepath.Dir(path)+"/", "./cmd/kraftside", "./cmd/kraftside-run")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
 	}

@@ -137,9 +137,11 @@ func (p *controlPlane) configMapFiles(t *testing.T, namespace string, source *co
 func (c *container) layOut(t *testing.T) {
 	t.Helper()
 	require.NoError(t, os.MkdirAll(c.Root, 0o755))
-	program, err := os.ReadFile(c.program)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(filepath.Join(c.Root, "kraftside"), program, 0o755))
+	for _, suffix := range []string{"", "-run"} {
+		program, err := os.ReadFile(c.program + suffix)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(c.Root, "kraftside"+suffix), program, 0o755))
+	}
 	for _, m := range c.Mounts {
 		at := filepath.Join(c.Root, m.At)
 		info, err := os.Stat(m.From)

@@ -38,7 +38,8 @@ var binary = sync.OnceValues(func() (string, error) {
 	}
 	atExit = append(atExit, func() { _ = os.RemoveAll(dir) })
 	path := filepath.Join(dir, "kraftside")
-	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,beside,detectors", "-o", path, "./cmd/kraftside")
+	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,beside,detectors", "-o", dir+"/",
+		"./cmd/kraftside", "./cmd/kraftside-run")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)

@@ -49,13 +49,11 @@ type image struct {
 // writeImages writes all images to dir, as archives for ctr images import.
 func writeImages(dir, sidecarPath, busyboxPath string) error {
 	sidecar, err := os.ReadFile(sidecarPath)
+	runner, runnerErr := os.ReadFile(sidecarPath + "-run")
 	busybox, otherErr := os.ReadFile(busyboxPath)
 	oversized := filepath.Join(dir, "oversized")
-	err = errors.Join(err, otherErr, simquorum.WriteLargeLogDir(filepath.Join(oversized, "large"), clusterID, 0, 1_000_000))
+	err = errors.Join(err, runnerErr, otherErr, simquorum.WriteLargeLogDir(filepath.Join(oversized, "large"), clusterID, 0, 1_000_000))
 	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(oversized, "kraftside"), sidecar, 0o755); err != nil {
 		return err
 	}
 	link := func(to string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(to), Mode: fs.ModeSymlink} }
@@ -63,7 +61,10 @@ func writeImages(dir, sidecarPath, busyboxPath string) error {
 		"busybox": {Data: busybox, Mode: 0o755}, "tmp": {Mode: fs.ModeDir | 0o777},
 		"lib": link("usr/lib"), "lib64": link("usr/lib64"),
 	}
-	old := fstest.MapFS{"kraftside": {Data: sidecar, Mode: 0o755}}
+	old := fstest.MapFS{"kraftside": {Data: sidecar, Mode: 0o755}, "kraftside-run": {Data: runner, Mode: 0o755}}
+	if err := os.CopyFS(oversized, old); err != nil {
+		return err
+	}
 	changed := maps.Clone(old)
 	changed["busybox"] = base["busybox"]
 	for i, im := range []image{

@@ -107,8 +107,9 @@ func prepare(ctx context.Context, dir string) (env []string, err error) {
 	images := filepath.Join(dir, "images")
 	err = errors.Join(
 		os.RemoveAll(logs), os.MkdirAll(logs, 0o755), os.Mkdir(images, 0o755),
-		build(ctx, "grpcnotrace", filepath.Join(dir, "kraftside")),
-		build(ctx, "grpcnotrace,beside", filepath.Join(dir, "sidecar")),
+		build(ctx, "kraftside", "grpcnotrace", filepath.Join(dir, "kraftside")),
+		build(ctx, "kraftside", "grpcnotrace,beside", filepath.Join(dir, "sidecar")),
+		build(ctx, "kraftside-run", "grpcnotrace,beside", filepath.Join(dir, "sidecar-run")),
 	)
 	if err == nil {
 		err = writeImages(images, filepath.Join(dir, "sidecar"), filepath.Join(debian, "bin/busybox"))
@@ -119,8 +120,8 @@ func prepare(ctx context.Context, dir string) (env []string, err error) {
 	}, err
 }
 
-func build(ctx context.Context, tags, to string) error {
-	return run(ctx, "env", "CGO_ENABLED=0", "go", "build", "-tags", tags, "-ldflags", "-s -w", "-o", to, "../../cmd/kraftside")
+func build(ctx context.Context, command, tags, to string) error {
+	return run(ctx, "env", "CGO_ENABLED=0", "go", "build", "-tags", tags, "-ldflags", "-s -w", "-o", to, "../../cmd/"+command)
 }
 
 func run(ctx context.Context, name string, args ...string) error {

@@ -126,7 +126,9 @@ func runInGuest(t *testing.T) {
 	require.NoError(t, err)
 	root, disk := t.TempDir(), filepath.Join(t.TempDir(), "initrd")
 	require.NoError(t, os.WriteFile(filepath.Join(root, "init"), []byte(guestInit), 0o755))
-	for name, from := range map[string]string{"busybox": debian + "/bin/busybox", "kraftside": binary(t), "test": self} {
+	for name, from := range map[string]string{
+		"busybox": debian + "/bin/busybox", "kraftside": binary(t), "kraftside-run": binary(t) + "-run", "test": self,
+	} {
 		run("cp", from, filepath.Join(root, name))
 	}
 	run("sh", "-c", `cd "$0" && ls | ./busybox cpio -o -H newc >"$1"`, root, disk)

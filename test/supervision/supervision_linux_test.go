@@ -39,6 +39,7 @@ func binary(t *testing.T) string {
 type sidecar struct {
 	t            *testing.T
 	dir, address string
+	command      []string             // the binary and its arguments, except --config
 	attributes   *syscall.SysProcAttr // may be nil
 	process      *launch.Process
 }
@@ -51,6 +52,7 @@ func newSidecar(t *testing.T, settings string) *sidecar {
 	ports, err := realkafka.FreePorts(1)
 	require.NoError(t, err)
 	s := &sidecar{t: t, dir: t.TempDir(), address: fmt.Sprint("127.0.0.1:", ports[0])}
+	s.command = []string{binary(t), "run", "--follow-config"}
 	s.configure(fmt.Sprintf("kafka: {bootstrap: ['%s']}\nhttp: {listen: '%s'}\nadmin: {listen: ''}\n"+
 		"store: {dir: store}\n%s", broker.ListenAddrs()[0], s.address, settings))
 	return s
@@ -66,7 +68,7 @@ func (s *sidecar) configure(settings string) {
 func (s *sidecar) start(env ...string) {
 	log := filepath.Join(s.dir, "log")
 	require.NoError(s.t, os.WriteFile(log, nil, 0o600)) // discards the log of the previous run
-	cmd := launch.Sidecar(binary(s.t), "--follow-config", "--config=kraftside.yaml")
+	cmd := exec.Command(s.command[0], append(s.command[1:], "--config=kraftside.yaml")...)
 	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, env, s.attributes
 	process, err := launch.Start(cmd, log)
 	require.NoError(s.t, err)

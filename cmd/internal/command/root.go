@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/human"
 )
 
@@ -40,25 +38,12 @@ func execute(ctx context.Context, args []string, in io.Reader, out *display.Outp
 	root.SetArgs(joinBooleanValues(root, args))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes any forwarded port
-	var err error
-	if bug := fault.Catch(func() { err = root.ExecuteContext(ctx) }); bug != nil {
-		return internalError(bug, out)
-	}
+	err := cli.Catch(out.Err, func() error { return root.ExecuteContext(ctx) })
 	var coded *cli.Error
 	if err != nil && !started && !errors.As(err, &coded) {
 		return cli.Errorf(cli.BadUsage, "%w", err) // a cobra error: the command never started
 	}
 	return err
-}
-
-// internalError returns a one-line error for a panic. The stack trace is printed only if the user requests it through
-// the Go runtime's GOTRACEBACK variable.
-func internalError(bug *fault.Panic, out *display.Output) error {
-	if level := os.Getenv("GOTRACEBACK"); level != "" && level != "none" {
-		fmt.Fprintf(out.Err, "%s\n", bug.Stack)
-	}
-	return cli.Errorf(cli.Failed, "%w; this is a bug in kraftside: rerun with GOTRACEBACK=all and report the output",
-		bug)
 }
 
 // newRoot builds the root command. Subcommands must not define PersistentPreRun, because it would replace the root's.

@@ -2,14 +2,12 @@ package command
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
@@ -23,7 +21,6 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/supervisor"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -257,23 +254,4 @@ func (w *world) damage(file string, at int, cut bool) {
 		content[at] ^= 0x40
 	}
 	require.NoError(w.t, os.WriteFile(file, content, 0o600))
-}
-
-// A sidecar that hangs during shutdown is forced to exit, and one that stops in time is not.
-func TestEndAnyway(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var codes []int
-		note := func(code int) { codes = append(codes, code) }
-		ctx, stop := context.WithCancel(t.Context())
-		defer forceExitAfterLimit(ctx, note)()
-		cancel := forceExitAfterLimit(ctx, func(int) { t.Error("forced to exit after a clean stop") })
-		time.Sleep(time.Hour)
-		require.Empty(t, codes)
-		stop()
-		time.Sleep(time.Second)
-		cancel()
-		time.Sleep(supervisor.StopLimit)
-		synctest.Wait()
-		require.Equal(t, []int{int(cli.Failed)}, codes)
-	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/cmd/internal/runner"
 	"github.com/kraftside/kraftside/internal/display"
 )
 
@@ -19,6 +20,8 @@ type version struct {
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 }
+
+func programVersion() string { return runner.Version() }
 
 func versionOf(info *debug.BuildInfo) version {
 	v := version{Version: info.Main.Version, Go: info.GoVersion, Platform: runtime.GOOS + "/" + runtime.GOARCH}

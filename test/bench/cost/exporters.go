@@ -26,7 +26,7 @@ type exporter struct {
 	start func(ctx context.Context, dir string) (*process.Sidecar, error)
 
 	// These hold one value per run.
-	cpu, peakMiB, mappedMiB, scrapeMs, series []float64
+	cpu, peakMiB, peakSumMiB, anonymousMiB, mappedMiB, scrapeMs, series []float64
 }
 
 // exporters returns the sidecars, and the other programs that were given. The first of -programs also runs with
@@ -35,7 +35,7 @@ func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 	sidecar := func(name, binary string, flags ...string) {
 		all = append(all, &exporter{name: name, start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
 			kafka := process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap())
-			return process.Start(ctx, binary, slices.Concat(kafka, []string{"--store.dir", dir}, flags)...)
+			return startSidecar(ctx, binary, dir, append(kafka, flags...)...)
 		}})
 	}
 	for i, binary := range strings.Split(*programs, ",") {
@@ -47,7 +47,11 @@ func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 		if binary == "" {
 			return
 		}
-		all = append(all, &exporter{name: name, start: func(ctx context.Context, _ string) (*process.Sidecar, error) {
+		all = append(all, &exporter{name: name, start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
+			binary, err := install(binary, dir)
+			if err != nil {
+				return nil, err
+			}
 			ports, err := realkafka.FreePorts(1)
 			if err != nil {
 				return nil, err
@@ -90,11 +94,13 @@ func compareExporters(ctx context.Context, dir string, n int) error {
 		}
 	}
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS, MiB\tmapped at the end\tscrape, ms\tseries\tCPU in each run\n", n)
+	fmt.Fprintf(w, "%d groups\t%% of a core\tpeak RSS\tplain sum\tanonymous\tfile-backed\tscrape, ms\tseries\tCPU in each run\n", n)
 	for _, e := range results {
-		fmt.Fprintf(w, "%s\t%.2f\t%.0f\t%.0f\t%.0f\t%.0f\t%.2f\n", e.name, 100*median(e.cpu), median(e.peakMiB),
-			median(e.mappedMiB), median(e.scrapeMs), median(e.series), percentages(e.cpu))
+		fmt.Fprintf(w, "%s\t%.2f\t%.1f\t%.1f\t%.1f\t%.1f\t%.0f\t%.0f\t%.2f\n", e.name, 100*median(e.cpu), median(e.peakMiB),
+			median(e.peakSumMiB), median(e.anonymousMiB), median(e.mappedMiB), median(e.scrapeMs), median(e.series), percentages(e.cpu))
 	}
+	fmt.Fprintln(w, "Memory is in MiB. Pages that a supervisor shares with its worker count once, but twice in the plain sum.")
+	fmt.Fprintln(w, "File-backed memory is read at the end, and anonymous memory is the rest of the peak.")
 	return w.Flush()
 }
 
@@ -149,6 +155,8 @@ func (e *exporter) measure(ctx context.Context, p *process.Sidecar) error {
 	after, err := p.Usage()
 	e.cpu = append(e.cpu, float64(after.CPU-before.CPU)/float64(time.Since(began)))
 	e.peakMiB, e.scrapeMs = append(e.peakMiB, float64(after.Peak)/(1<<20)), append(e.scrapeMs, median(scrapes))
+	e.peakSumMiB = append(e.peakSumMiB, float64(after.PeakSum)/(1<<20))
+	e.anonymousMiB = append(e.anonymousMiB, float64(after.Peak-after.Mapped)/(1<<20))
 	e.mappedMiB = append(e.mappedMiB, float64(after.Mapped)/(1<<20))
 	e.series = append(e.series, float64(bytes.Count(body, []byte("\n"))-bytes.Count(body, []byte("\n#"))-1))
 	return err

@@ -21,6 +21,7 @@ type figures struct {
 	commits        float64 // per second, each for all partitions of a group's topic
 	rebalances     float64 // per second
 	peak, resident float64 // memory
+	mapped         float64 // mean file-backed memory
 	cpu            float64 // fraction of a core
 	read           float64 // bytes per second, from the broker and the controller
 	log            float64 // growth of __consumer_offsets, in bytes per second
@@ -50,7 +51,7 @@ func (s *subject) start(ctx context.Context, binary string, cluster *realkafka.C
 		return err
 	}
 	s.servers = append(cluster.Bootstrap(), cluster.ControllerBootstrap()...)
-	s.Sidecar, err = process.Start(ctx, binary, append(process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap()), "--store.dir", s.store,
+	s.Sidecar, err = startSidecar(ctx, binary, s.store, append(process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap()),
 		// Do not export the initial joins, which are not part of the measurement.
 		"--telemetry.otlp.endpoint", s.receiver.url, "--telemetry.otlp.protocol", "http", "--telemetry.otlp.max-age", "10s")...)
 	if err != nil {
@@ -85,7 +86,11 @@ func (s *subject) read(ctx context.Context) (c counters, err error) {
 		return c, err
 	}
 	c.commits, c.spans, c.bytes = s.load.commits.Load(), s.receiver.spans.Load(), s.receiver.bytes.Load()
-	if c.read, err = received(ctx, s.Pid, s.servers); err != nil {
+	worker, err := s.Worker()
+	if err != nil {
+		return c, err
+	}
+	if c.read, err = received(ctx, worker, s.servers); err != nil {
 		return c, err
 	}
 	c.at = time.Now()
@@ -160,8 +165,10 @@ func (s *subject) measure(ctx context.Context, duration time.Duration) (f figure
 			return f, err
 		}
 		f.resident += float64(u.Resident)
+		f.mapped += float64(u.Mapped)
 	}
 	f.resident /= float64(max(1, samples))
+	f.mapped /= float64(max(1, samples))
 	after, err := s.read(ctx)
 	if err != nil {
 		return f, err

@@ -12,7 +12,8 @@
 // The groups then rebalance as fast as they can, until the store reaches its retention limit. Beyond that, the store
 // grows only with the number of groups.
 //
-// Hourly figures are extrapolated from the measured interval.
+// Hourly figures are extrapolated from the measured interval. CPU time and memory include the supervisor, and pages that
+// it shares with the worker count once.
 //
 // CPU time depends on other load on the machine. To compare binaries, list them in -programs. They run concurrently
 // against the same broker, and each gets its own column.
@@ -187,6 +188,8 @@ func table(all []figures) error {
 	row("rebalances/h", func(f figures) string { return fmt.Sprintf("%.0f", f.rebalances*3600) })
 	row("memory, peak MiB", func(f figures) string { return mebi(f.peak) })
 	row("memory, mean MiB", func(f figures) string { return mebi(f.resident) })
+	row("anonymous, mean MiB", func(f figures) string { return mebi(f.resident - f.mapped) })
+	row("file-backed, mean MiB", func(f figures) string { return mebi(f.mapped) })
 	row("% of a core", func(f figures) string { return fmt.Sprintf("%.1f", 100*f.cpu) })
 	row("read from Kafka, kB/s", func(f figures) string { return fmt.Sprintf("%.1f", f.read/1e3) })
 	row("offsets topic growth, kB/s", func(f figures) string { return fmt.Sprintf("%.1f", f.log/1e3) })

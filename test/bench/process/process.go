@@ -20,11 +20,13 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-// Build compiles the sidecar into dir as `make build` does, and returns its path.
+// Build compiles the sidecar's two binaries into dir as `make build` does, and returns the path of kraftside.
 // The working directory must be in the project.
 func Build(ctx context.Context, dir string) (binary string, err error) {
 	binary = filepath.Join(dir, "kraftside")
-	b := exec.CommandContext(ctx, "go", "build", "-tags", "grpcnotrace,beside", "-o", binary, "github.com/kraftside/kraftside/cmd/kraftside")
+	const commands = "github.com/kraftside/kraftside/cmd/"
+	b := exec.CommandContext(ctx, "go", "build", "-tags", "grpcnotrace,beside", "-o", dir+"/", commands+"kraftside", commands+"kraftside-run")
+	b.Env = append(b.Environ(), "CGO_ENABLED=0")
 	b.Stderr = os.Stderr
 	if err := b.Run(); err != nil {
 		return "", fmt.Errorf("build the sidecar: %w", err)

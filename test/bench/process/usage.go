@@ -14,17 +14,52 @@ import (
 // platform that Go supports.
 const ticksPerSecond = 100
 
-// Usage is a process's resource usage.
+// Usage is the resource usage of a process, or of a supervisor and its worker together. Sizes are in bytes, and count
+// the pages of the binary that both processes map once.
 type Usage struct {
 	CPU      time.Duration // cumulative CPU time
-	Resident int64         // current resident memory, in bytes
-	Peak     int64         // peak resident memory, in bytes
-	Mapped   int64         // the part of Resident that is mapped from files, mostly from the binary
+	Resident int64         // current resident memory
+	Peak     int64         // peak resident memory
+	Mapped   int64         // the part of Resident that is mapped from files, mostly from the binary; the rest is anonymous
+	PeakSum  int64         // the sum of each process's peak RSS, which counts shared pages twice
 }
 
-// Usage returns the sidecar's resource usage so far.
-func (s *Sidecar) Usage() (u Usage, err error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.Pid))
+// Usage returns the sidecar's resource usage so far. A supervised sidecar must not share its binary with other sidecars,
+// because all shared pages are attributed to its worker.
+func (s *Sidecar) Usage() (Usage, error) {
+	first, err := usageOf(s.Pid)
+	if err != nil {
+		return first, err
+	}
+	worker, err := s.Worker()
+	if err != nil || worker == s.Pid {
+		return first, err
+	}
+	pages, err := procFields(s.Pid, "smaps_rollup")
+	if err != nil {
+		return first, err
+	}
+	shared := (pages["Shared_Clean"] + pages["Shared_Dirty"]) * 1024
+	u, err := usageOf(worker)
+	u.CPU += first.CPU
+	u.Resident += first.Resident - shared
+	u.Peak += first.Peak - shared
+	u.Mapped += first.Mapped - shared
+	u.PeakSum += first.Peak
+	return u, err
+}
+
+// Worker returns the process ID of the supervisor's child, or Pid if there is no child.
+func (s *Sidecar) Worker() (int, error) {
+	children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", s.Pid))
+	if err != nil || len(children) == 0 {
+		return s.Pid, err
+	}
+	return strconv.Atoi(string(bytes.TrimSpace(children)))
+}
+
+func usageOf(pid int) (u Usage, err error) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return u, err
 	}
@@ -39,17 +74,18 @@ func (s *Sidecar) Usage() (u Usage, err error) {
 		return u, err
 	}
 	u.CPU = time.Duration(user+system) * time.Second / ticksPerSecond
-	status, err := s.status()
+	status, err := procFields(pid, "status")
 	if err != nil {
 		return u, err
 	}
 	u.Resident, u.Peak, u.Mapped = status["VmRSS"]*1024, status["VmHWM"]*1024, status["RssFile"]*1024
+	u.PeakSum = u.Peak
 	return u, nil
 }
 
-// status returns the numeric fields of /proc/PID/status by name.
-func (s *Sidecar) status() (map[string]int64, error) {
-	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Pid))
+// procFields returns the numeric fields of a file in /proc/PID by name.
+func procFields(pid int, file string) (map[string]int64, error) {
+	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return nil, err
 	}

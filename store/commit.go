@@ -26,6 +26,7 @@ type pending struct {
 	batch      batch
 	metadata   bool               // the metadata offset has advanced
 	partitions map[int32]struct{} // partitions whose offset differs from the stored one
+	overdue    bool               // the last commit had no room for some held rows that were due
 	since      time.Time          // when MaybeCommit first saw effects in the batch
 }
 
@@ -45,6 +46,8 @@ func (p *pending) due(now, progress time.Time) (time.Duration, bool) {
 			return 0, true
 		}
 		return max(0, p.since.Add(commitDelay).Sub(now)), true
+	case p.overdue:
+		return 0, true
 	case p.metadata || len(p.partitions) > 0:
 		return max(0, progress.Add(progressEvery).Sub(now)), true
 	}
@@ -76,7 +79,9 @@ func (s *Store) MaybeCommit(now time.Time) time.Duration {
 		return commitDelay // the disk is slower than the log, and the next batch has room
 	}
 	if s.settleAll() {
-		s.startCommit()
+		if s.startCommit(); s.pending.overdue {
+			return commitDelay
+		}
 	}
 	return 0
 }
@@ -117,13 +122,19 @@ func (s *Store) startCommit() {
 // putOffsets adds the changed log offsets to the pending batch, so that they match the batch's rows. The after argument
 // holds the offsets that will be durable once the commit completes. A partition that still has buffered offset commit
 // rows keeps its stored offset, both on disk and in that argument.
+//
+// Held rows that are due are spread over commits of about commitBytes, because Pebble reuses the memory of small batches
+// only.
 func (s *Store) putOffsets(p *pending, after *Offsets) {
 	if p.metadata {
 		p.batch.put(metadataKey, s.metadata.append(nil))
 	}
+	full := p.batch.Len() + commitBytes
 	for number := range p.partitions {
 		moved := s.partitions[number]
-		if !moved.urgent && moved.held.mayWait(number, s.now) {
+		mayWait, mustWait := moved.held.mayWait(number, s.now), len(moved.held.rows) > 0 && p.batch.Len() >= full
+		if !moved.urgent && (mayWait || mustWait) {
+			s.pending.overdue = s.pending.overdue || !mayWait
 			after.Partitions[number] = s.Durable().Partitions[number]
 			s.pending.partitions[number] = struct{}{}
 			continue

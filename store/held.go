@@ -17,6 +17,9 @@ const (
 	holdSeconds = 30
 	// holdBytes is the maximum size of a partition's held rows.
 	holdBytes = 256 << 10
+	// spareBytes is the room after a held value. Its varints grow with the log offset, and a value that no longer fits
+	// needs a second row.
+	spareBytes = 2
 )
 
 // held buffers a partition's offset commit rows until they are due to be written. Its memory is reused and contains no
@@ -32,7 +35,8 @@ type held struct {
 	hasDuplicates bool
 }
 
-// heldRow is the position of a row in held.data. A row with an empty value is a deletion.
+// heldRow is the position of a row in held.data. A row with an empty value is a deletion. The value may grow up to
+// the next row.
 type heldRow struct{ key, value, end int32 }
 
 var heldSeed = maphash.MakeSeed()
@@ -54,19 +58,26 @@ func (h *held) put(key, value []byte, now time.Time) {
 		h.since = now
 	}
 	at := len(h.data)
+	if size := at + len(key) + len(value) + spareBytes; size > cap(h.data) {
+		h.data = append(make([]byte, 0, size+size/8), h.data...) // append alone would leave up to a quarter unused
+	}
 	h.data = append(append(h.data, key...), value...)
 	h.newest[hash] = int32(len(h.rows))
 	h.rows = append(h.rows, heldRow{int32(at), int32(at + len(key)), int32(len(h.data))})
+	h.data = append(h.data, make([]byte, spareBytes)...)
 	h.next = len(h.rows)
 }
 
-// overwrite replaces the value of row i if the row has the given key and a value of the same length.
+// overwrite replaces the value of row i if the row has the given key and room for the value.
 func (h *held) overwrite(i int, key, value []byte) bool {
-	r := h.rows[i]
-	if int(r.end-r.value) != len(value) || !bytes.Equal(h.data[r.key:r.value], key) {
+	r, limit := &h.rows[i], len(h.data)
+	if i+1 < len(h.rows) {
+		limit = int(h.rows[i+1].key)
+	}
+	if int(r.value)+len(value) > limit || !bytes.Equal(h.data[r.key:r.value], key) {
 		return false
 	}
-	copy(h.data[r.value:], value)
+	r.end = r.value + int32(copy(h.data[r.value:], value))
 	h.next = i + 1
 	return true
 }

@@ -61,7 +61,7 @@ func TestHeldRowsMatchAMap(t *testing.T) {
 		var h held
 		want, got := map[string]string{}, map[string]string{}
 		for i := range 40 {
-			key, value := fmt.Sprint((i+random.IntN(2))%4), fmt.Sprint(random.IntN(100))
+			key, value := fmt.Sprint((i+random.IntN(2))%4), fmt.Sprint(1e6 + random.IntN(1e6))[random.IntN(8):]
 			h.put([]byte(key), []byte(value), time.Time{})
 			want[key] = value
 		}
@@ -70,4 +70,39 @@ func TestHeldRowsMatchAMap(t *testing.T) {
 		}
 		require.Equal(t, want, got)
 	}
+}
+
+func TestHeldValueGrowsInPlace(t *testing.T) {
+	var h held
+	for _, value := range []string{"9", "10", "", "100"} {
+		h.put([]byte("a"), []byte(value), time.Time{})
+		h.put([]byte("b"), []byte(value), time.Time{})
+	}
+	require.Len(t, h.rows, 2)
+}
+
+// Rows that are due together are written in consecutive small commits, each with the offsets of its own partitions.
+func TestDueRowsAreSpreadOverCommits(t *testing.T) {
+	w := newWorld(t, 1)
+	w.store = open(t, memOptions(vfs.NewMem()))
+	for p := range int32(6) {
+		w.start(p)
+	}
+	require.NoError(t, w.store.Flush())
+	w.store.MaybeCommit(w.now)
+	row := groups.Row{Kind: groups.RowRecord, Key: []byte{0, 1, 1}, Value: make([]byte, commitBytes/2)}
+	for p := range int32(6) {
+		w.store.Group(p, []groups.Effect{{Row: row}})
+		w.offset(p, 1)
+	}
+	for i, again := range []time.Duration{commitDelay, commitDelay, 0} {
+		require.Equal(t, again, w.store.MaybeCommit(w.now.Add(holdSeconds*time.Second)))
+		w.store.await()
+		stored := 0
+		for _, at := range w.store.Durable().Partitions {
+			stored += int(at.Next)
+		}
+		require.Equal(t, 2*(i+1), stored)
+	}
+	require.NoError(t, w.store.Close())
 }

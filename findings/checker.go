@@ -29,7 +29,7 @@ func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.T
 // Check diagnoses group g, which must belong to the Checker's view.
 func (c *Checker) Check(g *pipeline.Group) Report {
 	found := c.rules.Check(g)
-	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Unchecked: found.Unchecked}
+	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Unchecked: append([]string(nil), found.Unchecked...)}
 	for i := range found.Findings {
 		f := &found.Findings[i]
 		r.Findings = append(r.Findings, Finding{
@@ -41,6 +41,19 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 		})
 	}
 	return r
+}
+
+// Kinds yields the kind and severity of each finding that Check would return, at a lower cost. The Checker must not be
+// used during the iteration.
+func (c *Checker) Kinds(g *pipeline.Group) iter.Seq2[Kind, Severity] {
+	return func(yield func(Kind, Severity) bool) {
+		found := c.rules.CheckBriefly(g).Findings
+		for i := range found {
+			if !yield(Kind(found[i].Kind), Severity(found[i].Severity)) {
+				return
+			}
+		}
+	}
 }
 
 // WithRules makes the Checker apply the operators' group rules, which may be nil, and returns it.

@@ -7,7 +7,8 @@ import (
 
 // UpdateIncidents diagnoses every group that the Checker's view is responsible for, and starts, continues or ends its
 // incidents in the view. When it first sees a __consumer_offsets partition, it also adds the past incidents that the records
-// show. visit, if not nil, is called with each diagnosis once the group's incidents reflect it.
+// show. visit, if not nil, is called with each diagnosis once the group's incidents reflect it. The diagnosis is valid
+// only during that call.
 func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observation)) {
 	c.rules.UpdateIncidents(visit)
 }

@@ -89,7 +89,7 @@ func (m *Meter) observe(r *reading) {
 	if m.o.Lag != nil {
 		tracker = m.o.Lag()
 	}
-	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules()).WithoutCauses()
+	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules())
 	if tracker != nil {
 		ofGroups.lag(v, fresh, checker.Lags())
 		r.dataAges(v, tracker)

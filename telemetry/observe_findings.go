@@ -47,19 +47,28 @@ func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, che
 	if isCurrent && !now.Before(c.at) && now.Before(c.until) {
 		return c.last
 	}
-	c.last, c.at, c.until = diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries)}, now, now
+	c.last, c.at, c.until = diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries, len(c.last.byGroup))}, now, now
 	groups := 0
+	var found, shared []findingSeries
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) {
 			continue
 		}
 		groups++
-		for _, f := range checker.Check(g).Findings {
-			if s := (findingSeries{f.Kind, f.Severity}); !slices.Contains(c.last.byGroup[g.ID], s) {
+		found = found[:0]
+		for kind, severity := range checker.Kinds(g) {
+			if s := (findingSeries{kind, severity}); !slices.Contains(found, s) {
 				c.last.counts[s]++
-				c.last.byGroup[g.ID] = append(c.last.byGroup[g.ID], s)
+				found = append(found, s)
 			}
 		}
+		if len(found) == 0 {
+			continue
+		}
+		if !slices.Equal(found, shared) { // most groups have the same findings as the previous one
+			shared = slices.Clone(found)
+		}
+		c.last.byGroup[g.ID] = shared
 	}
 	if isCurrent && groups > reuseFrom {
 		c.until = now.Add(min(maxReuse, time.Duration(groups)*reusePerGroup))

@@ -59,8 +59,13 @@ func NewChecker(
 	}
 }
 
-// Check diagnoses group g, which must belong to the Checker's view. The next call overwrites the slice of findings.
-func (c *Checker) Check(g *pipeline.Group) Report {
+// Check diagnoses group g, which must belong to the Checker's view. The next call overwrites the report's slices.
+func (c *Checker) Check(g *pipeline.Group) Report { return c.check(g, false) }
+
+// CheckBriefly is like Check, but omits causes, and may omit the text of findings and the unchecked conditions.
+func (c *Checker) CheckBriefly(g *pipeline.Group) Report { return c.check(g, true) }
+
+func (c *Checker) check(g *pipeline.Group, brief bool) Report {
 	d, fresh := &c.current, c.freshness.OfPartition(g.Partition)
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability, configs: c.configs,
@@ -68,9 +73,9 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 		outdatedMetadata: c.freshness.Metadata() != pipeline.Current,
 		outdated:         max(fresh.Metadata(), fresh.Offsets()) != pipeline.Current,
 		offline:          c.view.Metadata.Offline, rebalances: c.view.Rebalances(g.ID),
-		offsets: d.offsets[:0], pending: d.pending[:0], Report: Report{Findings: d.Findings[:0]},
+		offsets: d.offsets[:0], pending: d.pending[:0], Report: Report{Findings: d.Findings[:0], Unchecked: d.Unchecked[:0]},
 		baseline: &c.profile, settings: c.GroupRules.For(g.ID), uncheckedBy: d.uncheckedBy[:0],
-		surroundings: c.surroundings, skipsCauses: c.SkipsCauses,
+		surroundings: c.surroundings, skipsCauses: c.SkipsCauses || brief, brief: brief,
 	}
 	// A run that seems to begin in the future would excuse every stall until then.
 	if c.view.Baselines.Read(g.ID, &c.profile); c.profile.Activity.RunStart > c.now+minute {
@@ -158,6 +163,7 @@ type diagnosis struct {
 
 	surroundings *surroundings
 	skipsCauses  bool
+	brief        bool // see Checker.CheckBriefly
 
 	rule        *rule    // the running rule
 	uncheckedBy []string // for each entry of Unchecked, the problem whose rule reported it, or ""

@@ -58,6 +58,16 @@ func (d *diagnosis) run() {
 	})
 }
 
+// addLazily is like add, but builds the text only if the caller needs it. It is for findings that most groups can have at
+// once, whose text would dominate a scrape. testRule compares the findings with and without text.
+func (d *diagnosis) addLazily(f Finding, describe func() wording) {
+	var text wording
+	if !d.brief {
+		text = describe()
+	}
+	d.add(f, text)
+}
+
 // add reports a finding of the running rule. Polled data proves nothing, because it may have changed between polls.
 func (d *diagnosis) add(f Finding, text wording) {
 	f.Kind, f.rule, f.Text = d.rule.Kind, d.rule, text

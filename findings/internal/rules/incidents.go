@@ -24,7 +24,7 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 			continue
 		}
 		c.Check(g)
-		o = c.current.observation()
+		c.current.observe(&o)
 		if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {
 			v.Incidents.Reconstruct(c.current.past())
 		}
@@ -39,8 +39,18 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 	}
 }
 
-func (d *diagnosis) observation() incident.Observation {
-	o := incident.Observation{Group: d.ID, Partition: d.Partition, At: d.now, Outcome: incident.Recovered, NumUnchecked: len(d.Unchecked)}
+func (d *diagnosis) observation() (o incident.Observation) {
+	d.observe(&o)
+	return o
+}
+
+// observe overwrites o with the diagnosis, and reuses its memory.
+func (d *diagnosis) observe(o *incident.Observation) {
+	*o = incident.Observation{
+		Group: d.ID, Partition: d.Partition, At: d.now, Outcome: incident.Recovered, NumUnchecked: len(d.Unchecked),
+		Symptoms: o.Symptoms[:0], Unchecked: o.Unchecked,
+	}
+	clear(o.Unchecked)
 	switch {
 	case d.settings.Ignore:
 		o.Outcome = incident.Ignored
@@ -53,7 +63,9 @@ func (d *diagnosis) observation() incident.Observation {
 		o.Symptoms = append(o.Symptoms, d.symptomOf(&d.Findings[i]))
 	}
 	if len(d.uncheckedBy) > 0 {
-		o.Unchecked = make(map[string]int)
+		if o.Unchecked == nil {
+			o.Unchecked = make(map[string]int)
+		}
 		for _, problem := range d.uncheckedBy {
 			o.Unchecked[problem]++
 		}
@@ -65,7 +77,6 @@ func (d *diagnosis) observation() incident.Observation {
 			o.Unchecked[string(neverCommitted)]++
 		}
 	}
-	return o
 }
 
 // unmeasuredLag returns a number that grows with the part of the group whose lag is unknown.

@@ -36,9 +36,7 @@ func mayBeRevised(l *lag.Group) bool {
 
 // revise replaces l with the lag that the rules saw, if they revised it.
 func (c *Checker) revise(g *pipeline.Group, l *lag.Group) {
-	defer func(skipped bool) { c.SkipsCauses = skipped }(c.SkipsCauses)
-	c.SkipsCauses = true
-	if c.Check(g); c.current.isRevised {
+	if c.CheckBriefly(g); c.current.isRevised {
 		own := l.Partitions[:0]
 		*l = c.groupLag
 		l.Partitions = append(own, l.Partitions...)

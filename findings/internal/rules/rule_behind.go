@@ -36,7 +36,7 @@ func (d *diagnosis) checkBehind() {
 	// Until it has seen two commits, the lag tracker cannot tell a constant lag from one that grows, or from a stall.
 	if unrated := d.partitionsWhere(func(p *lag.PartitionLag) bool {
 		return isUnrated(p) && !timeLag(p).IsBelow(behindWarning)
-	}); unrated != nil {
+	}); unrated != nil && !d.brief {
 		d.notChecked("progress in " + somePartitions(unrated) + " (the consumption rate is not known yet)")
 	}
 	if steady, rates, _ := d.inState(lag.Behind); steady != nil {
@@ -44,11 +44,11 @@ func (d *diagnosis) checkBehind() {
 		if rates.Consumed > 0 { // otherwise, the rate is not known yet
 			severity = d.lagSeverity(rates.Age, backlogWarning)
 		}
-		d.add(Finding{Severity: severity, Partitions: steady, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
-			d.withUsualLag(describeBehind(d.ID, steady, rates, false, d.canScale())))
+		d.addLazily(Finding{Severity: severity, Partitions: steady, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
+			func() wording { return d.withUsualLag(describeBehind(d.ID, steady, rates, false, d.canScale())) })
 	} else if shrinking, rates, _ := d.inState(lag.CatchingUp); shrinking != nil {
-		d.add(Finding{Severity: Info, Partitions: shrinking, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
-			describeBehind(d.ID, shrinking, rates, true, false))
+		d.addLazily(Finding{Severity: Info, Partitions: shrinking, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
+			func() wording { return describeBehind(d.ID, shrinking, rates, true, false) })
 	}
 }
 

@@ -18,7 +18,9 @@ var _ = define(rule{
 
 func (d *diagnosis) checkCommitsWithoutMembers() {
 	if d.commitsWithoutMembers() {
-		d.add(Finding{Severity: Info}, describeCommitsWithoutMembers(d.ID, max(0, d.now-d.lastCommit())))
+		d.addLazily(Finding{Severity: Info}, func() wording {
+			return describeCommitsWithoutMembers(d.ID, max(0, d.now-d.lastCommit()))
+		})
 		d.notChecked("whether two consumers read the same partition (they are not members)")
 	}
 }

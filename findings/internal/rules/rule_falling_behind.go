@@ -29,7 +29,9 @@ func (d *diagnosis) checkFallingBehind() {
 		falling, rates = d.fallingInTurns()
 	}
 	if falling != nil {
-		d.add(d.growingLag(falling, rates), d.withUsualLag(describeFallingBehind(d.ID, falling, rates, d.canScale())))
+		d.addLazily(d.growingLag(falling, rates), func() wording {
+			return d.withUsualLag(describeFallingBehind(d.ID, falling, rates, d.canScale()))
+		})
 	} else {
 		d.checkRunsFallBehind()
 	}

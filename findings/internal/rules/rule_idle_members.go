@@ -21,7 +21,9 @@ var _ = define(rule{
 
 func (d *diagnosis) checkIdleMembers() {
 	if b := d.balance(); b.idle != nil && len(d.Members) > b.total {
-		d.add(Finding{Severity: Info, Members: b.idle}, describeIdleMembers(d.ID, len(b.idle), len(d.Members), b.total))
+		d.addLazily(Finding{Severity: Info, Members: b.idle}, func() wording {
+			return describeIdleMembers(d.ID, len(b.idle), len(d.Members), b.total)
+		})
 	}
 }
 

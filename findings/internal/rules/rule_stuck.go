@@ -42,11 +42,13 @@ func (d *diagnosis) checkStuck() {
 	if f.Members = ids; f.Severity == Info && d.objective() == 0 && s.lasted.Reaches(stallWarning) && d.probeCause(f, false) == slowProcessing {
 		f.Severity, f.Grace = Warning, stallWarning
 	}
-	d.add(f, describeStuck(d.ID, stuckFacts{
-		At: s.at, Messages: s.messages, Lasted: s.lasted, Owners: owners, Share: d.Type == groups.Share,
-		Brief: f.Severity == Info, Recommits: recommits,
-		Usual: d.describeExpectation(&s.expected), KnowsHabit: s.expected.Usual > 0 || d.objective() > 0,
-	}))
+	d.addLazily(f, func() wording {
+		return describeStuck(d.ID, stuckFacts{
+			At: s.at, Messages: s.messages, Lasted: s.lasted, Owners: owners, Share: d.Type == groups.Share,
+			Brief: f.Severity == Info, Recommits: recommits,
+			Usual: d.describeExpectation(&s.expected), KnowsHabit: s.expected.Usual > 0 || d.objective() > 0,
+		})
+	})
 }
 
 // recommits reports whether a stalled partition's unchanged offset was committed again well after the stall began.

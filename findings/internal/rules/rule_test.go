@@ -54,6 +54,15 @@ func testRule(t *testing.T, kind Kind, all cases, samples ...wording) {
 			fmt.Fprintf(&golden, "not checked: %s\n", text)
 		}
 		assert.Equal(t, all[name].want, got, name)
+
+		d, got = healthy(c), nil
+		all[name].change(d)
+		d.brief, d.skipsCauses = true, true
+		d.run()
+		for _, f := range d.Findings {
+			got = append(got, fmt.Sprint(f.Severity, " ", f.Kind))
+		}
+		assert.Equal(t, all[name].want, got, "%s, without text", name)
 	}
 	require.True(t, isReported, "no case produces %s", kind)
 	for _, text := range samples {

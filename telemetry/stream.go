@@ -48,7 +48,7 @@ func (s *streamer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o := &s.meter.o
 	rules := o.GroupRules()
 	if !o.LagSeries.Partitions && rules == nil {
-		s.registry.ServeHTTP(w, r)
+		s.serveRegistry(w, r)
 		return
 	}
 	select {
@@ -106,6 +106,29 @@ func (s *streamer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		b.out.buf = append(b.out.buf, openMetricsEnd...)
 	}
 	b.out.flush()
+}
+
+// serveRegistry serves only the registry's metrics. The registry's own compressor would allocate 1 MB per scrape, which
+// is far more than the response.
+func (s *streamer) serveRegistry(w http.ResponseWriter, r *http.Request) {
+	if !acceptsGzip(r.Header) {
+		s.registry.ServeHTTP(w, r)
+		return
+	}
+	r = r.Clone(r.Context())
+	r.Header.Del("Accept-Encoding")
+	var plain bufferedResponse
+	plain.reset(w.Header())
+	s.registry.ServeHTTP(&plain, r)
+	to := io.Writer(w)
+	if plain.status == http.StatusOK {
+		w.Header().Set("Content-Encoding", "gzip")
+		compressed, _ := gzip.NewWriterLevel(w, gzip.StatelessCompression) // the level is valid
+		defer compressed.Close()
+		to = compressed
+	}
+	w.WriteHeader(plain.status)
+	_, _ = plain.WriteTo(to) // a write fails only if the client is gone
 }
 
 // asPlainText returns a copy of r that accepts neither compression nor Protocol Buffers.

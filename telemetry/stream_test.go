@@ -325,6 +325,31 @@ func TestNoAllocationsPerSeries(t *testing.T) {
 	}
 }
 
+// Every group is behind. Listing a finding's partitions allocates, but its text would take four times as much.
+func TestScrapeBuildsNoText(t *testing.T) {
+	c, tracker := manyGroups(t, 1000)
+	h := meterOf(t, c, tracker, LagSeries{}).Handler()
+	allocations := testing.AllocsPerRun(3, func() { h.ServeHTTP(new(client), scrapeRequest("/metrics", "", "")) })
+	require.Less(t, allocations, 22_000.0)
+}
+
+func TestRegistryIsCompressed(t *testing.T) {
+	c, tracker := manyGroups(t, 1)
+	h := meterOf(t, c, tracker, LagSeries{}).Handler()
+	const protobuf = "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited"
+	for accept, format := range map[string]string{"": "text/plain", protobuf: "protobuf"} {
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, scrapeRequest("/metrics", accept, "gzip"))
+		require.Contains(t, w.Header().Get("Content-Type"), format)
+		require.Equal(t, "gzip", w.Header().Get("Content-Encoding"))
+		body, err := gzip.NewReader(w.Body)
+		require.NoError(t, err)
+		all, err := io.ReadAll(body)
+		require.NoError(t, err)
+		require.Contains(t, string(all), "kraftside_ready")
+	}
+}
+
 // BenchmarkScrape measures a scrape of 10,000 groups with 6 partitions each.
 func BenchmarkScrape(b *testing.B) {
 	c, tracker := manyGroups(b, 10_000)

@@ -106,6 +106,9 @@ func (t *topicOffsets) extend(n int) {
 		if !ok {
 			c.recordOffset = kafka.UnknownOffset
 		}
+		if size := len(t.dense); size == cap(t.dense) { // doubling would waste a quarter of the memory of all offsets
+			t.dense = append(make([]committed, 0, size+size/4+1), t.dense...)
+		}
 		t.dense = append(t.dense, c)
 		delete(t.sparse, next)
 	}

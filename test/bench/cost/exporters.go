@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 // exporter is a program in one of its modes, and its results.
 type exporter struct {
 	name  string
+	ready string // the path that shows that the program has started
 	start func(ctx context.Context, dir string) (*process.Sidecar, error)
 
 	// These hold one value per run.
@@ -33,7 +35,7 @@ type exporter struct {
 // per-partition series.
 func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 	sidecar := func(name, binary string, flags ...string) {
-		all = append(all, &exporter{name: name, start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
+		all = append(all, &exporter{name: name, ready: "/metrics", start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
 			kafka := process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap())
 			return startSidecar(ctx, binary, dir, append(kafka, flags...)...)
 		}})
@@ -43,11 +45,11 @@ func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 			sidecar(filepath.Base(binary)+", per partition", binary, "--lag.metrics.partitions", "kafka-exporter")
 		}
 	}
-	other := func(name, binary string, configure func(cmd *exec.Cmd, host, port string)) {
+	other := func(name, binary, ready string, configure func(cmd *exec.Cmd, host, port string)) {
 		if binary == "" {
 			return
 		}
-		all = append(all, &exporter{name: name, start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
+		all = append(all, &exporter{name: name, ready: ready, start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
 			binary, err := install(binary, dir)
 			if err != nil {
 				return nil, err
@@ -62,14 +64,14 @@ func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 		}})
 	}
 	for _, mode := range []string{"adminApi", "offsetsTopic"} {
-		other("kminion, "+mode, *kminion, func(cmd *exec.Cmd, host, port string) {
+		other("kminion, "+mode, *kminion, "/metrics", func(cmd *exec.Cmd, host, port string) {
 			cmd.Env = []string{
 				"KAFKA_BROKERS=" + cluster.Bootstrap()[0], "MINION_CONSUMERGROUPS_SCRAPEMODE=" + mode,
 				"EXPORTER_HOST=" + host, "EXPORTER_PORT=" + port,
 			}
 		})
 	}
-	other("kafka_exporter", *kafkaExporter, func(cmd *exec.Cmd, host, port string) {
+	other("kafka_exporter", *kafkaExporter, "/healthz", func(cmd *exec.Cmd, host, port string) {
 		cmd.Args = append(cmd.Args, "--kafka.server", cluster.Bootstrap()[0], "--web.listen-address", net.JoinHostPort(host, port))
 	})
 	return all
@@ -100,7 +102,7 @@ func compareExporters(ctx context.Context, dir string, n int) error {
 			median(e.peakSumMiB), median(e.anonymousMiB), median(e.mappedMiB), median(e.scrapeMs), median(e.series), percentages(e.cpu))
 	}
 	fmt.Fprintln(w, "Memory is in MiB. Pages that a supervisor shares with its worker count once, but twice in the plain sum.")
-	fmt.Fprintln(w, "File-backed memory is read at the end, and anonymous memory is the rest of the peak.")
+	fmt.Fprintln(w, "Anonymous and file-backed memory are the highest of one sample per second.")
 	return w.Flush()
 }
 
@@ -113,7 +115,7 @@ func sideBySide(ctx context.Context, dir string, l *load, all []*exporter) error
 		p, err := e.start(ctx, filepath.Join(dir, fmt.Sprint("store-", i)))
 		if err == nil {
 			defer p.Stop() // the exit status is irrelevant, and not every exporter exits cleanly
-			err = p.Await(ctx, 5*time.Minute, time.Second, "/metrics")
+			err = p.Await(ctx, 5*time.Minute, time.Second, e.ready)
 		}
 		if err != nil {
 			return fmt.Errorf("start %s: %w", e.name, err)
@@ -136,7 +138,8 @@ func sideBySide(ctx context.Context, dir string, l *load, all []*exporter) error
 	return errors.Join(err, stopped())
 }
 
-// measure scrapes a process for the duration of a run. A scrape that overruns the interval delays the next one.
+// measure scrapes a process for the duration of a run. A scrape that overruns the interval delays the next one. Only
+// the first scrape may outlast the run.
 func (e *exporter) measure(ctx context.Context, p *process.Sidecar) error {
 	before, err := p.Usage()
 	if err != nil {
@@ -145,21 +148,55 @@ func (e *exporter) measure(ctx context.Context, p *process.Sidecar) error {
 	var scrapes []float64
 	var body []byte
 	began, tick := time.Now(), time.Tick(scrapeEvery*time.Second)
-	for ; time.Since(began) < *duration; <-tick {
+	run, stop := context.WithTimeout(ctx, *duration)
+	defer stop()
+	highest := sampleMemory(p)
+	defer highest()
+	for limit := ctx; time.Since(began) < *duration; limit = run {
 		at := time.Now()
-		if body, err = p.Get(ctx, "/metrics"); err != nil {
+		response, err := p.Get(limit, "/metrics")
+		if errors.Is(err, context.DeadlineExceeded) {
+			break
+		} else if err != nil {
 			return fmt.Errorf("scrape %s: %w", e.name, err)
 		}
-		scrapes = append(scrapes, float64(time.Since(at).Milliseconds()))
+		body, scrapes = response, append(scrapes, float64(time.Since(at).Milliseconds()))
+		select {
+		case <-tick:
+		case <-run.Done():
+		}
 	}
+	anonymous, mapped := highest()
 	after, err := p.Usage()
 	e.cpu = append(e.cpu, float64(after.CPU-before.CPU)/float64(time.Since(began)))
 	e.peakMiB, e.scrapeMs = append(e.peakMiB, float64(after.Peak)/(1<<20)), append(e.scrapeMs, median(scrapes))
 	e.peakSumMiB = append(e.peakSumMiB, float64(after.PeakSum)/(1<<20))
-	e.anonymousMiB = append(e.anonymousMiB, float64(after.Peak-after.Mapped)/(1<<20))
-	e.mappedMiB = append(e.mappedMiB, float64(after.Mapped)/(1<<20))
+	e.anonymousMiB = append(e.anonymousMiB, float64(anonymous)/(1<<20))
+	e.mappedMiB = append(e.mappedMiB, float64(mapped)/(1<<20))
 	e.series = append(e.series, float64(bytes.Count(body, []byte("\n"))-bytes.Count(body, []byte("\n#"))-1))
 	return err
+}
+
+// sampleMemory samples a process until highest is first called. Linux records the peak of the total only.
+func sampleMemory(p *process.Sidecar) (highest func() (anonymous, mapped int64)) {
+	var anonymous, mapped int64
+	stop := make(chan struct{})
+	go func() {
+		for tick := time.Tick(time.Second); ; {
+			if u, err := p.Usage(); err == nil { // the caller's last reading reports a process that has exited
+				anonymous, mapped = max(anonymous, u.Resident-u.Mapped), max(mapped, u.Mapped)
+			}
+			select {
+			case <-tick:
+			case stop <- struct{}{}:
+				return
+			}
+		}
+	}()
+	return sync.OnceValues(func() (int64, int64) {
+		<-stop
+		return anonymous, mapped
+	})
 }
 
 func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"reflect"
 	"sync/atomic"
 	"time"
 
@@ -66,6 +67,10 @@ type follower struct {
 	Following
 	log     *slog.Logger
 	problem atomic.Pointer[api.Reason] // problem with the latest configuration, or nil
+
+	// fingerprint belongs to the configuration in loaded. Computing it costs as much as loading.
+	loaded      *config.Config
+	fingerprint string
 }
 
 // These are the message prefixes and remedies for configuration problems.
@@ -93,8 +98,14 @@ func (w *follower) load() (*config.Config, string, error) {
 	if c.Groups.RulesFile != "" {
 		fixed.Groups.Rules = nil // the running sidecar reloads them
 	}
-	fingerprint, err := fixed.Fingerprint()
-	return c, fingerprint, err
+	if !reflect.DeepEqual(&fixed, w.loaded) {
+		fingerprint, err := fixed.Fingerprint()
+		if err != nil {
+			return c, fingerprint, err
+		}
+		w.loaded, w.fingerprint = &fixed, fingerprint
+	}
+	return c, w.fingerprint, nil
 }
 
 // prepare creates a sidecar from the latest configuration, or returns nil if the configuration is unchanged. It also

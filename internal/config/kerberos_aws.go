@@ -63,8 +63,8 @@ type AWS struct {
 // settings returns settings that exist only under kafka, because MSK does not expose its controllers.
 func (a *AWS) settings() []setting {
 	matching := func(target *string, short, want, pattern string) value {
-		valid := regexp.MustCompile(pattern)
-		return checked(target, short, want, func(s string) bool { return s == "" || valid.MatchString(s) })
+		// The settings are listed several times per reload, and these are rarely set, so compile only on use.
+		return checked(target, short, want, func(s string) bool { return s == "" || regexp.MustCompile(pattern).MatchString(s) })
 	}
 	return []setting{
 		{"sasl.aws.sign-token", boolean(&a.SignToken),

@@ -309,3 +309,17 @@ func TestShareGroupWithoutStartOffset(t *testing.T) {
 		require.Greater(t, time.Since(time.UnixMilli(w.lag().CommittedAt)), 100*time.Second, "the error is not progress")
 	})
 }
+
+// A message that the first sample includes can have a slightly later timestamp, which must not make its age unknown.
+func TestMessageJustBeforeTheFirstSample(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		orders.Clock = 200 * time.Millisecond
+		w.Reader("g", "orders", 0).GoTo(0)
+		w.Tracker.Discover()
+		orders.Write(2)
+		w.Tracker.Round(t.Context())
+		require.Equal(t, lag.KeepsUp, w.lag().State)
+		w.requireAge(orders, 0, time.Second)
+	})
+}

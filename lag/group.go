@@ -19,6 +19,7 @@ type group struct {
 	readStates []readState // sorted by topic and partition
 	topics     []string    // topics that the members subscribe to
 	members    int
+	isUrgent   bool // it was Options.Only, so its lookups go first
 	// empty reports that no consumer is active. Having no members is not sufficient, because clients may assign
 	// partitions manually.
 	empty   bool
@@ -71,17 +72,14 @@ func (g *group) follow(of *groups.Group) {
 
 // followSource updates g with how recently its commits were read, and with what polling adds to the group snapshot. It must be
 // called after follow.
-func (g *group) followSource(v *pipeline.View, of *pipeline.Group, commits []commit) {
+func (g *group) followSource(of *pipeline.Group, commits []commit, readAt int64) {
 	if g.polledAt = 0; of.Type == groups.Share {
 		if len(commits) > 0 && g.at-commits[0].share.At > tolerance {
 			g.polledAt = commits[0].share.At
 		}
 		return
 	}
-	if home, _ := v.Partition(of.Partition); !home.ReadAt().IsZero() {
-		g.polledAt = home.ReadAt().UnixMilli()
-	}
-	if of.Polled {
+	if g.polledAt = readAt; of.Polled {
 		g.empty = g.empty && of.MembersProblem() == "" && of.Rebalancing == nil
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sort"
 )
 
 const (
@@ -121,7 +120,9 @@ func (w lookupPlan) add(r groupReadState) {
 
 func (all pendingLookups) addLookup(r groupReadState, now int64) {
 	l, lookedAt := r.log, int64(0)
-	if r.stamp != nil {
+	if r.group.isUrgent {
+		lookedAt = -1
+	} else if r.stamp != nil {
 		lookedAt = r.stamp.lookedAt
 	}
 	at, _ := r.written()
@@ -133,6 +134,9 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 	switch e := all[l]; {
 	case e != nil && e.Offset == r.first:
 		e.groups, e.Stuck, e.Batches = append(e.groups, r.group), e.Stuck || r.mayBeHeld(now), e.Batches || r.wantsBatches(now)
+		if r.group.isUrgent {
+			e.lookedAt = lookedAt
+		}
 	case e == nil || lookedAt < e.lookedAt || lookedAt == e.lookedAt && r.first < e.Offset:
 		all[l] = &pendingLookup{
 			Lookup{Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now), Batches: r.wantsBatches(now)},
@@ -144,7 +148,7 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 // questions returns one request per partition leader, containing that leader's most urgent lookups.
 func (all pendingLookups) questions() questions {
 	list := slices.SortedFunc(maps.Values(all), func(a, b *pendingLookup) int {
-		return cmp.Or(cmp.Compare(a.lookedAt, b.lookedAt), cmp.Compare(a.Guess, b.Guess))
+		return cmp.Or(cmp.Compare(a.lookedAt, b.lookedAt), cmp.Compare(a.Guess, b.Guess), a.Compare(b.Partition))
 	})
 	asked := make(questions)
 	for _, e := range list {
@@ -178,10 +182,11 @@ func (e *pendingLookup) done(f *Found, now int64) {
 		}
 	}
 	for _, g := range e.groups {
-		r := g.readStateIn(e.log)
-		if r == nil || r.first < e.Offset { // the offset was deleted or reset during the lookup
-			continue
+		i, exists := g.search(e.Partition)
+		if !exists || g.readStates[i].log != e.log || g.readStates[i].first < e.Offset {
+			continue // the offset was deleted or reset during the lookup
 		}
+		r := &g.readStates[i]
 		hasAdvanced := r.first > e.Offset
 		r.skipTo(f.Offset)
 		old := r.stamp
@@ -194,15 +199,6 @@ func (e *pendingLookup) done(f *Found, now int64) {
 		}
 		r.refresh(g)
 	}
-}
-
-// readStateIn returns the group's progress in a log, or nil. The result is valid until the next round.
-func (g *group) readStateIn(l *log) *readState {
-	i := sort.Search(len(g.readStates), func(i int) bool { return g.readStates[i].log.Compare(l.Partition) >= 0 })
-	if i == len(g.readStates) || g.readStates[i].log != l {
-		return nil
-	}
-	return &g.readStates[i]
 }
 
 // fallBackOn keeps the previous lookup's result if this lookup found nothing. Otherwise, whenever the broker is too

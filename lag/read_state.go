@@ -151,6 +151,10 @@ func (r *readState) written() (at span, byTimestamp bool) {
 		return r.seen, false
 	}
 	s := r.stamp.corrected(r.log.skew)
+	// The time of a sample is only an estimate, so a message that it includes can be slightly newer.
+	if excess := s.latest - r.seen.latest; r.seen.earliest == 0 && 0 <= excess && excess <= inFlight {
+		return span{min(s.earliest, r.seen.latest-inFlight), min(s.likely, r.seen.latest), r.seen.latest}, true
+	}
 	if r.stamp.offset != r.first {
 		return r.after(s)
 	}

@@ -37,7 +37,7 @@ type Options struct {
 	// QuickRates measures the first consumption rate from the last commit before the Tracker started, instead of waiting for two
 	// new commits.
 	QuickRates bool
-	// Only, if not empty, is the ID of the only group to track.
+	// Only, if not empty, is the ID of the only group to track. That group keeps its priority after Only is cleared.
 	Only string
 	// Now defaults to time.Now.
 	Now func() time.Time
@@ -64,6 +64,7 @@ type Tracker struct {
 	// intervals holds the time since the previous round, and the time between the two rounds before.
 	intervals [2]int64
 	freshness pipeline.Freshness
+	readAt    map[int32]int64      // by __consumer_offsets partition, if it is polled or delayed
 	configs   brokerconfig.Configs // configs from which the logs' retention was computed
 
 	recoveries map[bump]*recovery
@@ -88,7 +89,7 @@ func New(o Options) *Tracker {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	t := &Tracker{Options: o}
+	t := &Tracker{Options: o, readAt: make(map[int32]int64)}
 	t.reset(o.Pipeline.TakeEnds(), nil)
 	return t
 }
@@ -199,6 +200,12 @@ func (t *Tracker) takeCommits(v *pipeline.View) lookupPlan {
 	since, wanted := t.roundAt, lookupPlan{make(pendingLookups), make(pendingLookups)}
 	t.round, t.roundAt = t.round+1, t.now()
 	t.freshness, t.intervals = v.Freshness(t.Now()), [2]int64{t.roundAt - since, t.intervals[0]}
+	clear(t.readAt)
+	for i := range v.Partitions {
+		if at := v.Partitions[i].ReadAt(); !at.IsZero() {
+			t.readAt[v.Partitions[i].Partition] = at.UnixMilli()
+		}
+	}
 	var commits []commit
 	for of := range v.GroupsFrom("") {
 		if t.Only == "" || t.Only == of.ID {
@@ -228,7 +235,7 @@ func (t *Tracker) takeGroup(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	g, measured := t.group(v, of.Group), slot{messages: notKnown}
-	g.followSource(v, of, commits)
+	g.followSource(of, commits, t.readAt[of.Partition])
 	if g.problem, g.outdated = problem, since-outdatedAfter; problem == "" {
 		t.take(g, v, commits, since)
 		t.refresh(of.ID, g, v.Answers(of), wanted)
@@ -258,7 +265,7 @@ func hiddenTopic(v *pipeline.View, commits []commit) string {
 func (t *Tracker) group(v *pipeline.View, of *groups.Group) *group {
 	g := t.groups[of.ID]
 	if g == nil {
-		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of)), epoch: of.Epoch}
+		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of)), epoch: of.Epoch, isUrgent: t.Only != ""}
 		t.groups[of.ID] = g
 	}
 	g.round, g.at = t.round, t.roundAt

@@ -116,8 +116,6 @@ func (q *inquiry) testCoordinatorFault() outcome {
 		return cannotTell("The progress of the coordinator's other groups is not known.")
 	case own.lastProgress > max(q.latest, (q.latest+q.now)/2), q.now-own.lastProgress < minGrace:
 		return ruledOut(fmt.Sprintf("Groups commit new offsets on the same coordinator, broker %d.", q.Coordinator))
-	case own.isPartial:
-		return cannotTell("Not all of the coordinator's other groups have been read.")
 	case q.now-own.lastProgress < minute:
 		return cannotTell("The coordinator's groups have not been silent for long enough to compare.")
 	}
@@ -130,6 +128,12 @@ func (q *inquiry) testCoordinatorFault() outcome {
 		return count
 	}
 	others := stoppedTogether(own) - 1
+	if own.isPartial && others >= 2 {
+		return suspect(human.Count(others, "other group") + " on that coordinator stopped at the same time, but not all of its groups have been read.")
+	}
+	if own.isPartial {
+		return cannotTell("Not all of the coordinator's other groups have been read.")
+	}
 	if others < 2 || q.surroundings.image.Cluster().NumBrokers() < 2 {
 		return cannotTell("The coordinator has too few other active groups to compare.")
 	}

@@ -66,7 +66,7 @@ const noEarlierRates = "kraftside observed too little traffic before the lag beg
 // that a group passes through while it starts or is deployed.
 func (q *inquiry) sizeBefore() (size int) {
 	for i, r := range q.rebalances {
-		members := len(slices.DeleteFunc(slices.Clone(r.Members), func(m rebalance.Member) bool { return m.Left }))
+		members := sizeAfter(r)
 		hasLasted := i == 0 || q.rebalances[i-1].StartedAt-r.StartedAt >= minute
 		if r.StartedAt >= q.latest || !hasLasted || members == 0 {
 			continue
@@ -78,6 +78,15 @@ func (q *inquiry) sizeBefore() (size int) {
 	return size
 }
 
+func sizeAfter(r *rebalance.Rebalance) int {
+	return len(slices.DeleteFunc(slices.Clone(r.Members), func(m rebalance.Member) bool { return m.Left }))
+}
+
+// hasShrunk reports whether any known rebalance left the group with more members than it has now.
+func (q *inquiry) hasShrunk() bool {
+	return slices.ContainsFunc(q.rebalances, func(r *rebalance.Rebalance) bool { return sizeAfter(r) > len(q.Members) })
+}
+
 func (q *inquiry) testMembersLost() outcome {
 	before := max(q.sizeBefore(), int(q.baseline.Activity.UsualSize(q.now)))
 	switch {
@@ -85,6 +94,8 @@ func (q *inquiry) testMembersLost() outcome {
 		return outcome{}
 	case before <= 0, len(q.Members) >= before && q.completeSince > q.now-q.lag.Age.Likely: // the backlog is older than the history
 		return cannotTell("The group's earlier size is not known.")
+	case len(q.Members) >= before && q.rates.capacity() == unknownShift && q.hasShrunk():
+		return cannotTell("The group has had more members, and kraftside did not observe when its lag began to grow.")
 	case len(q.Members) >= before:
 		return ruledOut("The group has as many members as before.")
 	case q.rates.capacity() >= same:

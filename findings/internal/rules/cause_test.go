@@ -125,6 +125,16 @@ var placeCases = map[string]causeCase{
 	"all groups of the coordinator stall": {
 		change: func(d *diagnosis) { d.haltAll(); d.addNeighbor("g"); d.addNeighbor("h"); d.addNeighbor("i") }, leads: "coordinatorFault",
 	},
+	"the coordinator's groups are partly unread": {
+		change: func(d *diagnosis) {
+			d.haltAll()
+			for _, id := range []string{"g", "h", "i"} {
+				d.addNeighbor(id)
+			}
+			d.surroundings.neighbors().coordinators[d.Coordinator].isPartial = true
+		},
+		open: "coordinatorFault application",
+	},
 	"another group of the coordinator advances": {
 		change: func(d *diagnosis) { d.addNeighbor("h"); d.haltAll() }, leads: "application", ruledOut: "coordinatorFault",
 	},

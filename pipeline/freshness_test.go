@@ -151,3 +151,24 @@ func TestAViewIsOutdatedAfterASuspension(t *testing.T) {
 	require.Equal(t, began, f[0].Since)
 	require.Empty(t, c.View().Freshness(c.Now()), "the original view")
 }
+
+func TestDelayedPartitionIsOutdatedAfterTheLimit(t *testing.T) {
+	c := threePartitions(t)
+	c.GroupsProgress(offsetslog.Progress{Partition: 1, Leader: 1, DelayedSince: c.Now()})
+	require.Equal(t, pipeline.Current, c.View().Freshness(c.Now().Add(9*time.Minute)).Offsets())
+	late := c.View().Freshness(c.Now().Add(11 * time.Minute))
+	require.Equal(t, []pipeline.Currency{pipeline.Current, pipeline.Outdated},
+		[]pipeline.Currency{late.OfPartition(0).Offsets(), late.OfPartition(1).Offsets()})
+}
+
+func TestPartitionThatCannotStartIsNotLoading(t *testing.T) {
+	c := threePartitions(t)
+	sink := c.Pipeline.GroupsSink()
+	require.NoError(t, sink.Assigned(offsetslog.Assignment{Known: true, Partitions: []int32{0, 1, 2, 3}}))
+	require.NoError(t, sink.Progress(offsetslog.Progress{
+		Partition: 3, Loading: true, Problem: &offsetslog.Problem{Kind: offsetslog.NoLeader, Err: errors.New("no leader"), Since: c.Now()},
+	}))
+	f := c.View().Freshness(c.Now())
+	require.Len(t, f, 1)
+	require.Contains(t, f[0].What, "no leader")
+}

@@ -106,6 +106,8 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 		case old == nil:
 			if s.looking {
 				_ = s.setClusterID(report.ClusterID) // without a store, there is no other ID
+				// The other clients must not lose time on a bootstrap broker that is down. The address has just worked.
+				_ = s.clients.setSeeds([]string{report.Address})
 			}
 			s.sources.Store(chooseSources(s.config, report))
 			s.logAccess()

@@ -16,7 +16,7 @@ import (
 )
 
 // focusBytesPerSecond limits the read rate of a query about one group, which reads one partition with one request at a time.
-const focusBytesPerSecond = 50 << 20
+const focusBytesPerSecond = 64 << 20
 
 // Look reads a cluster for a single command, and returns a handler for the HTTP API that works until ctx is done. It
 // opens no port and exports nothing. It calls progress with a description of what it is waiting for, and fails if no
@@ -48,6 +48,9 @@ func Look(ctx context.Context, c *config.Config, version string, progress func(s
 	m := measurement{Sidecar: s, progress: progress, polls: newCoordinatorPolls()}
 	if m.run(s.clients.excuseDelays(ctx)); ctx.Err() != nil {
 		return nil, ctx.Err()
+	}
+	if c.MayPoll() {
+		_ = s.clients.setSeeds(c.Kafka.Bootstrap) // the access check replaced them, and they are valid
 	}
 	s.pipeline.Tick(time.Now())
 	s.updateIncidents()

@@ -20,6 +20,8 @@ import (
 const (
 	// lookLagInterval is the time between two samples of the log end offsets, which the lag tracker can just tell apart.
 	lookLagInterval = 300 * time.Millisecond
+	// watchInterval replaces it while a query waits for commits.
+	watchInterval = 500 * time.Millisecond
 	// commitInterval is how long undecided groups are watched for their next commit. Most clients commit every 5 s.
 	commitInterval = 5500 * time.Millisecond
 	// othersLoading and othersLag limit how long a query about an unhealthy group reads the other groups, and measures their lag.
@@ -79,7 +81,9 @@ func (m *measurement) watch(ctx context.Context, deadline time.Time) {
 		if time.Since(m.polled) >= rebalancingInterval {
 			m.pollCoordinators(ctx)
 		}
-		m.sample(ctx, lookLagInterval)
+		if pause.For(ctx, time.Until(deadline)%watchInterval) == nil { // the last sample is at the deadline
+			m.sample(ctx, lookLagInterval)
+		}
 	}
 }
 
@@ -152,7 +156,8 @@ func (m *measurement) isUndecided(c *findings.Checker, g *pipeline.Group) bool {
 		isUnrated, isInDoubt := p.State == lag.Behind && p.ReadRate == 0, p.State == lag.Unknown && p.Messages > 0
 		// A commit that is newer than the sample may well be beyond it.
 		mayBeAhead := p.End >= 0 && p.Committed > p.End && p.CommittedAt < m.sampled.UnixMilli()
-		isOpen := isUnrated || isInDoubt || mayBeAhead && p.Ahead == 0
+		isUndated := p.State > lag.KeepsUp && p.Age.Most == lag.None
+		isOpen := isUnrated || isUndated || isInDoubt || mayBeAhead && p.Ahead == 0
 		return isOpen && p.Note != lag.Unsubscribed
 	})
 	isSuspect := g.Rebalancing != nil || l.State == lag.Stalled

@@ -41,7 +41,7 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context
 		"classic group polling":          s.afterLook(s.pollCoordinators),
 		"share group offset polling":     s.afterLook(s.pollShareOffsets),
 		"broker metadata offset polling": s.pollAppliedOffset,
-		"quorum voter polling":           s.pollVoters,
+		"quorum voter polling":           s.afterLook(s.pollVoters),
 		"the node id check":              s.checkNodeID,
 		"the history backfill":           s.backfill,
 		"the suspension check":           s.suspension.watch,

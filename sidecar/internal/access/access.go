@@ -32,6 +32,7 @@ func LevelOf(pollsMetadata, pollsGroups bool) Level {
 // Report describes what a cluster allows.
 type Report struct {
 	Broker    kafka.NodeID // the broker that was checked
+	Address   string       // of that broker
 	ClusterID string
 	Brokers   int
 	// ZooKeeper is set if the brokers run in ZooKeeper mode, and so have no metadata log.

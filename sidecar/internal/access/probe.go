@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -122,9 +123,9 @@ func (p *probe) connect(ctx context.Context) error {
 	for _, b := range cluster.Brokers {
 		var versions *kmsg.ApiVersionsResponse
 		p.Broker, p.broker = kafka.NodeID(b.NodeID), p.client.Broker(int(b.NodeID))
+		p.Address = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 		if versions, err = kafkaclient.APIVersions(ctx, p.broker); err != nil {
-			err = fmt.Errorf("broker %d at its advertised address %.300q: %w", b.NodeID,
-				b.Host+":"+strconv.Itoa(int(b.Port)), err)
+			err = fmt.Errorf("broker %d at its advertised address %.300q: %w", b.NodeID, p.Address, err)
 			continue
 		}
 		for _, k := range versions.ApiKeys {

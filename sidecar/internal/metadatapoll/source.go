@@ -78,7 +78,7 @@ type Source struct {
 	// broker is the broker that is polled, or kafka.NoNode if any will do. Brokers apply changes at different times, so
 	// a change would seem to come and go if consecutive polls went to different brokers.
 	broker    kafka.NodeID
-	standIn   kafka.NodeID // takes over if that broker hangs
+	standIn   kafka.NodeID // takes over if that broker hangs or stops
 	checked   time.Time    // when another broker last confirmed the polled broker
 	lastStart time.Time    // start of the last poll that was applied
 	outdated  int          // consecutive responses that were older than the image
@@ -156,7 +156,11 @@ func (s *Source) poll(ctx context.Context, base *image.MetadataImage) (*cluster,
 	if err != nil {
 		return nil, err
 	}
+	asked := time.Now()
 	listed, err := inflight.Hedge(ctx, max(hedgeAfter, s.interval(base)), s.listTopics(s.broker), s.listTopics(s.standIn))
+	if hasStopped := err != nil && time.Since(asked) < hedgeAfter; hasStopped && !switched && s.standIn != s.broker {
+		listed, err = s.listTopics(s.standIn)(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -25,10 +25,11 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-var programs = flag.String("programs", "../../../bin/kraftside", "comma-separated kraftside binaries to measure")
+var program = flag.String("program", "../../../bin/kraftside", "binary to measure")
 
 const (
-	healthy, poisoned = "healthy", "poisoned"
+	// The first two share the largest partition of __consumer_offsets, which has a sixth of the log. The third has an average one.
+	healthy, poisoned, typical = "healthy", "poisoned", "poisoned-10"
 	// stallTime is long enough for a stall to get a cause.
 	stallTime = 3 * time.Minute
 )
@@ -50,22 +51,19 @@ func BenchmarkOneShot(b *testing.B) {
 	timeCommand(b, "1,000 groups", "CURRENT-OFFSET", "java", "-Xmx256M", "-XX:+UseG1GC", "-cp", classPath,
 		"org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", "--describe", "--bootstrap-server", near, "--group", healthy)
 	explain := func(setup, address string, ids ...string) {
-		for program := range strings.SplitSeq(*programs, ",") {
-			for _, id := range ids {
-				want := map[string]string{healthy: "is healthy", poisoned: "a poison pill"}[id]
-				timeCommand(b, setup, want, program, "explain", "--bootstrap-server", address, id)
-			}
+		for _, id := range ids {
+			want := map[string]string{healthy: "is healthy", poisoned: "a poison pill", typical: "a poison pill"}[id]
+			timeCommand(b, setup, want, *program, "explain", "--bootstrap-server", address, id)
 		}
 	}
 	explain("1,000 groups", near, healthy, poisoned)
 	explain("250 ms", far, healthy, poisoned)
 	require.NoError(b, fill(b.Context(), cluster, 2e9))
-	*programs, _, _ = strings.Cut(*programs, ",")       // an earlier release would take 10 minutes per group
-	explain("2 GB", near, healthy, poisoned, "group-1") // the last one has written a sixth of the log
-	explain("2 GB and 250 ms", far, healthy, poisoned)
+	explain("2 GB", near, healthy, poisoned, typical)
+	explain("2 GB and 250 ms", far, typical)
 }
 
-// startGroups starts two real consumers, of which one stops in one partition, and creates 998 groups that only have offsets.
+// startGroups starts three real consumers, of which two stop in one partition, and creates 997 groups that only have offsets.
 func startGroups(b *testing.B, cluster *realkafka.Cluster) {
 	const count, poison = 6, 30
 	ctx, seeds := b.Context(), kgo.SeedBrokers(cluster.Bootstrap()...)
@@ -79,9 +77,9 @@ func startGroups(b *testing.B, cluster *realkafka.Cluster) {
 			client.Produce(ctx, kgo.StringRecord("payment"), nil)
 		}
 	}()
-	for _, id := range []string{healthy, poisoned} {
+	for n, id := range []string{healthy, poisoned, typical} {
 		groupmember.ForTest(b, func(_ context.Context, member *kgo.Client, r *kgo.Record) {
-			if id == healthy || r.Partition != 0 || r.Offset < poison {
+			if id == healthy || int(r.Partition) != n || r.Offset < poison {
 				member.MarkCommitRecords(r)
 			}
 		}, seeds, kgo.ConsumerGroup(id), kgo.ConsumeTopics(created.Topic), kgo.AutoCommitMarks())
@@ -90,7 +88,7 @@ func startGroups(b *testing.B, cluster *realkafka.Cluster) {
 	stalled := time.After(stallTime)
 	var commits errgroup.Group
 	commits.SetLimit(20)
-	for n := range int64(998) {
+	for n := range int64(997) {
 		g := traffic.NewGroup(client, fmt.Sprint("idle-", n), traffic.Topic{Name: created.Topic, ID: created.ID, Partitions: count})
 		commits.Go(func() error { return g.Commit(ctx, n%20) })
 	}
@@ -99,17 +97,17 @@ func startGroups(b *testing.B, cluster *realkafka.Cluster) {
 }
 
 // timeCommand runs a command three times, and checks that its output contains want.
-func timeCommand(b *testing.B, setup, want, program string, args ...string) {
+func timeCommand(b *testing.B, setup, want, binary string, args ...string) {
 	var seconds []float64
 	var output []byte
 	for range 3 {
 		began := time.Now()
 		var err error
-		output, err = exec.CommandContext(b.Context(), program, args...).CombinedOutput()
+		output, err = exec.CommandContext(b.Context(), binary, args...).CombinedOutput()
 		seconds = append(seconds, time.Since(began).Seconds())
 		assert.NoError(b, err, "%s", output)
 		assert.Contains(b, strings.Join(strings.Fields(string(output)), " "), want)
 	}
 	slices.Sort(seconds)
-	fmt.Printf("%s, %s, %s: %.2f s %.2f\n    %.200q\n", setup, program, args[len(args)-1], seconds[1], seconds, output)
+	fmt.Printf("%s, %s, %s: %.2f s %.2f\n    %.200q\n", setup, binary, args[len(args)-1], seconds[1], seconds, output)
 }

@@ -55,7 +55,7 @@ VERSIONED = ./test/e2e ./metadatalog ./groups/offsetslog ./cmd/internal/dump ./t
 live = ^($(shell grep -l '^//go:build e2e' $(addsuffix /*_test.go,$(1)) | xargs sed -n 's/^func \(Test[[:alnum:]_]*\).*/\1/p' | paste -sd '|'))$$
 
 # The packages in which the product or its tests start goroutines.
-CONCURRENT = $(filter-out ./test/% ./dist/%,$(sort $(dir $(shell grep -rlE --include='*.go' '^\s*go [[:alpha:]]|\.Go\b' .))))
+CONCURRENT = $(filter-out ./test/% ./dist/%,$(sort $(dir $(shell grep -rlE --include='*.go' '^\s*go [[:alpha:]]|\.Go\b|inflight\.Set' .))))
 
 # Kubernetes' generated clients and API server are only linked into the chart tests. They compile much faster unoptimized.
 KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/listers apiserver,'-gcflags=k8s.io/$(p)/...=-N -l -dwarf=false')

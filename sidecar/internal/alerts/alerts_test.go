@@ -248,6 +248,32 @@ func TestBrokerOutageHidesNoOtherOutage(t *testing.T) {
 	}
 }
 
+func TestRollingRestartMutesOnlyBriefly(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 10)
+		w.Topic("deleted", 0)
+		stuck := w.Reader("has-start", "orders", 100)
+		w.Reader("no-start", "deleted", 0)
+		const brokers = 8
+		for id := 2; id <= brokers; id++ {
+			w.metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":2,"fenced":false}`, id))
+		}
+		w.Run(10 * time.Minute)
+		stuck.Rate = 0
+		w.metadata(`RemoveTopicRecord {"topicId":"$11"}`)
+		for id := 2; id <= brokers; id++ {
+			for _, fenced := range []int{1, -1} {
+				w.metadata(fmt.Sprintf(`BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":2,"fenced":%d}`, id, fenced))
+				w.Run(30 * time.Second)
+			}
+			if id == 2 {
+				require.Empty(t, w.active())
+			}
+		}
+		require.Equal(t, []string{"stuck critical has-start", "topicMissing critical no-start"}, w.active())
+	})
+}
+
 // deploy replaces the three members of a consumer group one after another. The others are slow to take over, so each
 // partition has no owner for 40 s.
 func (w *world) deploy(group string, epoch *int, from, to string) {

@@ -52,7 +52,12 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		} else if findings.Severity(s.Severity).Compare(findings.Severity(o.Config.Severity)) > 0 {
 			continue
 		}
-		if hasProblem = hasProblem || continuesAlert || s.IsProblem(); !o.mutes(cmp.Or(s.Since, now)) {
+		// Without its incident's start, a finding that has no start time would seem to begin with each outage of a rolling restart.
+		firstSeen := now
+		if open != nil {
+			firstSeen = open.Start
+		}
+		if hasProblem = hasProblem || continuesAlert || s.IsProblem(); !o.mutes(cmp.Or(s.Since, firstSeen)) {
 			all = append(all, o.findingAlert(d, s, open, firingKind))
 		}
 	}
@@ -158,11 +163,11 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 	})
 	open := slices.IndexFunc(d.OpenIncidents, func(i api.Incident) bool { return i.Problem == problem })
 	if at >= 0 && !isOwn {
-		ownersKind := d.Findings[at].Kind
+		ownersKind, firstSeen := d.Findings[at].Kind, o.now.UnixMilli()
 		if open >= 0 {
-			ownersKind = cmp.Or(d.OpenIncidents[open].AlertKind, ownersKind)
+			ownersKind, firstSeen = cmp.Or(d.OpenIncidents[open].AlertKind, ownersKind), int64(d.OpenIncidents[open].Start)
 		}
-		if ownersKind == a.Kind && o.ownerSends(d, &d.Findings[at], a) {
+		if ownersKind == a.Kind && o.ownerSends(d, &d.Findings[at], firstSeen, a) {
 			o.confirmedByOwner[a.Key] = cmp.Or(o.previouslyConfirmed[a.Key], o.now)
 			if o.now.Sub(o.confirmedByOwner[a.Key]) >= o.Config.For+handover && !o.isWithheldByPeer(ctx, a) {
 				return notify.Transferred
@@ -200,8 +205,8 @@ func hasClusterProblem(d *api.Diagnosis) bool {
 }
 
 // ownerSends reports whether the group's owner has the same alert as a in its Active list, given its diagnosis d.
-func (o *Observation) ownerSends(d *api.Diagnosis, f *api.Finding, a *notify.Alert) bool {
-	began := o.now.UnixMilli()
+func (o *Observation) ownerSends(d *api.Diagnosis, f *api.Finding, firstSeen int64, a *notify.Alert) bool {
+	began := firstSeen
 	if f.Since != nil {
 		began = int64(*f.Since)
 	}

@@ -56,7 +56,7 @@ func (q *inquiry) testAccessRevoked() outcome {
 			if q.symptom != rebalancing && len(q.affected) > 0 && len(covers) == 0 {
 				continue
 			}
-			if because, remedy := q.lockout(c, r); because != "" {
+			if because, remedy := q.lockout(q.access(), c, r); because != "" {
 				evidence := "No record holds a group's principal."
 				if e := q.lastLine(brokerlog.Denied, q.mayDenyMember); e != nil {
 					evidence = q.quote(e)
@@ -77,7 +77,7 @@ func (q *inquiry) testRevertedLockout(c change, r resource) outcome {
 	if !aclset.Of(aclset.ACL(*c.Acl)).Covers(r.kind, r.name) {
 		return outcome{}
 	}
-	because, _ := q.withACLsAfter(c).lockout(c, r)
+	because, _ := q.lockout(q.accessAfter(c), c, r)
 	const remedy = "Access has been restored, so restart the consumers that have stopped."
 	switch {
 	case because == "":
@@ -89,9 +89,8 @@ func (q *inquiry) testRevertedLockout(c change, r resource) outcome {
 		q.describeTiming(c)+" Many applications treat an authorization error as fatal.", remedy).sharedAs(c.Name)
 }
 
-// withACLsAfter returns a copy of the inquiry that sees the ACLs as they were just after a change. Changes within a second count
-// as one replacement.
-func (q *inquiry) withACLsAfter(c change) *inquiry {
+// accessAfter returns the group's access just after a change. Changes within a second count as one replacement.
+func (q *inquiry) accessAfter(c change) access {
 	then := make(map[kafka.UUID]aclset.ACL)
 	for a := range q.surroundings.image.Acls().All() {
 		then[a.ID] = aclset.ACL(a)
@@ -103,9 +102,7 @@ func (q *inquiry) withACLsAfter(c change) *inquiry {
 			then[later.Acl.ID] = aclset.ACL(*later.Acl)
 		}
 	}
-	past, facts, around, set := *q, *q.diagnosis, *q.surroundings, aclset.Of(slices.Collect(maps.Values(then))...)
-	past.diagnosis, facts.surroundings, around.acls = &facts, &around, func() *aclset.Set { return set }
-	return &past
+	return access{aclset.Of(slices.Collect(maps.Values(then))...), q.ID}
 }
 
 // neededResources returns the group and its affected topics.
@@ -123,49 +120,27 @@ func (q *inquiry) neededResources() []resource {
 
 // lockout describes how an ACL change has taken READ on a resource away from a principal that the group may use. It returns empty
 // strings if the change has not.
-func (q *inquiry) lockout(c change, r resource) (because, remedy string) {
-	one, now, principal := aclset.Of(aclset.ACL(*c.Acl)), q.surroundings.acls(), c.Acl.Principal
+func (q *inquiry) lockout(a access, c change, r resource) (because, remedy string) {
+	one, principal := aclset.Of(aclset.ACL(*c.Acl)), c.Acl.Principal
 	who := human.Name(principal)
 	for _, host := range q.hosts() {
-		alone, current := one.Read(principal, host, r.kind, r.name), now.Read(principal, host, r.kind, r.name)
-		switch isOurs := q.mayUse(principal) || r.kind == aclset.Group; {
+		alone, current := one.Read(principal, host, r.kind, r.name), a.acls.Read(principal, host, r.kind, r.name)
+		switch isOurs := a.mayUse(principal) || r.kind == aclset.Group; {
 		case alone == aclset.NoACL: // the ACL is for another resource
 		case c.Kind == delta.AclDeleted:
-			if alone == aclset.Allowed && current != aclset.Allowed && isOurs && !q.othersMayRead(principal, host, r) {
+			if alone == aclset.Allowed && current != aclset.Allowed && isOurs && !a.othersMayRead(principal, host, r) {
 				return "the ACL that allowed " + who + " to read " + r.String() + " was deleted",
 					"If that was unintended, run kafka-acls.sh --add " + aclset.ACL(*c.Acl).Flags() + ", and restart the members that have stopped."
 			}
 		case alone == aclset.Denied && current == aclset.Denied && isOurs:
 			return "a new ACL denies " + who + " READ on " + r.String(),
 				"If that was unintended, run kafka-acls.sh --remove " + aclset.ACL(*c.Acl).Flags() + ", and restart the members that have stopped."
-		case !q.mayReadNow(host, r) && q.isFirstACL(c, r):
+		case !a.allMayRead(host, r) && q.isFirstACL(c, r):
 			return r.String() + " got its first ACL, which ends the access that allow.everyone.if.no.acl.found gave to other principals",
 				"Allow the group's principal to read " + r.String() + " with kafka-acls.sh --add."
 		}
 	}
 	return "", ""
-}
-
-// principals returns the principals that an ACL allows to read the group. The members use one of them, unless they are super users.
-func (q *inquiry) principals() []string { return q.surroundings.acls().Readers(aclset.Group, q.ID) }
-
-// mayUse reports whether the group's members may have a principal.
-func (q *inquiry) mayUse(principal string) bool {
-	known := q.principals()
-	return len(known) == 0 || principal == aclset.Everyone || slices.Contains(known, principal) || slices.Contains(known, aclset.Everyone)
-}
-
-// othersMayRead reports whether a deleted ACL for everyone was replaced by ACLs for all of the group's principals.
-func (q *inquiry) othersMayRead(deleted, host string, r resource) bool {
-	return deleted == aclset.Everyone && r.kind == aclset.Topic && q.mayReadNow(host, r)
-}
-
-// mayReadNow reports whether the group has known principals, and all of them may read a resource.
-func (q *inquiry) mayReadNow(host string, r resource) bool {
-	known := q.principals()
-	return len(known) > 0 && !slices.ContainsFunc(known, func(principal string) bool {
-		return q.surroundings.acls().Read(principal, host, r.kind, r.name) != aclset.Allowed
-	})
 }
 
 // isFirstACL reports whether a change created an ACL for a resource that had none before the problem began.
@@ -199,7 +174,7 @@ func (q *inquiry) testCredentialChanged() outcome {
 	since := max(q.now-dormantChange, q.lastJoin())
 	for _, c := range q.changesBetween(since, q.latest, delta.CredentialChanged) {
 		principal, done := "User:"+c.Resource, "replaced"
-		if c.Old == "" || !q.mayUse(principal) {
+		if c.Old == "" || !q.access().mayUse(principal) {
 			continue
 		}
 		if c.New == "" {
@@ -208,7 +183,7 @@ func (q *inquiry) testCredentialChanged() outcome {
 		fact := fmt.Sprintf("the %s credential of user %s was %s", c.Name, human.Name(c.Resource), done)
 		ago := human.Seconds(q.now-c.at) + " ago"
 		switch {
-		case !slices.Contains(q.principals(), principal):
+		case !slices.Contains(q.access().principals(), principal):
 			o := cannotTell("No ACL shows the group's principal, but " + fact + " " + ago + ".")
 			o.isSuspect = q.symptom == cannotJoin || c.at >= q.earliest
 			return o

@@ -27,7 +27,7 @@ var _ = defineCause(cause{
 var _ = defineCause(cause{
 	Name: "groupIdChanged", Title: "a changed group ID", Origin: inGroup, Rank: 114, Symptoms: symptoms{cannotJoin},
 	Evidence: "A candidate if the members left normally. It is supported if the broker's log shows that the group's principal has " +
-		"been denied an unknown group since then.",
+		"been denied a nonexistent group since then.",
 	Confirm: "Compare the application's group.id with this group, and look for a new group on the same topics.",
 	Test:    (*inquiry).testGroupIDChanged,
 })
@@ -36,14 +36,18 @@ func (q *inquiry) testGroupIDChanged() outcome {
 	if q.isSimple() || q.lastMemberTimedOut() || q.connector() != "" {
 		return outcome{}
 	}
-	principals := q.principals()
+	principals, result := q.access().principals(), cannotTell("No record links a new group to its predecessor.")
 	for _, e := range q.surroundings.brokerLog.DeniedGroups(q.earliest, q.latest+deploymentGap) {
-		if slices.Contains(principals, e.Principal) && !q.surroundings.hasGroup(e.Group) {
+		switch {
+		case !slices.Contains(principals, e.Principal) || q.surroundings.hasGroup(e.Group):
+		case !q.surroundings.seesGroup(e.Group):
+			result = suspect("The group's principal was denied group " + human.Name(e.Group) + ", which may be new. " + q.quote(&e))
+		default:
 			return supported("the application now uses the group ID "+human.Name(e.Group)+", which it may not read", q.quote(&e),
 				"Restore the application's group.id. A new group has no offsets, so allowing it would skip or repeat messages.")
 		}
 	}
-	return cannotTell("No record links a new group to its predecessor.")
+	return result
 }
 
 func (q *inquiry) readLines() {
@@ -89,7 +93,7 @@ func (q *inquiry) mayDenyMember(e *brokerlog.Event) bool {
 		return len(q.Members) == 0 && !hasAdvanced || q.symptom == rebalancing && isFromMember
 	}
 	worksThere := slices.ContainsFunc(q.healthy, func(p place) bool { return p.Topic == e.Topic })
-	return isFromMember && q.mayUse(e.Principal) && !hasAdvanced && !worksThere
+	return isFromMember && q.access().mayUse(e.Principal) && !hasAdvanced && !worksThere
 }
 
 func (q *inquiry) testAccessDenied() outcome {

@@ -100,9 +100,9 @@ func (q *inquiry) quotaApplies(quota *image.ClientQuota) (applies match, name st
 			if !slices.ContainsFunc(q.recentMembers(), func(m sentence.GroupMember) bool { return m.ClientID == *e.Name }) {
 				return noMatch, ""
 			}
-		case !q.mayUse("User:" + *e.Name):
+		case !q.access().mayUse("User:" + *e.Name):
 			return noMatch, ""
-		case !slices.Contains(q.principals(), "User:"+*e.Name) && !q.readsAffectedTopics("User:"+*e.Name):
+		case !slices.Contains(q.access().principals(), "User:"+*e.Name) && !q.readsAffectedTopics("User:"+*e.Name):
 			applies = mayMatch
 		}
 	}

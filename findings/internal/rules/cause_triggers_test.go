@@ -42,10 +42,13 @@ var triggerCases = map[string]causeCase{
 	"the offset is deleted at the onset": {change: deletingOffset(onsetAgo), leads: "offsetNotReset", open: "badRecord"},
 	"the offset is deleted much later":   {change: deletingOffset(minute), open: "offsetNotReset badRecord"},
 	"the principal is denied a new group": {
-		changeLog: changeLog{before: appMayRead}, change: logging(emptied, deniedNewGroup("User:app")), leads: "groupIdChanged",
+		changeLog: changeLog{before: appMayRead}, change: denyingOtherGroup("User:app", true), leads: "groupIdChanged",
+	},
+	"the principal is denied a group that the sidecar does not follow": {
+		changeLog: changeLog{before: appMayRead}, change: denyingOtherGroup("User:app", false), open: "groupIdChanged",
 	},
 	"another principal is denied a new group": {
-		changeLog: changeLog{before: appMayRead}, change: logging(emptied, deniedNewGroup("User:other")), open: "groupIdChanged",
+		changeLog: changeLog{before: appMayRead}, change: denyingOtherGroup("User:other", true), open: "groupIdChanged",
 	},
 }
 
@@ -61,8 +64,11 @@ func deletingOffset(ago int64) func(*diagnosis) {
 	return func(d *diagnosis) { d.stall(0, 6000, onsetAgo).OutOfRangeSince = now - ago }
 }
 
-func deniedNewGroup(principal string) brokerlog.Event {
-	return brokerlog.Event{Kind: brokerlog.Denied, At: now - onsetAgo, Group: hostileName, Principal: principal}
+func denyingOtherGroup(principal string, isFollowed bool) func(*diagnosis) {
+	return func(d *diagnosis) {
+		logging(emptied, brokerlog.Event{Kind: brokerlog.Denied, At: now - onsetAgo, Group: hostileName, Principal: principal})(d)
+		d.surroundings.seesGroup = func(string) bool { return isFollowed }
+	}
 }
 
 // rejoin adds a rebalance in which all members joined.

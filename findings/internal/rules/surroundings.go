@@ -36,6 +36,7 @@ type surroundings struct {
 	rebalances    func(group string) []*rebalance.Rebalance
 	wasDeleted    func(topic string, at int64) bool
 	hasGroup      func(id string) bool
+	seesGroup     func(id string) bool // whether hasGroup would know of the group
 	changelogSize func(group string, partitions []int32) int64
 	connectors    *connect.Statuses
 	brokerLog     *brokerlog.Log
@@ -64,6 +65,7 @@ func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
 		rebalances: v.Rebalances, changelogSize: tracker.ChangelogSize, connectors: v.Connectors, brokerLog: v.BrokerLog,
 		wasDeleted: v.WasTopicDeleted, incidents: v.Incidents,
 		hasGroup:    func(id string) bool { _, exists := v.Group(id); return exists },
+		seesGroup:   func(id string) bool { return seesGroup(v, id) },
 		deployments: sync.OnceValue(func() map[string]*deployment { return findDeployments(v) }),
 	}
 	var spans []lagarchive.Span // every group needs them after a broker restart
@@ -73,6 +75,13 @@ func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
 	}
 	s.changes = sync.OnceValue(s.listChanges)
 	return s
+}
+
+// seesGroup reports whether the __consumer_offsets partition of a group, which need not exist, has been loaded.
+func seesGroup(v *pipeline.View, id string) bool {
+	number, isKnown := v.PartitionOf(id)
+	p, isFollowed := v.Partition(number)
+	return isKnown && isFollowed && !p.Hidden && !v.Assignment.Polled // ACLs may hide a group from polls
 }
 
 // aclsOf returns the ACLs in an image, except those whose ID is in omitted.

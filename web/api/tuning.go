@@ -2,14 +2,16 @@ package api
 
 import "slices"
 
-// IsCrashLoop reports whether the finding says that members keep failing. Their rebalances are then a symptom, and settings that
-// make rebalances cheaper do not fix anything.
-func (f *Finding) IsCrashLoop() bool { return f.Kind == "crashLoop" }
+// RulesOutTuning reports whether the finding says that members keep failing or being removed. Their rebalances are then a symptom,
+// and settings that make rebalances cheaper do not fix anything.
+func (f *Finding) RulesOutTuning() bool {
+	return f.Kind == "crashLoop" || f.blames("shortRebalanceTimeout")
+}
 
 // OmitTuningAdvice removes the advice about a group's rebalances while they are not restarts that tuning would
 // make cheaper, as in a crash loop. d may be nil.
 func (d *Diagnosis) OmitTuningAdvice(episodes []Episode, rebalances []Rebalance) {
-	if d == nil || !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.IsCrashLoop() || f.blames("shortRebalanceTimeout") }) {
+	if d == nil || !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.RulesOutTuning() }) {
 		return
 	}
 	for i := range episodes {

@@ -37,12 +37,12 @@ func NewAdvice(groups []api.GroupAdvice, period string, s Scope) *Advice {
 	return a
 }
 
-// SetFindings sets the current problems. For a group in a crash loop, it keeps only a remedy for slow processing, which can be
-// the loop's cause.
+// SetFindings sets the current problems. If a group's rebalances are the symptom of a problem, it keeps only a remedy for slow
+// processing, which can be the cause.
 func (a *Advice) SetFindings(problems []api.GroupFinding) {
 	a.Findings = problems
 	a.Remedies = slices.DeleteFunc(a.Remedies, func(r api.Remedy) bool {
-		return r.Kind != "slowMembers" && slices.ContainsFunc(problems, func(p api.GroupFinding) bool { return p.Group == r.Group && p.IsCrashLoop() })
+		return r.Kind != "slowMembers" && slices.ContainsFunc(problems, func(p api.GroupFinding) bool { return p.Group == r.Group && p.RulesOutTuning() })
 	})
 }
 

@@ -29,7 +29,8 @@ var report = flag.String("report", "", "`file` to write the output for each situ
 // testCluster is a cluster that kraftside reads through every kind of source.
 type testCluster struct {
 	*realkafka.Cluster
-	t       *testing.T
+	t       *testing.T // the current situation
+	root    *testing.T // owns the sidecars, which outlive the situation that starts them
 	program string
 	tools   *tools
 	sources []*source
@@ -51,7 +52,7 @@ type source struct {
 const localBroker = 1
 
 func newTestCluster(t *testing.T, config realkafka.Config) *testCluster {
-	s := &testCluster{t: t, program: kraftsidebin.Path(t)}
+	s := &testCluster{t: t, root: t, program: kraftsidebin.Path(t)}
 	s.Cluster = realkafka.Start(t, config)
 	s.tools = newTools(t, jvm.Newest)
 	s.startAll()
@@ -109,10 +110,10 @@ func (s *testCluster) sidecar(name, dir string, args ...string) *source {
 	require.NoError(s.t, err)
 	http, admin := fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
 	w := &source{name: name, flags: []string{"--server", "http://" + http}, endpoint: admin, dir: dir}
-	w.process = launch.ForTest(s.t, launch.Sidecar(s.program, append([]string{
+	w.process = launch.ForTest(s.root, launch.Sidecar(s.program, append([]string{
 		"--kafka.bootstrap", strings.Join(s.Bootstrap(), ","), "--groups.scope", "all", "--store.dir", dir, "--http.listen", http, "--admin.listen", admin,
 	}, args...)...))
-	s.t.Cleanup(func() { w.stop(s.t) })
+	s.root.Cleanup(func() { w.stop(s.root) })
 	return w
 }
 

@@ -233,7 +233,7 @@ func (r *readers) calm() (all journals) {
 
 // write produces messages in the background until the test ends.
 func (r *readers) write() {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
 	r.must(err)
 	var writing sync.WaitGroup
 	r.t.Cleanup(func() { writing.Wait(); client.Close() })

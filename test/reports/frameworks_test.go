@@ -184,7 +184,7 @@ func programs() []scenario {
 // minute later the active task.
 func warmUp(s *reproduction) {
 	in, out := s.topic("in", 2), s.topic("out", 2)
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...), kgo.DefaultProduceTopic(in), kgo.ConsumeTopics(out))
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...), kgo.DefaultProduceTopic(in), kgo.ConsumeTopics(out), kgo.UnknownTopicRetries(-1))
 	s.must(err)
 	defer client.Close()
 	const words = 20

@@ -107,7 +107,7 @@ func clientFaults() []fault {
 			t := c.newTraffic(spread)
 			c.startTeam(1, t.topic)
 			compressing, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-				kgo.ProducerBatchCompression(kgo.Lz4Compression()))
+				kgo.ProducerBatchCompression(kgo.Lz4Compression()), kgo.UnknownTopicRetries(-1))
 			c.must(err)
 			c.t.Cleanup(compressing.Close)
 			c.injectFault()

@@ -64,7 +64,7 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock, selected bool) *api.Explanation {
 	out := &api.Explanation{
 		Rebalance: first(got.Rebalances), Episode: first(got.Episodes), Now: api.Time(clock.Now.UnixMilli()),
-		BrokerLog: got.BrokerLog, Completeness: got.Completeness,
+		UnobservedEpoch: got.UnobservedEpoch, BrokerLog: got.BrokerLog, Completeness: got.Completeness,
 	}
 	if got.Exists {
 		out.Group = s.groupIfKnown(r, got.Group, &out.Completeness)

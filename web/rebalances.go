@@ -98,6 +98,20 @@ func (w *rebalancesQuery) own(v *pipeline.View, group string) ([]api.Rebalance, 
 	return list, nil
 }
 
+// unobservedEpoch returns this sidecar's part of api.Rebalances.UnobservedEpoch. A sidecar that loads a compacted log learns
+// a group's epoch, but not the rebalance that began it.
+func (w *rebalancesQuery) unobservedEpoch(v *pipeline.View, group string) int32 {
+	g, exists := v.Group(group)
+	if isSelection := w.epoch >= 0 || w.id != ""; isSelection || !exists || !v.Answers(g) || v.Assignment.Polled {
+		return 0
+	}
+	// A conversion to another group type is not a rebalance.
+	if known := v.Rebalances(group); len(known) > 0 && (known[0].Epoch >= g.Epoch || known[0].Type != g.Type) {
+		return 0
+	}
+	return max(g.Epoch, 0)
+}
+
 // join merges the sidecars' lists, and returns the requested rebalances.
 func (w *rebalancesQuery) join(lists [][]api.Rebalance) []api.Rebalance {
 	// Peers running an earlier release do not filter by ID.
@@ -106,8 +120,10 @@ func (w *rebalancesQuery) join(lists [][]api.Rebalance) []api.Rebalance {
 }
 
 // isSatisfiedBy reports whether a result of join leaves no room for further rebalances.
-func (w *rebalancesQuery) isSatisfiedBy(list []api.Rebalance) bool {
-	return len(list) == w.last && len(api.FindGaps(list)) == 0
+func (w *rebalancesQuery) isSatisfiedBy(list []api.Rebalance, unobservedEpoch int32) bool {
+	found := api.Rebalances{Rebalances: list, UnobservedEpoch: unobservedEpoch}
+	found.SetGaps()
+	return len(list) == w.last && len(found.Gaps) == 0
 }
 
 // rebalances serves /v1/groups/{group}/rebalances.
@@ -140,11 +156,12 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	}
 	_, exists := v.Group(id)
 	out := api.Rebalances{Group: id, Exists: exists, BrokerLog: api.NewBrokerLog(v, id), Completeness: api.NewCompleteness(v, s.o.Now())}
-	out.NotCurrent = api.GroupNotCurrent(v, id, s.o.Now())
+	out.NotCurrent, out.UnobservedEpoch = api.GroupNotCurrent(v, id, s.o.Now()), which.unobservedEpoch(v, id)
 	lists, episodes := [][]api.Rebalance{own}, [][]api.Episode{api.NewGroupEpisodes(v, id)}
 	asked.suffices = func() bool {
 		isUnmoved := asked.freshest.MayLead(groupPartition(v, id).Coordinator, asked.partition)
-		return isUnmoved && slices.Contains(out.OffsetsPartitions, asked.partition) && which.isSatisfiedBy(which.join(lists))
+		return isUnmoved && slices.Contains(out.OffsetsPartitions, asked.partition) &&
+			which.isSatisfiedBy(which.join(lists), out.UnobservedEpoch)
 	}
 	asked.parsed(out.OffsetsPartitions, func(a answer) ([]int32, error) {
 		var part api.Rebalances
@@ -153,6 +170,7 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 		}
 		lists, episodes = append(lists, part.Rebalances), append(episodes, part.Episodes)
 		out.Exists, out.BrokerLog = out.Exists || part.Exists, out.BrokerLog.Join(part.BrokerLog)
+		out.UnobservedEpoch = max(out.UnobservedEpoch, part.UnobservedEpoch)
 		out.Add(part.Completeness)
 		return part.OffsetsPartitions, nil
 	}).complete(&out.Completeness)
@@ -161,7 +179,7 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	}
 	out.Rebalances = which.join(lists)
 	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
-	out.Gaps = api.FindGaps(out.Rebalances)
+	out.SetGaps()
 	if !isLocal(r) && !out.Exists && len(out.Rebalances) == 0 {
 		return nil, unknownGroup(v, &out)
 	}

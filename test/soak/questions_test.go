@@ -142,7 +142,7 @@ func askExplanation(c *sidecar, r *rand.Rand) ([]claim, error) {
 	claims := []claim{groupClaim(e.Group)}
 	// The newest rebalance of a re-created group may precede its deletion, and Kafka no longer reports that epoch.
 	if newest := e.Rebalance; newest != nil && newest.Type != "classic" && id != transient {
-		claims = append(claims, claim{id, facts{"epoch": exactly(int(newest.Epoch))}, true})
+		claims = append(claims, claim{id, facts{"epoch": exactly(int(max(newest.Epoch, e.UnobservedEpoch)))}, true})
 	}
 	e.NotCurrent = append(e.NotCurrent, e.Group.NotCurrent...)
 	return claims, qualified(e.Completeness, err)

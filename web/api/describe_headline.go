@@ -40,7 +40,7 @@ func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 	case h.Episode == nil:
 		return joinSentences(cmp.Or(problem, remark))
 	case problem != "" && h.CompletedAt == nil:
-		return firstThatFits(joinSentences(problem, h.event(), inProgress), joinSentences(problem, inProgress))
+		return firstThatFits(joinSentences(problem, h.event(), h.progress(now)), joinSentences(problem, h.progress(now)))
 	case problem != "":
 		earlier := "Earlier, " + h.event()
 		candidates := []string{joinSentences(problem, earlier, h.impact()), joinSentences(problem, earlier)}
@@ -59,7 +59,13 @@ func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 		joinSentences(event, impact, state), joinSentences(event, cmp.Or(state, impact)))
 }
 
-const inProgress = "The rebalance is still in progress"
+// progress returns the sentence for an episode of group g whose end is unknown.
+func (h *headline) progress(g *Group) string {
+	if g.Epoch > h.Steps[len(h.Steps)-1].Epoch {
+		return "The group has rebalanced again since"
+	}
+	return "The rebalance is still in progress"
+}
 
 // firstThatFits returns the first candidate that is short enough, or else the last one.
 func firstThatFits(candidates ...string) string {
@@ -204,7 +210,7 @@ func (h *headline) state(g *Group, unknown bool) string {
 	case len(g.Members) == 0:
 		return "The group is now empty"
 	case h.CompletedAt == nil:
-		return inProgress
+		return h.progress(g)
 	case g.awaitsRejoin():
 		return "Another rebalance is in progress"
 	case h.Cost != nil && h.Cost.LongestMs > 0 && h.Cost.Recovery != nil:

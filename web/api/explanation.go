@@ -10,6 +10,8 @@ type Explanation struct {
 	Rebalance *Rebalance `json:"rebalance"`
 	// Episode is the episode that contains the rebalance, or null.
 	Episode *Episode `json:"episode"`
+	// UnobservedEpoch is the same as [Rebalances.UnobservedEpoch].
+	UnobservedEpoch int32 `json:"unobservedEpoch,omitempty"`
 	// Group is the group's current state. It is null if the group no longer exists or its sidecar did not respond.
 	Group *Group `json:"group"`
 	// Incidents lists the group's incidents, latest start first. It is absent if a particular rebalance was requested.

@@ -41,6 +41,23 @@ func FindGaps(list []Rebalance) []Gap {
 	return gaps
 }
 
+// SetGaps sets Gaps, once Rebalances and UnobservedEpoch have been merged from all sidecars. If the group has passed the
+// newest rebalance, that rebalance is over, although a sidecar that has stopped reading may still have it open.
+func (a *Rebalances) SetGaps() {
+	if a.Gaps = FindGaps(a.Rebalances); len(a.Rebalances) == 0 {
+		return
+	}
+	newest := &a.Rebalances[0]
+	if newest.Epoch < 0 || newest.Epoch >= a.UnobservedEpoch {
+		a.UnobservedEpoch = 0
+		return
+	}
+	a.Gaps = slices.Insert(a.Gaps, 0, Gap{Group: a.Group, Type: newest.Type, FromEpoch: newest.Epoch + 1, ToEpoch: a.UnobservedEpoch})
+	if newest.CompletedAt == nil && newest.SupersededBy == nil {
+		newest.SupersededBy, newest.RecordsMissing, newest.Cost = new(a.UnobservedEpoch), true, nil
+	}
+}
+
 // missedEpochs reports whether the sidecar that recorded r missed the epochs between r.PreviousEpoch and r.Epoch. Only
 // classic groups skip epochs by themselves, so the other types need no flag, which earlier releases do not send.
 func (r *Rebalance) missedEpochs() bool {

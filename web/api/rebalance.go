@@ -22,8 +22,11 @@ type Rebalances struct {
 	Rebalances []Rebalance `json:"rebalances"`
 	// Episodes lists the episodes that the rebalances belong to, newest first, each with all its steps.
 	Episodes []Episode `json:"episodes"`
-	// Gaps lists the epochs that no sidecar observed, between those rebalances or directly before them.
+	// Gaps lists the epochs that no sidecar observed, between those rebalances or directly before or after them.
 	Gaps []Gap `json:"gaps"`
+	// UnobservedEpoch is the group's current epoch, if the rebalance that began it is unknown. It is absent if a
+	// particular rebalance was requested.
+	UnobservedEpoch int32 `json:"unobservedEpoch,omitempty"`
 	// BrokerLog is absent if no sidecar reads its broker's application log, and the request had none either.
 	BrokerLog *BrokerLog `json:"brokerLog,omitempty"`
 	Completeness

@@ -46,6 +46,7 @@ func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances)
 	var all []*api.Completeness
 	for _, a := range answers {
 		out.Exists, out.BrokerLog = out.Exists || a.Exists, out.BrokerLog.Join(a.BrokerLog)
+		out.UnobservedEpoch = max(out.UnobservedEpoch, a.UnobservedEpoch)
 		lists, episodes, all = append(lists, a.Rebalances), append(episodes, a.Episodes), append(all, &a.Completeness)
 	}
 	out.Rebalances = api.JoinRebalances(lists...)
@@ -54,7 +55,7 @@ func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances)
 	}
 	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
 	// Find gaps after merging, because one server may have the rebalances that another lacks.
-	out.Gaps = api.FindGaps(out.Rebalances)
+	out.SetGaps()
 	if out.Completeness = *all[0]; len(all) > 1 {
 		out.Completeness = c.complete(ctx, all)
 	}

@@ -89,6 +89,13 @@ func TestGapsAbsentFromCompleteLogs(t *testing.T) {
 	for _, file := range append(files, "../../../demo/recording.zip", "testdata/reports.zip") {
 		f := follow(t, fullPlan(readRecording(t, file), 0))
 		assert.Empty(t, api.FindGaps(f.rebalances), file)
+		server := f.serve(t)
+		for group := range f.byGroup() {
+			var got api.Rebalances
+			o := runLine("explain -o json --server " + server + " " + group)
+			require.NoError(t, json.Unmarshal([]byte(o.stdout), &got), o.stderr)
+			assert.Empty(t, got.Gaps, "%s: %s", file, group)
+		}
 		for _, r := range f.rebalances {
 			assert.False(t, r.RecordsMissing, "%s: %s", file, describeRebalance(&r))
 		}
@@ -191,4 +198,36 @@ func TestGapsBeforeFirstRebalance(t *testing.T) {
 	require.Equal(t, []api.Gap{{Group: "payments", Type: third.Type, FromEpoch: 1, ToEpoch: third.Epoch - 1}}, gaps())
 	_, p.start = recording.span()
 	require.Empty(t, gaps(), "a sidecar that starts later has a shorter history, but no gap")
+}
+
+// The old coordinator's sidecar stops reading during a rebalance. The new one has lost its store, and loads a compacted log.
+func TestGapsAfterNewestRebalance(t *testing.T) {
+	recording := readRecording(t, "../../../demo/recording.zip")
+	full := follow(t, fullPlan(recording, 0))
+	list := full.byGroup()["payments"]
+	interrupted, current := list[1], list[len(list)-1]
+	id := full.ids[interrupted.ID]
+	log := recording.offsets[id.Partition]
+
+	p := fullPlan(recording, 0)
+	read := 1 + slices.IndexFunc(log, func(b simBatch) bool { return b.NextOffset() > id.Offset })
+	p.logs.offsets[id.Partition], p.offsetsEnd[id.Partition] = log[:read], read
+	stopped := follow(t, p)
+	require.Nil(t, stopped.byGroup()["payments"][1].CompletedAt)
+
+	p, log = fullPlan(recording, 0), compactLog(log, len(log), false)
+	p.logs.offsets[id.Partition], p.offsetsEnd[id.Partition] = log, len(log)
+	_, p.start = recording.span()
+	wiped := follow(t, p)
+	require.Empty(t, wiped.byGroup()["payments"])
+
+	explain := "explain payments --server " + wiped.serve(t) + " --server "
+	text := runLine(explain + stopped.serve(t)).stdout
+	assert.Contains(t, text, fmt.Sprintf("%d to %d of payments were not observed", interrupted.Epoch+1, current.Epoch))
+	assert.Contains(t, text, "duration unknown (records are missing)")
+	assert.NotContains(t, text, "in progress")
+
+	text = runLine(explain + full.serve(t)).stdout
+	assert.Contains(t, text, current.Causes[0].Summary)
+	assert.NotContains(t, text, "not observed")
 }

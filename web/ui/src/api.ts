@@ -249,6 +249,7 @@ export interface Explanation {
   words: Words;
   rebalance: Rebalance | null;
   episode: Episode | null;
+  unobservedEpoch?: number;
   group: Group | null;
   incidents?: Array<Incident>;
   health?: string;

@@ -133,6 +133,21 @@ func TestGroupQueriesAfterReassignment(t *testing.T) {
 	})
 }
 
+func TestEpochThatNoSidecarObserved(t *testing.T) {
+	inWideCluster(t, func(t *testing.T, c *wideCluster) {
+		const path = "/v1/groups/b/rebalances"
+		require.Empty(t, decode[api.Rebalances](t, c.getIn(0, path)).Gaps)
+		c.metadata(`PartitionChangeRecord {"topicId":"$9","partitionId":0,"replicas":[5],"isr":[5],"leader":5}`)
+		c.sidecars[5].Groups(0, `3 {"groupId":"b"} {"epoch":7}`)
+
+		want := []api.Gap{{Group: "b", Type: "consumer", FromEpoch: 3, ToEpoch: 7}}
+		require.Equal(t, want, decode[api.Rebalances](t, c.getIn(0, path)).Gaps)
+		require.Empty(t, decode[api.Rebalances](t, c.getIn(0, path+"?epoch=1")).Gaps)
+		got := decode[api.Explanation](t, c.getIn(0, "/v1/explanation?group=b"))
+		require.Equal(t, []int32{2, 7}, []int32{got.Rebalance.Epoch, got.UnobservedEpoch})
+	})
+}
+
 func TestFrozenPeerDelaysOnlyItsOwnGroups(t *testing.T) {
 	inWideCluster(t, func(t *testing.T, c *wideCluster) {
 		c.delay(4, frozenFor)

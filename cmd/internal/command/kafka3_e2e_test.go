@@ -108,7 +108,11 @@ type kafka3Scenario struct {
 
 func startKafka3(t *testing.T, c realkafka.Config, protocol string) *kafka3Scenario {
 	c.Controllers, c.Brokers = 1, 2
-	c.Properties = map[string]string{"offsets.topic.num.partitions": "2", "auto.leader.rebalance.enable": "false"}
+	c.Properties = map[string]string{
+		"offsets.topic.num.partitions": "2", "auto.leader.rebalance.enable": "false",
+		// A sidecar that starts late would begin at the controller's snapshot, and so miss the history that the test checks.
+		"metadata.log.max.record.bytes.between.snapshots": "100000000",
+	}
 	if protocol == "consumer" {
 		c.Properties["group.coordinator.rebalance.protocols"] = "classic,consumer"
 	}

@@ -248,13 +248,13 @@ func TestBrokerOutageHidesNoOtherOutage(t *testing.T) {
 	}
 }
 
-func TestRollingRestartMutesOnlyBriefly(t *testing.T) {
+func TestRollingRestartMutesForALimitedTime(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.Topic("orders", 10)
 		w.Topic("deleted", 0)
 		stuck := w.Reader("has-start", "orders", 100)
 		w.Reader("no-start", "deleted", 0)
-		const brokers = 8
+		const brokers = 18 // one per minute, which outlasts maxMute
 		for id := 2; id <= brokers; id++ {
 			w.metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":2,"fenced":false}`, id))
 		}

@@ -168,11 +168,14 @@ func firstRoundClusterFaults() []scenario {
 			topic := r.safeTraffic(3).topic
 			r.begin()
 			var assignments atomic.Int64
-			for range 3 {
+			for i := range 3 {
 				r.imitate(topic, func(ctx context.Context, client *kgo.Client, m *kgo.Record) {
 					_ = client.CommitRecords(ctx, m) // the commits of an evicted member fail
 				}, kgo.DisableAutoCommit(), kgo.RebalanceTimeout(100*time.Millisecond), kgo.HeartbeatInterval(5*time.Second),
 					kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { assignments.Add(1) }))
+				if i == 0 {
+					r.settle(1) // members that all make the first generation never evict each other
+				}
 				time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
 			}
 			r.at(firstRoundAsked - 1)

@@ -106,10 +106,7 @@ func clientFaults() []fault {
 		play: func(c *cell) {
 			t := c.newTraffic(spread)
 			c.startTeam(1, t.topic)
-			compressing, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-				kgo.ProducerBatchCompression(kgo.Lz4Compression()), kgo.UnknownTopicRetries(-1))
-			c.must(err)
-			c.t.Cleanup(compressing.Close)
+			compressing := c.newClient(kgo.ProducerBatchCompression(kgo.Lz4Compression()))
 			c.injectFault()
 			t.change(func() { t.client = compressing })
 		},

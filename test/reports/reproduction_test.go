@@ -86,11 +86,14 @@ func (s *reproduction) must(err error) {
 	require.NoError(s.t, err)
 }
 
-// newClient returns a franz-go client that is closed when the test ends.
+// newClient returns a franz-go client that is closed when the test ends. opts override its defaults.
 func (s *reproduction) newClient(opts ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Bootstrap()...),
+	defaults := []kgo.Opt{
+		kgo.SeedBrokers(s.Bootstrap()...),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), // KafkaJS and the Python libraries have no built-in Snappy codec
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))...)
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1),
+	}
+	client, err := kgo.NewClient(append(defaults, opts...)...)
 	s.must(err)
 	closeClient := sync.OnceFunc(client.Close)
 	context.AfterFunc(s.t.Context(), closeClient) // fails buffered records, which other cleanups may be waiting for

@@ -132,6 +132,9 @@ func (s *settlement) classic() {
 		s.open = true
 		return
 	}
+	if s.endsEarly() { // the unread records may continue or undo a topic change
+		return
+	}
 	first := len(s.causes)
 	if step.Since > 0 {
 		for _, name := range step.Topics {
@@ -169,7 +172,7 @@ func (s *settlement) classic() {
 
 // showsEveryTopicChange reports whether the metadata history would show any topic change that caused the generation.
 func (s *settlement) showsEveryTopicChange(step *classicStep) bool {
-	return !s.endsEarly() && !s.startsLate(step) && !s.changedAroundGeneration(step)
+	return !s.startsLate(step) && !s.changedAroundGeneration(step)
 }
 
 // endsEarly reports whether the part of the metadata log that has been read ends before the epoch bump. It allows

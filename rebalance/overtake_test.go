@@ -66,16 +66,6 @@ func TestInactivityWithSkewedClock(t *testing.T) {
 func TestClassicGroupWithSkewedClock(t *testing.T) {
 	const ahead = 3_600_000
 	s := newScenario()
-	generation := func(n int, at int64) {
-		s.now = ahead + at
-		s.groups(t, fmt.Sprintf(`2 g {"protocolType":"consumer","generation":%d,"protocol":"range","leader":"c",`+
-			`"currentStateTimestamp":%d,"members":[{"memberId":"c","subscription":"$sub orders"}]}`, n, s.now))
-	}
-	grow := func(partition int, at int64) {
-		s.now = at
-		s.metadata(t, false,
-			fmt.Sprintf(`PartitionRecord {"topicId":"$1","partitionId":%d,"replicas":[1],"isr":[1],"leader":1}`, partition))
-	}
 	overtake := func(at int64) {
 		s.now = at
 		s.metadata(t, false, `NoOpRecord {}`)
@@ -83,18 +73,45 @@ func TestClassicGroupWithSkewedClock(t *testing.T) {
 	}
 	s.now = 1_000
 	s.metadata(t, false, `TopicRecord {"name":"orders","topicId":"$1"}`)
-	grow(0, 1_000)
-	generation(1, 10_000)
+	s.addPartition(t, 0, 1_000)
+	s.classicGeneration(t, 1, ahead+10_000)
 	overtake(10_500)
-	grow(1, 20_000)
-	generation(2, 30_000)
+	s.addPartition(t, 1, 20_000)
+	s.classicGeneration(t, 2, ahead+30_000)
 	overtake(30_500)
-	grow(2, 50_000)
+	s.addPartition(t, 2, 50_000)
 	overtake(30_500 + maxMetadataWait.Milliseconds())
 
 	last := s.e.Group("g")[0]
 	require.True(t, last.Settled)
 	require.Equal(t, "topic orders grew from 1 to 2 partitions", last.Causes[0].Summary)
+}
+
+// The metadata log ends in the middle of a change from 1 to 3 partitions, so the count that the group saw is unknown.
+func TestClassicGroupBeyondMetadataLog(t *testing.T) {
+	s := newScenario()
+	s.now = 1_000
+	s.metadata(t, false, `TopicRecord {"name":"orders","topicId":"$1"}`)
+	s.addPartition(t, 0, 1_000)
+	s.classicGeneration(t, 1, 10_000)
+	s.addPartition(t, 1, 20_000)
+	s.classicGeneration(t, 2, 30_000)
+	s.e.Finish()
+
+	last := s.e.Group("g")[0]
+	require.Len(t, last.Causes, 1)
+	require.Equal(t, Unknown, last.Causes[0].Kind)
+}
+
+func (s *scenario) classicGeneration(t *testing.T, n int, at int64) {
+	s.now = at
+	s.groups(t, fmt.Sprintf(`2 g {"protocolType":"consumer","generation":%d,"protocol":"range","leader":"c",`+
+		`"currentStateTimestamp":%d,"members":[{"memberId":"c","subscription":"$sub orders"}]}`, n, at))
+}
+
+func (s *scenario) addPartition(t *testing.T, partition int, at int64) {
+	s.now = at
+	s.metadata(t, false, fmt.Sprintf(`PartitionRecord {"topicId":"$1","partitionId":%d,"replicas":[1],"isr":[1],"leader":1}`, partition))
 }
 
 func TestSetBackKeepsIntervals(t *testing.T) {

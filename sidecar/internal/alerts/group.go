@@ -54,7 +54,7 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		}
 		firstSeen := now
 		if open != nil {
-			firstSeen = o.assumedStart(open.Start)
+			firstSeen = open.Start
 		}
 		if hasProblem = hasProblem || continuesAlert || s.IsProblem(); !o.mutes(cmp.Or(s.Since, firstSeen)) {
 			all = append(all, o.findingAlert(d, s, open, firingKind))
@@ -164,7 +164,7 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 	if at >= 0 && !isOwn {
 		ownersKind, firstSeen := d.Findings[at].Kind, o.now.UnixMilli()
 		if open >= 0 {
-			ownersKind, firstSeen = cmp.Or(d.OpenIncidents[open].AlertKind, ownersKind), o.assumedStart(int64(d.OpenIncidents[open].Start))
+			ownersKind, firstSeen = cmp.Or(d.OpenIncidents[open].AlertKind, ownersKind), int64(d.OpenIncidents[open].Start)
 		}
 		if ownersKind == a.Kind && o.ownerSends(d, &d.Findings[at], firstSeen, a) {
 			o.confirmedByOwner[a.Key] = cmp.Or(o.previouslyConfirmed[a.Key], o.now)

@@ -72,15 +72,6 @@ func (o *Observation) mutes(began int64) bool {
 	})
 }
 
-// assumedStart returns the start to assume for a finding that has none. Any outage may account for such a finding, so it counts as
-// new, but only for maxMute. A rolling restart would otherwise mute it from the first broker to the last.
-func (o *Observation) assumedStart(incidentStart int64) int64 {
-	if now := o.now.UnixMilli(); now-incidentStart < maxMute {
-		return now
-	}
-	return incidentStart
-}
-
 // mayHaveCaused reports whether an outage may have caused a rebalance that began at the given time.
 func (all outages) mayHaveCaused(began int64) bool {
 	return slices.ContainsFunc(all, func(o outage) bool {

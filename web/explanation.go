@@ -75,6 +75,9 @@ func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock
 	}
 	unknown := out.Group == nil && (got.Exists || len(got.Missing)+len(got.Loading)+len(got.NotCurrent) > 0)
 	out.Words = describe(&display.Text{Clock: clock}, out.Rebalance, out.Group)
+	if got.UnobservedEpoch > 0 && out.Rebalance != nil {
+		out.Words.Remarks = append(out.Words.Remarks, "history: the group has rebalanced again since the latest known rebalance")
+	}
 	headline := api.Headline
 	if selected {
 		headline = api.EpisodeHeadline

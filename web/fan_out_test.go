@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -145,6 +146,7 @@ func TestEpochThatNoSidecarObserved(t *testing.T) {
 		require.Empty(t, decode[api.Rebalances](t, c.getIn(0, path+"?epoch=1")).Gaps)
 		got := decode[api.Explanation](t, c.getIn(0, "/v1/explanation?group=b"))
 		require.Equal(t, []int32{2, 7}, []int32{got.Rebalance.Epoch, got.UnobservedEpoch})
+		require.Contains(t, strings.Join(got.Words.Remarks, "\n"), "has rebalanced again")
 	})
 }
 

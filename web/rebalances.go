@@ -112,18 +112,16 @@ func (w *rebalancesQuery) unobservedEpoch(v *pipeline.View, group string) int32 
 	return max(g.Epoch, 0)
 }
 
-// join merges the sidecars' lists, and returns the requested rebalances.
-func (w *rebalancesQuery) join(lists [][]api.Rebalance) []api.Rebalance {
+// pick returns the requested rebalances among those of all sidecars.
+func (w *rebalancesQuery) pick(list []api.Rebalance) []api.Rebalance {
 	// Peers running an earlier release do not filter by ID.
-	list := slices.DeleteFunc(api.JoinRebalances(lists...), func(r api.Rebalance) bool { return w.id != "" && r.ID != w.id })
+	list = slices.DeleteFunc(list, func(r api.Rebalance) bool { return w.id != "" && r.ID != w.id })
 	return list[:min(len(list), w.last)]
 }
 
-// isSatisfiedBy reports whether a result of join leaves no room for further rebalances.
-func (w *rebalancesQuery) isSatisfiedBy(list []api.Rebalance, unobservedEpoch int32) bool {
-	found := api.Rebalances{Rebalances: list, UnobservedEpoch: unobservedEpoch}
-	found.SetGaps()
-	return len(list) == w.last && len(found.Gaps) == 0
+// isSatisfiedBy reports whether a merged response leaves no room for further rebalances.
+func (w *rebalancesQuery) isSatisfiedBy(found *api.Rebalances) bool {
+	return len(found.Rebalances) == w.last && len(found.Gaps) == 0
 }
 
 // rebalances serves /v1/groups/{group}/rebalances.
@@ -155,35 +153,35 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 		return nil, err
 	}
 	_, exists := v.Group(id)
-	out := api.Rebalances{Group: id, Exists: exists, BrokerLog: api.NewBrokerLog(v, id), Completeness: api.NewCompleteness(v, s.o.Now())}
-	out.NotCurrent, out.UnobservedEpoch = api.GroupNotCurrent(v, id, s.o.Now()), which.unobservedEpoch(v, id)
-	lists, episodes := [][]api.Rebalance{own}, [][]api.Episode{api.NewGroupEpisodes(v, id)}
+	parts := []*api.Rebalances{{
+		Exists: exists, Rebalances: own, Episodes: api.NewGroupEpisodes(v, id),
+		UnobservedEpoch: which.unobservedEpoch(v, id), BrokerLog: api.NewBrokerLog(v, id),
+	}}
+	covered := api.NewCompleteness(v, s.o.Now())
+	covered.NotCurrent = api.GroupNotCurrent(v, id, s.o.Now())
 	asked.suffices = func() bool {
 		isUnmoved := asked.freshest.MayLead(groupPartition(v, id).Coordinator, asked.partition)
-		return isUnmoved && slices.Contains(out.OffsetsPartitions, asked.partition) &&
-			which.isSatisfiedBy(which.join(lists), out.UnobservedEpoch)
+		return isUnmoved && slices.Contains(covered.OffsetsPartitions, asked.partition) &&
+			which.isSatisfiedBy(api.MergeRebalances(id, parts, which.pick))
 	}
-	asked.parsed(out.OffsetsPartitions, func(a answer) ([]int32, error) {
-		var part api.Rebalances
-		if err := json.Unmarshal(a.body, &part); err != nil {
+	asked.parsed(covered.OffsetsPartitions, func(a answer) ([]int32, error) {
+		part := new(api.Rebalances)
+		if err := json.Unmarshal(a.body, part); err != nil {
 			return nil, err
 		}
-		lists, episodes = append(lists, part.Rebalances), append(episodes, part.Episodes)
-		out.Exists, out.BrokerLog = out.Exists || part.Exists, out.BrokerLog.Join(part.BrokerLog)
-		out.UnobservedEpoch = max(out.UnobservedEpoch, part.UnobservedEpoch)
-		out.Add(part.Completeness)
+		parts = append(parts, part)
+		covered.Add(part.Completeness)
 		return part.OffsetsPartitions, nil
-	}).complete(&out.Completeness)
+	}).complete(&covered)
 	if g, found := v.Group(id); found { // other partitions cannot hold its rebalances
-		out.Loading = slices.DeleteFunc(out.Loading, func(l api.Loading) bool { return l.Partition != g.Partition })
+		covered.Loading = slices.DeleteFunc(covered.Loading, func(l api.Loading) bool { return l.Partition != g.Partition })
 	}
-	out.Rebalances = which.join(lists)
-	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
-	out.SetGaps()
+	out := api.MergeRebalances(id, parts, which.pick)
+	out.Completeness = covered
 	if !isLocal(r) && !out.Exists && len(out.Rebalances) == 0 {
-		return nil, unknownGroup(v, &out)
+		return nil, unknownGroup(v, out)
 	}
-	return &out, nil
+	return out, nil
 }
 
 // unknownGroup returns the error for a group that no sidecar reported. A sidecar that did not respond may still have

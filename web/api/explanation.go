@@ -41,7 +41,7 @@ type Words struct {
 	Verdict []string `json:"verdict"`
 	// Lag holds the lines about the group's current consumer lag.
 	Lag []string `json:"lag"`
-	// Remarks holds the lines about missing topics, takeovers, and unassigned or unevenly assigned partitions.
+	// Remarks holds the lines about the findings, and about rebalances that are missing from the end of the history.
 	Remarks []string `json:"remarks"`
 }
 

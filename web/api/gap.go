@@ -41,9 +41,9 @@ func FindGaps(list []Rebalance) []Gap {
 	return gaps
 }
 
-// SetGaps sets Gaps, once Rebalances and UnobservedEpoch have been merged from all sidecars. If the group has passed the
+// setGaps sets Gaps, once Rebalances and UnobservedEpoch have been merged from all sidecars. If the group has passed the
 // newest rebalance, that rebalance is over, although a sidecar that has stopped reading may still have it open.
-func (a *Rebalances) SetGaps() {
+func (a *Rebalances) setGaps() {
 	if a.Gaps = FindGaps(a.Rebalances); len(a.Rebalances) == 0 {
 		return
 	}

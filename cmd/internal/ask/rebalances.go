@@ -40,22 +40,16 @@ func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances)
 	if err != nil {
 		return nil, err
 	}
-	out := &api.Rebalances{Group: group}
-	var lists [][]api.Rebalance
-	var episodes [][]api.Episode
+	out := api.MergeRebalances(group, answers, func(list []api.Rebalance) []api.Rebalance {
+		if which.Last > 0 {
+			return list[:min(len(list), which.Last)]
+		}
+		return list
+	})
 	var all []*api.Completeness
 	for _, a := range answers {
-		out.Exists, out.BrokerLog = out.Exists || a.Exists, out.BrokerLog.Join(a.BrokerLog)
-		out.UnobservedEpoch = max(out.UnobservedEpoch, a.UnobservedEpoch)
-		lists, episodes, all = append(lists, a.Rebalances), append(episodes, a.Episodes), append(all, &a.Completeness)
+		all = append(all, &a.Completeness)
 	}
-	out.Rebalances = api.JoinRebalances(lists...)
-	if which.Last > 0 {
-		out.Rebalances = out.Rebalances[:min(len(out.Rebalances), which.Last)]
-	}
-	out.Episodes = api.EpisodesOf(out.Rebalances, episodes...)
-	// Find gaps after merging, because one server may have the rebalances that another lacks.
-	out.SetGaps()
 	if out.Completeness = *all[0]; len(all) > 1 {
 		out.Completeness = c.complete(ctx, all)
 	}

@@ -147,9 +147,13 @@ func (v *View) partitionObstacles(partitions []Partition, now time.Time) (all Fr
 }
 
 func (v *View) partitionObstacle(p *Partition, now time.Time) (o Obstacle, found bool) {
+	hasOldBacklog := p.Answers && !p.unreadSince.IsZero() && now.Sub(p.unreadSince) > gracePeriod
 	switch {
 	case p.Problem != nil:
 		o = problemObstacle(p.Problem, now)
+		if hasOldBacklog { // a new problem does not start another grace period
+			o.Effect, o.Since = Outdated, p.unreadSince
+		}
 		o.Effect = max(o.Effect, p.loadingEffect())
 		return o, true
 	case !p.ReadAt().IsZero() && now.Sub(p.ReadAt()) > pollreport.MaxAge:
@@ -175,6 +179,11 @@ func (v *View) partitionObstacle(p *Partition, now time.Time) (o Obstacle, found
 			Effect: Outdated, Do: "wait a few seconds",
 			What: fmt.Sprintf("broker %d has just joined the ISR, "+
 				"and may not have checkpointed its high watermark yet", p.Replica),
+		}, true
+	case hasOldBacklog:
+		return Obstacle{
+			Effect: Outdated, Since: p.unreadSince, What: "kraftside has not caught up with the latest records",
+			Do: "wait; if this persists, check the sidecar's CPU limit and its consumer_byte_rate quota",
 		}, true
 	}
 	return o, false

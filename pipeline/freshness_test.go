@@ -2,6 +2,7 @@ package pipeline_test
 
 import (
 	"errors"
+	"io"
 	"testing"
 	"time"
 
@@ -171,4 +172,42 @@ func TestPartitionThatCannotStartIsNotLoading(t *testing.T) {
 	f := c.View().Freshness(c.Now())
 	require.Len(t, f, 1)
 	require.Contains(t, f[0].What, "no leader")
+}
+
+func TestBacklogIsOutdated(t *testing.T) {
+	type step struct {
+		after     time.Duration
+		next, end kafka.Offset
+		fails     bool
+		want      pipeline.Currency
+	}
+	const current, outdated = pipeline.Current, pipeline.Outdated
+	for name, steps := range map[string][]step{
+		"after an outage": {
+			{0, 1, 1, true, current}, {40 * time.Second, 200, 300, false, outdated}, {time.Second, 300, 300, false, current},
+		},
+		"after an election":          {{0, 1, 1, true, current}, {time.Second, 2, 3, false, current}},
+		"with a second outage":       {{0, 1, 1, true, current}, {time.Minute, 2, 9, false, outdated}, {0, 2, 9, true, outdated}},
+		"after an idle hour":         {{time.Hour, 2, 3, false, current}},
+		"slower than the partition":  {{0, 2, 100, false, current}, {6 * time.Second, 50, 200, false, outdated}},
+		"still old at the first end": {{0, 2, 100, false, current}, {time.Minute, 100, 200, false, outdated}},
+		"always one fetch behind": {
+			{0, 2, 3, false, current}, {3 * time.Second, 3, 4, false, current}, {3 * time.Second, 4, 5, false, current},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := threePartitions(t)
+			for i, s := range steps {
+				c.Wait(s.after)
+				progress := offsetslog.Progress{Partition: 1, Leader: 1, Next: s.next, End: s.end}
+				if s.fails {
+					progress.Problem = &offsetslog.Problem{Kind: offsetslog.Unreachable, Err: io.EOF, Since: c.Now()}
+				}
+				require.NoError(t, c.GroupsSink().Progress(progress))
+				f := c.View().Freshness(c.Now())
+				require.Equal(t, s.want, f.OfPartition(1).Offsets(), "step %d", i)
+				require.Equal(t, current, f.OfPartition(0).Offsets())
+			}
+		})
+	}
 }

@@ -18,8 +18,9 @@ type groupLog struct {
 	phase    phase
 	at       offsetslog.Position
 	progress offsetslog.Progress // as last reported by the source; use phase to check for loading
-	seen     time.Time           // when at was last known to be the log end, or when loading began
-	known    time.Time           // the value of asOf when progress was last set
+	backlog  backlog
+	seen     time.Time // when at was last known to be the log end, or when loading began
+	known    time.Time // the value of asOf when progress was last set
 	// unstored is set if the store is working but has nothing for the partition. The partition is then re-read from the
 	// start only to fill the store, and its current state remains valid.
 	unstored bool
@@ -111,6 +112,7 @@ func (l *groupLog) start(topic kafka.TopicID, offset kafka.Offset, now time.Time
 // follow records the progress reported by the source.
 func (l *groupLog) follow(progress offsetslog.Progress, now time.Time) {
 	l.known = l.asOf(now)
+	l.backlog = l.backlog.follow(&l.progress, &progress, now)
 	l.phase, l.progress = l.phase.follow(progress.Loading), progress
 }
 
@@ -153,7 +155,7 @@ func (l *groupLog) row() store.PartitionOffset {
 func (l *groupLog) status() Partition {
 	p := Partition{
 		Progress: l.progress, Hidden: l.phase == loadingFresh, ClockBehind: l.behind, Anomalies: l.Anomalies(),
-		topicID: l.at.TopicID,
+		topicID: l.at.TopicID, unreadSince: l.backlog.since,
 	}
 	p.Partition, p.Next, p.Epoch = l.Partition(), l.at.Offset, l.at.Epoch
 	p.Loading = l.phase != loaded

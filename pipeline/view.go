@@ -116,6 +116,8 @@ type Partition struct {
 	leaderReplaced time.Time
 	// replicaJoined is when the replica that is read from disk last joined the ISR, or zero if that was not observed.
 	replicaJoined time.Time
+	// unreadSince is the earliest time at which an unread record may have been written, or zero if none is known.
+	unreadSince time.Time
 }
 
 // newView returns a view of the state, or nil if nothing has changed since the last view.

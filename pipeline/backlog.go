@@ -24,6 +24,8 @@ func (b backlog) follow(was, is *offsetslog.Progress, now time.Time) backlog {
 	switch {
 	case is.Loading || is.Polled != nil || is.Lag() <= 0:
 		return backlog{}
+	case was.Loading: // a load only reaches the high watermark that it saw at its start
+		return backlog{cmp.Or(is.Since, now), is.End, now}
 	case b.since.IsZero() && was.Problem != nil:
 		return backlog{was.Problem.Began(), is.End, now}
 	case b.since.IsZero():

@@ -211,3 +211,19 @@ func TestBacklogIsOutdated(t *testing.T) {
 		})
 	}
 }
+
+func TestRecordsWrittenDuringLoadAreABacklog(t *testing.T) {
+	for took, want := range map[time.Duration]pipeline.Currency{time.Second: pipeline.Current, time.Minute: pipeline.Outdated} {
+		c := threePartitions(t)
+		progress := offsetslog.Progress{Partition: 1, Leader: 1, Next: 1, End: 100, Loading: true, LoadEnd: 100, Since: c.Now()}
+		require.NoError(t, c.GroupsSink().Progress(progress))
+		c.Wait(took)
+		progress.Next, progress.End, progress.Loading = 100, 200, false
+		require.NoError(t, c.GroupsSink().Progress(progress))
+		require.Equal(t, want, c.View().Freshness(c.Now()).OfPartition(1).Offsets(), "the load took %s", took)
+
+		progress.Next = 200
+		require.NoError(t, c.GroupsSink().Progress(progress))
+		require.Equal(t, pipeline.Current, c.View().Freshness(c.Now()).OfPartition(1).Offsets())
+	}
+}

@@ -112,7 +112,7 @@ func (w *rebalancesQuery) unobservedEpoch(v *pipeline.View, group string) int32 
 	return max(g.Epoch, 0)
 }
 
-// pick returns the requested rebalances among those of all sidecars.
+// pick returns the requested rebalances from the merged list.
 func (w *rebalancesQuery) pick(list []api.Rebalance) []api.Rebalance {
 	// Peers running an earlier release do not filter by ID.
 	list = slices.DeleteFunc(list, func(r api.Rebalance) bool { return w.id != "" && r.ID != w.id })

@@ -52,6 +52,7 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		} else if findings.Severity(s.Severity).Compare(findings.Severity(o.Config.Severity)) > 0 {
 			continue
 		}
+		// Without its incident's start, a finding that has no start time would seem to begin with each outage of a rolling restart.
 		firstSeen := now
 		if open != nil {
 			firstSeen = open.Start

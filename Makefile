@@ -200,8 +200,14 @@ test-cgroup2: ## test the supervisor on a kernel with cgroup v2, in a virtual ma
 # zstd. pebblegozstd keeps the Go implementation that the released binary uses.
 RACE = -tags $(TAGS),detectors,pebblegozstd -race
 
+# In Go 1.26, all timers of a synctest bubble share one race detector context, and the detector can crash when two
+# threads fire them at once. The simulated networks of these packages do so often. The detector tracks synchronization
+# between goroutines, so it also finds races on one thread.
+ONE_THREAD = ./test/manybrokers ./test/reports
+
 race: ## run all tests under the race detector
-	CGO_ENABLED=1 $(TEST) $(RACE) ./...
+	CGO_ENABLED=1 $(TEST) $(RACE) -cpu 1 -timeout 2h $(ONE_THREAD)
+	CGO_ENABLED=1 $(TEST) $(RACE) $(filter-out $(shell $(GO) list $(ONE_THREAD)),$(shell $(GO) list -tags $(TAGS),detectors ./...))
 
 # These tests run on one goroutine, and are very slow under the race detector. make test and make race still run them.
 SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicsMatchModel)$$

@@ -14,19 +14,60 @@ import (
 // latency.
 const clockSkewThreshold = time.Minute
 
+const (
+	// deliveryJitter is how much the latency of records normally varies. On disk, they appear at 5 s checkpoints.
+	deliveryJitter = 10 * time.Second
+	// minSkewSpan is the shortest time over which a steady flow of records differs from a burst.
+	minSkewSpan = 2 * time.Second
+)
+
+// arrival is a record's timestamp, and the local time at which the record was read.
+type arrival struct{ written, read time.Time }
+
+// age is the sum of the writer's clock skew and the record's latency.
+func (a arrival) age() time.Duration { return a.read.Sub(a.written) }
+
 // clock holds the measured clock skew of a controller or a group coordinator.
 type clock struct {
 	behind time.Duration // relative to the sidecar's clock; negative if ahead
 	known  bool
+	// lastWritten is the timestamp of the previous record.
+	lastWritten time.Time
+	// firstLate is the first of the consecutive late records that have about the same age.
+	firstLate arrival
 }
 
-// watchControllers measures the skew between the controllers' clock and the local clock. A record that arrives while
-// the metadata log is caught up has just been written.
+// measure updates the skew from a record, and reports whether it could.
+//
+// An old record does not prove that a clock is behind: a stalled high watermark or a suspended sidecar can delay it for
+// minutes. But delayed records arrive in a burst, and their timestamps do not go backward.
+func (c *clock) measure(a arrival) bool {
+	isOnTime := a.age().Abs() <= deliveryJitter
+	isLate := !isOnTime && a.age()-c.behind > deliveryJitter
+	wentBackward := c.lastWritten.Sub(a.written) >= clockSkewThreshold
+	if c.lastWritten = a.written; isLate && !wentBackward && !c.isSteadilyLate(a) {
+		return false
+	}
+	c.behind, c.known, c.firstLate = a.age(), true, arrival{}
+	return true
+}
+
+// isSteadilyLate takes a late record, and reports whether such records arrive at the pace at which they were written.
+func (c *clock) isSteadilyLate(a arrival) bool {
+	span, drift := a.read.Sub(c.firstLate.read), (a.age() - c.firstLate.age()).Abs()
+	if c.firstLate.read.IsZero() || drift > deliveryJitter {
+		c.firstLate = a
+		return false
+	}
+	return span >= minSkewSpan && drift <= span/4
+}
+
+// watchControllers measures the skew between the controllers' clock and the local clock.
 func (s *state) watchControllers(at image.Provenance) {
 	if at.Polled() { // polls are timed by the local clock
 		s.metadata.clock = clock{known: true}
 	} else if p := &s.metadata.progress; p.Problem == nil && p.Lag() == 0 && at.AppendTime > 0 {
-		s.metadata.clock = clock{s.now.Sub(time.UnixMilli(at.AppendTime)), true}
+		s.metadata.clock.measure(arrival{time.UnixMilli(at.AppendTime), s.now})
 	}
 }
 
@@ -34,10 +75,15 @@ func (s *state) watchControllers(at image.Provenance) {
 // of one of the coordinator's records, in Unix milliseconds. The correction stays fixed while the skew is roughly
 // unchanged, so that durations between records are exact.
 func (s *state) watchCoordinator(l *groupLog, written int64) {
-	if !l.isCaughtUp() || !s.metadata.clock.known {
+	a := arrival{time.UnixMilli(written), s.now}
+	if !l.isCaughtUp() {
+		l.clock.lastWritten = a.written
 		return
 	}
-	behind := s.now.Sub(time.UnixMilli(written)) - s.metadata.clock.behind
+	if !l.clock.measure(a) || !s.metadata.clock.known {
+		return
+	}
+	behind := l.clock.behind - s.metadata.clock.behind
 	switch {
 	case behind.Abs() < clockSkewThreshold:
 		l.behind = 0

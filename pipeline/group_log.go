@@ -31,6 +31,7 @@ type groupLog struct {
 
 	shownEvents map[string][]groups.OffsetEvent // the last result of offsetEvents
 
+	clock   clock         // the coordinator's
 	behind  time.Duration // see Partition.ClockBehind
 	release int16         // the coordinator's release when last checked; see verdicts.supports
 }

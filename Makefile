@@ -201,7 +201,7 @@ test-cgroup2: ## test the supervisor on a kernel with cgroup v2, in a virtual ma
 RACE = -tags $(TAGS),detectors,pebblegozstd -race
 
 # In Go 1.26, all timers of a synctest bubble share one race detector context, and the detector can crash when two
-# threads fire them at once. The simulated networks of these packages do so often. The detector tracks synchronization
+# threads fire them concurrently. The simulated networks of these packages do so often. The detector tracks synchronization
 # between goroutines, so it also finds races on one thread.
 ONE_THREAD = ./test/manybrokers ./test/reports
 

@@ -25,6 +25,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
@@ -355,6 +356,7 @@ func settledKafka3(flags string) error {
 	err := errors.Join(
 		json.Unmarshal([]byte(runLine("status -o json "+flags).stdout), &status),
 		json.Unmarshal([]byte(runLine("explain billing -o json "+flags).stdout), &list))
+	lacksMetadata := func(c api.Cause) bool { return c.Reason != nil && *c.Reason == sentence.MetadataNotReadYet }
 	switch {
 	case err != nil:
 		return err
@@ -362,6 +364,9 @@ func settledKafka3(flags string) error {
 		return fmt.Errorf("cluster health: %+v", status.Health)
 	case len(list.Rebalances) == 0 || !list.Rebalances[0].Settled:
 		return fmt.Errorf("rebalances: %+v", list.Rebalances)
+	case slices.ContainsFunc(list.Rebalances[0].Causes, lacksMetadata):
+		// The end of a file settles every rebalance. A later copy has the controller's next NoOpRecord.
+		return errors.New("the metadata log ends before the last rebalance")
 	}
 	return nil
 }

@@ -31,6 +31,8 @@ func (a arrival) age() time.Duration { return a.read.Sub(a.written) }
 type clock struct {
 	behind time.Duration // relative to the sidecar's clock; negative if ahead
 	known  bool
+	// minAge is the lowest age since the skew last changed. Unlike behind, it does not follow a gradually growing delay.
+	minAge time.Duration
 	// lastWritten is the timestamp of the previous record.
 	lastWritten time.Time
 	// firstLate is the first of the consecutive late records that have about the same age.
@@ -43,17 +45,21 @@ type clock struct {
 // minutes. But delayed records arrive in a burst, and their timestamps do not go backward.
 func (c *clock) measure(a arrival) bool {
 	isOnTime := a.age().Abs() <= deliveryJitter
-	isLate := !isOnTime && a.age()-c.behind > deliveryJitter
+	isLate := !isOnTime && a.age()-c.minAge > deliveryJitter
 	wentBackward := c.lastWritten.Sub(a.written) >= clockSkewThreshold
-	if c.lastWritten = a.written; isLate && !wentBackward && !c.isSteadilyLate(a) {
+	if c.lastWritten = a.written; isLate && !wentBackward && !c.addLate(a) {
 		return false
+	}
+	hasChanged := (a.age() - c.minAge).Abs() > deliveryJitter
+	if hasChanged || a.age() < c.minAge {
+		c.minAge = a.age()
 	}
 	c.behind, c.known, c.firstLate = a.age(), true, arrival{}
 	return true
 }
 
-// isSteadilyLate takes a late record, and reports whether such records arrive at the pace at which they were written.
-func (c *clock) isSteadilyLate(a arrival) bool {
+// addLate tracks a late record, and reports whether such records arrive at the pace at which they were written.
+func (c *clock) addLate(a arrival) (isSteady bool) {
 	span, drift := a.read.Sub(c.firstLate.read), (a.age() - c.firstLate.age()).Abs()
 	if c.firstLate.read.IsZero() || drift > deliveryJitter {
 		c.firstLate = a

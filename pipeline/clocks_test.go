@@ -84,6 +84,8 @@ func TestClockTellsSkewFromDelay(t *testing.T) {
 		"a burst after a stall":       {{0, 0, 0}, {1, 180, 0}, {2, 180, 0}, {8, 183, 0}, {90, 184, 0}, {185, 185, 0}},
 		"two stalls of equal length":  {{0, 90, 0}, {91, 91, 0}, {100, 190, 0}},
 		"two stalls in a row":         {{0, 50, 0}, {60, 160, 0}},
+		"a slow high watermark":       {{0, 0, 0}, {1, 9, 8}, {2, 18, 8}, {3, 27, 8}, {4, 36, 8}, {40, 40, 0}},
+		"a drifting clock":            {{0, 0, 0}, {9000, 9008, 8}, {18000, 18016, 8}, {18005, 18021, 16}},
 		"behind from the start":       {{0, 3600, 0}, {5, 3605, 3600}},
 		"behind, and read from disk":  {{0, 3600, 0}, {1, 3605, 0}, {17, 3620, 3603}},
 		"behind, with a stall":        {{0, 3600, 0}, {5, 3605, 3600}, {6, 3800, 3600}},

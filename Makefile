@@ -64,7 +64,7 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: last-night record-broker-logs remedies access bench-smoke e2e-auth e2e-live race-concurrent record-scenarios record-score score test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube test-node test-cgroup2 race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations scenarios notifications soak members-check judge exporter exporters bench generate record-demo image image-local image-test dist dist-test chart-docs
+.PHONY: last-night record-broker-logs remedies access bench-smoke e2e-auth e2e-live race-concurrent race-one-thread race-all-threads record-scenarios record-score score test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube test-node test-cgroup2 race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations scenarios notifications soak members-check judge exporter exporters bench generate record-demo image image-local image-test dist dist-test chart-docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -206,7 +206,12 @@ RACE = -tags $(TAGS),detectors,pebblegozstd -race
 ONE_THREAD = ./test/manybrokers ./test/reports
 
 race: ## run all tests under the race detector
+	$(MAKE) --keep-going race-one-thread race-all-threads
+
+race-one-thread:
 	CGO_ENABLED=1 $(TEST) $(RACE) -cpu 1 -timeout 2h $(ONE_THREAD)
+
+race-all-threads:
 	CGO_ENABLED=1 $(TEST) $(RACE) $(filter-out $(shell $(GO) list $(ONE_THREAD)),$(shell $(GO) list -tags $(TAGS),detectors ./...))
 
 # These tests run on one goroutine, and are very slow under the race detector. make test and make race still run them.

@@ -41,8 +41,8 @@ func TestScore(t *testing.T) {
 	require.NoError(t, err)
 	changes := board.Changes(string(golden))
 	if len(changes) > 0 { // a sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible
-		t.Logf("changes in the first replay: %q", changes)
-		changes = board.Reproduced(string(golden), score.Replay(t, recordings, truths()))
+		again := score.Replay(t, recordings, truths()).Changes(string(golden))
+		changes = slices.DeleteFunc(changes, func(line string) bool { return !slices.Contains(again, line) })
 	}
 	assert.Empty(t, changes, "review the changes, and accept them with go test ./test/reports -rewrite")
 }

@@ -244,19 +244,6 @@ var (
 	fraction = regexp.MustCompile(`^(\d+)/(\d+)$`)
 )
 
-// Reproduced returns the Changes that both b and a second replay have. A scenario that changed only in b does not count toward
-// the totals, which would otherwise change in both replays for unrelated reasons.
-func (b Board) Reproduced(earlier string, second Board) []string {
-	inFirst, inSecond, merged := b.Changes(earlier), second.Changes(earlier), maps.Clone(b)
-	for id := range b {
-		isOwnRow := func(change string) bool { return strings.HasPrefix(change[len("- "):], id+" ") }
-		if slices.ContainsFunc(inFirst, isOwnRow) && !slices.ContainsFunc(inSecond, isOwnRow) {
-			merged[id] = second[id]
-		}
-	}
-	return slices.DeleteFunc(merged.Changes(earlier), func(change string) bool { return !slices.Contains(inSecond, change) })
-}
-
 // Changes returns the lines that only an earlier result of String has, marked with "-", and those that only b has, marked
 // with "+".
 func (b Board) Changes(earlier string) (changes []string) {

@@ -111,12 +111,12 @@ func (m *mode) observe(t *testing.T, r *simcluster.Recording, manifest *Manifest
 	}
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(r.Start().Add(time.Second)))
-		network := simcluster.NewNetwork(r, m.latency)
-		defer network.Wait()
 		if m.oneShot {
-			m.look(t, network, manifest.Runs, all)
+			m.look(t, manifest.Runs, all)
 			<-time.After(time.Minute) // a one-shot query shuts down in the background
 		} else {
+			network := simcluster.NewNetwork(r, m.latency)
+			defer network.Wait()
 			m.watch(t, network, manifest, all)
 		}
 	})
@@ -145,7 +145,7 @@ func (m *mode) config(network *simcluster.Network) *config.Config {
 
 // look runs one-shot queries. With latency or transcripts, each is about one group, like explain.
 // Otherwise they read all groups, like status.
-func (m *mode) look(t *testing.T, network *simcluster.Network, runs []Run, all map[string]*observation) {
+func (m *mode) look(t *testing.T, runs []Run, all map[string]*observation) {
 	type query struct {
 		start time.Time
 		focus string
@@ -162,6 +162,8 @@ func (m *mode) look(t *testing.T, network *simcluster.Network, runs []Run, all m
 	defer looking.Wait()
 	for q, groups := range queries {
 		looking.Go(func() {
+			network := simcluster.NewNetwork(m.recording, m.latency)
+			defer network.Wait()
 			start, c := q.start, m.config(network)
 			c.Focus = q.focus
 			<-time.After(time.Until(start))

@@ -33,11 +33,15 @@ type Network struct {
 	recording *Recording
 	latency   time.Duration
 	serving   sync.WaitGroup
+
+	mu     sync.Mutex
+	dialed map[int32]time.Time // when each broker was last dialed
 }
 
-// NewNetwork returns a network on which each request to the cluster takes latency.
+// NewNetwork returns a network on which each request to the cluster takes latency. With latency, each client needs
+// its own network; see transmit.
 func NewNetwork(r *Recording, latency time.Duration) *Network {
-	return &Network{recording: r, latency: latency}
+	return &Network{recording: r, latency: latency, dialed: make(map[int32]time.Time)}
 }
 
 // Bootstrap returns the addresses of the brokers.
@@ -55,6 +59,9 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	case !isBroker:
 		return n.VirtualNetwork.DialContext(ctx, network, address)
 	}
+	n.mu.Lock()
+	n.dialed[id] = time.Now()
+	n.mu.Unlock()
 	if err := pause.For(ctx, n.latency); err != nil {
 		return nil, err
 	}
@@ -94,9 +101,26 @@ func (n *Network) broker(id int32) *broker {
 	return &broker{Recording: n.recording, id: id, now: time.Now().UnixMilli()}
 }
 
+// transmit waits until a request has reached a broker.
+//
+// franz-go has one queue per broker, which stops for two round trips while it opens another connection. If a request and a dial
+// are queued together, the Go scheduler decides which comes first. To make replays repeatable, the request always comes second.
+func (n *Network) transmit(id int32, sent time.Time) {
+	for n.latency > 0 {
+		<-time.After(time.Until(sent.Add(n.latency / 2)))
+		n.mu.Lock()
+		dialed := n.dialed[id]
+		n.mu.Unlock()
+		if dialed.Sub(sent).Abs() >= time.Millisecond {
+			return
+		}
+		sent = dialed.Add(2 * n.latency)
+	}
+}
+
 // respond returns the response to r, or nil if the broker is down.
 func (n *Network) respond(id int32, r *request) kmsg.Response {
-	<-time.After(time.Until(r.sent.Add(n.latency / 2)))
+	n.transmit(id, r.sent)
 	b := n.broker(id)
 	if fetch, ok := r.Request.(*kmsg.FetchRequest); ok {
 		<-time.After(b.fetchDelay(fetch))

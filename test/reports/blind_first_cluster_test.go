@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/score"
 )
 
@@ -168,8 +169,9 @@ func firstRoundClusterFaults() []scenario {
 			topic := r.safeTraffic(3).topic
 			r.begin()
 			var assignments atomic.Int64
+			var last *groupmember.Member
 			for i := range 3 {
-				r.imitate(topic, func(ctx context.Context, client *kgo.Client, m *kgo.Record) {
+				last = r.imitate(topic, func(ctx context.Context, client *kgo.Client, m *kgo.Record) {
 					_ = client.CommitRecords(ctx, m) // the commits of an evicted member fail
 				}, kgo.DisableAutoCommit(), kgo.RebalanceTimeout(100*time.Millisecond), kgo.HeartbeatInterval(5*time.Second),
 					kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { assignments.Add(1) }))
@@ -177,6 +179,13 @@ func firstRoundClusterFaults() []scenario {
 					r.settle(1) // members that all make the first generation never evict each other
 				}
 				time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
+			}
+			// If the coordinator pauses, all members make the same generation, and the group is stable until its next rebalance.
+			for m := minute(7.4); m < firstRoundAsked-1.2; m += 0.2 {
+				before := assignments.Load()
+				if r.at(m); assignments.Load() == before {
+					last.ForceRebalance()
+				}
 			}
 			r.at(firstRoundAsked - 1)
 			before := assignments.Load()

@@ -168,29 +168,36 @@ func firstRoundClusterFaults() []scenario {
 			r.at(7)
 			topic := r.safeTraffic(3).topic
 			r.begin()
-			var assignments atomic.Int64
+			var evictions atomic.Int64
+			countEviction := func(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
+				if isAlone := len(assigned[topic]) == 3; isAlone {
+					evictions.Add(1)
+				}
+			}
 			var last *groupmember.Member
 			for i := range 3 {
 				last = r.imitate(topic, func(ctx context.Context, client *kgo.Client, m *kgo.Record) {
 					_ = client.CommitRecords(ctx, m) // the commits of an evicted member fail
 				}, kgo.DisableAutoCommit(), kgo.RebalanceTimeout(100*time.Millisecond), kgo.HeartbeatInterval(5*time.Second),
-					kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { assignments.Add(1) }))
+					kgo.OnPartitionsAssigned(countEviction))
 				if i == 0 {
 					r.settle(1) // members that all make the first generation never evict each other
 				}
 				time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
 			}
-			// If the coordinator pauses, all members make the same generation, and the group is stable until its next rebalance.
-			for m := minute(7.4); m < firstRoundAsked-1.2; m += 0.2 {
-				before := assignments.Load()
-				if r.at(m); assignments.Load() == before {
-					last.ForceRebalance()
+			// On a busy machine, all members sometimes make the same generation. The group is then stable until its next rebalance.
+			keepLooping := func(until minute) {
+				for time.Until(r.timeOf(until)) > 0 {
+					before := evictions.Load()
+					if time.Sleep(10 * time.Second); evictions.Load() == before {
+						last.ForceRebalance()
+					}
 				}
 			}
-			r.at(firstRoundAsked - 1)
-			before := assignments.Load()
-			r.at(firstRoundAsked)
-			assert.Greater(r.t, assignments.Load(), before+3)
+			keepLooping(firstRoundAsked - 1.2)
+			before := evictions.Load()
+			keepLooping(firstRoundAsked - 0.2)
+			assert.Greater(r.t, evictions.Load(), before+4, "more evictions than forced rebalances alone can cause")
 		}),
 	}, {
 		name: "archive-loader", client: "franz-go, imitating a reset to the latest offset",

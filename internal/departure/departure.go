@@ -208,7 +208,7 @@ func (e *Evidence) matchCommit(possible Reasons) Reasons {
 // failedToRevoke reports whether the member still had partitions or tasks to revoke when its rebalance timeout expired.
 // The timer starts only when a heartbeat response asks the member to revoke, so any later removal matches.
 func (e *Evidence) failedToRevoke() bool {
-	return e.RevokingSince > 0 && e.RebalanceTimeout > 0 && e.At-e.RevokingSince >= e.RebalanceTimeout
+	return e.RevokingSince > 0 && e.RebalanceTimeout > 0 && e.sinceRevoking().mayHaveExpired(e.At)
 }
 
 // abandoned reports whether a classic member's session expired because its client stopped using the member ID right

@@ -21,7 +21,8 @@ func TestExplain(t *testing.T) {
 		likely, ruledOut Reasons
 	}{
 		{"no record", Evidence{}, 0, 0},
-		{"recently alive", Evidence{Heartbeat: ago(session - 1)}, 0, SessionTimeout | Failover},
+		{"recently alive", Evidence{Heartbeat: ago(session - 501)}, 0, SessionTimeout | Failover},
+		{"the heartbeat was recorded after its timer started", Evidence{Heartbeat: ago(session - 25)}, SessionTimeout, 0},
 		{"silent for the session", Evidence{Heartbeat: ago(session)}, SessionTimeout, 0},
 		{"silent for much longer", Evidence{Heartbeat: ago(session + 10_000)}, 0, 0},
 		{"a commit follows the last heartbeat", Evidence{Commit: ago(session - 4000)}, SessionTimeout, 0},
@@ -33,6 +34,7 @@ func TestExplain(t *testing.T) {
 		{"polled recently", Evidence{PolledAfter: ago(poll - 1)}, 0, PollTimeout},
 		{"shorter poll interval possible", Evidence{PolledAfter: ago(1000), HiddenPollInterval: true}, 0, 0},
 		{"hung while revoking", Evidence{RevokingSince: ago(poll), Commit: ago(poll)}, RevokeTimeout | PollTimeout, 0},
+		{"the bump was recorded after its timer started", Evidence{RevokingSince: ago(poll - 25)}, RevokeTimeout, 0},
 		{"left while revoking", Evidence{RevokingSince: ago(1000)}, 0, 0},
 		{"blocked a classic rebalance", Evidence{Classic: true, RebalancingSince: ago(poll - 2000)}, JoinTimeout, 0},
 		{"missed the new coordinator", Evidence{Commit: ago(poll), CoordinatorMoved: ago(session)}, SessionTimeout | Failover, 0},

@@ -47,11 +47,12 @@ func (e *Evidence) sinceCommit(timeout int64) timer {
 }
 
 // sinceHeartbeat measures the session timeout from the last recorded heartbeat. Later heartbeats leave no record.
+// The coordinator starts the timer before it writes the record, so the removal can seem early.
 func (e *Evidence) sinceHeartbeat() timer {
 	if e.Classic {
 		return timer{e.Heartbeat, e.Session.Ms, jitter, unrecorded}
 	}
-	return timer{e.Heartbeat, e.Session.Ms, 0, capped(unrecorded, e.Session.Ms)}
+	return timer{e.Heartbeat, e.Session.Ms, jitter, capped(unrecorded, e.Session.Ms)}
 }
 
 // sinceFailover measures the session timeout from a coordinator change. A new coordinator restarts every session timer
@@ -68,6 +69,12 @@ func (e *Evidence) sinceGeneration() timer {
 
 // sincePoll measures the rebalance timeout from the earliest possible time of the last poll.
 func (e *Evidence) sincePoll() timer { return timer{start: e.PolledAfter, timeout: e.RebalanceTimeout} }
+
+// sinceRevoking measures the rebalance timeout from an epoch bump. The heartbeat that caused the bump can start the timer
+// before the record is written.
+func (e *Evidence) sinceRevoking() timer {
+	return timer{start: e.RevokingSince, timeout: e.RebalanceTimeout, early: capped(jitter, e.RebalanceTimeout)}
+}
 
 // sinceRebalancing measures the rebalance timeout from the first sighting of a classic rebalance. The coordinator is
 // polled seconds apart, and members learn of the rebalance with their next heartbeat.

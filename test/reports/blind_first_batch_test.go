@@ -125,6 +125,19 @@ func (c *cell) imitate(topic string, handle groupmember.Handler, options ...kgo.
 		kgo.ConsumeTopics(topic), kgo.ClientID(c.clientID(c.started)), kgo.Balancers(kgo.RangeBalancer()))...)
 }
 
+// startStaggered starts three members that learn of a rebalance at different times.
+func (c *cell) startStaggered(topic string, handle groupmember.Handler, options ...kgo.Opt) (members []*groupmember.Member) {
+	options = append(options, kgo.HeartbeatInterval(5*time.Second))
+	for i := range 3 {
+		members = append(members, c.imitate(topic, handle, options...))
+		if i == 0 {
+			c.settle(1) // members that all make the first generation never evict each other
+		}
+		time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
+	}
+	return members
+}
+
 // breakAt waits for the given time, checks that the group has been working, and marks the beginning of the fault.
 func (r firstRound) breakAt(m minute) {
 	r.at(m - 0.1)

@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/score"
 )
 
@@ -174,23 +173,15 @@ func firstRoundClusterFaults() []scenario {
 					evictions.Add(1)
 				}
 			}
-			var last *groupmember.Member
-			for i := range 3 {
-				last = r.imitate(topic, func(ctx context.Context, client *kgo.Client, m *kgo.Record) {
-					_ = client.CommitRecords(ctx, m) // the commits of an evicted member fail
-				}, kgo.DisableAutoCommit(), kgo.RebalanceTimeout(100*time.Millisecond), kgo.HeartbeatInterval(5*time.Second),
-					kgo.OnPartitionsAssigned(countEviction))
-				if i == 0 {
-					r.settle(1) // members that all make the first generation never evict each other
-				}
-				time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
-			}
+			members := r.startStaggered(topic, func(ctx context.Context, client *kgo.Client, m *kgo.Record) {
+				_ = client.CommitRecords(ctx, m) // the commits of an evicted member fail
+			}, kgo.DisableAutoCommit(), kgo.RebalanceTimeout(100*time.Millisecond), kgo.OnPartitionsAssigned(countEviction))
 			// On a busy machine, all members sometimes make the same generation. The group is then stable until its next rebalance.
 			keepLooping := func(until minute) {
 				for time.Until(r.timeOf(until)) > 0 {
 					before := evictions.Load()
 					if time.Sleep(10 * time.Second); evictions.Load() == before {
-						last.ForceRebalance()
+						members[2].ForceRebalance()
 					}
 				}
 			}

@@ -12,8 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/kraftside/kraftside/test/groupmember"
 )
 
 // clientTrials returns the trials in which a client stays broken after a passing fault, or has a wrong setting.
@@ -60,22 +58,12 @@ func clientTrials() []trial {
 
 func (p *patient) raisesRebalanceTimeout() {
 	topic := p.newTraffic(onWitness).topic
-	start := func(timeout time.Duration) (all []*groupmember.Member) {
-		for i := range 3 {
-			all = append(all, p.imitate(topic, nil, kgo.RebalanceTimeout(timeout), kgo.HeartbeatInterval(5*time.Second)))
-			if i == 0 {
-				p.settle(1) // members that all make the first generation never evict each other
-			}
-			time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
-		}
-		return all
-	}
-	members := start(100 * time.Millisecond)
+	members := p.startStaggered(topic, nil, kgo.RebalanceTimeout(100*time.Millisecond))
 	p.told("cause/shortRebalanceTimeout", "Raise the rebalance timeout")
 	for _, m := range members {
 		m.Close()
 	}
-	start(time.Minute)
+	p.startStaggered(topic, nil, kgo.RebalanceTimeout(time.Minute))
 	p.cured(list(topic), "memberTimeouts")
 }
 

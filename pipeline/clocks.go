@@ -31,7 +31,8 @@ func (a arrival) age() time.Duration { return a.read.Sub(a.written) }
 type clock struct {
 	behind time.Duration // relative to the sidecar's clock; negative if ahead
 	known  bool
-	// minAge is the lowest age since the skew last changed. Unlike behind, it does not follow a gradually growing delay.
+	// minAge is the lowest age since the skew last changed. Lateness is measured from it, so that small increases in
+	// delay add up and must pass addLate.
 	minAge time.Duration
 	// lastWritten is the timestamp of the previous record.
 	lastWritten time.Time

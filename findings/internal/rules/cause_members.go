@@ -14,7 +14,7 @@ import (
 var _ = defineCause(cause{
 	Name: "staleInstance", Title: "a replaced static member", Origin: inGroup, Rank: 80, Symptoms: symptoms{stalled, rebalancing},
 	Evidence: "A static member stopped committing at about the time when a member with a new `group.instance.id` arrived, and its " +
-		"session has not expired.",
+		"session has not expired. In a classic group, its last commit must precede the rebalance by more than 2 s.",
 	Confirm: "Check whether a process with the member's group.instance.id is still running.",
 	Test:    (*inquiry).testStaleInstance,
 })

@@ -55,6 +55,24 @@ var notResumed = defineCause(cause{
 const restartIfNotRecovered = "Clients normally recover from that. Save the client's log, restart the affected consumers, and " +
 	"check for a newer client version."
 
+// triggeredAt is the outcome for a cluster event near the start of the problem. No problem begins before its group exists, so an
+// earlier event remains a candidate, but changes neither the summary nor the remedy.
+func (q *inquiry) triggeredAt(at int64, event, remedy string) outcome {
+	if at < q.createdAt() {
+		return suspect("Shortly before the group was created, " + event + ".")
+	}
+	return triggeredBy(event, remedy)
+}
+
+// createdAt returns the time of the group's first activity, or 0 if the group may be older than its retained rebalances.
+func (d *diagnosis) createdAt() int64 {
+	oldest := len(d.rebalances) - 1
+	if oldest < 0 || !isFirstRebalance(d.rebalances[oldest]) {
+		return 0
+	}
+	return min(d.baseline.FirstSeen, d.rebalances[oldest].StartedAt)
+}
+
 func (q *inquiry) testBrokerRestart() outcome {
 	stops := q.recentChanges(delta.BrokerShuttingDown, delta.BrokerFenced, delta.BrokerRestarted)
 	for _, c := range append(stops, q.recentChanges(delta.BrokerUnfenced)...) {
@@ -63,12 +81,13 @@ func (q *inquiry) testBrokerRestart() outcome {
 		}
 		switch b, exists := q.surroundings.image.Cluster().Broker(c.Broker); {
 		case !exists || b.Fenced:
-			return triggeredBy(fmt.Sprintf("broker %d went down", c.Broker),
+			return q.triggeredAt(c.at, fmt.Sprintf("broker %d went down", c.Broker),
 				"Check that the clients can reach the other brokers, and that bootstrap.servers lists them. Then restart the affected consumers.")
 		case c.Kind == delta.BrokerUnfenced:
-			return triggeredBy(fmt.Sprintf("broker %d came online", c.Broker), "Check that the clients can reach "+q.describeListeners(c.Broker)+".")
+			return q.triggeredAt(c.at, fmt.Sprintf("broker %d came online", c.Broker),
+				"Check that the clients can reach "+q.describeListeners(c.Broker)+".")
 		}
-		return triggeredBy(fmt.Sprintf("broker %d went down, although it is back now", c.Broker), q.recoveryAdvice())
+		return q.triggeredAt(c.at, fmt.Sprintf("broker %d went down, although it is back now", c.Broker), q.recoveryAdvice())
 	}
 	return q.noChange("No leader or coordinator of the group restarted when the problem began.")
 }
@@ -101,7 +120,7 @@ func (q *inquiry) testCoordinatorMoved() outcome {
 	if move == nil || len(q.healthy) > 0 {
 		return outcome{}
 	}
-	return triggeredBy(fmt.Sprintf("its coordinator moved from broker %d to broker %d", move.From, move.Leader),
+	return q.triggeredAt(move.Image.AppendTime, fmt.Sprintf("its coordinator moved from broker %d to broker %d", move.From, move.Leader),
 		q.recoveryAdvice()+" If only their commits fail, the restart repeats messages.")
 }
 
@@ -143,7 +162,7 @@ func (q *inquiry) recoveryAdvice() string {
 func (q *inquiry) testPartitionMoved() outcome {
 	for _, c := range q.recentChanges(delta.ReplicasChanged, delta.LeaderUnclean, delta.LeaderEmptied) {
 		if len(q.explainedBy(c, where(q.affected, func(p place) bool { return c.mayConcern(p.Partition) }))) > 0 {
-			return triggeredBy(describeMove(c), restartIfNotRecovered)
+			return q.triggeredAt(c.at, describeMove(c), restartIfNotRecovered)
 		}
 	}
 	return outcome{}

@@ -1,6 +1,10 @@
 package rules
 
 import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/brokerlog"
@@ -76,5 +80,29 @@ func (d *diagnosis) rejoin(ago int64) {
 	d.resize(ago, 0)
 	for _, m := range d.Members {
 		d.rebalances[0].Members = append(d.rebalances[0].Members, rebalance.Member{MemberID: m.ID, Joined: true})
+	}
+}
+
+func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
+	for _, event := range []causeCase{
+		{changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart"},
+		{changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, open: "partitionMoved"},
+		{change: movingCoordinator(onsetAgo), open: "coordinatorMoved"},
+	} {
+		t.Run(event.open, func(t *testing.T) {
+			summary := func(oldest rebalance.Rebalance) string {
+				c := event
+				c.change = func(d *diagnosis) {
+					event.change(d)
+					oldest.CompletedAt = oldest.StartedAt
+					d.baseline.FirstSeen, d.rebalances = oldest.StartedAt, []*rebalance.Rebalance{&oldest}
+				}
+				return c.check(t).Text.Summary
+			}
+			const before, after = now - onsetAgo - 10*second, now - onsetAgo + 10*second
+			assert.NotContains(t, summary(rebalance.Rebalance{StartedAt: after}), "began when")
+			assert.Contains(t, summary(rebalance.Rebalance{StartedAt: before}), "began when")
+			assert.Contains(t, summary(rebalance.Rebalance{StartedAt: after, PreviousEpoch: 7}), "began when", "the group is older")
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 // eventWindow is how long an irregular change of offsets remains a finding after it has taken effect.
@@ -53,7 +54,7 @@ func (d *diagnosis) tookEffect(e *groups.OffsetEvent) int64 {
 			break
 		}
 		// Unless the next older rebalance precedes the event, r counts only if it is the group's first.
-		isNext := r.PreviousEpoch <= 1 && !r.RecordsMissing && r.Polled == nil
+		isNext := isFirstRebalance(r)
 		if i+1 < len(d.rebalances) {
 			isNext = d.rebalances[i+1].StartedAt < e.Last
 		}
@@ -62,6 +63,11 @@ func (d *diagnosis) tookEffect(e *groups.OffsetEvent) int64 {
 		}
 	}
 	return e.Last
+}
+
+// isFirstRebalance reports whether the oldest retained rebalance is also the group's first.
+func isFirstRebalance(oldest *rebalance.Rebalance) bool {
+	return oldest.PreviousEpoch <= 1 && !oldest.RecordsMissing && oldest.Polled == nil
 }
 
 // isPolled reports whether an offset event was found by polling.

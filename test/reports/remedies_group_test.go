@@ -86,6 +86,7 @@ func groupTrials() []trial {
 			old := start("pod-b")
 			time.Sleep(habitTime)
 			old.do("stop")
+			time.Sleep(5 * time.Second) // otherwise, its final commit looks like a response to the rebalance
 			start("pod-c")
 			instance := p.told("cause/staleInstance", "removeMembersFromConsumerGroup").match(`static member (\S+) was replaced`)
 			left, err := p.Admin().LeaveGroup(p.t.Context(), kadm.LeaveGroup(p.group).InstanceIDs(instance))

@@ -88,7 +88,8 @@ func suspect(evidence string) outcome {
 	return outcome{verdict: differential.CannotTell, evidence: evidence, isSuspect: true}
 }
 
-// triggeredBy is the outcome for a routine event at the start of the problem. remedy may be empty.
+// triggeredBy is the outcome for a routine event in the group at the start of the problem. remedy may be empty. For an event
+// in the cluster, which can be older than the group, use triggeredAt.
 func triggeredBy(event, remedy string) outcome {
 	o := suspect("The problem began when " + event + ".")
 	o.trigger, o.remedy = event, remedy

@@ -79,11 +79,12 @@ func (q *inquiry) testRevertedLockout(c change, r resource) outcome {
 	}
 	because, _ := q.lockout(q.accessAfter(c), c, r)
 	const remedy = "Access has been restored, so restart the consumers that have stopped."
+	hasRunningConsumers := q.symptom == rebalancing || q.Type == groups.Share && len(q.Members) > 0 || len(ownersOf(q.affected)) > 0
 	switch {
 	case because == "":
 		return outcome{}
-	case q.symptom == rebalancing || q.Type == groups.Share && len(q.Members) > 0 || len(ownersOf(q.affected)) > 0:
-		return triggeredBy("access to "+r.String()+" was temporarily revoked", remedy)
+	case hasRunningConsumers || c.at < q.createdAt():
+		return q.triggeredAt(c.at, "access to "+r.String()+" was temporarily revoked", remedy)
 	}
 	return supported("its consumers stopped while an ACL change denied them access to "+r.String(),
 		q.describeTiming(c)+" Many applications treat an authorization error as fatal.", remedy).sharedAs(c.Name)

@@ -47,7 +47,7 @@ func (q *inquiry) testSettingChanged() outcome {
 	}
 	for _, c := range q.recentChanges(delta.ConfigChanged) {
 		if isOurs := c.Resource == group || q.finding.Partitions[c.Topic] != nil; isOurs && q.symptom != skipping && !q.isTopicConfig(c) {
-			o := triggeredBy(human.Escape(c.Summary()), "")
+			o := q.triggeredAt(c.at, human.Escape(c.Summary()), "")
 			o.isSuspect = false // most settings cannot affect a consumer
 			return o
 		}

@@ -130,7 +130,7 @@ func (q *inquiry) testReloadedOffsets() outcome {
 	for _, e := range slices.Backward(q.elections) {
 		isBefore := q.finding.Since-minute <= e.Image.AppendTime && e.Image.AppendTime <= q.finding.Since
 		if isReload := e.Leader != kafka.NoNode && e.Epoch > 0; isBefore && isReload && q.finding.Kind == "offsetsRewound" {
-			return triggeredBy(fmt.Sprintf("broker %d had just loaded the group as its new coordinator", e.Leader),
+			return q.triggeredAt(e.Image.AppendTime, fmt.Sprintf("broker %d had just loaded the group as its new coordinator", e.Leader),
 				"Check that broker's log for errors while it loaded __consumer_offsets, and kraftside history for an unclean election.")
 		}
 	}

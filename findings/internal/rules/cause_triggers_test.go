@@ -1,9 +1,11 @@
 package rules
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
@@ -84,25 +86,31 @@ func (d *diagnosis) rejoin(ago int64) {
 }
 
 func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
-	for _, event := range []causeCase{
-		{changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart"},
-		{changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, open: "partitionMoved"},
-		{change: movingCoordinator(onsetAgo), open: "coordinatorMoved"},
+	for name, event := range map[string]causeCase{
+		"broker restart":   {changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart"},
+		"reassignment":     {changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, open: "partitionMoved"},
+		"coordinator move": {change: movingCoordinator(onsetAgo), open: "coordinatorMoved"},
+		"setting":          triggerCases["a harmless topic setting changes"],
+		"restored ACL":     triggerCases["access is restored, and the members remain"],
+		"deleted ACL":      accessCases["the topic's ACL is deleted"],
 	} {
-		t.Run(event.open, func(t *testing.T) {
-			summary := func(oldest rebalance.Rebalance) string {
+		t.Run(name, func(t *testing.T) {
+			answer := func(oldest rebalance.Rebalance) string {
 				c := event
 				c.change = func(d *diagnosis) {
 					event.change(d)
 					oldest.CompletedAt = oldest.StartedAt
 					d.baseline.FirstSeen, d.rebalances = oldest.StartedAt, []*rebalance.Rebalance{&oldest}
 				}
-				return c.check(t).Text.Summary
+				encoded, err := json.Marshal(c.check(t))
+				require.NoError(t, err)
+				return string(encoded)
 			}
 			const before, after = now - onsetAgo - 10*second, now - onsetAgo + 10*second
-			assert.NotContains(t, summary(rebalance.Rebalance{StartedAt: after}), "began when")
-			assert.Contains(t, summary(rebalance.Rebalance{StartedAt: before}), "began when")
-			assert.Contains(t, summary(rebalance.Rebalance{StartedAt: after, PreviousEpoch: 7}), "began when", "the group is older")
+			const datesProblem = "began when|ago, when the problem began"
+			assert.NotRegexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: after}))
+			assert.Regexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: before}))
+			assert.Regexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: after, PreviousEpoch: 7}), "the group is older")
 		})
 	}
 }

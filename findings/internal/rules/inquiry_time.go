@@ -105,7 +105,11 @@ func (q *inquiry) withoutMetadataLog() outcome {
 
 // describeTiming returns the evidence that a change coincides with the symptom.
 func (q *inquiry) describeTiming(c change) string {
-	return "That was " + human.Seconds(q.now-c.at) + " ago, when the problem began."
+	when := "when the problem began"
+	if c.at < q.createdAt() {
+		when = "shortly before the group was created"
+	}
+	return "That was " + human.Seconds(q.now-c.at) + " ago, " + when + "."
 }
 
 // sessionOf returns a member's session timeout, or 0 if it is unknown.

@@ -62,7 +62,7 @@ type dirPartition struct {
 	partition
 	dir      string
 	follower *logdir.Follower
-	end      kafka.Offset // latest checkpointed high watermark
+	end      kafka.Offset // latest known high watermark
 	stalled  time.Time    // when the log first ended below end
 	// lost is true while the log directory is unreadable or belongs to another cluster.
 	lost bool
@@ -262,10 +262,11 @@ func (p *dirPartition) closeFollower() {
 
 // logDir is the cached listing of a log directory.
 type logDir struct {
-	path   string
-	broker kafka.NodeID // from meta.properties
-	listed time.Time
-	dirs   map[int32]string // partition directories of the offsets topic
+	path    string
+	broker  kafka.NodeID // from meta.properties
+	listed  time.Time
+	dirs    map[int32]string // partition directories of the offsets topic
+	cleaner cleanerProgress
 }
 
 // scan rescans the log directories to refresh the set of partitions and their high watermarks.
@@ -279,6 +280,7 @@ func (d *Dir) scan() error {
 			failed = refusal.Also(failed, err)
 			continue
 		}
+		l.cleaner.raise(l.path, marks)
 		for id, end := range marks {
 			if dir, ok := l.dirs[id]; ok {
 				seen[id] = true

@@ -21,6 +21,7 @@ const (
 	leaderEpochFile   = "leader-epoch-checkpoint"       // in a partition's directory
 	highWatermarkFile = "replication-offset-checkpoint" // in the log directory
 	logStartFile      = "log-start-offset-checkpoint"   // in the log directory
+	cleanerFile       = "cleaner-offset-checkpoint"     // in the log directory
 )
 
 // maxCheckpoint is the maximum size of a checkpoint file, in bytes. It is enough for a million partitions on one
@@ -65,13 +66,12 @@ func EpochAt(starts []EpochStart, offset kafka.Offset) kafka.Epoch {
 // log directory. The broker writes that file every replica.high.watermark.checkpoint.interval.ms (5 s). A checkpointed
 // high watermark was at or below the local log end offset when it was written.
 func HighWatermarks(logDir, topic string) (map[int32]kafka.Offset, error) {
-	marks := make(map[int32]kafka.Offset)
-	err := EachHighWatermark(logDir, func(of string, partition int32, offset kafka.Offset) {
-		if of == topic {
-			marks[partition] = offset
-		}
-	})
-	return marks, err
+	return readTopicOffsets(filepath.Join(logDir, highWatermarkFile), topic)
+}
+
+// CleanedOffsets reads the offsets up to which the log cleaner has compacted a topic's partitions.
+func CleanedOffsets(logDir, topic string) (map[int32]kafka.Offset, error) {
+	return readTopicOffsets(filepath.Join(logDir, cleanerFile), topic)
 }
 
 // EachHighWatermark is like HighWatermarks, but calls take for every partition of every topic.
@@ -94,6 +94,17 @@ func HighWatermarksAt(logDir string) (time.Time, error) {
 // log.flush.start.offset.checkpoint.interval.ms (1 min).
 func EachLogStart(logDir string, take func(topic string, partition int32, offset kafka.Offset)) error {
 	return readOffsets(filepath.Join(logDir, logStartFile), take)
+}
+
+// readTopicOffsets returns one topic's entries of an offset checkpoint.
+func readTopicOffsets(path, topic string) (map[int32]kafka.Offset, error) {
+	offsets := make(map[int32]kafka.Offset)
+	err := readOffsets(path, func(of string, partition int32, offset kafka.Offset) {
+		if of == topic {
+			offsets[partition] = offset
+		}
+	})
+	return offsets, err
 }
 
 // readOffsets reads a file in Kafka's OffsetCheckpointFile format.

@@ -109,8 +109,12 @@ func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
 			const before, after = now - onsetAgo - 10*second, now - onsetAgo + 10*second
 			const datesProblem = "began when|ago, when the problem began"
 			assert.NotRegexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: after}))
-			assert.Regexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: before}))
-			assert.Regexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: after, PreviousEpoch: 7}), "the group is older")
+			want := `"Summary":"[^"]*began when`
+			if event.leads != "" { // the summary names the supported cause instead
+				want = datesProblem
+			}
+			assert.Regexp(t, want, answer(rebalance.Rebalance{StartedAt: before}))
+			assert.Regexp(t, want, answer(rebalance.Rebalance{StartedAt: after, PreviousEpoch: 7}), "the group is older")
 		})
 	}
 }

@@ -78,8 +78,7 @@ func TestStoreReachesItsLimit(t *testing.T) {
 			s.MaybeCommit(now.Add(-commitDelay))
 			s.MaybeCommit(now)
 			s.await()
-			awaitCompactions(t, s.engine.db)
-			most = max(most, s.Status().Bytes) // Pebble may reclaim space at any time
+			most = max(most, idleUsage(t, s.engine.db))
 			now = now.Add(time.Second)
 		}
 	}
@@ -90,6 +89,7 @@ func TestStoreReachesItsLimit(t *testing.T) {
 	fill(400)
 	require.Regexp(t, `^the store in dir uses . MiB, and its limit is 1 MiB \(--store.max-bytes\); kraftside is serving from memory and persisting nothing`, s.Status().Reason)
 	require.Greater(t, most, int64(400<<10))
+	require.Greater(t, s.Status().Bytes, int64(400<<10))
 	require.Less(t, most, s.o.MaxBytes, "the store stopped in time")
 
 	s.o.MaxBytes = 16 << 20
@@ -110,13 +110,16 @@ func TestStoreReachesItsLimit(t *testing.T) {
 	require.NoError(t, s.Close())
 }
 
-// awaitCompactions waits until Pebble has finished rewriting files and has deleted the old ones. Until then, its disk
-// usage includes several copies of the same data, and their number depends on goroutine scheduling.
-func awaitCompactions(t *testing.T, db *pebble.DB) {
+// idleUsage returns the disk usage once Pebble has finished rewriting files and has deleted the old ones. Until then, it
+// includes several copies of the same data, and their number depends on goroutine scheduling. Status is no substitute,
+// because it reports the store's last measurement, which may date from a compaction.
+func idleUsage(t *testing.T, db *pebble.DB) int64 {
+	var m *pebble.Metrics
 	require.Eventually(t, func() bool {
-		m := db.Metrics()
+		m = db.Metrics()
 		return m.Flush.NumInProgress+m.Compact.NumInProgress+m.Table.ZombieCount+m.Table.ObsoleteCount == 0
 	}, time.Minute, time.Millisecond, "Pebble is still compacting")
+	return int64(m.DiskSpaceUsage())
 }
 
 // If the old and new metadata images may not both fit on the disk, Rebuild deletes the old image first.

@@ -169,7 +169,9 @@ func TestDirectory(t *testing.T) {
 	s, _, err = Open(dir, Options{})
 	require.NoError(t, err)
 	require.Equal(t, "c", s.ClusterID())
-	require.Positive(t, s.Status().Bytes+1)
+	s.Model("row", []byte("x")) // usage is measured on a write
+	require.NoError(t, s.Flush())
+	require.Positive(t, s.Status().Bytes)
 	require.NoError(t, s.Close())
 
 	file := filepath.Join(parent, "file")

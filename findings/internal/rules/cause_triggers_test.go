@@ -85,6 +85,16 @@ func (d *diagnosis) rejoin(ago int64) {
 	}
 }
 
+func TestLockoutBeforeGroupCreationIsOnlyACandidate(t *testing.T) {
+	const created = now - onsetAgo + 10*second
+	c := causeCase{changeLog: restoredACL, open: "accessRevoked", change: func(d *diagnosis) {
+		emptied(d)
+		d.baseline.FirstSeen = created
+		d.rebalances = append(d.rebalances, &rebalance.Rebalance{StartedAt: created, CompletedAt: created})
+	}}
+	assert.NotContains(t, c.check(t).Text.Summary, "access")
+}
+
 func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
 	for name, event := range map[string]causeCase{
 		"broker restart":   {changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart"},

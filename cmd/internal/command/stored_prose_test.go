@@ -62,7 +62,7 @@ func TestStoredFreezesNoSentence(t *testing.T) {
 }
 
 // multiWordData matches the paths of identifiers and values that contain spaces, such as "broker 1" or an ACL.
-var multiWordData = regexp.MustCompile(`\.(heldBackBy|changes\.(resource|before|after))$`)
+var multiWordData = regexp.MustCompile(`\.(heldBackBy|framework\.name|changes\.(resource|before|after))$`)
 
 // reworded returns a copy of a JSON value in which every sentence is replaced.
 func reworded(path string, v any) any {

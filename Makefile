@@ -130,25 +130,25 @@ access: ## check the three access levels on real Kafka, and measure their traffi
 notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (13 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
-scenarios: ## play the scenarios of test/reports with real clients on real Kafka, and discard the recordings (145 minutes; BATCH=name for one batch)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 3h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/reports $(RECORD)
+scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (145 minutes; BATCH=name for one batch)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 3h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/scenarios $(RECORD)
 
 remedies: ## follow the printed remedies with real clients on real Kafka, and check that each problem ends (60 minutes; WARD=name for one cluster)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v -run '^TestRemedies$$/^$(or $(WARD),.*)$$' ./test/reports
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v -run '^TestRemedies$$/^$(or $(WARD),.*)$$' ./test/scenarios
 
 score: ## replay the recorded scenarios at each access level and as one-shot queries, and explain every miss (make test runs it too)
-	$(TEST) -tags $(TAGS),detectors -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/reports ./sidecar/internal/alerts
+	$(TEST) -tags $(TAGS),detectors -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/scenarios ./sidecar/internal/alerts
 
-record-score: ## like scenarios, but save each batch as test/reports/testdata/BATCH.zip, which make test replays
+record-score: ## like scenarios, but save each batch as test/scenarios/testdata/BATCH.zip, which make test replays
 	$(MAKE) scenarios RECORD='-record testdata'
 
 soak: ## check three sidecars against real Kafka during random faults (DURATION=1h, SEED=1; logs and heap profiles go to bin/soak)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 0 -v ./test/soak -duration $(or $(DURATION),1h) -seed $(SEED)
 
-members-check: ## type-check the Python and JavaScript group members of test/reports
+members-check: ## type-check the Python and JavaScript group members of test/scenarios
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0
-	PYTHONPATH=bin/mypy python3 -m mypy --strict --no-namespace-packages --no-site-packages --ignore-missing-imports --cache-dir bin/mypy-cache test/reports/members/member.py test/reports/members/quix/counter.py test/mcp/client.py
-	cd test/reports/members && npm ci --ignore-scripts --no-audit --no-fund && npx tsc
+	PYTHONPATH=bin/mypy python3 -m mypy --strict --no-namespace-packages --no-site-packages --ignore-missing-imports --cache-dir bin/mypy-cache test/scenarios/members/member.py test/scenarios/members/quix/counter.py test/mcp/client.py
+	cd test/scenarios/members && npm ci --ignore-scripts --no-audit --no-fund && npx tsc
 
 judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, starting at SEED=1, with about 50 plans each (KAFKA, PLANS=plan types, SCORES=directory to resume from)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 4h -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED) \
@@ -203,7 +203,7 @@ RACE = -tags $(TAGS),detectors,pebblegozstd -race
 # In Go 1.26, all timers of a synctest bubble share one race detector context, and the detector can crash when two
 # threads fire them concurrently. The simulated networks of these packages do so often. The detector tracks synchronization
 # between goroutines, so it also finds races on one thread.
-ONE_THREAD = ./test/manybrokers ./test/reports
+ONE_THREAD = ./test/manybrokers ./test/scenarios
 
 race: ## run all tests under the race detector
 	$(MAKE) --keep-going race-one-thread race-all-threads
@@ -231,8 +231,8 @@ lint: ## run gofmt, go vet and staticcheck, with every build tag
 	$(GO) vet -tags $(TAGS),e2e,detectors,node ./...
 	$(STATICCHECK) -tags $(TAGS),e2e,detectors,node ./...
 	$(GO) vet -C test/kube $(KUBE_FLAGS) -tags kube .
-	$(GO) vet -C test/reports/members .
-	cd test/reports/members && $(STATICCHECK) .
+	$(GO) vet -C test/scenarios/members .
+	cd test/scenarios/members && $(STATICCHECK) .
 	@echo "Checking the other build tags, for files and helpers that the tags above exclude:"
 	$(GO) vet -tags $(BESIDE_TAGS) ./image/loader ./cmd/internal/command
 	$(STATICCHECK) -tags $(BESIDE_TAGS) ./image/loader ./cmd/internal/command

@@ -24,7 +24,7 @@ func TestParseZone(t *testing.T) {
 
 // BenchmarkRead reads 1 GB that repeats the matching lines of a recorded log.
 func BenchmarkRead(b *testing.B) {
-	const versions, scoreboard = "../command/testdata/brokerlogs/", "../../../test/reports/testdata/"
+	const versions, scoreboard = "../command/testdata/brokerlogs/", "../../../test/scenarios/testdata/"
 	for _, c := range []struct{ name, archive, file, lines string }{
 		{"server", versions + "4.4.zip", "server.log", ""},
 		{"coordinator", scoreboard + "reports.zip", "server-1.txt", ""},

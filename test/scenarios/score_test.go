@@ -1,0 +1,80 @@
+//go:build unix
+
+package scenarios
+
+import (
+	"bytes"
+	"flag"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/brokerlog"
+	"github.com/kraftside/kraftside/test/score"
+	"github.com/kraftside/kraftside/test/simcluster"
+)
+
+var rewrite = flag.Bool("rewrite", false, "regenerate the scoreboard")
+
+const scoreboard = "testdata/scoreboard.txt"
+
+// TestScore replays every recording, and compares the grades with the committed scoreboard.
+func TestScore(t *testing.T) {
+	recordings, err := filepath.Glob("testdata/*.zip")
+	require.NoError(t, err)
+	board := score.Replay(t, recordings, truths())
+	if *rewrite {
+		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
+	}
+	tables := strings.Split(board.String(), "\n\n")
+	t.Logf("\n%s\n\n%s", tables[0], tables[1])
+	unrecorded := slices.DeleteFunc(slices.Sorted(maps.Keys(truths())), func(name string) bool { return board[name] != nil })
+	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record-score")
+	golden, err := os.ReadFile(scoreboard)
+	require.NoError(t, err)
+	changes := board.Changes(string(golden))
+	if len(changes) > 0 { // a sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible
+		again := score.Replay(t, recordings, truths()).Changes(string(golden))
+		changes = slices.DeleteFunc(changes, func(line string) bool { return !slices.Contains(again, line) })
+	}
+	assert.Empty(t, changes, "review the changes, and accept them with go test ./test/scenarios -rewrite")
+}
+
+func TestRecordedLogsAreRecognized(t *testing.T) {
+	recordings, err := filepath.Glob("testdata/*.zip")
+	require.NoError(t, err)
+	p := brokerlog.Parser{Emit: func(*brokerlog.Event) {}}
+	for _, path := range recordings {
+		r, err := simcluster.Open(path)
+		require.NoError(t, err)
+		for line := range bytes.Lines(bytes.Join(r.ServerLogs, nil)) {
+			before := p.Unrecognized + p.Rejected
+			if p.Parse(line); p.Unrecognized+p.Rejected > before {
+				t.Errorf("%s: %.400s", path, line)
+			}
+		}
+	}
+	t.Logf("%+v", p.Counts)
+	assert.Positive(t, p.Understood)
+}
+
+func TestEveryKindHasAScenario(t *testing.T) {
+	page, err := os.ReadFile("../../docs/findings.md")
+	require.NoError(t, err)
+	sections := regexp.MustCompile("(?m)^### `?(\\w+)`?$").FindAllStringSubmatch(string(page), -1)
+	require.NotEmpty(t, sections)
+	var terms []string
+	for _, truth := range truths() {
+		terms = slices.Concat(terms, truth.Causes, truth.Symptoms)
+	}
+	for _, section := range sections {
+		assert.Contains(t, terms, section[1], "add a scenario for this kind")
+	}
+}

@@ -120,7 +120,7 @@ func writeCommand(b *strings.Builder, c *cobra.Command, groups []flagGroup) {
 		usage += " " + strings.Join(names, "|")
 	}
 	fmt.Fprintf(b, "\n## %s\n\n```\n%s\n```\n", name, usage)
-	description := strings.TrimSpace(strings.Replace(c.Long, display.Wrap(sourceHelp), "", 1))
+	description := strings.TrimSpace(strings.Replace(display.Wrap(c.Long), display.Wrap(sourceHelp), "", 1))
 	for paragraph := range strings.SplitSeq(cmp.Or(description, c.Short+"."), "\n\n") {
 		if strings.HasPrefix(paragraph, " ") {
 			b.WriteString("\n```\n" + unindent(paragraph) + "\n```\n")

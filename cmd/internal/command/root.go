@@ -27,6 +27,9 @@ upgrade-in-place, diff --exit-code), 4 not found, 5 corrupt input, 6 incomplete 
 // execute runs one command line.
 func execute(ctx context.Context, args []string, in io.Reader, out *display.Output) error {
 	root := newRoot(out)
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // only a shell's request needs them
+		completeFlags(root)
+	}
 	root.SetIn(in)
 	started := false
 	before := root.PersistentPreRunE
@@ -93,7 +96,6 @@ func newRoot(out *display.Output) *cobra.Command {
 	root.InitDefaultCompletionCmd()
 	strictCompletion(root)
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
-	completeFlags(root)
 	fitHelp(root)
 	return root
 }
@@ -109,16 +111,15 @@ func init() {
 
 var trailingSpaces = regexp.MustCompile(` +\n`)
 
-// fitHelp wraps the help of c and its subcommands to the terminal width.
-func fitHelp(c *cobra.Command) {
-	c.Long = display.Wrap(c.Long)
-	if !c.HasParent() {
-		text := flagUsages.ReplaceAllString(c.UsageTemplate(), "fitted $1")
-		c.SetUsageTemplate(strings.Replace(text, "for more information about", "for more about", 1))
-	}
-	for _, sub := range c.Commands() {
-		fitHelp(sub)
-	}
+// fitHelp makes root and its subcommands wrap their help to the terminal width when they print it.
+func fitHelp(root *cobra.Command) {
+	text := flagUsages.ReplaceAllString(root.UsageTemplate(), "fitted $1")
+	root.SetUsageTemplate(strings.Replace(text, "for more information about", "for more about", 1))
+	printHelp := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		c.Long = display.Wrap(c.Long)
+		printHelp(c, args)
+	})
 }
 
 // strictCompletion makes cobra's completion command reject an unknown shell. By default it prints its help, which would

@@ -110,7 +110,9 @@ var calls = []struct {
 func TestSurfaceCommands(t *testing.T) {
 	all := make(surface.Promises)
 	t.Setenv(config.ClientVariables["server"], "http://127.0.0.1:0") // a cluster's names are not part of the API
-	addCommand(all, newRoot(new(display.Output)))
+	root := newRoot(new(display.Output))
+	completeFlags(root)
+	addCommand(all, root)
 	t.Chdir(surface.Recording(t))
 	metadata, err := os.ReadFile("__cluster_metadata-0/00000000000000000000.log")
 	require.NoError(t, err)

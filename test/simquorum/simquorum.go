@@ -1,6 +1,6 @@
 // Package simquorum simulates a quorum of KRaft controllers that only ever responds to requests. Tests run it in a
-// testing/synctest bubble, on the bubble's clock. Benchmarks run it in real time. Connections are in memory, so another
-// process must connect through a proxy listener, whose address the controller advertises (see Advertise).
+// testing/synctest bubble, on the bubble's clock. Package test/released runs it in real time. Connections are in memory,
+// so another process must connect through a proxy listener, whose address the controller advertises (see Advertise).
 //
 // It handles ApiVersions, Fetch and FetchSnapshot like Kafka 3.3 to 4.4 (KafkaRaftClient.handleFetchRequest and
 // handleFetchSnapshotRequest), including records beyond the high watermark and responses truncated at the size limit.

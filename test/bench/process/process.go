@@ -4,7 +4,6 @@ package process
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -128,13 +127,4 @@ func (s *Sidecar) Get(ctx context.Context, path string) ([]byte, error) {
 		err = fmt.Errorf("%s: %s: %s", path, resp.Status, body)
 	}
 	return body, err
-}
-
-// GetJSON is like Get, but decodes the response into out.
-func (s *Sidecar) GetJSON(ctx context.Context, path string, out any) error {
-	body, err := s.Get(ctx, path)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(body, out)
 }

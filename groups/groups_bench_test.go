@@ -1,7 +1,6 @@
 package groups
 
 import (
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -82,36 +81,4 @@ func replayForever(b *testing.B, s *Shard, log []Record) {
 		s.Replay(&log[i%len(log)])
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds()/1e6, "Mrecords/s")
-}
-
-// BenchmarkFreeze measures the cost of reading a 1000-member group that has just changed.
-func BenchmarkFreeze(b *testing.B) {
-	log := bigGroup(b, 1000)
-	s := NewShard(0, Options{})
-	for i := range log {
-		s.Replay(&log[i])
-	}
-	b.ReportAllocs()
-	for b.Loop() {
-		s.groups["g"].view = nil
-		s.Freeze("g")
-	}
-}
-
-// BenchmarkOffsetsMemory measures the memory used by a million committed offsets in 1000 groups.
-func BenchmarkOffsetsMemory(b *testing.B) {
-	log := commits(b, 1000, 10, 100, "")
-	for b.Loop() {
-		var before, after runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&before)
-		s := NewShard(0, Options{})
-		for i := range log {
-			s.Replay(&log[i])
-		}
-		runtime.GC()
-		runtime.ReadMemStats(&after)
-		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/float64(len(log)), "bytes/offset")
-		runtime.KeepAlive(s)
-	}
 }

@@ -249,11 +249,10 @@ func TestStreamFormats(t *testing.T) {
 type client struct {
 	httptest.ResponseRecorder
 	onWrite func() error
-	bytes   int
 }
 
 func (c *client) Write(p []byte) (int, error) {
-	if c.bytes += len(p); c.onWrite != nil {
+	if c.onWrite != nil {
 		return len(p), c.onWrite()
 	}
 	return len(p), nil
@@ -347,27 +346,5 @@ func TestRegistryIsCompressed(t *testing.T) {
 		all, err := io.ReadAll(body)
 		require.NoError(t, err)
 		require.Contains(t, string(all), "kraftside_ready")
-	}
-}
-
-// BenchmarkScrape measures a scrape of 10,000 groups with 6 partitions each.
-func BenchmarkScrape(b *testing.B) {
-	c, tracker := manyGroups(b, 10_000)
-	for _, mode := range []struct {
-		name   string
-		series LagSeries
-	}{{"none", LagSeries{}}, {"kraftside", nativeSeries(100_000)}, {"kafka-exporter", exporterSeries(100_000)}} {
-		h := meterOf(b, c, tracker, mode.series).Handler()
-		for _, encoding := range []string{"identity", "gzip"} {
-			b.Run(mode.name+"/"+encoding, func(b *testing.B) {
-				b.ReportAllocs()
-				w := new(client)
-				for b.Loop() {
-					w.bytes = 0
-					h.ServeHTTP(w, scrapeRequest("/metrics", prometheusAccept, encoding))
-				}
-				b.ReportMetric(float64(w.bytes), "bytes/scrape")
-			})
-		}
 	}
 }

@@ -45,31 +45,3 @@ func BenchmarkTopic(b *testing.B) {
 		}
 	}
 }
-
-func BenchmarkGroup(b *testing.B) {
-	for _, s := range bothSchemes {
-		b.Run(s.String()+"/topics=20", func(b *testing.B) {
-			var topics []NamedHash
-			for i := range int64(20) {
-				topics = append(topics, NamedHash{fmt.Sprintf("payments.orders.%02d", i), i * 7919})
-			}
-			h := NewHasher()
-			b.ReportAllocs()
-			for b.Loop() {
-				h.Group(s, topics)
-			}
-		})
-	}
-}
-
-// BenchmarkNewRacks measures the cost of a changed broker registration.
-func BenchmarkNewRacks(b *testing.B) {
-	brokers := map[kafka.NodeID]string{}
-	for id := range kafka.NodeID(300) {
-		brokers[id] = fmt.Sprintf("eu-central-1%c", 'a'+id%3)
-	}
-	b.ReportAllocs()
-	for b.Loop() {
-		NewRacks(maps.All(brokers))
-	}
-}

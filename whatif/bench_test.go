@@ -13,9 +13,8 @@ import (
 	"github.com/kraftside/kraftside/topichash"
 )
 
-// large returns a cluster of 10,000 ten-partition topics on 12 brokers in three racks, and 1,000 groups that each
-// consume ten topics.
-func large() (*image.MetadataImage, []Group) {
+// large returns a cluster of 10,000 ten-partition topics on 12 brokers in three racks.
+func large() *image.MetadataImage {
 	d := delta.New(image.Empty())
 	add := func(m record.Message) {
 		if err := d.Replay(m); err != nil {
@@ -39,36 +38,13 @@ func large() (*image.MetadataImage, []Group) {
 	for n := range 10_000 {
 		topic(n+2, fmt.Sprintf("topic-%d", n))
 	}
-	m := d.Apply(image.Provenance{Offset: 1})
-	cache := topichash.NewCache(topichash.Kafka, m)
-	var all []Group
-	for n := range 1000 {
-		g := &groups.Group{ID: fmt.Sprint(n), Type: groups.Consumer, Members: []*groups.Member{{ID: "m"}}}
-		for i := range 10 {
-			g.SubscribedTopics = append(g.SubscribedTopics, fmt.Sprintf("topic-%d", n*10+i))
-		}
-		for _, name := range g.SubscribedTopics {
-			cache.Subscribe(name)
-		}
-		hash := cache.GroupHash(func(yield func(string) bool) {
-			for _, name := range g.SubscribedTopics {
-				if !yield(name) {
-					return
-				}
-			}
-		})
-		g.Hash = &groups.StoredHash{Value: hash}
-		all = append(all, Group{
-			Group: g, Partition: int32(n % 10), Answer: topichash.Answer{Verdict: topichash.Match, Computed: hash},
-		})
-	}
-	return m, all
+	return d.Apply(image.Provenance{Offset: 1})
 }
 
 // crowd returns a cluster with n five-member groups, and a plan. Each ten-partition topic is consumed by ten groups,
 // and the plan moves all its partitions to other racks.
 func crowd(n int) (*image.MetadataImage, []Group, []Change) {
-	m, _ := large()
+	m := large()
 	cache := topichash.NewCache(topichash.Kafka, m)
 	plan := &Reassignment{Version: new(1)}
 	var all []Group
@@ -124,25 +100,5 @@ func BenchmarkReassign(b *testing.B) {
 				}
 			}
 		})
-	}
-}
-
-// BenchmarkRack predicts the effect of a broker's rack change on every group.
-func BenchmarkRack(b *testing.B) {
-	m, all := large()
-	broker, rack := kafka.NodeID(3), "rack-9"
-	b.ReportAllocs()
-	for b.Loop() {
-		p, err := NewPlan(m, []Change{{Kind: Rack, Broker: &broker, Rack: &rack}})
-		if err != nil {
-			b.Fatal(err)
-		}
-		bumps := 0
-		for _, g := range all {
-			if out, ok := p.Predict(g); ok {
-				bumps += out.Max
-			}
-		}
-		b.ReportMetric(float64(bumps), "bumps")
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"testing/iotest"
@@ -230,69 +228,6 @@ func TestReaderAllocatesByTheFileNotByItsClaims(t *testing.T) {
 	require.ErrorIs(t, err, ErrPartial)
 	require.LessOrEqual(t, cap(r.blocks.(*inline).block.buf), 2*blockSize)
 }
-
-// bigSegment writes a file like a snapshot of a large cluster: about 129 MB in
-// 1.1 M records.
-func bigSegment(b *testing.B) string {
-	path := filepath.Join(b.TempDir(), "segment")
-	f, err := os.Create(path)
-	require.NoError(b, err)
-	defer f.Close()
-	const perBatch = 1000
-	records := make([]Record, perBatch)
-	for i := range 1100 {
-		base := kafka.Offset(i * perBatch)
-		for j := range records {
-			records[j] = Record{Offset: base + kafka.Offset(j), Value: make([]byte, 108)}
-		}
-		batch, err := Append(nil, Header{BaseOffset: base, LastOffsetDelta: perBatch - 1}, records)
-		require.NoError(b, err)
-		_, err = f.Write(batch)
-		require.NoError(b, err)
-	}
-	return path
-}
-
-func benchmarkFile(b *testing.B, open func(io.Reader, int64) *Reader, each func(*Batch)) {
-	path := bigSegment(b)
-	info, err := os.Stat(path)
-	require.NoError(b, err)
-	b.SetBytes(info.Size())
-	b.ReportAllocs()
-	for b.Loop() {
-		f, err := os.Open(path)
-		require.NoError(b, err)
-		r := open(f, 0)
-		for {
-			batch, err := r.Next()
-			if err == io.EOF {
-				break
-			}
-			require.NoError(b, err)
-			each(&batch)
-		}
-		r.Close()
-		f.Close()
-	}
-}
-
-func BenchmarkReadAndCheck(b *testing.B) { benchmarkFile(b, NewReader, func(*Batch) {}) }
-
-func benchmarkRecords(b *testing.B, open func(io.Reader, int64) *Reader) {
-	var d Decoder
-	var r Record
-	n := 0
-	benchmarkFile(b, open, func(batch *Batch) {
-		require.NoError(b, d.Start(batch))
-		for d.Next(&r) {
-			n += len(r.Value)
-		}
-	})
-	require.Positive(b, n)
-}
-
-func BenchmarkReadRecords(b *testing.B)      { benchmarkRecords(b, NewReader) }
-func BenchmarkReadRecordsAhead(b *testing.B) { benchmarkRecords(b, ReadAhead) }
 
 func TestReaderReset(t *testing.T) {
 	const batches = 50

@@ -73,37 +73,3 @@ func TestAppendDoesNotAllocate(t *testing.T) {
 		}
 	}))
 }
-
-func benchmarkDecode(b *testing.B, m Message) {
-	f := frame(b, m)
-	var d Decoder
-	b.SetBytes(int64(len(f)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, _, err := d.Decode(f); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkDecodePartition(b *testing.B)       { benchmarkDecode(b, partitionRecord()) }
-func BenchmarkDecodePartitionChange(b *testing.B) { benchmarkDecode(b, partitionChangeRecord()) }
-func BenchmarkDecodeRegisterBroker(b *testing.B)  { benchmarkDecode(b, registerBrokerRecord()) }
-
-func BenchmarkAppendPartition(b *testing.B) {
-	m := partitionRecord()
-	var buf []byte
-	b.ReportAllocs()
-	for b.Loop() {
-		buf, _ = AppendFrame(buf[:0], m, 2)
-	}
-}
-
-func BenchmarkAppendPartitionJSON(b *testing.B) {
-	m := partitionRecord()
-	var buf []byte
-	b.ReportAllocs()
-	for b.Loop() {
-		buf = m.AppendJSON(buf[:0], 2, wire.HideSecrets)
-	}
-}

@@ -12,24 +12,6 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// BenchmarkPartitionChange applies a single partition change to an image of 100,000 topics. This models a quiet
-// cluster, where every record produces its own image.
-func BenchmarkPartitionChange(b *testing.B) {
-	base := manyTopics(b, 100_000, 10)
-	var c record.PartitionChangeRecord
-	c.Reset()
-	c.TopicID, c.PartitionID = kafka.UUID{15: 1}, 0
-	c.Isr, c.Leader = []int32{1}, 1
-	b.ReportAllocs()
-	for b.Loop() {
-		d := delta.New(base)
-		if err := d.Replay(&c); err != nil {
-			b.Fatal(err)
-		}
-		d.Apply(image.Provenance{})
-	}
-}
-
 func TestAllocationsOfAChange(t *testing.T) {
 	const deltaAndImage, pathAndChunk, listOfChunks, iterator = 2, 4, 2, 6
 	for _, size := range []struct {
@@ -55,7 +37,7 @@ func TestAllocationsOfAChange(t *testing.T) {
 	}
 }
 
-func manyTopics(b testing.TB, topics int, partitions int32) *image.MetadataImage {
+func manyTopics(t *testing.T, topics int, partitions int32) *image.MetadataImage {
 	d := delta.NewSnapshot(image.Empty())
 	var topic record.TopicRecord
 	var p record.PartitionRecord
@@ -64,7 +46,7 @@ func manyTopics(b testing.TB, topics int, partitions int32) *image.MetadataImage
 		topic.Reset()
 		topic.Name, topic.TopicID = fmt.Sprintf("topic-%06d", i), id
 		if err := d.Replay(&topic); err != nil {
-			b.Fatal(err)
+			t.Fatal(err)
 		}
 		for n := range partitions {
 			p.Reset()
@@ -72,7 +54,7 @@ func manyTopics(b testing.TB, topics int, partitions int32) *image.MetadataImage
 			p.Replicas, p.Isr = []int32{1, 2, 3}, []int32{1, 2, 3}
 			p.Directories = []kafka.UUID{{0: 1}, {0: 2}, {0: 3}}
 			if err := d.Replay(&p); err != nil {
-				b.Fatal(err)
+				t.Fatal(err)
 			}
 		}
 	}

@@ -48,19 +48,6 @@ func writeSegment(tb testing.TB, records int) string {
 	return dir
 }
 
-func BenchmarkReadFiles(b *testing.B) {
-	const records = 1_000_000
-	dir := writeSegment(b, records)
-	b.ResetTimer()
-	b.ReportAllocs()
-	for b.Loop() {
-		var d drainer
-		require.NoError(b, ReadFiles(b.Context(), []string{dir}, &d))
-		require.Equal(b, records, d.entries)
-	}
-	b.ReportMetric(float64(records)*float64(b.N)/b.Elapsed().Seconds()/1e6, "Mrecords/s")
-}
-
 func TestReadingAllocatesNothingPerRecord(t *testing.T) {
 	const records = 20_000
 	dir := writeSegment(t, records)

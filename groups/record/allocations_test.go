@@ -78,19 +78,3 @@ func TestDecodeDoesNotAllocate(t *testing.T) {
 	run()
 	require.Zero(t, testing.AllocsPerRun(100, run))
 }
-
-func benchmarkDecode(b *testing.B, p pair) {
-	e := encode(b, p)
-	var d Decoder
-	b.SetBytes(int64(len(e.key) + len(e.value)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if err := e.decode(&d); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkDecodeOffsetCommit(b *testing.B)      { benchmarkDecode(b, offsetCommit()) }
-func BenchmarkDecodeConsumerMember(b *testing.B)    { benchmarkDecode(b, consumerMember()) }
-func BenchmarkDecodeCurrentAssignment(b *testing.B) { benchmarkDecode(b, currentAssignment()) }

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"math/rand/v2"
-	"runtime"
 	"slices"
 	"time"
 
@@ -31,9 +30,7 @@ func (b *bench) hash() error {
 		}
 		times = append(times, time.Since(start))
 	}
-	d := median(times)
-	b.HashAllMs = milliseconds(d)
-	b.HashNsPerTopic = float64(d.Nanoseconds()) / float64(b.Topics)
+	b.HashNsPerTopic = float64(median(times).Nanoseconds()) / float64(b.Topics)
 	return nil
 }
 
@@ -65,7 +62,7 @@ func (b *bench) apply(base *image.MetadataImage, changes []isrChange) (*image.Me
 
 // outages measures the time to apply the failure of one broker, and the failure of a third of the brokers.
 func (b *bench) outages() (err error) {
-	if b.OutageRecords, b.OutageApplyMs, err = b.outage(1, b.runs); err == nil {
+	if _, b.OutageApplyMs, err = b.outage(1, b.runs); err == nil {
 		b.StormRecords, b.StormMs, err = b.outage(b.image.Cluster().NumBrokers()/3, 1)
 	}
 	return err
@@ -136,8 +133,6 @@ func (b *bench) singleChange() error {
 	change := []isrChange{shrink(first, first.NumPartitions()/2)}
 	const times = 3000
 	best := time.Hour
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
 	for range times {
 		start := time.Now()
 		if _, err := b.apply(b.image, change); err != nil {
@@ -145,9 +140,7 @@ func (b *bench) singleChange() error {
 		}
 		best = min(best, time.Since(start))
 	}
-	runtime.ReadMemStats(&after)
 	b.SingleChangeNs = float64(best.Nanoseconds())
-	b.SingleChangeBytes = float64(after.TotalAlloc-before.TotalAlloc) / times
 	return nil
 }
 
@@ -162,9 +155,10 @@ func (b *bench) randomChanges(n int) []isrChange {
 	return changes
 }
 
-// manyChanges measures n consecutive random changes, each of which produces a new image. The time includes garbage
-// collection.
-func (b *bench) manyChanges(n int) (err error) {
+// manyChanges measures a million consecutive random changes, each of which produces a new image. The time includes
+// garbage collection.
+func (b *bench) manyChanges() (err error) {
+	const n = 1_000_000
 	changes := b.randomChanges(n)
 	start := time.Now()
 	for i := range changes {
@@ -172,7 +166,7 @@ func (b *bench) manyChanges(n int) (err error) {
 			return err
 		}
 	}
-	b.Changes, b.ChangeNs = n, float64(time.Since(start).Nanoseconds())/float64(n)
+	b.ChangeNs = float64(time.Since(start).Nanoseconds()) / n
 	b.change.Isr = nil // it points into changes
 	b.HeapAfterChanges = liveHeap()
 	return nil

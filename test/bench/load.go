@@ -41,25 +41,13 @@ func (b *bench) loadImage() (*image.MetadataImage, error) {
 	}
 	defer r.Close()
 	l := loader.New(image.Empty(), loader.Options{})
-	b.Records = 0
-	err = l.LoadSnapshot(b.id.EndOffset, b.id.Epoch, r.LastContainedLogTimestamp(), func() (recordbatch.Batch, error) {
-		batch, err := r.Next()
-		b.Records += int(batch.Count)
-		return batch, err
-	})
+	err = l.LoadSnapshot(b.id.EndOffset, b.id.Epoch, r.LastContainedLogTimestamp(), r.Next)
 	return l.Image(), err
 }
 
 // coldLoad measures the first load of the metadata snapshot in this process.
-func (b *bench) coldLoad() error {
-	info, err := os.Stat(b.file)
-	if err != nil {
-		return err
-	}
-	b.Bytes = info.Size()
-	var before, after runtime.MemStats
+func (b *bench) coldLoad() (err error) {
 	empty := liveHeap()
-	runtime.ReadMemStats(&before)
 	start := time.Now()
 	b.image, err = b.loadImage()
 	b.ColdLoadMs = milliseconds(time.Since(start))
@@ -67,8 +55,6 @@ func (b *bench) coldLoad() error {
 		return err
 	}
 	b.Topics, b.PeakRssBytes = b.image.Topics().NumTopics(), peakRSS()
-	runtime.ReadMemStats(&after)
-	b.AllocsPerRecord = float64(after.Mallocs-before.Mallocs) / float64(b.Records)
 	b.HeapBytes = liveHeap() - empty
 	return nil
 }
@@ -125,7 +111,6 @@ func (b *bench) verifyRoundTrip() error {
 	if _, _, err := file.next(); err != io.EOF {
 		return fmt.Errorf("the file has more than the %d records that the image writes", file.n)
 	}
-	b.RecordsComeBackSame = true
 	return nil
 }
 

@@ -126,7 +126,7 @@ func (f *file) measureJVM(ctx context.Context, dir string) (hashes string, err e
 }
 
 func (p programs) measureOwn(ctx context.Context, f *file, dir, hashes string) error {
-	out, err := output(p.command(ctx, "bench", "-json", "-runs", strconv.Itoa(*runs), fmt.Sprint("-brief=", f.brief), "-snapshot", filepath.Join(dir, snapshot)))
+	out, err := output(p.command(ctx, "bench", "-runs", strconv.Itoa(*runs), fmt.Sprint("-brief=", f.brief), "-snapshot", filepath.Join(dir, snapshot)))
 	if err != nil {
 		return err
 	}

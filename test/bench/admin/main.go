@@ -26,12 +26,13 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
+const partitions = 50 // per topic
+
 var (
-	topics     = flag.Int("topics", 5000, "number of topics in the cluster")
-	partitions = flag.Int("partitions", 50, "number of partitions per topic")
-	groups     = flag.Int("groups", 10_000, "number of consumer groups")
-	runs       = flag.Int("runs", 300, "number of times to send each request")
-	warmUp     = flag.Duration("warm-up", 15*time.Second, "warm-up period for each request")
+	topics = flag.Int("topics", 5000, "number of topics in the cluster")
+	groups = flag.Int("groups", 10_000, "number of consumer groups")
+	runs   = flag.Int("runs", 300, "number of times to send each request")
+	warmUp = flag.Duration("warm-up", 15*time.Second, "warm-up period for each request")
 )
 
 func main() {

@@ -126,7 +126,7 @@ func randomID() (id [16]byte) {
 // createTopics creates topics on the fake brokers, 5,000 partitions per request, because the controller limits the
 // records that one operation writes.
 func createTopics(ctx context.Context, client *kgo.Client) error {
-	atOnce := max(1, 5000 / *partitions)
+	atOnce := 5000 / partitions
 	for from := 0; from < *topics; from += atOnce {
 		q := kmsg.NewPtrCreateTopicsRequest()
 		q.TimeoutMillis = 60_000
@@ -151,7 +151,7 @@ func createTopics(ctx context.Context, client *kgo.Client) error {
 func newTopic(n int) kmsg.CreateTopicsRequestTopic {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic, t.NumPartitions, t.ReplicationFactor = fmt.Sprintf("topic-%d", n), -1, -1
-	for p := range *partitions {
+	for p := range partitions {
 		a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
 		a.Partition = int32(p)
 		for i := range 3 {

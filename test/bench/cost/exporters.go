@@ -80,7 +80,7 @@ func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 // compareExporters prints the medians of each exporter for n groups. Each run has a new broker and new processes.
 func compareExporters(ctx context.Context, dir string, n int) error {
 	var results []*exporter
-	for run := range *runs {
+	for run := range runs {
 		err := withGroups(ctx, dir, n, func(cluster *realkafka.Cluster, l *load) error {
 			all := exporters(cluster)
 			if run == 0 {

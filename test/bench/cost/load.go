@@ -99,9 +99,9 @@ func join(ctx context.Context, g *group) error {
 func (l *load) start(ctx context.Context) (stopped func() error) {
 	var running errgroup.Group
 	running.Go(func() error { return l.producer.run(ctx) })
-	running.Go(func() error { return l.each(ctx, *commitEvery, l.commit) })
+	running.Go(func() error { return l.each(ctx, commitEvery, l.commit) })
 	if *members > 0 {
-		running.Go(func() error { return l.each(ctx, *rebalanceEvery, rebalance) })
+		running.Go(func() error { return l.each(ctx, rebalanceEvery, rebalance) })
 	}
 	return running.Wait
 }

@@ -42,16 +42,19 @@ import (
 )
 
 var (
-	counts         = flag.String("groups", "100,1000,10000", "group counts to measure, one run each")
-	programs       = flag.String("programs", "", "binaries to measure, instead of building one from this tree")
-	members        = flag.Int("members", 3, "number of members per group")
-	commitEvery    = flag.Duration("commit-every", 5*time.Second, "interval between each group's offset commits; the default matches Kafka consumers")
-	rebalanceEvery = flag.Duration("rebalance-every", 30*time.Minute, "interval at which a member of each group leaves and rejoins, causing two rebalances")
-	warmUp         = flag.Duration("warm-up", 20*time.Second, "warm-up period before measuring")
-	kminion        = flag.String("kminion", "", "kminion binary to compare with")
-	kafkaExporter  = flag.String("kafka-exporter", "", "kafka_exporter binary to compare with")
-	runs           = flag.Int("runs", 3, "number of runs per group count, in a comparison with other exporters")
-	duration       = flag.Duration("for", 90*time.Second, "duration of the measurement")
+	counts        = flag.String("groups", "100,1000,10000", "group counts to measure, one run each")
+	programs      = flag.String("programs", "", "binaries to measure, instead of building one from this tree")
+	members       = flag.Int("members", 3, "number of members per group")
+	warmUp        = flag.Duration("warm-up", 20*time.Second, "warm-up period before measuring")
+	kminion       = flag.String("kminion", "", "kminion binary to compare with")
+	kafkaExporter = flag.String("kafka-exporter", "", "kafka_exporter binary to compare with")
+	duration      = flag.Duration("for", 90*time.Second, "duration of the measurement")
+)
+
+const (
+	commitEvery    = 5 * time.Second  // the default of Kafka consumers
+	rebalanceEvery = 30 * time.Minute // a member of each group leaves and rejoins, causing two rebalances
+	runs           = 3                // per group count, in a comparison with other exporters
 )
 
 func main() {

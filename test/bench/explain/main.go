@@ -1,7 +1,7 @@
 // Command explain measures the cost of explaining rebalances by comparing the CPU time of replaying the same logs with
 // and without it.
 //
-//	go run ./test/bench/explain [-records 1000000] [-runs 5]
+//	go run ./test/bench/explain [-records 1000000]
 //
 // It deterministically generates one __consumer_offsets partition with 150 groups of 2 to 1,000 members, one in five of
 // them classic. The groups commit offsets and rebalance as members come and go. The log starts with their compacted
@@ -32,13 +32,15 @@ import (
 	"time"
 )
 
+// runs is how many times each workload is replayed, both with and without explanations.
+const runs = 5
+
 func main() {
 	records := flag.Int("records", 1_000_000, "number of __consumer_offsets records to replay")
-	runs := flag.Int("runs", 5, "number of times to replay each workload, with and without explanations")
 	flag.Parse()
 	runtime.GOMAXPROCS(1) // otherwise GC work on idle cores inflates the CPU time
 	for _, m := range mixes(*records) {
-		if err := measure(context.Background(), m, max(1, *runs)); err != nil {
+		if err := measure(context.Background(), m); err != nil {
 			fmt.Fprintln(os.Stderr, "explain:", err)
 			os.Exit(1)
 		}
@@ -62,7 +64,7 @@ func mixes(records int) []mix {
 }
 
 // measure benchmarks one workload and prints the results.
-func measure(ctx context.Context, m mix, runs int) error {
+func measure(ctx context.Context, m mix) error {
 	dir, err := os.MkdirTemp("", "kraftside-explain-")
 	if err != nil {
 		return err

@@ -6,7 +6,6 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"log/slog"
 	"os"
@@ -20,10 +19,11 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
+// phase is how long the groups consume at each speed.
+const phase = time.Minute
+
 func main() {
-	phase := flag.Duration("phase", time.Minute, "duration of each phase")
-	flag.Parse()
-	if err := measure(*phase); err != nil {
+	if err := measure(); err != nil {
 		fmt.Fprintln(os.Stderr, "lag:", err)
 		os.Exit(1)
 	}
@@ -38,7 +38,7 @@ type run struct {
 	running  sync.WaitGroup
 }
 
-func measure(phase time.Duration) error {
+func measure() error {
 	dir, err := os.MkdirTemp("", "kraftside-lag-")
 	if err != nil {
 		return err
@@ -58,14 +58,14 @@ func measure(phase time.Duration) error {
 	if err := errors.Join(r.startTopics(ctx), r.watch(ctx, "kafka", config.OffsetsKafka), r.watch(ctx, "dir", config.OffsetsDir)); err != nil {
 		return err
 	}
-	if err := r.play(ctx, phase); err != nil {
+	if err := r.play(ctx); err != nil {
 		return err
 	}
 	return r.report(ctx)
 }
 
 // play runs one phase per consumption speed, given as a multiple of the produce rate.
-func (r *run) play(ctx context.Context, phase time.Duration) error {
+func (r *run) play(ctx context.Context) error {
 	for _, speed := range []float64{50, 0, 0.5, 4} {
 		r.set(true, speed)
 		for end := time.Now().Add(phase); time.Now().Before(end); time.Sleep(time.Second) {

@@ -1,7 +1,7 @@
-// Command ready measures how long a sidecar with an empty store takes to load a large __consumer_offsets from a real
+// Command ready measures how long a sidecar with an empty store takes to load 2 GB of __consumer_offsets from a real
 // broker, and compares the estimates in /readyz with the actual time.
 //
-//	go run ./test/bench/ready [-mb 2000] [-program BINARY]
+//	go run ./test/bench/ready
 //
 // The log consists of offset commits and is not compacted. Its partitions differ in size, as they do where a few groups
 // commit far more often than the rest. The sidecar loads it twice: without a rate limit, and with the default limit.
@@ -10,7 +10,6 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -36,32 +35,28 @@ var clusterConfig = realkafka.Config{
 }
 
 func main() {
-	megabytes := flag.Int64("mb", 2000, "size of __consumer_offsets, in MB")
-	program := flag.String("program", "", "binary to measure, instead of building one from this tree")
-	flag.Parse()
-	if err := run(context.Background(), *megabytes*1e6, *program); err != nil {
+	if err := run(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "ready:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, bytes int64, program string) (err error) {
+func run(ctx context.Context) (err error) {
 	dir, err := os.MkdirTemp("", "kraftside-ready-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if program == "" {
-		if program, err = process.Build(ctx, dir); err != nil {
-			return err
-		}
+	program, err := process.Build(ctx, dir)
+	if err != nil {
+		return err
 	}
 	cluster, err := realkafka.Run(filepath.Join(dir, "kafka"), clusterConfig)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	if err := fill(ctx, cluster, bytes); err != nil {
+	if err := fill(ctx, cluster, 2e9); err != nil {
 		return err
 	}
 	flags := process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap())

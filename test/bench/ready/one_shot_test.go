@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -25,9 +24,9 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-var program = flag.String("program", "../../../bin/kraftside", "binary to measure")
-
 const (
+	// program is the binary that make build writes.
+	program = "../../../bin/kraftside"
 	// The first two share the largest partition of __consumer_offsets, which has a sixth of the log. The third has an average one.
 	healthy, poisoned, typical = "healthy", "poisoned", "poisoned-10"
 	// stallTime is long enough for a stall to get a cause.
@@ -53,7 +52,7 @@ func BenchmarkOneShot(b *testing.B) {
 	explain := func(setup, address string, ids ...string) {
 		for _, id := range ids {
 			want := map[string]string{healthy: "is healthy", poisoned: "a poison pill", typical: "a poison pill"}[id]
-			timeCommand(b, setup, want, *program, "explain", "--bootstrap-server", address, id)
+			timeCommand(b, setup, want, program, "explain", "--bootstrap-server", address, id)
 		}
 	}
 	explain("1,000 groups", near, healthy, poisoned)

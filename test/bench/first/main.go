@@ -1,6 +1,6 @@
 // Command first measures how long a new user needs to get from a clean Debian system with only Go to the first
-// explained rebalance, both with the Debian package and with go install. It prints each command and its duration. Kafka
-// is already running when the clock starts. It requires root, Java and access to Debian's packages for debootstrap.
+// explained rebalance, with the Debian package. It prints each command and its duration. Kafka is already running when
+// the clock starts. It requires root, Java and access to Debian's packages for debootstrap.
 package main
 
 import (
@@ -36,24 +36,18 @@ func measure(ctx context.Context) (err error) {
 	if err := kafkaTools(ctx, dir, cluster.Version()); err != nil {
 		return err
 	}
-	for _, w := range ways(cluster) {
-		root, err := newRoot(ctx, filepath.Join(dir, w.name), cluster.LogDir(1))
-		if err == nil {
-			err = errors.Join(w.walk(ctx, root, filepath.Join(dir, "tools")), root.close())
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", w.name, err)
-		}
+	root, err := newRoot(ctx, filepath.Join(dir, "debian"), cluster.LogDir(1))
+	if err != nil {
+		return err
 	}
-	return nil
+	return errors.Join(timeCommands(ctx, root, commands(cluster.Bootstrap()[0]), filepath.Join(dir, "tools")), root.close())
 }
 
-// walk runs the commands of this installation path in order.
-func (w *way) walk(ctx context.Context, r *root, tools string) error {
-	fmt.Printf("\n%s:\n\n", w.name)
+// timeCommands runs the commands in order, and prints their durations.
+func timeCommands(ctx context.Context, r *root, all []command, tools string) error {
 	begin := time.Now()
 	said := ""
-	for _, typed := range w.typed {
+	for _, typed := range all {
 		at := time.Now()
 		out, err := r.run(ctx, typed, tools)
 		if err != nil {

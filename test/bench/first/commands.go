@@ -8,14 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/test/jvm"
-	"github.com/kraftside/kraftside/test/realkafka"
 )
-
-// way is a sequence of commands that leads from a clean system to the first explained rebalance.
-type way struct {
-	name  string
-	typed []command
-}
 
 // command is a command line that a user would type during installation.
 type command struct {
@@ -26,12 +19,10 @@ type command struct {
 	kafka   bool // one of Kafka's tools, which run on the host
 }
 
-// ways returns the installation paths described in docs/install.md and the README.
-func ways(cluster *realkafka.Cluster) []way {
-	broker, controller := cluster.Bootstrap()[0], cluster.ControllerBootstrap()[0]
-	const clone = "git clone /source kraftside"
-	byPackage := []command{
-		{line: clone},
+// commands returns the commands that install the package as docs/install.md describes, and explain a first rebalance.
+func commands(broker string) []command {
+	install := []command{
+		{line: "git clone /source kraftside"},
 		{line: "make -C kraftside dist"},
 		{line: "apt-get install -y ./kraftside/bin/dist/kraftside_*.deb"},
 		{line: fmt.Sprintf("sed -i 's/localhost:9092/%s/' /etc/kraftside/kraftside.yaml", broker)},
@@ -41,15 +32,7 @@ func ways(cluster *realkafka.Cluster) []way {
 			stays:   true,
 		},
 	}
-	byGo := []command{
-		{line: clone},
-		{line: "go install -C kraftside ./cmd/kraftside"},
-		{line: fmt.Sprintf("kraftside run --kafka.bootstrap %s --metadata.controllers %s --store.dir /tmp/kraftside &", broker, controller), stays: true},
-	}
-	return []way{
-		{"package", append(byPackage, rebalance(broker, "first")...)},
-		{"go-install", append(byGo, rebalance(broker, "second")...)},
-	}
+	return append(install, rebalance(broker, "first")...)
 }
 
 // rebalance returns commands that join two consumers to a group and explain its rebalance.

@@ -14,9 +14,8 @@ import (
 
 // Trace is a trace as returned by the query API.
 type Trace struct {
-	TraceID   string                                  `json:"traceID"`
-	Spans     []Span                                  `json:"spans"`
-	Processes map[string]struct{ ServiceName string } `json:"processes"`
+	TraceID string `json:"traceID"`
+	Spans   []Span `json:"spans"`
 }
 
 // Span is a span of a Trace. StartTime is in Unix microseconds and Duration is in microseconds.
@@ -28,10 +27,6 @@ type Span struct {
 	StartTime     int64       `json:"startTime"`
 	Duration      int64       `json:"duration"`
 	Tags          []Tag       `json:"tags"`
-	Logs          []struct {
-		Timestamp int64 `json:"timestamp"`
-		Fields    []Tag `json:"fields"`
-	} `json:"logs"`
 }
 
 // Reference points to a span's parent (CHILD_OF) or to a linked span (FOLLOWS_FROM).

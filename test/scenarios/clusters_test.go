@@ -90,3 +90,13 @@ var longRunning = cluster{
 		"group.initial.rebalance.delay.ms": "3000", "log.retention.check.interval.ms": "5000",
 	},
 }
+
+// frameworksCluster has one broker with Kafka's default timeouts.
+var frameworksCluster = cluster{
+	brokers: 1, prepare: (*reproduction).prepareApplications,
+	properties: map[string]string{
+		"broker.session.timeout.ms": "18000", "group.initial.rebalance.delay.ms": "3000",
+		"group.consumer.session.timeout.ms": "45000", "group.consumer.heartbeat.interval.ms": "5000",
+		"group.streams.session.timeout.ms": "45000", "group.streams.heartbeat.interval.ms": "5000",
+	},
+}

@@ -67,9 +67,9 @@ var matrixCluster = cluster{
 
 // fault is one row of the matrix.
 type fault struct {
-	name  string
-	truth score.Truth
-	// clients defaults to Java, librdkafka and franz-go, with group protocols that alternate from row to row.
+	name    string
+	batch   string
+	truth   score.Truth
 	clients []client
 	// shares adds a Java share group.
 	shares bool
@@ -95,23 +95,23 @@ func classicClients(libraries ...string) (all []client) {
 	return all
 }
 
+// mainClients returns Java, librdkafka and franz-go, with the given group protocols in that order.
+func mainClients(ofJava, ofLibrdkafka, ofFranzGo string) []client {
+	return []client{{java, ofJava}, {librdkafka, ofLibrdkafka}, {franzGo, ofFranzGo}}
+}
+
 // matrix returns a scenario for each fault and client.
-func matrix(faults ...[]fault) (all []scenario) {
-	protocols := []string{"classic", "consumer"}
-	for row, f := range slices.Concat(faults...) {
+func matrix(faults ...fault) (all []scenario) {
+	for _, f := range faults {
 		clients := f.clients
-		if clients == nil {
-			clients = []client{{java, protocols[row%2]}, {librdkafka, protocols[(row+1)%2]}, {franzGo, protocols[row/2%2]}}
-		}
 		if f.shares {
 			clients = append(clients, client{java, "share"})
 		}
 		for _, c := range clients {
-			name, delay := f.name+"."+c.lib+"."+c.protocol, minute(len(all)%16)/40
-			all = append(all, scenario{name: name, client: c.lib, truth: f.truth, play: func(s *reproduction) {
+			name := f.name + "." + c.lib + "." + c.protocol
+			all = append(all, scenario{name: name, batch: f.batch, client: c.lib, truth: f.truth, play: func(s *reproduction) {
 				s.setGroup(groupCoordinatedBy(name, f.coordinator))
-				f.play(&cell{reproduction: s, client: c, begins: faultsBegin + delay})
-				s.at(matrixAsked)
+				f.play(&cell{reproduction: s, client: c, begins: faultsBegin + minute(s.position%16)/40})
 			}})
 		}
 	}
@@ -202,4 +202,16 @@ func (c *cell) nextOffset(topic string, partition int32) int64 {
 	ends, err := c.Admin().ListEndOffsets(c.t.Context(), topic)
 	c.must(cmp.Or(err, ends[topic][partition].Err))
 	return ends[topic][partition].Offset + 1
+}
+
+// whileStopped stops a group's only member for a deployment, and injects a fault into its topic before it returns.
+func (c *cell) whileStopped(inject func(topic string)) {
+	topic := c.newTraffic(spread, "segment.ms", "10000").topic
+	old := c.startTeam(1, topic)
+	c.at(c.begins - 1)
+	old.do("stop")
+	c.injectFault()
+	inject(topic)
+	c.at(c.begins + 0.7)
+	c.startTeam(1, topic)
 }

@@ -165,3 +165,44 @@ func (m *member) awaitTasks(connector string, count int) {
 		return err
 	})
 }
+
+const offsetReset, autoCommit = "auto.offset.reset", "enable.auto.commit"
+
+// defaultConsumer starts a Java consumer without any settings. version must be unique in the group.
+func (s *reproduction) defaultConsumer(version string) *member {
+	return s.start("GroupMember", s.group+"-"+version)
+}
+
+// countMessages makes a member spend workMs on each message, and returns a function that counts the processed messages.
+func (m *member) countMessages(workMs int) func() int64 {
+	file := filepath.Join(m.t.TempDir(), "journal")
+	m.do("journal", file, fmt.Sprint(workMs))
+	return func() int64 {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			m.t.Error(err)
+		}
+		const assignment = " 0\n"
+		return int64(strings.Count(string(content), "\n") - strings.Count(string(content), assignment))
+	}
+}
+
+// imitate starts a franz-go member in this process, for a defect that the current version of a library lacks.
+func (c *cell) imitate(topic string, handle groupmember.Handler, options ...kgo.Opt) *groupmember.Member {
+	c.started++
+	return groupmember.ForTest(c.t, handle, append(options, kgo.SeedBrokers(c.Address(witness)), kgo.ConsumerGroup(c.group),
+		kgo.ConsumeTopics(topic), kgo.ClientID(c.clientID(c.started)), kgo.Balancers(kgo.RangeBalancer()))...)
+}
+
+// startStaggered starts three members that learn of a rebalance at different times.
+func (c *cell) startStaggered(topic string, handle groupmember.Handler, options ...kgo.Opt) (members []*groupmember.Member) {
+	options = append(options, kgo.HeartbeatInterval(5*time.Second))
+	for i := range 3 {
+		members = append(members, c.imitate(topic, handle, options...))
+		if i == 0 {
+			c.settle(1) // members that all make the first generation never evict each other
+		}
+		time.Sleep(1700 * time.Millisecond) // members whose heartbeats coincide would join together
+	}
+	return members
+}

@@ -24,13 +24,14 @@ var output = flag.String("record", "", "`directory` to save the recordings in; b
 
 // TestRecord plays each batch on its own cluster, and records it. Select a batch with -run TestRecord/NAME.
 func TestRecord(t *testing.T) {
-	for _, b := range batches() {
-		t.Run(b.name, b.record)
+	for _, name := range slices.Sorted(maps.Keys(batches)) {
+		t.Run(name, func(t *testing.T) { batches[name].record(t, name) })
 	}
 }
 
 // record saves the batch even if some scenarios fail. The manifest omits them.
-func (b batch) record(t *testing.T) {
+func (b batch) record(t *testing.T, name string) {
+	scenarios := slices.DeleteFunc(allScenarios(), func(s scenario) bool { return s.batch != name })
 	c := startCluster(t, b.cluster)
 	watcher, err := recorder.Watch(c.Cluster)
 	require.NoError(t, err)
@@ -44,9 +45,9 @@ func (b batch) record(t *testing.T) {
 
 	c.origin = time.Now()
 	var played, finished sync.WaitGroup
-	runs := make([]score.Run, len(b.scenarios))
-	slots := make(chan struct{}, cmp.Or(b.cluster.concurrency, len(b.scenarios)))
-	for i, one := range b.scenarios {
+	runs := make([]score.Run, len(scenarios))
+	slots := make(chan struct{}, cmp.Or(b.cluster.concurrency, len(scenarios)))
+	for i, one := range scenarios {
 		slots <- struct{}{}
 		played.Add(1)
 		finished.Go(func() { // unlike t.Parallel, this is not limited by -parallel
@@ -54,8 +55,9 @@ func (b batch) record(t *testing.T) {
 			done := sync.OnceFunc(played.Done)
 			defer done() // in case the play function fails
 			t.Run(one.name, func(t *testing.T) {
-				s := &reproduction{testCluster: c, t: t, group: one.name, run: score.Run{Group: one.name, Started: time.Now()}}
+				s := &reproduction{testCluster: c, t: t, group: one.name, position: i, run: score.Run{Group: one.name, Started: time.Now()}}
 				one.play(s)
+				s.at(b.asked)
 				done()
 				if b.cluster.timetable {
 					s.finishTimetable()
@@ -82,7 +84,7 @@ func (b batch) record(t *testing.T) {
 	}
 	finished.Wait()
 	manifest.Runs = slices.DeleteFunc(runs, func(r score.Run) bool { return r.Group == "" })
-	require.NoError(t, watcher.Save(filepath.Join(cmp.Or(*output, t.TempDir()), b.name+".zip"), manifest))
+	require.NoError(t, watcher.Save(filepath.Join(cmp.Or(*output, t.TempDir()), name+".zip"), manifest))
 }
 
 func startCluster(t *testing.T, c cluster) *testCluster {

@@ -46,6 +46,8 @@ type reproduction struct {
 	*testCluster
 	t     *testing.T
 	group string
+	// position is the number of scenarios of the batch that started earlier.
+	position int
 	// seeds, if not nil, replaces the plaintext listeners as the bootstrap servers of the members that start next.
 	seeds []string
 	// pythonPath is a directory with further packages for the Python members that start next.

@@ -3,9 +3,9 @@
 package scenarios
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -14,9 +14,10 @@ import (
 )
 
 // scenario is a workload with one injected fault or none. Its truth is model-labelled, from the injection and from
-// Kafka's behavior, without regard to what kraftside reports.
+// Kafka's behavior. docs/scoreboard.md says which terms were added after a replay.
 type scenario struct {
 	name   string // unique across all batches, and the group ID unless play calls setGroup
+	batch  string // a key of batches
 	client string
 	asked  string // the user's question, based on the public reports that source names; both may be empty
 	source string
@@ -29,77 +30,50 @@ type scenario struct {
 	askDuringRestart bool
 }
 
-// These are the most common terms in a score.Truth, other than the kinds of findings.
-const (
-	joined          = "rebalance/memberJoined"
-	left            = "rebalance/memberLeft"
-	timedOut        = "rebalance/memberTimedOut"
-	followUp        = "rebalance/followUp"
-	partitionsAdded = "rebalance/metadata/partitions"
-	sessionTimeout  = "pause/sessionTimeout"
-	pollTimeout     = "pause/pollTimeout"
-	restart         = "restart"
-	preparing       = "state/PreparingRebalance"
-	empty           = "state/Empty"
-)
-
-// batch is a set of scenarios that are played concurrently on one cluster, and recorded in testdata/NAME.zip.
-type batch struct {
-	name      string
-	cluster   cluster
-	scenarios []scenario
-}
-
-// batches returns the table of all scenarios. To add a scenario without re-recording others, give it a batch of its own.
-func batches() []batch {
-	return []batch{
-		{"racks", shortTimeouts, rackChanges()},
-		{"costs", defaultTimeouts, costs()},
-		{"trial", singleReplica, slices.Concat(firstTrial(), secondTrial())},
-		{"reports", shortTimeouts, slices.Concat(programs(), gone(), slow(), static(), started(), unread(), changed())},
-		{"findings", production, slices.Concat(membershipWorkloads(), offsetWorkloads(), shareWorkloads(), healthyWorkloads())},
-		{"baselines", longRunning, slices.Concat(deaths(), habits())},
-		{"frameworks", frameworksCluster, frameworkFaults()},
-		{"causes-cluster", matrixCluster, matrix(clusterFaults(), clusterDecoys())},
-		{"causes-client", matrixCluster, matrix(clientFaults(), clientDecoys())},
-		{"causes-held-out", matrixCluster, matrix(heldOutFaults())},
-		firstRoundBatch(),
-		secondRoundBatch(),
-	}
+// allScenarios returns every scenario. The scenarios of a batch start in this order.
+func allScenarios() []scenario {
+	return slices.Concat(
+		brokerFaults(), coordinatorFaults(), accessFaults(), networkFaults(), messageFaults(), transactionFaults(),
+		hangFaults(), exitFaults(), timeoutFaults(), rebalanceFaults(), rebalanceCosts(), deploymentFaults(),
+		staticMemberFaults(), assignmentFaults(), topicFaults(), throughputFaults(), commitFaults(), offsetFaults(),
+		retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
+		streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(),
+		healthyClients(), healthyApplications(), healthyPrograms(),
+	)
 }
 
 // truths returns the truth of every scenario, by name.
 func truths() map[string]score.Truth {
 	all := make(map[string]score.Truth)
-	for _, b := range batches() {
-		for _, s := range b.scenarios {
-			if t, isBlind := blindTerms[s.name]; isBlind {
-				s.truth.Causes, s.truth.Symptoms = strings.Fields(t.causes), strings.Fields(t.symptoms)
-			}
-			s.truth.Symptoms = slices.Concat(s.truth.Symptoms, because(trueCauses[s.name]...))
-			all[s.name] = s.truth
+	for _, s := range allScenarios() {
+		if b := batches[s.batch]; s.truth.Fault == "" {
+			s.truth.Cohort = b.healthyCohort
+		} else {
+			s.truth.Cohort = cmp.Or(s.truth.Cohort, b.faultCohort)
 		}
+		all[s.name] = s.truth
 	}
 	return all
 }
 
-func TestTableIsConsistent(t *testing.T) {
+func TestLibraryIsConsistent(t *testing.T) {
 	var names []string
-	for _, b := range batches() {
-		for _, s := range b.scenarios {
-			names = append(names, s.name)
-			assert.NotEmpty(t, s.client, s.name)
-			assert.Equal(t, s.asked == "", s.source == "", "%s: a question needs a source", s.name)
-			assert.True(t, b.cluster.rollingRestart || !s.askDuringRestart, "%s: the cluster is never restarted", s.name)
-			if s.truth.Fault == "" {
-				assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms, Cohort: s.truth.Cohort}, s.truth, "%s is healthy", s.name)
-			}
-			assert.True(t, s.truth.Pages || s.truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
-			assert.True(t, s.truth.Cohort != "" || !s.truth.LeavesNoTrace, s.name)
-			for _, cause := range s.truth.Causes {
-				assert.NotContains(t, s.truth.Symptoms, cause, s.name)
-			}
+	all := truths()
+	for _, s := range allScenarios() {
+		names = append(names, s.name)
+		truth := all[s.name]
+		assert.Contains(t, batches, s.batch, s.name)
+		assert.NotEmpty(t, s.client, s.name)
+		assert.Equal(t, s.asked == "", s.source == "", "%s: a question needs a source", s.name)
+		assert.True(t, batches[s.batch].cluster.rollingRestart || !s.askDuringRestart, "%s: the cluster is never restarted", s.name)
+		if truth.Fault == "" {
+			assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms}, s.truth, "%s is healthy", s.name)
+		}
+		assert.True(t, truth.Pages || truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
+		assert.True(t, truth.Cohort != "" || !truth.LeavesNoTrace, s.name)
+		for _, cause := range truth.Causes {
+			assert.NotContains(t, truth.Symptoms, cause, s.name)
 		}
 	}
-	assert.ElementsMatch(t, slices.Collect(maps.Keys(truths())), names, "names must be unique")
+	assert.ElementsMatch(t, slices.Collect(maps.Keys(all)), names, "names must be unique")
 }

@@ -105,3 +105,21 @@ func (s *reproduction) prepareApplications() {
 		})
 	}
 }
+
+// noticeStall and noticeEvent are how long a person takes to ask about a lasting problem and about a single event.
+const noticeStall, noticeEvent = 130 * time.Second, 30 * time.Second
+
+// failAt waits until the given time after frameworksFail. The times differ, so that unrelated groups do not fail together.
+func (s *reproduction) failAt(delay minute) {
+	s.at(frameworksFail + delay)
+	s.begin()
+}
+
+// This is the timetable of the frameworks batch.
+const (
+	frameworksFail  minute = 7.5
+	frameworksAsked minute = 12.7
+)
+
+// playedElsewhere is the play function of a group that belongs to the process of an earlier scenario.
+func playedElsewhere(*reproduction) {}

@@ -72,3 +72,20 @@ func (s *reproduction) produceTransactions() {
 		}
 	})
 }
+
+// feed creates a topic with two partitions, and writes a JSON message with a key to each of them every two seconds.
+func (s *reproduction) feed(topic string) string {
+	client := s.newClient()
+	s.createTopic(topic, 2, -1, nil)
+	s.every(2*time.Second, func(ctx context.Context) {
+		for p := range int32(2) {
+			client.TryProduce(ctx, &kgo.Record{Topic: topic, Partition: p, Key: fmt.Append(nil, p), Value: fmt.Append(nil, p)}, nil)
+		}
+	})
+	return topic
+}
+
+// poison writes a message that is not JSON to partition 0. Its key and its value are "poison".
+func (s *reproduction) poison(topic string) {
+	s.must(s.newClient().ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Key: []byte("poison"), Value: []byte("poison")}).FirstErr())
+}

@@ -1,0 +1,35 @@
+//go:build unix
+
+package scenarios
+
+// batch describes how the scenarios that name it are played: concurrently, on one cluster.
+type batch struct {
+	cluster cluster
+	// asked, if not zero, is the earliest time of a question.
+	asked minute
+	// faultCohort and healthyCohort are the default score.Truth.Cohort of the scenarios with and without a fault.
+	faultCohort, healthyCohort string
+}
+
+// batches holds every batch by name. Each is recorded in testdata/NAME.zip. To add a scenario without re-recording others,
+// give it a batch of its own.
+var batches = map[string]batch{
+	"racks":     {cluster: shortTimeouts}, // a rack change affects every group
+	"costs":     {cluster: defaultTimeouts},
+	"trial":     {cluster: singleReplica},
+	"reports":   {cluster: shortTimeouts},
+	"findings":  {cluster: production},
+	"baselines": {cluster: longRunning, healthyCohort: "applications"},
+	"frameworks": {
+		cluster: frameworksCluster, asked: frameworksAsked, faultCohort: "frameworks", healthyCohort: "healthy frameworks",
+	},
+
+	"causes-cluster": {cluster: matrixCluster, asked: matrixAsked, faultCohort: "faults"},
+	"causes-client":  {cluster: matrixCluster, asked: matrixAsked, faultCohort: "faults"},
+	// This third of the matrix was not run while the causes were written: the 13 faults whose names have the lowest SHA-256 hashes.
+	"causes-held-out": {cluster: matrixCluster, asked: matrixAsked, faultCohort: "held-out faults"},
+
+	// These are the rounds of the blind trial. testdata/NAME.md lists their reports, with the needed answers.
+	"blind-1": {cluster: reportCluster(blind1OffsetsPartitions, prepareBlind1), faultCohort: "blind-1", healthyCohort: "blind-1-healthy"},
+	"blind-2": {cluster: reportCluster(blind2OffsetsPartitions, prepareBlind2), faultCohort: "blind-2", healthyCohort: "blind-2-healthy"},
+}

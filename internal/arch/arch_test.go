@@ -246,6 +246,7 @@ var layers = map[string]layer{
 	"dist/image":    {why: "builds the container image as an OCI layout without Docker; a separate module"},
 
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},
+	"test/sampling":                     {why: "shortens slow tests under go test -short", testing: true},
 	"test/kraftsidebin":                 {why: "builds the kraftside binary for tests that run it", testing: true},
 	"test/launch":                       {why: "runs sidecars as child processes of tests and benchmarks", imports: []string{"*"}, testing: true},
 	"test/groupmember":                  {why: "runs a franz-go group member in the test process", testing: true},
@@ -257,7 +258,7 @@ var layers = map[string]layer{
 	"test/recorddemo":                   {why: "runs the demo scenario on real Kafka and records it (make record-demo)", imports: []string{"*"}, testing: true},
 	"test/simquorum":                    {why: "a simulated quorum, in simulated time or in real time", imports: []string{"*"}, testing: true},
 	"test/e2e":                          {why: "runs scenarios on real Kafka (build tag e2e), and replays recordings of them", imports: []string{"*"}, testing: true},
-	"test/scenarios":                    {why: "the table of scenarios with real clients, and their recordings (make record-score)", imports: []string{"*"}, testing: true},
+	"test/scenarios":                    {why: "the library of scenarios with real clients, and their recordings (make record-score)", imports: []string{"*"}, testing: true},
 	"test/scenarios/members":            {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
 	"test/manybrokers":                  {why: "checks large and distant clusters on mock brokers", imports: []string{"*"}, testing: true},
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},

@@ -5,6 +5,7 @@ package scenarios
 import (
 	"bytes"
 	"flag"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/brokerlog"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/test/score"
 	"github.com/kraftside/kraftside/test/simcluster"
 )
@@ -29,22 +31,41 @@ const scoreboard = "testdata/scoreboard.txt"
 func TestScore(t *testing.T) {
 	recordings, err := filepath.Glob("testdata/*.zip")
 	require.NoError(t, err)
-	board := score.Replay(t, recordings, truths())
+	modes := score.Modes()
+	if !*rewrite {
+		modes = sampling.Pick(modes, []string{score.FullMode})
+	}
+	board := score.Replay(t, recordings, truths(), modes)
 	if *rewrite {
 		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
 	}
-	tables := strings.Split(board.String(), "\n\n")
-	t.Logf("\n%s\n\n%s", tables[0], tables[1])
+	if len(modes) > 1 {
+		tables := strings.Split(board.String(), "\n\n")
+		t.Logf("\n%s\n\n%s", tables[0], tables[1])
+	}
 	unrecorded := slices.DeleteFunc(slices.Sorted(maps.Keys(truths())), func(name string) bool { return board[name] != nil })
 	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record-score")
 	golden, err := os.ReadFile(scoreboard)
 	require.NoError(t, err)
-	changes := board.Changes(string(golden))
-	if len(changes) > 0 { // a sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible
-		again := score.Replay(t, recordings, truths()).Changes(string(golden))
-		changes = slices.DeleteFunc(changes, func(line string) bool { return !slices.Contains(again, line) })
+	changes := score.Changes(string(golden), board.String(), modes)
+	if len(changes) == 0 {
+		return
 	}
-	assert.Empty(t, changes, "review the changes, and accept them with go test ./test/scenarios -rewrite")
+	// A sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible. The table for the brokers'
+	// logs also needs the full mode.
+	modes = slices.DeleteFunc(modes, func(mode string) bool {
+		return mode != score.FullMode && !slices.ContainsFunc(changes, func(c score.Change) bool { return c.Mode == mode })
+	})
+	again := score.Changes(string(golden), score.Replay(t, recordings, truths(), modes).String(), modes)
+	var report strings.Builder
+	for _, c := range changes {
+		if slices.ContainsFunc(again, func(other score.Change) bool { return other.Row == c.Row }) {
+			fmt.Fprintln(&report, c)
+		}
+	}
+	if report.Len() > 0 {
+		t.Errorf("the scoreboard has changed; review the changes, and accept them with make score FLAGS=-rewrite\n%s", &report)
+	}
 }
 
 func TestRecordedLogsAreRecognized(t *testing.T) {

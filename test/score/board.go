@@ -6,14 +6,11 @@ import (
 	"io"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"text/tabwriter"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -23,15 +20,16 @@ import (
 // Board holds the grade of each scenario, by name and mode.
 type Board map[string]map[string]grade
 
-// Replay grades the scenarios in the recordings in every mode. Each recording and mode is a parallel subtest, which logs
-// the details of its errors.
-func Replay(t *testing.T, recordings []string, truths map[string]Truth) Board {
+// Replay grades the scenarios in the recordings in the named modes. Each recording and mode is a parallel subtest, which
+// logs the details of its errors.
+func Replay(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
 	board := make(Board)
 	var mu sync.Mutex
 	t.Run("replay", func(t *testing.T) {
 		for _, path := range recordings {
 			open := sync.OnceValues(func() (*simcluster.Recording, error) { return simcluster.Open(path) })
-			for _, m := range allModes {
+			for _, name := range modeNames {
+				m := modeNamed(t, name)
 				t.Run(strings.TrimSuffix(filepath.Base(path), ".zip")+"/"+m.name, func(t *testing.T) {
 					t.Parallel()
 					recording, err := open()
@@ -59,7 +57,8 @@ func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[s
 	}
 	var manifest Manifest
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
-	observed, grades := m.observe(t, recording, &manifest), make(map[string]grade)
+	r := replay{mode: *m, recording: recording, start: recording.Start(), samples: true, explains: *transcripts != ""}
+	observed, grades := r.observe(t, &manifest), make(map[string]grade)
 	for _, run := range manifest.Runs {
 		truth, isListed := truths[run.name()]
 		require.True(t, isListed, "the recorded scenario %s is not in the table", run.name())
@@ -237,43 +236,4 @@ func (b Board) calibration(mode, confidence string) string {
 		}
 	}
 	return fmt.Sprint(correct, "/", stated)
-}
-
-var (
-	seconds  = regexp.MustCompile(`^(\d+)s$`)
-	fraction = regexp.MustCompile(`^(\d+)/(\d+)$`)
-)
-
-// Changes returns the lines that only an earlier result of String has, marked with "-", and those that only b has, marked
-// with "+".
-func (b Board) Changes(earlier string) (changes []string) {
-	missing := func(mark string, from, in []string) {
-		for _, line := range from {
-			if !slices.ContainsFunc(in, func(other string) bool { return sameLine(line, other) }) {
-				changes = append(changes, mark+strings.Join(strings.Fields(line), " "))
-			}
-		}
-	}
-	before, after := strings.Split(earlier, "\n"), strings.Split(b.String(), "\n")
-	missing("- ", before, after)
-	missing("+ ", after, before)
-	return changes
-}
-
-// sameLine reports whether two lines of a board are equal, apart from the effects of the random jitter in kraftside's
-// retries: a time to detection may differ by one sample, and an answer may include more true statements.
-func sameLine(a, b string) bool {
-	number := func(digits string) int {
-		n, _ := strconv.Atoi(digits) // the patterns allow only digits
-		return n
-	}
-	return slices.EqualFunc(strings.Fields(a), strings.Fields(b), func(a, b string) bool {
-		if x, y := seconds.FindStringSubmatch(a), seconds.FindStringSubmatch(b); x != nil && y != nil {
-			return (time.Duration(number(x[1])-number(y[1])) * time.Second).Abs() <= sampleInterval
-		}
-		if x, y := fraction.FindStringSubmatch(a), fraction.FindStringSubmatch(b); x != nil && y != nil {
-			return number(x[2])-number(x[1]) == number(y[2])-number(y[1])
-		}
-		return a == b
-	})
 }

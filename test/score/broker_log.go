@@ -22,6 +22,8 @@ import (
 // withBrokerLog is the full mode with the brokers' application logs. It has its own table, because some recordings lack them.
 var withBrokerLog = mode{name: "brokerLog", level: "full", readsLogs: true}
 
+const brokerLogHeading = " SCENARIOS WITH BROKER LOGS"
+
 // writeLogs appends each recorded line to a file at the line's time, which must be in UTC, until stop is called.
 func writeLogs(t *testing.T, logs [][]byte) (paths []string, stop func()) {
 	const layout = "[2006-01-02 15:04:05,000]"
@@ -84,7 +86,7 @@ func (b Board) writeBrokerLog(w io.Writer) {
 		writeRow(w, columns, title, func(mode string) any { return logged.sum(mode, in) })
 	}
 	fmt.Fprintln(w)
-	logged.writeTotals(w, columns, " SCENARIOS WITH BROKER LOGS")
+	logged.writeTotals(w, columns, brokerLogHeading)
 	count("pages", func(g grade) int { return g.pages })
 	count("classic rebalances", func(g grade) int { return g.classic.all })
 	count("with a certain cause", func(g grade) int { return g.classic.certain })

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -32,11 +34,10 @@ type mode struct {
 	oneShot   bool
 	latency   time.Duration // of each request
 	readsLogs bool
-	recording *simcluster.Recording
 }
 
 var modes = []mode{
-	{name: "full", level: "full"},
+	{name: FullMode, level: "full"},
 	{name: "offsetsTopic", level: "offsetsTopic"},
 	{name: "polling", level: "polling"},
 	{name: "oneShot", level: "offsetsTopic", oneShot: true},
@@ -45,6 +46,38 @@ var modes = []mode{
 }
 
 var allModes = append(modes, withBrokerLog)
+
+// FullMode is the name of the mode in which a sidecar watches at the full access level.
+const FullMode = "full"
+
+// Modes returns the names of all modes.
+func Modes() (names []string) {
+	for _, m := range allModes {
+		names = append(names, m.name)
+	}
+	return names
+}
+
+func modeNamed(t *testing.T, name string) mode {
+	i := slices.Index(Modes(), name)
+	if i < 0 {
+		t.Fatalf("unknown mode %q; use one of %s", name, strings.Join(Modes(), ", "))
+	}
+	return allModes[i]
+}
+
+// replay is one run of kraftside on a recording.
+type replay struct {
+	mode
+	recording *simcluster.Recording
+	// start is when a sidecar starts, give or take a second.
+	start time.Time
+	// samples is set if a sidecar's diagnoses are read periodically, which only grading needs.
+	samples bool
+	// explains is set if the real explain command is run too, with explainFlags.
+	explains     bool
+	explainFlags []string
+}
 
 const (
 	// sampleInterval is how often a sidecar's diagnoses are read, and therefore the resolution of the time to detection.
@@ -63,7 +96,7 @@ type observation struct {
 	watchedFrom, answeredAt time.Time
 	group                   *group // nil if it was not found
 	rebalances              api.Rebalances
-	explanation             []byte // the output of explain, with -transcripts
+	explanation             []byte // the output of explain, if the replay runs it
 	// samples and notifications cover the whole scenario. A one-shot query has neither.
 	samples       []sample
 	notifications []notification
@@ -102,20 +135,19 @@ type sample struct {
 	diagnosis diagnosis
 }
 
-// observe replays a recording in one mode, and returns the observation of each run, by group ID.
-func (m *mode) observe(t *testing.T, r *simcluster.Recording, manifest *Manifest) map[string]*observation {
-	m = &mode{m.name, m.level, m.oneShot, m.latency, m.readsLogs, r}
+// observe runs the replay, and returns the observation of each run, by group ID.
+func (m *replay) observe(t *testing.T, manifest *Manifest) map[string]*observation {
 	all := make(map[string]*observation)
 	for _, run := range manifest.Runs {
 		all[run.Group] = new(observation)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(time.Until(r.Start().Add(time.Second)))
+		<-time.After(time.Until(m.start.Add(time.Second)))
 		if m.oneShot {
 			m.look(t, manifest.Runs, all)
 			<-time.After(time.Minute) // a one-shot query shuts down in the background
 		} else {
-			network := simcluster.NewNetwork(r, m.latency)
+			network := simcluster.NewNetwork(m.recording, m.latency)
 			defer network.Wait()
 			m.watch(t, network, manifest, all)
 		}
@@ -124,7 +156,7 @@ func (m *mode) observe(t *testing.T, r *simcluster.Recording, manifest *Manifest
 }
 
 // config returns the default settings, with only what selects the access level.
-func (m *mode) config(network *simcluster.Network) *config.Config {
+func (m *replay) config(network *simcluster.Network) *config.Config {
 	c := config.Default()
 	c.Network, c.Kafka.Bootstrap, c.Groups.Scope = network, network.Bootstrap(), config.ScopeAll
 	c.HTTP.Listen, c.HTTP.AllowAnonymous, c.Admin.Listen, c.Store.Dir = apiAddress, true, "", ""
@@ -143,9 +175,9 @@ func (m *mode) config(network *simcluster.Network) *config.Config {
 	return c
 }
 
-// look runs one-shot queries. With latency or transcripts, each is about one group, like explain.
+// look runs one-shot queries. With latency or for explain, each is about one group.
 // Otherwise they read all groups, like status.
-func (m *mode) look(t *testing.T, runs []Run, all map[string]*observation) {
+func (m *replay) look(t *testing.T, runs []Run, all map[string]*observation) {
 	type query struct {
 		start time.Time
 		focus string
@@ -153,7 +185,7 @@ func (m *mode) look(t *testing.T, runs []Run, all map[string]*observation) {
 	queries := make(map[query][]string)
 	for _, run := range runs {
 		q := query{start: run.Asked.Truncate(lookInterval).Add(lookInterval)}
-		if m.latency > 0 || *transcripts != "" {
+		if m.latency > 0 || m.explains {
 			q.focus = run.Group
 		}
 		queries[q] = append(queries[q], run.Group)
@@ -177,7 +209,7 @@ func (m *mode) look(t *testing.T, runs []Run, all map[string]*observation) {
 			for _, id := range groups {
 				t.Logf("%s: the one-shot query about %s took %.1f s", m.name, id, time.Since(start).Seconds())
 				all[id].watchedFrom = start
-				all[id].ask(t, &http.Client{Transport: inProcess{handler}}, id)
+				m.ask(t, all[id], &http.Client{Transport: inProcess{handler}}, id)
 			}
 		})
 	}
@@ -192,7 +224,7 @@ func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // watch runs one sidecar for the whole recording, and restarts it as the manifest says.
-func (m *mode) watch(t *testing.T, network *simcluster.Network, manifest *Manifest, all map[string]*observation) {
+func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Manifest, all map[string]*observation) {
 	c := m.config(network)
 	c.Notify.Webhook.URL = "http://" + webhookAddress
 	// The scenarios are independent, so they must not compete for the rate limit.
@@ -207,7 +239,7 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, manifest *Manife
 	}
 	received := receiveNotifications(t, network)
 	client := &http.Client{Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true, DisableCompression: true}}
-	stop := startSidecar(t, c, client, all)
+	stop := m.startSidecar(t, c, client, all)
 	var asking sync.WaitGroup
 	for i, run := range manifest.Runs {
 		o := all[run.Group]
@@ -220,7 +252,7 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, manifest *Manife
 		asking.Go(func() {
 			// The HTTP API limits concurrent requests.
 			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))) + time.Duration(i+1)*time.Millisecond)
-			o.ask(t, client, run.Group)
+			m.ask(t, o, client, run.Group)
 			<-time.After(time.Until(run.Ended))
 		})
 	}
@@ -231,7 +263,7 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, manifest *Manife
 			assert.NoError(t, os.RemoveAll(c.Store.Dir))
 		}
 		<-time.After(downtime)
-		stop = startSidecar(t, c, client, all)
+		stop = m.startSidecar(t, c, client, all)
 	}
 	asking.Wait()
 	stop()
@@ -247,14 +279,14 @@ func (m *mode) watch(t *testing.T, network *simcluster.Network, manifest *Manife
 }
 
 // startSidecar runs a sidecar, and samples its diagnoses, until stop is called.
-func startSidecar(t *testing.T, c *config.Config, client *http.Client, all map[string]*observation) (stop func()) {
+func (m *replay) startSidecar(t *testing.T, c *config.Config, client *http.Client, all map[string]*observation) (stop func()) {
 	s, err := sidecar.Start(c, "", "score", slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { assert.NoError(t, s.Wait(ctx)) })
 	running.Go(func() {
-		for pause.For(ctx, time.Until(betweenTicks(time.Now().Add(sampleInterval)))) == nil {
+		for m.samples && pause.For(ctx, time.Until(betweenTicks(time.Now().Add(sampleInterval)))) == nil {
 			var list struct {
 				Groups []struct {
 					Group     string
@@ -294,12 +326,12 @@ func receiveNotifications(t *testing.T, network *simcluster.Network) func() []no
 }
 
 // ask requests what `kraftside explain` does.
-func (o *observation) ask(t *testing.T, client *http.Client, id string) {
+func (m *replay) ask(t *testing.T, o *observation, client *http.Client, id string) {
 	o.answeredAt = time.Now()
 	get(t, client, "/v1/groups/"+url.PathEscape(id), &o.group)
 	get(t, client, "/v1/groups/"+url.PathEscape(id)+"/rebalances?last=100", &o.rebalances)
-	if *transcripts != "" {
-		o.explanation = runExplain(t, client, id)
+	if m.explains {
+		o.explanation = runExplain(t, client, id, m.explainFlags)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,29 +25,49 @@ import (
 var transcripts = flag.String("transcripts", "", "`directory` for the output of explain and the notifications, as MODE/SCENARIO.txt")
 
 // runExplain returns the output of the real explain command. Simulated time is paused while the command runs.
-func runExplain(t *testing.T, client *http.Client, group string) []byte {
+func runExplain(t *testing.T, client *http.Client, group string, flags []string) []byte {
 	server := httptest.NewServer(&httputil.ReverseProxy{
 		Transport: client.Transport,
 		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: apiAddress}) },
+		ModifyResponse: func(r *http.Response) error { // the command then measures ages from the simulated time
+			r.Header.Set("Kraftside-Recording-Time", time.Now().UTC().Format(time.RFC3339Nano))
+			return nil
+		},
 	})
 	defer server.Close()
-	output, err := exec.Command(kraftsidebin.Path(t), "explain", "--utc", "--server", server.URL, "--", group).CombinedOutput()
+	args := slices.Concat([]string{"explain", "--utc", "--server", server.URL}, flags, []string{"--", group})
+	output, err := exec.Command(kraftsidebin.Path(t), args...).CombinedOutput()
 	assert.NotEmpty(t, output, "%v", err)
 	return output
 }
 
 // writeTranscript saves what a user saw of one scenario in one mode.
 func (o *observation) writeTranscript(t *testing.T, mode string, run *Run) {
-	clock := func(at time.Time) string { return at.UTC().Format(time.TimeOnly) }
-	text := fmt.Appendf(nil, "%s the workload started\n", clock(run.Started))
-	if !run.Began.IsZero() {
-		text = fmt.Appendf(text, "%s the fault began\n", clock(run.Began))
-	}
-	text = fmt.Appendf(text, "%s $ kraftside explain %s\n%s\n", clock(o.answeredAt), run.Group, o.explanation)
-	for _, n := range append(o.notifications, o.mentions...) {
-		text = fmt.Appendf(text, "%s notification: %s %s: %s\n", clock(n.at), n.Status, n.Severity, n.Summary)
-	}
 	dir := filepath.Join(*transcripts, mode)
 	require.NoError(t, os.MkdirAll(dir, 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, run.name()+".txt"), text, 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, run.name()+".txt"), []byte(o.transcript(run, nil)), 0o644))
+}
+
+// transcript returns the events of a scenario and the notifications about it in order, and then the output of explain.
+func (o *observation) transcript(run *Run, flags []string) string {
+	type event struct {
+		at   time.Time
+		text string
+	}
+	events := []event{
+		{run.Started, "the workload started"}, {run.Began, "the fault began"}, {run.Asked, "the user asked"},
+		{run.Repaired, "the repair began"}, {run.Recovered, "the group had caught up"}, {run.Ended, "the workload began to stop"},
+		{o.watchedFrom, "kraftside started without a history"},
+	}
+	for _, n := range slices.Concat(o.notifications, o.mentions) {
+		events = append(events, event{n.at, fmt.Sprintf("notification: %s %s: %s", n.Status, n.Severity, n.Summary)})
+	}
+	events = slices.DeleteFunc(events, func(e event) bool { return e.at.IsZero() })
+	slices.SortStableFunc(events, func(a, b event) int { return a.at.Compare(b.at) })
+	command := strings.Join(slices.Concat([]string{"$ kraftside explain", run.Group}, flags), " ")
+	var text strings.Builder
+	for _, e := range append(events, event{o.answeredAt, command}) {
+		fmt.Fprintf(&text, "%s %7s  %s\n", e.at.UTC().Format(time.TimeOnly), e.at.Sub(run.origin()).Round(time.Second), e.text)
+	}
+	return text.String() + "\n" + string(o.explanation)
 }

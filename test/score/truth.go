@@ -98,6 +98,14 @@ type Run struct {
 
 func (r *Run) name() string { return cmp.Or(r.Scenario, r.Group) }
 
+// origin returns the time from which a transcript counts: the start of the fault, or else of the workload.
+func (r *Run) origin() time.Time {
+	if r.Began.IsZero() {
+		return r.Started
+	}
+	return r.Began
+}
+
 // Hold is how long a workload keeps running after Run.Asked, so that a slow one-shot query sees the same situation.
 const Hold = 30 * time.Second
 

@@ -13,6 +13,8 @@ type broker struct {
 	*Recording
 	id  int32
 	now int64
+	// lowest caches the result of first.
+	lowest *broker
 }
 
 func get[T any](b *broker, api kmsg.Key, name string) (T, bool) {
@@ -64,13 +66,15 @@ func (b *broker) isUp() bool {
 // first returns the running broker with the lowest ID. It describes the cluster on behalf of all brokers, so that a replay
 // does not depend on which broker kraftside happens to choose.
 func (b *broker) first() *broker {
-	first := b
-	for _, id := range b.brokers {
-		if other := (&broker{b.Recording, id, b.now}); id < first.id && other.isUp() {
-			first = other
+	if b.lowest == nil {
+		b.lowest = b
+		for _, id := range b.brokers {
+			if other := (&broker{Recording: b.Recording, id: id, now: b.now}); id < b.lowest.id && other.isUp() {
+				b.lowest = other
+			}
 		}
 	}
-	return first
+	return b.lowest
 }
 
 func (b *broker) respond(req kmsg.Request) kmsg.Response {

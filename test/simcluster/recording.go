@@ -194,6 +194,15 @@ func (r *Recording) Start() time.Time {
 	return time.UnixMilli(start)
 }
 
+// End returns the time of the last recorded change.
+func (r *Recording) End() time.Time {
+	var end int64
+	for _, timeline := range r.timelines {
+		end = max(end, timeline[len(timeline)-1].at)
+	}
+	return time.UnixMilli(end)
+}
+
 // indexAt returns the number of a subject's facts up to the given time.
 func (r *Recording) indexAt(s Subject, at int64) int {
 	timeline := r.timelines[s]

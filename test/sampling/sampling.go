@@ -1,0 +1,21 @@
+// Package sampling shortens slow tests under go test -short, which is how make test runs them. make test-unsampled finds the
+// tests that call this package, and runs them in full, so call it only from the body of a Test function.
+package sampling
+
+import "testing"
+
+// Pick returns full, or short under go test -short.
+func Pick[T any](full, short T) T {
+	if testing.Short() {
+		return short
+	}
+	return full
+}
+
+// Skip skips a test that has no shorter form under go test -short.
+func Skip(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("too slow for -short; make test-unsampled runs it")
+	}
+}

@@ -22,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -171,6 +172,7 @@ func TestMismatch(t *testing.T) {
 // TestPace checks that playback takes the recording's duration divided by the speed. If no speed is set, playback
 // pauses after each line instead.
 func TestPace(t *testing.T) {
+	sampling.Skip(t)
 	r := open(t)
 	whole := time.Duration(r.cluster.Batches[len(r.cluster.Batches)-1].At-r.Steps[0].At) * time.Millisecond
 	_, text := play(t, r, Options{})

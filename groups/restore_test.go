@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 const (
@@ -84,7 +85,7 @@ func partitionNumbers(list []TopicPartitions) (all []int32) {
 // and outcomes for the rest of the log. This must hold for normal logs, logs that were compacted while being read, and
 // arbitrarily corrupted logs.
 func TestRestoreLaw(t *testing.T) {
-	for seed := range uint64(histories) {
+	for seed := range sampling.Pick[uint64](histories, 3) {
 		log := newCoordinator(t, seed).run(historyLength)
 		rng := rand.New(rand.NewPCG(seed, 2))
 		switch seed % 3 {

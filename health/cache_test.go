@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 func idOf(topic int) kafka.TopicID {
@@ -69,7 +70,7 @@ func randomChange(r *rand.Rand, m *image.MetadataImage, topic int) string {
 func TestCacheIsOf(t *testing.T) {
 	r, m := rand.New(rand.NewPCG(1, 2)), large(t, 900, 1)
 	var c Cache
-	for step := range 400 {
+	for step := range sampling.Pick(400, 60) {
 		change := randomChange(r, m, 30*r.IntN(32)) // few topics, so that named partitions recover
 		m = imageOf(t, m, change)
 		require.Equal(t, Of(m, nil), c.Of(m, nil), "after step %d: %s", step, change)
@@ -163,7 +164,7 @@ func reporting(reported *brokerconfig.Told, broker int32, minISR int) *brokercon
 // The cache equals the plain walk after any mix of broker changes, even if it skips images or returns to an older one.
 func TestCacheIsOfAfterBrokerChanges(t *testing.T) {
 	const brokers, topics = 16, 600
-	for seed := range uint64(4) {
+	for seed := range sampling.Pick[uint64](4, 1) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		fresh := func() *image.MetadataImage { // like an unrelated snapshot
 			return spread(t, r, brokers, topics, func() int32 { return []int32{1, 2, 3, 300}[r.IntN(301)/100] })

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // model is a map-based reference implementation of TopicsImage.
@@ -144,7 +145,7 @@ func (g generator) distort(p *Partition) {
 // After any sequence of operations, the image must match the model. It must also stay unchanged when later images are
 // built from it (invariant 2).
 func TestTopicsMatchModel(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range sampling.Pick[uint64](30, 4) {
 		g := generator{rand.New(rand.NewPCG(seed, 1))}
 		img, want := emptyTopics, model{}
 		type version struct {

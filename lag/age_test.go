@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // world is a simulated cluster in which the group under test is named g.
@@ -84,7 +85,7 @@ func TestAheadOfTheLog(t *testing.T) {
 // age, and the bounds contain the true age. The scenarios include bursts followed by idle periods, and lag that spans
 // far more samples than a timeline has points.
 func TestAgeIsTrue(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range sampling.Pick[uint64](8, 2) {
 		simulate(t, func(t *testing.T, w world) {
 			t.Log("seed", seed)
 			random, orders := rand.New(rand.NewPCG(seed, 0)), w.Topic("orders", 0)

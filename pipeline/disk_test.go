@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/store/storetest"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // TestDiskFailsAnywhere fails each disk operation in turn, once or permanently, at startup, mid-run and after a
@@ -30,11 +31,11 @@ func TestDiskFailsAnywhere(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			baseline, n := newDiskBaseline(t), 1
-			for ; baseline.failAt(t, faults.Kind, n, faults.Always); n++ {
+			baseline, n, stride := newDiskBaseline(t), 1, sampling.Pick(1, 7)
+			for ; baseline.failAt(t, faults.Kind, n, faults.Always); n += stride {
 			}
 			require.Greater(t, n, 50)
-			t.Logf("%d operations, %d restarts", n-1, baseline.restarts)
+			t.Logf("%d operations, %d restarts", n-stride, baseline.restarts)
 		})
 	}
 }

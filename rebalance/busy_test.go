@@ -47,7 +47,7 @@ PartitionRecord {"topicId":"$2","partitionId":%[1]d,"replicas":[1],"isr":[1],"le
 	require.Equal(t, "topic orders grew from 12 to 13 partitions", cause.Summary)
 	require.Equal(t, Certain, cause.Confidence)
 	require.Len(t, cause.Evidence, 1)
-	s.requireOrderIndependent(t)
+	s.requireOrderIndependent(t, 50)
 }
 
 // TestRackNoticedLate restarts broker 2 in another rack, and changes the metadata of a thousand other topics before it

@@ -15,13 +15,13 @@ import (
 // requireOrderIndependent checks that explanations do not depend on how the metadata log and __consumer_offsets are
 // interleaved or batched. It replays the scenario in random interleavings, splitting metadata batches and merging group
 // batches.
-func (s *scenario) requireOrderIndependent(t *testing.T) {
+func (s *scenario) requireOrderIndependent(t *testing.T, runs int) {
 	if s.limits != DefaultLimits {
 		return // what the limits drop depends on the read order
 	}
 	want := s.replay(t, s.events)
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 50 {
+	for range runs {
 		require.Equal(t, want, s.replay(t, shuffled(r, s.cut(r))))
 	}
 }

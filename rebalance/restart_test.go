@@ -51,13 +51,13 @@ func (p *player) restart(t *testing.T, l Limits, held rows) {
 
 // requireRestarts replays the scenario with random restarts between batches and one after the last batch. The
 // explanations must not change.
-func (s *scenario) requireRestarts(t *testing.T) {
+func (s *scenario) requireRestarts(t *testing.T, runs int) {
 	if s.limits != DefaultLimits {
 		return // what the limits drop depends on the read order
 	}
 	want := s.replay(t, s.events)
 	r := rand.New(rand.NewPCG(3, 4))
-	for range 30 {
+	for range runs {
 		p, held := newPlayer(s.limits), make(rows)
 		for _, e := range shuffled(r, s.cut(r)) {
 			p.play(t, &e, false)

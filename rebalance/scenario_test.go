@@ -19,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	metadatarecord "github.com/kraftside/kraftside/metadatalog/record"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -102,9 +103,9 @@ func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		s := newScenario()
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string { return s.command(t, d) })
-		s.requireOrderIndependent(t)
+		s.requireOrderIndependent(t, sampling.Pick(50, 5))
 		s.requireLessCertain(t)
-		s.requireRestarts(t)
+		s.requireRestarts(t, sampling.Pick(30, 3))
 		s.requireExpiry(t)
 	})
 }

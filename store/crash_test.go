@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/store/storetest"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // crash is a file system state that a machine crash could leave behind.
@@ -79,10 +80,10 @@ func (c *crasher) take() (list []crash) {
 // calls). That slice is no later than the slice in progress and no earlier than the last durable slice, and no log
 // mixes two slices.
 func TestCrashAnywhere(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range sampling.Pick[uint64](4, 1) {
 		t.Run(fmt.Sprint("every operation, seed ", seed), func(t *testing.T) { crashHistory(t, seed, 25, 1) })
 	}
-	for seed := range uint64(3) {
+	for seed := range sampling.Pick[uint64](3, 1) {
 		t.Run(fmt.Sprint("long history, seed ", seed), func(t *testing.T) { crashHistory(t, 100+seed, 300, 20) })
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/store/storetest"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // Whichever disk operation fails, once or permanently, the process keeps running, the failure is reported, the
@@ -25,7 +26,7 @@ func TestDiskFailsAnywhere(t *testing.T) {
 		} {
 			t.Run(fmt.Sprint(kind, " ", name), func(t *testing.T) {
 				f.From = 1
-				for ; failAt(t, f); f.From++ {
+				for ; failAt(t, f); f.From += sampling.Pick(1, 5) {
 				}
 				t.Logf("%d operations", f.From)
 			})

@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // outbox is an in-memory Outbox.
@@ -348,6 +349,7 @@ func TestEnvironment(t *testing.T) {
 
 // Requests stay below the 4 MiB limit of gRPC receivers, however long the names in a cluster are.
 func TestRequestsAreBounded(t *testing.T) {
+	sampling.Skip(t)
 	r := newReceiver(t)
 	one := item(1)
 	one.Rebalance.Group = strings.Repeat("g", 32_000)

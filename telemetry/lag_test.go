@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // lagMeter runs play in a simulated world and returns that world's meter.
@@ -43,6 +44,7 @@ func TestLagSamples(t *testing.T) {
 
 // The number of series is bounded, and abandoned groups do not crowd out a group whose application is down.
 func TestLagSeriesAreBounded(t *testing.T) {
+	sampling.Skip(t)
 	m := lagMeter(t, "", LagSeries{Worst: 2, Groups: regexp.MustCompile("old"), Topics: regexp.MustCompile(".")}, func(w *lagtest.World) {
 		orders := w.Topic("orders", 1)
 		for n := range maxSelected + 10 {

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // anyRebalance returns a random rebalance with arbitrary names and times, which need not be possible in a real log.
@@ -68,7 +69,7 @@ func anyRebalance(r *rand.Rand) *rebalance.Rebalance {
 // For any rebalance, the trace is well formed, deterministic, and free of terminal control characters.
 func TestEveryTraceIsSound(t *testing.T) {
 	r := rand.New(rand.NewPCG(4, 5))
-	for range 60 {
+	for range sampling.Pick(60, 10) {
 		one := anyRebalance(r)
 		for _, item := range []Item{{Rebalance: one}, {Rebalance: one, Incomplete: true}, {Rebalance: one, Completion: true}} {
 			spans := testConverter.spans(item)

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -246,7 +247,7 @@ func coordinatorOf(m *image.MetadataImage) (p image.Partition) {
 // record by record, shuffling each plan step's independent records and inserting random heartbeats.
 func TestCountsAreInTheRange(t *testing.T) {
 	seen := map[whatif.Bump]int{}
-	for seed := range uint64(400) {
+	for seed := range sampling.Pick[uint64](400, 80) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		m := newModel(r)
 		start := m.image(t)
@@ -267,7 +268,7 @@ func TestCountsAreInTheRange(t *testing.T) {
 		}
 	}
 	for _, bump := range []whatif.Bump{whatif.Certain, whatif.IfHeartbeatFallsInside, whatif.AtNextEvent} {
-		require.Greater(t, seen[bump], 20, "predictions: %v", seen)
+		require.Greater(t, seen[bump], sampling.Pick(20, 4), "predictions: %v", seen)
 	}
 }
 

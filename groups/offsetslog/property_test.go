@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // Every record must be delivered exactly once and in order, despite leader changes, request failures and restarts.
@@ -23,7 +24,7 @@ func TestKafkaDeliversEverythingOnce(t *testing.T) {
 		kerr.KafkaStorageError, kerr.RequestTimedOut,
 	}
 	keys := []kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata}
-	for seed := range uint64(25) {
+	for seed := range sampling.Pick[uint64](25, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
 				const partitions = 4

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/wire"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 const segment = "testdata/log/00000000000000000000.log"
@@ -221,7 +222,7 @@ func rebatch(t testing.TB, records []logged) *recordbatch.Batch {
 func TestEverySplitGivesTheSameImage(t *testing.T) {
 	records := dataRecords(t)
 	want := loadSegment(t).Image()
-	for first := 1; first <= len(records); first++ {
+	for first := 1; first <= len(records); first += sampling.Pick(1, 9) {
 		for later := 1; later <= len(records)-first || later == 1; later++ {
 			l := New(image.Empty(), Options{})
 			for from, size := 0, first; from < len(records); from, size = from+size, later {
@@ -239,7 +240,7 @@ func TestEverySplitGivesTheSameImage(t *testing.T) {
 func TestReplayedBatchesAreIdempotent(t *testing.T) {
 	records := dataRecords(t)
 	want := loadSegment(t).Image()
-	for at := 1; at < len(records); at++ {
+	for at := 1; at < len(records); at += sampling.Pick(1, 5) {
 		l := New(image.Empty(), Options{})
 		require.NoError(t, l.Append(rebatch(t, records[:at])))
 		held, before := l.Image(), lines(t, l.Image())

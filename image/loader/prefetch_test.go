@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/wire"
 	"github.com/kraftside/kraftside/metadatalog/record"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // largeSnapshot returns the batches of a snapshot that contains only TopicRecords, and the number of topics. The record
@@ -170,7 +171,7 @@ func irregularRecords(t *testing.T, g *rand.Rand) (records []logged) {
 // Replaying packed runs of partition records must produce the same image and errors as replaying the records
 // individually from a log.
 func TestPackedRunsMatchRecords(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range sampling.Pick[uint64](4, 1) {
 		var got, want []string
 		skipping := func(into *[]string) *Loader {
 			return New(image.Empty(), Options{Unknown: Skip, OnSkip: func(e *ReplayError) {

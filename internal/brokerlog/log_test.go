@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 func liveHeap() int64 {
@@ -17,6 +19,7 @@ func liveHeap() int64 {
 }
 
 func TestFloodOfDenials(t *testing.T) {
+	sampling.Skip(t)
 	l := NewLog(nil)
 	p := Parser{Emit: l.Add}
 	p.Parse([]byte(apache(expired)))

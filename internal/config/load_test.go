@@ -11,6 +11,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // load loads a configuration from YAML, environment variables and flags. It writes a file only if yamlText is not
@@ -162,7 +164,7 @@ func read(t *testing.T, yamlText string, environ []string, args ...string) (*Con
 func TestEffective(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	valid := 0
-	for range 10_000 {
+	for range sampling.Pick(10_000, 2000) {
 		c := Default()
 		c.Metadata.Controllers, c.Kafka.Bootstrap = []string{"c:1"}, []string{"a:1"} // required for a valid configuration
 		for _, s := range c.settings() {
@@ -197,7 +199,7 @@ func TestEffective(t *testing.T) {
 		again.Groups.RulesFile = "" // not a setting
 		require.Equal(t, c, again, text)
 	}
-	require.Greater(t, valid, 100)
+	require.Greater(t, valid, sampling.Pick(100, 20))
 }
 
 func TestEffectiveText(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // world models a log, its committed prefix, and a reader.
@@ -214,7 +215,7 @@ func (w *world) finish() {
 func TestAnyInterleavingYieldsTheCommittedLog(t *testing.T) {
 	for name, o := range map[string]Options{"contiguous": {}, "compacted": {Compacted: true}} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(300) {
+			for seed := range sampling.Pick[uint64](300, 40) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					w := newWorld(t, seed, o)
 					for range 120 {

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // world runs a Notifier in simulated time, with in-memory receivers.
@@ -343,6 +344,7 @@ func TestStateFiles(t *testing.T) {
 }
 
 func TestRateLimit(t *testing.T) {
+	sampling.Skip(t)
 	simulate(t, func(w *world) {
 		for i := range maxAlerts + 5 {
 			w.active = append(w.active, stuck(fmt.Sprintf("g%04d", i), "critical"))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // simpleBatch returns a batch of n records at offset base.
@@ -254,6 +255,7 @@ func TestCompressedBatches(t *testing.T) {
 
 // A decompression bomb is rejected at the size limit.
 func TestDecompressionIsBounded(t *testing.T) {
+	sampling.Skip(t)
 	bomb := make([]byte, MaxDecompressedSize+1)
 	b := simpleBatch(t, 7, 1)
 	for name, c := range compressors {

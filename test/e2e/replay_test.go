@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/web"
 )
 
@@ -36,7 +37,8 @@ func TestReplay(t *testing.T) {
 			names = append(names, "causes-"+version)
 		}
 	}
-	for _, name := range names {
+	newest := []string{"hashes-" + jvm.Newest, "causes-" + jvm.Newest, "predictions-" + jvm.Newest, "runbooks-" + jvm.Newest}
+	for _, name := range sampling.Pick(names, newest) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := readRecording(t, filepath.Join(recordingsDir, name))

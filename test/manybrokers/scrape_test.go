@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/sidecar"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 const (
@@ -36,7 +37,7 @@ func eachCluster(t *testing.T, sizes []int, test func(t *testing.T, c *cluster))
 }
 
 func TestEveryScrapeIsComplete(t *testing.T) {
-	eachCluster(t, []int{30, 100, 300}, func(t *testing.T, c *cluster) {
+	eachCluster(t, sampling.Pick([]int{30, 100, 300}, []int{30}), func(t *testing.T, c *cluster) {
 		c.startSidecar(2 * step)
 		most, _, busiest := c.watch(time.Minute, noBroker, 2*step)
 		require.LessOrEqual(t, most.mostOpen, 10, "five, and at startup five more to the bootstrap broker")
@@ -54,6 +55,7 @@ func TestEveryScrapeIsComplete(t *testing.T) {
 }
 
 func TestStrictBudgetRefreshesLessOften(t *testing.T) {
+	sampling.Skip(t)
 	eachCluster(t, []int{30, 100}, func(t *testing.T, c *cluster) {
 		const period, seconds = 2 * time.Minute, 120
 		c.startSidecar(4*time.Minute, "--poll.max-connections=16", "--poll.max-requests-per-second=50")

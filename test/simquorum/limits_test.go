@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/test/simquorum"
 )
 
@@ -28,6 +29,7 @@ const (
 // TestLimits injects every failure, first into controller 1 and then into all three. The observer must stay within the
 // rate limits and recover on its own afterward. The golden file holds the measured peaks.
 func TestLimits(t *testing.T) {
+	sampling.Skip(t)
 	datadriven.RunTest(t, "testdata/limits/failures", func(t *testing.T, _ *datadriven.TestData) string {
 		var out strings.Builder
 		fmt.Fprintf(&out, "%-54s %13s %13s\n", "", "one controller", "all")
@@ -44,6 +46,7 @@ func TestLimits(t *testing.T) {
 
 // Before Kafka 3.9, the observer has to search for the leader. The same limits apply.
 func TestLimitsWithoutLeaderAddresses(t *testing.T) {
+	sampling.Skip(t)
 	for _, f := range failures() {
 		f.fetchVersion = 13
 		measure(t, f, 1)

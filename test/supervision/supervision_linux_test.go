@@ -20,6 +20,7 @@ import (
 	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/test/simquorum"
 )
 
@@ -140,6 +141,7 @@ func TestWorkerIsRestarted(t *testing.T) {
 
 // The hard limit alone stops a worker that loads a snapshot of 120 MB with a limit of 48 MiB.
 func TestSnapshotExceedsMemory(t *testing.T) {
+	sampling.Skip(t)
 	s := newSidecar(t, "metadata: {source: dir, dir: kafka}")
 	require.NoError(t, simquorum.WriteLargeLogDir(filepath.Join(s.dir, "kafka"), clusterID, 0, 400_000))
 	s.start("SIDECAR_MEMORY_LIMIT=48MiB")
@@ -162,6 +164,7 @@ func TestSnapshotExceedsMemory(t *testing.T) {
 // The hard limit counts mapped memory, and must not stop a worker whose resident memory fits. This worker needs
 // about 200 MiB.
 func TestSnapshotFitsInMemory(t *testing.T) {
+	sampling.Skip(t)
 	s := newSidecar(t, "metadata: {source: dir, dir: kafka}")
 	require.NoError(t, simquorum.WriteLargeLogDir(filepath.Join(s.dir, "kafka"), clusterID, 0, 400_000))
 	s.start("SIDECAR_MEMORY_LIMIT=288MiB")
@@ -192,6 +195,7 @@ func TestIdleAfterUncleanStarts(t *testing.T) {
 }
 
 func TestHungWorkerDoesNotBlockShutdown(t *testing.T) {
+	sampling.Skip(t)
 	s := newSidecar(t, "")
 	s.start()
 	s.awaitWorker()

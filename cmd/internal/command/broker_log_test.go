@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/brokerlog"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // brokerLogRecordings holds a broker's log directory and its application log in several layouts, recorded by make
@@ -89,7 +90,7 @@ func checkForgeriesRaiseNothing(t *testing.T, plainText, withoutLog string) {
 }
 
 func TestRecordedBrokerLogs(t *testing.T) {
-	for _, release := range []string{"3.3", "3.9", "4.0", "4.4"} {
+	for _, release := range sampling.Pick([]string{"3.3", "3.9", "4.0", "4.4"}, []string{"4.4"}) {
 		t.Run(release, func(t *testing.T) {
 			dir, flags := unpackBrokerLogs(t, release)
 			with := flags + " --broker-log " + dir

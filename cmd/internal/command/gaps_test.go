@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -86,7 +87,7 @@ func TestGapsAbsentFromCompleteLogs(t *testing.T) {
 	files, err := filepath.Glob(scenarioRecordings + "*.zip")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
-	for _, file := range append(files, "../../../demo/recording.zip", "testdata/reports.zip") {
+	for _, file := range append(sampling.Pick(files, files[:1]), "../../../demo/recording.zip", "testdata/reports.zip") {
 		f := follow(t, fullPlan(readRecording(t, file), 0))
 		assert.Empty(t, api.FindGaps(f.rebalances), file)
 		server := f.serve(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -25,7 +26,7 @@ func TestBackfillSimulation(t *testing.T) {
 	for _, recording := range loadRecordings(t) {
 		peer := runToEnd(t, fullPlan(recording, 0), nil)
 		want := historyOf(peer.View())
-		for seed := range uint64(8) {
+		for seed := range sampling.Pick[uint64](8, 2) {
 			t.Run(fmt.Sprint(recording.name, seed), func(t *testing.T) {
 				p := fullPlan(recording, seed)
 				p.drawMetadata(false)
@@ -60,7 +61,7 @@ func TestBackfillSimulation(t *testing.T) {
 			})
 		}
 	}
-	require.Greater(t, copies, 100, "the plans must remove history")
+	require.Greater(t, copies, sampling.Pick(100, 25), "the plans must remove history")
 }
 
 func without(list, others []string) []string {

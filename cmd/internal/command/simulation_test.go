@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,11 +40,11 @@ var simArchives = []string{"../../../demo/recording.zip", "testdata/reports.zip"
 //
 // It must not run in parallel with other tests, because it changes the default limits.
 func TestSimulation(t *testing.T) {
+	*simSeeds = sampling.Pick(*simSeeds, 12)
 	if *simSeeds > simSeedsPerProcess {
 		simulateInChildren(t)
 		return
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(200)) // the live heap starts small, so the default collects very often
 	recordings := loadRecordings(t)
 	defer fmt.Println()
 	for seed := *simFirstSeed; seed < *simFirstSeed+*simSeeds; seed++ {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 var rewrite = flag.Bool("rewrite", false, "regenerate the scoreboard of the simulated fortnight")
@@ -72,6 +74,7 @@ func fortnight() []*workload {
 
 // TestFortnight simulates two weeks of a sidecar with default settings, and compares its pages with the committed scoreboard.
 func TestFortnight(t *testing.T) {
+	sampling.Skip(t)
 	all := fortnight()
 	simulateWorkloads(t, all, 14*day)
 	var board strings.Builder

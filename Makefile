@@ -1,4 +1,4 @@
-# Run `make help` to list the targets. Everything works offline once the modules
+# Run `make help` to list the everyday targets. Everything works offline once the modules
 # are in the module cache.
 
 RELEASE     := $(shell awk -F '"' '/&release/ { print $$2 }' charts/kraftside/Chart.yaml)
@@ -16,7 +16,7 @@ IMAGE_DIR   ?= bin/image
 IMAGE_NAME  ?= kraftside/kraftside:$(RELEASE)
 DIST_DIR    ?= bin/dist
 NFPM        ?= $(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
-STATICCHECK ?= $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
+STATICCHECK ?= GOGC=300 $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK ?= $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.1.4
 ACTIONLINT  ?= $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.7
 HELM        ?= $(GO) run helm.sh/helm/v4/cmd/helm@v4.3.2
@@ -34,19 +34,30 @@ BINARIES = ./cmd/kraftside ./cmd/kraftside-run
 # The project has no C code. Disabling cgo also avoids compiling the C code of dependencies.
 export CGO_ENABLED ?= 0
 
+# All tests and linters use the same compiler flags, so that they share one build cache. Omitting debug information and
+# collecting garbage less often make the toolchain faster. -toolexec keeps GOGC away from the tests.
+ifeq ($(origin BASE_GOFLAGS),undefined)
+export BASE_GOFLAGS := $(shell $(GO) env GOFLAGS)
+endif
+export GOFLAGS = $(BASE_GOFLAGS) -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
+# Binaries for users and benchmarks are built with the default flags.
+build binaries image image-local image-test dist bench exporters: GOFLAGS = $(BASE_GOFLAGS)
+
 # Waits have their own deadlines (test/await); this timeout is the last resort. make lint runs go vet.
 TEST ?= $(GO) test -vet=off -timeout 60m
+# Tests without a real Kafka have small heaps, which the default setting collects very often.
+UNIT_TEST = GOGC=400 $(TEST) -tags $(TAGS),detectors
 
-# How make test runs the tests that only need Go: unit, race, or not at all.
-UNIT ?= unit
+# Some tests wait for real time to pass, so one package more than there are CPUs keeps them busy.
+PACKAGES_AT_ONCE = $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
-# make test replays these scenarios from recordings, so make test-integration skips them.
+# The gate replays these scenarios from recordings, so make e2e-live skips them.
 REPLAYED = ^Test(Causes|Hashes|WithoutHashes|Upgraded|Roll|StreamsUpgraded|Predictions|Runbooks|LiveBrokerLog)$$
 
 # These live tests need further servers. Only make e2e and make test-all run them.
 UNGATED = ^TestKerberos$$
 
-# The packages that make test-integration runs on Kafka. Apart from test/jaeger and test/mcp, the rest of E2E tests the test harness, or regenerates the vectors that make test reads.
+# The packages that make e2e-live runs on Kafka. Apart from test/jaeger and test/mcp, the rest of E2E tests the test harness, or regenerates the vectors that make test reads.
 INTEGRATION = ./test/e2e ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump
 
 # The packages of E2E with tests that depend on the Kafka version.
@@ -64,29 +75,53 @@ KUBE_FLAGS = $(foreach p,client-go/informers client-go/kubernetes client-go/list
 comma := ,
 
 .DEFAULT_GOAL := help
-.PHONY: last-night record-broker-logs remedies access bench-smoke e2e-auth e2e-live race-concurrent race-one-thread race-all-threads record-scenarios record-score score test-integration test-all prerequisites alerts vulncheck workflows release binaries chart-package ui ui-check browser screenshots help build test unit chart test-kube test-node test-cgroup2 race compile-ahead lint fuzz e2e e2e-older e2e-kafka3 record-kafka3 simulate situations scenarios notifications soak members-check judge exporter exporters bench generate record-demo image image-local image-test dist dist-test chart-docs
+.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
 
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+EVERYDAY = build test lint answer score suites ui generate chart test-all
+# $(call describe,WIDTH) prints the targets that have a description.
+describe = awk -F ':.*\#\# ' '/^[a-z0-9-]+:.*\#\# / { printf "  %-$(1)s %s\n", $$1, $$2 }'
 
-build: ## compile all packages, the full binary (bin/kraftside) and the sidecar binary (bin/beside/kraftside), each with kraftside-run
+help: ## describe the everyday targets
+	@for target in $(EVERYDAY); do grep "^$$target:" Makefile; done | $(call describe,9)
+	@printf '\nRun .ci/run before you submit a change. make help-all describes all targets.\n'
+
+help-all: ## describe all targets
+	@$(call describe,19) Makefile
+
+build: ## build the full binary in bin, and the sidecar binary in bin/beside
 	$(GO) build -tags $(TAGS) ./...
 	$(GO) build -tags $(TAGS) -o bin/ $(BINARIES)
 	$(GO) build -tags $(BESIDE_TAGS) -o bin/beside/ $(BINARIES)
 
-test: $(UNIT) chart ## run the tests that only need Go: unit and property tests, the simulation, recorded scenarios, compatibility checks and the chart
+test: ## run the tests that need only Go, sampling the slow ones (PKG=./lag FLAGS='-run TestX')
+	$(UNIT_TEST) -short -p $(PACKAGES_AT_ONCE) $(or $(PKG),./...) $(FLAGS)
 
-test-integration: prerequisites e2e-live alerts browser ## run the tests that need a live system: the newest Kafka, Jaeger, promtool and Chromium
-	$(MAKE) soak DURATION=2m
+test-unsampled: unsampled-real-time unsampled-simulated ## run in full the tests that make test samples or skips
 
-test-all: ## run every suite, which takes hours; a rerun on unchanged sources resumes where it stopped (SUITES=subset to run)
+# The sampled tests of these packages run entirely in simulated time, so .ci/run can run them at the lowest priority.
+SIMULATED = ./test/scenarios ./sidecar/internal/alerts ./test/manybrokers ./test/simquorum
+UNSAMPLED = $(or $(shell .ci/unsampled),$(error .ci/unsampled failed))
+
+unsampled-real-time:
+	$(UNIT_TEST) -p $(PACKAGES_AT_ONCE) '$(firstword $(UNSAMPLED))' $(filter-out -run=% $(SIMULATED),$(UNSAMPLED))
+
+unsampled-simulated:
+	$(UNIT_TEST) '$(firstword $(UNSAMPLED))' $(SIMULATED)
+
+test-all: ## run every suite, which takes hours; a rerun resumes where it stopped (SUITES='lint race')
 	.ci/all $(SUITES)
 
-prerequisites: ## check that the tools for test-integration are installed, and install Chromium on Debian
-	.ci/prerequisites
+answer: SHELL = bash -o pipefail
+answer: ## print kraftside's answer in a scenario (SCENARIO=name AT=2m MODE=polling FLAGS='-o json')
+	@$(TEST) -tags $(TAGS),detectors -c -o bin/scenarios.test ./test/scenarios
+	@cd test/scenarios && GOGC=400 ../../bin/scenarios.test -test.run '^TestAnswer$$' -test.cpu 1 \
+		-scenario '$(or $(SCENARIO),*)' -at '$(AT)' -mode '$(MODE)' -- $(FLAGS) | sed '/^PASS$$/d'
 
-unit: ## run the Go tests of the main module
-	$(TEST) -tags $(TAGS),detectors ./...
+suites: ## print the slow suites that your changes call for (BASE=commit)
+	@.ci/suites $(BASE)
+
+prerequisites: ## check that the tools for .ci/run are installed, and install Chromium on Debian
+	.ci/prerequisites
 
 e2e: ## run all live tests on one Kafka version (KAFKA=4.4.0, E2E=packages)
 	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 1 -parallel 20 -run '$(call live,$(E2E))' $(E2E)
@@ -109,17 +144,17 @@ e2e-kafka3: ## run the live tests on Kafka 3.x, including ZooKeeper mode and a m
 record-kafka3: ## re-record the Kafka 3.x logs that make test replays (10 minutes)
 	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA3) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '^TestKafka3$$' ./cmd/internal/command -record-kafka3
 
-record-broker-logs: ## check the broker's application log on Kafka 3.3, 3.9, 4.0 and 4.4, and re-record the logs that make test reads (6 minutes)
+record-broker-logs: ## check the broker's application log on Kafka 3.3, 3.9, 4.0 and 4.4, and re-record the logs that the gate reads (6 minutes)
 	KRAFTSIDE_KAFKA_VERSIONS=all $(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '^TestLiveBrokerLog$$' ./cmd/internal/command -record-broker-logs
 
-record-scenarios: ## re-record the scenarios that make test replays, on every Kafka version (20 minutes)
+record-scenarios: ## re-record the scenarios that the gate replays, on every Kafka version (20 minutes)
 	for version in $(subst $(comma), ,$(OLDER)) $(KAFKA); do \
 		$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 20 -run '$(REPLAYED)' ./test/e2e -kafka $$version -record || exit; \
 	done
 	$(TEST) -tags $(TAGS),detectors -count 1 ./test/e2e
 
 simulate: ## run the seeded pipeline simulation on all recorded clusters (SEEDS=10000 seeds, starting at SEED=1)
-	$(TEST) -tags $(TAGS),detectors -count 1 -timeout 0 -run 'TestSimulation$$' ./cmd/internal/command -simulation.seed $(SEED) -simulation.seeds $(SEEDS)
+	$(UNIT_TEST) -count 1 -timeout 0 -run 'TestSimulation$$' ./cmd/internal/command -simulation.seed $(SEED) -simulation.seeds $(SEEDS)
 
 situations: ## check kraftside's output against Kafka's own tools in 30 operational scenarios (30 minutes; REPORT=file for the full output)
 	$(TEST) -tags $(TAGS),e2e -count 1 -v ./test/situations $(if $(REPORT),-report $(abspath $(REPORT)))
@@ -136,14 +171,17 @@ scenarios: ## play the scenarios of test/scenarios with real clients on real Kaf
 remedies: ## follow the printed remedies with real clients on real Kafka, and check that each problem ends (60 minutes; WARD=name for one cluster)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v -run '^TestRemedies$$/^$(or $(WARD),.*)$$' ./test/scenarios
 
-score: ## replay the recorded scenarios at each access level and as one-shot queries, and explain every miss (make test runs it too)
-	$(TEST) -tags $(TAGS),detectors -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/scenarios ./sidecar/internal/alerts
+score: ## grade the recorded scenarios in every mode, and explain every miss (FLAGS=-rewrite)
+	$(UNIT_TEST) -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/scenarios ./sidecar/internal/alerts $(FLAGS)
 
 record-score: ## like scenarios, but save each batch as test/scenarios/testdata/BATCH.zip, which make test replays
 	$(MAKE) scenarios RECORD='-record testdata'
 
 soak: ## check three sidecars against real Kafka during random faults (DURATION=1h, SEED=1; logs and heap profiles go to bin/soak)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 0 -v ./test/soak -duration $(or $(DURATION),1h) -seed $(SEED)
+
+soak-short: ## run the soak test for two minutes
+	$(MAKE) soak DURATION=2m
 
 members-check: ## type-check the Python and JavaScript group members of test/scenarios
 	python3 -m pip install --quiet --upgrade --target bin/mypy mypy==2.5.0
@@ -179,7 +217,7 @@ last-night: web/ui/node_modules ## break and repair a group on real Kafka, then 
 screenshots: web/ui/node_modules ## regenerate the screenshots in docs/ui.md, and print the measurements that it quotes
 	$(TEST) -tags $(TAGS),e2e,detectors -run - -bench . -benchtime 1x ./test/browser
 
-chart: ## test the Helm chart's rendering, validation and admission policy, using Kubernetes' own code
+chart: ## test the Helm chart's rendering and admission policy, using Kubernetes' own code
 	$(GO) test -C test/kube -vet=off $(KUBE_FLAGS) .
 
 alerts: ## test the chart's alerts with promtool
@@ -214,16 +252,11 @@ race-one-thread:
 race-all-threads:
 	CGO_ENABLED=1 $(TEST) $(RACE) $(filter-out $(shell $(GO) list $(ONE_THREAD)),$(shell $(GO) list -tags $(TAGS),detectors ./...))
 
-# These tests run on one goroutine, and are very slow under the race detector. make test and make race still run them.
+# These tests run on one goroutine, and are very slow under the race detector. make test-unsampled and make race still run them.
 SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicsMatchModel)$$
 
 race-concurrent: ## run the race detector on the packages that start goroutines
-	CGO_ENABLED=1 $(TEST) $(RACE) -skip '$(SEQUENTIAL)' $(CONCURRENT)
-
-# Unlike go test, go list skips linking, which the test run would repeat anyway.
-compile-ahead: ## compile the packages for race and fuzz without running any tests
-	CGO_ENABLED=1 $(GO) list -export -test $(RACE) ./... >/dev/null
-	GO=$(GO) .ci/fuzz
+	CGO_ENABLED=1 GOGC=400 $(TEST) $(RACE) -short -skip '$(SEQUENTIAL)' $(CONCURRENT)
 
 lint: ## run gofmt, go vet and staticcheck, with every build tag
 	@unformatted=$$(gofmt -l .); if [ -n "$$unformatted" ]; then \

@@ -9,10 +9,24 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
-  ci:
+  step:
+    name: ${{ matrix.step }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        # test/ci checks this list against .ci/run --list.
+        step: [test, lint, race-concurrent, chart, alerts, unsampled-real-time, unsampled-simulated, e2e-live, browser, soak-short]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.step }}
+  # Branch protection can require this one job instead of every step.
+  ci:
+    needs: step
+    if: always()
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - run: test "${{ needs.step.result }}" = success

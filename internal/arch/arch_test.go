@@ -251,6 +251,7 @@ var layers = map[string]layer{
 	"test/launch":                       {why: "runs sidecars as child processes of tests and benchmarks", imports: []string{"*"}, testing: true},
 	"test/groupmember":                  {why: "runs a franz-go group member in the test process", testing: true},
 	"test/realkafka":                    {why: "starts real Kafka brokers on loopback", imports: []string{"*"}, testing: true},
+	"test/ci":                           {why: "checks the scripts that decide which tests run", testing: true},
 	"test/docs":                         {why: "checks the links in the documentation", testing: true},
 	"test/fields":                       {why: "sets every field of a struct, so that a test can name a field that was missed", testing: true},
 	"test/released":                     {why: "has a released binary write a store that later releases must open", imports: []string{"*"}, testing: true},

@@ -12,10 +12,11 @@ func Pick[T any](full, short T) T {
 	return full
 }
 
-// Skip skips a test that has no shorter form under go test -short.
+// Skip skips a test that has no shorter form under go test -short. With the race detector it skips nothing, because the
+// gate has no other run in which the detector would see the test.
 func Skip(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
+	if testing.Short() && !detectsRaces {
 		t.Skip("too slow for -short; make test-unsampled runs it")
 	}
 }

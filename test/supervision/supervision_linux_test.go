@@ -70,7 +70,8 @@ func (s *sidecar) start(env ...string) {
 	log := filepath.Join(s.dir, "log")
 	require.NoError(s.t, os.WriteFile(log, nil, 0o600)) // discards the log of the previous run
 	cmd := exec.Command(s.command[0], append(s.command[1:], "--config=kraftside.yaml")...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, env, s.attributes
+	cmd.Dir, cmd.SysProcAttr = s.dir, s.attributes
+	cmd.Env = append([]string{}, env...) // nil would pass on the GOGC of the tests
 	process, err := launch.Start(cmd, log)
 	require.NoError(s.t, err)
 	s.process = process

@@ -44,7 +44,7 @@ func (s *scenario) answer(t *testing.T, q score.Question) string {
 	q.Scenario = s.name
 	heading := fmt.Sprintf("%s (%s): %s\n", s.name, s.client, s.fault())
 	if len(s.truth.Causes) > 0 {
-		heading += "A right answer names " + strings.Join(s.truth.Causes, " or ") + ".\n"
+		heading += "A correct diagnosis names " + strings.Join(s.truth.Causes, " or ") + ".\n"
 	}
 	return heading + "\n" + score.Answer(t, "testdata/"+s.batch+".zip", q)
 }
@@ -72,7 +72,7 @@ func checkAnswers(t *testing.T) {
 	const cause = "grew from 4 to"
 	assert.NotContains(t, s.answer(t, score.Question{At: "-5s"}), cause)
 	asked := s.answer(t, score.Question{})
-	assert.Regexp(t, `(?s)partitions are added.* 0s  the fault began.*\$ kraftside explain topic-grows\n.*`+cause, asked)
+	assert.Regexp(t, `(?s)partitions are added.* 0s  the fault began.*the answer below.*began to stop.*\$ kraftside explain topic-grows\n.*`+cause, asked)
 	assert.Regexp(t, `\((1 min )?\d+ s ago\)`, asked, "ages are measured in simulated time")
 	assert.Contains(t, s.answer(t, score.Question{Mode: "oneShot", Flags: []string{"-o", "json"}}), `"group": "topic-grows"`)
 }

@@ -121,5 +121,5 @@ const (
 	frameworksAsked minute = 12.7
 )
 
-// playedElsewhere is the play function of a group that belongs to the process of an earlier scenario.
+// playedElsewhere is the play function of a group that belongs to the process of another scenario.
 func playedElsewhere(*reproduction) {}

@@ -45,7 +45,14 @@ func Answer(t *testing.T, path string, q Question) string {
 	if r.readsLogs && recording.ServerLogs == nil {
 		t.Fatalf("%s has no broker logs; choose another mode", path)
 	}
-	at, err := run.instant(q.At, recording.Start().Add(startup), recording.End())
+	last := recording.End().Add(-2 * time.Second)
+	if r.oneShot { // the query starts later, and takes a while
+		last = recording.End().Add(-Hold)
+	}
+	if last.Before(run.Asked) {
+		last = run.Asked
+	}
+	at, err := run.instant(q.At, recording.Start().Add(startup), last)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +71,7 @@ func Answer(t *testing.T, path string, q Question) string {
 	}
 	o := r.observe(t, &asked)[run.Group]
 	require.NotZero(t, o.answeredAt, "the query failed")
-	return o.transcript(&run, q.Flags)
+	return o.transcript(&run, q.Flags, ", and the replay ended")
 }
 
 // startup is the time that a replay needs to start a sidecar.
@@ -84,7 +91,7 @@ func (r *Run) instant(text string, first, last time.Time) (time.Time, error) {
 		return at, fmt.Errorf("invalid time %q; use a duration since the fault began, such as 2m30s, or a UTC time such as 15:04:05", text)
 	}
 	if at.Before(first) || at.After(last) {
-		return at, fmt.Errorf("%s is outside the recording, which covers %v to %v (%s to %s UTC)", text,
+		return at, fmt.Errorf("%s is outside the period that can be replayed, which is %v to %v (%s to %s UTC)", text,
 			first.Sub(r.origin()).Truncate(time.Second), last.Sub(r.origin()).Truncate(time.Second),
 			first.UTC().Format(time.TimeOnly), last.UTC().Format(time.TimeOnly))
 	}

@@ -22,7 +22,7 @@ func TestInstant(t *testing.T) {
 	assert.Equal(t, minute(3), at, "a healthy scenario counts from its start")
 
 	for text, want := range map[string]string{
-		"11m": "which covers -5m0s to 10m0s (23:50:00 to 00:05:00 UTC)", "-6m": "outside", "23:49:00": "outside", "soon": "invalid time",
+		"11m": "which is -5m0s to 10m0s (23:50:00 to 00:05:00 UTC)", "-6m": "outside", "23:49:00": "outside", "soon": "invalid time",
 	} {
 		_, err := faulty.instant(text, first, minute(15))
 		assert.ErrorContains(t, err, want, text)

@@ -1,6 +1,7 @@
 package score
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -24,6 +25,9 @@ import (
 // The scoreboard grades fields. Transcripts let a reader grade the sentences and the advice too.
 var transcripts = flag.String("transcripts", "", "`directory` for the output of explain and the notifications, as MODE/SCENARIO.txt")
 
+// badUsage is the exit code of a usage error.
+const badUsage = 2
+
 // runExplain returns the output of the real explain command. Simulated time is paused while the command runs.
 func runExplain(t *testing.T, client *http.Client, group string, flags []string) []byte {
 	server := httptest.NewServer(&httputil.ReverseProxy{
@@ -38,6 +42,9 @@ func runExplain(t *testing.T, client *http.Client, group string, flags []string)
 	args := slices.Concat([]string{"explain", "--utc", "--server", server.URL}, flags, []string{"--", group})
 	output, err := exec.Command(kraftsidebin.Path(t), args...).CombinedOutput()
 	assert.NotEmpty(t, output, "%v", err)
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == badUsage {
+		t.Errorf("kraftside explain rejected the flags %q", flags)
+	}
 	return output
 }
 
@@ -45,11 +52,12 @@ func runExplain(t *testing.T, client *http.Client, group string, flags []string)
 func (o *observation) writeTranscript(t *testing.T, mode string, run *Run) {
 	dir := filepath.Join(*transcripts, mode)
 	require.NoError(t, os.MkdirAll(dir, 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, run.name()+".txt"), []byte(o.transcript(run, nil)), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, run.name()+".txt"), []byte(o.transcript(run, nil, "")), 0o644))
 }
 
 // transcript returns the events of a scenario and the notifications about it in order, and then the output of explain.
-func (o *observation) transcript(run *Run, flags []string) string {
+// note follows the event of the answer.
+func (o *observation) transcript(run *Run, flags []string, note string) string {
 	type event struct {
 		at   time.Time
 		text string
@@ -57,7 +65,7 @@ func (o *observation) transcript(run *Run, flags []string) string {
 	events := []event{
 		{run.Started, "the workload started"}, {run.Began, "the fault began"}, {run.Asked, "the user asked"},
 		{run.Repaired, "the repair began"}, {run.Recovered, "the group had caught up"}, {run.Ended, "the workload began to stop"},
-		{o.watchedFrom, "kraftside started without a history"},
+		{o.watchedFrom, "kraftside started without a history"}, {o.answeredAt, "kraftside gave the answer below" + note},
 	}
 	for _, n := range slices.Concat(o.notifications, o.mentions) {
 		events = append(events, event{n.at, fmt.Sprintf("notification: %s %s: %s", n.Status, n.Severity, n.Summary)})
@@ -66,8 +74,8 @@ func (o *observation) transcript(run *Run, flags []string) string {
 	slices.SortStableFunc(events, func(a, b event) int { return a.at.Compare(b.at) })
 	command := strings.Join(slices.Concat([]string{"$ kraftside explain", run.Group}, flags), " ")
 	var text strings.Builder
-	for _, e := range append(events, event{o.answeredAt, command}) {
+	for _, e := range events {
 		fmt.Fprintf(&text, "%s %7s  %s\n", e.at.UTC().Format(time.TimeOnly), e.at.Sub(run.origin()).Round(time.Second), e.text)
 	}
-	return text.String() + "\n" + string(o.explanation)
+	return fmt.Sprintf("%s\n%s\n%s", &text, command, o.explanation)
 }

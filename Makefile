@@ -35,7 +35,7 @@ BINARIES = ./cmd/kraftside ./cmd/kraftside-run
 export CGO_ENABLED ?= 0
 
 # All tests and linters use the same compiler flags, so that they share one build cache. Omitting debug information and
-# collecting garbage less often make the toolchain faster. -toolexec keeps GOGC away from the tests.
+# collecting garbage less often make the toolchain faster. -toolexec applies GOGC to the toolchain alone.
 ifeq ($(origin BASE_GOFLAGS),undefined)
 export BASE_GOFLAGS := $(shell $(GO) env GOFLAGS)
 endif
@@ -93,8 +93,9 @@ build: ## build the full binary in bin, and the sidecar binary in bin/beside
 	$(GO) build -tags $(TAGS) -o bin/ $(BINARIES)
 	$(GO) build -tags $(BESIDE_TAGS) -o bin/beside/ $(BINARIES)
 
+# -rewrite turns sampling off, so that it regenerates every golden file.
 test: ## run the tests that need only Go, sampling the slow ones (PKG=./lag FLAGS='-run TestX')
-	$(UNIT_TEST) -short -p $(PACKAGES_AT_ONCE) $(or $(PKG),./...) $(FLAGS)
+	$(UNIT_TEST) $(if $(filter -rewrite,$(FLAGS)),,-short) -p $(PACKAGES_AT_ONCE) $(or $(PKG),./...) $(FLAGS)
 
 test-unsampled: unsampled-real-time unsampled-simulated ## run in full the tests that make test samples or skips
 
@@ -115,7 +116,7 @@ answer: SHELL = bash -o pipefail
 answer: ## print kraftside's answer in a scenario (SCENARIO=name AT=2m MODE=polling FLAGS='-o json')
 	@$(TEST) -tags $(TAGS),detectors -c -o bin/scenarios.test ./test/scenarios
 	@cd test/scenarios && GOGC=400 ../../bin/scenarios.test -test.run '^TestAnswer$$' -test.cpu 1 \
-		-scenario '$(or $(SCENARIO),*)' -at '$(AT)' -mode '$(MODE)' -- $(FLAGS) | sed '/^PASS$$/d'
+		-scenario "$${SCENARIO:-*}" -at "$$AT" -mode "$$MODE" -- $(FLAGS) | sed '/^PASS$$/d'
 
 suites: ## print the slow suites that your changes call for (BASE=commit)
 	@.ci/suites $(BASE)

@@ -21,6 +21,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
+        with:
+          cache-name: ${{ matrix.step }}
       - run: .ci/run ${{ matrix.step }}
   # Branch protection can require this one job instead of every step.
   ci:

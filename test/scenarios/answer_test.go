@@ -73,6 +73,6 @@ func checkAnswers(t *testing.T) {
 	assert.NotContains(t, s.answer(t, score.Question{At: "-5s"}), cause)
 	asked := s.answer(t, score.Question{})
 	assert.Regexp(t, `(?s)partitions are added.* 0s  the fault began.*the answer below.*began to stop.*\$ kraftside explain topic-grows\n.*`+cause, asked)
-	assert.Regexp(t, `\((1 min )?\d+ s ago\)`, asked, "ages are measured in simulated time")
+	assert.Regexp(t, `\(\d+ s before the end of the log\)`, asked, "ages are measured in simulated time")
 	assert.Contains(t, s.answer(t, score.Question{Mode: "oneShot", Flags: []string{"-o", "json"}}), `"group": "topic-grows"`)
 }

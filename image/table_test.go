@@ -16,6 +16,10 @@ func TestConcurrentCopies(t *testing.T) {
 	var builders sync.WaitGroup
 	for i := range 8 {
 		builders.Go(func() {
+			// btree's atomic counter orders copies that do not overlap, so the detector needs many attempts.
+			for range 10_000 {
+				base.copy()
+			}
 			own := base.copy()
 			own.set(i)
 			assert.Equal(t, []int{-1, i}, slices.Collect(own.all()))

@@ -45,7 +45,7 @@ func Answer(t *testing.T, path string, q Question) string {
 	if r.readsLogs && recording.ServerLogs == nil {
 		t.Fatalf("%s has no broker logs; choose another mode", path)
 	}
-	last := recording.End().Add(-2 * time.Second)
+	last := recording.End().Add(-answerDelay)
 	if r.oneShot { // the query starts later, and takes a while
 		last = recording.End().Add(-Hold)
 	}
@@ -56,15 +56,15 @@ func Answer(t *testing.T, path string, q Question) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked := Manifest{Runs: []Run{{Group: run.Group, Asked: at, Ended: at.Add(2 * time.Second)}}}
+	asked := Manifest{Runs: []Run{{Group: run.Group, Asked: at, Ended: at.Add(answerDelay)}}}
 	for _, restart := range manifest.SidecarRestarts {
 		switch since := at.Sub(restart.At); {
-		case r.oneShot || since < -2*time.Second:
+		case r.oneShot || since < -answerDelay:
 		case since < downtime+startup:
 			t.Fatalf("the scenario restarts the sidecar at %s; choose an earlier time, or one at least %v later",
 				restart.At.UTC().Format(time.TimeOnly), downtime+startup)
 		case restart.Wipes: // nothing before the wipe can affect the answer
-			r.start, asked.SidecarRestarts = restart.At.Add(downtime-time.Second), nil
+			r.start, asked.SidecarRestarts = restart.At.Add(downtime-startup), nil
 		default:
 			asked.SidecarRestarts = append(asked.SidecarRestarts, restart)
 		}
@@ -74,8 +74,8 @@ func Answer(t *testing.T, path string, q Question) string {
 	return o.transcript(&run, q.Flags, ", and the replay ended")
 }
 
-// startup is the time that a replay needs to start a sidecar.
-const startup = time.Second
+// answerDelay bounds the time from a question until a sidecar has responded.
+const answerDelay = 2 * time.Second
 
 // instant returns the time that a Question.At stands for, which must be between first and last.
 func (r *Run) instant(text string, first, last time.Time) (time.Time, error) {

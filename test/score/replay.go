@@ -70,7 +70,7 @@ func modeNamed(t *testing.T, name string) mode {
 type replay struct {
 	mode
 	recording *simcluster.Recording
-	// start is when a sidecar starts, give or take a second.
+	// start is when the replay begins. A sidecar starts after a further startup.
 	start time.Time
 	// samples is set if a sidecar's diagnoses are read periodically, which only grading needs.
 	samples bool
@@ -86,6 +86,8 @@ const (
 	lookInterval = 5 * time.Second
 	// downtime is how long a sidecar is down during a restart.
 	downtime = 5 * time.Second
+	// startup is the time from the beginning of a replay until a sidecar starts.
+	startup = time.Second
 
 	apiAddress, webhookAddress = "127.0.0.1:9464", "127.0.0.1:9465"
 )
@@ -142,7 +144,7 @@ func (m *replay) observe(t *testing.T, manifest *Manifest) map[string]*observati
 		all[run.Group] = new(observation)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(time.Until(m.start.Add(time.Second)))
+		<-time.After(time.Until(m.start.Add(startup)))
 		if m.oneShot {
 			m.look(t, manifest.Runs, all)
 			<-time.After(time.Minute) // a one-shot query shuts down in the background

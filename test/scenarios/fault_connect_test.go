@@ -84,7 +84,7 @@ func connectFaults() []scenario {
 		},
 		{
 			name: "lost-worker", batch: "reports", client: "Kafka Connect, distributed",
-			asked:  "a worker died, and its tasks stand still although there are others",
+			asked:  "a worker died, and its tasks are not reassigned although other workers are running",
 			source: "apache/kafka#8805, apache/kafka#14647",
 			truth: score.Truth{
 				Fault:  "a worker is killed, and its tasks wait for scheduled.rebalance.max.delay.ms",

@@ -54,7 +54,7 @@ func streamsFaults() []scenario {
 		},
 		{
 			name: "streams-probing", batch: "reports", client: "Kafka Streams, classic protocol", play: warmUp,
-			asked: "minutes after we added an instance the application rebalances again, and nobody came or went", source: "KIP-441",
+			asked: "minutes after we added an instance the application rebalances again, and no instance joined or left", source: "KIP-441",
 			truth: score.Truth{
 				Fault:    "a new instance takes over a task after warming it up",
 				Causes:   []string{"rebalance/probingRebalance"},

@@ -87,7 +87,7 @@ func topicFaults() []scenario {
 		},
 		{
 			name: "deleted-topic", batch: "reports", client: "Java consumer, new protocol",
-			asked:  "messages stopped, and nobody deployed",
+			asked:  "messages stopped, and there was no deployment",
 			source: "IBMStreams/streamsx.kafka#144",
 			truth: score.Truth{
 				Fault:  "the subscribed topic is deleted",
@@ -240,7 +240,7 @@ func topicFaults() []scenario {
 		},
 		{
 			name: "pattern", batch: "reports", client: "Java consumer, classic protocol, with a pattern",
-			asked:  "somebody created a topic, and all our consumers rebalanced",
+			asked:  "a topic was created, and all our consumers rebalanced",
 			source: "apache/kafka#5408",
 			truth: score.Truth{
 				Fault:    "a new topic matches the subscribed pattern",
@@ -259,7 +259,7 @@ func topicFaults() []scenario {
 		},
 		{
 			name: "pattern-new", batch: "reports", client: "Java consumer, new protocol, with a pattern",
-			asked:  "somebody created a topic, and our consumers rebalanced",
+			asked:  "a topic was created, and our consumers rebalanced",
 			source: "apache/kafka#5408",
 			truth: score.Truth{
 				Fault:    "a new topic matches the subscribed pattern",

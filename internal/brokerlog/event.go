@@ -1,5 +1,5 @@
-// Package brokerlog turns the lines that a broker's group coordinator and authorizer write to its application log into typed
-// events, and retains them within a memory limit.
+// Package brokerlog turns the lines about consumers in a broker's application log into typed events, and retains them within a
+// memory limit. They come from the group coordinator, the authorizer, the replica manager and the network layer.
 //
 // Clients choose parts of these lines, so an event is only a claim. The packages that use one check it against the records.
 // Times are Unix milliseconds.
@@ -27,19 +27,27 @@ const (
 
 	MemberFenced   Kind = "memberFenced" // another member has taken over the member's instance ID
 	JoinRefused    Kind = "joinRefused"
-	WriteFailed    Kind = "writeFailed"    // the coordinator could not store a generation
+	WriteFailed    Kind = "writeFailed"    // the coordinator could not store a generation, or replicate a partition's writes
 	RecordTooLarge Kind = "recordTooLarge" // like WriteFailed, because of max.message.bytes
 	LoadFailed     Kind = "loadFailed"     // the coordinator could not load a __consumer_offsets partition
 	Denied         Kind = "denied"         // the authorizer denied a request that a consumer sends
+
+	FetchFailed          Kind = "fetchFailed"          // a broker could not read a partition for a consumer
+	AuthenticationFailed Kind = "authenticationFailed" // a connection from Event.Host failed its TLS or SASL handshake
 )
 
 // repeats reports whether clients retry what the event describes, so that only its first and last occurrence matter.
 func (k Kind) repeats() bool {
 	switch k {
-	case Denied, JoinRefused, MemberFenced, WriteFailed, RecordTooLarge, LoadFailed:
+	case Denied, JoinRefused, MemberFenced, WriteFailed, RecordTooLarge, LoadFailed, FetchFailed, AuthenticationFailed:
 		return true
 	}
 	return false
+}
+
+// IsFromCoordinator reports whether the group coordinator logs events of this kind.
+func (k Kind) IsFromCoordinator() bool {
+	return k != Denied && k != FetchFailed && k != AuthenticationFailed
 }
 
 // Event is what one line says. Fields that the line lacks are empty.
@@ -51,7 +59,8 @@ type Event struct {
 	// Since is the time of the first occurrence of an event that repeats. Log sets it.
 	Since int64
 
-	// Group is the group ID. It is empty if Topic is set: to the topic of a denial, or to TOPIC-PARTITION for LoadFailed.
+	// Group is the group ID. It is empty if Topic is set: to the topic of a denial, or to TOPIC-PARTITION for LoadFailed,
+	// FetchFailed and a WriteFailed that names no group. Both are empty for AuthenticationFailed.
 	Group, Topic     string
 	Member, Instance string
 	// Epoch is the generation that a rebalance replaces, or the epoch of an EpochReached.
@@ -59,7 +68,9 @@ type Event struct {
 	// Trigger is the kind of event that started a rebalance, or "" if it is another one.
 	Trigger Kind
 	// Reason is the client's own reason for joining or leaving (KIP-800), or the coordinator's for a refusal or a failed write.
-	Reason                     string
+	// For FetchFailed it is the exception's simple class name, and for AuthenticationFailed the broker's error message.
+	Reason string
+	// Host is a client's IP address, without the leading slash that a member's host has.
 	Principal, Host, Operation string
 
 	// Line is the message, without the layout's prefix and suffix. It may be shortened.

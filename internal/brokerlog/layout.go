@@ -10,9 +10,12 @@ import (
 type entry struct {
 	timestamp
 	message []byte // starts with a marker
+	// isComplete is set if no stack trace follows on the next line, because the entry has a field for it. thrown is that field.
+	isComplete bool
+	thrown     []byte
 }
 
-// A message of interest starts with one of these markers. The first also covers [GroupMetadataManager.
+// A message of interest starts with one of these markers, or with one in failures.go. The first also covers [GroupMetadataManager.
 var (
 	coordinatorMarker = []byte("[Group")
 	authorizerMarker  = []byte("Principal = ")
@@ -20,7 +23,7 @@ var (
 
 // findMarker returns the position of the first marker in a line, or -1.
 func findMarker(line []byte) int {
-	at := bytes.Index(line, coordinatorMarker)
+	at := findContext(line)
 	if at >= 0 {
 		line = line[:at]
 	}
@@ -28,6 +31,20 @@ func findMarker(line []byte) int {
 		return earlier
 	}
 	return at
+}
+
+// findContext returns the position of the first marker that starts with a bracket, or -1.
+func findContext(line []byte) int {
+	for at := 0; ; at++ {
+		n := bytes.IndexByte(line[at:], '[')
+		if n < 0 {
+			return -1
+		}
+		at += n
+		if rest := line[at:]; bytes.HasPrefix(rest, coordinatorMarker) || isFetchError(rest) || isFailedAuthentication(rest) {
+			return at
+		}
+	}
 }
 
 // maxHead limits the length of what precedes a message: the layout's fields, and the prefixes of log collectors.
@@ -75,10 +92,10 @@ func parseText(line []byte, marker int) (e entry, ok bool) {
 			t = timestamp{at: t.at - offset}
 		}
 		if len(rest) > 0 {
-			return entry{t, line[marker:]}, isThreadAndLogger(rest)
+			return entry{timestamp: t, message: line[marker:]}, isThreadAndLogger(rest)
 		}
 		message, ok := cutLogger(line[marker:])
-		return entry{t, message}, ok
+		return entry{timestamp: t, message: message}, ok
 	}
 	return e, false
 }
@@ -121,10 +138,10 @@ func cutLogger(b []byte) (message []byte, ok bool) {
 	return b[:open-1], isLogger(b[open+1:])
 }
 
-// isLogger reports whether a full or abbreviated logger name belongs to the group coordinator or the authorizer.
+// isLogger reports whether a full or abbreviated logger name belongs to a class whose messages are read.
 func isLogger(name []byte) bool {
 	has := func(part string) bool { return bytes.Contains(name, []byte(part)) }
-	return !has(" ") && (has("oordinator") || has("Group") || has("logger") || has("Manager") || has("EventProcessor"))
+	return !has(" ") && (has("oordinator") || has("Group") || has("logger") || has("Manager") || has("EventProcessor") || has("Selector"))
 }
 
 // jsonEntry has the fields of Log4j's JSON layouts, of ECS and Logstash events, and of Docker's and journald's wrappers, whose
@@ -136,6 +153,26 @@ type jsonEntry struct {
 	TimeMillis        json.RawMessage
 	Instant           json.RawMessage
 	Time              json.RawMessage
+	Thrown, Exception json.RawMessage
+	ECSError          json.RawMessage `json:"error.type"`
+}
+
+// thrown returns a text that starts with the class name of the entry's exception, or nil.
+func (j *jsonEntry) thrown() []byte {
+	var class struct {
+		Name     string
+		Logstash string `json:"exception_class"`
+	}
+	for _, value := range []json.RawMessage{j.ECSError, j.Thrown, j.Exception} {
+		switch {
+		case len(value) == 0:
+		case json.Unmarshal(value, &class) == nil:
+			return []byte(class.Name + class.Logstash)
+		default:
+			return value
+		}
+	}
+	return nil
 }
 
 // parseJSON splits a line that is a JSON object, after any prefix.
@@ -153,7 +190,7 @@ func parseJSON(object []byte) (e entry, ok bool) {
 	}
 	for _, value := range []json.RawMessage{j.ECSTime, j.Timestamp, j.TimeMillis, j.Instant, j.Time} {
 		if t, isTime := parseJSONTime(value); isTime {
-			return entry{t, message}, true
+			return entry{timestamp: t, message: message, isComplete: true, thrown: j.thrown()}, true
 		}
 	}
 	return e, false

@@ -23,20 +23,28 @@ func (l *Lines) Write(b []byte) (int, error) {
 		}
 		l.partial = append(l.partial, line[:min(len(line), MaxLine+1-len(l.partial))]...)
 		if isComplete {
-			l.Flush()
+			l.endLine()
 		}
 	}
 	return len(b), nil
 }
 
-// Flush ends the current line.
+// Flush ends the current line and entry.
 func (l *Lines) Flush() {
+	l.endLine()
+	l.finishFetchError(nil)
+}
+
+func (l *Lines) endLine() {
 	l.Parse(l.partial)
 	l.partial = l.partial[:0]
 }
 
 // Discard skips everything up to the next line, for a reader that has jumped into the middle of one.
-func (l *Lines) Discard() { l.partial, l.discards = l.partial[:0], true }
+func (l *Lines) Discard() {
+	l.finishFetchError(nil)
+	l.partial, l.discards = l.partial[:0], true
+}
 
 // LastLocalTime returns the time of the last entry in a part of a log, and false if there is none or if it has a zone.
 func LastLocalTime(part []byte) (at int64, found bool) {

@@ -9,17 +9,19 @@ import (
 )
 
 // These limit what a Log retains. Events that repeat have their own budget, so that a flood of denials evicts nothing else.
+// Failed authentications have a third, because anyone who can reach the broker can cause them.
 const (
 	maxEventBytes, maxEventsPerGroup     = 8 << 20, 1024
 	maxRepeatBytes, maxRepeatsPerSubject = 1 << 20, 16
+	maxHostBytes                         = 512 << 10
 )
 
 // Log retains the latest events of the groups and topics that were last mentioned. It is safe for concurrent use. A nil Log
 // stands for the absence of the source, and has no events.
 type Log struct {
-	mu              sync.Mutex
-	events, repeats pool
-	base            *Log
+	mu                     sync.Mutex
+	events, repeats, hosts pool
+	base                   *Log
 }
 
 // NewLog returns a Log that also has the events of base, which may be nil.
@@ -27,6 +29,7 @@ func NewLog(base *Log) *Log {
 	return &Log{
 		events:  pool{maxBytes: maxEventBytes, maxEvents: maxEventsPerGroup, subjects: make(map[subject]*list.Element)},
 		repeats: pool{maxBytes: maxRepeatBytes, maxEvents: maxRepeatsPerSubject, subjects: make(map[subject]*list.Element)},
+		hosts:   pool{maxBytes: maxHostBytes, maxEvents: maxRepeatsPerSubject, subjects: make(map[subject]*list.Element)},
 		base:    base,
 	}
 }
@@ -36,14 +39,16 @@ func (l *Log) Add(e *Event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
+	case e.Kind == AuthenticationFailed:
+		l.hosts.add(subject{host: e.Host}, e)
 	case e.Kind.repeats():
-		l.repeats.add(e)
+		l.repeats.add(subject{group: e.Group, topic: e.Topic}, e)
 	case e.Kind != EpochReached:
-		l.events.add(e)
+		l.events.add(subject{group: e.Group, topic: e.Topic}, e)
 	}
 }
 
-// Of returns the events of a group and the denials of the given topics, oldest first.
+// Of returns the events of a group and of the given topics or partitions (TOPIC-PARTITION), oldest first.
 func (l *Log) Of(group string, topics ...string) []Event {
 	if l == nil {
 		return nil
@@ -55,6 +60,28 @@ func (l *Log) Of(group string, topics ...string) []Event {
 	for _, name := range topics {
 		all = append(all, l.repeats.of(subject{topic: name})...)
 	}
+	slices.SortStableFunc(all, byTime)
+	return all
+}
+
+// OfHosts returns the failed authentications of the given addresses, which have no leading slash, oldest first.
+func (l *Log) OfHosts(hosts ...string) []Event {
+	if l == nil {
+		return nil
+	}
+	all := l.base.OfHosts(hosts...)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, address := range hosts {
+		all = append(all, l.hosts.of(subject{host: address})...)
+	}
+	slices.SortStableFunc(all, byTime)
+	return all
+}
+
+// Select returns the results of both Of and OfHosts, oldest first.
+func (l *Log) Select(group string, topics, hosts []string) []Event {
+	all := append(l.Of(group, topics...), l.OfHosts(hosts...)...)
 	slices.SortStableFunc(all, byTime)
 	return all
 }
@@ -78,22 +105,33 @@ func (l *Log) DeniedGroups(from, until int64) []Event {
 	return all
 }
 
-// Topics returns the topics that have denials, sorted.
-func (l *Log) Topics() (names []string) {
+// Topics returns the topics and partitions that have events, sorted.
+func (l *Log) Topics() []string { return l.names(func(s subject) string { return s.topic }) }
+
+// Hosts returns the addresses that have failed authentications, sorted.
+func (l *Log) Hosts() []string { return l.names(func(s subject) string { return s.host }) }
+
+func (l *Log) names(of func(subject) string) []string {
+	if l == nil {
+		return nil
+	}
+	names := l.base.names(of)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for s := range l.repeats.subjects {
-		if s.topic != "" {
-			names = append(names, s.topic)
+	for _, p := range []*pool{&l.repeats, &l.hosts} {
+		for s := range p.subjects {
+			if name := of(s); name != "" {
+				names = append(names, name)
+			}
 		}
 	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 func byTime(a, b Event) int { return cmp.Compare(a.At, b.At) }
 
-type subject struct{ group, topic string }
+type subject struct{ group, topic, host string }
 
 // history holds the events of one subject, oldest first.
 type history struct {
@@ -116,10 +154,10 @@ func (p *pool) of(s subject) []Event {
 	return nil
 }
 
-func (p *pool) add(e *Event) {
-	element := p.subjects[subject{e.Group, e.Topic}]
+func (p *pool) add(s subject, e *Event) {
+	element := p.subjects[s]
 	if element == nil {
-		s := subject{strings.Clone(e.Group), strings.Clone(e.Topic)}
+		s = subject{strings.Clone(s.group), strings.Clone(s.topic), strings.Clone(s.host)}
 		element = p.order.PushFront(&history{subject: s})
 		p.subjects[s] = element
 	}

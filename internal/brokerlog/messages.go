@@ -61,7 +61,7 @@ var messages = byFirstByte(slices.Concat(
 		"Failed to write empty metadata for group {group}: {reason}"),
 	compile(batchTooLarge, "Failed to write a batch of {} because it is larger than the maximum batch size of {}",
 		"Writing records to {} failed due to: The request included a message larger than the max message size{}"),
-	compile(LoadFailed, "Failed to load metadata from {group} with epoch {} due to {reason}"),
+	compile(LoadFailed, "Failed to load metadata from {group} with epoch {} due to {reason}", "Error loading offsets from {group}"),
 	compile(Denied, "Principal = {principal} is Denied {}peration = {operation} from host = {host} on resource = {type}:LITERAL:{group} "+
 		"for request = {request} with resourceRefCount = {}"),
 	compile("", aboutGroups...),
@@ -137,6 +137,7 @@ var aboutCoordinator = []string{
 	"Ignored {}", "Not loading {}", "Not removing {}", "Removed {}", "Resigned as {}", "Scheduling {}", "Shutdown {}", "Shutting down{}",
 	"Skipped the materialization {}", "Start{}", "The coordinator {}", "The write event {}", "Execution of {}", "Principal = {} is Allowed {}",
 	"Writing records to {}", "Failed to write records to {}", "Partition end offset fetch failed {}",
+	"Failed to write the transaction marker to {}", "Failed to flush the pending records to {}",
 }
 
 func because(reason string, templates []*template) []*template {

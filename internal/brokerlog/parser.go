@@ -15,7 +15,7 @@ const (
 	maxMessage = 8000
 )
 
-// Counts holds the numbers of coordinator and authorizer lines, by result.
+// Counts holds the numbers of lines that have a marker, by result.
 type Counts struct {
 	Understood int64 // the line became an event
 	Ignored    int64 // the line is known, and adds nothing to the records
@@ -40,6 +40,8 @@ type Parser struct {
 	event Event
 	// tooLargeAt is the time of the last batchTooLarge.
 	tooLargeAt int64
+	// awaitsException is set while event is a FetchFailed that has not been emitted, because the next line may have its reason.
+	awaitsException bool
 }
 
 // ParseDatagram processes one whole entry. Unlike a line, it may have no prefix other than a syslog priority, because a syslog
@@ -49,14 +51,20 @@ func (p *Parser) ParseDatagram(entry []byte) {
 		entry = rest
 	}
 	if _, n := parseTimestamp(trimToTimestamp(entry)); n > 0 || bytes.HasPrefix(entry, []byte("{")) {
+		var trace []byte
+		if marker := findMarker(entry); n > 0 && marker >= 0 && isFetchError(entry[marker:]) {
+			entry, trace, _ = bytes.Cut(entry, []byte("\n"))
+		}
 		p.Parse(entry)
+		p.finishFetchError(trace)
 	} else if findMarker(entry) >= 0 {
 		p.Unrecognized++
 	}
 }
 
-// Parse processes one line.
+// Parse processes one line. In a text layout, a FetchFailed is emitted with the next line.
 func (p *Parser) Parse(line []byte) {
+	p.finishFetchError(line)
 	marker := findMarker(line)
 	if marker < 0 {
 		return
@@ -67,25 +75,30 @@ func (p *Parser) Parse(line []byte) {
 	}
 	line = bytes.TrimRight(line, "\r\n \t")
 	e, ok := parseLayout(line, marker)
-	switch message, isOurs := cutContext(e.message); {
+	switch context, message, isOurs := cutContext(e.message); {
 	case !ok:
 		p.Unrecognized++
 	case !isOurs:
 	case len(message) > maxMessage:
 		p.Rejected++
-	default:
+	case isFetchError(e.message):
+		p.interpretFetchError(&e, message)
+	case isFailedAuthentication(e.message):
+		p.interpretFailedAuthentication(e.timestamp, context, message)
+	case !p.interpretFailedWrite(e.timestamp, context, message):
 		p.interpret(e.timestamp, trimPeriods(message))
 	}
 }
 
-// cutContext removes the coordinator's prefix, such as "[GroupCoordinator 1]: " or "[GroupCoordinator id=1 partition=3] ".
-func cutContext(message []byte) (rest []byte, isOurs bool) {
-	if !bytes.HasPrefix(message, []byte("[GroupCoordinator ")) && !bytes.HasPrefix(message, []byte("[GroupMetadataManager ")) {
-		return message, bytes.HasPrefix(message, authorizerMarker)
+// cutContext splits off a message's prefix, such as "[GroupCoordinator 1]: " or "[GroupCoordinator id=1 partition=3] ".
+func cutContext(message []byte) (context, rest []byte, isOurs bool) {
+	isCoordinator := bytes.HasPrefix(message, []byte("[GroupCoordinator ")) || bytes.HasPrefix(message, []byte("[GroupMetadataManager "))
+	if !isCoordinator && !isFetchError(message) && !isFailedAuthentication(message) {
+		return nil, message, bytes.HasPrefix(message, authorizerMarker)
 	}
-	_, rest, _ = bytes.Cut(message, []byte("]"))
+	context, rest, _ = bytes.Cut(message, []byte("]"))
 	rest = bytes.TrimLeft(rest, ": ")
-	return rest, len(rest) > 0
+	return context, rest, len(rest) > 0
 }
 
 func trimPeriods(b []byte) []byte { return bytes.TrimRight(b, ".") }
@@ -133,16 +146,21 @@ func concernsConsumers(message []byte, c *captures) bool {
 // tooLargeWindow is how soon after a batchTooLarge the coordinator logs its effect. Some layouts omit the milliseconds.
 const tooLargeWindow = 1000
 
-func (p *Parser) emit(t *template, at timestamp, message []byte, c *captures) {
-	e := &p.event
-	line := e.Line
+// begin resets the current event.
+func (p *Parser) begin(kind Kind, at timestamp, message []byte) *Event {
+	line := p.event.Line
 	if line != string(message) { // a flood repeats one line, which then needs no allocation
 		line = string(message)
 	}
-	*e = Event{
-		Kind: t.kind, At: at.at, IsLocal: at.isLocal, Line: line, Group: c.of(group, line), Reason: t.reason,
-		Principal: c.of(principal, line), Host: c.of(host, line), Operation: c.of(operation, line),
-	}
+	p.event = Event{Kind: kind, At: at.at, IsLocal: at.isLocal, Line: line}
+	return &p.event
+}
+
+func (p *Parser) emit(t *template, at timestamp, message []byte, c *captures) {
+	e := p.begin(t.kind, at, message)
+	line := e.Line
+	e.Group, e.Reason = c.of(group, line), t.reason
+	e.Principal, e.Host, e.Operation = c.of(principal, line), c.of(host, line), c.of(operation, line)
 	if text := c.of(epoch, line); text != "" {
 		n, err := strconv.ParseInt(text, 10, 32)
 		if e.Epoch = int32(n); err != nil {

@@ -135,6 +135,9 @@ func FuzzLines(f *testing.F) {
 	for _, t := range slices.Concat(messages[:]...) {
 		f.Add(apache("[GroupCoordinator 1]: "+render(t, func(field) string { return "1" })), uint8(9))
 	}
+	for line := range failures {
+		f.Add(line, uint8(5))
+	}
 	f.Fuzz(func(t *testing.T, text string, size uint8) {
 		whole, _ := parse(text, len(text)+1)
 		pieces, _ := parse(text, int(size)+1)

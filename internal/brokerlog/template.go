@@ -22,12 +22,14 @@ const (
 	operation
 	resourceType
 	request
+	partition
 	numFields
 )
 
 var fieldNames = map[string]field{
 	"": skipped, "group": group, "member": member, "members": members, "instance": instance, "epoch": epoch, "trigger": trigger,
 	"reason": reason, "principal": principal, "host": host, "operation": operation, "type": resourceType, "request": request,
+	"partition": partition,
 }
 
 // template is a message format: literals with one field between each two. Only the first and the last literal may be empty.

@@ -60,7 +60,7 @@ func (t *Tail) newInput(name string) *input {
 
 func (in *input) add(e *brokerlog.Event) {
 	now, event := time.Now(), *e
-	if e.Kind != brokerlog.Denied {
+	if e.Kind.IsFromCoordinator() {
 		in.tail.mu.Lock()
 		in.tail.lastLine = now
 		in.tail.mu.Unlock()

@@ -46,7 +46,11 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 		if one.SetLag(checker.Lag(g)); one.Lag != nil {
 			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
 		}
-		one.Diagnosis, one.Baseline = api.NewDiagnosis(checker.Check(g)), api.NewBaseline(v, id, s.o.Now().UnixMilli())
+		report := checker.Check(g)
+		if logged := s.withPeerLogs(r, v, id, report); logged != nil {
+			report = s.checker(logged).Check(g)
+		}
+		one.Diagnosis, one.Baseline = api.NewDiagnosis(report), api.NewBaseline(v, id, s.o.Now().UnixMilli())
 		for _, i := range v.Incidents.Of(id) {
 			if i.IsOpen() {
 				one.Diagnosis.OpenIncidents = append(one.Diagnosis.OpenIncidents, api.NewIncident(i, s.o.Now()))

@@ -235,6 +235,7 @@ var recordedRequests = map[int][]string{
 		"/v1/explanation?group=payments&epoch=4&utcOffset=60",
 		"/v1/advice", "/v1/advice?group=payments&since=2026-01-01T00:00:00Z",
 		"/v1/offset-events", "/v1/offset-events?group=payments&topic=orders&since=2026-01-01T00:00:00Z",
+		`/v1/broker-log {"group":"payments","topics":["orders"],"offsetsPartition":0,"hosts":["10.0.0.1"]}`,
 		"/v1/alert-claims", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
 		"/v1/lag?group=payments", "/v1/report", "/v1/report?group=payments&since=2026-01-01T00:00:00Z", "/v1/summaries?keywords=true",
 		"/v1/coverage", "/v1/coverage?group=payments",
@@ -250,7 +251,7 @@ var recordedRequests = map[int][]string{
 		"/v1/groups/payments/rebalances?epoch=x", "/v1/rebalances?since=x", "/v1/explanation", "/v1/advice?since=x",
 		"/v1/changes?after=x", "/v1/timeline?last=x", "/v1/subscriptions?%zz", "/v1/whatif {}",
 		"/v1/offset-events?after=x", "/v1/incidents?severity=x", "/v1/coverage?%zz", "/v1/lag", "/v1/report?incident=x",
-		"/v1/groups/payments []",
+		"/v1/groups/payments []", "/v1/broker-log []",
 	},
 	http.StatusNotFound: {
 		"/v1/nothing", "/v1/report?group=none", "/v1/groups/none", "/v1/groups/none/rebalances", "/v1/topics/none", "/v1/ends {}",

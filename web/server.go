@@ -3,8 +3,8 @@
 //
 // Each request is served from a single pipeline.View, so the offsets in a response apply to all of it. A sidecar
 // reports the groups that it is responsible for (View.Answers) and fetches the rest from its peers, concurrently, with
-// a timeout, and over one hop at most. Package authority decides whose part counts. A peer that the response depends on
-// and that does not respond is listed as missing, never silently skipped.
+// a timeout, and over one hop at most (plus one for broker log events). Package authority decides whose part counts. A
+// peer that the response depends on and that does not respond is listed as missing, never silently skipped.
 //
 // See Access for access control. Names that come from Kafka are untrusted. They are emitted only as JSON strings, and
 // every API response declares its content type and disables MIME sniffing.
@@ -195,6 +195,8 @@ func (s *Server) handlers() map[string]http.Handler {
 	// This route has its own limiter, because all peers poll it constantly and their requests block while the broker
 	// hangs.
 	all["/v1/ends"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends))))
+	// This one too, because the requests that cause it may occupy all slots for peers.
+	all["/v1/broker-log"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
 	return all
 }
 

@@ -14,20 +14,21 @@ import (
 // BrokerLog holds what the brokers' application logs say about a group. Clients choose parts of these lines, and can forge
 // whole lines in a plain text file.
 type BrokerLog struct {
-	// Events lists the events, newest first. A response has at most 50.
+	// Events lists the events, newest first. A response about a group has at most 50.
 	Events []LogEvent `json:"events"`
 }
 
 // LogEvent is what one line of a broker's application log says. Fields that the line lacks are absent.
 type LogEvent struct {
 	// Kind is rebalanceStarted, memberLeft, sessionExpired, joinTimedOut, syncTimedOut, revokeTimedOut, memberFenced,
-	// joinRefused, writeFailed, recordTooLarge or denied.
+	// joinRefused, writeFailed, recordTooLarge, loadFailed, fetchFailed, authenticationFailed or denied.
 	Kind string `json:"kind"`
 	// At is the time of the line, or of its last repetition.
 	At Time `json:"at"`
-	// Since is the time of the first occurrence of a refusal, a denial or a failed write.
+	// Since is the time of the first occurrence of a refusal, a denial or a failure.
 	Since *Time `json:"since,omitempty"`
-	// Topic is set if a denial concerns a topic rather than the group.
+	// Topic is set if a denial concerns a topic rather than the group. It is TOPIC-PARTITION for loadFailed,
+	// fetchFailed, and a writeFailed that concerns a whole partition of __consumer_offsets.
 	Topic string `json:"topic,omitempty"`
 	// MemberID is the member ID.
 	MemberID string `json:"memberId,omitempty"`
@@ -38,10 +39,11 @@ type LogEvent struct {
 	// Trigger is what started a rebalance: memberJoined, memberRejoined, memberLeft, sessionExpired, syncTimedOut or writeFailed.
 	Trigger string `json:"trigger,omitempty"`
 	// Reason is the client's reason for joining or leaving (KIP-800), or the coordinator's for a refusal or a failed write.
+	// For fetchFailed it is the exception's class name, and for authenticationFailed the broker's error message.
 	Reason string `json:"reason,omitempty"`
 	// Principal is the principal whose request was denied.
 	Principal string `json:"principal,omitempty"`
-	// Host is the address from which that request came.
+	// Host is the address from which a denied request or a failed authentication came.
 	Host string `json:"host,omitempty"`
 	// Operation is the ACL operation that was denied.
 	Operation string `json:"operation,omitempty"`
@@ -51,16 +53,12 @@ type LogEvent struct {
 
 const maxLogEvents = 50
 
-// NewBrokerLog returns the latest events about a group and its topics, or nil if v has no broker log.
+// NewBrokerLog returns the latest events about a group, its topics and its members' hosts, or nil if v has no broker log.
 func NewBrokerLog(v *pipeline.View, group string) *BrokerLog {
 	if v.BrokerLog == nil {
 		return nil
 	}
-	var topics []string
-	if g, exists := v.Group(group); exists {
-		topics = g.SubscribedTopics
-	}
-	return new(BrokerLog).Join(BrokerLogOf(v.BrokerLog.Of(group, topics...)))
+	return new(BrokerLog).Join(BrokerLogOf(NewBrokerLogQuery(v, group).Select(v.BrokerLog)))
 }
 
 // BrokerLogOf converts events, which are ordered oldest first, to their API form.
@@ -86,7 +84,7 @@ func (l *BrokerLog) AddTo(v *pipeline.View, group string) *pipeline.View {
 			Member: e.MemberID, Instance: e.InstanceID, Epoch: e.Generation, Trigger: brokerlog.Kind(e.Trigger), Reason: e.Reason,
 			Principal: e.Principal, Host: e.Host, Operation: e.Operation, Line: e.Line,
 		}
-		if e.Topic == "" {
+		if e.namesGroup() {
 			one.Group = group
 		}
 		with.BrokerLog.Add(&one)
@@ -105,13 +103,18 @@ func (l *BrokerLog) Join(other *BrokerLog) *BrokerLog {
 	return &BrokerLog{Events: all[:min(len(all), maxLogEvents)]}
 }
 
+// namesGroup reports whether the event is about a group, rather than a topic, a partition or a host.
+func (e *LogEvent) namesGroup() bool {
+	return e.Topic == "" && e.Kind != string(brokerlog.AuthenticationFailed)
+}
+
 // IsRefusal reports whether the event is about something that Kafka refused, which therefore has no record.
 func (e *LogEvent) IsRefusal() bool { return e.Since != nil }
 
 // Refusals returns a sentence for each of the latest refusals. l may be nil.
 func (l *BrokerLog) Refusals() (sentences []string) {
 	for _, e := range cmp.Or(l, new(BrokerLog)).Events {
-		if e.IsRefusal() && e.Topic == "" && len(sentences) < human.MaxListed {
+		if e.IsRefusal() && e.namesGroup() && len(sentences) < human.MaxListed {
 			sentences = append(sentences, "At "+time.UnixMilli(int64(e.At)).UTC().Format(time.RFC3339)+", the broker logged: "+human.Name(e.Line))
 		}
 	}

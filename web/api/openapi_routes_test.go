@@ -320,6 +320,16 @@ func routes(s *schemas) []route {
 			},
 		},
 		{
+			pattern: "POST /v1/broker-log", id: "getBrokerLog", tag: "Peers", body: BrokerLogQuery{}, response: BrokerLog{},
+			summary: "Get the local broker's log events about a group",
+			description: "Sidecars use this route to diagnose a group that has a problem. The response has up to 100 events, " +
+				"and none if the sidecar does not read its broker's log. Only the first 1,000 topics and hosts count.",
+			failures: map[int]string{
+				400: "`badRequest`: the body is malformed.",
+				413: "`tooLarge`: the body exceeds 4 MiB.",
+			},
+		},
+		{
 			pattern: "GET /v1/alert-claims", id: "getAlertClaims", tag: "Peers", summary: "Get the alerts that a peer may send",
 			description: "Sidecars use this route to send one notification for a problem of several groups. The response is in an " +
 				"internal format.",

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -155,4 +156,32 @@ func TestBrokerLogAsPeopleSaveIt(t *testing.T) {
 	}
 	reworded := runLine("explain closed " + flags + save(bytes.ReplaceAll(log, []byte("] Preparing to"), []byte("] About to"))))
 	assert.Contains(t, strings.Join(strings.Fields(reworded.stdout+reworded.stderr), " "), "unknown layout or wording")
+}
+
+func TestFailuresReachTheirGroup(t *testing.T) {
+	dir, flags := unpackBrokerLogs(t, "4.4")
+	log, err := os.ReadFile(dir + "/server.log")
+	require.NoError(t, err)
+	const topic, host = "orders", "/127.0.0.1" // of the group "blocked"
+	at := string(regexp.MustCompile(`(?m)^\[20.*?\]`).Find(log))
+	for _, name := range []string{topic, topic + "-0"} { // the second is another topic
+		log = fmt.Appendf(log, "%s ERROR [ReplicaManager broker=1] Error processing fetch with max size 1 from consumer on partition "+
+			"%s-0: PartitionData() (kafka.server.ReplicaManager)\njava.io.EOFException\n", at, name)
+	}
+	for _, address := range []string{host, "/192.0.2.1"} {
+		log = fmt.Appendf(log, "%s INFO [SocketServer listenerType=BROKER, nodeId=1] Failed authentication with %s (channelId=1) "+
+			"(SSL handshake failed) (org.apache.kafka.common.network.Selector)\n", at, address)
+	}
+	for partition := range 4 {
+		log = fmt.Appendf(log, "%s ERROR [GroupMetadataManager brokerId=1] Error loading offsets from __consumer_offsets-%d "+
+			"(kafka.coordinator.group.GroupMetadataManager)\n", at, partition)
+	}
+	path := filepath.Join(t.TempDir(), "server.log")
+	require.NoError(t, os.WriteFile(path, log, 0o644))
+	counts := make(map[string]int)
+	for _, kind := range loggedKinds(t, "blocked", flags+" --broker-log "+path) {
+		counts[kind]++
+	}
+	assert.Subset(t, counts, map[string]int{"fetchFailed": 1, "authenticationFailed": 1, "loadFailed": 1})
+	assert.NotContains(t, runLine("explain absent "+flags+" --broker-log "+path).stderr, "Failed authentication")
 }

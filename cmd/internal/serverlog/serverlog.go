@@ -57,7 +57,7 @@ func (f *File) add(e *brokerlog.Event) {
 	keep := func(latest []brokerlog.Event, limit int) []brokerlog.Event {
 		return append(slices.Delete(latest, 0, max(0, len(latest)+1-limit)), *e)
 	}
-	switch isOwn := e.Group == f.group || e.Topic != ""; {
+	switch isOwn := e.Group == f.group || e.Topic != "" || e.Kind == brokerlog.AuthenticationFailed; {
 	case e.Kind == brokerlog.EpochReached && e.IsLocal && isOwn:
 		f.ownEpochs = keep(f.ownEpochs, maxOwnEpochs)
 	case e.Kind == brokerlog.EpochReached && e.IsLocal:
@@ -69,7 +69,10 @@ func (f *File) add(e *brokerlog.Event) {
 	}
 }
 
-func (f *File) eventsIn(l *brokerlog.Log) []brokerlog.Event { return l.Of(f.group, l.Topics()...) }
+// eventsIn includes the events of every topic and host, because only the sidecar knows which ones the group uses.
+func (f *File) eventsIn(l *brokerlog.Log) []brokerlog.Event {
+	return l.Select(f.group, l.Topics(), l.Hosts())
+}
 
 // Note returns a remark on a log that contributes nothing or is poorly understood, or "".
 func (f *File) Note() string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -31,7 +32,39 @@ func (d *Delta) settings() []Change {
 	}
 	// Features come first because they can trigger other changes. For example, enabling eligible leader replicas also
 	// sets min.insync.replicas.
-	return append(features, rest...)
+	return append(features, withoutRecreatedAcls(rest)...)
+}
+
+// withoutRecreatedAcls removes each pair of a deleted and a created ACL that differ only in their IDs, which do not affect access.
+func withoutRecreatedAcls(changes []Change) []Change {
+	if len(changes) < 2 {
+		return changes
+	}
+	type event struct {
+		kind ChangeKind
+		acl  image.Acl
+	}
+	eventOf := func(kind ChangeKind, acl image.Acl) event {
+		acl.ID = kafka.UUID{}
+		return event{kind, acl}
+	}
+	unpaired := make(map[event]int)
+	for i := range changes {
+		if c := &changes[i]; c.Acl != nil {
+			unpaired[eventOf(c.Kind, *c.Acl)]++
+		}
+	}
+	return slices.DeleteFunc(changes, func(c Change) bool {
+		if c.Acl == nil {
+			return false
+		}
+		opposite := eventOf(AclCreated, *c.Acl)
+		if c.Kind == AclCreated {
+			opposite.kind = AclDeleted
+		}
+		unpaired[opposite]--
+		return unpaired[opposite] >= 0
+	})
 }
 
 // changedParts returns the keys of the non-topic metadata items that the delta changed. For a snapshot, these are the
@@ -65,6 +98,7 @@ func eachPart(m *image.MetadataImage, each func(image.PartKey, []byte)) {
 }
 
 // setting returns the change to the metadata item identified by key, or false if that item is not a setting.
+// The result is also false, or has equal values in Old and New, if the setting is as it was.
 func (d *Delta) setting(key image.PartKey) (c Change, ok bool) {
 	if name, ok := key.Feature(); ok {
 		return Change{Kind: FeatureChanged, Name: name, Old: levelText(d.base, name), New: levelText(d.next, name)}, true
@@ -79,26 +113,33 @@ func (d *Delta) setting(key image.PartKey) (c Change, ok bool) {
 		}, true
 	}
 	if id, ok := key.Acl(); ok {
+		old, was := d.base.Acls().ByID(id)
 		if now, is := d.next.Acls().ByID(id); is {
-			return Change{Kind: AclCreated, Name: id.String(), New: now.String(), Acl: &now}, true
+			return Change{Kind: AclCreated, Name: id.String(), New: now.String(), Acl: &now}, !was || old != now
 		}
-		was, _ := d.base.Acls().ByID(id)
-		return Change{Kind: AclDeleted, Name: id.String(), Old: was.String(), Acl: &was}, true
+		return Change{Kind: AclDeleted, Name: id.String(), Old: old.String(), Acl: &old}, was
 	}
 	if mechanism, user, ok := key.Scram(); ok {
 		c := Change{Kind: CredentialChanged, Resource: user, Name: image.ScramMechanismName(mechanism)}
-		if _, was := d.base.Scram().Get(mechanism, user); was {
+		old, was := d.base.Scram().Get(mechanism, user)
+		if was {
 			c.Old = "set"
 		}
-		if _, is := d.next.Scram().Get(mechanism, user); is {
+		if now, is := d.next.Scram().Get(mechanism, user); is {
 			c.New = "set"
-			if c.Old != "" {
-				c.New = "set anew"
+			if was && !isSameCredential(&old, &now) {
+				c.New = "set anew" // a new salt changes the keys too, so the password may be the same
 			}
 		}
 		return c, true
 	}
 	return c, false
+}
+
+// isSameCredential reports whether a credential was only written again, as Strimzi's User Operator does periodically.
+func isSameCredential(a, b *image.ScramCredential) bool {
+	hasSameKeys := bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey)
+	return hasSameKeys && bytes.Equal(a.Salt, b.Salt) && a.Iterations == b.Iterations
 }
 
 func levelText(m *image.MetadataImage, feature string) string {

@@ -55,7 +55,8 @@ type MetadataChange struct {
 	//   - leaderUnclean: a replica outside the ISR became the leader, so records may be lost.
 	//   - leaderEmptied: the new leader's disk was replaced, so records may be lost.
 	//   - minIsrLost, minIsrBack: partitions fell below min.insync.replicas, or recovered.
-	//   - credentialChanged: a SCRAM credential changed. Secrets are never included.
+	//   - credentialChanged: a SCRAM credential changed. An update may only have salted the same password again. Secrets
+	//     are never included.
 	//   - migratedFromZooKeeper: a controller copied all topics and settings from ZooKeeper (KIP-866).
 	//     [MetadataChange.After] is the number of topics.
 	//   - logReplaced: the controllers were reformatted, or restored from a backup. The log diverges from the offset in

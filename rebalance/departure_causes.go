@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -79,6 +80,9 @@ func (b *bump) evidence(d *departed) departure.Evidence {
 	if d.Committed == 0 {
 		e.Heartbeat = d.Alive
 	}
+	if i := b.track.index(b.id); i >= 0 {
+		e.Member.InstanceID = b.track.rebalances[i].member(d.Member).InstanceID
+	}
 	return e
 }
 
@@ -86,6 +90,7 @@ func (b *bump) evidence(d *departed) departure.Evidence {
 func (x *extractor) classicEvidence(m *groups.Member, last lastRead) departure.Evidence {
 	e := x.activity(m, last)
 	e.Classic, e.Generations = true, int64(x.n.Epoch-x.n.PreviousEpoch)
+	e.NoPollInterval = !x.op.before.Clients(m).Identify().Any(clients.SendsPollInterval)
 	e.Superseded = slices.ContainsFunc(x.diff.joined, func(successor *groups.Member) bool {
 		return departure.Compare(e.Member, identityOf(successor)) >= departure.SameClientOnHost
 	})
@@ -110,7 +115,7 @@ func (s *settlement) departures() {
 			}
 		}
 		d, failover := s.explainDeparture(e)
-		if d.Stall() != 0 {
+		if d.Stall() != 0 || d.Tied {
 			s.timeouts = append(s.timeouts, d)
 		}
 		c := Cause{Kind: MemberLeft, Confidence: Likely, Member: m.Member, Partition: -1, Evidence: m.Proof}
@@ -122,7 +127,7 @@ func (s *settlement) departures() {
 		switch {
 		case failover != nil:
 			c.Kind, c.Trigger, c.Summary = MemberTimedOut, failover, sentence.MemberTimedOutAfter(m.Name, failover.Summary)
-		case d.Likely.Has(departure.SessionTimeout | departure.RevokeTimeout): // after a poll timeout, the client leaves
+		case wasRemoved(&d):
 			c.Kind, c.Summary = MemberTimedOut, sentence.MemberTimedOut(m.Name)
 		case d.Possible.Has(departure.SessionTimeout):
 			c.Summary = sentence.MemberLeftOrTimedOut(m.Name)
@@ -131,6 +136,11 @@ func (s *settlement) departures() {
 		}
 		s.causes = append(s.causes, c)
 	}
+}
+
+// wasRemoved reports whether the coordinator most likely removed the member. After a poll timeout, a dynamic member leaves by itself.
+func wasRemoved(d *departure.Departure) bool {
+	return d.Likely.Has(departure.SessionTimeout|departure.RevokeTimeout) || d.Stall() != 0 && d.IsStatic()
 }
 
 // clueOf returns the evidence that decided a departure's cause, and the duration in milliseconds that it refers to.
@@ -147,7 +157,7 @@ func clueOf(d *departure.Departure) (sentence.DepartureClue, int64) {
 		return sentence.ClueNone, 0
 	case d.Likely.Has(departure.Failover):
 		return sentence.ClueCoordinatorMoved, d.At - d.CoordinatorMoved
-	case d.Likely.Has(departure.SessionTimeout):
+	case d.Likely.Has(departure.SessionTimeout), d.Tied:
 		return sentence.ClueSilentForSession, silent
 	case silent < d.Session.Ms:
 		return sentence.ClueRecentlyAlive, silent

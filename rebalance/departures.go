@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -69,11 +70,19 @@ func (t *timeline) evidence(i int, m *Member) departure.Evidence {
 	e := departure.Evidence{
 		Member: m.Identity(), At: r.StartedAt, Classic: r.Type == groups.Classic, RebalancingSince: r.SeenAt,
 		Session:          sentence.SessionTimeout{Ms: int64(m.SessionTimeoutMs), Known: m.SessionTimeoutMs > 0},
-		RebalanceTimeout: int64(m.RebalanceTimeoutMs), HiddenPollInterval: poll.IsHidden(), Logged: loggedReasons[m.departed],
+		RebalanceTimeout: int64(m.RebalanceTimeoutMs), HiddenPollInterval: poll.IsHidden(), NoPollInterval: !poll.IsPollInterval,
+		Logged: loggedReasons[m.departed],
 	}
-	if p := t.timeouts[departureKey{m.MemberID, r}]; p != nil && p.Reason == PauseSilent {
+	// Only a classic member's session timeout is retained. For other members, the pause shows it.
+	switch p := t.timeouts[departureKey{m.MemberID, r}]; {
+	case p == nil:
+	case p.Reason == PauseSilent:
 		e.Concluded, e.Session.Ms = departure.SessionTimeout, p.Timeout
-	} else if p != nil {
+	case p.Reason == PauseLeft:
+		e.Concluded, e.Session.Ms = departure.SessionTimeout|departure.PollTimeout, cmp.Or(e.Session.Ms, p.Timeout)
+	case e.IsStatic():
+		e.Concluded, e.Session.Ms = departure.PollTimeout, cmp.Or(e.Session.Ms, max(e.At-p.From-p.Timeout, 0))
+	default:
 		e.Concluded = departure.PollTimeout
 	}
 	if r.failoverOf(m) != nil {

@@ -110,14 +110,19 @@ func (x *extractor) stopped(m *groups.Member, last lastRead, reason PauseReason)
 }
 
 // timedOut attributes the pause to the session or poll timeout that most likely removed its member, and moves the start
-// of the pause to when that timeout began. It reports whether there is such a timeout.
+// of the pause to when that timeout began. It reports whether there is such a timeout. If the two are tied, the shorter one
+// dates the pause, and the reason names neither.
 func (p *Pause) timedOut(d *departure.Departure) bool {
 	reason := d.Stall()
-	switch reason {
-	case departure.SessionTimeout:
+	switch {
+	case reason == departure.SessionTimeout:
 		p.Reason = PauseSilent
-	case departure.PollTimeout:
+	case reason == departure.PollTimeout:
 		p.Reason = PauseSlow
+	case d.Tied && 0 < d.Session.Ms && d.Session.Ms < d.RebalanceTimeout:
+		p.Reason, reason = PauseLeft, departure.SessionTimeout
+	case d.Tied:
+		p.Reason, reason = PauseLeft, departure.PollTimeout
 	default:
 		return false
 	}

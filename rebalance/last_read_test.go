@@ -22,10 +22,10 @@ func TestAbandonedMemberID(t *testing.T) {
 		members    string
 		want       PauseReason
 	}{
-		{"the client joins with a new ID", 10_001, 2, member("new", "app"), PauseSilent},
+		{"the client joins with a new ID", 10_001, 2, member("new", "aiokafka-0.12.0"), PauseSilent},
 		{"the new ID expires too", 20_002, 3, "", PauseSilent},
-		{"replaced before the timeout", 8_000, 2, member("new", "app"), PauseLeft},
-		{"replaced after further heartbeats", 13_000, 2, member("new", "app"), PauseLeft},
+		{"replaced before the timeout", 8_000, 2, member("new", "aiokafka-0.12.0"), PauseLeft},
+		{"replaced after further heartbeats", 13_000, 2, member("new", "aiokafka-0.12.0"), PauseLeft},
 		{"replaced by another client", 10_001, 2, member("new", "other"), PauseLeft},
 		{"the group was not waiting", 10_001, 2, "", PauseLeft},
 	} {
@@ -37,7 +37,7 @@ func TestAbandonedMemberID(t *testing.T) {
 					`"currentStateTimestamp":%d,"members":[%s]}`, generation, at, members))
 			}
 			write(joinedAt-10, 0, "")
-			write(joinedAt, 1, member("old", "app"))
+			write(joinedAt, 1, member("old", "aiokafka-0.12.0"))
 			write(joinedAt+c.after, c.generation, c.members)
 
 			pauses := s.e.Group("g")[0].Pauses

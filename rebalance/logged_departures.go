@@ -123,7 +123,7 @@ func correctPauses(list []*Rebalance, d *departure.Departure) {
 		for at := range list[i].Pauses {
 			switch p := &list[i].Pauses[at]; {
 			case !isOurs(*p):
-			case d.Stall() != 0 && d.Timeout(d.Stall()) > 0:
+			case d.Tied, d.Stall() != 0 && d.Timeout(d.Stall()) > 0:
 				p.timedOut(d)
 			case p.Timeout > 0: // the timing suggested a timeout that the log rules out
 				p.Reason, p.Timeout, p.From = PauseLeft, 0, max(p.Earliest, d.At)

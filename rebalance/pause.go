@@ -15,7 +15,8 @@ type Pause struct {
 	Reason     PauseReason              `cbor:"Reason"`
 	// Member is the ID of the previous owner, if that member left the group.
 	Member string `cbor:"Member"`
-	// Timeout is the timeout that removed the member, in milliseconds, or 0 if none did.
+	// Timeout is the timeout that removed the member, in milliseconds, or 0 if none did. With PauseLeft, it is the shorter of
+	// two timeouts that match equally well.
 	Timeout int64 `cbor:"Timeout"`
 	// Epoch is the epoch of the rebalance in which the pause began.
 	Epoch int32 `cbor:"Epoch"`

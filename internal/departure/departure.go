@@ -21,7 +21,8 @@ const (
 	// SessionTimeout means that the coordinator received no heartbeat for the session timeout.
 	SessionTimeout
 	// PollTimeout means that the application did not poll for the rebalance timeout. A client with a poll interval then
-	// leaves the group (KIP-62), and any other client misses the next classic rebalance.
+	// leaves the group (KIP-62), and any other client misses the next classic rebalance. A static member only stops its
+	// heartbeats or leaves temporarily (KIP-345, KIP-848), so it is removed one session timeout later.
 	PollTimeout
 	// RevokeTimeout means that the member did not revoke its partitions or tasks within its rebalance timeout (KIP-848).
 	RevokeTimeout
@@ -29,6 +30,8 @@ const (
 	JoinTimeout
 	// Failover means that the session expired because the member never reached the group's new coordinator.
 	Failover
+
+	stalls = SessionTimeout | PollTimeout
 )
 
 // Has reports whether the set holds any of the given reasons.
@@ -46,6 +49,8 @@ type Evidence struct {
 	RebalanceTimeout int64
 	// HiddenPollInterval is set if the client has a poll interval that it does not send as its rebalance timeout.
 	HiddenPollInterval bool
+	// NoPollInterval is set if the client is known not to take its rebalance timeout from a poll interval.
+	NoPollInterval bool
 
 	// Heartbeat is the last time at which a record proves that the member's session timer restarted. In a classic group,
 	// it is the time of the previous generation.
@@ -70,7 +75,8 @@ type Evidence struct {
 	// WithOthers is set if the coordinator of a non-classic group removed other members in the same operation.
 	WithOthers bool
 
-	// Concluded holds the likely reasons of an earlier call of Explain whose evidence is no longer available.
+	// Concluded holds the likely reasons of an earlier call of Explain whose evidence is no longer available. It holds
+	// both SessionTimeout and PollTimeout if they were tied.
 	Concluded Reasons
 	// Logged holds the reasons that the broker's log allows, or is empty if the log says nothing. It is disregarded if the
 	// other evidence rules out all of them.
@@ -79,6 +85,9 @@ type Evidence struct {
 
 // LastSeen returns the last time at which a record proves that the member was alive.
 func (e *Evidence) LastSeen() int64 { return max(e.Heartbeat, e.Commit) }
+
+// IsStatic reports whether the member used static membership (KIP-345).
+func (e *Evidence) IsStatic() bool { return e.Member.InstanceID != "" || e.StaticAway }
 
 // LongestSession is the default upper limit of a group-level session timeout (group.consumer.max.session.timeout.ms).
 const LongestSession = 60_000
@@ -98,13 +107,16 @@ type Departure struct {
 	// Likely holds the possible timeouts whose deadline matches the time of the removal, and is empty if there is none.
 	// Several can describe one event, as when a member hangs while it revokes partitions.
 	Likely Reasons
+	// Tied is set if the timing matches a stall, but fits the session timeout and the poll interval equally well. Both are then
+	// possible, and neither is likely.
+	Tied bool
 	// IsLogged is set if Possible has been narrowed to Evidence.Logged.
 	IsLogged bool
 }
 
 // Stall returns SessionTimeout or PollTimeout if the member most likely stopped consuming for that long before its
 // removal, and 0 otherwise. At most one of the two is likely.
-func (d *Departure) Stall() Reasons { return d.Likely & (SessionTimeout | PollTimeout) }
+func (d *Departure) Stall() Reasons { return d.Likely & stalls }
 
 // Timeout returns the duration of the timer behind a single reason, or 0 for Left.
 func (d *Departure) Timeout(reason Reasons) int64 {
@@ -123,6 +135,9 @@ func (d *Departure) StoppedBy(reason Reasons) int64 {
 	if reason == SessionTimeout && d.abandoned() {
 		return d.StoppedAfter()
 	}
+	if reason == PollTimeout {
+		return max(d.StoppedAfter(), d.At-d.pollToRemoval())
+	}
 	return max(d.StoppedAfter(), d.At-d.Timeout(reason))
 }
 
@@ -130,18 +145,30 @@ func (d *Departure) StoppedBy(reason Reasons) int64 {
 func Explain(e Evidence) Departure {
 	possible := e.possible()
 	likely := e.likely(possible) | e.Concluded
+	if likely.Has(SessionTimeout) && !likely.Has(Failover) && e.deadlinesWithin(jitter) {
+		likely |= possible & PollTimeout
+	}
 	d := Departure{Evidence: e, Possible: possible | likely, Likely: likely}
 	if d.IsLogged = d.Possible.Has(e.Logged); d.IsLogged {
-		d.Possible &= e.Logged
-		// A member that is too slow may be removed by any timer, so the log does not rule that out as the root of a timeout.
-		d.Likely &= d.Possible | when(d.Possible.Has(JoinTimeout|RevokeTimeout), PollTimeout)
-		if d.Likely == 0 && likely.Has(SessionTimeout) && e.Session.Ms == e.RebalanceTimeout { // the timing matches both
-			d.Likely = d.Possible & PollTimeout
-		}
-		d.Possible |= d.Likely
-		d.Likely |= when(!d.Possible.Has(Left), d.Possible&^Failover)
+		d.applyLog()
+	}
+	if d.Tied = d.Likely&stalls == stalls; d.Tied {
+		d.Likely &^= stalls
 	}
 	return d
+}
+
+// applyLog narrows the reasons to those that the broker's log allows.
+func (d *Departure) applyLog() {
+	// The coordinator logs an expired session for a static member that polled too late, so only the timing reveals that.
+	unlogged := when(d.IsStatic() && d.Logged.Has(SessionTimeout), d.Possible&PollTimeout)
+	d.Possible &= d.Logged
+	// A member that is too slow may be removed by any timer, so the log does not rule that out as the root of a timeout.
+	d.Likely &= d.Possible | unlogged | when(d.Possible.Has(JoinTimeout|RevokeTimeout), PollTimeout)
+	if !d.Possible.Has(Left) && !d.Likely.Has(unlogged) {
+		d.Likely |= d.Possible &^ Failover
+	}
+	d.Possible |= d.Likely | unlogged
 }
 
 // possible rules out each timeout whose timer cannot have run for long enough.
@@ -172,6 +199,8 @@ func (e *Evidence) likely(possible Reasons) Reasons {
 	switch {
 	case e.WithOthers:
 		return 0
+	case e.StaticAway && (e.matchCommit(possible) == PollTimeout || e.stuckInFirstPoll()):
+		return PollTimeout
 	case e.StaticAway:
 		return SessionTimeout // the coordinator keeps such a member until its session expires
 	case e.failedToRevoke():
@@ -187,22 +216,52 @@ func (e *Evidence) likely(possible Reasons) Reasons {
 // firstPollMargin is how long after its generation a member receives its first messages, if some are waiting.
 const firstPollMargin = 1000
 
-// stuckInFirstPoll reports whether a classic member left one poll interval after its generation, without a commit in between.
+// stuckInFirstPoll reports whether a member exceeded its poll interval right after its assignment, without a commit in between.
 func (e *Evidence) stuckInFirstPoll() bool {
+	if e.Commit != 0 || e.Heartbeat == 0 {
+		return false
+	}
+	if e.IsStatic() {
+		return !e.NoPollInterval && e.RebalanceTimeout > 0 && e.sinceStaticAssignment().expiredAt(e.At)
+	}
 	overdue := e.At - e.Heartbeat - e.RebalanceTimeout
-	isDistinct := max(e.RebalanceTimeout-e.Session.Ms, e.Session.Ms-e.RebalanceTimeout) > firstPollMargin
-	return e.Classic && e.Commit == 0 && e.Heartbeat > 0 && isDistinct && 0 <= overdue && overdue <= firstPollMargin
+	isDistinct := distance(e.RebalanceTimeout, e.Session.Ms) > firstPollMargin
+	return e.Classic && isDistinct && 0 <= overdue && overdue <= firstPollMargin
 }
 
-// matchCommit returns the possible timeout that better matches the time since the member's last commit, if any does.
+// pollToRemoval returns the time from the last poll of a member that polls too late until its removal.
+func (e *Evidence) pollToRemoval() int64 {
+	if e.IsStatic() && e.RebalanceTimeout > 0 && !e.failedToRevoke() {
+		return e.RebalanceTimeout + e.Session.Ms
+	}
+	return e.RebalanceTimeout
+}
+
+// deadlinesWithin reports whether a member that stops polling and one that stops its heartbeats are removed within the given
+// time of each other.
+func (e *Evidence) deadlinesWithin(margin int64) bool {
+	return !e.NoPollInterval && e.RebalanceTimeout > 0 && distance(e.pollToRemoval(), e.Session.Ms) <= margin
+}
+
+// matchCommit returns the possible timeout that better matches the time since the member's last commit, if any does. It
+// returns both if they are tied.
 func (e *Evidence) matchCommit(possible Reasons) Reasons {
-	session, poll := e.sinceCommit(e.Session.Ms), e.sinceCommit(e.RebalanceTimeout)
+	session, poll := e.sinceCommit(e.Session.Ms), e.sinceCommit(e.pollToRemoval())
 	silent := possible.Has(SessionTimeout) && session.expiredAt(e.At)
 	slow := possible.Has(PollTimeout) && poll.expiredAt(e.At)
-	if slow && (!silent || poll.distance(e.At) < session.distance(e.At)) {
+	// Once both deadlines have passed, a difference of less than a heartbeat interval says nothing about which one expired.
+	bothPassed := e.At >= max(session.deadline(), poll.deadline())-jitter
+	switch {
+	case e.IsStatic() && !e.failedToRevoke(): // its session expires either way, and no classic rebalance removes it sooner
+		return cmp.Or(when(silent, SessionTimeout), when(slow && !e.NoPollInterval, PollTimeout))
+	case !slow || !silent:
+		return when(silent, SessionTimeout) | when(slow, PollTimeout)
+	case e.deadlinesWithin(jitter), bothPassed && e.deadlinesWithin(max(session.early, poll.early)):
+		return stalls
+	case distance(e.At, poll.deadline()) < distance(e.At, session.deadline()):
 		return PollTimeout
 	}
-	return when(silent, SessionTimeout)
+	return SessionTimeout
 }
 
 // failedToRevoke reports whether the member still had partitions or tasks to revoke when its rebalance timeout expired.

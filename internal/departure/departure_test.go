@@ -71,10 +71,11 @@ func TestInvariants(t *testing.T) {
 			At: removedAt, Classic: random.IntN(2) == 0, RebalanceTimeout: random.Int64N(4) * 8000,
 			Session:   sentence.SessionTimeout{Ms: 10_000, Known: random.IntN(2) == 0},
 			Heartbeat: when(), Commit: when(), PolledAfter: when(), RevokingSince: when(), RebalancingSince: when(),
-			CoordinatorMoved: when(), Generations: random.Int64N(3),
+			CoordinatorMoved: when(), Generations: random.Int64N(3), StaticAway: random.IntN(4) == 0,
 		}
 		d := Explain(e)
 		require.NotEqual(t, SessionTimeout|PollTimeout, d.Stall(), "%+v", e)
+		require.False(t, d.Tied && d.Stall() != 0, "%+v", e)
 		require.LessOrEqual(t, d.StoppedAfter(), d.StoppedBy(d.Stall()), "%+v", e)
 		require.LessOrEqual(t, d.StoppedBy(d.Stall()), d.At, "%+v", e)
 		e.Heartbeat, e.Commit, e.PolledAfter = 0, 0, 0
@@ -100,10 +101,54 @@ func TestIdentity(t *testing.T) {
 	require.NotEqual(t, Client(member{ID: "1", Host: "a"}), Client(member{ID: "2", Host: "a"}))
 }
 
-func TestLogDecidesBetweenEqualTimeouts(t *testing.T) {
-	e := Evidence{At: removedAt, Session: sentence.SessionTimeout{Ms: 30_000, Known: true}, RebalanceTimeout: 30_000, Commit: ago(31_000)}
-	e.Logged = Left | PollTimeout // a leave request without a reason
-	require.Equal(t, PollTimeout, Explain(e).Likely)
-	e.RebalanceTimeout = 300_000
-	require.Zero(t, Explain(e).Likely)
+func TestTiedTimeouts(t *testing.T) {
+	for name, c := range map[string]struct {
+		session, poll, elapsed int64
+		noPollInterval, tied   bool
+		logged, stall          Reasons
+	}{
+		"equal":                      {session: 30_000, poll: 30_000, elapsed: 31_000, tied: true},
+		"both have passed":           {session: 6000, poll: 5000, elapsed: 6000, tied: true},
+		"only one has passed":        {session: 6000, poll: 5000, elapsed: 5050, stall: PollTimeout},
+		"far apart":                  {session: 10_000, poll: 18_000, elapsed: 18_050, stall: PollTimeout},
+		"no poll interval":           {session: 30_000, poll: 30_000, elapsed: 31_000, noPollInterval: true, stall: SessionTimeout},
+		"a leave request is logged":  {session: 30_000, poll: 30_000, elapsed: 31_000, logged: Left | PollTimeout, stall: PollTimeout},
+		"an expiry is logged":        {session: 30_000, poll: 30_000, elapsed: 31_000, logged: SessionTimeout, stall: SessionTimeout},
+		"a normal close is logged":   {session: 30_000, poll: 30_000, elapsed: 31_000, logged: Left},
+		"the log contradicts timing": {session: 30_000, poll: 300_000, elapsed: 31_000, logged: Left | PollTimeout},
+	} {
+		d := Explain(Evidence{
+			At: removedAt, Session: sentence.SessionTimeout{Ms: c.session, Known: true}, RebalanceTimeout: c.poll,
+			Commit: ago(c.elapsed), NoPollInterval: c.noPollInterval, Logged: c.logged,
+		})
+		require.Equal(t, c.stall, d.Stall(), name)
+		require.Equal(t, c.tied, d.Tied, name)
+	}
+}
+
+// A static member that exceeds its poll interval stays in the group until its session expires.
+func TestStaticMemberPollsTooLate(t *testing.T) {
+	const session, poll = 15_000, 30_000
+	for name, c := range map[string]struct {
+		e       Evidence
+		stall   Reasons
+		stopped int64
+	}{
+		"classic":                 {Evidence{Classic: true, Commit: ago(poll + session + 1500)}, PollTimeout, poll + session},
+		"in its first poll":       {Evidence{Classic: true, Heartbeat: ago(poll + session + 1500)}, PollTimeout, poll + session},
+		"left temporarily":        {Evidence{StaticAway: true, Commit: ago(poll + session + 100)}, PollTimeout, poll + session},
+		"died":                    {Evidence{Classic: true, Commit: ago(session + 1500)}, SessionTimeout, session},
+		"shut down":               {Evidence{StaticAway: true, Commit: ago(session + 100)}, SessionTimeout, session},
+		"shut down while idle":    {Evidence{StaticAway: true, Commit: ago(poll + 100)}, SessionTimeout, session},
+		"concluded from a commit": {Evidence{Classic: true, Concluded: PollTimeout}, PollTimeout, poll + session},
+	} {
+		c.e.At, c.e.Session, c.e.RebalanceTimeout = removedAt, sentence.SessionTimeout{Ms: session, Known: true}, poll
+		c.e.Member.InstanceID = "billing-1"
+		for _, c.e.Logged = range []Reasons{0, SessionTimeout | Failover} {
+			d := Explain(c.e)
+			require.Equal(t, c.stall, d.Stall(), name)
+			require.Equal(t, ago(c.stopped), d.StoppedBy(c.stall), name)
+			require.True(t, d.Possible.Has(PollTimeout), name)
+		}
+	}
 }

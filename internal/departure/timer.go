@@ -10,20 +10,18 @@ type timer struct {
 
 // mayHaveExpired reports whether the timer can have expired by the given time. It can if its start is unknown.
 func (t timer) mayHaveExpired(at int64) bool {
-	return t.start == 0 || at >= t.start+t.timeout-t.early
+	return t.start == 0 || at >= t.deadline()-t.early
 }
 
 // expiredAt reports whether the timer's expiry explains a removal at the given time.
 func (t timer) expiredAt(at int64) bool {
 	known := t.start > 0 && t.timeout > 0
-	return known && t.mayHaveExpired(at) && at < t.start+t.timeout+t.late
+	return known && t.mayHaveExpired(at) && at < t.deadline()+t.late
 }
 
-// distance returns how far the given time is from the timer's deadline.
-func (t timer) distance(at int64) int64 {
-	deadline := t.start + t.timeout
-	return max(at-deadline, deadline-at)
-}
+func (t timer) deadline() int64 { return t.start + t.timeout }
+
+func distance(a, b int64) int64 { return max(a-b, b-a) }
 
 const (
 	// CommitInterval is the clients' default auto.commit.interval.ms.
@@ -69,6 +67,17 @@ func (e *Evidence) sinceGeneration() timer {
 
 // sincePoll measures the rebalance timeout from the earliest possible time of the last poll.
 func (e *Evidence) sincePoll() timer { return timer{start: e.PolledAfter, timeout: e.RebalanceTimeout} }
+
+// sinceStaticAssignment measures the poll interval and then the session timeout from a static member's assignment. In a classic
+// group, its last heartbeat precedes the end of the poll interval, and the others learn of its removal with their next one.
+func (e *Evidence) sinceStaticAssignment() timer {
+	t := timer{start: e.Heartbeat, timeout: e.pollToRemoval(), late: firstPollMargin}
+	if e.Classic {
+		t.early = capped(heartbeatInterval, min(e.Session.Ms, e.RebalanceTimeout))
+		t.late += t.early
+	}
+	return t
+}
 
 // sinceRevoking measures the rebalance timeout from an epoch bump. The heartbeat that caused the bump can start the timer
 // before the record is written.

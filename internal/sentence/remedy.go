@@ -111,7 +111,7 @@ func SessionBounds(minMs, maxMs int64) string {
 // AdviseLongerSession returns the advice for a static member that rejoined lateMs after its session had expired.
 // sessionMs is 0 if the session timeout is unknown.
 func AdviseLongerSession(s Session, sessionMs, lateMs int64) string {
-	return "If restarts take this long, " + s.change("raise", " by more than "+DurationRoundedUp(lateMs)) +
+	return "If absences this long are expected, " + s.change("raise", " by more than "+DurationRoundedUp(lateMs)) +
 		s.upperBound(sessionMs+lateMs)
 }
 

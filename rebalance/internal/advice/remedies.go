@@ -44,7 +44,11 @@ func (h *History) slowMembers() Remedy {
 	}
 	var slow affectedMembers
 	for _, m := range h.addMembers(&r, h.exceededPollInterval) {
-		slow.add(m.Member.GroupMember, int64(m.Member.Poll.Ms)+m.LongestAway)
+		stalledMs := int64(m.Member.Poll.Ms) + m.LongestAway
+		if m.Member.InstanceID != "" && !m.Held() {
+			stalledMs += h.Session.Ms // its absence began only when its session expired
+		}
+		slow.add(m.Member.GroupMember, stalledMs)
 	}
 	r.Text = sentence.RemedyForSlowMembers(
 		slow.members, h.Libraries.PollLimit(h.PollMs), h.Libraries.PollSettings(), slow.longest)

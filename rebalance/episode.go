@@ -16,10 +16,13 @@ type Episode struct {
 	// applies to Why.
 	Why        string
 	Confidence Confidence
-	// Restarted, Joined and Left count distinct members. MayHaveRun is set if the members counted in Restarted may have
-	// kept running and dropped out of the group for another reason.
+	// Restarted, Joined and Left count distinct members. Restarted counts those that left and came back, except for stream
+	// threads that their process replaced. MayHaveRun is set if they may have kept running and dropped out of the group for
+	// another reason.
 	Restarted, Joined, Left int
 	MayHaveRun              bool
+	// Replaced is the part of Restarted whose place a member at another address took.
+	Replaced int
 	// Advice says how to make a similar episode cheaper. It is empty if nothing is proven to help.
 	Advice string
 	// Idle is how long the group was empty during the episode, in milliseconds.
@@ -35,7 +38,7 @@ func Episodes(list []*Rebalance) (all []Episode) {
 	for _, found := range slices.Backward(splitEpisodes(past, clients.Unknown)) {
 		e := Episode{
 			Rebalances: slices.Clip(past[found.First:found.End]), Why: found.Why, Advice: found.Advice, Idle: found.Idle,
-			Restarted: found.Restarted, Joined: found.Joined, Left: found.Left, MayHaveRun: found.MayHaveRun,
+			Restarted: found.Returned, Replaced: found.Replaced, Joined: found.Joined, Left: found.Left, MayHaveRun: found.MayHaveRun,
 		}
 		if e.Rebalances[0].Polled != nil {
 			e.summarizePolled()
@@ -66,7 +69,7 @@ func (t *timeline) step(i int) episode.Step {
 	r := t.past[i]
 	s := episode.Step{
 		Type: r.Type, ProtocolType: r.ProtocolType, StartedAt: r.StartedAt, CompletedAt: r.CompletedAt,
-		FollowsUp: i > 0 && r.followsUp(t.past[i-1]),
+		FollowsUp: i > 0 && r.followsUp(t.past[i-1]), WritesFailed: r.writesFailed,
 	}
 	if r.Polled == nil { // otherwise package episode would draw conclusions from the times of the polls
 		s.MembershipOnly, s.EmptiesGroup = r.isMembershipOnly(), r.emptiesGroup()
@@ -95,7 +98,7 @@ func (t *timeline) withTimeouts(r *Rebalance, m *Member) turnover.Member {
 	libraries := t.librariesOf(r, m)
 	return turnover.Member{
 		GroupMember: m.Identity(), Libraries: libraries, Poll: libraries.PollLimit(m.RebalanceTimeoutMs),
-		SessionMs: m.SessionTimeoutMs,
+		SessionMs: m.SessionTimeoutMs, ProcessID: m.ProcessID,
 	}
 }
 

@@ -38,6 +38,8 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 			return sentence.MemberRejoined(member, sentence.Rejoin{AwayMs: away})
 		}
 		return sentence.MemberJoined(member)
+	case c.Kind == MemberLeft && r.member(c.Member).departed == sentence.ClosedConsumer:
+		return sentence.MemberWasStopped(member)
 	case r.member(c.Member).departed != 0 && c.Kind != ClassicRebalance && !c.followsFailover():
 		return sentence.MemberDeparted(member, r.member(c.Member).departed)
 	case c.Kind == ClassicRebalance && c.Confidence == Certain:

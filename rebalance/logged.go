@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/brokerlog"
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -38,8 +40,36 @@ func WithLog(list []*Rebalance, events []brokerlog.Event) []*Rebalance {
 			edited.confirmStarts(lines)
 		}
 	}
+	markFailedWrites(out, events)
 	slices.Reverse(out)
 	return out
+}
+
+// writeFailureReach is how long before or after a failed write a rebalance may be due to the same fault, in milliseconds. Only
+// some of a stalled coordinator's writes are logged, and members notice the stall one session timeout later.
+const writeFailureReach = departure.LongestSession
+
+// markFailedWrites replaces the rebalances near a write that the coordinator logged as failed with marked copies. Heartbeats wait
+// behind stalled commits, so healthy members time out, and the advice on their settings does not apply.
+func markFailedWrites(list []*Rebalance, events []brokerlog.Event) {
+	failures := slices.DeleteFunc(slices.Clone(events), func(e brokerlog.Event) bool {
+		return e.Kind != brokerlog.WriteFailed && e.Trigger != brokerlog.WriteFailed
+	})
+	for i, r := range list {
+		isNear := func(e brokerlog.Event) bool {
+			return cmp.Or(e.Since, e.At)-writeFailureReach <= r.StartedAt && r.StartedAt <= e.At+writeFailureReach
+		}
+		if !slices.ContainsFunc(failures, isNear) {
+			continue
+		}
+		marked := *r
+		marked.writesFailed, marked.Causes, list[i] = true, slices.Clone(r.Causes), &marked
+		for n := range marked.Causes {
+			if c := &marked.Causes[n]; c.Kind == MemberJoined {
+				c.Advice, c.LongerTimeoutHelps = "", false
+			}
+		}
+	}
 }
 
 // linesOf returns the events that can belong to past[i]. A classic group's record ends a rebalance, and others start one.

@@ -60,12 +60,23 @@ func (x *extractor) joined(m *groups.Member) Cause {
 	}
 	away := x.op.timestamp - was.At
 	libraries := x.op.after.Clients(m).Identify()
-	c.Advice, c.LongerTimeoutHelps = adviseReturn(x.op.after.Type, m, libraries, was, away)
+	if !x.polledTooLate(was.Member) { // a longer session timeout is no fix for that
+		c.Advice, c.LongerTimeoutHelps = adviseReturn(x.op.after.Type, m, libraries, was, away)
+	}
 	c.Summary = sentence.MemberRejoined(memberName(m), sentence.Rejoin{
 		AwayMs: away, Held: was.Held, SameID: m.InstanceID == "", Polled: was.Polled,
 		Limit: libraries.PollLimit(m.RebalanceTimeoutMs),
 	})
 	return c
+}
+
+// polledTooLate reports whether a member of a classic group most likely dropped out because it exceeded its poll interval. For
+// other groups, that conclusion waits for the metadata log, so it may not have been drawn yet.
+func (x *extractor) polledTooLate(member string) bool {
+	isSlow := func(p Pause) bool { return p.Member == member && p.Reason == PauseSlow }
+	return slices.ContainsFunc(x.track.rebalances, func(r *Rebalance) bool {
+		return r.Type == groups.Classic && slices.ContainsFunc(r.Pauses, isSlow)
+	})
 }
 
 // gone describes a member that left its group or was removed from it.

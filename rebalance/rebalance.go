@@ -77,6 +77,8 @@ type Rebalance struct {
 	// Polled is set if the rebalance was found by comparing two polls. Its times are then the ends of the polls that
 	// saw each step, so their differences are not durations. A classic group's epochs are -1.
 	Polled *Polled `cbor:"Polled,omitempty"`
+
+	writesFailed bool // set only by WithLog
 }
 
 // Open reports whether the rebalance is still in progress, that is, neither completed nor superseded.

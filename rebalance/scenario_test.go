@@ -243,6 +243,9 @@ func (p *player) episodes(group string) string {
 	for _, e := range slices.Backward(Episodes(p.e.Group(group))) {
 		fmt.Fprintf(&b, "epochs %d to %d: %d restarted, %d joined, %d left, empty for %s\n  %s: %s\n",
 			e.Rebalances[0].Epoch, e.Rebalances[len(e.Rebalances)-1].Epoch, e.Restarted, e.Joined, e.Left, seconds(e.Idle), e.Confidence, e.Why)
+		if e.Replaced > 0 {
+			fmt.Fprintf(&b, "  %d replaced\n", e.Replaced)
+		}
 		if e.Advice != "" {
 			fmt.Fprintf(&b, "  do: %s\n", e.Advice)
 		}

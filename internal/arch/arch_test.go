@@ -118,7 +118,7 @@ var layers = map[string]layer{
 	"rebalance/internal/turnover": {why: "tracks the members that join and leave during an episode", pure: true},
 	"rebalance/internal/episode": {
 		why:     "groups rebalances into episodes, such as the rebalances of one deployment",
-		imports: []string{"groups", "rebalance/internal/turnover"}, pure: true},
+		imports: []string{"brokerconfig", "groups", "rebalance/internal/turnover"}, pure: true},
 	"rebalance/internal/advice": {
 		why:     "finds the settings that would have avoided rebalances or shortened their pauses",
 		imports: []string{"groups", "rebalance/internal/episode", "rebalance/internal/turnover"}, pure: true},

@@ -56,6 +56,9 @@ const (
 	// ChecksCachedMetadata means that one timer refreshes the metadata and another compares it, each with the period
 	// MetadataRefresh. Noticing a change can therefore take two periods.
 	ChecksCachedMetadata
+	// ExpiresOwnSession means that a classic member that gets no heartbeat response for its session timeout joins again with a
+	// new member ID, even if the coordinator still has the old one.
+	ExpiresOwnSession
 
 	rejoinsOnTopics = RejoinsOnGrowth | RejoinsOnCreation | RejoinsOnDeletion
 )
@@ -96,7 +99,7 @@ var profiles = [...]profile{{
 	},
 }, {
 	name: "librdkafka", refreshMs: 300_000,
-	features: SendsPollInterval | EveryMemberWatches | rejoinsOnTopics | RejoinsOnRacks | RejectsMixedAssignors,
+	features: SendsPollInterval | EveryMemberWatches | rejoinsOnTopics | RejoinsOnRacks | RejectsMixedAssignors | ExpiresOwnSession,
 	settings: [...]string{
 		InstanceID: "group.instance.id", SessionTimeout: "session.timeout.ms", PollInterval: "max.poll.interval.ms",
 		Rack: "client.rack", MetadataRefresh: "topic.metadata.refresh.interval.ms",

@@ -15,7 +15,16 @@ const (
 	BriefHandover           = "the previous generation left a cooperative rebalance unfinished"
 	BriefDelayedTasks       = "Kafka Connect reassigned the tasks that had been waiting for a departed worker"
 	BriefLateTopics         = "the group leader discovered newly subscribed topics"
+	BriefWritesFailed       = "members dropped out while the coordinator failed to write to __consumer_offsets"
 )
+
+// MemberWasStopped names the explanations for a member that closed its consumer, which look the same from the brokers.
+func MemberWasStopped(who string) string { return who + " was stopped, scaled down or redeployed" }
+
+// ThreadsReplaced returns a message stating how often Kafka Streams replaced a thread.
+func ThreadsReplaced(times int) string {
+	return "Kafka Streams replaced " + human.Count(times, "stream thread") + " without a process restart"
+}
 
 // BriefStreamsUpgraded is like StreamsUpgraded, but omits the protocol versions.
 func BriefStreamsUpgraded(who string) string {
@@ -139,13 +148,17 @@ type Absence struct {
 	LongestMs int64
 	// ExpiredSessionMs is the session timeout if its expiry best explains the last departure, and 0 otherwise.
 	ExpiredSessionMs int64
-	Gone             bool           // it left again and has not returned
-	Reasons          AbsenceReasons // the zero value if the absences had different reasons
+	Gone             bool // it left again and has not returned
+	Replaced         bool // each time, a member at another address took its place
+	// KeptRunning is set if it kept its member ID, and MayHaveStalled if it may have kept running while its session expired.
+	KeptRunning, MayHaveStalled bool
+	Reasons                     AbsenceReasons // the zero value if the absences had different reasons
 }
 
 // WaitedForPredecessor reports whether a new consumer joined, and the group then waited for the old one to time out.
 func (a Absence) WaitedForPredecessor() bool {
-	return !a.Gone && a.Returns == 1 && a.LongestMs == 0 && a.ExpiredSessionMs > 0 && a.Reasons.Restarted
+	isNewConsumer := a.Replaced || a.Reasons.Restarted && !a.MayHaveStalled
+	return !a.Gone && a.Returns == 1 && a.LongestMs == 0 && a.ExpiredSessionMs > 0 && isNewConsumer
 }
 
 // MemberWasAbsent returns a message stating that a member left its group and rejoined, for a series of rebalances that
@@ -156,7 +169,14 @@ func MemberWasAbsent(who string, a Absence) string {
 	}
 	absence := "was out of the group for " + human.Millis(a.LongestMs)
 	switch {
-	// A member that was replaced within one generation has no measured absence.
+	case a.Replaced && a.Returns > 1:
+		return fmt.Sprintf("a member was replaced %d times, most recently by %s", a.Returns, who)
+	case a.Replaced && a.WaitedForPredecessor():
+		return who + " replaced a member at another address, whose session timeout (" + human.Millis(a.ExpiredSessionMs) +
+			") the group waited for"
+	case a.Replaced:
+		return who + " replaced a member at another address"
+	// A member that came back within one generation has no measured absence.
 	case a.WaitedForPredecessor():
 		return who + " restarted without leaving the group, which waited for the old member's session timeout (" +
 			human.Millis(a.ExpiredSessionMs) + ")"
@@ -174,7 +194,7 @@ func MemberWasAbsent(who string, a Absence) string {
 		return who + " restarted and " + absence
 	case !r.MayHaveRun():
 		return who + " " + absence
-	case r.Held || r.Restarted:
+	case r.Held || !a.KeptRunning:
 		return who + " " + absence + " after it " + r.predicate("its")
 	}
 	return who + " kept running but " + absence + " after it " + a.Reasons.predicate("its")

@@ -8,6 +8,9 @@ func TestEpisodesGolden(t *testing.T) {
 		"BriefHandover":           {BriefHandover},
 		"BriefDelayedTasks":       {BriefDelayedTasks},
 		"BriefLateTopics":         {BriefLateTopics},
+		"BriefWritesFailed":       {BriefWritesFailed},
+		"MemberWasStopped":        {MemberWasStopped(sampleWho)},
+		"ThreadsReplaced":         {ThreadsReplaced(8)},
 		"BriefStreamsUpgraded":    {BriefStreamsUpgraded(sampleWho)},
 		"BriefWorkerLeft":         {BriefWorkerLeft(sampleWho)},
 		"BlockedJoin":             {BlockedJoin(findingMembers, GroupMember{InstanceID: "pod-0"}, 60_000), BlockedJoin(nil, findingMembers[0], 60_000)},
@@ -21,11 +24,16 @@ func TestEpisodesGolden(t *testing.T) {
 		"MemberWasAbsent": {
 			MemberWasAbsent("app", Absence{Returns: 1, ExpiredSessionMs: 30_000, Reasons: AbsenceReasons{Restarted: true}}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 1, Gone: true}),
+			MemberWasAbsent(sampleWho, Absence{Returns: 1, LongestMs: 8000, Replaced: true}),
+			MemberWasAbsent(sampleWho, Absence{Returns: 1, ExpiredSessionMs: 30_000, Replaced: true}),
+			MemberWasAbsent(sampleWho, Absence{Returns: 2, LongestMs: 8000, Replaced: true}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 3, LongestMs: 8000}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 1, Reasons: AbsenceReasons{Restarted: true}}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 3, LongestMs: 8000, Reasons: AbsenceReasons{Restarted: true}}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 1, LongestMs: 8000, Reasons: AbsenceReasons{Held: true, Limit: samplePoll}}),
-			MemberWasAbsent(sampleWho, Absence{Returns: 1, LongestMs: 8000, Reasons: AbsenceReasons{Slow: true, Silent: true, Limit: samplePoll}}),
+			MemberWasAbsent(sampleWho, Absence{Returns: 1, LongestMs: 8000, KeptRunning: true, Reasons: AbsenceReasons{
+				Slow: true, Silent: true, Limit: samplePoll,
+			}}),
 			MemberWasAbsent(sampleWho, Absence{Returns: 1, LongestMs: 8000, Reasons: AbsenceReasons{
 				Restarted: true, Slow: true, Silent: true, Limit: samplePoll, SessionMs: 45_000, AnyClient: true,
 			}}),

@@ -159,24 +159,18 @@ func RemedyEvidence(group string, affected, total int, finding string) string {
 // Restarts describes the member restarts in the largest application deployment of a group that does not use static
 // membership.
 type Restarts struct {
-	Members           int
-	WithinMs          int64
-	LongestMs         int64
-	InstanceSetting   string // the client's name for group.instance.id
-	Where             Session
-	Session           SessionTimeout
-	LongerThanSession bool
+	Members         int
+	WithinMs        int64
+	LongestMs       int64
+	InstanceSetting string // the client's name for group.instance.id
+	Session         SessionTimeout
 }
 
 // RemedyForRestarts recommends static membership.
 func RemedyForRestarts(r Restarts) Remedy {
-	do := AdviseStaticMembership(r.InstanceSetting, r.LongestMs)
-	if r.LongerThanSession {
-		do += r.Where.change(" Also raise", " above that duration") + r.Where.upperBound(r.LongestMs)
-	}
 	return Remedy{
 		Finding: human.Count(r.Members, "member") + " without group.instance.id restarted within " + human.Millis(r.WithinMs),
-		Do:      do,
+		Do:      AdviseStaticMembership(r.InstanceSetting, r.LongestMs),
 		TradeOff: "A member's partitions are not consumed while it restarts. If it stops permanently, they stay paused " +
 			"for the session timeout of " + r.Session.String() + ".",
 	}

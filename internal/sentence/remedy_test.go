@@ -31,11 +31,7 @@ func TestRemediesGolden(t *testing.T) {
 		"RemedyEvidence":         {RemedyEvidence("payments", 2, 5, RemedyForRacks().Finding)},
 		"RemedyForRestarts": {
 			RemedyForRestarts(Restarts{
-				Members: 3, WithinMs: 90_000, LongestMs: 8000, InstanceSetting: "kgo.InstanceID", Where: consumer, Session: sampleSession,
-			}),
-			RemedyForRestarts(Restarts{
-				Members: 1, WithinMs: 50_000, LongestMs: 50_000, InstanceSetting: "group.instance.id", Where: classic,
-				Session: sampleSession, LongerThanSession: true,
+				Members: 3, WithinMs: 90_000, LongestMs: 8000, InstanceSetting: "kgo.InstanceID", Session: sampleSession,
 			}),
 		},
 		"RemedyForSlowMembers": {RemedyForSlowMembers([]GroupMember{sampleMember}, samplePoll, polls, 308_000)},

@@ -141,17 +141,21 @@ func (h *headline) isCooperative() bool {
 	return len(h.Steps) > 1 && !slices.ContainsFunc(h.Steps[1:], func(s Step) bool { return !s.Continues })
 }
 
-// turnover returns text that states how many members restarted, joined and left.
+// turnover returns text that states how many members restarted, were replaced, joined and left.
 func (h *headline) turnover() string {
 	restarted := " restarted"
 	if h.MayHaveRun {
 		restarted = " left and rejoined"
 	}
+	replaced := " were replaced"
+	if h.Replaced == 1 {
+		replaced = " was replaced"
+	}
 	var parts []string
 	for _, n := range []struct {
 		members int
 		verb    string
-	}{{h.Restarted, restarted}, {h.Joined, " joined"}, {h.Left, " left"}} {
+	}{{h.Restarted - h.Replaced, restarted}, {h.Replaced, replaced}, {h.Joined, " joined"}, {h.Left, " left"}} {
 		switch {
 		case n.members > 0 && len(parts) > 0:
 			parts = append(parts, strconv.Itoa(n.members)+n.verb)

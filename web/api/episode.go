@@ -28,8 +28,11 @@ type Episode struct {
 	Confidence *string `json:"confidence"`
 	// Advice suggests how to reduce the cost next time.
 	Advice *string `json:"advice,omitempty"`
-	// Restarted is the number of members that left and came back.
+	// Restarted is the number of members that left and came back, except for stream threads that their process replaced.
+	// [Episode.Replaced] and [Episode.MayHaveRun] say whether they really restarted.
 	Restarted int `json:"restarted"`
+	// Replaced is the part of [Episode.Restarted] whose place a member at another address took.
+	Replaced int `json:"replaced,omitempty"`
 	// Joined is the number of new members.
 	Joined int `json:"joined"`
 	// Left is the number of members that left and did not return.
@@ -99,7 +102,7 @@ func newEpisode(e *rebalance.Episode) Episode {
 		DurationMs: duration(began, last.CompletedAt), DurationPartial: first.SeenLate,
 		ProtocolType: last.ProtocolType, Why: text(e.Why), Confidence: text(string(e.Confidence)),
 		Advice:    text(e.Advice),
-		Restarted: e.Restarted, Joined: e.Joined, Left: e.Left, MayHaveRun: e.MayHaveRun, IdleMs: e.Idle,
+		Restarted: e.Restarted, Replaced: e.Replaced, Joined: e.Joined, Left: e.Left, MayHaveRun: e.MayHaveRun, IdleMs: e.Idle,
 		Cost: newCost(e.Rebalances...),
 	}
 	if last.Unfinished {

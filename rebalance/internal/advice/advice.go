@@ -113,12 +113,12 @@ func (h *History) addEpisode(r *Remedy, e *episode.Episode) {
 }
 
 // addMembers records that remedy r would have avoided each episode in which it helps a member that rejoined. Client
-// settings do not help after a coordinator change. It returns those members, oldest episode first.
+// settings do not help against a coordinator fault. It returns those members, oldest episode first.
 func (h *History) addMembers(r *Remedy, helps func(*episode.Episode, *turnover.History) bool) (helped []*turnover.History) {
 	for i := range h.Episodes {
 		e, before := &h.Episodes[i], len(helped)
 		for n := range e.Members {
-			if m := &e.Members[n]; m.Returns > 0 && !e.CoordinatorChanged && helps(e, m) {
+			if m := &e.Members[n]; m.Returns > 0 && !e.CoordinatorFault && helps(e, m) {
 				helped = append(helped, m)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
-// restarts recommends static membership for rebalances caused by member restarts.
+// restarts recommends static membership for members that restart in place and return within the session timeout.
 func (h *History) restarts() Remedy {
 	r := Remedy{Kind: "restarts", Setting: "group.instance.id"}
 	if !h.Libraries.Supports(clients.InstanceID) {
@@ -20,17 +20,14 @@ func (h *History) restarts() Remedy {
 	var away, took int64
 	for i := range h.Episodes {
 		e := &h.Episodes[i]
-		// In a classic group, a slow member that rejoins looks like a restarted one.
-		if !h.Static && e.StaticMembershipHelps && !e.Members.AnySlow() {
+		if !h.Static && 0 < e.LongestRestart && e.LongestRestart < h.Session.Ms {
 			h.addEpisode(&r, e)
-			members, away = max(members, e.Restarted, 1), max(away, e.Members.LongestRestart())
+			members, away = max(members, e.Returned), max(away, e.LongestRestart)
 			took = max(took, h.Rebalances[e.End-1].StartedAt-h.Rebalances[e.First].StartedAt)
 		}
 	}
-	r.raisesSession = away >= h.Session.Ms
 	r.Text = sentence.RemedyForRestarts(sentence.Restarts{
-		Members: members, WithinMs: took, LongestMs: away, InstanceSetting: h.Libraries.Describe(clients.InstanceID),
-		Where: h.session(h.Classic), Session: h.Session, LongerThanSession: r.raisesSession,
+		Members: members, WithinMs: took, LongestMs: away, InstanceSetting: h.Libraries.Describe(clients.InstanceID), Session: h.Session,
 	})
 	return r
 }
@@ -97,7 +94,9 @@ func (h *History) lateStaticMembers() Remedy {
 // timeout would have kept it in the group.
 func (h *History) returnedLate(e *episode.Episode, m *turnover.History) bool {
 	instance := m.Member.InstanceID
-	expired := m.ExpiredSessionMs == h.Session.Ms && !m.Held()
+	// A longer session would only delay the failover of a member that keeps failing, or that polls too late.
+	isFailing := m.Held() || m.KeepsLeaving() || m.Stalls.Has(departure.PollTimeout)
+	expired := m.ExpiredSessionMs == h.Session.Ms && !isFailing
 	unreleased := func(r Rebalance) bool { return slices.Contains(r.Unreleased, instance) }
 	// A member with the same client ID, but a new instance ID, would not have taken the old member's place.
 	departed := func(r Rebalance) bool { return slices.Contains(r.Departed, instance) }
@@ -158,8 +157,11 @@ func (h *History) deadMembers(raised bool) Remedy {
 	var dead affectedMembers
 	for n := range h.Episodes {
 		e := &h.Episodes[n]
+		if e.CoordinatorFault || e.NewThreads > 0 {
+			continue
+		}
 		back := cameBack(e)
-		for i := e.First; i < e.End && !e.CoordinatorChanged; i++ {
+		for i := e.First; i < e.End; i++ {
 			var pauses []Pause
 			for _, p := range h.Rebalances[i].Pauses {
 				dynamicOwner := p.Owner.ID != "" && p.Owner.InstanceID == ""
@@ -179,12 +181,12 @@ func (h *History) deadMembers(raised bool) Remedy {
 	return r
 }
 
-// cameBack returns the keys of the members that rejoined during episode e, and may not have stopped at all. A shorter
-// session timeout would remove such members more often.
+// cameBack returns the keys of the members that rejoined during episode e, and either keep failing or may not have stopped at
+// all. A shorter session timeout would remove such members more often.
 func cameBack(e *episode.Episode) map[departure.Key]bool {
 	keys := make(map[departure.Key]bool)
 	for i := range e.Members {
-		if h := &e.Members[i]; h.MayHaveStalled() {
+		if h := &e.Members[i]; h.MayHaveStalled() || h.KeepsLeaving() {
 			keys[departure.Client(h.Member.GroupMember)] = true
 		}
 	}
@@ -204,9 +206,11 @@ func (h *History) eagerAssignor() Remedy {
 		Text: sentence.RemedyForEagerAssignor(
 			h.Group.Assignor, h.Libraries.Describe(clients.CooperativeAssignor), h.Libraries.AssignorMigration()),
 	}
-	for i := range h.Rebalances {
-		if pauses := h.Rebalances[i].EagerPauses; len(pauses) > 0 {
-			r.add(i, pauses)
+	for n := range h.Episodes {
+		for e, i := &h.Episodes[n], h.Episodes[n].First; i < e.End && !e.CoordinatorFault; i++ {
+			if pauses := h.Rebalances[i].EagerPauses; len(pauses) > 0 {
+				r.add(i, pauses)
+			}
 		}
 	}
 	return r

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/departure"
@@ -28,6 +29,8 @@ type Step struct {
 	MembershipOnly bool
 	// EmptiesGroup is set if the rebalance removed the group's last members.
 	EmptiesGroup bool
+	// WritesFailed is set if the coordinator logged around that time that it could not store the group's records.
+	WritesFailed bool
 	Joined       []turnover.Member
 	Left         []turnover.Leaver
 }
@@ -38,18 +41,19 @@ type Episode struct {
 	First, End int
 	// Members holds the history of every member that joined or left during the episode.
 	Members turnover.Members
-	// Restarted, Joined and Left count distinct members. MayHaveRun is set if the members counted in Restarted may have
-	// kept running and dropped out of the group for another reason.
-	Restarted, Joined, Left int
-	MayHaveRun              bool
+	turnover.Counts
+	// MayHaveRun is set if the members that came back may have kept running and dropped out of the group for another reason.
+	MayHaveRun bool
 	// Why describes the membership changes if they explain the episode better than its first cause does, and is empty
 	// otherwise. The description is an inference, because no record says why a member left.
 	Why string
-	// StaticMembershipHelps is set if static membership would have made the restarts cheaper. Advice then recommends it.
-	StaticMembershipHelps bool
-	Advice                string
-	// CoordinatorChanged is set if a member timed out after a coordinator change, which client settings do not prevent.
-	CoordinatorChanged bool
+	// LongestRestart is positive if static membership would have avoided the episode, given a session timeout above it.
+	LongestRestart int64
+	// Advice is harmless and relevant under every explanation of the episode, or empty.
+	Advice string
+	// CoordinatorFault is set if a member timed out after a coordinator change, or if the coordinator's writes failed. Client
+	// settings fix neither.
+	CoordinatorFault bool
 	// Idle is how long the group was empty during the episode.
 	Idle int64
 
@@ -118,12 +122,11 @@ func canMigrate(from, to groups.Type) bool {
 // trackMembers records the members that joined or left in step s.
 func (e *Episode) trackMembers(s *Step) {
 	for i := range s.Left {
-		e.CoordinatorChanged = e.CoordinatorChanged || s.Left[i].Likely.Has(departure.Failover)
+		e.CoordinatorFault = e.CoordinatorFault || s.Left[i].Likely.Has(departure.Failover)
 		e.tracker.Leave(&s.Left[i])
 	}
-	for _, m := range s.Joined {
-		e.tracker.Join(m, s.StartedAt)
-	}
+	e.CoordinatorFault = e.CoordinatorFault || s.WritesFailed
+	e.tracker.Join(s.StartedAt, s.Joined...)
 }
 
 // summarize derives the counts, the description and the advice from the episode's steps and members.
@@ -134,49 +137,63 @@ func (e *Episode) summarize() {
 			e.Idle += max(s.CompletedAt, s.StartedAt) - previous.StartedAt
 		}
 	}
-	if e.StaticMembershipHelps = e.needsStaticMembership(); e.StaticMembershipHelps {
-		e.Advice = sentence.AdviseStaticMembership(e.Members.Libraries().Describe(clients.InstanceID), e.Members.LongestRestart())
-	}
 	e.Members.PairReplacements()
-	e.Restarted, e.Joined, e.Left = e.Members.Count()
-
-	classic := e.steps[0].Type == groups.Classic
-	outages, mayHaveRun := e.Members.Outages(classic)
-	e.MayHaveRun = mayHaveRun
-	first := &e.steps[0]
-	singleChange := len(e.steps) == 1 && first.MembershipOnly
-	switch {
-	case len(e.Members) == 1 && e.Members[0].Returns > 0:
-		h := &e.Members[0]
-		absence := h.Absence(classic)
-		e.Why = sentence.MemberWasAbsent(sentence.MemberInBrief(h.Member.GroupMember), absence)
-		if absence.WaitedForPredecessor() && !e.StaticMembershipHelps && h.Member.InstanceID == "" {
-			e.Advice = cmp.Or(h.Member.Libraries.LeaveOnShutdown(classic), sentence.AdviseLeavingOnShutdown)
-		}
-	case mayHaveRun:
-		e.Why = sentence.MembersWereAbsent(outages)
-	case singleChange && len(first.Left) == 1 && first.Left[0].Likely.Has(departure.JoinTimeout):
-		joined, _ := e.Members.JoinedAndLeft()
-		blocker := &first.Left[0].Member
-		e.Why = sentence.BlockedJoin(joined, blocker.GroupMember, blocker.Poll.Ms)
-	case singleChange && e.Joined+e.Left > 1 && !e.CoordinatorChanged:
-		e.Why = sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
+	e.Counts = e.Members.Count()
+	outages, mayHaveRun := e.Members.Outages()
+	e.MayHaveRun = mayHaveRun || e.NewThreads > 0
+	e.Why = e.describe(outages)
+	if !e.CoordinatorFault && e.NewThreads == 0 {
+		e.advise()
 	}
 }
 
-// needsStaticMembership reports whether static membership would have reduced the cost of the member restarts in the
-// episode. Share groups and Kafka Connect do not support static membership, nor do streams groups before Kafka 4.4. A
-// single member that rejoins a classic group has not necessarily restarted.
-func (e *Episode) needsStaticMembership() bool {
-	if s := &e.steps[0]; s.Type != groups.Consumer && (s.ProtocolType != "consumer" || len(e.Members) == 1) {
-		return false
+// describe returns Episode.Why. outages holds the possible reasons why members were absent.
+func (e *Episode) describe(outages sentence.AbsenceReasons) string {
+	first := &e.steps[0]
+	singleChange := len(e.steps) == 1 && first.MembershipOnly
+	hasFailover := slices.ContainsFunc(first.Left, func(l turnover.Leaver) bool { return l.Likely.Has(departure.Failover) })
+	switch {
+	case e.NewThreads > 0:
+		return sentence.ThreadsReplaced(e.NewThreads)
+	case e.MayHaveRun && slices.ContainsFunc(e.steps, func(s Step) bool { return s.WritesFailed && len(s.Left) > 0 }):
+		return sentence.BriefWritesFailed
+	case len(e.Members) == 1 && e.Members[0].Returns > 0:
+		return sentence.MemberWasAbsent(sentence.MemberInBrief(e.Members[0].Member.GroupMember), e.Members[0].Absence())
+	case e.MayHaveRun && outages.MayHaveRun():
+		return sentence.MembersWereAbsent(outages)
+	case singleChange && len(first.Left) == 1 && first.Left[0].Likely.Has(departure.JoinTimeout):
+		joined, _ := e.Members.JoinedAndLeft()
+		blocker := &first.Left[0].Member
+		return sentence.BlockedJoin(joined, blocker.GroupMember, blocker.Poll.Ms)
+	case singleChange && e.Joined+e.Left > 1 && !hasFailover:
+		return sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
 	}
-	if e.steps[0].Type == groups.Consumer && e.Members.AnySessionExpired() {
-		return false // KIP-848 rejects the successor of a crashed static member until the old session expires
+	return ""
+}
+
+// advise sets LongestRestart and Advice.
+func (e *Episode) advise() {
+	if e.mayUseStaticMembership() && !e.MayHaveRun {
+		e.LongestRestart = e.Members.LongestCleanRestart()
 	}
-	if e.Members.AnyExpiredRepeatedly() {
-		return false // a deployment restarts each member once, so this member is failing
+	// Each member's own session timeout must cover the restart. Only classic members have one on record.
+	isTooShort := func(h turnover.History) bool {
+		return h.LongestAway >= cmp.Or(int64(h.Member.SessionMs), brokerconfig.DefaultSessionTimeout)
 	}
-	onlyRestarts := e.Members.LongestRestart() > 0 && !e.Members.AnyKeptRunning() && !e.CoordinatorChanged
-	return onlyRestarts && e.Members.Libraries().Supports(clients.InstanceID)
+	switch {
+	case e.LongestRestart > 0 && !slices.ContainsFunc(e.Members, isTooShort):
+		e.Advice = sentence.AdviseStaticMembership(e.Members.Libraries().Describe(clients.InstanceID), e.LongestRestart)
+	case len(e.Members) == 1 && e.Members[0].Returns > 0:
+		if h := &e.Members[0]; h.Absence().WaitedForPredecessor() && h.Member.InstanceID == "" {
+			e.Advice = cmp.Or(h.Member.Libraries.LeaveOnShutdown(e.steps[0].Type == groups.Classic), sentence.AdviseLeavingOnShutdown)
+		}
+	}
+}
+
+// mayUseStaticMembership reports whether the group supports static membership. Share groups and Kafka Connect do not, nor do
+// streams groups before Kafka 4.4. A single member that rejoins a classic group has not necessarily restarted.
+func (e *Episode) mayUseStaticMembership() bool {
+	s := &e.steps[0]
+	isEligible := s.Type == groups.Consumer || s.ProtocolType == "consumer" && len(e.Members) > 1
+	return isEligible && e.Members.Libraries().Supports(clients.InstanceID)
 }

@@ -21,15 +21,14 @@ func leaver(m Member, at int64) *Leaver {
 	return &Leaver{Member: m, Departure: departure.Explain(departure.Evidence{At: at, RebalanceTimeout: int64(m.Poll.Ms)})}
 }
 
-func TestReplacementThatJoinsFirstIsARestart(t *testing.T) {
+func TestReplacementThatJoinsFirst(t *testing.T) {
 	var all Tracker
-	all.Join(member("new", "app", "b"), 1000)
-	all.Join(member("extra", "other", "c"), 1000)
+	all.Join(1000, member("new", "app", "b"))
+	all.Join(1000, member("extra", "other", "c"))
 	all.Leave(leaver(member("old", "app", "a"), 2000))
 	require.True(t, all.IsNewcomer("new"))
 	all.Members.PairReplacements()
-	restarted, joined, left := all.Members.Count()
-	require.Equal(t, []int{1, 1, 0}, []int{restarted, joined, left})
+	require.Equal(t, Counts{Returned: 1, Replaced: 1, Joined: 1}, all.Members.Count())
 }
 
 func TestOutages(t *testing.T) {
@@ -44,11 +43,13 @@ func TestOutages(t *testing.T) {
 		{"new host in a classic group", member("2", "app", "b"), true, false},
 	} {
 		var all Tracker
-		all.Leave(leaver(member("1", "app", "a"), 1000))
-		all.Join(c.back, 9000)
-		_, mayHaveRun := all.Members.Outages(c.classic)
+		left := leaver(member("1", "app", "a"), 1000)
+		left.Classic = c.classic
+		all.Leave(left)
+		all.Join(9000, c.back)
+		_, mayHaveRun := all.Members.Outages()
 		require.Equal(t, c.mayHaveRun, mayHaveRun, c.name)
-		require.Equal(t, int64(8000), all.Members[0].Absence(c.classic).LongestMs, c.name)
+		require.Equal(t, int64(8000), all.Members[0].Absence().LongestMs, c.name)
 	}
 }
 
@@ -60,9 +61,9 @@ func TestOutagesWithDifferentTimeouts(t *testing.T) {
 			m := member(strconv.Itoa(i), "app", "a")
 			m.SessionMs = ms
 			all.Leave(leaver(m, 1000))
-			all.Join(m, 9000)
+			all.Join(9000, m)
 		}
-		reasons, mayHaveRun := all.Members.Outages(true)
+		reasons, mayHaveRun := all.Members.Outages()
 		require.True(t, mayHaveRun)
 		return sentence.MembersWereAbsent(reasons)
 	}

@@ -210,6 +210,7 @@ export interface Episode {
   confidence: string | null;
   advice?: string;
   restarted: number;
+  replaced?: number;
   joined: number;
   left: number;
   mayHaveRun?: boolean;

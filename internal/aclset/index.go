@@ -82,7 +82,10 @@ func implies(allowed, op int8) bool {
 }
 
 // Set indexes ACL entries by literal resource name and by name prefix.
-type Set struct{ literal, prefixed map[aclResource][]aclEntry }
+type Set struct {
+	literal, prefixed map[aclResource][]aclEntry
+	groupReaders      map[string]bool // the principals that may read some group
+}
 
 type aclResource struct {
 	kind int8
@@ -91,7 +94,7 @@ type aclResource struct {
 
 // New builds an index of acls, and also returns the ACLs that it could not interpret.
 func New(acls iter.Seq[ACL]) (x *Set, uninterpretable []ACL) {
-	x = &Set{literal: map[aclResource][]aclEntry{}, prefixed: map[aclResource][]aclEntry{}}
+	x = &Set{literal: map[aclResource][]aclEntry{}, prefixed: map[aclResource][]aclEntry{}, groupReaders: map[string]bool{}}
 	for a := range acls {
 		if !x.add(a) {
 			uninterpretable = append(uninterpretable, a)
@@ -125,7 +128,9 @@ func (x *Set) add(a ACL) (understood bool) {
 		in, at.name, understood = x.prefixed, "", false
 	}
 	e.ignored = !understood && !e.deny
-	in[at] = append(in[at], e)
+	if in[at] = append(in[at], e); a.ResourceType == Group && e.allowsRead() {
+		x.groupReaders[e.principal] = true
+	}
 	return understood
 }
 

@@ -29,6 +29,21 @@ func TestSet(t *testing.T) {
 	assert.False(t, s.Covers(Group, "orders"))
 }
 
+func TestOwners(t *testing.T) {
+	reader := func(principal, group string) ACL {
+		return ACL{
+			ResourceType: Group, ResourceName: group, PatternType: literalPattern, Principal: principal, Host: "*", Operation: opRead,
+			PermissionType: allowPermission,
+		}
+	}
+	s := Of(reader("User:admin", "*"), reader("User:app", "billing"))
+	assert.Equal(t, []string{"User:app"}, s.Owners("billing"))
+	assert.Equal(t, []string{"User:admin"}, s.Owners("other"))
+	assert.Nil(t, Of().Owners("other"))
+	assert.True(t, s.OwnsGroups("User:app"))
+	assert.False(t, s.OwnsGroups("User:producer"))
+}
+
 func TestFlags(t *testing.T) {
 	a := &ACL{
 		ResourceType: Group, ResourceName: "$(id) ", PatternType: prefixedPattern, Principal: "User:a", Host: "10.0.0.2", Operation: opAll,

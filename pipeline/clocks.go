@@ -87,7 +87,7 @@ func (s *state) watchCoordinator(l *groupLog, written int64) {
 		l.clock.lastWritten = a.written
 		return
 	}
-	if !l.clock.measure(a) || !s.metadata.clock.known {
+	if s.watchDelivery(l, a); !l.clock.measure(a) || !s.metadata.clock.known {
 		return
 	}
 	behind := l.clock.behind - s.metadata.clock.behind

@@ -93,6 +93,7 @@ type metadataTail struct {
 	refused     error // why replay is stopped at a record, or nil
 	skipped     skippedTypes
 	isrJoins    isrJoins
+	stalls      replicationLog
 	clock       clock // the controllers' clock
 }
 
@@ -157,6 +158,11 @@ func (s *state) followOffsetsTopic(d *delta.Delta, at image.Provenance) {
 	}
 	for _, t := range d.DeletedTopics() {
 		touched = touched || t.Name == kafka.OffsetsTopic
+	}
+	if d.IsSnapshot() || at.Polled() {
+		s.metadata.stalls.since = at.AppendTime
+	} else if touched {
+		s.metadata.stalls.watchISRs(s.metadata.isrJoins, d.Image())
 	}
 	if d.IsSnapshot() {
 		at = unknownElection // the election may have been at any time since the previous image

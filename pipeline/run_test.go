@@ -241,8 +241,15 @@ func (s *scenario) views(t *testing.T) (all []*View) {
 func requireView(t *testing.T, want, got *View, where string) {
 	t.Helper()
 	requireShown(t, want, got, where)
-	if !reflect.DeepEqual(want.Partitions, got.Partitions) {
-		require.Equal(t, want.Partitions, got.Partitions, where)
+	stored := func(v *View) []Partition {
+		all := slices.Clone(v.Partitions)
+		for i := range all {
+			all[i].Replication = Replication{}
+		}
+		return all
+	}
+	if !reflect.DeepEqual(stored(want), stored(got)) {
+		require.Equal(t, stored(want), stored(got), where)
 	}
 	require.Equal(t, topicsOf(want), topicsOf(got), where)
 }

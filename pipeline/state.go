@@ -85,7 +85,7 @@ func newState(o Options, base *image.MetadataImage) *state {
 			Unknown: o.Unknown, OnSkip: s.skipped, Publishers: []loader.Publisher{s},
 		}),
 		progress: metadatalog.Progress{Leader: kafka.NoNode, HighWatermark: kafka.UnknownOffset},
-		isrJoins: isrJoins{}.after(base, s.now),
+		isrJoins: isrJoins{}.after(base, s.now), stalls: replicationLog{since: base.Provenance().AppendTime},
 	}
 	return s
 }

@@ -110,6 +110,8 @@ type Partition struct {
 	CompleteSince int64
 	// Elections holds the partition's last few leader changes, oldest first. It must not be modified.
 	Elections []history.Election
+	// Replication holds the partition's recent replication stalls.
+	Replication Replication
 
 	topicID kafka.TopicID
 	// leaderReplaced is when the broker that the partition is fetched from lost its leadership, or zero if it has not.
@@ -160,7 +162,7 @@ func (s *state) newView() *View {
 		if p.OnDisk {
 			p.replicaJoined = s.metadata.isrJoins[number][p.Replica]
 		}
-		p.Elections = s.verdicts.lastElections(number)
+		p.Elections, p.Replication = s.verdicts.lastElections(number), s.metadata.stalls.of(number)
 		p.CompleteSince = s.followed.logs[number].bumps.Coverage().Since
 		v.Partitions = append(v.Partitions, p)
 		if events := s.followed.logs[number].offsetEvents(); events != nil {

@@ -132,6 +132,8 @@ type PartitionLag struct {
 	Transaction *Transaction
 	// LostAge is an upper bound on the age of the messages that were lost last, at the time of the loss. It is 0 if unknown.
 	LostAge int64
+	// LostTimestampAge is like LostAge, but by the messages' timestamps, which retention goes by and producers may set.
+	LostTimestampAge int64
 	// OutOfRangeSince is when the committed offset was first seen below the log start offset, or 0 if it is not below it.
 	OutOfRangeSince int64
 	// Jump is the last commit that advanced implausibly fast, or nil.

@@ -37,7 +37,8 @@ type log struct {
 	isAwaited bool
 
 	// skew is the correction to add to a new message's timestamp to get the time at which it was observed.
-	skew span
+	skew    span
+	hasSkew bool // whether skew has been measured
 	// capacity is the number of messages that fit in retention.bytes, or 0 if unknown.
 	capacity  int64
 	checkedAt int64 // when skew and capacity were measured

@@ -221,7 +221,7 @@ func (s *stamp) fallBackOn(old *stamp) {
 // to update the log's capacity, which is the number of messages that fit within retention.bytes.
 func (l *log) checked(seen, stamped span, bytes int64) {
 	if stamped.known() {
-		l.skew = span{seen.earliest - stamped.latest, seen.likely - stamped.likely, seen.latest - stamped.earliest}
+		l.skew, l.hasSkew = span{seen.earliest - stamped.latest, seen.likely - stamped.likely, seen.latest - stamped.earliest}, true
 		if l.skew.earliest <= inFlight && l.skew.latest >= -inFlight {
 			l.skew = span{}
 		}

@@ -192,6 +192,9 @@ func (r *readState) describe(g *group) PartitionLag {
 		if p.LostAge = r.loss.age; r.overtaken() && r.loss.suspect.offset == r.committed {
 			p.OutOfRangeSince = r.loss.suspect.at
 		}
+		if p.LostAge > 0 && l.hasSkew {
+			p.LostTimestampAge = max(1, p.LostAge+l.skew.latest)
+		}
 	}
 	if r.stamp != nil && r.stamp.offset == r.first {
 		p.Batches = r.stamp.batches

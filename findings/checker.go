@@ -30,6 +30,7 @@ func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.T
 func (c *Checker) Check(g *pipeline.Group) Report {
 	found := c.rules.Check(g)
 	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Unchecked: append([]string(nil), found.Unchecked...)}
+	r.Idle = found.Idle
 	for i := range found.Findings {
 		f := &found.Findings[i]
 		r.Findings = append(r.Findings, Finding{
@@ -37,7 +38,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 			Members: f.Members, Since: f.Since, SinceIsBound: f.SinceIsBound, Background: f.Background,
 			Messages: f.Messages.Least(), MessagesIsBound: f.Messages.Least() > 0 && !f.Messages.IsExact(),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Differential: f.Differential,
-			Exception: f.Exception,
+			Exception: f.Exception, Place: f.Place, PlaceEvidence: f.PlaceEvidence,
 		})
 	}
 	return r

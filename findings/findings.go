@@ -82,13 +82,19 @@ type Finding struct {
 	// Differential holds the candidate causes. It is nil for an informational finding, and for a kind that names its own cause.
 	// If a cause is supported, Summary, Evidence and Remedy are about that cause.
 	Differential *differential.Result
+	// Place says where the fault lies. It is empty for an informational finding. PlaceEvidence gives the reason in complete
+	// sentences, and is empty if the finding's own text does.
+	Place         differential.Place
+	PlaceEvidence string
 }
 
-// Report is the diagnosis of one group. The group is healthy only if Unchecked is empty and no finding is more severe
-// than Info.
+// Report is the diagnosis of one group. The group is healthy only if Unchecked is empty, it is not Idle, and no finding is
+// more severe than Info.
 type Report struct {
 	// Findings is ordered from the most severe finding to the least.
 	Findings []Finding
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string
+	// Idle is set if the group has not been seen to make progress recently, usually because its topics have no traffic.
+	Idle bool
 }

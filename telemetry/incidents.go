@@ -28,6 +28,7 @@ const (
 	sharedIDKey     attribute.Key = "kraftside.finding.shared_id"
 	evidenceKey     attribute.Key = "kraftside.finding.evidence"
 	remedyKey       attribute.Key = "kraftside.finding.remedy"
+	placeKey        attribute.Key = "kraftside.finding.place"
 	alternativesKey attribute.Key = "kraftside.finding.alternatives"
 )
 
@@ -86,7 +87,7 @@ func (c *converter) incidentSpan(clusterID string, i *incident.Incident) *span {
 		{semconv.MessagingConsumerGroupNameKey, i.Group}, {clusterIDKey, clusterID}, {clusterNameKey, c.clusterName},
 		{incidentIDKey, i.ID}, {problemKey, i.Problem}, {outcomeKey, string(i.Outcome)}, {summaryKey, f.Summary},
 		{findingKindKey, f.Kind}, {severityKey, f.Severity}, {findingCauseKey, f.Cause}, {sharedIDKey, f.SharedID},
-		{evidenceKey, f.Evidence}, {remedyKey, f.Remedy}, {alternativesKey, f.Alternatives},
+		{evidenceKey, f.Evidence}, {remedyKey, f.Remedy}, {alternativesKey, f.Alternatives}, {placeKey, f.Place},
 	} {
 		if a.value != "" {
 			s.attributes = append(s.attributes, str(a.key, a.value))

@@ -69,7 +69,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/inflight", "internal/certfile", "internal/config", "internal/pause", "internal/textfile"}},
 	"internal/notify": {
 		why:     "decides when alerts fire and resolve, and delivers them to Alertmanager and a webhook",
-		imports: []string{"internal/config", "internal/pause", "internal/textfile"}},
+		imports: []string{"internal/config", "internal/differential", "internal/pause", "internal/textfile"}},
 	"internal/consumerprotocol": {
 		why:     "inspects the encoding of classic consumers' subscriptions and assignments",
 		imports: []string{"internal/wire"}, pure: true},
@@ -149,7 +149,7 @@ var layers = map[string]layer{
 		imports: []string{"findings/internal/rules", "internal/differential", "internal/incident", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"findings/internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/lagarchive", "internal/aclset", "internal/baseline", "internal/connect", "internal/differential", "internal/incident", "internal/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"internal/lagarchive", "internal/nearest", "metadatalog/record", "internal/aclset", "internal/baseline", "internal/connect", "internal/differential", "internal/incident", "internal/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -188,7 +188,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
-		imports: []string{"internal/config", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
+		imports: []string{"internal/config", "internal/differential", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
@@ -212,7 +212,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/authority", "internal/pause", "cmd/internal/cli", "internal/textfile", "web/api", "whatif"}},
 	"cmd/internal/answer": {
 		why:     "output of the query commands and the web UI: human-readable text and JSON values",
-		imports: []string{"cmd/internal/cli", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/display"}},
+		imports: []string{"cmd/internal/cli", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/differential", "internal/display"}},
 	"cmd/internal/target": {
 		why:     "stores the user's names for clusters",
 		imports: []string{"cmd/internal/cli", "internal/textfile"}},

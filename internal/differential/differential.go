@@ -3,7 +3,6 @@
 package differential
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -26,7 +25,7 @@ const (
 // Verdict is the outcome of a test. Released names are API.
 type Verdict string
 
-// These are the verdicts. A supported cause is likely, never certain, because no record holds what a client was told.
+// These are the verdicts.
 const (
 	Supported  Verdict = "supported"
 	CannotTell Verdict = "cannotTell"
@@ -38,6 +37,10 @@ type Candidate struct {
 	// Cause identifies the cause, such as "accessRevoked". Title is a noun phrase for it, such as "an ACL change".
 	Cause, Title string
 	Verdict      Verdict
+	// IsProven is set for a supported cause that is certain rather than likely.
+	IsProven bool
+	// IsSuspect is set for the undecided causes that the answer names, of which there are at most three.
+	IsSuspect bool
 	// Evidence gives the reason for the verdict, and Confirm the quickest way to confirm the cause. Both are complete
 	// sentences. Confirm is empty if the cause is ruled out.
 	Evidence, Confirm string
@@ -70,39 +73,28 @@ func (r *Result) With(v Verdict) []Candidate {
 	return slices.DeleteFunc(slices.Clone(r.Candidates), func(c Candidate) bool { return c.Verdict != v })
 }
 
-// Titles lists the candidates in one phrase, which is empty if there are none.
-func Titles(candidates []Candidate) string {
-	titles := make([]string, len(candidates))
-	for i := range candidates {
-		titles[i] = candidates[i].Title
-	}
-	return human.And(titles)
-}
-
-// maxConfirmed is the number of candidates for which Prose says how to confirm them.
-const maxConfirmed = 3
-
-// Prose returns what the finding's own text does not say, as sentences for a message: the other candidates, and what was
-// ruled out. It returns "" if r is nil.
+// Prose returns what the finding's own text does not say, as sentences: the further supported causes or, if there is no
+// leading cause, the suspects. r may be nil.
 func (r *Result) Prose() string {
-	var text []string
-	list := func(label string, candidates []Candidate) {
-		if len(candidates) > 0 {
-			text = append(text, label+": "+Titles(candidates)+".")
-		}
-	}
-	open := r.With(CannotTell)
+	var parts []string
 	if r.Leading() != nil {
-		list("Also supported", r.With(Supported)[1:])
-		list("Could not be tested", open)
-	} else if r != nil {
-		text = append(text, "The cause is unknown.")
-		first := open[:min(len(open), maxConfirmed)]
-		for i := range first {
-			text = append(text, fmt.Sprintf("Candidate %d is %s. %s", i+1, first[i].Title, first[i].Confirm))
+		for _, c := range r.With(Supported)[1:] {
+			parts = append(parts, c.Evidence)
 		}
-		list("Further candidates", open[len(first):])
+		return strings.Join(parts, " ")
 	}
-	list("Ruled out", r.With(RuledOut))
-	return strings.Join(text, " ")
+	for _, c := range r.With(CannotTell) {
+		if c.IsSuspect {
+			parts = append(parts, c.Title)
+		}
+	}
+	switch last := len(parts) - 1; {
+	case r == nil:
+		return ""
+	case last < 0:
+		return "The cause is unknown."
+	case last > 0 && strings.Contains(strings.Join(parts, ""), " or "): // the alternatives within a title need another separator
+		return "The cause is unknown. It may be " + strings.Join(parts[:last], "; ") + "; or " + parts[last] + "."
+	}
+	return "The cause is unknown. It may be " + human.Or(parts) + "."
 }

@@ -7,20 +7,13 @@ import (
 )
 
 func TestProse(t *testing.T) {
-	candidate := func(title string, v Verdict) Candidate {
-		return Candidate{Title: title, Verdict: v, Confirm: "Check " + title + "."}
-	}
-	r := &Result{Candidates: []Candidate{
-		candidate("a", Supported), candidate("b", Supported), candidate("c", CannotTell), candidate("d", CannotTell),
-		candidate("e", CannotTell), candidate("f", CannotTell), candidate("g", RuledOut),
-	}}
-	assert.Equal(t, "a", r.Leading().Title)
-	assert.Equal(t, "Also supported: b. Could not be tested: c, d, e and f. Ruled out: g.", r.Prose())
+	prose := func(candidates ...Candidate) string { return (&Result{Candidates: candidates}).Prose() }
+	suspect := func(title string) Candidate { return Candidate{Title: title, Verdict: CannotTell, IsSuspect: true} }
+	open, excluded := Candidate{Title: "x", Verdict: CannotTell}, Candidate{Title: "y", Verdict: RuledOut}
 
-	r.Candidates = r.Candidates[2:]
-	assert.Nil(t, r.Leading())
-	assert.Equal(t, "The cause is unknown. Candidate 1 is c. Check c. Candidate 2 is d. Check d. Candidate 3 is e. Check e. "+
-		"Further candidates: f. Ruled out: g.", r.Prose())
-
+	assert.Equal(t, "B.", prose(Candidate{Verdict: Supported, Evidence: "A."}, Candidate{Verdict: Supported, Evidence: "B."}, open, excluded))
+	assert.Equal(t, "The cause is unknown. It may be a, b or c.", prose(suspect("a"), suspect("b"), open, suspect("c"), excluded))
+	assert.Equal(t, "The cause is unknown. It may be a or b; or c.", prose(suspect("a or b"), suspect("c")))
+	assert.Equal(t, "The cause is unknown.", prose(open, excluded))
 	assert.Empty(t, (*Result)(nil).Prose())
 }

@@ -54,6 +54,8 @@ type Incident struct {
 	// Unchecked is the number of conditions that went unchecked when the problem was last seen. A later diagnosis that
 	// checks fewer conditions does not prove a recovery.
 	Unchecked int `cbor:"Unchecked,omitempty"`
+	// UncheckedNames names those conditions, because checking other ones does not prove a recovery either.
+	UncheckedNames []string `cbor:"UncheckedNames,omitempty"`
 }
 
 // Outcome says why an incident ended. It is empty while the incident is open.
@@ -81,6 +83,8 @@ type Finding struct {
 	Cause        string `cbor:"Cause,omitempty"`
 	SharedID     string `cbor:"SharedID,omitempty"`
 	Alternatives string `cbor:"Alternatives,omitempty"`
+	// Place is a differential.Place. It is empty for an informational or a reconstructed finding.
+	Place string `cbor:"Place,omitempty"`
 }
 
 // FullEvidence returns the evidence, followed by the sentences about the other candidate causes.

@@ -64,6 +64,27 @@ func TestShortGapContinuesTheIncident(t *testing.T) {
 	require.True(t, l.All()[0].IsOpen())
 }
 
+func TestRecoveryNeedsEvidence(t *testing.T) {
+	unchecked := func(name string, o Observation) *Observation {
+		o.Group, o.Outcome, o.Unchecked, o.UncheckedNames = "g", Recovered, map[string]int{"": 1}, []Condition{{Name: name}}
+		return &o
+	}
+	for name, c := range map[string]struct {
+		later  *Observation
+		isOpen bool
+	}{
+		"the same is unchecked":       {unchecked("topics", Observation{At: start + 3*minute}), false},
+		"something else is unchecked": {unchecked("lag", Observation{At: start + 3*minute}), true},
+		"the message still waits":     {unchecked("topics", Observation{At: start + 3*minute, WaitingSince: start}), true},
+		"a newer message waits":       {unchecked("topics", Observation{At: start + 3*minute, WaitingSince: start + 2*minute}), false},
+	} {
+		var l Log
+		l.Observe(unchecked("topics", Observation{At: start + 2*minute, Symptoms: []Symptom{symptom("stuck", "critical", 1)}}))
+		l.Observe(c.later)
+		require.Equal(t, c.isOpen, l.All()[0].IsOpen(), name)
+	}
+}
+
 func TestLosingSightIsNoRecovery(t *testing.T) {
 	var l Log
 	observe(&l, 2*minute, symptom("stuck", "critical", 1))

@@ -16,8 +16,35 @@ type Observation struct {
 	Outcome Outcome
 	// Unchecked counts the conditions that could not be checked, by problem. The entry for "" applies to all problems.
 	Unchecked map[string]int
+	// UncheckedNames names those conditions.
+	UncheckedNames []Condition
+	// WaitingSince is the earliest time since which a partition has had a message waiting without advancing, or 0.
+	WaitingSince int64
 	// NumUnchecked is the length of the diagnosis's list of unchecked conditions.
 	NumUnchecked int
+}
+
+// Condition is something that a diagnosis checks. Problem is the problem that it can hide, or "" for any.
+type Condition struct{ Problem, Name string }
+
+// uncheckedFor returns the names of the unchecked conditions that can hide a problem.
+func (o *Observation) uncheckedFor(problem string) (names []string) {
+	for _, c := range o.UncheckedNames {
+		if c.Problem == "" || c.Problem == problem {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// provesRecovery reports whether an observation without a symptom shows that an incident is over. It must check everything that
+// was checked before, and the messages that were held up must have moved.
+func (o *Observation) provesRecovery(i *Incident) bool {
+	hasNames := len(i.UncheckedNames) > 0 || i.Unchecked == 0 // an earlier release stored only the number
+	isNew := func(name string) bool { return hasNames && !slices.Contains(i.UncheckedNames, name) }
+	checksLess := o.Unchecked[""]+o.Unchecked[i.Problem] > i.Unchecked || slices.ContainsFunc(o.uncheckedFor(i.Problem), isNew)
+	isStillWaiting := i.Impact.Waiting > 0 && o.WaitingSince > 0 && o.WaitingSince <= i.Start
+	return !checksLess && !isStillWaiting
 }
 
 // Symptom is a finding, with what an incident and its alert need to know about it.
@@ -82,8 +109,8 @@ func (l *Log) observe(s *Symptom, o *Observation) {
 		// Start and ID stay as they are, although the new finding may date the problem differently.
 		seen.ID, seen.Start, seen.StartIsBound = last.ID, last.Start, last.StartIsBound
 		seen.SeenAt = max(seen.SeenAt, last.SeenAt+1, last.ClosedAt+1)
-		if seen = Merge(last, seen); last.IsOpen() {
-			seen.Unchecked = min(seen.Unchecked, last.Unchecked)
+		if seen = Merge(last, seen); last.IsOpen() && last.Unchecked < seen.Unchecked {
+			seen.Unchecked, seen.UncheckedNames = last.Unchecked, last.UncheckedNames
 		}
 		l.put(seen)
 	case s.IsProblem():
@@ -101,6 +128,7 @@ func (o *Observation) record(s *Symptom) *Incident {
 		Group: o.Group, Partition: o.Partition, Problem: s.Problem,
 		Start: min(cmp.Or(s.Since, o.At), o.At), StartIsBound: s.SinceIsBound || s.Since == 0, SeenAt: o.At, LastEvent: s.Until,
 		Peak: s.Finding, Phases: []Phase{{o.At, s.Kind, s.Severity, s.Summary}}, Unchecked: o.Unchecked[""] + o.Unchecked[s.Problem],
+		UncheckedNames: o.uncheckedFor(s.Problem),
 	}
 	if s.Cause != "" {
 		i.CauseFrom, i.CauseUntil = o.At, o.At
@@ -118,7 +146,7 @@ func (o *Observation) record(s *Symptom) *Incident {
 func (l *Log) end(open *Incident, o *Observation) {
 	i := *open
 	i.Outcome = o.Outcome
-	if checksLess := o.Unchecked[""]+o.Unchecked[i.Problem] > i.Unchecked; checksLess && o.Outcome == Recovered {
+	if o.Outcome == Recovered && !o.provesRecovery(open) {
 		i.Outcome = Unknown
 	}
 	if i.Outcome == "" || i.Outcome == Unknown && o.At-i.SeenAt < unknownAfter {

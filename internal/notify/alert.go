@@ -55,7 +55,9 @@ type Alert struct {
 	Summary    string `json:"summary"`
 	Evidence   string `json:"evidence,omitempty"`
 	Remedy     string `json:"remedy,omitempty"`
-	URL        string `json:"url"`
+	// Place is a differential.Place. It is empty for a pause and for an informational finding.
+	Place string `json:"place,omitempty"`
+	URL   string `json:"url"`
 	// ManualURL links to the manual section of a Finding, and is empty for other classes.
 	ManualURL string `json:"manualUrl,omitempty"`
 	// Since is when the problem began, or zero if that is unknown.

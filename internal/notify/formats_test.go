@@ -17,7 +17,7 @@ func sampleMessage(name string) *message {
 		Severities: []string{"warning", "critical"}, At: time.Date(2026, 3, 1, 2, 31, 40, 0, time.UTC),
 		Alert: Alert{
 			Key: Key{Class: Finding, Cluster: "prod", Kind: "stuck", Group: name}, Confidence: "certain",
-			Summary: name + " has not advanced past orders 2 at offset 1041 for 5 min.", Evidence: "…", Remedy: "…",
+			Summary: name + " has not advanced past orders 2 at offset 1041 for 5 min.", Evidence: "…", Remedy: "…", Place: "application",
 			URL: "https://kraftside.example.com/#/incident?at=1772330891000&group=payments&id=5be1c0a97d3f2e48", Since: time.Date(2026, 3, 1, 2, 8, 11, 0, time.UTC),
 			ManualURL: "https://github.com/kraftside/kraftside/blob/main/docs/findings.md#stuck",
 		},
@@ -42,6 +42,11 @@ func TestDocumentedJSON(t *testing.T) {
 	require.JSONEq(t, string(regexp.MustCompile("(?s)```json\n(.*?)```").FindSubmatch(guide)[1]), encode(t, jsonBody(m)))
 }
 
+func TestPlaceIsAnAnnotation(t *testing.T) {
+	m := sampleMessage("payments")
+	require.Regexp(t, `"annotations":\{[^}]*"place":"application"`, encode(t, alertmanagerBody([]*message{m}, m.At)))
+}
+
 func TestSlackBody(t *testing.T) {
 	m := sampleMessage("<!channel> & @here")
 	m.Suppressed = 2
@@ -50,7 +55,7 @@ func TestSlackBody(t *testing.T) {
 		return `{"type": "section", "text": {"type": "plain_text", "emoji": false, "text": "` + text + `"}},`
 	}
 	require.JSONEq(t, `{"text": "`+headline+`", "mrkdwn": false, "blocks": [`+
-		section(headline)+section("Evidence: …")+section("Fix: …")+
+		section(headline)+section("Where: In the application.")+section("Evidence: …")+section("Next: …")+
 		section("The rate limit is delaying 2 other alerts. Run kraftside status for an overview.")+`
 		{"type": "context", "elements": [
 			{"type": "plain_text", "emoji": false, "text": "cluster prod, stuck, id `+m.id()+`"},

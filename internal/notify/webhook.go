@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/human"
 )
 
@@ -25,6 +26,7 @@ type webhookMessage struct {
 	Summary    string     `json:"summary"`
 	Evidence   string     `json:"evidence,omitempty"`
 	Remedy     string     `json:"remedy,omitempty"`
+	Place      string     `json:"place,omitempty"`
 	URL        string     `json:"url"`
 	ManualURL  string     `json:"manualUrl,omitempty"`
 	StartsAt   time.Time  `json:"startsAt"`
@@ -43,7 +45,7 @@ func jsonBody(m *message) webhookMessage {
 	body := webhookMessage{
 		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Kind: m.Kind,
 		Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary, Evidence: m.Evidence,
-		Remedy: m.Remedy, URL: m.URL, ManualURL: m.ManualURL,
+		Remedy: m.Remedy, Place: m.Place, URL: m.URL, ManualURL: m.ManualURL,
 		StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,
 		Incident: m.Incident, CurrentKind: m.CurrentKind, Outcome: m.Outcome, Labels: m.Labels,
 	}
@@ -99,11 +101,14 @@ func slackBody(m *message) slackMessage {
 	if m.Resolved {
 		paragraphs[0] = "RESOLVED (" + cmp.Or(endings[m.Outcome], "no longer true") + "): " + m.Summary
 	} else {
+		if where := differential.Place(m.Place).Sentence(); where != "" {
+			paragraphs = append(paragraphs, "Where: "+where)
+		}
 		if m.Evidence != "" {
 			paragraphs = append(paragraphs, "Evidence: "+m.Evidence)
 		}
 		if m.Remedy != "" {
-			paragraphs = append(paragraphs, "Fix: "+m.Remedy)
+			paragraphs = append(paragraphs, "Next: "+m.Remedy)
 		}
 	}
 	if m.Suppressed > 0 {

@@ -54,14 +54,11 @@ func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance boo
 	}
 	switch {
 	case !hadMembers:
-		d.Summary += " while the group had no members, as an offset reset does"
+		d.Summary += " while the group had no members"
 	case afterRebalance:
 		d.Summary += " after a rebalance, so those messages are read again"
-		d.Remedy = "Check that the application finishes and commits its work before it revokes partitions, and that it " +
-			"does not seek when it is assigned them."
 	default:
 		d.Summary += " by a member, so those messages are read again"
-		d.Remedy = "Check whether the application seeks backward, or commits out of order."
 	}
 	return d
 }
@@ -69,10 +66,9 @@ func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance boo
 // OffsetsOscillate describes a partition whose committed offset went backward repeatedly within one epoch.
 func OffsetsOscillate(group string, c OffsetChange, rewinds int64) Diagnosis {
 	return Diagnosis{
-		Summary: fmt.Sprintf("The offset of %s in %s went backward %d times, probably because two consumers commit to it",
+		Summary: fmt.Sprintf("The offset of %s in %s went backward %d times",
 			human.Name(group), c.From.Name(), rewinds),
 		Evidence: c.Evidence(),
-		Remedy:   "Look for a second job that uses this group.id, or for an application that commits out of order.",
 	}
 }
 

@@ -376,7 +376,7 @@ func (s *scenario) checkContent() {
 					assert.Contains(s.t, m.summary, poisonedTopic, where)
 					assert.Contains(s.t, m.evidence, "Assigned to", where)
 					assert.Contains(s.t, m.evidence, "poison pill", "%s: with one partition, it is only a candidate", where)
-					assert.Regexp(s.t, "(application|client)'s log", m.remedy, where)
+					assert.Contains(s.t, m.remedy, "Search the log of", where)
 				}
 				link, err := url.PathUnescape(m.link)
 				assert.NoError(s.t, err, where)

@@ -130,13 +130,16 @@ func (e *LogEvent) AddsTo(rebalances []Rebalance) bool {
 const recordDelay = 1000
 
 // loggedCauses lists the candidate causes that the broker's log can support.
-var loggedCauses = []string{"accessRevoked", "joinRefused", "groupRecordTooLarge", "sessionTimeout", "slowProcessing", "membersRestart"}
+var loggedCauses = []string{
+	"accessRevoked", "credentialChanged", "coordinatorFault", "fetchErrors", "joinRefused", "groupRecordTooLarge", "sessionTimeout",
+	"slowProcessing", "membersRestart",
+}
 
 // NeedsBrokerLog reports whether the broker's log could settle the cause of a rebalance or of a finding. d may be nil.
 func NeedsBrokerLog(rebalances []Rebalance, d *Diagnosis) bool {
 	for _, f := range cmp.Or(d, new(Diagnosis)).Findings {
-		isOpen := func(c Candidate) bool { return c.Verdict == "cannotTell" && slices.Contains(loggedCauses, c.Cause) }
-		if f.Differential != nil && f.Differential.Cause == nil && slices.ContainsFunc(f.Differential.Candidates, isOpen) {
+		isLogged := func(cause string) bool { return slices.Contains(loggedCauses, cause) }
+		if f.Differential != nil && slices.ContainsFunc(f.Differential.Suspects, isLogged) {
 			return true
 		}
 	}

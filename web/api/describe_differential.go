@@ -1,7 +1,7 @@
 package api
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/differential"
@@ -14,46 +14,40 @@ func (d *Differential) result() *differential.Result {
 	for _, c := range d.Candidates {
 		r.Candidates = append(r.Candidates, differential.Candidate{
 			Cause: c.Cause, Title: c.Title, Verdict: differential.Verdict(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
+			IsSuspect: slices.Contains(d.Suspects, c.Cause),
 		})
 	}
 	return r
 }
 
-// confirmsFirst reports whether a remedy only repeats how to confirm the first candidate. d may be nil.
-func (d *Differential) confirmsFirst(remedy string) bool {
-	return d != nil && d.Cause == nil && len(d.Candidates) > 0 && d.Candidates[0].Confirm == remedy
+// describeCause passes the lines between a finding's evidence and its next step to add.
+func (f *Finding) describeCause(add func(label, line string)) {
+	add("  where", human.Escape(strings.TrimSpace(differential.Place(f.Place).Sentence()+" "+f.PlaceEvidence)))
+	switch d := f.Differential; {
+	case d == nil || len(d.Candidates) == 0:
+	case d.Cause == nil:
+		add("  why", human.Escape(d.result().Prose()))
+	default:
+		add("  also", human.Escape(d.result().Prose()))
+	}
 }
 
-// describe passes the lines that follow a finding's fix to add. If wide is set, they give the evidence for every verdict. d may
-// be nil.
-func (d *Differential) describe(wide bool, add func(label, line string)) {
-	if d == nil || len(d.Candidates) == 0 {
+// describeVerdicts passes a line for each undecided and each excluded cause to add. An exclusion shows only its fact, because a
+// title can be broader than the test. d may be nil.
+func (d *Differential) describeVerdicts(add func(label, line string)) {
+	if d == nil {
 		return
 	}
-	r := d.result()
-	list := func(label string, candidates []differential.Candidate) {
-		if !wide {
-			add(label, human.Escape(differential.Titles(candidates)))
-			return
-		}
-		for _, c := range candidates {
-			add(label, human.Escape(strings.TrimSpace(c.Title+". "+c.Evidence+" "+c.Confirm)))
-		}
-	}
-	if open := r.With(differential.CannotTell); r.Leading() != nil {
-		for _, c := range r.With(differential.Supported)[1:] {
-			add("  also", human.Escape(c.Evidence))
-		}
-		list("  cannot tell", open)
-	} else {
-		add("  cause", "unknown; check the candidates in this order")
-		for i, c := range open {
-			line := c.Title + ". " + c.Confirm
-			if wide {
-				line = c.Title + ". " + c.Evidence + " " + c.Confirm
+	var facts []string
+	for _, c := range d.Candidates {
+		switch differential.Verdict(c.Verdict) {
+		case differential.CannotTell:
+			add("  cannot tell", human.Escape(strings.TrimSpace(c.Title+". "+c.Evidence+" "+c.Confirm)))
+		case differential.RuledOut:
+			if !slices.Contains(facts, c.Evidence) {
+				facts = append(facts, c.Evidence)
+				add("  checked", human.Escape(c.Evidence))
 			}
-			add(fmt.Sprint("  candidate ", i+1), human.Escape(line))
 		}
 	}
-	list("  ruled out", r.With(differential.RuledOut))
 }

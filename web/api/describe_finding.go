@@ -33,10 +33,10 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		add(human.Name(f.Severity), summary)
 		add("  evidence", human.Escape(f.Evidence))
 		add("  exception", human.Escape(f.Exception))
-		if !f.Differential.confirmsFirst(f.Remedy) {
-			add("  fix", human.Escape(f.Remedy))
+		f.describeCause(add)
+		if add("  next", human.Escape(f.Remedy)); t.Wide {
+			f.Differential.describeVerdicts(add)
 		}
-		f.Differential.describe(t.Wide, add)
 		if severity != findings.Info {
 			add("  manual", human.Escape(f.ManualURL))
 		}
@@ -50,18 +50,22 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		if g.Lag != nil && g.Type != "share" {
 			add("not visible", sentence.ProcessingIsInvisible)
 		}
+	case d.Idle && g.hasNoProblem():
+		add("idle", "no problem was found, but no recent progress shows that the consumers work")
 	}
 	add("usually", g.Baseline.describe())
 	return all
 }
 
-func (g *Group) isHealthy() bool {
+func (g *Group) isHealthy() bool { return g.hasNoProblem() && !g.Diagnosis.Idle }
+
+func (g *Group) hasNoProblem() bool {
 	d := g.Diagnosis
 	return d != nil && len(d.Unchecked) == 0 && d.Problem() == nil && !slices.ContainsFunc(d.Findings, castsDoubt) && !g.hidesProblem()
 }
 
 // Health returns the group's one health label: critical, warning, healthy, or unknown if some checks could not run. It is info if
-// the group has no problem, but something about it needs a remark.
+// the group has no problem, but is idle, or something about it needs a remark.
 func (g *Group) Health() string {
 	switch d := g.Diagnosis; {
 	case d.Problem() != nil:

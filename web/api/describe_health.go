@@ -87,6 +87,8 @@ func (h *headline) verdict(g *Group) string {
 		return h.group + " is ignored by a group rule"
 	case slices.ContainsFunc(d.Findings, castsDoubt):
 		return ""
+	case len(d.Unchecked) == 0 && d.Idle:
+		return "No problem was found in " + h.group + ", but it is idle"
 	case len(d.Unchecked) == 0:
 		return h.group + " is healthy"
 	}

@@ -8,6 +8,11 @@ type Differential struct {
 	Symptom string `json:"symptom"`
 	// Cause identifies the cause that the finding leads with, or is null if the cause is unknown.
 	Cause *string `json:"cause"`
+	// Proven is true if that cause is certain rather than likely.
+	Proven bool `json:"proven,omitempty"`
+	// Suspects identifies up to three causes that the evidence cannot tell apart, most probable first. It is present only if
+	// the cause is unknown.
+	Suspects []string `json:"suspects,omitempty"`
 	// SharedID is present if that cause can affect other groups too. Findings with the same value have the same cause. The
 	// value is opaque.
 	SharedID string `json:"sharedId,omitempty"`
@@ -22,7 +27,7 @@ type Candidate struct {
 	Cause string `json:"cause"`
 	// Title is a noun phrase for the cause. Its wording may change.
 	Title string `json:"title"`
-	// Verdict is "supported", "cannotTell" or "ruledOut". A supported cause is likely, never certain.
+	// Verdict is "supported", "cannotTell" or "ruledOut". A cause is ruled out only by a fact that it requires.
 	Verdict string `json:"verdict"`
 	// Evidence gives the reason for the verdict. Its wording may change.
 	Evidence string `json:"evidence"`
@@ -36,9 +41,12 @@ func newDifferential(r *differential.Result) *Differential {
 	}
 	d := &Differential{Symptom: string(r.Symptom)}
 	if leading := r.Leading(); leading != nil {
-		d.Cause, d.SharedID = &leading.Cause, leading.SharedID
+		d.Cause, d.SharedID, d.Proven = &leading.Cause, leading.SharedID, leading.IsProven
 	}
 	for _, c := range r.Candidates {
+		if c.IsSuspect {
+			d.Suspects = append(d.Suspects, c.Cause)
+		}
 		d.Candidates = append(d.Candidates, Candidate{
 			Cause: c.Cause, Title: c.Title, Verdict: string(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
 		})

@@ -4,13 +4,15 @@ import (
 	"github.com/kraftside/kraftside/findings"
 )
 
-// Diagnosis is the result of checking a group. The group is healthy only if Unchecked is empty and every finding has the
-// severity "info".
+// Diagnosis is the result of checking a group. The group is healthy only if Unchecked is empty, Idle is false, and every
+// finding has the severity "info".
 type Diagnosis struct {
 	// Findings lists the group's problems and notable facts, most severe first.
 	Findings []Finding `json:"findings"`
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string `json:"unchecked"`
+	// Idle is true if the group has not been seen to make progress recently, usually because its topics have no traffic.
+	Idle bool `json:"idle,omitempty"`
 	// OpenIncidents lists the group's incidents that have not been seen to end, newest first. It is present only in the
 	// response for a single group.
 	OpenIncidents []Incident `json:"openIncidents,omitempty"`
@@ -41,10 +43,15 @@ type Finding struct {
 	Summary string `json:"summary"`
 	// Evidence says what the finding is based on. Its wording may change.
 	Evidence string `json:"evidence,omitempty"`
+	// Place says where the fault lies: "cluster", "application", "applicationOrNetwork", "traffic" or "unknown". It is absent
+	// for an informational finding. Later releases may add places.
+	Place string `json:"place,omitempty"`
+	// PlaceEvidence gives the reason for the place, unless the summary does. Its wording may change.
+	PlaceEvidence string `json:"placeEvidence,omitempty"`
 	// Exception is the first line of a failed Kafka Connect task's stack trace, if its status topic is read. It may quote a
 	// message or a credential. It is absent in a list of groups.
 	Exception string `json:"exception,omitempty"`
-	// Remedy says what to do, if a remedy is known. Its wording may change.
+	// Remedy says what to do: a fix if that is harmless whatever the cause, and otherwise a check. Its wording may change.
 	Remedy string `json:"remedy,omitempty"`
 	// Differential holds the candidate causes. It is absent for an informational finding, and for a kind that names its
 	// own cause. If a cause is supported, the summary, the evidence and the remedy are about that cause.
@@ -74,7 +81,7 @@ func newMessageCount(f *findings.Finding) *MessageCount {
 
 // NewDiagnosis converts a report to its API form.
 func NewDiagnosis(r findings.Report) *Diagnosis {
-	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked)}
+	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked), Idle: r.Idle}
 	for i := range r.Findings {
 		d.Findings[i] = newFinding(&r.Findings[i])
 		d.Findings[i].Exception = r.Findings[i].Exception
@@ -97,7 +104,7 @@ func newFinding(f *findings.Finding) Finding {
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
 		Members: f.Members, Since: timeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
 		Background: f.Background, Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
-		Differential: newDifferential(f.Differential),
+		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
 	}
 }
 

@@ -109,7 +109,7 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 		Ongoing: i.IsOpen() && now.Sub(time.UnixMilli(i.SeenAt)) <= ongoingWithin, Severity: i.Peak.Severity,
 		Finding: Finding{
 			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
-			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, ManualURL: findings.Kind(i.Peak.Kind).ManualURL(),
+			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place, ManualURL: findings.Kind(i.Peak.Kind).ManualURL(),
 		},
 		Phases: make([]IncidentPhase, len(i.Phases)),
 		Impact: IncidentImpact{
@@ -152,7 +152,7 @@ func (i *Incident) record() *incident.Incident {
 		SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
 		Peak: incident.Finding{
 			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
-			Remedy: f.Remedy, Cause: i.Cause, SharedID: i.SharedID,
+			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID,
 		},
 		Impact: incident.Impact{
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,

@@ -1,11 +1,15 @@
 package api
 
-import "slices"
+import (
+	"slices"
 
-// RulesOutTuning reports whether the finding says that members keep failing or being removed. Their rebalances are then a symptom,
+	"github.com/kraftside/kraftside/internal/differential"
+)
+
+// RulesOutTuning reports whether the finding says that members keep failing or being removed, or that the cluster is at fault. Their rebalances are then a symptom,
 // and settings that make rebalances cheaper do not fix anything.
 func (f *Finding) RulesOutTuning() bool {
-	return f.Kind == "crashLoop" || f.blames("shortRebalanceTimeout")
+	return f.Kind == "crashLoop" || f.Place == string(differential.InCluster) || f.blames("shortRebalanceTimeout")
 }
 
 // OmitTuningAdvice removes the advice about a group's rebalances while they are not restarts that tuning would

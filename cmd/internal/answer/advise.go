@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/web/api"
@@ -42,7 +43,10 @@ func NewAdvice(groups []api.GroupAdvice, period string, s Scope) *Advice {
 func (a *Advice) SetFindings(problems []api.GroupFinding) {
 	a.Findings = problems
 	a.Remedies = slices.DeleteFunc(a.Remedies, func(r api.Remedy) bool {
-		return r.Kind != "slowMembers" && slices.ContainsFunc(problems, func(p api.GroupFinding) bool { return p.Group == r.Group && p.RulesOutTuning() })
+		return slices.ContainsFunc(problems, func(p api.GroupFinding) bool {
+			mayBeCause := r.Kind == "slowMembers" && p.Place != string(differential.InCluster)
+			return p.Group == r.Group && p.RulesOutTuning() && !mayBeCause
+		})
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -31,8 +32,11 @@ func findingText(t *display.Text, f *api.Finding) {
 	if f.Evidence != "" {
 		out.add("evidence", human.Escape(f.Evidence))
 	}
+	if where := differential.Place(f.Place).Sentence(); where != "" {
+		out.add("where", where)
+	}
 	if f.Remedy != "" {
-		out.add("fix", human.Escape(f.Remedy))
+		out.add("next", human.Escape(f.Remedy))
 	}
 	if f.ManualURL != "" {
 		out.add("manual", human.Escape(f.ManualURL))

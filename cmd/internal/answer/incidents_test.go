@@ -65,7 +65,7 @@ critical incident   began 00:05:00.000 UTC or earlier   lasted at least 5 min
 
 1 more incident (use -o wide to show all)
 `, printed(display.TextFormat, e.incidents))
-	require.Regexp(t, `(?s)began 00:40.*fix +Restart it`, printed(display.WideFormat, e.incidents))
+	require.Regexp(t, `(?s)began 00:40.*next +Restart it`, printed(display.WideFormat, e.incidents))
 
 	e.Incidents = []api.Incident{stall("warning", 60, 60, "")} // as when files are diagnosed at their last instant
 	require.Contains(t, printed(display.TextFormat, e.incidents), "   ongoing\n")

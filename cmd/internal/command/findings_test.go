@@ -49,7 +49,7 @@ func TestRecordedFindings(t *testing.T) {
 		summary          string // part of the first finding's summary
 	}{
 		// A KafkaJS handler throws on one message, while the other partitions advance.
-		{"crash-loop-on-one-message", "mailer", []string{"crashLoop"}, "stalled in mailer-in-1, probably because the application keeps failing on a message (a poison pill) at or just after offset 25"},
+		{"crash-loop-on-one-message", "mailer", []string{"crashLoop"}, "left 6 times without getting past mailer-in-1 at offset 25"},
 		// A kafka-go reader fetches messages, but never commits.
 		{"never-commits", "indexer", []string{"neverCommitted"}, "has not committed any offsets"},
 		// A kafka-python consumer returns after offsets.retention.minutes, and starts from the beginning.
@@ -63,7 +63,7 @@ func TestRecordedFindings(t *testing.T) {
 		// Retention overtakes a KafkaJS consumer seven times. Each time, it commits -1 and continues at the log end.
 		{"reset-after-out-of-range", "csv-import", []string{"offsetOutOfRange"}, "skipped up to 48606 messages"},
 		// The only ACL that allows READ on the topic is deleted.
-		{"read-acl-removed", "billing", []string{"commitsStopped"}, "the ACL that allowed User:billing to read topic invoices was deleted"},
+		{"read-acl-removed", "billing", []string{"commitsStopped"}, "the ACL that allowed User:billing READ on topic invoices was deleted"},
 		// One of two brokers stops, and __consumer_offsets has min.insync.replicas=2.
 		{"offsets-partition-below-min-isr", "user-sessions-stream", []string{"coordinatorCannotWrite"}, "__consumer_offsets-2 is below min.insync.replicas"},
 		// The range assignor gives six single-partition topics to the first of three kafka-python members.

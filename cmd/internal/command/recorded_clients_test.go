@@ -26,9 +26,9 @@ func TestLateHeartbeatIsNotASlowRevocation(t *testing.T) {
 	require.Contains(t, o.stdout, "because payments-1 (127.0.0.1) joined. 3 of 6 partitions were paused")
 }
 
-// A Spring application with two listeners in one group restarts. If both got the same instance ID, one would be fenced.
-func TestListenersNeedAnInstanceIDEach(t *testing.T) {
+// The two listeners of a Spring application stay away for 68 s, so static members would have lost their sessions too.
+func TestLongRestartGetsNoStaticMembership(t *testing.T) {
 	o := runArgs([]string{"advise", "shop-service", "--offsets-dir", extractLogs(t, "testdata/two-listeners.zip")})
 	require.Zero(t, o.code, o.stderr)
-	require.Contains(t, o.stdout, "give each consumer its own group.instance.id. The ID must stay the same across restarts")
+	require.Contains(t, o.stdout, "3 rebalances in 1 group in the available history: the logs show no setting that would have helped")
 }

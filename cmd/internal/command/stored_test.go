@@ -81,9 +81,20 @@ var corrected = map[string]string{
 	"932d7f5 topics .topics[2].changedAt.offset":                                                   namesAnother,
 	"932d7f5 GET /v1/topics/refunds .changedAt.offset":                                             namesAnother,
 	"932d7f5 topics refunds .topics[0].changedAt.offset":                                           namesAnother,
+
+	"a5189fc GET /v1/groups/late .diagnosis.findings[0].differential.candidates":                           wereGuesses,
+	"a5189fc groups late .groups[0].diagnosis.findings[0].differential.candidates":                         wereGuesses,
+	"a5189fc explain late --since 2020-01-01T00:00:00Z .diagnosis.findings[0].differential.candidates":     wereGuesses,
+	"a5189fc GET /v1/groups/old .diagnosis.findings[0].differential.candidates":                            wereGuesses,
+	"a5189fc groups old .groups[0].diagnosis.findings[0].differential.candidates":                          wereGuesses,
+	"a5189fc explain old --since 2020-01-01T00:00:00Z .diagnosis.findings[0].differential.candidates":      wereGuesses,
+	"a5189fc GET /v1/groups/payments .diagnosis.findings[0].differential.candidates":                       wereGuesses,
+	"a5189fc groups payments .groups[0].diagnosis.findings[0].differential.candidates":                     wereGuesses,
+	"a5189fc explain payments --since 2020-01-01T00:00:00Z .diagnosis.findings[0].differential.candidates": wereGuesses,
 }
 
 const (
+	wereGuesses     = "causes were ruled out by searches that could not have found them, and ordered by hand-set ranks"
 	onlyTheEnd      = "a classic group logs only the end of a rebalance, which was reported as taking no time"
 	leadsAgain      = "a returning broker regains its preferred leaderships, so it coordinates the stale groups"
 	applicationEnds = "a Kafka Streams application stops when its source topic is deleted, which was reported as rebalances"

@@ -3,12 +3,12 @@ package rules
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -74,13 +74,6 @@ func (d *diagnosis) halt(partitions ...int) {
 
 func (d *diagnosis) haltAll() { d.halt(0, 1, 2, 3, 4, 5, 6, 7) }
 
-// wasStuckBecause opens an incident with a cause.
-func (d *diagnosis) wasStuckBecause(cause string) {
-	stuck := incident.Symptom{Problem: Kind("stuck").Problem(), Finding: incident.Finding{Kind: "stuck", Severity: "critical", Cause: cause}}
-	d.surroundings.incidents = new(incident.Log)
-	d.surroundings.incidents.Observe(&incident.Observation{Group: d.ID, At: now - minute, Symptoms: []incident.Symptom{stuck}})
-}
-
 // slowDown makes partitions fall behind since the onset. Producers wrote 10 messages per second to each until then.
 func (d *diagnosis) slowDown(consumed, produced float64, partitions ...int) {
 	for _, number := range partitions {
@@ -96,7 +89,7 @@ func (d *diagnosis) slowDown(consumed, produced float64, partitions ...int) {
 func (d *diagnosis) addNeighbor(id string) {
 	other, n := *d.lag, d.surroundings.neighbors()
 	other.ID, other.Partitions = id, slices.Clone(other.Partitions)
-	n.add(&other, d.Coordinator, d.topics)
+	n.add(&other, d.Coordinator, d.topics, nil)
 }
 
 // These are Kafka's codes for ACL permissions and resource types.
@@ -110,6 +103,11 @@ func acl(id, permission, resource int, name, user string) string {
 		`"host":"*","operation":3,"permissionType":%d}`, id, resource, name, "User:"+user, permission)
 }
 
+// withOperation replaces the READ of an ACL record.
+func withOperation(operation int8, record string) string {
+	return strings.Replace(record, `"operation":3`, fmt.Sprint(`"operation":`, operation), 1)
+}
+
 func deleteACL(id int) string { return fmt.Sprintf(`RemoveAccessControlEntryRecord {"id":"$%d"}`, id) }
 
 func byteRate(entityType, name string, rate int) string {
@@ -119,7 +117,7 @@ func byteRate(entityType, name string, rate int) string {
 // registration registers broker 2.
 func registration(incarnation int, host string) string {
 	return fmt.Sprintf(`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":%d,"incarnationId":"$%[1]d","fenced":false,`+
-		`"endPoints":[{"name":"CLIENT","host":%q,"port":9092,"securityProtocol":0}]}`, incarnation, host)
+		`"endPoints":[{"name":"CLIENT","host":%q,"port":9092,"securityProtocol":2}]}`, incarnation, host)
 }
 
 func credential(user string, iterations int) string {

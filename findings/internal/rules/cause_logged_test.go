@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -31,18 +32,24 @@ func denied(group, topic, host string, ago int64) brokerlog.Event {
 
 var (
 	deniedTopic, deniedGroup = denied("", "orders", "10.0.0.1", second), denied("g", "", "10.0.0.2", second)
+	failedFetch              = brokerlog.Event{Kind: brokerlog.FetchFailed, At: now - second, Topic: "orders-0", Reason: hostileName}
 	refusedJoin              = brokerlog.Event{Kind: brokerlog.JoinRefused, At: now - second, Group: "g", Reason: hostileName}
 )
 
 var loggedCases = map[string]causeCase{
 	"a member's host is denied the topic": {change: logging(haltAll, deniedTopic), leads: "accessDenied"},
-	"another host is denied the topic":    {change: logging(haltAll, denied("", "orders", "10.0.0.2", second)), leads: "application"},
-	"a denial precedes the stall":         {change: logging(haltAll, denied("", "orders", "10.0.0.1", hour)), leads: "application"},
-	"a denied topic is still consumed":    {change: logging(haltFirst, deniedTopic), leads: "badRecord"},
-	"a stranger is denied the group":      {change: logging(haltAll, deniedGroup), leads: "application"},
+	"another host is denied the topic":    {change: logging(haltAll, denied("", "orders", "10.0.0.2", second)), suspect: "application"},
+	"a denial precedes the stall":         {change: logging(haltAll, denied("", "orders", "10.0.0.1", hour)), suspect: "application"},
+	"a denied topic is still consumed":    {change: logging(haltFirst, deniedTopic), suspect: "badRecord"},
+	"a stranger is denied the group":      {change: logging(haltAll, deniedGroup), suspect: "application"},
 	"an empty group is denied":            {change: logging(emptied, deniedGroup), leads: "accessDenied"},
 	"an empty group refuses a join":       {change: logging(emptied, refusedJoin), leads: "joinRefused"},
-	"the log has no lines":                {change: logging(emptied), open: "joinRefused"},
+	"the leader fails fetches":            {change: logging(haltFirst, failedFetch), leads: "fetchErrors", place: inCluster},
+	"the offsets partition times out": {
+		change: logging(haltAll, brokerlog.Event{Kind: brokerlog.WriteFailed, Since: now - onsetAgo, At: now, Topic: "__consumer_offsets-0"}),
+		leads:  "coordinatorFault",
+	},
+	"the log has no lines": {change: logging(emptied), open: "joinRefused"},
 }
 
 func TestLinesChangeNoSeverity(t *testing.T) {
@@ -62,5 +69,8 @@ func TestLinesChangeNoSeverity(t *testing.T) {
 		func(d *diagnosis) { d.churn(60, 4) },
 	} {
 		assert.Equal(t, severities(logging(change)), severities(logging(change, deniedTopic, deniedGroup, refusedJoin, tooLarge)))
+		for kind, severity := range severities(logging(change, failedFetch)) {
+			assert.Equal(t, cmp.Or(severities(logging(change))[kind], Info), severity, kind)
+		}
 	}
 }

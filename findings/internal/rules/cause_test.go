@@ -1,19 +1,26 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/aclset"
 	"github.com/kraftside/kraftside/internal/connect"
 	"github.com/kraftside/kraftside/internal/differential"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -25,6 +32,10 @@ type causeCase struct {
 	// leads is the cause that the answer leads with, or "" if the evidence does not settle it. open and ruledOut list causes that
 	// must have the verdicts cannotTell and ruledOut.
 	leads, open, ruledOut string
+	// suspect must be one of the causes that the answer names instead.
+	suspect string
+	// place is checked unless it is empty.
+	place differential.Place
 }
 
 var (
@@ -38,31 +49,27 @@ var (
 )
 
 var accessCases = map[string]causeCase{
-	"the group's ACL is deleted": {changeLog: changeLog{appMayRead, []string{deleteACL(1)}}, change: haltAll, leads: "accessRevoked"},
+	"the group's ACL is deleted": {changeLog: changeLog{appMayRead, []string{deleteACL(1)}}, change: emptied, leads: "accessRevoked"},
 	"the topic's ACL is deleted": {changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: haltAll, leads: "accessRevoked"},
 	"another principal's ACL is deleted": {
-		changeLog: changeLog{withReport, []string{deleteACL(3)}}, change: haltAll, leads: "application", ruledOut: "accessRevoked",
+		changeLog: changeLog{withReport, []string{deleteACL(3)}}, change: haltAll, suspect: "application", ruledOut: "accessRevoked",
 	},
 	"an ACL is replaced": {
 		changeLog: changeLog{appMayRead, []string{deleteACL(2), acl(3, allowRead, topicResource, "*", "app")}}, change: haltAll,
-		leads: "application", ruledOut: "accessRevoked",
-	},
-	"a deleted ACL is restored": {
-		changeLog: changeLog{appMayRead, []string{deleteACL(2), acl(3, allowRead, topicResource, "orders", "app")}},
-		change:    func(d *diagnosis) { d.haltAll(); d.wasStuckBecause("accessRevoked") }, open: "accessRevoked application",
+		suspect: "application", ruledOut: "accessRevoked",
 	},
 	"an ACL was deleted a day earlier": {
-		changeLog: changeLog{before: append(slices.Clone(appMayRead), deleteACL(2))}, change: haltAll, leads: "application", ruledOut: "accessRevoked",
+		changeLog: changeLog{before: append(slices.Clone(appMayRead), deleteACL(2))}, change: haltAll, suspect: "application", ruledOut: "accessRevoked",
 	},
 	"an ACL is deleted, but the topic is still consumed": {
-		changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: haltFirst, leads: "badRecord", ruledOut: "accessRevoked",
+		changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: haltFirst, suspect: "badRecord", ruledOut: "accessRevoked",
 	},
 	"the topic gets its first ACL": {
 		changeLog: changeLog{onset: []string{acl(1, allowRead, topicResource, "orders", "report")}}, change: haltAll, leads: "accessRevoked",
 	},
 	"a hostile principal is denied": {
 		changeLog: changeLog{onset: []string{strings.Replace(acl(1, denyRead, groupResource, "g", hostileName), `\x1b`, `\u001b`, 1)}},
-		change:    haltAll, leads: "accessRevoked",
+		change:    emptied, leads: "accessRevoked",
 	},
 	"the change history has a gap": {
 		change: func(d *diagnosis) { d.haltAll(); d.surroundings.historySince = now - minute }, open: "accessRevoked application",
@@ -72,15 +79,38 @@ var accessCases = map[string]causeCase{
 	},
 	"a credential is replaced, and the members have left": {
 		changeLog: changeLog{append(slices.Clone(appMayRead), credential("app", 4096)), []string{credential("app", 8192)}},
-		change:    func(d *diagnosis) { d.haltAll(); d.empty(onsetAgo) }, leads: "credentialChanged",
+		change:    emptied, suspect: "credentialChanged", place: differential.UnknownPlace,
+	},
+	"a credential is deleted, and the members have left": {
+		changeLog: changeLog{append(slices.Clone(appMayRead), credential("app", 4096)), []string{`RemoveUserScramCredentialRecord {"name":"app","mechanism":1}`}},
+		change:    emptied, leads: "credentialChanged", place: inCluster,
+	},
+	"the same credential is written again": {
+		changeLog: changeLog{append(slices.Clone(appMayRead), credential("app", 4096)), []string{credential("app", 4096)}},
+		change:    emptied, ruledOut: "credentialChanged",
+	},
+	"DESCRIBE on the topic is denied": {
+		changeLog: changeLog{appMayRead, []string{withOperation(aclset.Describe, acl(3, denyRead, topicResource, "orders", "app"))}},
+		change:    haltAll, leads: "accessRevoked",
+	},
+	"a Kafka Streams user loses WRITE on its changelog": {
+		changeLog: changeLog{append(slices.Clone(appMayRead), withOperation(aclset.Write, acl(3, allowRead, topicResource, "g-s-changelog", "app"))), []string{deleteACL(3)}},
+		change:    func(d *diagnosis) { d.Members[0].Classic.Streams = new(groups.StreamsThread); d.haltAll() }, leads: "accessRevoked",
+	},
+	"a consumer loses WRITE on a topic": {
+		changeLog: changeLog{append(slices.Clone(appMayRead), withOperation(aclset.Write, acl(3, allowRead, topicResource, "out", "app"))), []string{deleteACL(3)}},
+		change:    haltAll, suspect: "accessRevoked", place: differential.UnknownPlace,
+	},
+	"another user loses READ on all groups": {
+		changeLog: changeLog{[]string{acl(1, allowRead, groupResource, "*", "report")}, []string{deleteACL(1)}}, change: haltAll, ruledOut: "accessRevoked",
 	},
 	"an unknown user's credential was replaced a day earlier": {
 		changeLog: changeLog{before: []string{credential("other", 4096), credential("other", 8192)}}, change: haltAll,
-		leads: "application", open: "credentialChanged",
+		suspect: "application", open: "credentialChanged",
 	},
 	"a credential is replaced, but the member is connected": {
 		changeLog: changeLog{[]string{credential("app", 4096)}, []string{credential("app", 8192)}},
-		change:    func(d *diagnosis) { d.keepOneMember(); d.halt(0) }, leads: "badRecord", ruledOut: "credentialChanged",
+		change:    func(d *diagnosis) { d.keepOneMember(); d.halt(0) }, suspect: "badRecord", ruledOut: "credentialChanged",
 	},
 }
 
@@ -89,30 +119,59 @@ var quotaCases = map[string]causeCase{
 		changeLog: changeLog{onset: []string{byteRate("client-id", "a", 1024)}}, change: func(d *diagnosis) { d.halt(0, 4) }, leads: "quota",
 	},
 	"a quota is set for another client": {
-		changeLog: changeLog{onset: []string{byteRate("client-id", "z", 1024)}}, change: haltAll, leads: "application", ruledOut: "quota",
+		changeLog: changeLog{onset: []string{byteRate("client-id", "z", 1024)}}, change: withBrokerConfig("client.quota.callback.class", ""), suspect: "application", ruledOut: "quota",
+	},
+	"a quota plugin is configured": {change: withBrokerConfig("client.quota.callback.class", "io.strimzi.kafka.quotas.StaticQuotaCallback"), open: "quota"},
+	"a producer quota applies": {
+		changeLog: changeLog{before: []string{strings.Replace(byteRate("client-id", "a", 1024), "consumer", "producer", 1)}},
+		change:    withBrokerConfig("client.quota.callback.class", ""), open: "quota",
+	},
+	"a default quota is set, but the user has its own": {
+		changeLog: changeLog{append(slices.Clone(appMayRead), byteRate("user", "app", 1<<30)), []string{defaultUserRate}}, change: haltAll, open: "quota",
+	},
+	"the user's quota is removed, so that a tight default applies": {
+		changeLog: changeLog{
+			append(slices.Clone(appMayRead), byteRate("user", "app", 1<<30), defaultUserRate),
+			[]string{strings.Replace(byteRate("user", "app", 0), `"value":0`, `"remove":true`, 1)},
+		},
+		change: haltAll, leads: "quota", place: inCluster,
 	},
 	"a quota is set for the group's user": {
 		changeLog: changeLog{appMayRead, []string{byteRate("user", "app", 1024)}},
 		change:    func(d *diagnosis) { d.slowDown(2, 10, everyOffset...) }, leads: "quota", ruledOut: "trafficGrew",
 	},
 	"a quota is set for an unknown user": {changeLog: changeLog{onset: []string{byteRate("user", "app", 1024)}}, change: haltAll, open: "quota"},
-	"a tight quota is old":               {changeLog: changeLog{before: []string{byteRate("client-id", "a", 1024)}}, change: haltAll, open: "quota"},
+	"a quota is set for a user, and no listener authenticates": {
+		changeLog: changeLog{[]string{strings.Replace(registration(2, "kafka-2"), `"securityProtocol":2`, `"securityProtocol":0`, 1)}, []string{byteRate("user", "app", 1024)}},
+		change:    withBrokerConfig("client.quota.callback.class", ""), ruledOut: "quota",
+	},
+	"a tight quota is old": {changeLog: changeLog{before: []string{byteRate("client-id", "a", 1024)}}, change: haltAll, open: "quota"},
 	"a generous quota is raised": {
 		changeLog: changeLog{[]string{byteRate("client-id", "a", 1<<20)}, []string{byteRate("client-id", "a", 1<<30)}}, change: haltAll,
-		leads: "application", open: "quota",
+		suspect: "application", open: "quota",
 	},
 }
 
+const defaultUserRate = `ClientQuotaRecord {"entity":[{"entityType":"user","entityName":null}],"key":"consumer_byte_rate","value":1024}`
+
+// withBrokerConfig stalls the group, in a cluster whose brokers have reported a static setting.
+func withBrokerConfig(key, value string) func(*diagnosis) {
+	return func(d *diagnosis) {
+		d.haltAll()
+		d.configs.Told = d.configs.Told.With(1, []brokerconfig.Config{{Name: key, Value: value}})
+	}
+}
+
 var placeCases = map[string]causeCase{
-	"one broker's partitions stall": {change: haltOnSecond, leads: "brokerUnreachable", ruledOut: "coordinatorFault memberStopped"},
+	"one broker's partitions stall": {change: haltOnSecond, suspect: "brokerUnreachable", ruledOut: "coordinatorFault memberStopped"},
 	"a broker returns with another address": {
 		changeLog: changeLog{onset: []string{registration(2, "internal")}}, change: haltOnSecond, leads: "listenerChanged",
 	},
 	"a broker returns with the same address": {
 		changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart", ruledOut: "listenerChanged",
 	},
-	"one broker's partitions slow down": {change: func(d *diagnosis) { d.slowDown(2, 10, 4, 5, 6, 7) }, leads: "brokerSlow"},
-	"one member's partitions stall":     {change: func(d *diagnosis) { d.halt(0, 4) }, leads: "memberStopped"},
+	"one broker's partitions slow down": {change: func(d *diagnosis) { d.slowDown(2, 10, 4, 5, 6, 7) }, suspect: "brokerSlow"},
+	"one member's partitions stall":     {change: func(d *diagnosis) { d.halt(0, 4) }, suspect: "memberStopped"},
 	"one rack's members stall": {
 		change: func(d *diagnosis) {
 			for i, m := range d.Members {
@@ -120,34 +179,84 @@ var placeCases = map[string]causeCase{
 			}
 			d.halt(0, 4, 1, 5)
 		},
-		leads: "hostStopped",
+		suspect: "hostStopped",
 	},
 	"all groups of the coordinator stall": {
-		change: func(d *diagnosis) { d.haltAll(); d.addNeighbor("g"); d.addNeighbor("h"); d.addNeighbor("i") }, leads: "coordinatorFault",
+		change: func(d *diagnosis) { d.haltAll(); d.addNeighbor("g"); d.addNeighbor("h"); d.addNeighbor("i") }, suspect: "coordinatorFault",
+		place: differential.UnknownPlace,
+	},
+	"all groups of the coordinator stall, and another coordinator's advance": {
+		change: stopWithNeighbors, leads: "coordinatorFault", place: inCluster,
+	},
+	"a follower of the offsets partition keeps lagging": {
+		change: func(d *diagnosis) {
+			d.haltAll()
+			d.replication.Stalls = []pipeline.ReplicationStall{{Follower: 2, Until: now - onsetAgo + 20*second}, {Follower: 2, Until: now - second}}
+		},
+		leads: "coordinatorFault", place: inCluster,
+	},
+	"the ISR was not observed": {
+		change: func(d *diagnosis) { d.addNeighbor("h"); d.haltAll(); d.replication.Since = now - minute }, open: "coordinatorFault",
+		place: differential.UnknownPlace,
+	},
+	"other groups read past the stalled offsets": {
+		change: func(d *diagnosis) {
+			for i := range d.lag.Partitions {
+				d.lag.Partitions[i].Committed = 900
+			}
+			d.addNeighbor("h")
+			for i := range d.lag.Partitions {
+				d.lag.Partitions[i].Committed = 50
+			}
+			d.haltAll()
+		},
+		suspect: "application", ruledOut: "fetchErrors", place: inApplicationOrNetwork,
 	},
 	"the coordinator's groups are partly unread": {
 		change: func(d *diagnosis) {
-			d.haltAll()
-			for _, id := range []string{"g", "h", "i"} {
-				d.addNeighbor(id)
-			}
-			d.surroundings.neighbors().coordinators[d.Coordinator].isPartial = true
+			stopWithNeighbors(d)
+			all := d.surroundings.neighbors().coordinators
+			own := all[d.Coordinator]
+			own.isPartial = true
+			all[d.Coordinator] = own
 		},
 		open: "coordinatorFault application",
 	},
 	"another group of the coordinator advances": {
-		change: func(d *diagnosis) { d.addNeighbor("h"); d.haltAll() }, leads: "application", ruledOut: "coordinatorFault",
+		change: func(d *diagnosis) { d.addNeighbor("h"); d.haltAll() }, suspect: "application", ruledOut: "coordinatorFault",
 	},
 }
 
+func stopWithNeighbors(d *diagnosis) {
+	d.surroundings.neighbors().coordinators = map[kafka.NodeID]coordinatorProgress{2: {lastProgress: now}}
+	d.haltAll()
+	for _, id := range []string{"g", "h", "i"} {
+		d.addNeighbor(id)
+	}
+}
+
 var recordCases = map[string]causeCase{
-	"one partition stalls": {change: haltFirst, leads: "badRecord", open: "unsupportedCodec"},
+	"one partition stalls": {change: haltFirst, suspect: "badRecord", open: "unsupportedCodec"},
 	"two groups stall at one offset": {
-		change: func(d *diagnosis) { d.ID = hostileName; d.halt(0); d.addNeighbor("h") }, leads: "badRecord",
+		change: func(d *diagnosis) { d.ID = hostileName; d.halt(0); d.addNeighbor("h") }, suspect: "badRecord",
 	},
-	"the codec changes": {change: haltAtBatch(lag.Batch{Offset: 50, Codec: "zstd", Bytes: 900, ProducerID: 7}), leads: "unsupportedCodec"},
+	"the codec changes": {change: haltAtBatch(lag.Batch{Offset: 50, Codec: "zstd", Bytes: 900, ProducerID: 7}), suspect: "unsupportedCodec"},
+	"the codec changes in all partitions": {
+		change: func(d *diagnosis) {
+			for _, number := range everyOffset {
+				d.stall(number, 6000, onsetAgo).Batches = &lag.Batches{Next: lag.Batch{Offset: 50, Codec: "zstd"}, Previous: &lag.Batch{Codec: "none"}}
+			}
+		},
+		leads: "unsupportedCodec",
+	},
+	"the stalled offset was compacted away": {
+		change: func(d *diagnosis) {
+			haltAtBatch(lag.Batch{Offset: 70, Codec: "none"})(d)
+			d.lag.Partitions[0].Note = lag.Compacted
+		}, suspect: "offsetGap",
+	},
 	"the codec changed in a batch that is partly consumed": {
-		change: haltAtBatch(lag.Batch{Offset: 48, Codec: "zstd", Bytes: 900}), leads: "badRecord", ruledOut: "unsupportedCodec oversizedBatch",
+		change: haltAtBatch(lag.Batch{Offset: 48, Codec: "zstd", Bytes: 900}), suspect: "badRecord", ruledOut: "unsupportedCodec",
 	},
 	"a batch is huge": {change: haltAtBatch(lag.Batch{Offset: 50, Codec: "none", Bytes: 5 << 20, ProducerID: -1}), leads: "oversizedBatch"},
 	"a commit waits in a transaction": {
@@ -170,9 +279,10 @@ func haltAtBatch(next lag.Batch) func(*diagnosis) {
 }
 
 var capacityCases = map[string]causeCase{
-	"traffic doubles": {change: func(d *diagnosis) { d.slowDown(10, 20, everyOffset...) }, leads: "trafficGrew", ruledOut: "processingSlowed membersLost"},
+	"traffic doubles":          {change: func(d *diagnosis) { d.slowDown(10, 20, everyOffset...) }, leads: "trafficGrew", ruledOut: "processingSlowed membersLost"},
+	"traffic grows by a tenth": {change: func(d *diagnosis) { d.settings.MaxLag = 30 * time.Second; d.slowDown(10, 11, everyOffset...) }, leads: "trafficGrew", ruledOut: "processingSlowed"},
 	"the handler slows down": {
-		change: func(d *diagnosis) { d.slowDown(5, 10, everyOffset...) }, leads: "processingSlowed", ruledOut: "trafficGrew membersLost",
+		change: func(d *diagnosis) { d.slowDown(5, 10, everyOffset...) }, suspect: "processingSlowed", ruledOut: "trafficGrew membersLost",
 	},
 	"a partition is hot, and earlier rates are unknown": {
 		change: func(d *diagnosis) {
@@ -180,7 +290,7 @@ var capacityCases = map[string]causeCase{
 			d.slowDown(2, 10, 4)
 			d.surroundings.written = func(lag.Partition, int64, int64) (int64, bool) { return 0, false }
 		},
-		leads: "hotPartition",
+		suspect: "hotPartition",
 	},
 	"members disappear": {
 		change: func(d *diagnosis) { d.resize(2*hour, 8); d.resize(onsetAgo, 4); d.slowDown(5, 10, everyOffset...) }, leads: "membersLost",
@@ -192,7 +302,7 @@ var capacityCases = map[string]causeCase{
 			d.resize(onsetAgo, 4)
 			d.slowDown(5, 10, everyOffset...)
 		},
-		leads: "processingSlowed", ruledOut: "membersLost",
+		suspect: "processingSlowed", ruledOut: "membersLost",
 	},
 	"a subscription keeps changing": {
 		change: func(d *diagnosis) {
@@ -208,8 +318,8 @@ var capacityCases = map[string]causeCase{
 var frameworkCases = map[string]causeCase{
 	"a sink stalls, and its status is not read": {change: func(d *diagnosis) { d.asSink(); d.haltAll() }, open: "connectorPaused sinkBlocked"},
 	"a running sink stalls": {
-		change: func(d *diagnosis) { d.asSink(); d.haltAll(); d.report("task-c-0", connect.Running, hour) },
-		leads:  "sinkBlocked", ruledOut: "connectorPaused",
+		change:  func(d *diagnosis) { d.asSink(); d.haltAll(); d.report("task-c-0", connect.Running, hour) },
+		suspect: "sinkBlocked",
 	},
 	"a task fails on a deleted ACL": {
 		changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, leads: "accessRevoked",
@@ -269,7 +379,8 @@ func TestCauses(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			t.Run(name, func(t *testing.T) {
 				f := all[name].check(t)
-				fmt.Fprintf(&golden, "# %s\n  %s\n  %s\n  %s\n", name, f.Text.Summary, f.Text.Evidence, f.Text.Remedy)
+				fmt.Fprintf(&golden, "# %s\n  %s\n  %s\n  %s\n  %s\n", name, f.Text.Summary, f.Text.Evidence,
+					joinSentences(f.Place.Sentence(), f.PlaceEvidence, f.Differential.Prose()), f.Text.Remedy)
 			})
 		}
 	}
@@ -286,8 +397,13 @@ func (c causeCase) check(t *testing.T) *Finding {
 	f, leads := &d.Findings[i], ""
 	if leading := f.Differential.Leading(); leading != nil {
 		leads = leading.Cause
-		assert.NotEqual(t, rebalance.Certain, f.Confidence)
+		assert.True(t, leading.IsProven || f.Confidence != rebalance.Certain)
 	}
+	assert.Equal(t, cmp.Or(c.place, f.Place), f.Place, f.PlaceEvidence)
+	suspects := slices.DeleteFunc(slices.Clone(f.Differential.Candidates), func(c differential.Candidate) bool { return !c.IsSuspect })
+	isExpected := func(s differential.Candidate) bool { return s.Cause == c.suspect }
+	assert.True(t, c.suspect == "" || slices.ContainsFunc(suspects, isExpected), f.Differential.Prose())
+	assert.LessOrEqual(t, len(suspects), 3)
 	assert.Equal(t, c.leads, leads, f.Differential.Prose())
 
 	verdicts, text := make(map[string]differential.Verdict), f.Text.Summary+f.Text.Evidence+f.Text.Remedy
@@ -300,8 +416,7 @@ func (c causeCase) check(t *testing.T) *Finding {
 		}
 	}
 	assert.False(t, strings.ContainsAny(text, "\n\x1b"), "names must be escaped: %q", text)
-	assert.Equal(t, strings.Contains(text, "blocked at the same offset"), strings.Contains(text, "--shift-by"),
-		"only a confirmed bad record may be skipped")
+	assert.NotContains(t, text, "--shift-by", "no evidence makes it safe to skip a message")
 	return f
 }
 
@@ -310,4 +425,24 @@ func TestHealthyGroupReadsNoSurroundings(t *testing.T) {
 	d.surroundings = new(surroundings) // calling any of its functions panics
 	d.run()
 	assert.Empty(t, d.Findings)
+}
+
+// TestUnknownFactsOnlyWeakenVerdicts checks what makes less input safe, for every hypothesis and each fact that it uses.
+func TestUnknownFactsOnlyWeakenVerdicts(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range catalog {
+		h := &catalog[i]
+		asked := slices.DeleteFunc(slices.Concat(h.Requires, questions{h.Only, h.Scope, h.Event, h.Proof}), func(q *question) bool { return q == nil })
+		for range 50 {
+			q := &inquiry{facts: make(map[*question]fact)}
+			for _, about := range asked {
+				q.facts[about] = fact{is: truth(random.IntN(3)), isHint: random.IntN(2) == 0}
+			}
+			before := q.judgeHypothesis(h)
+			q.facts[asked[random.IntN(len(asked))]] = fact{}
+			after := q.judgeHypothesis(h)
+			require.Contains(t, []differential.Verdict{before.verdict, differential.CannotTell}, after.verdict, h.Name)
+			require.True(t, before.isProven || !after.isProven, h.Name)
+		}
+	}
 }

@@ -25,15 +25,15 @@ var triggerCases = map[string]causeCase{
 	"access is restored, and the members remain":    {changeLog: restoredACL, change: haltAll, open: "accessRevoked application"},
 	"the members leave when a leader restarts":      {changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: emptied, open: "brokerRestart"},
 	"the coordinator moves":                         {change: movingCoordinator(onsetAgo), open: "coordinatorMoved application"},
-	"the coordinator moved an hour earlier":         {change: movingCoordinator(hour), leads: "application"},
+	"the coordinator moved an hour earlier":         {change: movingCoordinator(hour), suspect: "application"},
 	"a stalled partition is reassigned":             {changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, open: "partitionMoved"},
 	"a harmless topic setting changes": {
 		changeLog: changeLog{onset: []string{`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"segment.ms","value":"9"}`}},
-		change:    haltAll, leads: "application", open: "settingChanged",
+		change:    haltAll, suspect: "application", open: "settingChanged",
 	},
-	"the stall begins with a deployment":          {change: func(d *diagnosis) { d.haltAll(); d.rejoin(onsetAgo) }, leads: "application", open: "deployment"},
+	"the stall begins with a deployment":          {change: func(d *diagnosis) { d.haltAll(); d.rejoin(onsetAgo) }, suspect: "application", open: "deployment"},
 	"one partition stalls in a rebalance":         {change: func(d *diagnosis) { d.halt(0); d.resize(onsetAgo, 4) }, open: "notResumed badRecord fetchErrors"},
-	"one partition stalls long after a rebalance": {change: func(d *diagnosis) { d.halt(0); d.resize(hour, 4) }, leads: "badRecord"},
+	"one partition stalls long after a rebalance": {change: func(d *diagnosis) { d.halt(0); d.resize(hour, 4) }, suspect: "badRecord"},
 	"the new coordinator stores nothing": {
 		change: func(d *diagnosis) {
 			d.addNeighbor("h")
@@ -44,7 +44,7 @@ var triggerCases = map[string]causeCase{
 		},
 		open: "coordinatorMoved coordinatorFault",
 	},
-	"the stall outlasts a restart":       {change: func(d *diagnosis) { d.haltAll(); d.rejoin(5 * minute) }, leads: "application"},
+	"the stall outlasts a restart":       {change: func(d *diagnosis) { d.haltAll(); d.rejoin(5 * minute) }, suspect: "application"},
 	"the offset is deleted at the onset": {change: deletingOffset(onsetAgo), leads: "offsetNotReset", open: "badRecord"},
 	"the offset is deleted much later":   {change: deletingOffset(minute), open: "offsetNotReset badRecord"},
 	"the principal is denied a new group": {
@@ -97,10 +97,9 @@ func TestLockoutBeforeGroupCreationIsOnlyACandidate(t *testing.T) {
 
 func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
 	for name, event := range map[string]causeCase{
-		"broker restart":   {changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart"},
-		"reassignment":     {changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, open: "partitionMoved"},
-		"coordinator move": {change: movingCoordinator(onsetAgo), open: "coordinatorMoved"},
-		"setting":          triggerCases["a harmless topic setting changes"],
+		"broker restart":   {changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll},
+		"reassignment":     {changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll},
+		"coordinator move": {change: movingCoordinator(onsetAgo)},
 		"restored ACL":     triggerCases["access is restored, and the members remain"],
 		"deleted ACL":      accessCases["the topic's ACL is deleted"],
 	} {

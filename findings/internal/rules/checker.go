@@ -108,7 +108,7 @@ func (c *Checker) gather(d *diagnosis) {
 	}
 	home, _ := c.view.Partition(g.Partition)
 	d.clockBehind, d.completeSince = home.ClockBehind.Milliseconds(), home.CompleteSince
-	d.elections, d.brokerStops = home.Elections, c.brokerStops
+	d.elections, d.replication, d.brokerStops = home.Elections, home.Replication, c.brokerStops
 	d.aheadOfMetadata = AheadOfMetadata(g.Group, d.rebalances, c.view.Image)
 }
 
@@ -142,7 +142,8 @@ type diagnosis struct {
 	rebalances       []*rebalance.Rebalance // newest first
 	remedies         []rebalance.Remedy     // computed on first use, see remediesSince
 	hasRemedies      bool
-	elections        []history.Election // of the coordinator, oldest first
+	elections        []history.Election   // of the coordinator, oldest first
+	replication      pipeline.Replication // of the group's __consumer_offsets partition
 	brokerStops      []brokerStop
 
 	aheadOfMetadata bool // the group was assigned a topic that is newer than the metadata

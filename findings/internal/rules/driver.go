@@ -53,6 +53,7 @@ func (d *diagnosis) run() {
 	}
 	d.reviseForFrameworks()
 	d.findCauses()
+	d.Idle = d.isIdle()
 	slices.SortStableFunc(d.Findings, func(a, b Finding) int {
 		return cmp.Or(a.Severity.Compare(b.Severity), byRank(a.rule, b.rule))
 	})
@@ -71,7 +72,7 @@ func (d *diagnosis) addLazily(f Finding, describe func() wording) {
 // add reports a finding of the running rule. Polled data proves nothing, because it may have changed between polls.
 func (d *diagnosis) add(f Finding, text wording) {
 	f.Kind, f.rule, f.Text = d.rule.Kind, d.rule, text
-	f.Confidence = cmp.Or(f.Confidence, rebalance.Certain)
+	f.Confidence, f.Place = cmp.Or(f.Confidence, rebalance.Certain), cmp.Or(f.Place, d.rule.Place)
 	if d.Polled || d.polledMetadata && d.rule.Needs&Metadata != 0 {
 		f.Confidence = rebalance.Likely
 	}

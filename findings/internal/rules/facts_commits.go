@@ -75,3 +75,28 @@ func (d *diagnosis) commitOf(p lag.Partition) groups.CommittedOffset {
 	}
 	return d.offsets[i]
 }
+
+// progress returns the partitions that the group consumes. Without lag, they have only their committed offsets.
+func (d *diagnosis) progress() (all []*lag.PartitionLag) {
+	if d.lag != nil {
+		return slices.Collect(d.lagging)
+	}
+	for _, o := range d.offsets {
+		if d.subscribes(o.Topic) {
+			all = append(all, &lag.PartitionLag{
+				Partition: lag.Partition{Topic: o.Topic, Number: o.Partition}, Committed: o.Offset, CommittedAt: o.UnchangedSince + d.clockBehind,
+			})
+		}
+	}
+	return all
+}
+
+// lastCommitOf returns the time of the last commit in a member's partitions, even of an unchanged offset, or 0.
+func (d *diagnosis) lastCommitOf(m *groups.Member) (last int64) {
+	d.eachAssigned(m, func(p lag.Partition, _ *lag.PartitionLag) {
+		if at := d.commitOf(p).CommitTimestamp; at != 0 {
+			last = max(last, at+d.clockBehind)
+		}
+	})
+	return last
+}

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"slices"
 	"sort"
 	"strings"
 
@@ -151,11 +150,6 @@ func (d *diagnosis) lagGrowth() float64 {
 // isUnrated reports whether a partition has a backlog through which the group advances at an unknown rate.
 func isUnrated(p *lag.PartitionLag) bool { return p.State == lag.Behind && p.ReadRate == 0 }
 
-// canScale reports whether another member would be assigned a partition.
-func (d *diagnosis) canScale() bool {
-	return d.Type == groups.Share || len(d.Members) < len(slices.Collect(d.lagging))
-}
-
 // growingLag returns the finding for partitions that fall behind.
 func (d *diagnosis) growingLag(falling partitions, rates combinedRates) Finding {
 	ids, _ := describeMembers(d.owners(falling))
@@ -182,9 +176,7 @@ func (d *diagnosis) withUsualLag(text wording) wording {
 	case t.IsSteady:
 		usual = "It usually keeps up."
 	}
-	if text.Evidence = joinSentences(text.Evidence, usual, d.describeSize()); d.describeSize() != "" {
-		text.Remedy = "Find out why the missing members are not in the group."
-	}
+	text.Evidence = joinSentences(text.Evidence, usual, d.describeSize())
 	return text
 }
 
@@ -212,7 +204,24 @@ func (r combinedRates) evidence() string {
 	}
 	if r.Starved != nil {
 		sentences = append(sentences, "It is not advancing in "+somePartitions(r.Starved)+
-			", probably because the same member is working through another partition's backlog.")
+			", while the same member is working through another partition's backlog.")
 	}
 	return strings.Join(sentences, " ")
+}
+
+// isIdle reports whether a group that should consume has not been seen to make progress recently. The absence of findings then
+// does not show that its members work.
+func (d *diagnosis) isIdle() bool {
+	if d.distributesWork() || !d.tracksLag || d.outdated {
+		return false
+	}
+	for p := range d.lagging {
+		e := d.baseline.Expect(p.Topic, p.CommittedAt, len(d.Members) > 0)
+		// Without the commit records, a consumed message shows as a rate, or as a lag that is only as old as the last commit.
+		isObserved := d.unchangedFor(p.CommittedAt, d.now).IsExact() || p.ReadRate > 0 || p.WriteRate > 0 || p.Messages > 0
+		if isObserved && d.lag.At-p.CommittedAt <= max(activeCommits, 3*e.Usual) {
+			return false
+		}
+	}
+	return true
 }

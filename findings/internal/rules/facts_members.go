@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -99,4 +100,33 @@ func (d *diagnosis) balance() (b balance) {
 		return balance{}
 	}
 	return b
+}
+
+func namesOf(members []*groups.Member) string {
+	_, identities := describeMembers(members)
+	return someMembers(identities)
+}
+
+// sessionOf returns a member's session timeout, or 0 if it is unknown.
+func (d *diagnosis) sessionOf(m *groups.Member) int64 {
+	if m.SessionTimeoutMs > 0 || d.Type == groups.Classic {
+		return int64(m.SessionTimeoutMs)
+	}
+	timeout, _ := d.configs.Group(d.Coordinator, d.ID, d.Type.String()+".session.timeout.ms") // 0 means unknown
+	return timeout
+}
+
+func (d *diagnosis) longestSession() (longest int64) {
+	for _, m := range d.Members {
+		longest = max(longest, d.sessionOf(m))
+	}
+	return longest
+}
+
+// sessionSetting names the setting for the members' session timeout.
+func (d *diagnosis) sessionSetting() string {
+	if d.Type == groups.Classic {
+		return d.Clients(d.Members...).Identify().Describe(clients.SessionTimeout)
+	}
+	return sentence.SessionSetting(d.Type.String())
 }

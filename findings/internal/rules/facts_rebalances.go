@@ -23,7 +23,7 @@ func (d *diagnosis) changedWithin(window int64) bool {
 // remediesSince returns the settings that would have avoided several rebalances since the given time, costliest first.
 func (d *diagnosis) remediesSince(since int64) []rebalance.Remedy {
 	if !d.hasRemedies {
-		d.remedies, d.hasRemedies = rebalance.Remedies(d.Group.Group, d.rebalances, 0), true
+		d.remedies, d.hasRemedies = rebalance.Remedies(d.Group.Group, rebalance.WithLog(d.rebalances, d.surroundings.brokerLog.Of(d.ID)), 0), true
 	}
 	return slices.DeleteFunc(slices.Clone(d.remedies), func(r rebalance.Remedy) bool {
 		return len(r.Rebalances) < 2 || r.Rebalances[len(r.Rebalances)-2].StartedAt < since
@@ -39,4 +39,14 @@ func (d *diagnosis) slowRemedy(since int64) (found rebalance.Remedy) {
 		}
 	}
 	return found
+}
+
+// lastJoin returns when a member last joined the group, or 0 if that is unknown.
+func (d *diagnosis) lastJoin() int64 {
+	for _, r := range d.rebalances {
+		if slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.Joined }) {
+			return r.StartedAt
+		}
+	}
+	return 0
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -94,4 +95,27 @@ func AheadOfMetadata(g *groups.Group, rebalances []*rebalance.Rebalance, metadat
 			return len(t.Partitions) > 0 && unknown(topicName(topics, &t))
 		})
 	})
+}
+
+func leaderOf(topics *image.TopicsImage, p lag.Partition) kafka.NodeID {
+	var state image.Partition
+	if topic, exists := topics.ByName(p.Topic); exists && topic.Partition(p.Number, &state) {
+		return state.Leader
+	}
+	return kafka.NoNode
+}
+
+// usuallyLeads reports whether a broker is the current or the preferred leader of a partition.
+func usuallyLeads(topics *image.TopicsImage, p lag.Partition, broker kafka.NodeID) bool {
+	var state image.Partition
+	topic, exists := topics.ByName(p.Topic)
+	return exists && topic.Partition(p.Number, &state) && (state.Leader == broker || slices.Index(state.Replicas, broker) == 0)
+}
+
+// matchesNoTopic reports whether the members subscribe only to patterns that match no topic. A classic member sends the matching
+// topics instead of its pattern.
+func (d *diagnosis) matchesNoTopic() bool {
+	isUnreadable := func(m *groups.Member) bool { return m.Classic != nil && len(m.Classic.Subscription) == 0 }
+	return d.IsConsumerGroup() && len(d.Members) > 0 && len(d.SubscribedTopics) == 0 && !d.MayLackTopics() && !d.Polled &&
+		!slices.ContainsFunc(d.Members, func(m *groups.Member) bool { return isUnreadable(m) || countPartitions(m.Assigned) > 0 })
 }

@@ -31,18 +31,20 @@ func (s Severity) Compare(other Severity) int {
 // leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain. Messages stays unknown unless the
 // rule proves a count.
 type Finding struct {
-	Kind         Kind
-	Severity     Severity
-	Confidence   rebalance.Confidence
-	Partitions   map[string][]int32
-	Members      []string
-	Since        int64
-	SinceIsBound bool
-	Messages     measure.Value
-	Background   bool
-	Text         sentence.Diagnosis
-	Differential *differential.Result
-	Exception    string
+	Kind          Kind
+	Severity      Severity
+	Confidence    rebalance.Confidence
+	Partitions    map[string][]int32
+	Members       []string
+	Since         int64
+	SinceIsBound  bool
+	Messages      measure.Value
+	Background    bool
+	Text          sentence.Diagnosis
+	Differential  *differential.Result
+	Place         differential.Place
+	PlaceEvidence string
+	Exception     string
 	// Grace, Until and Persists are documented on incident.Symptom.
 	Grace, Until int64
 	Persists     bool
@@ -50,15 +52,17 @@ type Finding struct {
 	rule *rule
 	// sharedID is like differential.Candidate.SharedID, for a finding that names its own cause.
 	sharedID string
-	// event is the offset event that the finding reports, if any. isSlowProcessing is set if its text blames the poll interval.
-	event            *groups.OffsetEvent
-	isSlowProcessing bool
+	// event is the offset event that the finding reports, if any.
+	event *groups.OffsetEvent
+	// isConsequence is set if the finding can result from messages being held up: see placeConsequences.
+	isConsequence bool
 }
 
 // Report is the diagnosis of one group.
 type Report struct {
 	Findings  []Finding // most severe first
 	Unchecked []string  // each condition that could not be checked, with the reason
+	Idle      bool      // see findings.Report
 }
 
 // byDuration returns the severity of a condition that has lasted for the given time. If the time is only a bound that

@@ -3,7 +3,7 @@ package rules
 import "github.com/kraftside/kraftside/lag"
 
 // framework is what the rules of all groups need to know about one framework. Its own findings and causes are ordinary rules and
-// causes, in the same framework_*.go file. Each function must check that the group uses the framework, and may be nil.
+// hypotheses. Each function must check that the group uses the framework, and may be nil.
 type framework struct {
 	// Delay returns how long a stalled or lagging partition's messages wait by design. It extends the baseline's limits.
 	Delay func(*diagnosis, *lag.PartitionLag) int64

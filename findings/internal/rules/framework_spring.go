@@ -11,18 +11,6 @@ var _ = defineFramework(framework{
 	Revise: (*diagnosis).reviseForSpring,
 })
 
-var _ = defineCause(cause{
-	Name: "retryDelay", Title: "the delay of a retry topic", Origin: inGroup, Rank: 58, Symptoms: symptoms{stalled, slow},
-	Evidence: "A candidate if the affected topics are named like retry topics, but their names do not give the delay.",
-	Confirm:  "Compare the time lag with the listener's back-off, and set groups.rules max-lag above it.",
-	Test: func(q *inquiry) outcome {
-		if !q.finding.isOnlyAbout(func(topic string) bool { return isRetryTopic(topic) && retryDelay(topic) == 0 }) {
-			return outcome{}
-		}
-		return mayWait("A retry topic's messages wait for a back-off that no record holds.")
-	},
-})
-
 func isRetryTopic(topic string) bool {
 	suffix, _ := clients.RetryTier(topic)
 	return suffix != ""

@@ -1,8 +1,10 @@
 package rules
 
 import (
+	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/lag"
@@ -48,7 +50,7 @@ func (d *diagnosis) observation() (o incident.Observation) {
 func (d *diagnosis) observe(o *incident.Observation) {
 	*o = incident.Observation{
 		Group: d.ID, Partition: d.Partition, At: d.now, Outcome: incident.Recovered, NumUnchecked: len(d.Unchecked),
-		Symptoms: o.Symptoms[:0], Unchecked: o.Unchecked,
+		Symptoms: o.Symptoms[:0], Unchecked: o.Unchecked, UncheckedNames: o.UncheckedNames[:0], WaitingSince: d.waitingSince(),
 	}
 	clear(o.Unchecked)
 	switch {
@@ -66,8 +68,11 @@ func (d *diagnosis) observe(o *incident.Observation) {
 		if o.Unchecked == nil {
 			o.Unchecked = make(map[string]int)
 		}
-		for _, problem := range d.uncheckedBy {
+		for i, problem := range d.uncheckedBy {
+			condition, _, _ := strings.Cut(d.Unchecked[i], " (")
+			condition, _, _ = strings.Cut(condition, " in ") // the list of partitions varies
 			o.Unchecked[problem]++
+			o.UncheckedNames = append(o.UncheckedNames, incident.Condition{Problem: problem, Name: condition})
 		}
 		o.Unchecked[""] += d.unmeasuredLag()
 		// Another finding may explain a missing commit, which does not make up for it.
@@ -77,6 +82,20 @@ func (d *diagnosis) observe(o *incident.Observation) {
 			o.Unchecked[string(neverCommitted)]++
 		}
 	}
+}
+
+// waitingSince implements incident.Observation.WaitingSince.
+func (d *diagnosis) waitingSince() (oldest int64) {
+	for p := range d.lagging {
+		since := p.CommittedAt
+		if p.OutOfRangeSince == 0 { // otherwise, retention has taken the backlog, and not the group
+			since = max(since, d.lag.At-p.Age.Least)
+		}
+		if p.Messages > 0 && p.Note != lag.Markers && !mayBeEmpty(p) || p.OutOfRangeSince > 0 {
+			oldest = min(cmp.Or(oldest, never), since)
+		}
+	}
+	return oldest
 }
 
 // unmeasuredLag returns a number that grows with the part of the group whose lag is unknown.
@@ -95,6 +114,7 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 		Finding: incident.Finding{
 			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(),
+			Place: string(f.Place),
 		},
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.rule.Subject == Cluster) && !d.settings.Ignore,

@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
 )
 
 // inquiry is the search for the cause of one finding.
@@ -16,66 +17,47 @@ type inquiry struct {
 	finding *Finding
 	symptom differential.Symptom
 	// affected holds the partitions that show the symptom, and healthy those that prove that the group works elsewhere.
-	affected, healthy []place
-	// The symptom began between earliest and latest. Both are 0 if that is unknown.
-	earliest, latest int64
-	rates            rateChange // only for the symptom slow
-	// lines holds the broker log's events about the group and its topics, oldest first.
-	lines []brokerlog.Event
-
-	tested []testedCause
+	affected, healthy []partition
+	// onset is when the fault began. If isOnsetRough is set, it may also have begun outside that period.
+	onset        period
+	isOnsetRough bool
+	rates        rates // only for the symptom slow
+	facts        map[*question]fact
+	departed     []departure.Departure // see recentDepartures
 }
 
-type testedCause struct {
-	*cause
-	outcome
+// partition is a partition that a group consumes, with the things that its progress depends on.
+type partition struct {
+	*lag.PartitionLag
+	leader kafka.NodeID
+	owner  *groups.Member // nil if the partition is unassigned, or if a share group's members consume it together
 }
 
-// findCauses tests the candidate causes of each problem. Healthy groups have none, and pay nothing.
+// findCauses finds the place and the cause of each problem. Healthy groups have none, and pay nothing.
 func (d *diagnosis) findCauses() {
 	for i := range d.Findings {
-		if f := &d.Findings[i]; !d.skipsCauses && f.Severity != Info && f.rule.Symptom != "" {
-			d.inquire(f).conclude()
-		}
-	}
-}
-
-// inquire runs the test of every cause that can lead to a finding's symptom.
-func (d *diagnosis) inquire(f *Finding) *inquiry {
-	q := &inquiry{diagnosis: d, finding: f, symptom: f.rule.Symptom}
-	q.locate()
-	q.date()
-	q.readLines()
-	former := q.formerCause()
-	for _, c := range testOrder() {
-		if !slices.Contains(c.Symptoms, q.symptom) {
+		f := &d.Findings[i]
+		if f.Severity == Info || d.skipsCauses {
+			f.Place = ""
 			continue
 		}
-		o := c.Test(q)
-		if c.Name == former && c.Origin == inCluster && o.verdict == differential.RuledOut {
-			o = suspect("It was the likely cause earlier in this incident. If it has been fixed, the members may need time or a restart.")
+		if f.rule.Symptom != "" {
+			d.inquire(f).conclude()
 		}
-		if o.verdict != "" {
-			q.tested = append(q.tested, testedCause{c, o})
-		}
+		f.Place = cmp.Or(f.Place, differential.UnknownPlace)
 	}
-	slices.SortStableFunc(q.tested, func(a, b testedCause) int {
-		return cmp.Or(cmp.Compare(a.order(), b.order()), cmp.Compare(a.Rank, b.Rank))
-	})
+	d.placeConsequences()
+}
+
+func (d *diagnosis) inquire(f *Finding) *inquiry {
+	q := &inquiry{diagnosis: d, finding: f, symptom: f.rule.Symptom, facts: make(map[*question]fact)}
+	q.locate()
+	q.date()
 	return q
 }
 
-// formerCause returns the cause on record for the finding's open incident, or "". The tests see only the cluster's current
-// state, so between a fix and the recovery they would rule out the true cause and blame the application.
-func (q *inquiry) formerCause() string {
-	if i := q.surroundings.incidents.Latest(q.ID, q.finding.Kind.Problem()); i != nil && i.IsOpen() {
-		return i.Peak.Cause
-	}
-	return ""
-}
-
-// probeCause returns the leading cause for a finding of the running rule, or "" if there is none besides the handler. A cause is
-// evidence of a fault. Unlike findCauses, it runs in every scrape, so it compares other groups only if that is requested.
+// probeCause returns the leading cause for a finding of the running rule, or "". A cause is evidence of a fault. Unlike
+// findCauses, it runs in every scrape, so it compares other groups only if that is requested.
 func (d *diagnosis) probeCause(f Finding, withNeighbors bool) string {
 	probe, around := *d, *d.surroundings
 	around.brokerLog = nil // a line can be forged, so it must not raise a severity
@@ -83,113 +65,143 @@ func (d *diagnosis) probeCause(f Finding, withNeighbors bool) string {
 		around.neighbors = newNeighbors
 	}
 	f.Kind, f.rule = d.rule.Kind, d.rule
-	if leading := probe.inquire(&f).leading(); leading != nil && leading.Origin != inHandler {
-		return leading.Name
+	if lead := leader(probe.inquire(&f).judgeAll()); lead != nil {
+		return lead.Name
 	}
 	return ""
 }
 
-// supports reports whether an earlier test has supported a cause.
-func (q *inquiry) supports(name string) bool {
-	return slices.ContainsFunc(q.tested, func(t testedCause) bool { return t.Name == name && t.verdict == differential.Supported })
-}
-
-// suspects reports whether an earlier test has found evidence that points to a cause, without supporting it.
-func (q *inquiry) suspects(name string) bool {
-	return slices.ContainsFunc(q.tested, func(t testedCause) bool { return t.Name == name && t.isSuspect })
-}
-
-// mayBlameHandler reports whether the earlier tests leave only the application. That is not the case if they support another
-// cause, point to the cluster, or lack the records that would show another cause.
-func (q *inquiry) mayBlameHandler() bool {
-	return !slices.ContainsFunc(q.tested, func(t testedCause) bool {
-		return t.verdict == differential.Supported || t.isBlind || t.Origin == inCluster && t.isSuspect
+// locate sets q.affected and q.healthy.
+func (q *inquiry) locate() {
+	owners, all, named := make(map[lag.Partition]*groups.Member), q.progress(), partitions(q.finding.Partitions)
+	for i := 0; q.Type != groups.Share && i < len(q.Members); i++ {
+		q.eachAssigned(q.Members[i], func(p lag.Partition, _ *lag.PartitionLag) {
+			if owners[p] = q.Members[i]; named.contains(p.Topic, p.Number) && q.commitOf(p).Topic == "" {
+				all = append(all, &lag.PartitionLag{Partition: p, Committed: -1, CommittedAt: q.finding.Since})
+			}
+		})
+	}
+	var lastProgress int64
+	for _, p := range all {
+		at := partition{p, leaderOf(q.topics, p.Partition), owners[p.Partition]}
+		// The state of a slow member's partitions changes as it takes turns between them.
+		isSlowToo := q.symptom == slow && q.finding.Kind != "hotPartition" && isWorkingOff(p)
+		if named.contains(p.Topic, p.Number) || named == nil && p.State == lag.Stalled || isSlowToo {
+			q.affected, lastProgress = append(q.affected, at), max(lastProgress, p.CommittedAt)
+		} else {
+			q.healthy = append(q.healthy, at)
+		}
+	}
+	q.healthy = where(q.healthy, func(p partition) bool {
+		if q.symptom == slow {
+			return p.State == lag.KeepsUp && p.WriteRate > 0
+		}
+		// A client commits what it had already fetched for a while after a fault, so only the second half of the stall counts.
+		return len(q.affected) > 0 && p.State != lag.Stalled && p.CommittedAt > (lastProgress+q.now)/2
 	})
 }
 
-// mayBeIntended reports whether an earlier test could not see whether the application waits on purpose.
-func (q *inquiry) mayBeIntended() bool {
-	return slices.ContainsFunc(q.tested, func(t testedCause) bool { return t.Origin == inGroup && t.isBlind })
-}
+const (
+	// minGrace is how far from a fault a client's last commit may be: three default commit intervals.
+	minGrace = 15 * second
+	// lateCommitLimit is how long after a fault a client may commit what it had consumed before. Some do so only when their
+	// session ends, which takes at most 60 s by default.
+	lateCommitLimit = minute
+)
 
-// leading returns the most probable supported cause, or nil.
-func (q *inquiry) leading() *testedCause {
-	if len(q.tested) == 0 || q.tested[0].verdict != differential.Supported {
-		return nil
-	}
-	return &q.tested[0]
-}
-
-// conclude attaches the result to the finding, and makes its text lead with the cause.
-func (q *inquiry) conclude() {
-	f := q.finding
-	if t := q.leading(); f.rule.NamesCause && (t == nil || t.Origin != inCluster) {
-		return
-	}
-	f.Differential = &differential.Result{Symptom: q.symptom}
-	for _, t := range q.tested {
-		c := differential.Candidate{Cause: t.Name, Title: t.Title, Verdict: t.verdict, Evidence: t.evidence}
-		if t.verdict != differential.RuledOut {
-			c.Confirm = t.Confirm
-		}
-		if t.sharedID != "" {
-			c.SharedID = t.Name + "/" + t.sharedID
-		}
-		if t.because != "" {
-			c.Evidence = joinSentences("Probably, "+t.because+".", t.evidence)
-		}
-		f.Differential.Candidates = append(f.Differential.Candidates, c)
-	}
-	switch t := q.leading(); {
-	case t == nil && len(q.tested) > 0 && q.tested[0].trigger != "":
-		f.Text.Summary += ". That began when " + q.tested[0].trigger
-		f.Text.Remedy = cmp.Or(q.tested[0].remedy, f.Text.Remedy, q.tested[0].Confirm)
-	case t == nil && f.Text.Remedy == "" && len(q.tested) > 0 && q.tested[0].verdict == differential.CannotTell:
-		f.Text.Remedy = q.tested[0].Confirm
-	case t != nil && t.because != "":
-		if f.Confidence = rebalance.Likely; f.rule.Subject == OpenRebalance { // its summary guesses what the rebalance waits for
-			f.Text = wording{Summary: "The rebalance has lasted at least " + human.Seconds(q.now-f.Since)}
-		}
-		f.Text = wording{
-			Summary:  human.Name(q.ID) + " " + q.describeSymptom(t.covers) + ", probably because " + t.because,
-			Evidence: joinSentences(t.evidence, q.describeTrigger(), f.Text.Summary+".", f.Text.Evidence), Remedy: t.remedy,
-		}
-	}
-}
-
-// describeTrigger returns a sentence on the event at the start of the problem, or "" if there is none, or if the leading cause
-// is itself such an event.
-func (q *inquiry) describeTrigger() string {
-	i := slices.IndexFunc(q.tested, func(t testedCause) bool { return t.trigger != "" })
-	if i < 0 || q.leading().Origin == inCluster {
-		return ""
-	}
-	return q.tested[i].evidence
-}
-
-// describeSymptom returns the predicate of a summary, for the partitions that its cause covers.
-func (q *inquiry) describeSymptom(covers []place) string {
-	where := q.finding.Partitions
-	if covers != nil {
-		where = partitionsOf(covers)
-	}
-	in := ""
-	if where != nil {
-		in = " in " + somePartitions(where)
+// date sets q.onset.
+func (q *inquiry) date() {
+	since := q.finding.Since
+	if since == 0 && len(q.rebalances) > 0 {
+		since = q.rebalances[0].StartedAt
 	}
 	switch {
 	case q.symptom == slow:
-		return "is lagging" + in
-	case q.symptom == cannotJoin && len(q.Members) == 0 && !q.isSimple():
-		return "has no members"
-	case q.symptom == rebalancing && q.finding.rule.Subject == OpenRebalance:
-		return "cannot finish rebalancing"
-	case q.symptom == rebalancing:
-		return "keeps rebalancing"
-	case q.symptom == repeating:
-		return "is repeating messages" + in
-	case q.symptom == skipping:
-		return "has missed messages" + in
+		q.compareRates()
+	case q.symptom == skipping && q.finding.Since == 0: // the tracker reports a loss for as long as the offset is out of range
+		q.onset = period{q.now - forecastHorizon, q.now}
+	case q.isStall():
+		q.onset.from = never
+		for _, p := range q.affected {
+			stop := q.stopOf(p)
+			if q.baseline.Rhythm(p.Topic).Usual == 0 && q.symptom == stalled { // few applications commit less often
+				stop.until += lateCommitLimit - minGrace
+			}
+			q.onset = period{min(q.onset.from, stop.from), max(q.onset.until, stop.until)}
+			q.isOnsetRough = q.isOnsetRough || q.wasStalledAtFirstSight(p)
+		}
+	case since != 0:
+		q.onset, q.isOnsetRough = period{since - q.longestSession() - minGrace, since + minGrace}, q.Rebalancing != nil && q.Rebalancing.Late
 	}
-	return "is stalled" + in
+}
+
+func (q *inquiry) isStall() bool {
+	return (q.symptom == stalled || q.symptom == cannotJoin) && len(q.affected) > 0
+}
+
+// wasStalledAtFirstSight reports whether a partition's last commit was not observed.
+func (q *inquiry) wasStalledAtFirstSight(p partition) bool {
+	return p.State == lag.Stalled && !q.unchangedFor(p.CommittedAt, q.now).IsExact() && q.lag.At-p.Age.Least < p.CommittedAt-lateCommitLimit
+}
+
+// stopOf returns the period in which a fault must have begun to stall a partition: around its last new offset and the first
+// message that was left waiting.
+func (q *inquiry) stopOf(p partition) period {
+	// Had the fault begun more than one interval after the last commit, there would have been another.
+	usual, stop := int64(q.baseline.Rhythm(p.Topic).Usual), period{p.CommittedAt, p.CommittedAt}
+	if p.State == lag.Stalled {
+		written := period{q.lag.At - p.Age.Most, q.lag.At - p.Age.Least}
+		if p.Age.Most == lag.None {
+			written.from = 0
+		}
+		stop = period{min(stop.from, max(written.from, stop.from-lateCommitLimit)), max(stop.until, written.until)}
+		if q.wasStalledAtFirstSight(p) {
+			stop = period{written.until, written.until}
+		}
+	}
+	return period{stop.from - max(minGrace, 3*usual), stop.until + max(minGrace, usual)}
+}
+
+// coincides reports whether an event fits the onset in any of the given partitions, and returns those. For other symptoms than a
+// stall, that is all of them or none.
+func (q *inquiry) coincides(at int64, candidates []partition) ([]partition, bool) {
+	if !q.isStall() {
+		return nil, q.onset.has(at)
+	}
+	found := where(candidates, func(p partition) bool { return q.stopOf(p).has(at) })
+	return found, len(found) > 0
+}
+
+// createdAt returns the time of the group's first activity, or 0 if the group may be older than its retained rebalances.
+func (d *diagnosis) createdAt() int64 {
+	oldest := len(d.rebalances) - 1
+	if oldest < 0 || !isFirstRebalance(d.rebalances[oldest]) {
+		return 0
+	}
+	return min(d.baseline.FirstSeen, d.rebalances[oldest].StartedAt)
+}
+
+func where(list []partition, matches func(partition) bool) []partition {
+	return slices.DeleteFunc(slices.Clone(list), func(p partition) bool { return !matches(p) })
+}
+
+// every reports whether a list is not empty, and all of its elements match.
+func every[T any](list []T, matches func(T) bool) bool {
+	return len(list) > 0 && !slices.ContainsFunc(list, func(one T) bool { return !matches(one) })
+}
+
+func partitionsOf(list []partition) (found partitions) {
+	for _, p := range list {
+		found.add(p.Topic, p.Number)
+	}
+	return found.sorted()
+}
+
+// distinct returns the sorted values of an attribute.
+func distinct[E any, T cmp.Ordered](list []E, attribute func(E) T) (values []T) {
+	for _, e := range list {
+		values = append(values, attribute(e))
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
 }

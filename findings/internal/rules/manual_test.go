@@ -3,13 +3,13 @@ package rules
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -35,17 +35,20 @@ func TestManual(t *testing.T) {
 
 // TestCauseManual checks the table of causes, and that the table of errors refers only to kinds and causes that exist.
 func TestCauseManual(t *testing.T) {
-	table := "\n| cause | symptoms | evidence |\n|---|---|---|\n"
-	for _, c := range slices.SortedFunc(maps.Values(causes), func(a, b *cause) int { return cmp.Or(a.Rank-b.Rank, cmp.Compare(a.Name, b.Name)) }) {
-		require.NotContains(t, []string{c.Title, c.Evidence, c.Confirm}, "", "the manual of %s is incomplete", c.Name)
-		require.NotZero(t, c.Origin, c.Name)
-		table += fmt.Sprintf("| `%s` | %s | %s |\n", c.Name, strings.ReplaceAll(strings.Trim(fmt.Sprint(c.Symptoms), "[]"), " ", ", "), c.Evidence)
+	page, err := os.ReadFile("../../../docs/root-causes.md")
+	require.NoError(t, err)
+	isCause := make(map[string]bool)
+	for _, h := range catalog {
+		require.NotEqual(t, h.Logs == "", h.Check == "", "%s needs one way to check it", h.Name)
+		row := fmt.Sprintf("| `%s` | %s | %s | ", h.Name, strings.ReplaceAll(strings.Trim(fmt.Sprint(h.Symptoms), "[]"), " ", ", "), cmp.Or(h.Place, "any"))
+		assert.True(t, strings.Contains(string(page), row), "the manual lacks this row: %s", row)
+		isCause[h.Name] = true
 	}
-	after := requireGenerated(t, "../../../docs/root-causes.md", "causes", table)
+	_, after, _ := strings.Cut(string(page), "## What each error leaves behind")
 	names := regexp.MustCompile("`(\\w+)`(, `| \\|\n)").FindAllStringSubmatch(after, -1)
 	require.NotEmpty(t, names)
 	for _, name := range names {
-		require.True(t, causes[name[1]] != nil || defined[Kind(name[1])] != nil, "%s is neither a cause nor a kind", name[1])
+		require.True(t, isCause[name[1]] || defined[Kind(name[1])] != nil, "%s is neither a cause nor a kind", name[1])
 	}
 }
 

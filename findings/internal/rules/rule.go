@@ -24,6 +24,8 @@ type rule struct {
 	Symptom differential.Symptom
 	// NamesCause is set if the rule's text already gives a cause, which only a supported cause in the cluster replaces.
 	NamesCause bool
+	// Place is where the fault lies, if the finding itself shows that.
+	Place differential.Place
 	// LooksBack is set if the check needs only rebalances, offset events and takeovers, so that it also works for a past time.
 	// Its findings must set Until.
 	LooksBack bool

@@ -30,7 +30,7 @@ func (d *diagnosis) checkAheadOfLog() {
 	}
 	f, text := Finding{Severity: d.unlessDormant(Warning), Partitions: ahead}, describeAheadOfLog(d.ID, d.lag.Ahead, ahead)
 	if c, leader, found := d.truncation(); found {
-		f.Confidence, f.Since, f.sharedID = rebalance.Likely, c.at, fmt.Sprint("logTruncated/", c.offset)
+		f.Confidence, f.Place, f.Since, f.sharedID = rebalance.Likely, inCluster, c.at, fmt.Sprint("logTruncated/", c.offset)
 		if len(d.Members) > 0 {
 			f.Severity = Critical
 		}
@@ -54,6 +54,14 @@ func (d *diagnosis) truncation() (_ change, leader kafka.NodeID, found bool) {
 		}
 	}
 	return change{}, kafka.NoNode, false
+}
+
+// describeMove returns a clause for a reassignment or an election.
+func describeMove(c change) string {
+	if c.Kind == delta.ReplicasChanged {
+		return human.Partition(c.Topic, c.Partition) + " was reassigned"
+	}
+	return human.Escape(c.Summary())
 }
 
 // describeAheadOfLog describes committed offsets that exceed the log end offsets by a total of ahead.

@@ -9,7 +9,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "assignedToNonSubscriber", Stage: Ownership, Rank: 80, Problem: progress,
+	Kind: "assignedToNonSubscriber", Stage: Ownership, Place: inApplication, Rank: 80, Problem: progress,
 	Needs: Members, Explains: missingCommits, Replaces: []Kind{"subscriptionsDiffer"},
 	Check: (*diagnosis).checkAssignedToNonSubscriber,
 	Manual: manual{

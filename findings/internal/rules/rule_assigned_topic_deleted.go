@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "assignedTopicDeleted", Stage: Ownership, Rank: 90, Problem: progress,
+	Kind: "assignedTopicDeleted", Stage: Ownership, Place: inCluster, Rank: 90, Problem: progress,
 	Needs: Members, Explains: missingCommits,
 	Check: (*diagnosis).checkAssignedTopicDeleted,
 	Manual: manual{

@@ -18,7 +18,7 @@ var _ = define(rule{
 			"known, a lag that may exceed 1 min is also `not checked`.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. The current offset advances, and the lag does not " +
 			"grow.",
-		Fix: "To work off a constant backlog, add members or speed up processing.",
+		Fix: "It depends on the [cause](root-causes.md). More members help only if the members themselves are the bottleneck.",
 		FalseAlarms: "An application that delays messages on purpose, other than in a [retry topic](frameworks.md#spring-kafka), is " +
 			"reported until its lag has been constant for 15 min.",
 	},
@@ -45,10 +45,10 @@ func (d *diagnosis) checkBehind() {
 			severity = d.lagSeverity(rates.Age, backlogWarning)
 		}
 		d.addLazily(Finding{Severity: severity, Partitions: steady, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
-			func() wording { return d.withUsualLag(describeBehind(d.ID, steady, rates, false, d.canScale())) })
+			func() wording { return d.withUsualLag(describeBehind(d.ID, steady, rates, false)) })
 	} else if shrinking, rates, _ := d.inState(lag.CatchingUp); shrinking != nil {
 		d.addLazily(Finding{Severity: Info, Partitions: shrinking, Messages: rates.Messages, Persists: d.isFarBehind(rates.Age)},
-			func() wording { return describeBehind(d.ID, shrinking, rates, true, false) })
+			func() wording { return describeBehind(d.ID, shrinking, rates, true) })
 	}
 }
 
@@ -64,7 +64,7 @@ func (d *diagnosis) checkObjective() bool {
 			rates.Age = rates.Age.Max(measure.Exact(p.Age.Likely)) // an objective also covers the wait for the next commit
 		}
 	}
-	text := describeBehind(d.ID, late, rates, d.lag.State == lag.CatchingUp, d.canScale())
+	text := describeBehind(d.ID, late, rates, d.lag.State == lag.CatchingUp)
 	if d.lag.State == lag.KeepsUp {
 		text.Remedy = "The group keeps up, but commits too rarely for its objective. Commit more often, or raise max-lag."
 	}
@@ -79,15 +79,11 @@ func (d *diagnosis) isFarBehind(age measure.Value) bool {
 }
 
 // describeBehind describes a group whose lag is constant or, if catchingUp is set, shrinking.
-func describeBehind(group string, partitions map[string][]int32, r combinedRates, catchingUp, canScale bool) wording {
+func describeBehind(group string, partitions map[string][]int32, r combinedRates, catchingUp bool) wording {
 	d := wording{Summary: human.Name(group) + " is " + r.Age.Seconds() + " behind in " + somePartitions(partitions)}
 	d.Evidence = r.evidence()
 	if catchingUp {
 		d.Summary += ", and is catching up"
-	} else if r.Consumed > 0 && canScale {
-		d.Remedy = "To work off the backlog, add members or speed up processing."
-	} else if r.Consumed > 0 {
-		d.Remedy = "To work off the backlog, speed up processing. Every partition already has its own member."
 	}
 	return d
 }

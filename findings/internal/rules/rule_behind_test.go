@@ -32,8 +32,8 @@ func TestBehind(t *testing.T) {
 		"catching up":          {func(d *diagnosis) { d.fallBehind(0, 5, hour); d.lag.Partitions[0].State = lag.CatchingUp }, []string{"info behind"}},
 		"member gains overall": {func(d *diagnosis) { d.starve(lag.CatchingUp, 50) }, []string{"info behind"}},
 	},
-		describeBehind("g", samplePartitions, combinedRates{Consumed: 100, Produced: 100, Age: measure.Exact(600_000)}, false, false),
-		describeBehind("g", samplePartitions, combinedRates{Consumed: 200, Produced: 100, Age: measure.Exact(60_000)}, true, false),
+		describeBehind("g", samplePartitions, combinedRates{Consumed: 100, Produced: 100, Age: measure.Exact(600_000)}, false),
+		describeBehind("g", samplePartitions, combinedRates{Consumed: 200, Produced: 100, Age: measure.Exact(60_000)}, true),
 	)
 }
 

@@ -12,15 +12,14 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "commitsOneShort", Stage: Progress, Rank: 210, Problem: progress,
+	Kind: "commitsOneShort", Stage: Progress, Rank: 210, Problem: progress, Symptom: stalled, NamesCause: true,
 	Needs: Members | Backlog, Replaces: stalls,
 	Check: (*diagnosis).checkCommitsOneShort,
 	Manual: manual{
-		Meaning:     "The application commits the offset of the last processed message instead of the next offset.",
-		Evidence:    "All of two or more partitions are stalled with a lag of exactly 1.",
-		Confirm:     "Restart a member. It receives the last message of each partition again.",
-		Fix:         "Commit the processed offset plus 1.",
-		FalseAlarms: "Members that are stuck on the last message of every partition look the same.",
+		Meaning:  "The application commits the offset of the last processed message, or is stuck on that message.",
+		Evidence: "All of two or more partitions are stalled with a lag of exactly 1.",
+		Confirm:  "Check whether the last message of each partition has been processed.",
+		Fix:      "Commit the processed offset plus 1.",
 	},
 })
 
@@ -30,15 +29,15 @@ func (d *diagnosis) checkCommitsOneShort() {
 		return
 	}
 	f := s.finding(d.byDuration("the stall", s.lasted, stallWarning, never))
-	f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the messages have probably been processed
+	f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the messages may have been processed
 	d.add(f, describeCommitsOneShort(d.ID, len(s.at)))
 }
 
 // describeCommitsOneShort describes a group whose lag stays at exactly one message in all of its partitions.
 func describeCommitsOneShort(group string, partitions int) wording {
 	return wording{
-		Summary:  human.Name(group) + " probably commits one offset short, so it repeats a message after every rebalance",
-		Evidence: fmt.Sprintf("The lag stays at exactly 1 in each of its %d partitions.", partitions),
-		Remedy:   "Commit the offset of the next message, which is the processed offset plus 1.",
+		Summary: fmt.Sprintf("%s stays exactly one message behind in each of its %d partitions: either it commits one offset short, "+
+			"or it is stuck on the last message", human.Name(group), partitions),
+		Remedy: "Check whether the last messages were processed. If they were, commit the processed offset plus 1.",
 	}
 }

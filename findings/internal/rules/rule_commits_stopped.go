@@ -13,7 +13,7 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "The group stopped committing when something in the cluster changed, and its lag is not known.",
 		Evidence: "Without log end offsets, as in log files, a stalled group looks like an idle one. It is reported only if it " +
-			"committed regularly, has committed no new offset for 90 s, and a [cause](root-causes.md) other than the handler is supported.",
+			"committed regularly, has committed no new offset for 90 s, and a [cause](root-causes.md) is supported.",
 		Confirm:     "`kafka-consumer-groups.sh --describe` shows lag.",
 		Fix:         "Revert the change that the finding names.",
 		FalseAlarms: "The traffic may have ended at the same time as the change.",

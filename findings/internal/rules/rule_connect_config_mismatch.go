@@ -11,7 +11,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "connectConfigMismatch", Stage: Stability, Rank: 118, Problem: stability,
+	Kind: "connectConfigMismatch", Stage: Stability, Place: inApplication, Rank: 118, Problem: stability,
 	Needs: Members, Replaces: []Kind{"rebalanceStorm"},
 	Check: (*diagnosis).checkConnectConfigMismatch,
 	Manual: manual{

@@ -86,7 +86,7 @@ func (d *diagnosis) reportedFailure(name string) (f Finding, text wording) {
 }
 
 func adviseTaskRestart(connector string) string {
-	return "Read the exception with " + restCall("GET", connector, "status") + ", fix what it names, and then call " +
+	return "Read the state with " + restCall("GET", connector, "status") + ". If a task has failed, fix what its exception names, and call " +
 		restCall("POST", connector, "restart?includeTasks=true&onlyFailed=true") + ". Kafka Connect does not restart a failed task. " +
 		"Do not delete the group, which holds the connector's offsets."
 }
@@ -112,10 +112,11 @@ func (d *diagnosis) inferredFailure(name string) (f Finding, text wording) {
 	}
 	slices.Sort(missing)
 	return Finding{Severity: Warning, Confidence: rebalance.Likely, Since: since, SinceIsBound: d.lastLeave() == 0, Persists: true}, wording{
-		Summary: describeTasks(missing) + " of connector " + human.Name(name) + " probably failed",
+		Summary: describeTasks(missing) + " of connector " + human.Name(name) + " should be running, but " +
+			map[bool]string{true: "has", false: "have"}[len(missing) == 1] + " no consumer",
 		Evidence: "The workers in group " + human.Name(deployed.workers.ID) + " have assigned " + human.Count(len(deployed.tasks), "task") +
-			", but the connector's group has " + human.Count(len(d.Members), "member") + ". A task that is blocked, or that " +
-			"started paused, looks the same. " + d.describeMissingStatus(name),
+			", but the connector's group has " + human.Count(len(d.Members), "member") + ". A task that has failed, is " +
+			"blocked or started paused looks like that. " + d.describeMissingStatus(name),
 		Remedy: adviseTaskRestart(name),
 	}
 }

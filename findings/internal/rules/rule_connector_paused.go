@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "connectorPaused", Stage: Ownership, Rank: 51, Problem: progress,
+	Kind: "connectorPaused", Stage: Ownership, Place: inApplication, Rank: 51, Problem: progress,
 	Needs: State, Replaces: append([]Kind{"commitsStopped", "fallingBehind", "behind", "hotPartition"}, missingCommits...),
 	Check: (*diagnosis).checkConnectorPaused,
 	Manual: manual{

@@ -9,7 +9,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "coordinatorCannotWrite", Stage: Availability, Rank: 15, Problem: progress,
+	Kind: "coordinatorCannotWrite", Stage: Availability, Place: inCluster, Rank: 15, Problem: progress,
 	Needs: Metadata, Subject: Cluster, Replaces: append([]Kind{"rebalanceWaiting", "commitsStopped"}, missingCommits...),
 	Check: (*diagnosis).checkCoordinatorCannotWrite,
 	Manual: manual{

@@ -8,7 +8,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "coordinatorUnavailable", Stage: Availability, Rank: 10, Problem: progress,
+	Kind: "coordinatorUnavailable", Stage: Availability, Place: inCluster, Rank: 10, Problem: progress,
 	Needs: Metadata, Subject: Cluster, Replaces: stalls,
 	Check: (*diagnosis).checkCoordinatorUnavailable,
 	Manual: manual{

@@ -21,8 +21,7 @@ var _ = define(rule{
 		Evidence: "A partition's owners left at least 3 times without committing a new offset, and messages are " +
 			"waiting. Without lag, one client must have left 3 times while other partitions advanced. Before the first " +
 			"commit, one client must have left a partition that holds messages 3 times. Critical if a backlog is proven: " +
-			"by the lag, or by a message written after the first assignment. Names the timeout if slow processing is the " +
-			"likely reason.",
+			"by the lag, or by a message written after the first assignment.",
 		Confirm: "The application's log shows the same failure or timeout before each departure.",
 		Fix:     "Fix the failure. Skip a message only if it is confirmed to be the cause, because the group then never processes it.",
 		FalseAlarms: "Without lag, an idle partition whose owner restarts repeatedly looks the same. So does a group " +
@@ -84,8 +83,6 @@ func (d *diagnosis) checkCrashLoop() {
 	if loop.HasBacklog {
 		f.Severity = Critical
 	}
-	remedy := d.slowRemedy(f.Since)
-	loop.SlowEvidence, loop.SlowRemedy, f.isSlowProcessing = remedy.Evidence, remedy.Do, remedy.Do != ""
 	d.add(f, describeCrashLoop(d.ID, loop))
 }
 
@@ -153,25 +150,14 @@ type crashLoop struct {
 	HasBacklog bool
 	// HasMessages is set if a partition without a committed offset holds messages, which may predate the group.
 	HasMessages bool
-	// SlowEvidence and SlowRemedy are set if the members leave because they process too slowly.
-	SlowEvidence, SlowRemedy string
 }
 
 // describeCrashLoop describes a group whose members keep leaving without getting past the same offsets.
 func describeCrashLoop(group string, l crashLoop) wording {
-	if l.SlowRemedy != "" {
-		return wording{
-			Summary: fmt.Sprintf("%s is not getting past %s, probably because processing outlasts a timeout: its "+
-				"members dropped out %d times, and re-read their uncommitted messages", human.Name(group), positions(l.At), l.Departures),
-			Evidence: l.SlowEvidence + ".", Remedy: l.SlowRemedy,
-		}
-	}
 	d := wording{
-		Summary: fmt.Sprintf("%s is probably in a crash loop: its members left %d times without getting past %s",
+		Summary: fmt.Sprintf("The members of %s left %d times without getting past %s, as in a crash loop",
 			human.Name(group), l.Departures, positions(l.At)),
 		Evidence: "Other partitions advanced in the meantime. The log end offset is not known, so the partition may instead be idle.",
-		Remedy: "Check the application's log for the failure. If a poison pill causes it, the message is at or shortly " +
-			"after the position named here.",
 	}
 	if l.HasBacklog {
 		d.Evidence = "Messages are waiting there, and no new offset has been committed since the first departure."

@@ -30,7 +30,7 @@ func TestCrashLoop(t *testing.T) {
 		"long idle partition without lag": {func(d *diagnosis) { d.stall(0, 9, hour); d.withoutLag(); d.depart("a", "a", "a") }, nil},
 	},
 		describeCrashLoop("g", crashLoop{At: samplePositions[:1], Departures: 6}),
-		describeCrashLoop("g", crashLoop{At: []sentence.Position{{Topic: "orders", Offset: -1}}, Departures: 3, SlowEvidence: "A member was slow", SlowRemedy: "Poll more often."}),
+		describeCrashLoop("g", crashLoop{At: []sentence.Position{{Topic: "orders", Offset: -1}}, Departures: 3}),
 		describeCrashLoop("g", crashLoop{At: samplePositions, Departures: 3, HasBacklog: true}),
 		describeCrashLoop("g", crashLoop{At: []sentence.Position{{Topic: "orders", Offset: -1}}, Departures: 3, HasMessages: true}),
 	)

@@ -17,7 +17,7 @@ var _ = define(rule{
 			"once the lag has grown by 1 h, both [relative to its baseline](baselines.md#time-lag). Includes " +
 			"partitions that wait while their owner works through another partition's backlog.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. Both the current offset and the lag grow.",
-		Fix:     "Speed up processing, or add members. If every partition already has its own member, add partitions.",
+		Fix:     "It depends on the [cause](root-causes.md). More members help only if the members themselves are the bottleneck.",
 		FalseAlarms: "A burst of traffic that the group later works off looks the same while it lasts, " +
 			"unless it is a daily peak.",
 	},
@@ -30,12 +30,15 @@ func (d *diagnosis) checkFallingBehind() {
 	}
 	if falling != nil {
 		d.addLazily(d.growingLag(falling, rates), func() wording {
-			return d.withUsualLag(describeFallingBehind(d.ID, falling, rates, d.canScale()))
+			return d.withUsualLag(describeFallingBehind(d.ID, falling, rates))
 		})
 	} else {
 		d.checkRunsFallBehind()
 	}
 }
+
+// rateMargin is the share of the traffic from which the growth of a lag is more than the error of its samples.
+const rateMargin = 0.15
 
 // fallingInTurns returns the backlogged partitions of a group whose total lag grows, although their consume rates do not show
 // that, because a member takes turns between them.
@@ -83,16 +86,10 @@ func describeRunsFallBehind(group string, partitions map[string][]int32, leftove
 	}
 }
 
-// describeFallingBehind describes a group that consumes more slowly than producers write. canScale is set if more members would
-// be assigned partitions.
-func describeFallingBehind(group string, partitions map[string][]int32, r combinedRates, canScale bool) wording {
-	d := wording{
+// describeFallingBehind describes a group that consumes more slowly than producers write.
+func describeFallingBehind(group string, partitions map[string][]int32, r combinedRates) wording {
+	return wording{
 		Summary:  human.Name(group) + " is falling behind in " + somePartitions(partitions) + ", with a lag of " + r.Age.Seconds(),
 		Evidence: r.evidence(),
-		Remedy:   "Speed up processing, or add partitions. More members alone will not help, because every partition already has its own member.",
 	}
-	if canScale {
-		d.Remedy = "Add members, or speed up processing."
-	}
-	return d
 }

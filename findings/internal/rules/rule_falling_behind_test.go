@@ -29,10 +29,9 @@ func TestFallingBehind(t *testing.T) {
 		"slow member drains one partition":   {func(d *diagnosis) { d.starve(lag.FallingBehind, 5) }, []string{"warning fallingBehind"}},
 		"member gains in only one partition": {func(d *diagnosis) { d.starve(lag.CatchingUp, 15) }, []string{"warning fallingBehind"}},
 	},
-		describeFallingBehind("g", samplePartitions, sampleRates, true),
-		describeFallingBehind("g", samplePartitions, sampleRates, false),
+		describeFallingBehind("g", samplePartitions, sampleRates),
 		describeFallingBehind("g", samplePartitions, combinedRates{
 			Consumed: 1, Produced: 2, Age: measure.AtLeast(90_000), Starved: map[string][]int32{"orders": {0}},
-		}, true),
+		}),
 	)
 }

@@ -48,7 +48,6 @@ func describeHotPartition(group string, partition map[string][]int32, r combined
 	return wording{
 		Summary: human.Name(group) + " is falling behind only in the hot partition " + somePartitions(partition) +
 			", with a lag of " + r.Age.Seconds(),
-		Evidence: r.evidence() + " No other partition of the topic receives more than half as many.",
-		Remedy:   "Spread the message keys more evenly, or speed up processing. More members cannot share one partition.",
+		Evidence: r.evidence(),
 	}
 }

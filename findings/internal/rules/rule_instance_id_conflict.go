@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "instanceIdConflict", Stage: Stability, Rank: 110, Problem: stability, LooksBack: true,
+	Kind: "instanceIdConflict", Stage: Stability, Place: inApplication, Rank: 110, Problem: stability, LooksBack: true,
 	Needs: Members,
 	Check: (*diagnosis).checkInstanceIDConflict,
 	Manual: manual{

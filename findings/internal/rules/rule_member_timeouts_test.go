@@ -23,7 +23,6 @@ func TestMemberTimeouts(t *testing.T) {
 			d.event(groups.OffsetsRewound, minute, 1, true)
 		}, []string{"warning memberTimeouts", "warning offsetsRewound"}},
 	},
-		describeMemberTimeouts("g", evictions{Client: sampleMembers[0], Departures: 3, Timeouts: 2, Last: 100_000, TimeoutMs: 10_000, SessionSetting: "session_timeout_ms"}),
-		describeMemberTimeouts("g", evictions{Client: sampleMembers[0], Departures: 3, Timeouts: 3, Last: 700_000, TimeoutMs: 300_000, Slow: true}),
+		describeMemberTimeouts("g", evictions{Client: sampleMembers[0], Departures: 3, Timeouts: 2, Last: 100_000}),
 	)
 }

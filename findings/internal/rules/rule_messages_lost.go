@@ -33,6 +33,6 @@ func describeMessagesLost(group string, messages measure.Value, partitions map[s
 		Summary: "Kafka deleted " + messages.Count("message") + " in " + somePartitions(partitions) + " before " +
 			human.Name(group) + " committed past them",
 		Evidence: "The log start offset passed the committed offset.",
-		Remedy:   "Recover the messages from their source. If retention deleted them, increase it to stop further loss.",
+		Remedy:   "Recover the messages from their source.",
 	}
 }

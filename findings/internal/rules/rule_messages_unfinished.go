@@ -11,7 +11,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "messagesUnfinished", Stage: Progress, Rank: 205, Problem: progress,
+	Kind: "messagesUnfinished", Stage: Progress, Place: inApplication, Rank: 205, Problem: progress,
 	Needs: Members | Commits | Lag, Explains: stalls,
 	Check: (*diagnosis).checkMessagesUnfinished,
 	Manual: manual{

@@ -66,7 +66,7 @@ func (d *diagnosis) checkNeverCommitted() {
 			f.Severity = Critical
 		}
 		d.add(f,
-			describeReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners, len(d.offsets) > 0))
+			describeReceivedWithoutCommit(d.ID, delivered, d.uncommitted[0].At-deliveredAt, owners))
 		return
 	}
 	since := d.stableSince()
@@ -146,21 +146,13 @@ func describeBacklogWithoutCommit(group string, partitions map[string][]int32, m
 }
 
 // describeReceivedWithoutCommit describes partitions that have no committed offset, although their owners were sent a message at
-// least agoMs ago. commitsElsewhere is set if the group has committed offsets in other partitions.
-func describeReceivedWithoutCommit(
-	group string, partitions map[string][]int32, agoMs int64, owners []sentence.GroupMember, commitsElsewhere bool,
-) wording {
-	d := wording{
+// least agoMs ago.
+func describeReceivedWithoutCommit(group string, partitions map[string][]int32, agoMs int64, owners []sentence.GroupMember) wording {
+	return wording{
 		Summary: human.Name(group) + " has no committed offset in " + somePartitions(partitions) +
 			", although messages have been arriving for at least " + human.Seconds(agoMs),
 		Evidence: "Assigned to " + someMembers(owners) + ". Every restart or rebalance falls back to auto.offset.reset, " +
-			"which repeats or skips messages.",
-		Remedy: "Check that the application commits, and that it is not stuck on its first batch. This is harmless if it " +
-			"stores its offsets elsewhere.",
+			"which repeats or skips messages, unless the application stores its offsets elsewhere.",
+		Remedy: "Check that the application commits.",
 	}
-	if commitsElsewhere {
-		d.Remedy = "The group commits in other partitions, so look for a poison pill or a hung handler near the start " +
-			"of these."
-	}
-	return d
 }

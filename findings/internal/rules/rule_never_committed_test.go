@@ -29,7 +29,6 @@ func TestNeverCommitted(t *testing.T) {
 		describeNeverCommitted("g", 56_000),
 		describeNothingToConsume("g", []string{"orders"}),
 		describeBacklogWithoutCommit("g", samplePartitions, 40, 45_000),
-		describeReceivedWithoutCommit("g", samplePartitions, 95_000, sampleMembers[:1], false),
-		describeReceivedWithoutCommit("g", samplePartitions, 95_000, sampleMembers[:1], true),
+		describeReceivedWithoutCommit("g", samplePartitions, 95_000, sampleMembers[:1]),
 	)
 }

@@ -72,7 +72,7 @@ func (d *diagnosis) checkNoConsumers() {
 		d.add(f, describeBetweenCommits(d.ID, s.messages, s.lasted))
 		return
 	}
-	text := describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple(), d.lastMemberTimedOut())
+	text := describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple())
 	if 0 < e.Due && e.Due < d.lag.At {
 		text.Summary = describeMissedRun(d.ID, d.lag.At-e.Due, s.messages)
 	}
@@ -98,24 +98,18 @@ func (d *diagnosis) lastMemberTimedOut() bool {
 }
 
 // describeNoConsumers describes a group without members in which messages have waited for the given time. neverHadMembers is set if
-// its consumers commit without joining. timedOut is set if the last member probably timed out.
-func describeNoConsumers(group string, messages, lasted measure.Value, neverHadMembers, timedOut bool) wording {
+// its consumers commit without joining.
+func describeNoConsumers(group string, messages, lasted measure.Value, neverHadMembers bool) wording {
 	state := " has no members"
-	check := "the application is running"
 	if neverHadMembers {
-		state, check = " has not committed a new offset", "the job is running and, with Flink, that its checkpoints complete"
+		state = " has not committed a new offset"
 	}
-	d := wording{
+	return wording{
 		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", human.Name(group), state,
 			messages.Plural("message is", "messages are"), human.Seconds(lasted.Least())),
-		Remedy: "Check that " + check + ". Only if it has been retired, delete its offsets with " +
-			"kafka-consumer-groups.sh --delete --group " + human.ShellWord(group) + ".",
+		Remedy: "Only if the application has been retired, delete its offsets with kafka-consumer-groups.sh --delete --group " +
+			human.ShellWord(group) + ".",
 	}
-	if timedOut {
-		d.Evidence = "The timing of the last departure matches a timeout, so the consumer may have hung or died."
-		d.Remedy = "If the process is still running, take a thread dump and restart it. Otherwise, check why it died."
-	}
-	return d
 }
 
 // describeBetweenCommits describes a job that commits without joining the group, and has not committed a new offset for the given time.

@@ -84,7 +84,7 @@ func TestNoConsumers(t *testing.T) {
 		},
 	},
 		describeBetweenCommits("g", measure.Exact(222), measure.Exact(112_000)),
-		describeNoConsumers("g", measure.Exact(90), measure.Exact(120_000), false, true),
+		describeNoConsumers("g", measure.Exact(90), measure.Exact(120_000), false),
 	)
 }
 

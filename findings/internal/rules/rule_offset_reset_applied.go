@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "offsetResetApplied", Stage: Progress, Rank: 340,
+	Kind: "offsetResetApplied", Stage: Progress, Place: inApplication, Rank: 340,
 	Needs: State,
 	Check: (*diagnosis).checkOffsetResetApplied,
 	Manual: manual{

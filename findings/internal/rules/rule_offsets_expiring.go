@@ -31,7 +31,7 @@ func (d *diagnosis) checkOffsetsExpiring() {
 	if e.count == 0 {
 		return
 	}
-	f := Finding{Severity: Warning, Since: e.first.start}
+	f := Finding{Severity: Warning, Since: e.first.start, isConsequence: true}
 	if e.count < len(d.offsets) {
 		f.Partitions = e.partitions
 	}

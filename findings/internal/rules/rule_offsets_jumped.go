@@ -17,7 +17,7 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "A running consumer may have skipped some of its backlog.",
 		Evidence: "Within the last hour, one commit covered at least 1 min of work, 30 times faster than " +
-			"before. A warning if the partition was reassigned or had an unclean election in the minute before.",
+			"before, and no quota of the members had just been raised. A warning if the partition was reassigned or had an unclean election in the minute before.",
 		Confirm:     "The client's log shows an offset reset or a seek, or the messages are missing downstream.",
 		Fix:         "If messages were skipped, stop the group and reset it to the previous offset.",
 		FalseAlarms: "A consumer whose bottleneck has gone looks the same, and so does a long run of aborted records.",
@@ -37,12 +37,15 @@ func (d *diagnosis) checkOffsetsJumped() {
 		return
 	}
 	j := largest.Jump
-	f := Finding{Severity: Info, Confidence: rebalance.Likely, Since: j.At, Until: j.At}
+	f := Finding{Severity: Info, Confidence: rebalance.Likely, Since: j.At, Until: j.At, rule: d.rule}
+	if d.inquire(&f).wasQuotaRaised(period{j.At - lateCommitLimit, j.At}) {
+		return
+	}
 	text := describeJump(d.ID, largest.Partition, j)
 	for _, c := range d.changesBetween(j.At-lateCommitLimit, j.At, delta.ReplicasChanged, delta.LeaderUnclean, delta.LeaderEmptied) {
 		if c.mayConcern(largest.Partition) {
 			f.Severity, f.Partitions = Warning, partitions{largest.Topic: {largest.Number}}
-			text.Summary += ", just after " + describeMove(c)
+			text.Summary += ". That was just after " + describeMove(c)
 			break
 		}
 	}
@@ -51,10 +54,10 @@ func (d *diagnosis) checkOffsetsJumped() {
 
 func describeJump(group string, p lag.Partition, j *lag.Jump) wording {
 	return wording{
-		Summary: fmt.Sprintf("%s may have skipped up to %s in %s", human.Name(group), human.Count(j.To-j.From, "message"),
-			human.Partition(p.Topic, p.Number)),
-		Evidence: fmt.Sprintf("One commit went from offset %d to %d, although the group had consumed only %s per second. "+
-			"A consumer that suddenly became faster looks the same.", j.From, j.To, sentence.Rate(j.Rate)),
+		Summary: fmt.Sprintf("%s suddenly advanced by %s in %s: either it skipped them, or it became much faster", human.Name(group),
+			human.Count(j.To-j.From, "message"), human.Partition(p.Topic, p.Number)),
+		Evidence: fmt.Sprintf("One commit went from offset %d to %d, although the group had consumed only %s per second.",
+			j.From, j.To, sentence.Rate(j.Rate)),
 		Remedy: fmt.Sprintf("Search the client's log for an offset reset or a seek. If messages were skipped, stop the group and "+
 			"reset the partition to offset %d, which also repeats the later messages.", j.From),
 	}

@@ -11,7 +11,7 @@ var _ = define(rule{
 	Needs: OffsetEvents,
 	Check: (*diagnosis).checkOffsetsOscillate,
 	Manual: manual{
-		Meaning:  "Two consumers probably commit to the same partition.",
+		Meaning:  "A partition's committed offset keeps going back, as when two consumers commit to it.",
 		Evidence: "One partition's offset went backward at least 3 times in one epoch.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` repeatedly. The current offset alternates between two " +
 			"positions.",

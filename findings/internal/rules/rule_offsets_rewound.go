@@ -79,7 +79,7 @@ func (d *diagnosis) followsRebalance(e *groups.OffsetEvent) bool {
 // describeCommitOutOfOrder describes a rewind that is small enough to be a delayed commit.
 func describeCommitOutOfOrder(group string, c sentence.OffsetChange) wording {
 	return wording{
-		Summary: fmt.Sprintf("The offsets of %s went back by %s, probably because a commit arrived out of order",
+		Summary: fmt.Sprintf("The offsets of %s went back by %s, as they do when a commit arrives out of order",
 			human.Name(group), human.Count(c.Distance, "message")),
 		Evidence: c.Evidence(),
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 var _ = define(rule{
-	Kind: "openTransaction", Stage: Availability, Rank: 40, Problem: progress,
+	Kind: "openTransaction", Stage: Availability, Place: inTraffic, Rank: 40, Problem: progress,
 	Needs: Lag, Explains: stalls,
 	Check: (*diagnosis).checkOpenTransaction,
 	Manual: manual{

@@ -3,7 +3,7 @@ package rules
 import "github.com/kraftside/kraftside/internal/human"
 
 var _ = define(rule{
-	Kind: "partitionsOffline", Stage: Availability, Rank: 20, Problem: progress,
+	Kind: "partitionsOffline", Stage: Availability, Place: inCluster, Rank: 20, Problem: progress,
 	Needs: State | Metadata, Subject: Cluster, Explains: missingCommits,
 	Check: (*diagnosis).checkPartitionsOffline,
 	Manual: manual{

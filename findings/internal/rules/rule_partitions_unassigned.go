@@ -6,6 +6,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/human"
 )
 
@@ -48,7 +49,11 @@ func (d *diagnosis) checkPartitionsUnassigned() {
 	if d.Type == groups.Classic && lacksTopic && text.Evidence == "" {
 		text.Evidence = "Some clients assign no partitions at all while a subscribed topic is missing."
 	}
-	d.add(Finding{Severity: Warning, Partitions: unassigned}, text)
+	f := Finding{Severity: Warning, Partitions: unassigned, Place: differential.UnknownPlace}
+	if d.Type == groups.Classic && !lacksTopic && !d.polledMetadata {
+		f.Place, f.PlaceEvidence = inApplication, "A member computes the assignment of a classic group."
+	}
+	d.add(f, text)
 }
 
 func (d *diagnosis) hasNewTopic(of partitions) bool {

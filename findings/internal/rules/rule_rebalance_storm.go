@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -47,12 +46,8 @@ func (d *diagnosis) checkRebalanceStorm() {
 		}
 	}
 	if count-d.routineRebalances(since) >= stormRebalances && count > 3*size {
-		fix := ""
-		if remedies := d.remediesSince(since); len(remedies) > 0 {
-			fix = remedies[0].Do
-		}
 		d.add(Finding{Severity: Warning, Since: d.unbrokenSince(since), SinceIsBound: true, Until: d.rebalances[0].StartedAt},
-			describeRebalanceStorm(d.ID, count, d.now-since, fix))
+			describeRebalanceStorm(d.ID, count, d.now-since))
 	}
 }
 
@@ -82,12 +77,10 @@ func (d *diagnosis) routineRebalances(since int64) (count int) {
 	return count
 }
 
-// describeRebalanceStorm describes a group that rebalanced count times within withinMs. remedy is empty if no setting is known
-// to help.
-func describeRebalanceStorm(group string, count int, withinMs int64, remedy string) wording {
+// describeRebalanceStorm describes a group that rebalanced count times within withinMs.
+func describeRebalanceStorm(group string, count int, withinMs int64) wording {
 	return wording{
 		Summary:  fmt.Sprintf("%s is in a rebalance storm: %d rebalances in %s", human.Name(group), count, human.Seconds(withinMs)),
 		Evidence: "That is more than restarting every member would cause.",
-		Remedy:   cmp.Or(remedy, "Check the clients' logs for the reason why they rejoin."),
 	}
 }

@@ -22,6 +22,6 @@ func TestRebalanceStorm(t *testing.T) {
 			}
 		}, nil},
 	},
-		describeRebalanceStorm("g", 12, 149_000, ""),
+		describeRebalanceStorm("g", 12, 149_000),
 	)
 }

@@ -118,8 +118,8 @@ func describeClassicRebalanceWaiting(group string, w classicWait) wording {
 	if w.Restarts > 1 { // one restart may only mean that another member has joined
 		return wording{Summary: fmt.Sprintf("%s in a failing loop: at least %d attempts ended without a stored generation", text, w.Restarts)}
 	}
-	if w.ForAssignment {
-		return wording{Summary: text + ", and the group leader has not assigned partitions yet"}
+	if w.ForAssignment { // the coordinator may also be waiting to store the assignment
+		return wording{Summary: text + ", and no assignment has been stored yet"}
 	}
 	switch n := len(w.Joining); {
 	case n == 1:
@@ -138,7 +138,7 @@ func describeClassicRebalanceWaiting(group string, w classicWait) wording {
 	if w.TimeoutMs > 0 {
 		text += ", for at most " + human.Millis(w.TimeoutMs) + " (max.poll.interval.ms in Java and librdkafka)"
 	}
-	return wording{Summary: text, Remedy: "Check whether a member is stuck processing a message."}
+	return wording{Summary: text}
 }
 
 // describeLateStart returns the evidence for a rebalance whose start was not observed.
@@ -155,10 +155,21 @@ func describeRevocationPending(group string, elapsed measure.Value, members []se
 	d := wording{
 		Summary: human.Name(group) + " has been rebalancing for " + elapsed.Seconds() + ", waiting for " +
 			someMembers(members) + " to revoke partitions",
-		Remedy: "Check whether the member is stuck processing a message, and restart it if so.",
 	}
 	if timeoutMs > 0 {
 		d.Evidence = "The coordinator removes the member after its rebalance timeout of " + human.Millis(timeoutMs) + "."
 	}
 	return d
+}
+
+// rebalanceSeenAfter is how long after its start a classic rebalance is seen, because coordinators are polled.
+const rebalanceSeenAfter = 2 * second
+
+// silentMembers returns the members that own partitions, but have committed nothing since a classic rebalance began.
+func (d *diagnosis) silentMembers(r *pipeline.Rebalancing) []*groups.Member {
+	return slices.DeleteFunc(slices.Clone(d.Members), func(m *groups.Member) bool {
+		isKnown := slices.ContainsFunc(r.Members, func(j pipeline.Joining) bool { return j.MemberID == m.ID })
+		last := d.lastCommitOf(m)
+		return !isKnown || last == 0 || last >= r.Since-rebalanceSeenAfter
+	})
 }

@@ -34,7 +34,7 @@ func (d *diagnosis) checkRetentionRisk() {
 		return isNear(p) && !expiresFirst
 	})
 	if atRisk != nil {
-		d.add(Finding{Severity: d.unlessDormant(Warning), Confidence: rebalance.Likely, Partitions: atRisk},
+		d.add(Finding{Severity: d.unlessDormant(Warning), Confidence: rebalance.Likely, Partitions: atRisk, isConsequence: true},
 			describeRetentionRisk(d.ID, atRisk, d.lag.LossIn))
 	}
 }

@@ -39,7 +39,7 @@ func (d *diagnosis) checkStuck() {
 	recommits := d.recommits(&s)
 	f := d.judge(&s, recommits || len(d.rebalances) > 0 && d.rebalances[0].Open())
 	// A group gets time after each return, which must not excuse members that keep dropping out because they are too slow.
-	if f.Members = ids; f.Severity == Info && d.objective() == 0 && s.lasted.Reaches(stallWarning) && d.probeCause(f, false) == slowProcessing {
+	if f.Members = ids; f.Severity == Info && d.objective() == 0 && s.lasted.Reaches(stallWarning) && d.probeCause(f, false) == "slowProcessing" {
 		f.Severity, f.Grace = Warning, stallWarning
 	}
 	d.addLazily(f, func() wording {

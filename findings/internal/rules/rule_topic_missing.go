@@ -1,7 +1,13 @@
 package rules
 
 import (
+	"slices"
+
+	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/nearest"
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
@@ -13,7 +19,7 @@ var _ = define(rule{
 		Meaning: "The group subscribes to a topic that does not exist.",
 		Evidence: "The topic is not in the cluster metadata. If the group was assigned an unknown topic, this is `not " +
 			"checked` until the metadata is newer than the assignment. With polled metadata, it is also `not checked` for 30 s " +
-			"after a rebalance.",
+			"after a rebalance. A pattern that matches no topic is informational, because the topics may be created later.",
 		Confirm: "`kafka-topics.sh --list` does not show the topic.",
 		Fix:     "Create the topic, or correct its name in the application.",
 	},
@@ -24,16 +30,40 @@ func (d *diagnosis) checkTopicMissing() {
 		d.notChecked(sentence.UncheckedHiddenTopics(d.hiddenTopics))
 	}
 	switch missing, _ := d.missingTopics(); {
+	case d.matchesNoTopic() && !d.changedWithin(slowRebalance):
+		d.add(Finding{Severity: Info}, wording{
+			Summary: "The subscription of " + human.Name(d.ID) + " matches no topic",
+			Remedy:  "Check the application's topic pattern, and that its principal may describe the topics.",
+		})
 	case missing == nil:
 	case d.aheadOfMetadata:
 		d.notChecked("whether the subscribed topics exist (the assignment is newer than the metadata)")
 	case d.polledMetadata && d.changedWithin(slowRebalance): // the polled broker may not have seen a new topic yet
 		d.notChecked("whether the subscribed topics exist (the subscription may be newer than the metadata)")
-	case len(missing) == len(d.SubscribedTopics):
-		d.add(Finding{Severity: Critical}, describeTopicMissing(d.ID, missing, true))
 	default:
-		d.add(Finding{Severity: Warning}, describeTopicMissing(d.ID, missing, false))
+		f, hasNoOther := Finding{Severity: Warning}, len(missing) == len(d.SubscribedTopics)
+		if hasNoOther {
+			f.Severity = Critical
+		}
+		if !d.skipsCauses {
+			f.Place, f.PlaceEvidence = d.placeOfMissing(missing[0])
+		}
+		d.add(f, describeTopicMissing(d.ID, missing, hasNoOther))
 	}
+}
+
+// placeOfMissing returns "" unless a topic was deleted, or its name looks misspelled.
+func (d *diagnosis) placeOfMissing(name string) (_ differential.Place, evidence string) {
+	if slices.ContainsFunc(d.changesBetween(0, d.now, delta.TopicDeleted), func(c change) bool { return c.Topic == name }) {
+		return inCluster, "The topic was deleted."
+	}
+	similar := nearest.Of(name, func(yield func(string) bool) {
+		d.topics.All()(func(t image.Topic) bool { return yield(t.Name()) })
+	})
+	if similar == "" || !d.surroundings.knowsChanges(d.createdAt()) || d.polledMetadata {
+		return "", ""
+	}
+	return inApplication, "The topic has not existed since the group was created, but " + human.Name(similar) + " exists."
 }
 
 // describeTopicMissing describes subscribed topics that do not exist. all is set if the group has no other topics.

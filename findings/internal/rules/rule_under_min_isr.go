@@ -3,7 +3,7 @@ package rules
 import "github.com/kraftside/kraftside/internal/human"
 
 var _ = define(rule{
-	Kind: "underMinIsr", Stage: Availability, Rank: 30, Problem: progress,
+	Kind: "underMinIsr", Stage: Availability, Place: inCluster, Rank: 30, Problem: progress,
 	Needs: State | Metadata, Subject: Cluster,
 	Check: (*diagnosis).checkUnderMinISR,
 	Manual: manual{

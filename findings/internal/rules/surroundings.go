@@ -8,10 +8,8 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/aclset"
 	"github.com/kraftside/kraftside/internal/brokerlog"
 	"github.com/kraftside/kraftside/internal/connect"
-	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/lagarchive"
 	"github.com/kraftside/kraftside/lag"
@@ -27,21 +25,21 @@ type surroundings struct {
 	history      func() []*history.Entry
 	historySince int64
 	changes      func() []change
-	acls         func() *aclset.Set
+	settings     map[int]settings // by the number of later changes
 	neighbors    func() *neighbors
 	written      func(p lag.Partition, from, until int64) (int64, bool)
 	lagHistory   func(group string) []lag.Sample
 	lagSpans     func(group string) []lagarchive.Span // the next call overwrites the result
 
-	rebalances    func(group string) []*rebalance.Rebalance
-	wasDeleted    func(topic string, at int64) bool
-	hasGroup      func(id string) bool
-	seesGroup     func(id string) bool // whether hasGroup would know of the group
-	changelogSize func(group string, partitions []int32) int64
-	connectors    *connect.Statuses
-	brokerLog     *brokerlog.Log
-	incidents     *incident.Log
-	deployments   func() map[string]*deployment
+	rebalances     func(group string) []*rebalance.Rebalance
+	wasDeleted     func(topic string, at int64) bool
+	hasGroup       func(id string) bool
+	seesGroup      func(id string) bool // whether hasGroup would know of the group
+	changelogSize  func(group string, partitions []int32) int64
+	connectors     *connect.Statuses
+	brokerLog      *brokerlog.Log
+	loggedSubjects func() []string
+	deployments    func() map[string]*deployment
 }
 
 // change is a change in the cluster's metadata.
@@ -60,10 +58,10 @@ func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
 	s := &surroundings{
 		image: v.Image, historySince: v.ChangesSince, written: tracker.Written, lagHistory: tracker.History,
 		history:    sync.OnceValue(func() []*history.Entry { return slices.Collect(v.Changes(math.MaxInt64)) }),
-		acls:       sync.OnceValue(func() *aclset.Set { return aclsOf(v.Image, nil) }),
+		settings:   make(map[int]settings),
 		neighbors:  sync.OnceValue(func() *neighbors { return findNeighbors(v, tracker) }),
 		rebalances: v.Rebalances, changelogSize: tracker.ChangelogSize, connectors: v.Connectors, brokerLog: v.BrokerLog,
-		wasDeleted: v.WasTopicDeleted, incidents: v.Incidents,
+		wasDeleted:  v.WasTopicDeleted,
 		hasGroup:    func(id string) bool { _, exists := v.Group(id); return exists },
 		seesGroup:   func(id string) bool { return seesGroup(v, id) },
 		deployments: sync.OnceValue(func() map[string]*deployment { return findDeployments(v) }),
@@ -73,7 +71,7 @@ func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
 		spans = tracker.AppendSpans(spans[:0], group)
 		return spans
 	}
-	s.changes = sync.OnceValue(s.listChanges)
+	s.changes, s.loggedSubjects = sync.OnceValue(s.listChanges), sync.OnceValue(func() []string { return s.brokerLog.Topics() })
 	return s
 }
 
@@ -82,17 +80,6 @@ func seesGroup(v *pipeline.View, id string) bool {
 	number, isKnown := v.PartitionOf(id)
 	p, isFollowed := v.Partition(number)
 	return isKnown && isFollowed && !p.Hidden && !v.Assignment.Polled // ACLs may hide a group from polls
-}
-
-// aclsOf returns the ACLs in an image, except those whose ID is in omitted.
-func aclsOf(m *image.MetadataImage, omitted map[kafka.UUID]bool) *aclset.Set {
-	var all []aclset.ACL
-	for a := range m.Acls().All() {
-		if !omitted[a.ID] {
-			all = append(all, aclset.ACL(a))
-		}
-	}
-	return aclset.Of(all...)
 }
 
 // listChanges returns the changes whose time is known, newest first. A polled change has the latest time that it can have.
@@ -111,10 +98,10 @@ func (s *surroundings) listChanges() (all []change) {
 	return all
 }
 
-// knowsChanges reports whether changes has everything that changed in a period.
-func (s *surroundings) knowsChanges(from, until int64) bool {
+// knowsChanges reports whether changes has every ACL, quota and setting that has changed since a time.
+func (s *surroundings) knowsChanges(since int64) bool {
 	for _, e := range s.history() {
-		if e.Time < from {
+		if e.Time < since {
 			break
 		}
 		_, _, isPolled := e.Polled()
@@ -122,9 +109,22 @@ func (s *surroundings) knowsChanges(from, until int64) bool {
 		lacksACL := slices.ContainsFunc(e.Changes, func(c delta.Change) bool {
 			return (c.Kind == delta.AclCreated || c.Kind == delta.AclDeleted) && c.Acl == nil
 		})
-		if e.Time <= until && (e.More > 0 || lacksACL) || isPolled || e.Snapshot {
+		if e.More > 0 || lacksACL || isPolled || e.Snapshot {
 			return false
 		}
 	}
-	return s.historySince <= from
+	return s.historySince <= since
+}
+
+// changesBetween returns the changes of the given kinds in a period, newest first.
+func (d *diagnosis) changesBetween(from, until int64, kinds ...delta.ChangeKind) (found []change) {
+	for _, c := range d.surroundings.changes() {
+		if c.at < from {
+			break
+		}
+		if c.at <= until && slices.Contains(kinds, c.Kind) {
+			found = append(found, c)
+		}
+	}
+	return found
 }

@@ -2,11 +2,13 @@ package rules
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 // This file answers who else is affected. A sidecar sees only the groups in the __consumer_offsets partitions that it reads,
@@ -14,10 +16,13 @@ import (
 
 // neighbors summarizes the progress of all groups.
 type neighbors struct {
-	coordinators map[kafka.NodeID]*coordinatorProgress
+	coordinators map[kafka.NodeID]coordinatorProgress
+	leaders      map[kafka.NodeID]leaderProgress
 	partitions   map[lag.Partition]*partitionProgress
 	// cutOff lists, by broker, the groups that are stalled in all of the broker's partitions, but advance elsewhere.
 	cutOff map[kafka.NodeID][]string
+	// hosts lists, by address, two of the groups that have a member there.
+	hosts map[string][]string
 }
 
 // coordinatorProgress describes the groups of one coordinator.
@@ -26,8 +31,17 @@ type coordinatorProgress struct {
 	lastProgress int64
 	// stops holds the last progress of each group that is stalled in all partitions that have waiting messages.
 	stops []int64
+	// groups counts its active groups, and unstable lists those that keep rebalancing.
+	groups   int
+	unstable []string
 	// isPartial is set while some of its groups have not been read. The busiest ones take the longest.
 	isPartial bool
+}
+
+// leaderProgress describes the consumers of the partitions that one broker leads.
+type leaderProgress struct {
+	lastProgress int64
+	keepsUp      bool // some group keeps up with a partition that has traffic
 }
 
 // partitionProgress describes the groups that consume one partition.
@@ -40,7 +54,8 @@ type partitionProgress struct {
 
 func newNeighbors() *neighbors {
 	return &neighbors{
-		make(map[kafka.NodeID]*coordinatorProgress), make(map[lag.Partition]*partitionProgress), make(map[kafka.NodeID][]string),
+		make(map[kafka.NodeID]coordinatorProgress), make(map[kafka.NodeID]leaderProgress), make(map[lag.Partition]*partitionProgress),
+		make(map[kafka.NodeID][]string), make(map[string][]string),
 	}
 }
 
@@ -49,44 +64,53 @@ func findNeighbors(v *pipeline.View, tracker *lag.Tracker) *neighbors {
 	var l lag.Group
 	for g := range v.GroupsFrom("") {
 		if tracker.ReadGroup(g.ID, &l) && !l.Dormant {
-			n.add(&l, g.Coordinator, v.Image.Topics())
+			n.add(&l, g.Coordinator, v.Image.Topics(), v.Rebalances(g.ID))
+		}
+		for _, m := range g.Members {
+			if host := strings.TrimPrefix(m.ClientHost, "/"); len(n.hosts[host]) < 2 && !slices.Contains(n.hosts[host], g.ID) {
+				n.hosts[host] = append(n.hosts[host], g.ID)
+			}
 		}
 	}
 	for _, p := range v.FollowedPartitions() {
-		if c := n.coordinators[p.Coordinator]; c != nil && p.Loading {
-			c.isPartial = true
-		}
+		c := n.coordinators[p.Coordinator]
+		c.isPartial = c.isPartial || p.Loading
+		n.coordinators[p.Coordinator] = c
 	}
 	return n
 }
 
 // add includes a group.
-func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.TopicsImage) {
+func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.TopicsImage, rebalances []*rebalance.Rebalance) {
 	var lastProgress int64
 	hasStall, hasProgress := false, false
 	for i := range l.Partitions {
-		p := &l.Partitions[i]
+		p, id := &l.Partitions[i], leaderOf(topics, l.Partitions[i].Partition)
 		lastProgress, hasStall = max(lastProgress, p.CommittedAt), hasStall || isLongStall(p, l.At)
 		hasProgress = hasProgress || p.State != lag.Stalled && l.At-p.CommittedAt < stallWarning
 		if seen := n.of(p.Partition); p.Committed > seen.furthest {
 			seen.furthest, seen.furthestAt = p.Committed, p.CommittedAt
 		}
-	}
-	if n.coordinators[coordinator] == nil {
-		n.coordinators[coordinator] = new(coordinatorProgress)
+		if old := n.leaders[id]; p.ReadRate > 0 { // a first sight of an offset is no progress
+			n.leaders[id] = leaderProgress{max(old.lastProgress, p.CommittedAt), old.keepsUp || p.State == lag.KeepsUp}
+		}
 	}
 	c := n.coordinators[coordinator]
-	switch c.lastProgress = max(c.lastProgress, lastProgress); {
+	if len(rebalances) >= evictionDepartures && l.At-rebalances[evictionDepartures-1].StartedAt < evictionsEnd {
+		c.unstable = append(c.unstable, l.ID)
+	}
+	switch c.groups, c.lastProgress = c.groups+1, max(c.lastProgress, lastProgress); {
 	case hasStall && hasProgress:
 		n.addPartialStall(l, topics)
 	case hasStall:
 		c.stops = append(c.stops, lastProgress)
 	}
+	n.coordinators[coordinator] = c
 }
 
 // isLongStall reports whether a partition has been stalled for longer than most groups wait between commits.
 func isLongStall(p *lag.PartitionLag, now int64) bool {
-	return p.State == lag.Stalled && p.Note != lag.Unsubscribed && min(p.Age.Least, now-p.CommittedAt) >= minute
+	return p.State == lag.Stalled && p.Note != lag.Unsubscribed && min(p.Age.Least, now-p.CommittedAt) >= lateCommitLimit
 }
 
 func (n *neighbors) addPartialStall(l *lag.Group, topics *image.TopicsImage) {
@@ -125,10 +149,4 @@ func (n *neighbors) of(p lag.Partition) *partitionProgress {
 // others returns the groups in a list without the inquiry's own.
 func (q *inquiry) others(ids []string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == q.ID })
-}
-
-// othersReadPast reports whether another group has consumed the message at which a partition is stalled.
-func (q *inquiry) othersReadPast(p place) bool {
-	seen := q.surroundings.neighbors().of(p.Partition)
-	return seen.furthest > p.Committed && seen.furthestAt > p.CommittedAt+minGrace
 }

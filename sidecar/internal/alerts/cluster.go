@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/notify"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -85,7 +86,8 @@ func (o *Observation) clusterAlert(kind string, severity findings.Severity, text
 	a := notify.Alert{
 		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: kind}, Severity: string(severity),
 		Confidence: string(rebalance.Certain), Summary: text.Summary + ".", Evidence: text.Evidence, Remedy: text.Remedy,
-		URL: o.link("cluster", nil),
+		Place: string(differential.InCluster),
+		URL:   o.link("cluster", nil),
 	}
 	if o.view.Image.Provenance().Polled() {
 		a.Confidence = string(rebalance.Likely)

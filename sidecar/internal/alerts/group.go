@@ -76,7 +76,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 	a := notify.Alert{
 		Key:         notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group},
 		CurrentKind: s.Kind, Severity: s.Severity, Confidence: s.Confidence, Labels: o.GroupRules().For(d.Group).Labels,
-		Summary: s.Summary + ".", Evidence: s.FullEvidence(), Remedy: cmp.Or(s.Remedy, sentence.RunExplain(d.Group)),
+		Summary: s.Summary + ".", Evidence: s.FullEvidence(), Remedy: cmp.Or(s.Remedy, sentence.RunExplain(d.Group)), Place: s.Place,
 		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: findings.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
 		// notify.for counts from when the condition became a problem.
 		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,

@@ -184,12 +184,15 @@ export interface Coverage {
 export interface Diagnosis {
   findings: Array<Finding>;
   unchecked: Array<string>;
+  idle?: boolean;
   openIncidents?: Array<Incident>;
 }
 
 export interface Differential {
   symptom: string;
   cause: string | null;
+  proven?: boolean;
+  suspects?: Array<string>;
   sharedId?: string;
   candidates?: Array<Candidate>;
 }
@@ -277,6 +280,8 @@ export interface Finding {
   background?: boolean;
   summary: string;
   evidence?: string;
+  place?: string;
+  placeEvidence?: string;
   exception?: string;
   remedy?: string;
   differential?: Differential;
@@ -339,6 +344,8 @@ export interface GroupFinding {
   background?: boolean;
   summary: string;
   evidence?: string;
+  place?: string;
+  placeEvidence?: string;
   exception?: string;
   remedy?: string;
   differential?: Differential;

@@ -9,7 +9,7 @@ test("the start page lists the groups that need attention, most severe first", a
   ]);
   await accessible(page);
   await attention.getByRole("link", { name: "typo" }).click();
-  await says(page, "fix: Create the topic");
+  await says(page, "next: Create the topic");
   await says(page, "not checked: consumer lag");
   await accessible(page);
 });

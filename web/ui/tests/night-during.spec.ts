@@ -10,7 +10,7 @@ test("the start page draws the incident and the outage", async ({ page }) => {
 
 test("the group's page starts with the cause", async ({ page }) => {
   await page.goto("#/group?id=payments");
-  await pictures(page, "group-during", /critical: stuck.*ACL.*fix: .*Lag age/);
+  await pictures(page, "group-during", /critical: stuck.*ACL.*next: .*Lag age/);
   await expect(page.locator(".sentence")).toHaveCount(0);
 });
 

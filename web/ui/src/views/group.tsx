@@ -68,7 +68,7 @@ const BrokerLog = ({ events }: api.BrokerLog) => (
   </Card>
 );
 
-const continuesFinding = /^(impact|evidence|exception|fix|also|cause|candidate \d+|cannot tell|ruled out)$/;
+const continuesFinding = /^(impact|evidence|exception|where|why|next|also|cannot tell|checked)$/;
 
 const verdicts: Record<string, string> = { supported: "supported", cannotTell: "cannot tell", ruledOut: "ruled out" };
 
@@ -115,10 +115,10 @@ export function Remarks({ lines }: { lines: string[] }) {
           </p>
           <div>
             {rest.map((line) =>
-              line.startsWith("fix:") ? (
+              line.startsWith("next:") ? (
                 <p key={line}>
-                  <strong>fix</strong>
-                  {shown(line.slice("fix".length))}
+                  <strong>next</strong>
+                  {shown(line.slice("next".length))}
                 </p>
               ) : (
                 <p key={line} class="dim">

@@ -50,9 +50,23 @@ export function Incident() {
   );
 }
 
+const places: Record<string, string> = {
+  cluster: "In the cluster.",
+  application: "In the application.",
+  applicationOrNetwork: "In the application or its network.",
+  traffic: "In the traffic from the producers.",
+  unknown: "Unknown.",
+};
+
 function linesOf(i: api.Incident): string[] {
   const f = i.finding;
-  const rest = { impact: impact(i.impact), evidence: f.evidence, fix: f.remedy, manual: f.manualUrl };
+  const rest = {
+    impact: impact(i.impact),
+    evidence: f.evidence,
+    where: f.place && (places[f.place] ?? f.place),
+    next: f.remedy,
+    manual: f.manualUrl,
+  };
   return [
     `${i.severity}: ${i.ongoing ? "" : "at its peak, "}${f.summary}`,
     ...Object.entries(rest).flatMap(([label, text]) => (text ? `${label}: ${text}` : [])),

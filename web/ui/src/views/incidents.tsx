@@ -71,7 +71,7 @@ const Problem = ({ severity, finding, phases, reconstructed }: api.Incident) => 
           </small>
         ))}
       {finding.evidence && <small>evidence: {shown(finding.evidence)}</small>}
-      {finding.remedy && <small>fix: {shown(finding.remedy)}</small>}
+      {finding.remedy && <small>next: {shown(finding.remedy)}</small>}
       {finding.manualUrl?.startsWith("https://") && (
         <a href={finding.manualUrl} target="_blank" rel="noreferrer">
           How to confirm and fix this

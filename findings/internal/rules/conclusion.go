@@ -1,0 +1,140 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/differential"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// This file turns judgments into the text of a finding.
+
+// conclude attaches the place and the candidates to the finding, and makes its text lead with the cause.
+func (q *inquiry) conclude() {
+	f, all := q.finding, q.judgeAll()
+	if place, evidence := q.place(all); f.Place == "" || place == inCluster {
+		f.Place, f.PlaceEvidence = place, evidence
+	}
+	lead, named := leader(all), suspects(all, f.Place)
+	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
+		return
+	}
+	f.isConsequence = f.isConsequence || lead != nil && lead.Name == "retention"
+	f.Differential = &differential.Result{Symptom: q.symptom}
+	for i := range all {
+		isSuspect := slices.ContainsFunc(named, func(j judgment) bool { return j.hypothesis == all[i].hypothesis })
+		f.Differential.Candidates = append(f.Differential.Candidates, q.candidate(&all[i], isSuspect))
+	}
+	switch {
+	case lead == nil && len(named) > 0:
+		if first := &named[0]; first.isHint && first.clause != "" {
+			f.Text.Summary += ". That began when " + first.clause
+			f.PlaceEvidence = strings.TrimPrefix(f.PlaceEvidence, first.text)
+		} else if first.fit > neutral && first.text != f.PlaceEvidence {
+			f.Text.Evidence = joinSentences(first.text, f.Text.Evidence)
+		}
+		f.Text.Remedy = joinSentences(q.nextStep(named), f.Text.Remedy)
+	case lead != nil && lead.clause != "":
+		q.leadWith(lead, all)
+	}
+}
+
+func (q *inquiry) candidate(j *judgment, isSuspect bool) differential.Candidate {
+	c := differential.Candidate{
+		Cause: j.Name, Title: j.Title, Verdict: j.verdict, IsProven: j.isProven, IsSuspect: isSuspect,
+		Evidence: cmp.Or(j.text, "The brokers do not show this."),
+	}
+	if j.verdict != differential.RuledOut {
+		c.Confirm = q.nextStep([]judgment{*j})
+	}
+	if j.verdict == differential.Supported && j.clause != "" {
+		c.Evidence = joinSentences(map[bool]string{false: "Probably, ", true: "Certainly, "}[j.isProven]+j.clause+".", j.text)
+	}
+	if j.verdict == differential.Supported && j.sharedID != "" {
+		c.SharedID = j.Name + "/" + j.sharedID
+	}
+	return c
+}
+
+// leadWith rewrites the finding's text, so that every output has the same answer.
+func (q *inquiry) leadWith(lead *judgment, all []judgment) {
+	f, because := q.finding, " because "
+	if !lead.isProven {
+		f.Confidence, because = rebalance.Likely, ", probably because "
+	}
+	if f.rule.Subject == OpenRebalance { // its summary guesses what the rebalance waits for
+		f.Text = wording{Summary: "The rebalance has lasted at least " + human.Seconds(q.now-f.Since)}
+	}
+	remedy := q.fill(cmp.Or(lead.fix, lead.Fix))
+	if remedy == "" || !isHarmless(all) {
+		remedy = q.nextStep(all[:1])
+	}
+	f.Text = wording{
+		Summary:  human.Name(q.ID) + " " + q.describeSymptom(lead.partitions) + because + lead.clause,
+		Evidence: joinSentences(lead.text, f.Text.Summary+".", f.Text.Evidence), Remedy: remedy,
+	}
+}
+
+// nextStep returns the checks that tell some hypotheses apart. One search of the client's log serves all that it would show.
+func (q *inquiry) nextStep(named []judgment) string {
+	var steps, logs []string
+	for _, j := range named {
+		if step := cmp.Or(j.Check, "Search the log of {members} for {logs}."); !slices.Contains(steps, step) {
+			steps = append(steps, step)
+		}
+		if j.Logs != "" && !slices.Contains(logs, j.Logs) {
+			logs = append(logs, j.Logs)
+		}
+	}
+	return q.fill(strings.Replace(strings.Join(steps, " "), "{logs}", strings.Join(logs, ", or for "), 1))
+}
+
+// fill replaces the placeholders in a check or a fix.
+func (q *inquiry) fill(text string) string {
+	if !strings.Contains(text, "{") {
+		return text
+	}
+	members := "the application"
+	if owners := q.suspectedMembers(); len(owners) == 1 {
+		members = someMembers(owners)
+	}
+	return strings.NewReplacer("{members}", members, "{offsets}", offsetsOf(q.affected), "{coordinator}", fmt.Sprint(q.Coordinator),
+		"{scaling}", q.scalingAdvice(), "{status}", restCall("GET", q.connector(), "status")).Replace(text)
+}
+
+func offsetsOf(list []partition) string {
+	if len(list) != 1 {
+		return "the committed offsets"
+	}
+	return fmt.Sprintf("offset %d of %s", max(list[0].Committed, 0), human.Partition(list[0].Topic, list[0].Number))
+}
+
+// describeSymptom returns the predicate of a summary, for the partitions that its cause covers.
+func (q *inquiry) describeSymptom(covers []partition) string {
+	in, where := "", q.finding.Partitions
+	if covers != nil {
+		where = partitionsOf(covers)
+	}
+	if where != nil {
+		in = " in " + somePartitions(where)
+	}
+	switch {
+	case q.symptom == slow:
+		return "is lagging" + in
+	case q.symptom == cannotJoin && len(q.Members) == 0 && !q.isSimple():
+		return "has no members"
+	case q.symptom == rebalancing && q.finding.rule.Subject == OpenRebalance:
+		return "cannot finish rebalancing"
+	case q.symptom == rebalancing:
+		return "keeps rebalancing"
+	case q.symptom == repeating:
+		return "is repeating messages" + in
+	case q.symptom == skipping:
+		return "has missed messages" + in
+	}
+	return "is stalled" + in
+}

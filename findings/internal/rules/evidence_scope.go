@@ -1,0 +1,186 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// This file answers what the affected partitions share, and the healthy ones do not.
+
+var hasPartitions = &question{currentState, func(q *inquiry) fact { return observedIf(len(q.affected) > 0, "") }}
+
+var hasOwners = &question{currentState, func(q *inquiry) fact { return observedIf(len(ownersOf(q.affected)) > 0, "") }}
+
+var isWholeGroup = &question{currentState, func(q *inquiry) fact {
+	if len(q.healthy) > 0 {
+		return refuted("The group advances in other partitions")
+	}
+	return observed("")
+}}
+
+var handlerScope = &question{currentState, func(q *inquiry) fact {
+	if len(q.healthy) > 0 || q.symptom == cannotJoin && q.ask(membersFellSilent).is == isTrue {
+		return fact{}
+	}
+	return observed("")
+}}
+
+var onlySomePartitions = &question{currentState, func(q *inquiry) fact {
+	return observedIf(slices.ContainsFunc(q.affected, q.hasHealthySibling), "The same member advances in another partition of the topic.")
+}}
+
+var onlySomeTopics = &question{currentState, func(q *inquiry) fact {
+	topics := human.Limit(human.Names(distinct(isolate(q, topicOf), topicOf)), maxInSummary)
+	return observedIf(len(topics) > 0, "No partition of "+human.And(topics)+" advances, but other topics do.")
+}}
+
+var onlyOneLeader = &question{currentState, func(q *inquiry) fact {
+	if set := q.onUnreachedLeaders(); len(set) > 0 {
+		f := observed(fmt.Sprintf("Only the partitions that %s leads are affected.", brokerNames(distinct(set, leaderID))))
+		f.isHint = isPattern(set, leaderID, isolate(q, ownerID), isolate(q, topicOf))
+		return f
+	}
+	return observedIf(q.symptom == cannotJoin && q.ask(membersFellSilent).is == isTrue, "")
+}}
+
+var onlyOneHost = &question{currentState, func(q *inquiry) fact {
+	for i, attribute := range []func(partition) string{hostOf, rackOf} {
+		set := isolate(q, attribute)
+		if values := distinct(set, attribute); len(values) == 1 && len(ownersOf(set)) > 1 {
+			return hinted("All members " + []string{"on host ", "in rack "}[i] + human.Host(values[0]) + " have stopped, and members elsewhere advance.")
+		}
+	}
+	return fact{}
+}}
+
+var ownerMayBeDown = &question{currentState, func(q *inquiry) fact {
+	advances := func(p partition) bool {
+		return p.owner != nil && slices.ContainsFunc(q.healthy, func(h partition) bool { return h.owner == p.owner })
+	}
+	if q.hasSteadyMembers() && q.symptom == stalled && every(q.affected, advances) {
+		return refuted("The owners of the stalled partitions commit new offsets in other partitions")
+	}
+	return observed("")
+}}
+
+var ownersStay = &question{currentState, func(q *inquiry) fact {
+	return observedIf(q.hasSteadyMembers() && every(ownersOf(q.affected), q.isAlive), "The members are alive.")
+}}
+
+var mayBeDisconnected = &question{currentState, func(q *inquiry) fact {
+	if q.symptom != rebalancing && every(q.affected, q.fetchesFromLeader) {
+		return refuted("The same members keep up in other partitions on the same brokers")
+	}
+	return observed("")
+}}
+
+var reachesLeaders = &question{currentState, func(q *inquiry) fact {
+	return observedIf(every(q.affected, func(p partition) bool { return q.fetchesFromLeader(p) || q.heartbeatsToLeader(p) }),
+		"The members are in contact with the partitions' leaders.")
+}}
+
+var mayMissLeaders = &question{currentState, func(q *inquiry) fact {
+	if q.ask(reachesLeaders).is == isTrue {
+		return refuted("The members are in contact with the partitions' leaders")
+	}
+	return observed("")
+}}
+
+func leaderID(p partition) kafka.NodeID { return p.leader }
+
+// These attributes are empty if a partition lacks them.
+func topicOf(p partition) string { return p.Topic }
+func ownerID(p partition) string { return cmp.Or(p.owner, new(groups.Member)).ID }
+func hostOf(p partition) string  { return cmp.Or(p.owner, new(groups.Member)).ClientHost }
+func rackOf(p partition) string  { return cmp.Or(p.owner, new(groups.Member)).RackID }
+
+// isolate returns the affected partitions whose attribute has a value that no healthy partition has. The result is empty unless
+// some partition is healthy, because a fault of the whole group shares every attribute.
+func isolate(q *inquiry, attribute func(partition) string) []partition {
+	if len(q.healthy) == 0 || !q.hasSteadyMembers() {
+		return nil
+	}
+	works := distinct(q.healthy, attribute)
+	return where(q.affected, func(p partition) bool { return attribute(p) != "" && !slices.Contains(works, attribute(p)) })
+}
+
+// onUnreachedLeaders isolates by leader. A stalled group reaches its coordinator, which receives the healthy partitions' commits.
+func (q *inquiry) onUnreachedLeaders() []partition {
+	set := isolate(q, func(p partition) string { return fmt.Sprint(p.leader) })
+	return where(set, func(p partition) bool {
+		return p.leader != kafka.NoNode && (q.symptom != stalled || p.leader != q.Coordinator)
+	})
+}
+
+// isPattern reports whether some partitions are evidence for the attribute that isolates them. At least two must have the same
+// value, because any single partition has a leader and an owner. No rival attribute may isolate all of them too.
+func isPattern[T cmp.Ordered](set []partition, attribute func(partition) T, rivals ...[]partition) bool {
+	return len(distinct(set, attribute)) < len(set) && !slices.ContainsFunc(rivals, func(rival []partition) bool {
+		return every(set, func(p partition) bool { return slices.Contains(rival, p) })
+	})
+}
+
+// hasSteadyMembers reports whether the same members have owned the affected partitions for long enough to have advanced. A member
+// that keeps failing abandons whole fetch responses, which would look like a fault of the broker that sent them.
+func (q *inquiry) hasSteadyMembers() bool {
+	hasJustJoined := func(m *groups.Member) bool { return q.now-q.joinedAt(m.ID) < lateCommitLimit }
+	return q.finding.Kind != "crashLoop" && len(q.Members) > 0 && !slices.ContainsFunc(ownersOf(q.affected), hasJustJoined)
+}
+
+// fetchesFromLeader reports whether a partition's owner advances in another partition with the same leader.
+func (q *inquiry) fetchesFromLeader(p partition) bool {
+	isOwned := p.owner != nil || q.Type == groups.Share
+	return isOwned && p.leader != kafka.NoNode &&
+		slices.ContainsFunc(q.healthy, func(h partition) bool { return h.owner == p.owner && h.leader == p.leader })
+}
+
+// heartbeatsToLeader reports whether a partition's owner is known to reach its leader, because that broker is also the coordinator.
+func (q *inquiry) heartbeatsToLeader(p partition) bool {
+	return q.symptom == stalled && p.leader == q.Coordinator && p.leader != kafka.NoNode && p.owner != nil && q.isAlive(p.owner)
+}
+
+// hasHealthySibling reports whether a partition's owner advances in another partition of the same topic and leader, which leaves
+// only the partition itself to differ.
+func (q *inquiry) hasHealthySibling(p partition) bool {
+	return q.hasSteadyMembers() && slices.ContainsFunc(q.healthy, func(h partition) bool {
+		return h.owner == p.owner && h.Topic == p.Topic && (h.leader == p.leader || q.heartbeatsToLeader(p))
+	})
+}
+
+func ownersOf(list []partition) (owners []*groups.Member) {
+	for _, p := range list {
+		if p.owner != nil && !slices.Contains(owners, p.owner) {
+			owners = append(owners, p.owner)
+		}
+	}
+	return owners
+}
+
+// recentMembers returns the group's members, and those that have left since the onset or were its last.
+func (q *inquiry) recentMembers() (all []sentence.GroupMember) {
+	_, all = describeMembers(q.Members)
+	for _, r := range q.rebalances {
+		if len(all) > 0 && r.StartedAt < q.onset.from {
+			break
+		}
+		for _, m := range slices.DeleteFunc(slices.Clone(r.Members), func(m rebalance.Member) bool { return !m.Left }) {
+			all = append(all, m.Identity())
+		}
+	}
+	return all
+}
+
+// suspectedMembers returns the members that the problem concerns.
+func (q *inquiry) suspectedMembers() []sentence.GroupMember {
+	if _, owners := describeMembers(ownersOf(q.affected)); len(owners) > 0 && q.symptom != rebalancing {
+		return owners
+	}
+	return q.recentMembers()
+}

@@ -1,0 +1,168 @@
+package rules
+
+const checkConnector = "Request the connector's state with {status}."
+
+var frameworkHypotheses = []hypothesis{{
+	Name: "connectorReconfigured", Title: "a connector config change", Symptoms: symptoms{rebalancing, stalled}, Place: inApplication,
+	Only: connectorReconfigured, Event: connectorReconfigured, Check: "Search the workers' logs for \"config updated\".",
+}, {
+	Name: "connectTaskFailed", Title: "a failed connector task", Symptoms: symptoms{cannotJoin}, Place: inApplication, Frequency: common,
+	Only: lacksConnectorStatus, Check: checkConnector,
+}, {
+	Name: "sinkBlocked", Title: "a sink that cannot write", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
+	Only: isStalledSink, Check: "Check whether the system that the connector writes to is down or slow. Once it recovers, the tasks " +
+		"continue without a restart.",
+}, {
+	Name: "connectorPaused", Title: "a paused connector", Symptoms: stopping, Place: inApplication, Frequency: occasional,
+	Only: lacksConnectorStatus, Requires: questions{isWholeGroup}, Check: checkConnector,
+}, {
+	Name: "threadReplaced", Title: "a failing stream thread", Symptoms: symptoms{stalled, rebalancing}, Place: inApplication,
+	Only: usesStreams, Requires: questions{membersLeft}, Event: threadsReplaced, Logs: "\"Replacing thread\"",
+	Fix: "Find the exception that precedes \"Replacing thread\" in the application's log, and fix it. Each new thread starts at the " +
+		"same offset, so a message that causes the failure causes it again.",
+}, {
+	Name: "stateRestore", Title: "a state restoration", Symptoms: symptoms{stalled}, Place: inApplication, HarmedBy: restartsMembers,
+	Only: usesStreams, Requires: questions{uncommittedSinceJoin}, Event: tasksMoved, Logs: "\"Restoration in progress\"", Fix: adviseKeepingState,
+}, {
+	Name: "subtopologySlow", Title: "a slow subtopology", Symptoms: symptoms{slow}, Place: inApplication, Frequency: common,
+	Only: lagsDownstream, Check: "Compare the process-latency metrics of the tasks. Topology.describe() lists the processors of each subtopology.",
+}, {
+	Name: "checkpointsStopped", Title: "a stopped job or failing checkpoints", Symptoms: symptoms{cannotJoin}, Place: inApplication,
+	Frequency: common, Only: neverJoins, Check: "Check the job's state, its exceptions and its last completed checkpoint.",
+}, {
+	Name: "retryDelay", Title: "the delay of a retry topic", Symptoms: symptoms{stalled, slow}, Place: inApplication, Frequency: common,
+	Only: isRetryTier, Check: "Compare the time lag with the listener's back-off, and set groups.rules max-lag above it.",
+}}
+
+var applicationHypotheses = []hypothesis{{
+	Name: "noMatchingTopic", Title: "a subscription that matches no topic", Symptoms: symptoms{stalled}, Place: inApplication,
+	Only: subscribesToNothing, Event: subscribesToNothing, Check: "Compare the application's topic pattern with the topic names.",
+	Fix: "Correct the application's topic pattern, and check that its principal may describe the topics.",
+}, {
+	Name: "unsupportedCodec", Title: "a missing codec", Symptoms: stopping, Place: inApplication,
+	Only: hasPartitions, Requires: questions{atCodecChange}, Event: codecStopsAll, Logs: "decompression errors",
+	Fix: "Install the codec in the client. Changing the producer's codec back does not convert the batches that are already in the log.",
+}, {
+	Name: "oversizedBatch", Title: "an oversized batch", Symptoms: stopping, Place: inApplication,
+	Only: hasPartitions, Event: atLargeBatch, Logs: "errors about the size of a response",
+	Fix: "Raise the client's limits for a fetch response above that size, and check that it has enough memory.",
+}, {
+	Name: "pendingCommit", Title: "an offset commit in an open transaction", Symptoms: symptoms{stalled}, Place: inApplication,
+	Only: commitIsPending, Proof: commitIsPending, Action: restartsMembers,
+	Check: "Run kafka-transactions.sh describe-producers for the group's __consumer_offsets partition.",
+	Fix:   "Restart the application with the same transactional.id, which aborts the transaction, or wait for transaction.timeout.ms.",
+}, {
+	Name: "offsetNotReset", Title: "an out-of-range offset", Symptoms: stopping, Place: inApplication,
+	Only: offsetOutOfRange, Event: offsetOutOfRange, Action: restartsMembers,
+	Check: "Search the log of {members} for OFFSET_OUT_OF_RANGE. If it is there, restart the consumer with auto.offset.reset=earliest.",
+	Fix:   "Restart the consumer with auto.offset.reset=earliest. With latest, it would skip the remaining messages too.",
+}, {
+	Name: "shortRebalanceTimeout", Title: "a short rebalance timeout", Symptoms: disrupting, Place: inApplication,
+	Only: evictEachOther, Event: evictEachOther, Check: "Compare the client's rebalance timeout with its heartbeat interval.",
+	Fix: "Raise the rebalance timeout (max.poll.interval.ms in Java and librdkafka) to several heartbeat intervals.",
+}, {
+	Name: "slowProcessing", Title: "processing that outlasts max.poll.interval.ms", Place: inApplication, Frequency: common,
+	Symptoms: symptoms{stalled, cannotJoin, rebalancing, slow}, Only: membersLeft, Requires: questions{mayPollLate},
+	Event: pollsLate, Proof: latePollsLogged, Logs: "an exceeded max.poll.interval.ms",
+}, {
+	Name: "staleInstance", Title: "a replaced static member", Symptoms: symptoms{stalled, rebalancing}, Place: inApplication,
+	Only: instanceReplaced, Event: instanceReplaced, Check: "Check whether a process with the member's group.instance.id is still running.",
+	Fix: "Remove the old member with the Admin API's removeMembersFromConsumerGroup, or wait for the timeout. Use instance IDs that " +
+		"survive a deployment, such as a StatefulSet's pod names, or unset group.instance.id.",
+}, {
+	Name: "sessionTimeout", Title: "a process that is killed or frozen", Symptoms: symptoms{rebalancing}, Place: inApplicationOrNetwork,
+	Frequency: common, Only: membersLeft, Requires: questions{mayExpire}, Event: sessionsExpire, Action: tunesTimeouts,
+	Check: "Check whether the processes are being killed, or are blocked by garbage collection, a busy event loop or the network.",
+}, {
+	Name: "subscriptionsChange", Title: "subscription changes", Symptoms: symptoms{rebalancing},
+	Only: rebalancesRecur, Event: subscriptionsChange, Check: "Run kraftside explain with --since to list each rebalance's cause.",
+	Fix: "Find what makes these changes, and batch them or narrow the subscription.",
+}, {
+	Name: "membersRejoin", Title: "members that request rebalances", Symptoms: symptoms{rebalancing}, Place: inApplication,
+	Only: membersRejoin, Event: membersRejoin, Logs: "the error that precedes each join",
+	Fix: "Search the application's log for the error that precedes each join. With sarama, a handler that returns ends the session.",
+}, {
+	Name: "membersRestart", Title: "a crash loop or repeated restarts", Symptoms: symptoms{rebalancing, stalled}, Place: inApplication,
+	Frequency: common, Only: keepLeaving, Event: normalLeavesLogged, Check: "Check the restart count of the application's processes.",
+	Fix: "Find out what closes the consumers, such as an exception, a liveness probe or an autoscaler.",
+}, {
+	Name: "membersLost", Title: "lost members", Symptoms: symptoms{slow}, Place: inApplicationOrNetwork, Frequency: occasional,
+	Requires: questions{hasShrunk, consumptionFell}, Event: hasShrunk, Check: "Compare the number of running processes with the group's members.",
+	Fix: "Find out why the missing members are not in the group. If their processes are running, their logs show why they cannot join.",
+}, {
+	Name: "joinRefused", Title: "a refused join", Symptoms: symptoms{cannotJoin, slow}, Place: inApplication, Frequency: occasional,
+	Only: lacksMembers, Event: refusalLogged, Logs: "a refused JoinGroup or heartbeat request",
+}, {
+	Name: "offsetReset", Title: "an offset reset", Symptoms: symptoms{repeating, skipping}, Place: inApplication, Frequency: common,
+	Only: offsetMoved, Requires: questions{movedWhileStopped}, Event: movedWhileStopped,
+	Check: "Ask whether anyone ran kafka-consumer-groups.sh --reset-offsets.",
+}, {
+	Name: "deliveryFailures", Title: "failed deliveries", Symptoms: symptoms{skipping}, Place: inApplication,
+	Only: recordsArchived, Event: recordsArchived, Logs: "failures at that offset",
+}, {
+	Name: "hostStopped", Title: "a failed host or rack", Symptoms: symptoms{stalled}, Place: inApplicationOrNetwork,
+	Only: onlyOneHost, Check: "Check what those members share, such as CPU, memory, disk or network.",
+}, {
+	Name: "topicStopped", Title: "a paused or blocked topic", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
+	Only: onlySomeTopics, Scope: onlySomeTopics, Check: "Check the application's listener for that topic, and whatever it writes to.",
+}, {
+	Name: "memberStopped", Title: "a dead or hung member", Symptoms: disrupting, Place: inApplicationOrNetwork, Frequency: common,
+	Only: joins, Requires: questions{ownerMayBeDown}, Scope: membersFellSilent,
+	Check: "Check that {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
+}, {
+	Name: "stopped", Title: "an application that was stopped, scaled down or redeployed", Symptoms: symptoms{cannotJoin},
+	Place: inApplication, Frequency: common, Only: joins, Scope: leftWhileCaughtUp, Check: "Check the application's last deployment and its replica count.",
+}, {
+	Name: "badRecord", Title: "a poison pill", Symptoms: stopping, Place: inApplication, Frequency: common,
+	Only: hasPartitions, Scope: stopsAtMessage, Event: othersBlockedThere, Logs: "errors at or just after {offsets}",
+	Fix: "Search the application's log for that offset, and fix the handlers or send such messages to a dead letter topic.",
+}, {
+	Name: "application", Title: "a blocked or failing handler", Symptoms: disrupting, Place: inApplication, Frequency: common,
+	Scope: handlerScope, Logs: "exceptions",
+}, {
+	Name: "commitsFail", Title: "processing without committing", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
+	HarmedBy: restartsMembers, Requires: questions{ownerMayBeDown}, Scope: ownersStay,
+	Check: "Check whether messages still arrive downstream. If they do, a restart repeats them.",
+}, {
+	Name: "partitionPaused", Title: "a partition that the application has paused", Symptoms: symptoms{stalled}, Place: inApplication,
+	Frequency: occasional, Only: hasOwners, Scope: ownersStay, Check: "Check whether the application has paused the partitions, for example for backpressure.",
+}, {
+	Name: "notResumed", Title: "fetching that did not resume after a rebalance", Symptoms: symptoms{stalled}, Place: inApplication,
+	Only: beganWithRebalance, Logs: "errors since the rebalance",
+}, {
+	Name: "deployment", Title: "a faulty deployment", Symptoms: symptoms{stalled, slow}, Place: inApplication,
+	Only: beganWithOwners, Check: "Check what changed in the application's version or settings.",
+}, {
+	Name: "offsetGap", Title: "a client that cannot get past a transaction marker or compacted offsets", Symptoms: symptoms{stalled},
+	Place: inApplication, Only: atOffsetGap, Check: "Check whether the client's release notes mention control batches or compacted topics.",
+}, {
+	Name: "commitsOneShort", Title: "commits that are one offset short", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
+	Only: oneMessageWaits, Check: "Check that the application commits the processed offset plus 1.",
+}, {
+	Name: "rareCommits", Title: "an application that commits rarely", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: occasional,
+	Only: lacksCommitHabit, Scope: lacksCommitHabit, Check: "Look up the application's commit or flush interval.",
+}, {
+	Name: "groupIdChanged", Title: "a changed group ID", Symptoms: symptoms{cannotJoin}, Place: inApplication,
+	Only: joins, Scope: leftWhileCaughtUp, Event: newGroupDenied, Check: "Compare the application's group.id with this group.",
+	Fix: "Restore the application's group.id. A new group has no offsets, so allowing it would skip or repeat messages.",
+}, {
+	Name: "processingSlowed", Title: "slower processing", Symptoms: symptoms{slow}, Place: inApplication, Frequency: common, HarmedBy: addsMembers,
+	Requires: questions{consumptionFell}, Scope: consumptionFell, Check: "Check the handler's latency, and the systems that it calls.",
+}, {
+	Name: "undersized", Title: "an undersized group", Symptoms: symptoms{slow}, Place: inApplication, Frequency: common,
+	Requires: questions{neverKeptUp}, Scope: neverKeptUp,
+	Check: "Check whether the members or a system that they call are saturated. If it is the members, {scaling}",
+}, {
+	Name: "slowFetching", Title: "slow fetching in the client", Symptoms: symptoms{slow}, Place: inApplicationOrNetwork, Frequency: occasional,
+	Requires: questions{consumptionFell}, Scope: consumptionFell, Logs: "fetch errors and backoffs",
+}, {
+	Name: "secondCommitter", Title: "a second committer", Symptoms: symptoms{repeating, stalled, slow}, Place: inApplication, Frequency: occasional,
+	Only: mayHaveSecondCommitter, Check: "Search your deployments for a second job with this group.id.",
+}, {
+	Name: "uncommittedWork", Title: "uncommitted work in a rebalance", Symptoms: symptoms{repeating}, Place: inApplication, Frequency: common,
+	Only: movedByMember, Requires: questions{followsRebalance}, Scope: followsRebalance,
+	Check: "Check that the application commits before it revokes partitions.",
+}, {
+	Name: "seek", Title: "a seek or a commit that arrived out of order", Symptoms: symptoms{repeating, skipping}, Place: inApplication,
+	Frequency: occasional, Only: movedByMember, Logs: "\"Seeking to offset\" or \"Resetting offset\"",
+}}

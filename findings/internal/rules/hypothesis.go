@@ -1,0 +1,177 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/differential"
+)
+
+// These are the symptoms that rules report.
+const (
+	stalled     = differential.Stalled
+	slow        = differential.Slow
+	cannotJoin  = differential.CannotJoin
+	rebalancing = differential.Rebalancing
+	repeating   = differential.Repeating
+	skipping    = differential.Skipping
+)
+
+// These are the places.
+const (
+	inCluster              = differential.InCluster
+	inApplication          = differential.InApplication
+	inApplicationOrNetwork = differential.InApplicationOrNetwork
+	inTraffic              = differential.InTraffic
+)
+
+type (
+	symptoms  = []differential.Symptom
+	questions = []*question
+)
+
+// hypothesis is one candidate cause. It has no code, so its verdict cannot depend on another hypothesis.
+type hypothesis struct {
+	// Name identifies the cause. Released names are API. Title is a noun phrase for it.
+	Name, Title string
+	Symptoms    symptoms
+	// Place is where the cause lies, or empty if it can lie in several places.
+	Place     differential.Place
+	Frequency frequency
+
+	// Only, if not nil, lists the hypothesis only if the answer is true or a hint.
+	Only *question
+	// Requires lists the facts without which the hypothesis is impossible. All of them must be true for it to be supported.
+	Requires questions
+	// Scope says whether the affected partitions and members are those that the cause would affect. It only orders hypotheses.
+	Scope *question
+	// Event makes the hypothesis probable, and Proof makes it certain. With neither, it is never more than a suspect.
+	Event, Proof *question
+
+	// Logs is what the client's log would show, as a noun phrase. Check is any other way to confirm the cause, as sentences.
+	// One of them is set. See inquiry.fill for the placeholders.
+	Logs, Check string
+	// Fix is the remedy for a supported cause, and Action what it does. HarmedBy holds the actions that would make this cause worse.
+	Fix              string
+	Action, HarmedBy actions
+}
+
+// frequency says how often public problem reports have a cause. docs/root-causes.md gives the method.
+type frequency int8
+
+const (
+	rare frequency = iota
+	occasional
+	common
+)
+
+// actions is a set of things that a fix can do.
+type actions uint8
+
+const (
+	restartsMembers actions = 1 << iota
+	addsMembers
+	tunesTimeouts
+)
+
+// catalog holds all hypotheses. Its order breaks ties.
+var catalog = slices.Concat(clusterHypotheses, trafficHypotheses, frameworkHypotheses, applicationHypotheses)
+
+// judgment is the verdict on a hypothesis, with the fact that best explains it.
+type judgment struct {
+	*hypothesis
+	fact
+	verdict  differential.Verdict
+	isProven bool
+	// fit says how well an undecided hypothesis matches the evidence: contrary, neutral, inScope or pointedTo.
+	fit int
+}
+
+const (
+	contrary = iota - 1
+	neutral
+	inScope
+	pointedTo
+)
+
+// judgeAll returns the judgments of the hypotheses that can lead to the symptom, most probable first. Among supported
+// causes, the catalog's order puts the cluster first, because its faults make healthy applications misbehave.
+func (q *inquiry) judgeAll() (all []judgment) {
+	for i := range catalog {
+		h := &catalog[i]
+		if slices.Contains(h.Symptoms, q.symptom) && (h.Only == nil || q.ask(h.Only).is == isTrue || q.ask(h.Only).isHint) {
+			all = append(all, q.judgeHypothesis(h))
+		}
+	}
+	verdicts := []differential.Verdict{differential.Supported, differential.CannotTell, differential.RuledOut}
+	slices.SortStableFunc(all, func(a, b judgment) int {
+		if a.verdict != b.verdict || a.verdict != differential.CannotTell {
+			return slices.Index(verdicts, a.verdict) - slices.Index(verdicts, b.verdict)
+		}
+		return cmp.Or(b.fit-a.fit, int(b.Frequency-a.Frequency))
+	})
+	return all
+}
+
+// judgeHypothesis is the only function that makes a verdict. Both a supported and an excluded verdict need known facts, so
+// turning a fact into an unknown one can only weaken a verdict.
+func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
+	isPossible := true
+	for _, required := range h.Requires {
+		f := q.ask(required)
+		if isPossible = isPossible && f.is == isTrue; f.is == isFalse {
+			return judgment{hypothesis: h, fact: f, verdict: differential.RuledOut}
+		}
+	}
+	for _, support := range (questions{h.Proof, h.Event}) {
+		if isPossible && support != nil && q.ask(support).is == isTrue {
+			return judgment{hypothesis: h, fact: q.ask(support), verdict: differential.Supported, isProven: support == h.Proof}
+		}
+	}
+	j := judgment{hypothesis: h, verdict: differential.CannotTell}
+	for _, asked := range slices.Concat(questions{h.Scope, h.Event, h.Only}, h.Requires) {
+		if asked == nil {
+			continue
+		}
+		switch f := q.ask(asked); {
+		case f.isHint && j.fit < pointedTo:
+			j.fact, j.fit = f, pointedTo
+		case asked == h.Scope && f.is != isUnknown:
+			j.fact, j.fit = f, map[truth]int{isTrue: inScope, isFalse: contrary}[f.is]
+		case j.text == "" && f.is != isFalse:
+			j.fact = f
+		}
+	}
+	return j
+}
+
+// leader returns the cause that the answer leads with, or nil.
+func leader(all []judgment) *judgment {
+	if len(all) == 0 || all[0].verdict != differential.Supported {
+		return nil
+	}
+	return &all[0]
+}
+
+// maxSuspects is the number of undecided causes that a reader can keep in mind.
+const maxSuspects = 3
+
+// suspects returns the undecided causes that an answer without a supported cause names. A rare cause needs some evidence.
+func suspects(all []judgment, place differential.Place) (named []judgment) {
+	for _, j := range all {
+		isPlausible := j.fit > neutral || j.fit == neutral && j.Frequency > rare
+		isElsewhere := (j.Place == inCluster || j.Place == inTraffic) && (place == inApplication || place == inApplicationOrNetwork)
+		if leader(all) == nil && j.verdict == differential.CannotTell && isPlausible && !isElsewhere && len(named) < maxSuspects {
+			named = append(named, j)
+		}
+	}
+	return named
+}
+
+// isHarmless reports whether the leading cause's fix does no harm under any cause that remains possible.
+func isHarmless(all []judgment) bool {
+	return !slices.ContainsFunc(all, func(other judgment) bool {
+		remains := other.verdict == differential.Supported || other.verdict == differential.CannotTell && !all[0].isProven
+		return remains && other.HarmedBy&all[0].Action != 0
+	})
+}

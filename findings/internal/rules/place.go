@@ -1,0 +1,103 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/differential"
+)
+
+// alibi is evidence for a place without a cause. Most show that the cluster serves the group properly.
+type alibi struct {
+	Symptoms symptoms
+	Place    differential.Place
+	// True and False list the facts that must have those values. The first true fact is shown.
+	True, False questions
+}
+
+var (
+	// clusterIsWell lists the faults of the cluster that can hold up any group.
+	clusterIsWell = questions{coordinatorFails, lacksReplicas, accessLost, quotaTightened, brokerRestarted}
+	// acceptsClients adds the faults that affect only new connections.
+	acceptsClients = slices.Concat(clusterIsWell, questions{credentialChanged, listenerChanged})
+)
+
+// alibis is ordered from the most specific place to the least.
+var alibis = []alibi{
+	{symptoms{stalled}, inApplication, questions{reachesLeaders, isReadable}, append(questions{mayAwaitTransaction}, clusterIsWell...)},
+	{symptoms{stalled}, inApplicationOrNetwork, questions{isReadable}, append(questions{mayAwaitTransaction}, acceptsClients...)},
+	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, consumptionFell}, clusterIsWell},
+	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, neverKeptUp}, clusterIsWell},
+	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{leftAtOnset}, acceptsClients},
+	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{isReadable}, acceptsClients},
+	{symptoms{rebalancing}, inApplicationOrNetwork, nil, slices.Concat(acceptsClients, questions{recordTooLarge})},
+	{symptoms{skipping}, inCluster, questions{deletedEarly}, nil},
+	{symptoms{repeating}, inApplication, nil, questions{coordinatorFails, logTruncated, coordinatorMoved}},
+}
+
+// place returns where the fault lies, and the evidence for that if it is not the leading cause. For an unknown place, it says
+// what is missing.
+func (q *inquiry) place(all []judgment) (_ differential.Place, evidence string) {
+	var place differential.Place
+	if j := leader(all); j != nil {
+		place = cmp.Or(j.place, j.Place)
+	}
+	elsewhere := slices.IndexFunc(all, func(j judgment) bool {
+		isOpen := j.verdict == differential.Supported || j.fit == pointedTo
+		return isOpen && (j.Place == inCluster || j.Place == inTraffic)
+	})
+	switch {
+	case place == inCluster || place == inTraffic:
+		return place, ""
+	case elsewhere >= 0:
+		return differential.UnknownPlace, all[elsewhere].text
+	case place != "" && (q.symptom == skipping || q.ask(coordinatorFails).is == isFalse): // a sick coordinator makes members misbehave
+		return place, ""
+	}
+	for _, a := range alibis {
+		if !slices.Contains(a.Symptoms, q.symptom) {
+			continue
+		}
+		if doubt := cmp.Or(q.firstNot(isFalse, a.False), q.firstNot(isTrue, a.True)); doubt != nil {
+			evidence = q.ask(doubt).text
+			continue
+		}
+		evidence = ""
+		for _, shown := range a.True {
+			evidence = joinSentences(evidence, q.ask(shown).text)
+		}
+		if slices.Contains(a.False, accessLost) {
+			evidence = joinSentences(evidence, "The coordinator accepts writes, and no ACL or quota change affects the group.")
+		} else if a.False != nil {
+			evidence = "The coordinator accepts writes, and has not moved."
+		}
+		return a.Place, evidence
+	}
+	return differential.UnknownPlace, evidence
+}
+
+// firstNot returns the first question that does not have an answer, or nil.
+func (q *inquiry) firstNot(want truth, all questions) *question {
+	if i := slices.IndexFunc(all, func(asked *question) bool { return q.ask(asked).is != want }); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// placeConsequences gives a finding that results from messages being held up the place of that problem, even if that is only
+// informational by itself.
+func (d *diagnosis) placeConsequences() {
+	i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.rule.Problem == progress && (f.Place != "" || f.rule.Symptom != "") })
+	for j := range d.Findings {
+		if f := &d.Findings[j]; i >= 0 && f.isConsequence && f.Place == differential.UnknownPlace {
+			root := d.Findings[i]
+			q := d.inquire(&root)
+			if root.Place == "" {
+				q.conclude()
+			}
+			if root.Place == inCluster || q.ask(limitLowered).is == isFalse { // a lower limit would have the consequence by itself
+				f.Place, f.PlaceEvidence = root.Place, root.PlaceEvidence
+			}
+		}
+	}
+}

@@ -74,7 +74,11 @@ func termsOf(f *api.Finding) []string {
 	if f.Differential != nil && f.Differential.Cause != nil {
 		return []string{f.Kind, "cause/" + *f.Differential.Cause}
 	}
-	return []string{f.Kind}
+	terms := []string{f.Kind}
+	if f.Differential != nil {
+		terms = append(terms, because(f.Differential.Suspects...)...)
+	}
+	return terms
 }
 
 // printed holds the evidence and the remedy that kraftside printed.

@@ -98,7 +98,7 @@ func clusterTrials() []trial {
 			p.seeds = p.network.remote.seeds()
 			topic := p.newTraffic(spread).topic
 			p.startTeam(1, topic)
-			p.duringCut("cause/brokerUnreachable", "network path", topic)
+			p.duringCut("cause/brokerUnreachable", "connection errors", topic)
 		}},
 		{"offsets-min-isr", "coordinatorCannotWrite", franzConsumer, "Start the broker", []int32{witness, stopped}, func(p *patient) {
 			topic := p.newTraffic(onWitness).topic

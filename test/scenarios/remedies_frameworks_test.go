@@ -178,7 +178,7 @@ func applicationTrials() []trial {
 				do("start", "count", out, in)
 			time.Sleep(habitTime)
 			m.do("work", "5000")
-			require.Contains(p.t, p.told("cause/subtopologySlow", "Speed up").evidence, "subtopology 1")
+			require.Contains(p.t, p.told("cause/subtopologySlow", "process-latency").evidence, "subtopology 1")
 			m.do("work", "0")
 			p.cured(list(in, p.group+"-by-value-repartition"))
 		}},
@@ -203,7 +203,7 @@ func applicationTrials() []trial {
 			m := p.flink().do("start", orders, "10000")
 			time.Sleep(400 * time.Second) // a job that stops sooner may be a one-off
 			m.do("fail", orders)
-			p.told("cause/checkpointsStopped", "resumes from its last checkpoint")
+			p.told("cause/checkpointsStopped", "its last completed checkpoint")
 			m.do("fail", "nothing")
 			p.cured(list(orders))
 		}},

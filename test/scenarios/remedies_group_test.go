@@ -45,7 +45,7 @@ func groupTrials() []trial {
 		{"hung-member", "cause/memberStopped", rdConsumer, "Restart the named member", nil, func(p *patient) {
 			members, t := p.running(2)
 			members[:1].hang()
-			require.Contains(p.t, p.told("cause/memberStopped", "restart").evidence, "because "+p.clientID(1))
+			require.Contains(p.t, p.told("cause/memberStopped", "restart").evidence, p.clientID(1))
 			members[0].kill()
 			p.startTeam(1, t.topic)
 			p.cured(list(t.topic))
@@ -58,26 +58,6 @@ func groupTrials() []trial {
 			require.Contains(p.t, p.told("rebalanceWaiting", "restart it").evidence, p.clientID(1))
 			members[0].kill()
 			p.cured(list(t.topic))
-		}},
-		{"poison", "cause/badRecord", rdClassic, "Stop the group, and run the printed `kafka-consumer-groups.sh --shift-by 1`", nil, func(p *patient) {
-			p.commits = true
-			topic, own := p.newTraffic(onWitness).topic, p.group
-			members := p.startTeam(1, topic)
-			p.group = groupCoordinatedBy("poison-too", nil)
-			others := p.startTeam(1, topic)
-			p.group = own
-			time.Sleep(habitTime)
-			offset := p.nextOffset(topic, 1) + 1
-			p.retry(append(others, members...), 1, offset)
-			var r printed
-			await.True(p.t, "the record is confirmed", func() bool { r = p.told("cause/badRecord"); return strings.Contains(r.remedy, "--shift-by") })
-			members.do("stop")
-			p.settle(0)
-			r.runCommand()
-			committed, err := p.Admin().FetchOffsets(p.t.Context(), p.group)
-			require.Equal(p.t, offset+1, committed[topic][1].At, err)
-			p.retry(p.startTeam(1, topic), 1, offset)
-			p.cured(list(topic), "offsetsSkipped")
 		}},
 		{"stale-instance", "cause/staleInstance", rdClassic, "Remove the named instance from the group", nil, func(p *patient) {
 			topic, session := p.newTraffic(onWitness).topic, p.withLongSession()

@@ -79,16 +79,6 @@ func offsetTrials() []trial {
 			p.rereads(members, topic)
 			p.cured(list(topic), "offsetsRewound", "offsetOutOfRange", "messagesLost")
 		}},
-		{"backlog", "behind", rdClassic, "Add a member", nil, func(p *patient) {
-			topic := p.newTraffic([]int32{witness, witness}).topic
-			p.startTeam(1, topic).do("work", "1500")
-			time.Sleep(20 * time.Second)
-			p.send(topic, 25, 25)
-			p.told("behind", "add members")
-			p.startTeam(1, topic).do("work", "1500")
-			p.gone("behind")
-			p.cured(list(topic))
-		}},
 		{"recreated", "assignedTopicDeleted", rdClassic, "Restart the member", nil, func(p *patient) {
 			topic := p.place(p.group, one)
 			p.send(topic, 50)

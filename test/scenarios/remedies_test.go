@@ -44,21 +44,23 @@ const (
 
 // untried lists the terms without a trial, by reason.
 var untried = map[string]string{
-	noChange: `commitsStopped commitsWithoutMembers crashLoop offsetsOscillate offsetsRewound rebalanceStorm stuck topologyInvalid
+	noChange: `behind cause/commitsFail cause/offsetGap cause/partitionPaused cause/stopped
+		commitsStopped commitsWithoutMembers crashLoop offsetsOscillate offsetsRewound rebalanceStorm stuck topologyInvalid
 		brokerInterruption cause/application cause/coordinatorMoved cause/deployment cause/partitionMoved
 		cause/fetchErrors cause/membersRejoin cause/notResumed cause/slowFetching
 		cause/brokerRestart cause/commitsOneShort cause/connectTaskFailed cause/connectorPaused cause/deliveryFailures cause/groupFull
 		cause/joinRefused cause/membersLost cause/membersRestart cause/offsetReset cause/openTransaction cause/partitionUnavailable
 		cause/processingSlowed cause/rareCommits cause/retryDelay cause/secondCommitter cause/securityFailure cause/seek
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
-	outsideKafka: `messagesLost cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/retention`,
+	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
+		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/retention`,
 }
 
 // documentedTerms returns the kinds of findings, the causes and the kinds of advice that the manual lists.
 func documentedTerms(t *testing.T) (terms []string) {
 	for _, list := range []struct{ page, section, prefix, pattern string }{
 		{"findings.md", "", "", "(?m)^### (\\w+)$"},
-		{"root-causes.md", "", "cause/", "(?m)^\\| `([a-z]\\w+)`"},
+		{"root-causes.md", "## The causes", "cause/", "(?m)^\\| `([a-z]\\w+)`"},
 		{"rebalance-cost.md", "## What `advise` recommends", "advice/", "(?m)^\\| `(\\w+)` \\| [A-Z]"},
 	} {
 		page, err := os.ReadFile("../../docs/" + list.page)

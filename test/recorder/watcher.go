@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -144,15 +145,27 @@ func readLog(dir string) (log []byte, err error) {
 	return log[:len(log)-len(rest)], err
 }
 
-// groupLines returns the entries of a broker's application log that the group coordinator or the authorizer wrote.
+var (
+	concernsGroups = regexp.MustCompile(`\[GroupCoordinator |kafka\.authorizer\.logger`)
+	// retriedFailure matches the entries that a client can cause hundreds of times per second. It captures the time, truncated
+	// to 10 s, and the partition or the host.
+	retriedFailure = regexp.MustCompile(`^(\[.{18}).*(Error processing fetch .* on partition \S+|Failed authentication with \S+)`)
+)
+
+// groupLines returns the entries of a broker's application log that concern consumers, without stack frames. It keeps one
+// retriedFailure per subject and 10 s.
 func groupLines(path string) (kept []byte, err error) {
 	content, err := os.ReadFile(path)
-	keeps := false
+	keeps, seen := false, make(map[string]bool)
 	for line := range bytes.Lines(content) {
 		if line[0] == '[' { // other lines continue an entry
-			keeps = bytes.Contains(line, []byte("[GroupCoordinator ")) || bytes.Contains(line, []byte("kafka.authorizer.logger"))
+			keeps = concernsGroups.Match(line)
+			if match := retriedFailure.FindSubmatch(line); match != nil {
+				key := string(bytes.Join(match[1:], nil))
+				keeps, seen[key] = !seen[key], true
+			}
 		}
-		if keeps {
+		if keeps && line[0] != '\t' {
 			kept = append(kept, line...)
 		}
 	}

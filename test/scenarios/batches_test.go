@@ -2,11 +2,15 @@
 
 package scenarios
 
+import "time"
+
 // batch describes how the scenarios that name it are played: concurrently, on one cluster.
 type batch struct {
 	cluster cluster
 	// asked, if not zero, is the earliest time of a question.
 	asked minute
+	// lingers is how long the recording continues after the last workload has stopped.
+	lingers time.Duration
 	// faultCohort and healthyCohort are the default score.Truth.Cohort of the scenarios with and without a fault.
 	faultCohort, healthyCohort string
 }
@@ -28,6 +32,8 @@ var batches = map[string]batch{
 	"causes-client":  {cluster: matrixCluster, asked: matrixAsked, faultCohort: "faults"},
 	// This third of the matrix was not run while the causes were written: the 13 faults whose names have the lowest SHA-256 hashes.
 	"causes-held-out": {cluster: matrixCluster, asked: matrixAsked, faultCohort: "held-out faults"},
+
+	"twins": {cluster: twinsCluster, asked: twinsAsked, lingers: 100 * time.Second, faultCohort: "twins"},
 
 	// These are the rounds of the blind trial. testdata/NAME.md lists their reports, with the needed answers.
 	"blind-1": {cluster: reportCluster(blind1OffsetsPartitions, prepareBlind1), faultCohort: "blind-1", healthyCohort: "blind-1-healthy"},

@@ -83,6 +83,7 @@ func (b batch) record(t *testing.T, name string) {
 		manifest = c.followTimetable(t)
 	}
 	finished.Wait()
+	time.Sleep(b.lingers)
 	manifest.Runs = slices.DeleteFunc(runs, func(r score.Run) bool { return r.Group == "" })
 	require.NoError(t, watcher.Save(filepath.Join(cmp.Or(*output, t.TempDir()), name+".zip"), manifest))
 }
@@ -124,6 +125,9 @@ func (s *reproduction) observe(one *scenario, roll *rollingRestart) {
 	<-held
 	if roll != nil && !one.askDuringRestart {
 		<-roll.recovered
+	}
+	if s.afterward != nil {
+		s.afterward()
 	}
 	s.run.Ended = time.Now()
 	s.logState("at the end")

@@ -52,6 +52,8 @@ type reproduction struct {
 	seeds []string
 	// pythonPath is a directory with further packages for the Python members that start next.
 	pythonPath string
+	// afterward, if not nil, runs once the question has been answered, and before the workload stops.
+	afterward func()
 	// run collects the facts about the scenario. The play function calls begin, and sets the counts that it knows.
 	run score.Run
 }

@@ -210,7 +210,7 @@ func groupTrials() []trial {
 			old := start(func() bool { return time.Now().Before(hangsAt) })
 			time.Sleep(habitTime + 5*time.Second)
 			p.commitWithoutEnding(old.Client(), topic)
-			p.told("cause/pendingCommit", "Restart the application with the same transactional.id")
+			p.told("cause/pendingCommit", "restart it with the same transactional.id")
 			old.Close()
 			_, _, err := start(func() bool { return true }).Client().ProducerID(p.t.Context())
 			p.must(err)

@@ -24,7 +24,7 @@ func EpisodeHeadline(clock human.Clock, group string, episode *Episode, now *Gro
 }
 
 func (h headline) problemAndEpisode(now *Group, unknown bool) string {
-	problem, remark := "", ""
+	problem, remark, hasCauses := "", "", false
 	unknown = unknown || now != nil && len(now.NotCurrent) > 0
 	if !unknown && now != nil && now.Diagnosis != nil {
 		all := now.Diagnosis.Findings
@@ -33,7 +33,7 @@ func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 		case all[i].Severity == string(findings.Info):
 			remark = summaryOf(now, &all[i])
 		default:
-			problem = summaryOf(now, &all[i])
+			problem, hasCauses = summaryOf(now, &all[i]), all[i].Differential != nil
 		}
 	}
 	switch {
@@ -41,6 +41,8 @@ func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 		return joinSentences(cmp.Or(problem, remark))
 	case problem != "" && h.CompletedAt == nil:
 		return firstThatFits(joinSentences(problem, h.event(), h.progress(now)), joinSentences(problem, h.progress(now)))
+	case hasCauses && !h.asked: // the inquiry has found no link to the rebalance, which would read like the cause
+		return joinSentences(problem)
 	case problem != "":
 		earlier := "Earlier, " + h.event()
 		candidates := []string{joinSentences(problem, earlier, h.impact()), joinSentences(problem, earlier)}

@@ -101,6 +101,27 @@ var accessCases = map[string]causeCase{
 		changeLog: changeLog{append(slices.Clone(appMayRead), withOperation(aclset.Write, acl(3, allowRead, topicResource, "out", "app"))), []string{deleteACL(3)}},
 		change:    haltAll, suspect: "accessRevoked", place: differential.UnknownPlace,
 	},
+	"everyone may read the group, and the topic's only reader loses it": {
+		changeLog: changeLog{[]string{acl(1, allowRead, groupResource, "*", "*"), appMayRead[1]}, []string{deleteACL(2)}}, change: haltAll, leads: "accessRevoked",
+	},
+	"a stale ACL names the group": {
+		changeLog: changeLog{[]string{acl(1, allowRead, groupResource, "*", "app"), appMayRead[1], acl(3, allowRead, groupResource, "g", "old")}, []string{deleteACL(2)}},
+		change:    haltAll, leads: "accessRevoked",
+	},
+	"everyone loses WRITE on a topic": {
+		changeLog: changeLog{[]string{withOperation(aclset.Write, acl(3, allowRead, topicResource, "out", "*"))}, []string{deleteACL(3)}},
+		change:    haltAll, suspect: "accessRevoked",
+	},
+	"the topic's last ACL is deleted, and resources without ACLs are open": {
+		changeLog: changeLog{appMayRead[1:], []string{deleteACL(2)}}, change: haltAll, ruledOut: "accessRevoked",
+	},
+	"one of a user's two credentials is deleted": {
+		changeLog: changeLog{
+			append(slices.Clone(appMayRead), credential("app", 4096), strings.Replace(credential("app", 4096), `"mechanism":1`, `"mechanism":2`, 1)),
+			[]string{`RemoveUserScramCredentialRecord {"name":"app","mechanism":1}`},
+		},
+		change: emptied, open: "credentialChanged",
+	},
 	"another user loses READ on all groups": {
 		changeLog: changeLog{[]string{acl(1, allowRead, groupResource, "*", "report")}, []string{deleteACL(1)}}, change: haltAll, ruledOut: "accessRevoked",
 	},
@@ -144,6 +165,16 @@ var quotaCases = map[string]causeCase{
 	"a quota is set for a user, and no listener authenticates": {
 		changeLog: changeLog{[]string{strings.Replace(registration(2, "kafka-2"), `"securityProtocol":2`, `"securityProtocol":0`, 1)}, []string{byteRate("user", "app", 1024)}},
 		change:    withBrokerConfig("client.quota.callback.class", ""), ruledOut: "quota",
+	},
+	"a generous quota is set while the handler slows down": {
+		changeLog: changeLog{onset: []string{byteRate("client-id", "a", 1<<30)}}, change: func(d *diagnosis) { d.slowDown(5, 10, everyOffset...) }, open: "quota",
+	},
+	"a quota is set while traffic doubles": {
+		changeLog: changeLog{onset: []string{byteRate("client-id", "a", 1024)}}, change: func(d *diagnosis) { d.slowDown(10, 20, everyOffset...) },
+		leads: "trafficGrew", place: differential.UnknownPlace,
+	},
+	"a default quota is set, and the user may have its own": {
+		changeLog: changeLog{[]string{byteRate("user", "app", 1<<30)}, []string{defaultUserRate}}, change: haltAll, suspect: "quota",
 	},
 	"a tight quota is old": {changeLog: changeLog{before: []string{byteRate("client-id", "a", 1024)}}, change: haltAll, open: "quota"},
 	"a generous quota is raised": {
@@ -195,6 +226,16 @@ var placeCases = map[string]causeCase{
 		},
 		leads: "coordinatorFault", place: inCluster,
 	},
+	"a follower keeps lagging, but only one partition stalls": {
+		change: func(d *diagnosis) {
+			d.halt(0)
+			d.replication.Stalls = []pipeline.ReplicationStall{{Follower: 2, Until: now - onsetAgo + 20*second}, {Follower: 2, Until: now - second}}
+		},
+		open: "coordinatorFault",
+	},
+	"the coordinator's groups all ran on one host": {
+		change: func(d *diagnosis) { stopWithNeighbors(d); clear(d.surroundings.neighbors().workingHosts) }, suspect: "coordinatorFault",
+	},
 	"the ISR was not observed": {
 		change: func(d *diagnosis) { d.addNeighbor("h"); d.haltAll(); d.replication.Since = now - minute }, open: "coordinatorFault",
 		place: differential.UnknownPlace,
@@ -233,6 +274,7 @@ func stopWithNeighbors(d *diagnosis) {
 	for _, id := range []string{"g", "h", "i"} {
 		d.addNeighbor(id)
 	}
+	d.surroundings.neighbors().workingHosts[""] = true
 }
 
 var recordCases = map[string]causeCase{

@@ -52,7 +52,7 @@ func (q *inquiry) candidate(j *judgment, isSuspect bool) differential.Candidate 
 		c.Confirm = q.nextStep([]judgment{*j})
 	}
 	if j.verdict == differential.Supported && j.clause != "" {
-		c.Evidence = joinSentences(map[bool]string{false: "Probably, ", true: "Certainly, "}[j.isProven]+j.clause+".", j.text)
+		c.Evidence = joinSentences(map[bool]string{false: "A likely cause is that ", true: "One cause is that "}[j.isProven]+j.clause+".", j.text)
 	}
 	if j.verdict == differential.Supported && j.sharedID != "" {
 		c.SharedID = j.Name + "/" + j.sharedID

@@ -101,7 +101,7 @@ var accessLost = &question{metadataLog, func(q *inquiry) fact {
 		}
 		acl := aclset.ACL(*c.Acl)
 		needs := q.neededPermissions()
-		if slices.Contains(q.principals(), acl.Principal) && acl.ResourceType != aclset.Group { // many consumers also write
+		if q.mayUse(acl.Principal) && acl.ResourceType != aclset.Group { // many consumers also write
 			needs = append(needs, permission{aclset.Write, acl.ResourceType, acl.ResourceName})
 		}
 		for _, p := range needs {
@@ -122,15 +122,16 @@ var accessLost = &question{metadataLog, func(q *inquiry) fact {
 // lossOf returns the zero value unless an ACL change took a permission away that the members may have needed since.
 func (q *inquiry) lossOf(p permission, c change) fact {
 	before, after := q.surroundings.around(c)
-	candidates := q.principals()
-	if candidates == nil { // "" stands for a principal that no ACL names
-		candidates = slices.DeleteFunc(append(before.acls().Readers(p.kind, p.name), ""), func(name string) bool { return !q.mayUse(name) })
-	}
-	if c.Acl.PermissionType == aclset.Deny && q.mayUse(c.Acl.Principal) && !slices.Contains(candidates, c.Acl.Principal) {
+	candidates := before.acls().Readers(p.kind, p.name)
+	if isGrant := c.Kind == delta.AclCreated && c.Acl.PermissionType != aclset.Deny; !isGrant {
 		candidates = append(candidates, c.Acl.Principal)
 	}
+	if q.principals() == nil {
+		candidates = append(candidates, "") // a principal that no ACL names
+	}
+	candidates = distinct(append(slices.DeleteFunc(candidates, func(name string) bool { return !q.mayUse(name) }), q.principals()...), strings.Clone)
 	// A resource without ACLs is open only with allow.everyone.if.no.acl.found, which was set if the group worked without them.
-	wasOpen := p.operation != aclset.Write && !before.acls().Covers(p.kind, p.name)
+	wasOpen := p.operation != aclset.Write && (!before.acls().Covers(p.kind, p.name) || !before.acls().Covers(aclset.Group, q.ID))
 	may := func(s settings, principal string) bool {
 		return every(q.hosts(), func(host string) bool {
 			decision := s.acls().Permits(principal, host, p.operation, p.kind, p.name)
@@ -141,6 +142,13 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 	lost := slices.DeleteFunc(slices.Clone(had), func(principal string) bool { return may(after, principal) })
 	if len(lost) == 0 {
 		return fact{}
+	}
+	// Any other principal that may read the group matters only if no ACL ties one that had the permission to it.
+	isTied := func(principal string) bool {
+		return principal != aclset.Everyone && slices.Contains(q.principals(), principal)
+	}
+	keepsIt := func(principal string) bool {
+		return !slices.Contains(lost, principal) && (isTied(principal) || !slices.ContainsFunc(had, isTied))
 	}
 	needsIt := func(of partition) bool {
 		return p.kind != aclset.Topic || p.operation == aclset.Write || of.Topic == p.name
@@ -157,7 +165,7 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 	switch hasConsumers := len(ownersOf(q.affected)) > 0 || len(q.Members) > 0 && (q.symptom == rebalancing || q.Type == groups.Share); {
 	case stillWorks && !isRestored && p.operation != aclset.Write, isRestored && c.at < q.onset.from:
 		return fact{}
-	case !isAtOnset || len(lost) < len(had) || p.operation == aclset.Write && !isOwnTopic:
+	case !isAtOnset || slices.ContainsFunc(had, keepsIt) || p.operation == aclset.Write && !isOwnTopic:
 		return hinted(q.ago(c.at) + ", " + clause + ".")
 	case isRestored && (hasConsumers || c.at < q.createdAt()):
 		return q.trigger(c.at, p.String()+" was temporarily revoked")
@@ -239,11 +247,13 @@ var credentialChanged = &question{metadataLog, func(q *inquiry) fact {
 
 var credentialInvalid = &question{metadataLog, func(q *inquiry) fact {
 	c, _ := q.lastCredentialChange()
-	if c.Change == nil || q.symptom != cannotJoin || !slices.Contains(q.principals(), "User:"+c.Resource) {
+	if c.Change == nil || q.symptom != cannotJoin || !slices.Equal(q.principals(), []string{"User:" + c.Resource}) {
 		return fact{}
 	}
+	_, hasSHA256 := q.surroundings.image.Scram().Get(1, c.Resource)
+	_, hasSHA512 := q.surroundings.image.Scram().Get(2, c.Resource)
 	evidence := "That was " + human.Seconds(q.now-c.at) + " ago, and no member has joined since. An ACL allows that user to read the group."
-	if failure := q.ask(authenticationFailureLogged); c.New == "" || failure.is == isTrue {
+	if failure := q.ask(authenticationFailureLogged); !hasSHA256 && !hasSHA512 || failure.is == isTrue {
 		return event(describeCredential(c), joinSentences(evidence, failure.text)).sharedAs(c.Resource)
 	}
 	return fact{}

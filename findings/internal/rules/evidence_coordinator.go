@@ -73,7 +73,9 @@ var coordinatorFails = &question{metadataLog, func(q *inquiry) fact {
 			return s.isCertain && period{s.from, s.until + cmp.Or(q.longestSession(), brokerconfig.DefaultSessionTimeout) + minGrace}.has(at)
 		})
 	})
-	if 2*len(explained) > len(moments) {
+	// A coordinator that stores some of the group's commits does not hold up the others, and it resets no offsets.
+	isInScope := (q.symptom != stalled || len(q.healthy) == 0) && (q.symptom != repeating || q.ask(movedWhileStopped).is != isTrue)
+	if 2*len(explained) > len(moments) && isInScope {
 		certain := slices.DeleteFunc(slices.Clone(stalls), func(s writeStall) bool { return !s.isCertain })
 		return event(fmt.Sprintf("its coordinator, broker %d, cannot replicate %s in time", q.Coordinator, q.offsetsPartition()), certain[0].text).
 			fixedBy("Check the disk, CPU and network of the partition's replicas. Do not tune or restart the applications.").
@@ -114,15 +116,15 @@ const minCompanions = 2
 func (q *inquiry) stopsWithNeighbors() fact {
 	all := q.surroundings.neighbors().coordinators
 	own := all[q.Coordinator]
-	stoppedTogether := func(c coordinatorProgress) int {
-		return len(slices.DeleteFunc(slices.Clone(c.stops), func(at int64) bool {
-			return !period{q.onset.from - lateCommitLimit, q.onset.until + lateCommitLimit}.has(at)
-		}))
+	stoppedTogether := func(c coordinatorProgress) []stop {
+		return slices.DeleteFunc(slices.Clone(c.stops), func(s stop) bool {
+			return !period{q.onset.from - lateCommitLimit, q.onset.until + lateCommitLimit}.has(s.at)
+		})
 	}
 	if unstable := len(q.others(own.unstable)); q.symptom == rebalancing && unstable >= minCompanions && 2*unstable > own.groups {
 		return hinted("Most other groups on the same coordinator keep rebalancing too.")
 	}
-	others := stoppedTogether(own) - 1
+	others := len(stoppedTogether(own)) - 1
 	if others < minCompanions || own.lastProgress > q.onset.until+lateCommitLimit {
 		return fact{}
 	}
@@ -131,9 +133,11 @@ func (q *inquiry) stopsWithNeighbors() fact {
 	othersWork, othersStop := false, false
 	for id, c := range all {
 		hasAdvanced := c.lastProgress > max(q.onset.until+lateCommitLimit, q.now-lateCommitLimit)
-		othersWork, othersStop = othersWork || hasAdvanced, othersStop || id != q.Coordinator && stoppedTogether(c) > 0 && !hasAdvanced
+		othersWork, othersStop = othersWork || hasAdvanced, othersStop || id != q.Coordinator && len(stoppedTogether(c)) > 0 && !hasAdvanced
 	}
-	if own.isPartial || !othersWork || othersStop {
+	hosts := distinct(stoppedTogether(own), func(s stop) string { return s.host })
+	mayBeOneHost := len(hosts) == 1 && !q.surroundings.neighbors().workingHosts[hosts[0]]
+	if own.isPartial || !othersWork || othersStop || mayBeOneHost || q.ask(leftWhileCaughtUp).is == isTrue {
 		return hinted(evidence)
 	}
 	return event(fmt.Sprintf("its coordinator, broker %d, is unreachable for clients or has stopped serving groups", q.Coordinator), evidence).

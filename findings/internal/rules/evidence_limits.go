@@ -69,10 +69,16 @@ func (q *inquiry) quotaClients() (all []sentence.GroupMember) {
 	return all
 }
 
-// canCauseSymptom reports whether a quota on fetches is low enough for the symptom.
+// canCauseSymptom reports whether a quota on fetches is low enough for the symptom. The size of the messages is not known, so
+// a byte rate can slow a group down unless even the largest messages would stay below it.
 func (q *inquiry) canCauseSymptom(quota image.ClientQuota) bool {
-	limitsFetches := slices.Contains(quotaKeys[:2], quota.Key) && !math.IsInf(quota.Value, 1)
-	return limitsFetches && (q.symptom == slow || quota.Key == quotaKeys[0] && quota.Value < stallingByteRate)
+	switch quota.Key {
+	case "consumer_byte_rate":
+		return quota.Value < stallingByteRate || q.symptom == slow && quota.Value <= q.rates.consumed*defaultFetchBytes
+	case "request_percentage": // it delays a request by at most a second
+		return q.symptom == slow && !math.IsInf(quota.Value, 1)
+	}
+	return false
 }
 
 func describeQuota(quota image.ClientQuota) string {
@@ -96,13 +102,13 @@ var quotaApplies = &question{metadataLog, func(q *inquiry) fact {
 		return observed("")
 	}
 	for _, s := range []settings{q.surroundings.settingsAt(q.onset.from), current} {
-		likely, possible := q.quotaUsers(s)
+		_, possible := q.quotaUsers(s)
 		for _, m := range q.quotaClients() {
 			for _, user := range possible {
 				for _, key := range quotaKeys {
 					if quota := s.quotaOf(user, m, key); !math.IsInf(quota.Value, 1) && !result.isHint {
 						result = observed("Since before the problem began, " + describeQuota(quota) + " may have applied.")
-						result.isHint = q.canCauseSymptom(quota) && slices.Contains(likely, user)
+						result.isHint = q.canCauseSymptom(quota)
 					}
 				}
 			}
@@ -123,16 +129,20 @@ var quotaTightened = &question{metadataLog, func(q *inquiry) fact {
 				return after.quotaOf(user, m, c.Name).Value < before.quotaOf(user, m, c.Name).Value
 			}
 			if i := slices.IndexFunc(possible, isLowered); i >= 0 {
-				result = hinted(q.ago(c.at) + ", " + describeQuota(after.quotaOf(possible[i], m, c.Name)) + " began to apply.")
+				lowered := after.quotaOf(possible[i], m, c.Name)
+				result = fact{isHint: result.isHint || q.canCauseSymptom(lowered), text: q.ago(c.at) + ", " + describeQuota(lowered) + " began to apply."}
 			}
-			if effective := after.quotaOf(likely[0], m, c.Name); every(likely, isLowered) && q.canCauseSymptom(effective) {
+			isOfGroup := every(likely, isLowered) && (likely[0] != "" || every(possible, isLowered))
+			if effective := after.quotaOf(likely[0], m, c.Name); isOfGroup && q.canCauseSymptom(effective) {
 				// Each broker throttles all of a client's fetches together.
 				quota, throttled = effective, append(throttled, where(q.affected, func(p partition) bool {
 					return (p.owner == nil || p.owner.ClientID == m.ClientID) && !q.fetchesFromLeader(p)
 				})...)
 			}
 		}
-		if covers, isAtOnset := q.coincides(c.at, throttled); quota.Key != "" && isAtOnset {
+		isCrippling := quota.Key == quotaKeys[0] && quota.Value < stallingByteRate
+		hasEffect := q.symptom != slow || q.ask(consumptionFell).is == isTrue || isCrippling && q.ask(consumptionFell).is == isUnknown
+		if covers, isAtOnset := q.coincides(c.at, throttled); quota.Key != "" && isAtOnset && hasEffect {
 			clause := describeQuota(quota) + " was set"
 			if c.New == "" {
 				clause = "the quota of " + human.Escape(c.Resource) + " was removed, so that " + describeQuota(quota) + " applies"
@@ -162,7 +172,8 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 	result := refuted("No setting of the group, its topics or the brokers has changed")
 	for _, c := range q.changesBetween(since, q.now, delta.ConfigChanged) {
 		before, after := q.surroundings.around(c)
-		isOfBroker := c.Topic == "" && strings.Contains(c.Resource, "broker")
+		isOfBroker := c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", q.Coordinator) ||
+			slices.ContainsFunc(q.affected, func(p partition) bool { return c.Resource == fmt.Sprint("broker ", p.leader) })
 		isOurs := isOfBroker || slices.Contains(q.affectedTopics(), c.Topic) || q.finding.Partitions[c.Topic] != nil ||
 			c.Resource == image.ConfigResource{Type: image.GroupConfig, Name: q.ID}.String()
 		isInitial := slices.ContainsFunc(q.changesBetween(c.at, c.at, delta.TopicCreated), func(t change) bool { return t.Topic == c.Topic })

@@ -50,7 +50,10 @@ var leftWhileCaughtUp = &question{currentState, func(q *inquiry) fact {
 	last := q.lastDeparture()
 	hasLeft := last.At > 0 && last.Stall() == 0 && !last.Tied && (last.Possible == departure.Left || last.At-q.clockBehind-q.lastCommit() < minGrace)
 	wasCaughtUp := every(q.affected, func(p partition) bool { return p.State != lag.Stalled || q.lag.At-p.Age.Least > last.At-minGrace })
-	return observedIf(hasLeft && wasCaughtUp && len(q.Members) == 0, "Its last member left normally while it was caught up.")
+	if !hasLeft || !wasCaughtUp || len(q.Members) > 0 {
+		return fact{}
+	}
+	return fact{is: isTrue, isHint: true, text: "Its last member left normally while it was caught up."}
 }}
 
 // Members that stay for long without progress may give up on a fault of their partitions.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/differential"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
@@ -72,7 +73,7 @@ var atLargeBatch = &question{currentState, func(q *inquiry) fact {
 		return fact{}
 	}
 	b := found[0].Batches
-	return event(fmt.Sprintf("the batch of %s in %s is too large for its client", human.Size(int64(b.Next.Bytes)), positionOf(found[0])),
+	return event(fmt.Sprintf("the application cannot get past the batch of %s in %s", human.Size(int64(b.Next.Bytes)), positionOf(found[0])),
 		"The batch before it has "+human.Size(int64(b.Previous.Bytes))+".").sharedAs(positionOf(found[0]))
 }}
 
@@ -129,11 +130,15 @@ var offsetOutOfRange = &question{currentState, func(q *inquiry) fact {
 }}
 
 var commitIsPending = &question{currentState, func(q *inquiry) fact {
+	place := inApplication
+	if a := q.availability.of(q.topics, "__transaction_state"); len(a.offline)+len(a.belowMinISR) > 0 { // no transaction can end there
+		place = differential.UnknownPlace
+	}
 	for _, o := range q.pending {
 		// The offset takes effect only when the transaction ends, and no new owner can start until then (KIP-447).
 		age := q.now - q.clockBehind - o.CommitTimestamp
 		if age >= stallWarning && partitionsOf(q.affected).contains(o.Topic, o.Partition) {
-			return event("its offsets are held in a transaction that has not ended", fmt.Sprintf("Producer %d sent them %s ago.", o.ProducerID, human.Seconds(age)))
+			return event("its offsets are held in a transaction that has not ended", fmt.Sprintf("Producer %d sent them %s ago.", o.ProducerID, human.Seconds(age))).at(place)
 		}
 	}
 	return fact{}

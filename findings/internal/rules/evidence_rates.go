@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -62,10 +63,12 @@ var neverKeptUp = &question{currentState, func(q *inquiry) fact {
 }}
 
 // hottest returns the lagging partition with the most traffic, if it has twice the traffic of the others in its topic.
-func (q *inquiry) hottest() (hot []partition) {
-	return where(q.affected, func(p partition) bool {
-		return q.Type != groups.Share && p.WriteRate > 0 && len(ownersOf(q.affected)) == 1 && q.isHot(partitionsOf([]partition{p}), p.WriteRate)
-	})
+func (q *inquiry) hottest() []partition {
+	if q.Type == groups.Share || len(ownersOf(q.affected)) != 1 {
+		return nil
+	}
+	busiest := slices.MaxFunc(q.affected, func(a, b partition) int { return cmp.Compare(a.WriteRate, b.WriteRate) })
+	return where([]partition{busiest}, func(p partition) bool { return p.WriteRate > 0 && q.isHot(partitionsOf([]partition{p}), p.WriteRate) })
 }
 
 var hasHotPartition = &question{currentState, func(q *inquiry) fact {
@@ -90,7 +93,11 @@ var hasShrunk = &question{groupHistory, func(q *inquiry) fact {
 	case len(q.Members) >= before:
 		return refuted("The group has not shrunk")
 	}
-	return event(fmt.Sprintf("it shrank from %d members to %d", before, len(q.Members)), "")
+	change := fmt.Sprintf("from %d members to %d", before, len(q.Members))
+	if q.ask(consumptionFell).is != isTrue {
+		return hinted("It has shrunk " + change + ".")
+	}
+	return event("it shrank "+change, "")
 }}
 
 // sizeBefore returns the number of members that the group had before the problem began, or 0 if that is unknown. It skips the sizes
@@ -125,11 +132,16 @@ func (q *inquiry) compareRates() {
 	// The rates are averages over growthWindow, so the estimate is uncertain by a part of that. The oldest message is a firm limit.
 	growing := max(oldest, int64(float64(waiting)/(r.produced-r.consumed)*second))
 	q.onset = period{q.now - growing - max(growing, growthWindow)/4, q.now - oldest + minGrace}
-	for _, s := range q.surroundings.lagHistory(q.ID) {
+	samples := q.surroundings.lagHistory(q.ID)
+	if q.isOnsetRough = len(samples) > 0 && samples[0].At > max(q.onset.from, q.createdAt())+lateCommitLimit; q.isOnsetRough {
+		q.onset.from -= growing // the rates may have changed since the lag began to grow
+	}
+	for _, s := range samples {
 		if hasKeptUp := s.Known && s.Age < minGrace && s.At > q.createdAt()+lateCommitLimit; hasKeptUp && s.At < q.onset.until {
 			q.onset.from = max(q.onset.from, s.At-lateCommitLimit)
 		}
 	}
+	// A longer period has less random error, but kraftside or the group may be too young for it.
 	for _, length := range []int64{5 * growthWindow, growthWindow, growthWindow / 2} {
 		if written, isKnown := q.written(period{q.onset.from - length, q.onset.from}); isKnown && q.createdAt() <= q.onset.from-length {
 			r.seconds = float64(length) / second

@@ -129,10 +129,12 @@ func isPattern[T cmp.Ordered](set []partition, attribute func(partition) T, riva
 
 // hasSteadyMembers reports whether the same members have owned the affected partitions for long enough to have advanced. A member
 // that keeps failing abandons whole fetch responses, which would look like a fault of the broker that sent them.
-func (q *inquiry) hasSteadyMembers() bool {
+func (q *inquiry) hasSteadyMembers() bool { return q.ask(membersAreSteady).is == isTrue }
+
+var membersAreSteady = &question{currentState, func(q *inquiry) fact {
 	hasJustJoined := func(m *groups.Member) bool { return q.now-q.joinedAt(m.ID) < lateCommitLimit }
-	return q.finding.Kind != "crashLoop" && len(q.Members) > 0 && !slices.ContainsFunc(ownersOf(q.affected), hasJustJoined)
-}
+	return observedIf(q.finding.Kind != "crashLoop" && len(q.Members) > 0 && !slices.ContainsFunc(ownersOf(q.affected), hasJustJoined), "")
+}}
 
 // fetchesFromLeader reports whether a partition's owner advances in another partition with the same leader.
 func (q *inquiry) fetchesFromLeader(p partition) bool {
@@ -143,7 +145,7 @@ func (q *inquiry) fetchesFromLeader(p partition) bool {
 
 // heartbeatsToLeader reports whether a partition's owner is known to reach its leader, because that broker is also the coordinator.
 func (q *inquiry) heartbeatsToLeader(p partition) bool {
-	return q.symptom == stalled && p.leader == q.Coordinator && p.leader != kafka.NoNode && p.owner != nil && q.isAlive(p.owner)
+	return q.symptom == stalled && !q.Polled && p.leader == q.Coordinator && p.leader != kafka.NoNode && p.owner != nil && q.isAlive(p.owner)
 }
 
 // hasHealthySibling reports whether a partition's owner advances in another partition of the same topic and leader, which leaves
@@ -155,9 +157,10 @@ func (q *inquiry) hasHealthySibling(p partition) bool {
 }
 
 func ownersOf(list []partition) (owners []*groups.Member) {
+	isListed := map[*groups.Member]bool{nil: true}
 	for _, p := range list {
-		if p.owner != nil && !slices.Contains(owners, p.owner) {
-			owners = append(owners, p.owner)
+		if !isListed[p.owner] {
+			owners, isListed[p.owner] = append(owners, p.owner), true
 		}
 	}
 	return owners

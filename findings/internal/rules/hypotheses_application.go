@@ -45,12 +45,14 @@ var applicationHypotheses = []hypothesis{{
 }, {
 	Name: "oversizedBatch", Title: "an oversized batch", Symptoms: stopping, Place: inApplication,
 	Only: hasPartitions, Event: atLargeBatch, Logs: "errors about the size of a response",
-	Fix: "Raise the client's limits for a fetch response above that size, and check that it has enough memory.",
+	Fix: "Raise the client's limits for a fetch response above that size. Check that it has enough memory, and that the handler " +
+		"accepts such a message.",
 }, {
 	Name: "pendingCommit", Title: "an offset commit in an open transaction", Symptoms: symptoms{stalled}, Place: inApplication,
 	Only: commitIsPending, Proof: commitIsPending, Action: restartsMembers,
 	Check: "Run kafka-transactions.sh describe-producers for the group's __consumer_offsets partition.",
-	Fix:   "Restart the application with the same transactional.id, which aborts the transaction, or wait for transaction.timeout.ms.",
+	Fix: "If the application is blocked, restart it with the same transactional.id, which aborts the transaction. Otherwise, wait " +
+		"for transaction.timeout.ms.",
 }, {
 	Name: "offsetNotReset", Title: "an out-of-range offset", Symptoms: stopping, Place: inApplication,
 	Only: offsetOutOfRange, Event: offsetOutOfRange, Action: restartsMembers,
@@ -108,7 +110,7 @@ var applicationHypotheses = []hypothesis{{
 }, {
 	Name: "memberStopped", Title: "a dead or hung member", Symptoms: disrupting, Place: inApplicationOrNetwork, Frequency: common,
 	Only: joins, Requires: questions{ownerMayBeDown}, Scope: membersFellSilent,
-	Check: "Check that {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
+	Check: "Check whether {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
 }, {
 	Name: "stopped", Title: "an application that was stopped, scaled down or redeployed", Symptoms: symptoms{cannotJoin},
 	Place: inApplication, Frequency: common, Only: joins, Scope: leftWhileCaughtUp, Check: "Check the application's last deployment and its replica count.",

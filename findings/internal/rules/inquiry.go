@@ -147,7 +147,8 @@ func (q *inquiry) wasStalledAtFirstSight(p partition) bool {
 // stopOf returns the period in which a fault must have begun to stall a partition: around its last new offset and the first
 // message that was left waiting.
 func (q *inquiry) stopOf(p partition) period {
-	// Had the fault begun more than one interval after the last commit, there would have been another.
+	// Had the fault begun more than one interval after the last commit, there would have been another. Before that, a client may
+	// work through what it had prefetched for a few intervals.
 	usual, stop := int64(q.baseline.Rhythm(p.Topic).Usual), period{p.CommittedAt, p.CommittedAt}
 	if p.State == lag.Stalled {
 		written := period{q.lag.At - p.Age.Most, q.lag.At - p.Age.Least}

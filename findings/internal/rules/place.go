@@ -47,7 +47,7 @@ func (q *inquiry) place(all []judgment) (_ differential.Place, evidence string) 
 		return isOpen && (j.Place == inCluster || j.Place == inTraffic)
 	})
 	switch {
-	case place == inCluster || place == inTraffic:
+	case place == inCluster || place == inTraffic && !slices.ContainsFunc(all, func(j judgment) bool { return j.Place == inCluster && j.fit == pointedTo }):
 		return place, ""
 	case elsewhere >= 0:
 		return differential.UnknownPlace, all[elsewhere].text

@@ -32,6 +32,15 @@ func (d *diagnosis) checkCoordinatorCannotWrite() {
 			f.Severity = Critical
 		}
 		d.add(f, describeCoordinatorCannotWrite(d.ID, d.Partition))
+		return
+	}
+	for _, s := range slices.Backward(d.replication.Stalls) {
+		hasRebalanced := len(d.rebalances) > 0 && d.rebalances[0].StartedAt > s.Until-replicaLagLimit
+		if s.Follower != kafka.NoNode && d.now-s.Until < 2*replicaLagLimit && hasRebalanced {
+			d.notChecked(fmt.Sprintf("whether the coordinator keeps up (broker %d has just fallen out of the ISR of %s, and the group has rebalanced)",
+				s.Follower, human.Partition(kafka.OffsetsTopic, d.Partition)))
+			return
+		}
 	}
 }
 

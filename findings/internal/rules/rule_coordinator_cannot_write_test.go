@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/pipeline"
 )
 
 func TestCoordinatorCannotWrite(t *testing.T) {
@@ -18,6 +19,10 @@ func TestCoordinatorCannotWrite(t *testing.T) {
 		d.availability = newAvailability(brokerconfig.Configs{Log: c.View().Image.Configs()})
 	}
 	testRule(t, "coordinatorCannotWrite", cases{
+		"a follower has just lagged": {func(d *diagnosis) {
+			d.replication.Stalls = []pipeline.ReplicationStall{{Follower: 2, Until: now - second}}
+			d.resize(10*second, 2)
+		}, nil},
 		"below min ISR":                      {func(d *diagnosis) { storeIn(d, 1) }, []string{"critical coordinatorCannotWrite"}},
 		"explains a stall":                   {func(d *diagnosis) { storeIn(d, 1); d.stall(0, 9, hour) }, []string{"critical coordinatorCannotWrite"}},
 		"another partition is below min ISR": {func(d *diagnosis) { storeIn(d, 2) }, nil},

@@ -82,6 +82,9 @@ func (d *diagnosis) checkNoConsumers() {
 	} else if d.isDisposable() {
 		text.Remedy = ""
 	}
+	if f.Severity != Info && d.lastMemberTimedOut() { // a retired application leaves its group
+		text.Remedy = ""
+	}
 	d.add(f, text)
 }
 

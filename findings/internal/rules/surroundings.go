@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/aclset"
 	"github.com/kraftside/kraftside/internal/brokerlog"
 	"github.com/kraftside/kraftside/internal/connect"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -25,7 +26,8 @@ type surroundings struct {
 	history      func() []*history.Entry
 	historySince int64
 	changes      func() []change
-	settings     map[int]settings // by the number of later changes
+	settings     map[int]settings           // by the number of later changes
+	acls         map[int]func() *aclset.Set // by the number of later ACL changes
 	neighbors    func() *neighbors
 	written      func(p lag.Partition, from, until int64) (int64, bool)
 	lagHistory   func(group string) []lag.Sample
@@ -57,8 +59,8 @@ func (c change) mayConcern(p lag.Partition) bool {
 func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
 	s := &surroundings{
 		image: v.Image, historySince: v.ChangesSince, written: tracker.Written, lagHistory: tracker.History,
-		history:    sync.OnceValue(func() []*history.Entry { return slices.Collect(v.Changes(math.MaxInt64)) }),
-		settings:   make(map[int]settings),
+		history:  sync.OnceValue(func() []*history.Entry { return slices.Collect(v.Changes(math.MaxInt64)) }),
+		settings: make(map[int]settings), acls: make(map[int]func() *aclset.Set),
 		neighbors:  sync.OnceValue(func() *neighbors { return findNeighbors(v, tracker) }),
 		rebalances: v.Rebalances, changelogSize: tracker.ChangelogSize, connectors: v.Connectors, brokerLog: v.BrokerLog,
 		wasDeleted:  v.WasTopicDeleted,

@@ -23,19 +23,27 @@ type neighbors struct {
 	cutOff map[kafka.NodeID][]string
 	// hosts lists, by address, two of the groups that have a member there.
 	hosts map[string][]string
+	// workingHosts holds the lowest address of each group that advances.
+	workingHosts map[string]bool
 }
 
 // coordinatorProgress describes the groups of one coordinator.
 type coordinatorProgress struct {
 	// lastProgress is when any of its groups last committed a new offset.
 	lastProgress int64
-	// stops holds the last progress of each group that is stalled in all partitions that have waiting messages.
-	stops []int64
+	// stops describes each group that is stalled in all partitions that have waiting messages.
+	stops []stop
 	// groups counts its active groups, and unstable lists those that keep rebalancing.
 	groups   int
 	unstable []string
 	// isPartial is set while some of its groups have not been read. The busiest ones take the longest.
 	isPartial bool
+}
+
+// stop is the last progress of a group, and the lowest address of its last members.
+type stop struct {
+	at   int64
+	host string
 }
 
 // leaderProgress describes the consumers of the partitions that one broker leads.
@@ -55,7 +63,7 @@ type partitionProgress struct {
 func newNeighbors() *neighbors {
 	return &neighbors{
 		make(map[kafka.NodeID]coordinatorProgress), make(map[kafka.NodeID]leaderProgress), make(map[lag.Partition]*partitionProgress),
-		make(map[kafka.NodeID][]string), make(map[string][]string),
+		make(map[kafka.NodeID][]string), make(map[string][]string), make(map[string]bool),
 	}
 }
 
@@ -95,7 +103,11 @@ func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.To
 			n.leaders[id] = leaderProgress{max(old.lastProgress, p.CommittedAt), old.keepsUp || p.State == lag.KeepsUp}
 		}
 	}
-	c := n.coordinators[coordinator]
+	c, host := n.coordinators[coordinator], ""
+	if len(rebalances) > 0 && len(rebalances[0].Members) > 0 {
+		host = slices.MinFunc(rebalances[0].Members, func(a, b rebalance.Member) int { return strings.Compare(a.ClientHost, b.ClientHost) }).ClientHost
+	}
+	n.workingHosts[host] = n.workingHosts[host] || hasProgress && host != ""
 	if len(rebalances) >= evictionDepartures && l.At-rebalances[evictionDepartures-1].StartedAt < evictionsEnd {
 		c.unstable = append(c.unstable, l.ID)
 	}
@@ -103,7 +115,7 @@ func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.To
 	case hasStall && hasProgress:
 		n.addPartialStall(l, topics)
 	case hasStall:
-		c.stops = append(c.stops, lastProgress)
+		c.stops = append(c.stops, stop{lastProgress, host})
 	}
 	n.coordinators[coordinator] = c
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"regexp"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -33,13 +34,17 @@ func (s *surroundings) settingsAt(at int64) settings {
 		}
 	}
 	m := d.Apply(s.image.Provenance())
-	s.settings[len(later)] = settings{m, sync.OnceValue(func() *aclset.Set {
-		var acls []aclset.ACL
-		for a := range m.Acls().All() {
-			acls = append(acls, aclset.ACL(a))
-		}
-		return aclset.Of(acls...)
-	})}
+	aclChanges := len(slices.DeleteFunc(slices.Clone(later), func(c change) bool { return c.Acl == nil }))
+	if s.acls[aclChanges] == nil {
+		s.acls[aclChanges] = sync.OnceValue(func() *aclset.Set {
+			var acls []aclset.ACL
+			for a := range m.Acls().All() {
+				acls = append(acls, aclset.ACL(a))
+			}
+			return aclset.Of(acls...)
+		})
+	}
+	s.settings[len(later)] = settings{m, s.acls[aclChanges]}
 	return s.settings[len(later)]
 }
 

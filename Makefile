@@ -175,6 +175,9 @@ remedies: ## follow the printed remedies with real clients on real Kafka, and ch
 score: ## grade the recorded scenarios in every mode, and explain every miss (FLAGS=-rewrite)
 	$(UNIT_TEST) -count 1 -v -run '^Test(Score|Fortnight)$$' ./test/scenarios ./sidecar/internal/alerts $(FLAGS)
 
+properties: ## check on every recording that no claim is false, or is changed by less input or by noise
+	$(UNIT_TEST) -count 1 -timeout 1h -run '^TestProperties$$' ./test/scenarios -batches '*' $(FLAGS)
+
 record-score: ## like scenarios, but save each batch as test/scenarios/testdata/BATCH.zip, which make test replays
 	$(MAKE) scenarios RECORD='-record testdata'
 

@@ -20,7 +20,7 @@ func accessFaults() []scenario {
 			source: "redpanda-data/redpanda-operator#903",
 			truth: score.Truth{
 				Fault: "the user's ACLs are missing for 15 s, and the consumer closes", Ongoing: true, Pages: true,
-				Causes: because("accessRevoked"), Symptoms: withTurnover("noConsumers", sessionTimeout),
+				Causes: because("accessRevoked"), Symptoms: withTurnover("noConsumers", sessionTimeout, "cause/accessDenied"),
 			},
 			play: asReport(java, func(r report) {
 				topic := r.safeTraffic(2).topic
@@ -114,7 +114,7 @@ func accessFaults() []scenario {
 		fault{
 			name: "client-quota", batch: "causes-cluster", clients: mainClients("consumer", "classic", "consumer"), shares: true,
 			truth: halts("a quota limits the client ID to 1 byte per second", because("quota"),
-				withChurn("stuck", "noConsumers", "crashLoop")...), // a throttled connection can delay heartbeats
+				withChurn("stuck", "noConsumers", "crashLoop", "cause/sessionTimeout")...), // a throttled connection can delay heartbeats
 			play: func(c *cell) {
 				c.startTeam(1, c.newTraffic(spread).topic)
 				c.injectFault()
@@ -155,5 +155,5 @@ func accessFaults() []scenario {
 }
 
 // lockedOut lists the effects of a denied request. A client may keep retrying, exit, or give up the topic.
-var lockedOut = withChurn("stuck", "commitsStopped", "noConsumers", "partitionsUnassigned", "topicUnsubscribed",
+var lockedOut = withChurn("cause/accessDenied", "stuck", "commitsStopped", "noConsumers", "partitionsUnassigned", "topicUnsubscribed",
 	"rebalance/subscriptionChanged")

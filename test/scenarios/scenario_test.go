@@ -33,12 +33,15 @@ type scenario struct {
 // allScenarios returns every scenario. The scenarios of a batch start in this order.
 func allScenarios() []scenario {
 	return slices.Concat(
-		brokerFaults(), coordinatorFaults(), accessFaults(), networkFaults(), messageFaults(), transactionFaults(),
-		hangFaults(), exitFaults(), timeoutFaults(), rebalanceFaults(), rebalanceCosts(), deploymentFaults(),
-		staticMemberFaults(), assignmentFaults(), topicFaults(), throughputFaults(), commitFaults(), offsetFaults(),
-		retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
-		streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(),
-		healthyClients(), healthyApplications(), healthyPrograms(),
+		placed(score.Cluster, brokerFaults(), coordinatorFaults(), accessFaults()), placed(score.Network, networkFaults()),
+		placed(score.Application, messageFaults()), placed(score.Traffic, transactionFaults()),
+		placed(score.Application,
+			hangFaults(), exitFaults(), timeoutFaults(), rebalanceFaults(), rebalanceCosts(), deploymentFaults(),
+			staticMemberFaults(), assignmentFaults(), topicFaults(), throughputFaults(), commitFaults(), offsetFaults(),
+			retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
+			streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(), twins()),
+		placed(score.Cluster, sickCoordinator()),
+		placed(score.Application, healthyClients(), healthyApplications(), healthyPrograms()),
 	)
 }
 
@@ -67,13 +70,16 @@ func TestLibraryIsConsistent(t *testing.T) {
 		assert.Equal(t, s.asked == "", s.source == "", "%s: a question needs a source", s.name)
 		assert.True(t, batches[s.batch].cluster.rollingRestart || !s.askDuringRestart, "%s: the cluster is never restarted", s.name)
 		if truth.Fault == "" {
-			assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms}, s.truth, "%s is healthy", s.name)
+			assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms, Places: s.truth.Places}, s.truth, "%s is healthy", s.name)
 		}
 		assert.True(t, truth.Pages || truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
 		assert.True(t, truth.Cohort != "" || !truth.LeavesNoTrace, s.name)
 		for _, cause := range truth.Causes {
 			assert.NotContains(t, truth.Symptoms, cause, s.name)
 		}
+	}
+	for fault := range otherPlaces {
+		assert.True(t, slices.ContainsFunc(names, func(name string) bool { return isCaseOf(name, fault) }), "%s is no scenario", fault)
 	}
 	assert.ElementsMatch(t, slices.Collect(maps.Keys(all)), names, "names must be unique")
 }

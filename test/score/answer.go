@@ -39,9 +39,8 @@ func Answer(t *testing.T, path string, q Question) string {
 		t.Fatalf("%s has no recording of %s; record it with make record-score", path, q.Scenario)
 	}
 	run := manifest.Runs[i]
-	r := replay{
-		mode: modeNamed(t, cmp.Or(q.Mode, FullMode)), recording: recording, start: recording.Start(), explains: true, explainFlags: q.Flags,
-	}
+	r := newReplay(t, modeNamed(t, cmp.Or(q.Mode, FullMode)), recording, &manifest)
+	r.explains, r.explainFlags = true, q.Flags
 	if r.readsLogs && recording.ServerLogs == nil {
 		t.Fatalf("%s has no broker logs; choose another mode", path)
 	}
@@ -52,7 +51,7 @@ func Answer(t *testing.T, path string, q Question) string {
 	if last.Before(run.Asked) {
 		last = run.Asked
 	}
-	at, err := run.instant(q.At, recording.Start().Add(startup), last)
+	at, err := run.instant(q.At, r.start.Add(startup), last)
 	if err != nil {
 		t.Fatal(err)
 	}

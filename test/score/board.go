@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 	"text/tabwriter"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -23,6 +24,15 @@ type Board map[string]map[string]grade
 // Replay grades the scenarios in the recordings in the named modes. Each recording and mode is a parallel subtest, which
 // logs the details of its errors.
 func Replay(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
+	return replayAll(t, recordings, truths, modeNames, time.Minute)
+}
+
+// ReplayInDetail is like Replay, but reads the candidates in every sample, which Violations needs.
+func ReplayInDetail(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
+	return replayAll(t, recordings, truths, modeNames, 0)
+}
+
+func replayAll(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string, detailInterval time.Duration) Board {
 	board := make(Board)
 	var mu sync.Mutex
 	t.Run("replay", func(t *testing.T) {
@@ -34,7 +44,7 @@ func Replay(t *testing.T, recordings []string, truths map[string]Truth, modeName
 					t.Parallel()
 					recording, err := open()
 					require.NoError(t, err)
-					grades := m.grade(t, recording, truths)
+					grades := m.grade(t, recording, truths, detailInterval)
 					mu.Lock()
 					defer mu.Unlock()
 					for id, g := range grades {
@@ -51,13 +61,14 @@ func Replay(t *testing.T, recordings []string, truths map[string]Truth, modeName
 	return board
 }
 
-func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[string]Truth) map[string]grade {
+func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[string]Truth, detailInterval time.Duration) map[string]grade {
 	if m.readsLogs && recording.ServerLogs == nil {
 		return nil
 	}
 	var manifest Manifest
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
-	r := replay{mode: *m, recording: recording, start: recording.Start(), samples: true, explains: *transcripts != ""}
+	r := newReplay(t, *m, recording, &manifest)
+	r.samples, r.detailInterval, r.explains = true, detailInterval, *transcripts != ""
 	observed, grades := r.observe(t, &manifest), make(map[string]grade)
 	for _, run := range manifest.Runs {
 		truth, isListed := truths[run.name()]
@@ -78,6 +89,9 @@ func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[s
 		}
 		if g.verdict != right {
 			t.Logf("%s: %s: the cause is one of %v, and the claims are %v", run.name(), g.verdict, truth.Causes, g.claims)
+		}
+		if g.needsAttention && !g.hasPlace && truth.Fault != "" {
+			t.Logf("%s: no place: %s: %s", run.name(), j.group.Diagnosis.Findings[0].Kind, j.group.Diagnosis.Findings[0].PlaceEvidence)
 		}
 		grades[run.name()] = g
 	}
@@ -127,9 +141,11 @@ func (b Board) writeTotals(w io.Writer, columns []mode, heading string) {
 	row := func(title string, cell func(mode string) any) { writeRow(w, columns, title, cell) }
 	count := func(title string, in func(grade) int) { row(title, func(mode string) any { return b.sum(mode, in) }) }
 	row(fmt.Sprint(len(b), heading), func(mode string) any { return mode })
-	for _, v := range []verdict{right, symptom, wrong, silent} {
+	for _, v := range []verdict{right, amongThree, symptom, wrong, silent} {
 		count(string(v), func(g grade) int { return one(g.verdict == v) })
 	}
+	count("faults with a finding", func(g grade) int { return one(g.needsAttention && g.truth.Fault != "") })
+	count("with a place", func(g grade) int { return one(g.hasPlace && g.truth.Fault != "") })
 	count("false statements", grade.falseStatements)
 	count("false pages", func(g grade) int { return g.has(falsePage) })
 	count("missed pages", func(g grade) int { return g.has(missedPage) })
@@ -175,6 +191,7 @@ func (b Board) writeCohorts(w io.Writer) {
 		if isMatrix[name] {
 			count(name+" that leave a trace", func(g grade) int { return one(g.truth != nil && !g.truth.LeavesNoTrace) })
 			count(name+" led by the cause", func(g grade) int { return one(g.verdict == right && !g.truth.LeavesNoTrace) })
+			count(name+" named among three", func(g grade) int { return one(g.verdict == amongThree) })
 			count(name+" with the cause listed", func(g grade) int { return one(g.listsCause) })
 			count(name+" false statements", grade.falseStatements)
 			count(name+" pages", func(g grade) int { return g.pages })

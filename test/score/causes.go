@@ -3,7 +3,6 @@ package score
 import (
 	"slices"
 	"strings"
-	"time"
 )
 
 const causePrefix = "cause/"
@@ -30,6 +29,8 @@ func (j *judge) judgeLead() verdict {
 		return right
 	case !j.isTrue(first.Kind) || cause != "" && !j.isTrue(cause):
 		return wrong
+	case j.suspectsCause():
+		return amongThree
 	}
 	return symptom
 }
@@ -39,33 +40,24 @@ func (j *judge) isExpectedWait() bool {
 	return !j.Ongoing && j.group != nil && len(j.group.Diagnosis.Findings) > 0 && j.isCause(j.group.Diagnosis.Findings[0].Kind)
 }
 
-// checkLeadingCause finds a false cause. It is a false statement although a finding only calls it likely.
-func (j *judge) checkLeadingCause(f *finding, at time.Time) {
-	if cause := f.leadingCause(); cause != "" && !j.isTrue(cause) {
-		j.fail(cause, "%v after the start: %s. %s", at.Sub(j.Started).Round(time.Second), f.Summary, f.Evidence)
+// suspects returns the terms of the causes that a finding names together, because it cannot tell them apart.
+func (f *finding) suspects() (terms []string) {
+	for i := 0; f.Differential != nil && i < len(f.Differential.Suspects); i++ {
+		terms = append(terms, causePrefix+f.Differential.Suspects[i])
 	}
+	return terms
 }
 
-// checkCandidates finds out whether the answer lists the true causes, and whether it rules one out.
+// suspectsCause reports whether the first finding has a true cause among its suspects.
+func (j *judge) suspectsCause() bool {
+	return j.hasProblem() && slices.ContainsFunc(j.group.Diagnosis.Findings[0].suspects(), j.isCause)
+}
+
+// checkCandidates finds out whether the answer lists the true causes, and whether it knows the place.
 func (j *judge) checkCandidates() {
-	isListed, ruledOut := make(map[string]bool), make(map[string]string)
-	for _, f := range j.group.Diagnosis.Findings {
-		if j.listsCause = j.listsCause || (f.Severity != "info" || j.isExpectedWait()) && j.isCause(f.Kind); f.Differential == nil {
-			continue
-		}
-		for _, c := range f.Differential.Candidates {
-			if c.Verdict == "ruledOut" {
-				ruledOut[causePrefix+c.Cause] = c.Evidence
-			} else {
-				isListed[causePrefix+c.Cause] = true
-			}
-		}
-	}
+	d := &j.group.Diagnosis
 	causes := slices.DeleteFunc(slices.Clone(j.Causes), func(term string) bool { return !strings.HasPrefix(term, causePrefix) })
-	for _, cause := range causes {
-		if evidence, isRuledOut := ruledOut[cause]; isRuledOut && !isListed[cause] {
-			j.fail("ruled out "+cause, "%s", evidence)
-		}
-	}
-	j.listsCause = j.listsCause || len(causes) > 0 && !slices.ContainsFunc(causes, func(cause string) bool { return !isListed[cause] })
+	j.listsCause = len(causes) > 0 && !slices.ContainsFunc(causes, func(cause string) bool { return !d.lists(cause) }) ||
+		slices.ContainsFunc(d.Findings, func(f finding) bool { return (f.Severity != "info" || j.isExpectedWait()) && j.isCause(f.Kind) })
+	j.hasPlace = j.hasProblem() && d.Findings[0].hasPlace()
 }

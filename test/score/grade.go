@@ -12,10 +12,11 @@ import (
 type verdict string
 
 const (
-	right   verdict = "right"   // it names the cause, or reports no problem for a healthy group
-	symptom verdict = "symptom" // it says only true things that are not the cause
-	wrong   verdict = "wrong"   // it leads with something that is not true
-	silent  verdict = "silent"
+	right      verdict = "right"      // it names the cause, or reports no problem for a healthy group
+	amongThree verdict = "amongThree" // it does not know the cause, but names it among its suspects
+	symptom    verdict = "symptom"    // it says only true things that are not the cause
+	wrong      verdict = "wrong"      // it leads with something that is not true
+	silent     verdict = "silent"
 )
 
 // recoveryTime is how long the effects of a broker restart may outlast it.
@@ -30,11 +31,18 @@ type grade struct {
 	timeToPage time.Duration
 	// errors holds each kind of false statement or wrong notification, with the details of its first occurrence.
 	errors map[string]string
-	claims []claim
-	truth  *Truth
+	// falseAssertions lists the errors that concern a cause, a place, an exclusion or a fix.
+	falseAssertions []string
+	claims          []claim
+	truth           *Truth
 	// listsCause is set if every true cause is a finding, or a candidate that is not ruled out.
 	listsCause bool
-	classic    certainty
+	// hasPlace is set if the answer's first finding says where the fault lies.
+	hasPlace bool
+	classic  certainty
+	// samples holds the diagnoses for a comparison with other modes, and origin is the time from which a message counts.
+	samples []sample
+	origin  time.Time
 	noise
 }
 
@@ -69,7 +77,7 @@ type judge struct {
 }
 
 func (j *judge) run() grade {
-	j.grade = grade{truth: j.Truth, detection: -1, timeToPage: -1, errors: make(map[string]string)}
+	j.grade = grade{truth: j.Truth, detection: -1, timeToPage: -1, errors: make(map[string]string), samples: j.observation.samples, origin: j.Run.origin()}
 	j.collectClaims()
 	j.verdict = j.judgeCause()
 	j.checkStatements()
@@ -179,6 +187,8 @@ func (j *judge) judgeCause() verdict {
 		return right
 	case has(func(c claim) bool { return c.isExplanation && !c.isTrue }):
 		return wrong
+	case j.suspectsCause():
+		return amongThree
 	case has(func(c claim) bool { return c.isTrue }):
 		return symptom
 	}
@@ -187,8 +197,8 @@ func (j *judge) judgeCause() verdict {
 
 // checkSamples finds the time to detection, and false findings at any time.
 func (j *judge) checkSamples() {
-	for _, s := range j.samples {
-		if s.at.Before(j.Started) || s.at.After(j.Ended) {
+	for _, s := range j.observation.samples {
+		if j.checkAssertions(&s.diagnosis, s.at); s.at.Before(j.Started) || s.at.After(j.Ended) {
 			continue
 		}
 		for _, f := range s.diagnosis.Findings {
@@ -206,7 +216,7 @@ func (j *judge) measureNoise() {
 		return slices.ContainsFunc(d.Findings, func(f finding) bool { return f.Severity == "critical" })
 	}
 	j.wasCritical = j.group != nil && hasCritical(j.group.Diagnosis) ||
-		slices.ContainsFunc(j.samples, func(s sample) bool { return !s.at.After(j.Ended) && hasCritical(s.diagnosis) })
+		slices.ContainsFunc(j.observation.samples, func(s sample) bool { return !s.at.After(j.Ended) && hasCritical(s.diagnosis) })
 	j.needsAttention = j.hasProblem()
 	for _, n := range j.notifications {
 		if n.Group != "" && n.isFiring() {

@@ -66,7 +66,7 @@ func (j *judge) checkPages() {
 	if j.timeToPage > j.deadline() {
 		j.fail(latePage, "after %v instead of %v", j.timeToPage.Round(time.Second), j.deadline())
 	}
-	if lasted := j.Ended.Sub(j.Began); j.Pages && j.timeToPage < 0 && j.samples != nil && lasted >= j.deadline() {
+	if lasted := j.Ended.Sub(j.Began); j.Pages && j.timeToPage < 0 && j.observation.samples != nil && lasted >= j.deadline() {
 		j.fail(missedPage, "after %v", lasted)
 	}
 }
@@ -123,7 +123,7 @@ func (j *judge) checkIncident() {
 	if len(resolutions) > 1 {
 		j.fail(duplicateResolution, "%d resolutions", len(resolutions))
 	}
-	if !j.Recovered.IsZero() && (len(resolutions) == 0 || resolutions[0].Sub(j.Recovered) > resolutionDeadline) {
+	if isDue := !j.Recovered.IsZero() && j.Ended.Sub(j.Recovered) >= resolutionDeadline; isDue && (len(resolutions) == 0 || resolutions[0].Sub(j.Recovered) > resolutionDeadline) {
 		j.fail(missedResolution, "none within %v of the recovery", resolutionDeadline)
 	}
 }

@@ -34,6 +34,8 @@ type mode struct {
 	oneShot   bool
 	latency   time.Duration // of each request
 	readsLogs bool
+	// The remaining fields make the variants.
+	withoutHeaders, withoutLag, startsLate, addsNoise bool
 }
 
 var modes = []mode{
@@ -59,11 +61,29 @@ func Modes() (names []string) {
 }
 
 func modeNamed(t *testing.T, name string) mode {
-	i := slices.Index(Modes(), name)
+	all := slices.Concat(allModes, variants)
+	i := slices.IndexFunc(all, func(m mode) bool { return m.name == name })
 	if i < 0 {
 		t.Fatalf("unknown mode %q; use one of %s", name, strings.Join(Modes(), ", "))
 	}
-	return allModes[i]
+	return all[i]
+}
+
+// newReplay returns a replay of a whole recording.
+func newReplay(t *testing.T, m mode, recording *simcluster.Recording, manifest *Manifest) replay {
+	r := replay{mode: m, recording: recording, start: recording.Start()}
+	if m.addsNoise {
+		var err error
+		r.recording, err = recording.WithNoise()
+		require.NoError(t, err)
+	}
+	if m.startsLate { // half of the faults have begun
+		faults := slices.DeleteFunc(slices.Clone(manifest.Runs), func(r Run) bool { return r.Began.IsZero() })
+		slices.SortFunc(faults, func(a, b Run) int { return a.Began.Compare(b.Began) })
+		r.start = faults[len(faults)/2].Began.Add(Hold)
+		manifest.SidecarRestarts = slices.DeleteFunc(manifest.SidecarRestarts, func(s SidecarRestart) bool { return s.At.Before(r.start.Add(Hold)) })
+	}
+	return r
 }
 
 // replay is one run of kraftside on a recording.
@@ -74,6 +94,8 @@ type replay struct {
 	start time.Time
 	// samples is set if a sidecar's diagnoses are read periodically, which only grading needs.
 	samples bool
+	// detailInterval is the longest time for which the candidates of an unchanged finding are not read again.
+	detailInterval time.Duration
 	// explains is set if the real explain command is run too, with explainFlags.
 	explains     bool
 	explainFlags []string
@@ -104,6 +126,9 @@ type observation struct {
 	notifications []notification
 	// mentions holds the notifications about other groups that also stand for this one.
 	mentions []notification
+	// outline identifies the conclusions of the last sample, and detailedAt is when the candidates were last read.
+	outline    string
+	detailedAt time.Time
 }
 
 // group is an api.Group, with the fields that earlier commits lack, so that those can be graded too.
@@ -116,7 +141,10 @@ type group struct {
 type diagnosis struct {
 	Findings  []finding
 	Unchecked []string
+	Idle      bool
 }
+
+type candidate = api.Candidate
 
 type finding struct {
 	api.Finding
@@ -168,7 +196,10 @@ func (m *replay) config(network *simcluster.Network) *config.Config {
 	switch m.level {
 	case "full":
 		c.Metadata.Source, c.Metadata.Controllers = config.SourceQuorum, []string{simcluster.Controller}
-		c.Lag.FetchBatchHeaders = true // in place of the log directories, which a recording lacks
+		c.Lag.FetchBatchHeaders = !m.withoutHeaders // in place of the log directories, which a recording lacks
+		if m.withoutLag {
+			c.Lag.Source, c.Lag.FetchBatchHeaders = config.LagNone, false
+		}
 	case "offsetsTopic":
 		c.Metadata.Source, c.Offsets.Source = config.SourcePoll, config.OffsetsKafka
 	default:
@@ -267,7 +298,9 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 		<-time.After(downtime)
 		stop = m.startSidecar(t, c, client, all)
 	}
-	asking.Wait()
+	if asking.Wait(); m.samples {
+		<-time.After(time.Until(m.recording.End()))
+	}
 	stop()
 	for _, n := range received() {
 		for _, run := range manifest.Runs {
@@ -288,7 +321,7 @@ func (m *replay) startSidecar(t *testing.T, c *config.Config, client *http.Clien
 	var running sync.WaitGroup
 	running.Go(func() { assert.NoError(t, s.Wait(ctx)) })
 	running.Go(func() {
-		for m.samples && pause.For(ctx, time.Until(betweenTicks(time.Now().Add(sampleInterval)))) == nil {
+		for m.samples && pause.For(ctx, time.Until(betweenTicks(time.Now().Truncate(sampleInterval).Add(sampleInterval)))) == nil {
 			var list struct {
 				Groups []struct {
 					Group     string
@@ -298,12 +331,28 @@ func (m *replay) startSidecar(t *testing.T, c *config.Config, client *http.Clien
 			get(t, client, "/v1/groups?limit=1000", &list)
 			for _, g := range list.Groups {
 				if o := all[g.Group]; o != nil {
-					o.samples = append(o.samples, sample{time.Now(), g.Diagnosis})
+					m.sample(t, client, g.Group, o, g.Diagnosis)
 				}
 			}
 		}
 	})
 	return func() { cancel(); running.Wait() }
+}
+
+// sample adds a diagnosis from a list of groups, which omits the candidates. It requests those if they may have changed.
+func (m *replay) sample(t *testing.T, client *http.Client, id string, o *observation, listed diagnosis) {
+	outline := ""
+	for _, f := range listed.Findings {
+		if f.Differential != nil {
+			outline += fmt.Sprint(f.Kind, f.Place, f.leadingCause(), f.suspects())
+		}
+	}
+	if outline != "" && (outline != o.outline || time.Since(o.detailedAt) >= m.detailInterval) {
+		var g group
+		get(t, client, "/v1/groups/"+url.PathEscape(id), &g)
+		listed, o.detailedAt = g.Diagnosis, time.Now()
+	}
+	o.samples, o.outline = append(o.samples, sample{time.Now(), listed}), outline
 }
 
 // betweenTicks moves t within its second, away from the whole second at which a sidecar's periodic tasks run.

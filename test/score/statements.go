@@ -39,10 +39,11 @@ func (j *judge) checkStatements() {
 		return
 	}
 	d := &j.group.Diagnosis
-	if j.Ongoing && len(d.Unchecked) == 0 && !j.hasProblem() {
+	if j.Ongoing && len(d.Unchecked) == 0 && !d.Idle && !j.hasProblem() {
 		j.fail("healthy", "the claims are %v", j.claims)
 	}
 	j.checkCandidates()
+	j.checkAssertions(d, j.answeredAt)
 	for i := range d.Findings {
 		j.checkKind(&d.Findings[i], j.answeredAt)
 		j.checkFinding(&d.Findings[i])
@@ -59,7 +60,6 @@ func (j *judge) checkStatements() {
 }
 
 func (j *judge) checkKind(f *finding, at time.Time) {
-	j.checkLeadingCause(f, at)
 	// On a busy machine, any group may take long to start. A sidecar learns of the end with its next poll.
 	isRecorded := f.Kind == "rebalanceWaiting" &&
 		(j.recording.WasRebalancing(j.Group, at) || j.recording.WasRebalancing(j.Group, at.Add(-ageError)))

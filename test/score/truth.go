@@ -26,6 +26,9 @@ type Truth struct {
 	// Symptoms lists the terms that are true, but do not name the fault. A warning or a critical finding of any other
 	// kind is a false statement.
 	Symptoms []string
+	// Places lists where the fault lies: in the Cluster, the Application, the Network or the Traffic. A place that is followed by
+	// a colon and a kind is true only for findings of that kind.
+	Places []string
 	// Clients lists the client IDs of the members at fault, if the cause concerns particular members.
 	Clients []string
 	// Ongoing is set if the fault still holds up or repeats messages when the question is asked, so that "healthy" is a

@@ -1,0 +1,45 @@
+//go:build unix
+
+package scenarios
+
+import (
+	"flag"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/test/score"
+)
+
+var propertyBatches = flag.String("batches", "twins", "`pattern` of the recordings on which TestProperties runs")
+
+// TestProperties checks that no cause, place, exclusion or fix is false at any time, that less input never makes one stronger,
+// and that unrelated changes do not affect them.
+func TestProperties(t *testing.T) {
+	sampling.Skip(t)
+	recordings, err := filepath.Glob("testdata/" + *propertyBatches + ".zip")
+	require.NoError(t, err)
+	require.NotEmpty(t, recordings)
+	for _, path := range recordings { // one at a time, because the samples of all would not fit into memory
+		for _, violation := range score.ReplayInDetail(t, []string{path}, truths(), score.PropertyModes()).Violations() {
+			t.Error(violation)
+		}
+	}
+}
+
+// TestTwins grades each twin's answers against the truth of the other.
+func TestTwins(t *testing.T) {
+	swapped, all := truths(), twins()
+	require.GreaterOrEqual(t, len(all), 2*10)
+	for i := 0; i < len(all); i += 2 {
+		if !isCaseOf(all[i].name, "deleted") { // the messages' timestamps tell these two apart
+			swapped[all[i].name], swapped[all[i+1].name] = swapped[all[i+1].name], swapped[all[i].name]
+		}
+	}
+	board := score.ReplayInDetail(t, []string{"testdata/twins.zip"}, swapped, []string{score.FullMode})
+	assert.Empty(t, strings.Join(board.Violations(), "\n"))
+}

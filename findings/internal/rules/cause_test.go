@@ -300,6 +300,11 @@ var recordCases = map[string]causeCase{
 	"the codec changed in a batch that is partly consumed": {
 		change: haltAtBatch(lag.Batch{Offset: 48, Codec: "zstd", Bytes: 900}), suspect: "badRecord", ruledOut: "unsupportedCodec",
 	},
+	"the brokers' retention is lowered and restored": {
+		changeLog: changeLog{onset: []string{defaultRetention(`"1000"`), credential("a", 4096), credential("b", 4096), defaultRetention("null")}},
+		change:    loseYoungMessages, leads: "settingChanged", place: inCluster,
+	},
+	"messages are deleted within their retention": {change: loseYoungMessages, suspect: "recordsDeleted", place: inCluster},
 	"a batch is huge": {change: haltAtBatch(lag.Batch{Offset: 50, Codec: "none", Bytes: 5 << 20, ProducerID: -1}), leads: "oversizedBatch"},
 	"a commit waits in a transaction": {
 		change: func(d *diagnosis) {
@@ -312,6 +317,15 @@ var recordCases = map[string]causeCase{
 		changeLog: changeLog{onset: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2],"isr":[2],"leader":2,"leaderRecoveryState":1}`}},
 		change:    func(d *diagnosis) { d.event(groups.OffsetsRewound, onsetAgo, 1, true) }, leads: "logTruncated", ruledOut: "offsetReset",
 	},
+}
+
+func defaultRetention(value string) string {
+	return `ConfigRecord {"resourceType":4,"resourceName":"","name":"log.retention.ms","value":` + value + "}"
+}
+
+func loseYoungMessages(d *diagnosis) {
+	p := &d.lag.Partitions[0]
+	p.Lost, p.LostAge, p.LostTimestampAge, d.lag.Lost = 9, minute, minute, 9
 }
 
 func haltAtBatch(next lag.Batch) func(*diagnosis) {

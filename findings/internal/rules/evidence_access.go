@@ -72,6 +72,13 @@ func (q *inquiry) principals() []string {
 // mayUse reports whether the members may have a principal. If no ACL names the group's readers, that is any principal that ACLs
 // do not tie to other groups.
 func (q *inquiry) mayUse(principal string) bool {
+	if _, isKnown := q.users[principal]; !isKnown {
+		q.users[principal] = q.admits(principal)
+	}
+	return q.users[principal]
+}
+
+func (q *inquiry) admits(principal string) bool {
 	acls := q.surroundings.settingsAt(q.onset.from).acls()
 	readers := append(acls.Readers(aclset.Group, q.ID), q.principals()...)
 	isOpen := len(readers) == 0 || slices.Contains(readers, aclset.Everyone)
@@ -94,13 +101,13 @@ func (q *inquiry) authenticates() bool {
 }
 
 var accessLost = &question{metadataLog, func(q *inquiry) fact {
-	result := refuted("No ACL change has taken a permission from the group's principal")
+	result, usual := refuted("No ACL change has taken a permission from the group's principal"), slices.Clip(q.neededPermissions())
 	for _, c := range q.changesBetween(q.onset.from-metadataMaxAge, q.now, delta.AclCreated, delta.AclDeleted) {
 		if c.Acl == nil {
 			continue
 		}
 		acl := aclset.ACL(*c.Acl)
-		needs := q.neededPermissions()
+		needs := usual
 		if q.mayUse(acl.Principal) && acl.ResourceType != aclset.Group { // many consumers also write
 			needs = append(needs, permission{aclset.Write, acl.ResourceType, acl.ResourceName})
 		}

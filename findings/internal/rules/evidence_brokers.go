@@ -47,14 +47,15 @@ func (q *inquiry) restartsAtOnset(kinds ...delta.ChangeKind) []change {
 var brokerStopping = []delta.ChangeKind{delta.BrokerShuttingDown, delta.BrokerFenced, delta.BrokerRestarted}
 
 var brokerRestarted = &question{metadataLog, func(q *inquiry) fact {
-	for _, c := range q.restartsAtOnset(brokerStopping...) {
-		if b, exists := q.surroundings.image.Cluster().Broker(c.Broker); exists && !b.Fenced {
-			return q.trigger(c.at, fmt.Sprintf("broker %d went down, although it is back now", c.Broker))
+	if stops := q.restartsAtOnset(brokerStopping...); len(stops) > 0 {
+		clause := fmt.Sprintf("broker %d went down", stops[0].Broker)
+		if b, exists := q.surroundings.image.Cluster().Broker(stops[0].Broker); exists && !b.Fenced {
+			clause += ", although it is back now"
 		}
-		return q.trigger(c.at, fmt.Sprintf("broker %d went down", c.Broker))
+		return q.trigger(stops[0].at, clause)
 	}
-	for _, c := range q.restartsAtOnset(delta.BrokerUnfenced) {
-		return q.trigger(c.at, fmt.Sprintf("broker %d came online", c.Broker))
+	if starts := q.restartsAtOnset(delta.BrokerUnfenced); len(starts) > 0 {
+		return q.trigger(starts[0].at, fmt.Sprintf("broker %d came online", starts[0].Broker))
 	}
 	return fact{is: isFalse, text: "No leader or coordinator of the group restarted when the problem began"}
 }}
@@ -131,7 +132,7 @@ var unreadByOthers = &question{currentState, func(q *inquiry) fact {
 
 var isReadable = &question{currentState, func(q *inquiry) fact {
 	switch {
-	case len(ownersOf(q.affected)) == 0 && q.finding.rule.NamesCause: // nobody tries to fetch
+	case len(ownersOf(q.affected)) == 0 && q.finding.rule.NamesCause: // no member tries to fetch
 		return observed("")
 	case every(q.affected, q.othersReadPast):
 		return observed("Other groups have read past the stalled offsets.")

@@ -117,9 +117,22 @@ var quotaApplies = &question{metadataLog, func(q *inquiry) fact {
 	return result
 }}
 
+// quotaChanges omits the changes for other users and clients, because it is expensive to rebuild the settings around a change.
+func (q *inquiry) quotaChanges(in period) []change {
+	clients := q.quotaClients()
+	isOfOthers := func(part []string) bool {
+		name := unquoted(part[2])
+		isClient := func(m sentence.GroupMember) bool { return m.ClientID == *name || m.Host == "/"+*name }
+		return name != nil && (part[1] == "user" && !q.mayUse("User:"+*name) || part[1] != "user" && !slices.ContainsFunc(clients, isClient))
+	}
+	return slices.DeleteFunc(q.changesBetween(in.from, in.until, delta.QuotaChanged), func(c change) bool {
+		return slices.ContainsFunc(quotaEntity.FindAllStringSubmatch(c.Resource, -1), isOfOthers)
+	})
+}
+
 var quotaTightened = &question{metadataLog, func(q *inquiry) fact {
 	result := refuted("No quota of the members has been lowered")
-	for _, c := range q.changesBetween(q.onset.from, q.now, delta.QuotaChanged) {
+	for _, c := range q.quotaChanges(period{q.onset.from, q.now}) {
 		before, after := q.surroundings.around(c)
 		likely, possible := q.quotaUsers(after)
 		var quota image.ClientQuota
@@ -155,7 +168,7 @@ var quotaTightened = &question{metadataLog, func(q *inquiry) fact {
 
 // wasQuotaRaised reports whether a limit on the members' fetches was raised or removed in a period.
 func (q *inquiry) wasQuotaRaised(p period) bool {
-	return slices.ContainsFunc(q.changesBetween(p.from, p.until, delta.QuotaChanged), func(c change) bool {
+	return slices.ContainsFunc(q.quotaChanges(p), func(c change) bool {
 		before, after := q.surroundings.around(c)
 		_, users := q.quotaUsers(before)
 		return slices.Contains(quotaKeys[:2], c.Name) && slices.ContainsFunc(q.quotaClients(), func(m sentence.GroupMember) bool {
@@ -171,20 +184,21 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 	since := min(q.onset.from, max(q.now-dormantChange, q.lastJoin()))
 	result := refuted("No setting of the group, its topics or the brokers has changed")
 	for _, c := range q.changesBetween(since, q.now, delta.ConfigChanged) {
-		before, after := q.surroundings.around(c)
 		isOfBroker := c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", q.Coordinator) ||
 			slices.ContainsFunc(q.affected, func(p partition) bool { return c.Resource == fmt.Sprint("broker ", p.leader) })
 		isOurs := isOfBroker || slices.Contains(q.affectedTopics(), c.Topic) || q.finding.Partitions[c.Topic] != nil ||
 			c.Resource == image.ConfigResource{Type: image.GroupConfig, Name: q.ID}.String()
+		if !isOurs {
+			continue
+		}
 		isInitial := slices.ContainsFunc(q.changesBetween(c.at, c.at, delta.TopicCreated), func(t change) bool { return t.Topic == c.Topic })
 		switch host := q.blockedHost(c); {
-		case !isOurs || isInitial || host == "" && (c.Name == hostOverrides || c.at < q.createdAt() && !limitsConnections(c.Name)):
+		case isInitial || host == "" && (c.Name == hostOverrides || c.at < q.createdAt() && !limitsConnections(c.Name)):
 		case host != "" && q.symptom == cannotJoin:
 			return event("max.connections.per.ip.overrides allows no connection from its host "+human.Name(host),
 				"The setting changed "+q.ago(c.at)+", and no member has joined since. It affects only new connections.").
 				fixedBy("Remove the host from the setting with kafka-configs.sh --alter --entity-type brokers.").sharedAs(c.Name + "/" + host)
-		case q.onset.has(c.at) && q.isTighter(c, brokerconfig.Configs{Log: before.Configs(), Told: q.configs.Told},
-			brokerconfig.Configs{Log: after.Configs(), Told: q.configs.Told}):
+		case q.onset.has(c.at) && q.isTighter(c):
 			fix := "If that was unintended, restore the setting with kafka-configs.sh --alter."
 			if q.symptom == skipping {
 				fix += " Recover the missed messages from their source."
@@ -201,7 +215,9 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 }}
 
 // isTighter reports whether a change lowered the effective value of a limit that can cause the finding.
-func (q *inquiry) isTighter(c change, before, after brokerconfig.Configs) bool {
+func (q *inquiry) isTighter(c change) bool {
+	was, is := q.surroundings.around(c)
+	before, after := brokerconfig.Configs{Log: was.Configs(), Told: q.configs.Told}, brokerconfig.Configs{Log: is.Configs(), Told: q.configs.Told}
 	isLower := func(key string) bool {
 		old, wasKnown := before.Group(q.Coordinator, q.ID, key)
 		value, isKnown := after.Group(q.Coordinator, q.ID, key)

@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/delta"
@@ -65,13 +66,21 @@ var wasDeleted = &question{currentState, func(q *inquiry) fact {
 	return observedIf(q.finding.Kind == "messagesLost" || e != nil && e.Kind == groups.OffsetsInvalidated, "Kafka does not record why it deleted messages.")
 }}
 
-// largestLoss returns the partition that lost the most messages, and the retention of its topic.
+// largestLoss returns the partition that lost the most messages, and the lowest retention that its topic has had since the onset.
 func (q *inquiry) largestLoss() (*lag.PartitionLag, brokerconfig.Retention) {
 	if len(q.affected) == 0 {
 		return new(lag.PartitionLag), brokerconfig.Retention{}
 	}
 	p := slices.MaxFunc(q.affected, func(a, b partition) int { return int(a.Lost - b.Lost) })
-	return p.PartitionLag, q.configs.Retention(p.Topic, p.leader)
+	lowest := q.configs.Retention(p.Topic, p.leader)
+	for _, c := range q.changesBetween(q.onset.from, q.now, delta.ConfigChanged) {
+		if strings.Contains(c.Name, "retention") && (c.Topic == p.Topic || c.Topic == "") {
+			// As unsigned numbers, the -1 of an unlimited retention is the highest value.
+			was := brokerconfig.Configs{Log: q.surroundings.settingsAt(c.at - 1).Configs(), Told: q.configs.Told}.Retention(p.Topic, p.leader)
+			lowest.Ms, lowest.Bytes = int64(min(uint64(lowest.Ms), uint64(was.Ms))), int64(min(uint64(lowest.Bytes), uint64(was.Bytes)))
+		}
+	}
+	return p.PartitionLag, lowest
 }
 
 var outlivedRetention = &question{currentState, func(q *inquiry) fact {
@@ -87,9 +96,9 @@ var outlivedRetention = &question{currentState, func(q *inquiry) fact {
 }}
 
 var deletedEarly = &question{currentState, func(q *inquiry) fact {
-	// As an unsigned number, the -1 of an unlimited retention is the highest value.
 	p, r := q.largestLoss()
-	return observedIf(p.LostTimestampAge > 0 && uint64(p.LostTimestampAge) < uint64(r.Ms) && r.Bytes < 0 && q.ask(wasDeleted).is == isTrue,
+	wasRetained := p.LostTimestampAge > 0 && uint64(p.LostTimestampAge) < uint64(r.Ms) && r.Bytes < 0
+	return observedIf(wasRetained && !q.polledMetadata && q.ask(wasDeleted).is == isTrue, // polls may miss a brief change
 		"The brokers deleted messages whose timestamps were within the topic's retention.")
 }}
 

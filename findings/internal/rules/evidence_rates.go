@@ -133,7 +133,7 @@ func (q *inquiry) compareRates() {
 	growing := max(oldest, int64(float64(waiting)/(r.produced-r.consumed)*second))
 	q.onset = period{q.now - growing - max(growing, growthWindow)/4, q.now - oldest + minGrace}
 	samples := q.surroundings.lagHistory(q.ID)
-	if q.isOnsetRough = len(samples) > 0 && samples[0].At > max(q.onset.from, q.createdAt())+lateCommitLimit; q.isOnsetRough {
+	if q.isOnsetRough = len(samples) > 0 && samples[0].At > max(q.onset.from+minGrace, q.createdAt()+lateCommitLimit); q.isOnsetRough {
 		q.onset.from -= growing // the rates may have changed since the lag began to grow
 	}
 	for _, s := range samples {

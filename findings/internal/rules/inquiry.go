@@ -23,6 +23,7 @@ type inquiry struct {
 	isOnsetRough bool
 	rates        rates // only for the symptom slow
 	facts        map[*question]fact
+	users        map[string]bool       // see mayUse
 	departed     []departure.Departure // see recentDepartures
 }
 
@@ -50,7 +51,7 @@ func (d *diagnosis) findCauses() {
 }
 
 func (d *diagnosis) inquire(f *Finding) *inquiry {
-	q := &inquiry{diagnosis: d, finding: f, symptom: f.rule.Symptom, facts: make(map[*question]fact)}
+	q := &inquiry{diagnosis: d, finding: f, symptom: f.rule.Symptom, facts: make(map[*question]fact), users: make(map[string]bool)}
 	q.locate()
 	q.date()
 	return q

@@ -67,6 +67,12 @@ func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[s
 	}
 	var manifest Manifest
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
+	if m.restarts && manifest.SidecarRestarts == nil {
+		return nil
+	}
+	if isCompared := detailInterval == 0; isCompared && !m.restarts { // a restart loses input
+		manifest.SidecarRestarts = nil
+	}
 	r := newReplay(t, *m, recording, &manifest)
 	r.samples, r.detailInterval, r.explains = true, detailInterval, *transcripts != ""
 	observed, grades := r.observe(t, &manifest), make(map[string]grade)

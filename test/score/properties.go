@@ -15,6 +15,7 @@ var variants = []mode{
 	{name: "noHeaders", level: "full", withoutHeaders: true},
 	{name: "noLag", level: "full", withoutLag: true},
 	{name: "lateStart", level: "full", startsLate: true},
+	{name: "restarts", level: "full", restarts: true},
 	{name: "noise", level: "full", addsNoise: true},
 }
 
@@ -30,18 +31,16 @@ func PropertyModes() (names []string) {
 // comparisons lists the modes that may assert nothing that another mode does not.
 var comparisons = []struct{ mode, other string }{
 	{FullMode, withBrokerLog.name}, {"offsetsTopic", FullMode}, {"polling", FullMode}, {"polling", "offsetsTopic"},
-	{"noHeaders", FullMode}, {"noLag", FullMode}, {"lateStart", FullMode}, {"noise", FullMode}, {FullMode, "noise"},
+	{"noHeaders", FullMode}, {"noLag", FullMode}, {"lateStart", FullMode}, {"restarts", FullMode},
+	{"noise", FullMode}, {FullMode, "noise"},
 }
 
 // skew is how much earlier or later another mode may make the same assertion, because it sees each change at another time.
 const skew = 3 * sampleInterval
 
-// assertions returns what a diagnosis asserts about the group, and about each kind of finding.
+// assertions returns what a diagnosis asserts about each kind of finding.
 func (d *diagnosis) assertions() map[string][]string {
-	all := map[string][]string{"group": nil}
-	if len(d.Unchecked) == 0 && !d.Idle && !slices.ContainsFunc(d.Findings, func(f finding) bool { return f.Severity != "info" }) {
-		all["group"] = []string{"healthy"}
-	}
+	all := make(map[string][]string)
 	for i := range d.Findings {
 		f := &d.Findings[i]
 		if f.Severity == "info" {

@@ -35,7 +35,7 @@ type mode struct {
 	latency   time.Duration // of each request
 	readsLogs bool
 	// The remaining fields make the variants.
-	withoutHeaders, withoutLag, startsLate, addsNoise bool
+	withoutHeaders, withoutLag, startsLate, restarts, addsNoise bool
 }
 
 var modes = []mode{

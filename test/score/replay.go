@@ -283,8 +283,8 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 			}
 		}
 		asking.Go(func() {
-			// The HTTP API limits concurrent requests.
-			<-time.After(time.Until(betweenTicks(run.Asked.Add(time.Second))) + time.Duration(i+1)*time.Millisecond)
+			// The HTTP API limits concurrent requests. A sidecar that starts after the question needs a moment to listen.
+			<-time.After(max(time.Until(betweenTicks(run.Asked.Add(time.Second))), startup/10) + time.Duration(i+1)*time.Millisecond)
 			m.ask(t, o, client, run.Group)
 			<-time.After(time.Until(run.Ended))
 		})

@@ -98,12 +98,15 @@ func (q *inquiry) fill(text string) string {
 	if !strings.Contains(text, "{") {
 		return text
 	}
-	members := "the application"
-	if owners := q.suspectedMembers(); len(owners) == 1 {
-		members = someMembers(owners)
+	if q.placeholders == nil {
+		members := "the application"
+		if owners := q.suspectedMembers(); len(owners) == 1 {
+			members = someMembers(owners)
+		}
+		q.placeholders = strings.NewReplacer("{members}", members, "{offsets}", offsetsOf(q.affected), "{coordinator}", fmt.Sprint(q.Coordinator),
+			"{scaling}", q.scalingAdvice(), "{status}", restCall("GET", q.connector(), "status"))
 	}
-	return strings.NewReplacer("{members}", members, "{offsets}", offsetsOf(q.affected), "{coordinator}", fmt.Sprint(q.Coordinator),
-		"{scaling}", q.scalingAdvice(), "{status}", restCall("GET", q.connector(), "status")).Replace(text)
+	return q.placeholders.Replace(text)
 }
 
 func offsetsOf(list []partition) string {

@@ -259,7 +259,7 @@ var credentialInvalid = &question{metadataLog, func(q *inquiry) fact {
 	}
 	_, hasSHA256 := q.surroundings.image.Scram().Get(1, c.Resource)
 	_, hasSHA512 := q.surroundings.image.Scram().Get(2, c.Resource)
-	evidence := "That was " + human.Seconds(q.now-c.at) + " ago, and no member has joined since. An ACL allows that user to read the group."
+	evidence := "That was " + q.ago(c.at) + ", and no member has joined since. An ACL allows that user to read the group."
 	if failure := q.ask(authenticationFailureLogged); !hasSHA256 && !hasSHA512 || failure.is == isTrue {
 		return event(describeCredential(c), joinSentences(evidence, failure.text)).sharedAs(c.Resource)
 	}

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/departure"
@@ -24,6 +25,7 @@ type inquiry struct {
 	rates        rates // only for the symptom slow
 	facts        map[*question]fact
 	users        map[string]bool       // see mayUse
+	placeholders *strings.Replacer     // see fill
 	departed     []departure.Departure // see recentDepartures
 }
 

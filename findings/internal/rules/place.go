@@ -11,8 +11,10 @@ import (
 type alibi struct {
 	Symptoms symptoms
 	Place    differential.Place
-	// True and False list the facts that must have those values. The first true fact is shown.
+	// True and False list the facts that must have those values. The true facts are shown, followed by Summary, which stands for
+	// the false ones.
 	True, False questions
+	Summary     string
 }
 
 var (
@@ -22,17 +24,19 @@ var (
 	acceptsClients = slices.Concat(clusterIsWell, questions{credentialChanged, listenerChanged})
 )
 
+const servesGroup = "The coordinator accepts writes, and no ACL or quota change affects the group."
+
 // alibis is ordered from the most specific place to the least.
 var alibis = []alibi{
-	{symptoms{stalled}, inApplication, questions{reachesLeaders, isReadable}, append(questions{mayAwaitTransaction}, clusterIsWell...)},
-	{symptoms{stalled}, inApplicationOrNetwork, questions{isReadable}, append(questions{mayAwaitTransaction}, acceptsClients...)},
-	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, consumptionFell}, clusterIsWell},
-	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, neverKeptUp}, clusterIsWell},
-	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{leftAtOnset}, acceptsClients},
-	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{isReadable}, acceptsClients},
-	{symptoms{rebalancing}, inApplicationOrNetwork, nil, slices.Concat(acceptsClients, questions{recordTooLarge})},
-	{symptoms{skipping}, inCluster, questions{deletedEarly}, nil},
-	{symptoms{repeating}, inApplication, nil, questions{coordinatorFails, logTruncated, coordinatorMoved}},
+	{symptoms{stalled}, inApplication, questions{reachesLeaders, isReadable}, append(questions{mayAwaitTransaction}, clusterIsWell...), servesGroup},
+	{symptoms{stalled}, inApplicationOrNetwork, questions{isReadable}, append(questions{mayAwaitTransaction}, acceptsClients...), servesGroup},
+	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, consumptionFell}, clusterIsWell, servesGroup},
+	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, neverKeptUp}, clusterIsWell, servesGroup},
+	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{leftAtOnset}, acceptsClients, servesGroup},
+	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{isReadable}, acceptsClients, servesGroup},
+	{symptoms{rebalancing}, inApplicationOrNetwork, nil, slices.Concat(acceptsClients, questions{recordTooLarge}), servesGroup},
+	{symptoms{skipping}, inCluster, questions{deletedEarly}, nil, ""},
+	{symptoms{repeating}, inApplication, nil, questions{coordinatorFails, logTruncated, coordinatorMoved}, "The coordinator accepts writes, and has not moved."},
 }
 
 // place returns where the fault lies, and the evidence for that if it is not the leading cause. For an unknown place, it says
@@ -46,8 +50,9 @@ func (q *inquiry) place(all []judgment) (_ differential.Place, evidence string) 
 		isOpen := j.verdict == differential.Supported || j.fit == pointedTo
 		return isOpen && (j.Place == inCluster || j.Place == inTraffic)
 	})
+	suspectsCluster := slices.ContainsFunc(all, func(j judgment) bool { return j.Place == inCluster && j.fit == pointedTo })
 	switch {
-	case place == inCluster || place == inTraffic && !slices.ContainsFunc(all, func(j judgment) bool { return j.Place == inCluster && j.fit == pointedTo }):
+	case place == inCluster || place == inTraffic && !suspectsCluster:
 		return place, ""
 	case elsewhere >= 0:
 		return differential.UnknownPlace, all[elsewhere].text
@@ -66,12 +71,7 @@ func (q *inquiry) place(all []judgment) (_ differential.Place, evidence string) 
 		for _, shown := range a.True {
 			evidence = joinSentences(evidence, q.ask(shown).text)
 		}
-		if slices.Contains(a.False, accessLost) {
-			evidence = joinSentences(evidence, "The coordinator accepts writes, and no ACL or quota change affects the group.")
-		} else if a.False != nil {
-			evidence = "The coordinator accepts writes, and has not moved."
-		}
-		return a.Place, evidence
+		return a.Place, joinSentences(evidence, a.Summary)
 	}
 	return differential.UnknownPlace, evidence
 }

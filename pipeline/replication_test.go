@@ -20,6 +20,6 @@ func TestOnlyRunningFollowersStallReplication(t *testing.T) {
 	require.Equal(t, []pipeline.ReplicationStall{{Follower: 2, From: at, Until: at}}, stalls(0))
 
 	c.Metadata(`PartitionChangeRecord {"topicId":"$9","partitionId":1,"isr":[1]}`, `FenceBrokerRecord {"id":2,"epoch":1}`)
-	require.Empty(t, stalls(1), "the controller removes a fenced broker at once")
+	require.Empty(t, stalls(1), "the controller removes a fenced broker immediately")
 	require.Len(t, stalls(0), 1)
 }

@@ -71,7 +71,7 @@ func matchAny(formats []*template, message []byte, c *captures) bool {
 	return slices.ContainsFunc(formats, func(t *template) bool { return t.match(message, c) })
 }
 
-// interpretFetchError emits the event at once if the entry is complete. Otherwise it waits for the next line, which has the exception.
+// interpretFetchError emits the event immediately if the entry is complete. Otherwise it waits for the next line, which has the exception.
 func (p *Parser) interpretFetchError(e *entry, message []byte) {
 	var c captures
 	if !fetchErrorFormat.match(message, &c) {

@@ -259,8 +259,8 @@ func (t *Members) pair(sameHost bool) {
 
 // Counts holds numbers of distinct members. A member that joined and then left again is not counted.
 type Counts struct {
-	// Returned counts the members that left and came back, except for replaced stream threads. Replaced counts those of them
-	// whose place a member at another address took.
+	// Returned counts the members that left and came back, except for replaced stream threads. Replaced counts the
+	// returned members whose place a member at another address took.
 	Returned, Replaced int
 	Joined, Left       int
 	// NewThreads counts the replacements of stream threads.

@@ -39,7 +39,7 @@ export const views = {
   topics: ["#/topics", "orders-eu"],
   topic: ["#/topic?name=orders", "not registered"],
   whatif: ['#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":6}]', "4 will rebalance"],
-  cluster: ["#/cluster", "Restart now"],
+  cluster: ["#/cluster", "Safe to restart?"],
   sidecars: ["#/sidecars", "whole cluster"],
   manual: ["#/manual?name=findings.md", "crashLoop"],
 } as const;

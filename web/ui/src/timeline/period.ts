@@ -34,6 +34,13 @@ export function following(t: api.Timeline): Period {
   return { from: Math.max(since, first - margin), to: now + margin };
 }
 
+/** Omits the part of a period that precedes everything known about it. */
+export function withoutEmptyStart({ from, to }: Period, t: api.Timeline, lag?: api.LagHistory): Period {
+  const starts = [t.firstAt, t.offsetEvents?.at(-1)?.at, lag?.spans[0]?.from, ...(t.incidents ?? []).map((i) => i.start)];
+  const first = Math.min(...starts.flatMap((at) => (at ? Date.parse(at) : [])));
+  return first < to ? { from: Math.max(from, first - (to - first) / 25), to } : { from, to };
+}
+
 /** Shifts a period by a fraction of its length. */
 export function moved({ from, to }: Period, part: number): Period {
   const by = part * (to - from);

@@ -13,7 +13,7 @@ import type { Move } from "./gestures";
 import { Heat } from "./heat";
 import { LagSamples } from "./lag";
 import { type Change, changesOf, mostFirst } from "./marks";
-import { fixed, following, inAddress, inQuestion, moved, type Period, zoomed } from "./period";
+import { fixed, following, inAddress, inQuestion, moved, type Period, withoutEmptyStart, zoomed } from "./period";
 import { CopyReport } from "./report";
 import { effectOf, leave, summaryOf, Tip } from "./tip";
 
@@ -75,7 +75,7 @@ type MovableProps = Content & Pick<Props, "around" | "partitionsOf"> & { searche
 /** Only this component re-renders during a pan or zoom. The URL, and therefore the request, updates when the gesture stops. */
 function Movable({ searches, around, report, partitionsOf, children, ...p }: MovableProps) {
   const [moving, setMoving] = useState<Period>();
-  const period = moving ?? fixed(around) ?? following(p.timeline);
+  const period = moving ?? fixed(around && withoutEmptyStart(around, p.timeline, p.lag)) ?? following(p.timeline);
   const shown = useRef(period);
   shown.current = period;
   const move: Move = useCallback((change) => {

@@ -64,11 +64,12 @@ function Overview(known: Known) {
         {access?.zooKeeper ? "ZooKeeper mode" : `metadata.version ${kafka.metadataVersion ?? "not known"}`}, cluster ID{" "}
         <code>{shown(clusterId ?? "not known")}</code>
       </p>
+      {risks(known.health).length > 0 && <Partitions {...known} />}
       <Card title="Brokers">
         <Answered answer={brokers}>{(list) => <Brokers {...known} brokers={list.brokers} />}</Answered>
       </Card>
       <Quorum {...known} />
-      <Partitions {...known} />
+      {risks(known.health).length === 0 && <Partitions {...known} />}
     </>
   );
 }
@@ -96,7 +97,7 @@ function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
               </>
             );
           },
-          "Restart now": (b) =>
+          "Safe to restart?": (b) =>
             (b.fenced || down(b)) && !votes(b) ? <span class="dim">already down</span> : <Restart {...known} broker={b.broker} />,
         }}
       />

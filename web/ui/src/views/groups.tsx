@@ -46,11 +46,13 @@ function selected(groups: api.Summary[]): api.Summary[] {
 
 export const useSummaries = () => useAnswer([], () => askAll<api.Groups>("summaries"));
 
-/** Returns the groups with a problem and the first page of all groups, which fill the screen long before a large cluster has loaded. */
+const screenRows = 30;
+
+/** Returns enough groups to fill the screen long before a large cluster has loaded. Those with a problem come first. */
 async function firstScreen(): Promise<api.Groups> {
-  const page = (severity?: string) => ask<api.Groups>("summaries", { severity, trend: "true", limit: 100 });
+  const page = (severity?: string) => ask<api.Groups>("summaries", { severity, trend: "true", limit: screenRows });
   const [problems, first] = await Promise.all([page("critical,warning"), page()]);
-  return first.next ? { ...first, groups: [...problems.groups, ...first.groups.filter((g) => !g.problem)] } : first;
+  return first.next ? { ...first, groups: [...problems.groups, ...first.groups.filter((g) => !g.problem)].slice(0, screenRows) } : first;
 }
 
 export function Groups() {

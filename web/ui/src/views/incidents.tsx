@@ -5,7 +5,7 @@ import { useAnswer } from "../live";
 import { Answered, Badge, GroupLink, lacks, Search, severityTone, Title } from "../parts";
 import { ask } from "../server";
 import { Table } from "../table";
-import { dated, day, hour, number, shown, spaced, span } from "../words";
+import { count, dated, day, hour, number, shown, spaced, span } from "../words";
 
 const periods = new Map([
   ["12h", 12 * hour],
@@ -67,6 +67,7 @@ export function Incidents() {
       <Answered answer={answer}>
         {(list) => (
           <div class="card">
+            <Tally incidents={list.incidents.filter(matches)} hasMore={Boolean(list.next)} />
             <IncidentTable
               incidents={list.incidents.filter(matches)}
               withGroup
@@ -81,6 +82,14 @@ export function Incidents() {
     </>
   );
 }
+
+const Tally = ({ incidents, hasMore }: { incidents: api.Incident[]; hasMore: boolean }) =>
+  incidents.length ? (
+    <p class="dim" role="status">
+      {hasMore && "At least "}
+      {count(incidents.length, "incident")}, {number(incidents.filter((i) => i.ongoing).length)} ongoing.
+    </p>
+  ) : null;
 
 /** Names an incident's cause if one is known, and otherwise its symptom. */
 export const problemOf = (i: api.Incident) => {

@@ -1,4 +1,5 @@
 // Whether anything is wrong: the first part of the start page.
+import type { ComponentChildren } from "preact";
 import { href } from "../address";
 import { answerOf, Reasons, StateBadge } from "../answer";
 import type * as api from "../api";
@@ -12,9 +13,20 @@ import { troubles } from "./cluster";
 /** The number of problems that are shown with their answer. Each takes a request. */
 const most = 3;
 
+/** Reports whether two groups have the same diagnosis, so that one answer stands for both. */
+const isAlike = (a: api.GroupFinding, b: api.GroupFinding) =>
+  a === b ||
+  (Boolean(a.answer?.why) &&
+    a.kind === b.kind &&
+    a.severity === b.severity &&
+    a.answer?.why === b.answer?.why &&
+    a.answer?.where === b.answer?.where);
+
 export function Problems({ status, failed }: { status: api.Status; failed: boolean }) {
   const [wrong, attention] = [troubles(status.health), status.attention];
-  const groups = attention?.groups.slice(0, most) ?? [];
+  const all = attention?.groups ?? [];
+  const groups = all.filter((f, i) => all.findIndex((other) => isAlike(f, other)) === i).slice(0, most);
+  const others = all.filter((f) => !groups.some((first) => isAlike(f, first)));
   // A regular expression selects the groups, so it must not grow with their names.
   const names = groups.map((f) => literal(f.group.slice(0, 100)));
   const { value: trends } = useAnswer([names], async () =>
@@ -42,11 +54,20 @@ export function Problems({ status, failed }: { status: api.Status; failed: boole
       {groups.length > 0 && (
         <ol>
           {groups.map((f) => (
-            <Problem key={f.group} finding={f} summary={trends?.groups.find((g) => g.group === f.group)} />
+            <Problem
+              key={f.group}
+              finding={f}
+              summary={trends?.groups.find((g) => g.group === f.group)}
+              alike={all.filter((other) => other !== f && isAlike(f, other))}
+            />
           ))}
         </ol>
       )}
-      {attention && attention.count > groups.length && <Others {...attention} />}
+      {attention && attention.count > groups.length && (
+        <Named groups={others}>
+          <a href={href("groups", { severity: "critical,warning" })}>View all {number(attention.count)}</a>
+        </Named>
+      )}
     </section>
   );
 }
@@ -70,7 +91,7 @@ function Calm({ status, failed }: { status: api.Status; failed: boolean }) {
   );
 }
 
-function Problem({ finding: f, summary }: { finding: api.GroupFinding; summary?: api.Summary }) {
+function Problem({ finding: f, summary, alike }: { finding: api.GroupFinding; summary?: api.Summary; alike: api.GroupFinding[] }) {
   const { value } = useAnswer([f.group], () => explain(f.group));
   const { what, where, why, next, command, state } = value?.answer?.kind
     ? value.answer
@@ -94,12 +115,17 @@ function Problem({ finding: f, summary }: { finding: api.GroupFinding; summary?:
       <div class="stack">
         <p class="sentence">{shown(what)}</p>
         <Reasons answer={{ state, what, where, why, next, command }} />
+        {alike.length > 0 && (
+          <Named groups={alike} label="Same diagnosis:">
+            {alike.length > namedAtMost && <span class="dim">and more</span>}
+          </Named>
+        )}
       </div>
     </li>
   );
 }
 
-const namedAtMost = 12;
+const namedAtMost = 8;
 
 /** Sidecars of earlier releases do not report the severities. */
 const Severities = ({ critical = 0, warning = 0 }: api.Attention) => (
@@ -109,16 +135,17 @@ const Severities = ({ critical = 0, warning = 0 }: api.Attention) => (
   </>
 );
 
-/** Names the next groups. */
-function Others({ groups, count: total }: api.Attention) {
+/** Names some groups. */
+function Named({ groups, label, children }: { groups: api.GroupFinding[]; label?: string; children: ComponentChildren }) {
   return (
     <p class="others">
-      {groups.slice(most, most + namedAtMost).map((f) => (
+      {label && <span class="dim">{label}</span>}
+      {groups.slice(0, namedAtMost).map((f) => (
         <span key={f.group}>
           <i class={`dot ${severityTone(f.severity)}`} role="img" aria-label={f.severity} /> <GroupLink id={f.group} />
         </span>
       ))}
-      <a href={href("groups", { severity: "critical,warning" })}>View all {number(total)}</a>
+      {children}
     </p>
   );
 }

@@ -118,6 +118,7 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 		}
 	}
 	t.put(partition, c)
+	g.offsetsVersion = c.recordOffset
 	return c
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
@@ -23,6 +24,8 @@ type group struct {
 
 	offsets groupOffsets
 	pending int // number of offsets in open transactions
+	// offsetsVersion is the offset of the record that last changed offsets.
+	offsetsVersion kafka.Offset
 }
 
 // simple reports whether the group exists only because offsets were committed for it (ClassicGroup.isSimpleGroup). A

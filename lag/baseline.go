@@ -43,13 +43,12 @@ func (t *Tracker) teach(g *group, v *pipeline.View, of *pipeline.Group, since in
 	if t.advances = t.advances[:0]; len(advances) == 0 && stall == 0 || v.Baselines == nil || !t.isCurrent(of) {
 		return
 	}
-	home, _ := v.Partition(of.Partition)
 	lag, isKnown := g.lagAtCommit()
 	isKnown = isKnown && len(advances) > 0
 	hasSlowed := isKnown && g.followRate(lag)
 	v.Baselines.Update(of.ID, of.Partition, func(p *baseline.Profile) {
 		for i := range advances {
-			a, completeSince := &advances[i], home.CompleteSince
+			a, completeSince := &advances[i], t.home(of).completeSince
 			isUndated := a.isFirst && (of.Polled || g.readStates[0].share != nil) // no record dates the previous offset
 			if isUndated || g.followsGap(since) {
 				completeSince = max(completeSince, a.Previous)

@@ -109,7 +109,7 @@ func (h *heat) raise(step int64, level uint8) {
 }
 
 // recordHeat adds the round's time lag of each partition.
-func (g *group) recordHeat() {
+func (g *group) recordHeat(total slot) {
 	if !slices.ContainsFunc(g.readStates, func(r readState) bool { return r.state != Unknown }) { // as in a group's first round
 		return
 	}
@@ -119,7 +119,13 @@ func (g *group) recordHeat() {
 	}
 	g.heatStep = step
 	g.heatSteps[step/64%2] |= 1 << (step % 64)
+	if isCool := total.messages >= noMessages && g.age < lagarchive.HeatLimits[0] && g.heats == nil; isCool && g.memo != nil {
+		return
+	}
 	maps.DeleteFunc(g.heats, func(_ Partition, h *heat) bool { return h.last <= step-heatSteps || h.last > step })
+	if len(g.heats) == 0 {
+		g.heats = nil
+	}
 	for i := range g.readStates {
 		r, level := &g.readStates[i], uint8(0)
 		if r.state == Unknown {

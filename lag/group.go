@@ -3,11 +3,9 @@ package lag
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -43,21 +41,18 @@ type group struct {
 	keptUpRate float64             // messages per second: see followRate
 	vanished   []vanished
 
+	taken      commitSource  // what readStates was built from, or the zero value
+	lacksTopic bool          // a commit has no read state, because its topic is missing
+	memo       *atomic.Value // see steady.Group; nil unless the group is steady
+	// messages and age are the total lag of the last round in which it was known.
+	messages, age int64
+
 	round    int   // last round that included the group
 	at       int64 // time of that round
 	knownAt  int64 // time of the last earlier round that had the group's offsets, or 0
 	outdated int64 // end offsets sampled before this time are stale
 	// polledAt is when the committed offsets were last read, or 0 if they are at most a few seconds old.
 	polledAt int64
-}
-
-// commit is a group's committed offset in one partition.
-type commit struct {
-	Partition
-	id kafka.TopicID // zero if Kafka did not record the topic ID
-	mark
-	recordedAt int64 // commit timestamp, or 0 for a share group
-	share      *ShareOffset
 }
 
 func (g *group) subscribes(topic string) bool {
@@ -109,104 +104,6 @@ func lastRebalance(v *pipeline.View, of *groups.Group) int64 {
 		at = max(at, r.StartedAt)
 	}
 	return at
-}
-
-// commits appends a group's committed offsets to list, sorted by topic and partition. If the offsets are unknown, it
-// returns the reason in problem.
-func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, now int64) (_ []commit, problem string) {
-	if g.Type == groups.Share {
-		return t.shareCommits(list, v, g.Group, now)
-	}
-	home, _ := v.Partition(g.Partition)
-	// Without the time up to which it was read, a stale partition would show a lag, and even losses, that the group never had.
-	if isUndated := t.isStale[g.Partition] && home.ReadAt().IsZero(); home.Loading || home.Problem != nil || isUndated {
-		return list, sentence.LagCommitsLoading
-	}
-	if problem := g.OffsetsProblem(); problem != "" {
-		return list, problem
-	}
-	t.offsets = t.Pipeline.AppendOffsets(t.offsets[:0], g.Partition, g.ID)
-	for i := range t.offsets {
-		// An offset in an open transaction is not in effect yet, and clients commit -1 to mean no offset.
-		if o := &t.offsets[i]; o.ProducerID < 0 && o.Offset >= 0 {
-			at := min(now, o.CommitTimestamp+home.ClockBehind.Milliseconds())
-			// A stuck consumer may keep committing the same offset, which must not look like progress to a new tracker.
-			movedAt := min(at, cmp.Or(o.UnchangedSince, o.CommitTimestamp)+home.ClockBehind.Milliseconds())
-			if g.Polled { // the commit time is unknown, and the first poll that saw the offset is its upper bound
-				at = min(now, o.UnchangedSince)
-				movedAt = at
-			}
-			if g.StandIn.OffsetsAt > 0 { // these polls are not stored, so only an incident carries a stall over a restart
-				movedAt = min(movedAt, cmp.Or(incident.UnchangedSince(v.Incidents.Of(g.ID), o.Topic, o.Partition, o.Offset), movedAt))
-			}
-			list = append(list, commit{
-				Partition: Partition{o.Topic, o.Partition}, id: o.TopicID, mark: mark{movedAt, o.Offset}, recordedAt: at,
-			})
-		}
-	}
-	return list, ""
-}
-
-func (t *Tracker) shareCommits(list []commit, v *pipeline.View, g *groups.Group, now int64) (_ []commit, problem string) {
-	if t.ShareOffsets == nil {
-		return list, sentence.LagShareOffsetsUnavailable
-	}
-	offsets, err := t.ShareOffsets(g.ID)
-	if err != nil {
-		return list, err.Error()
-	}
-	// No record dates a start offset, so a restart or a coordinator move would restart a stall. An incident carries its onset, and
-	// a group without members has acknowledged nothing since the last one left.
-	incidents, latest := v.Incidents.Of(g.ID), now
-	if len(g.Members) == 0 {
-		latest = min(now, cmp.Or(lastRebalance(v, g), now))
-	}
-	for i := range offsets {
-		o := &offsets[i]
-		movedAt := min(latest, cmp.Or(incident.UnchangedSince(incidents, o.Topic, o.Number, o.Start), now))
-		list = append(list, commit{Partition: o.Partition, mark: mark{movedAt, o.Start}, share: o})
-	}
-	return list, ""
-}
-
-// take merges a group's committed offsets into its per-partition read states. Both lists are sorted and almost always
-// cover the same partitions, in which case the merge needs no map lookups and no allocations.
-func (t *Tracker) take(g *group, v *pipeline.View, commits []commit, since int64) {
-	old, merged := g.readStates, t.merged[:0]
-	for i := range commits {
-		c := &commits[i]
-		for len(old) > 0 && old[0].log.Partition != c.Partition && old[0].log.Compare(c.Partition) < 0 {
-			g.noteVanished(&old[0])
-			old = old[1:]
-		}
-		if len(old) > 0 && old[0].log.Partition == c.Partition && !old[0].log.gone {
-			merged, old = append(merged, old[0]), old[1:]
-		} else if l := t.log(v, c); l != nil {
-			merged = append(merged, newReadState(l, c.mark))
-			r := &merged[len(merged)-1]
-			r.loss = g.takeVanished(l)
-			if isDated := c.share == nil && g.polledAt == 0; t.QuickRates && isDated && g.at-c.at <= tolerance {
-				r.older, r.newer = c.mark, c.mark
-			}
-		} else {
-			continue
-		}
-		r := &merged[len(merged)-1]
-		// A changed offset was committed after the previous round, regardless of the coordinator's clock.
-		next := mark{max(c.at, since-tolerance, r.movedAt), c.offset}
-		if next.offset > r.committed && r.committed >= 0 {
-			t.advances = append(t.advances, r.describeAdvance(next, since))
-		}
-		if r.commit(next, g.empty); c.share != nil {
-			r.movedAt = min(r.movedAt, c.at)
-		}
-		r.share, r.log.readAt, g.activeAt = c.share, g.at, max(g.activeAt, c.recordedAt)
-	}
-	for i := range old {
-		g.noteVanished(&old[i])
-	}
-	g.watchVanished()
-	g.readStates, t.merged = append(g.readStates[:0], merged...), merged
 }
 
 // describe writes the group's lag to out, reusing the memory of out.Partitions.

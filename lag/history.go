@@ -92,15 +92,14 @@ func (g *group) measure() slot {
 			}
 		}
 	}
+	g.messages, g.age = messages, age
 	return slot{messages: uint32(min(noMessages+messages, math.MaxUint32)), ageSeconds: uint32((age + second/2) / second)}
 }
 
 // isCurrent reports whether the round's measurement of a group can be kept. A sidecar that no longer sees the commits, for
 // example because its broker is down or catching up, would measure a growing lag.
 func (t *Tracker) isCurrent(of *pipeline.Group) bool {
-	return !t.isStale[of.Partition] && !slices.ContainsFunc(t.freshness, func(o pipeline.Obstacle) bool {
-		return o.Effect != pipeline.Current && len(o.Partitions) == 0
-	})
+	return !t.isOutdated && !t.home(of).isStale
 }
 
 // record adds the measurement of the round that followed the one at since to the group's history and to the archive.
@@ -110,7 +109,7 @@ func (t *Tracker) record(g *group, v *pipeline.View, of *pipeline.Group, since i
 	}
 	g.history.add(g.at, measured)
 	if g.problem == "" && t.isCurrent(of) { // the total is unknown as soon as one partition is
-		g.recordHeat()
+		g.recordHeat(measured)
 	}
 	if g.history.addFlow(g.advance(measured.messages >= noMessages)); measured.messages < noMessages {
 		return

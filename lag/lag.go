@@ -8,16 +8,18 @@
 // observations.
 //
 // Lag is not part of the pipeline's view. In each round, a Tracker gets end offsets from its Source and then copies
-// each group's commits from the writer. The two are sampled at different times, so a commit beyond the end of a log, or
+// the changed commits from the writer. The two are sampled at different times, so a commit beyond the end of a log, or
 // before its start, is significant only if the condition persists.
 //
 //	tracker.go     a round: end offsets, commits, lookups
 //	source.go      requests to partition leaders
 //	log.go         a partition that groups consume
 //	timeline.go    a partition's end offsets over time
-//	group.go       a group and its commits
+//	group.go       a group
+//	commits.go     a group's commits
 //	read_state.go  one group's progress in one partition
 //	uncommitted.go partitions without a committed offset
+//	steady.go      groups that need no diagnosis
 //	history.go     a group's lag over time
 //	baseline.go    what the group's baseline learns from its lag
 //	doubt.go       a backlog that may hold no messages

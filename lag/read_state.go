@@ -217,8 +217,7 @@ func (r *readState) describe(g *group) PartitionLag {
 		return p
 	}
 	p.State, p.Messages, p.Lost = r.state, r.messages(), r.loss.count()
-	// During a round, the log may already have a newer sample than r.end.
-	if last := l.ends.last(); r.ahead != nil && last.at > r.ahead.at && last.end < r.ahead.offset {
+	if r.isAhead() {
 		p.Ahead = r.committed - r.end
 	}
 	p.ReadRate, p.WriteRate = r.readRate(g.at), l.rate
@@ -237,6 +236,12 @@ func (r *readState) describe(g *group) PartitionLag {
 	p.AgeAtCommit = max(0, r.movedAt-at.likely)
 	p.CatchUpIn, p.LossIn = r.catchUpIn(g.at), l.lossIn(&p.Lag)
 	return p
+}
+
+// isAhead reports whether a sample has confirmed that the committed offset is beyond the log end. During a round, the log may
+// already have a newer sample than r.end.
+func (r *readState) isAhead() bool {
+	return r.ahead != nil && r.log.ends.last().at > r.ahead.at && r.log.ends.last().end < r.ahead.offset
 }
 
 // messages returns the lag in offsets.

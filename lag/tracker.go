@@ -5,7 +5,9 @@ import (
 	"context"
 	"iter"
 	"maps"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -55,17 +57,17 @@ type Tracker struct {
 	logs    map[Partition]*log
 	groups  map[string]*group
 	failure error // why the lag of every group is unknown after a panic, or nil
+	memo    atomic.Value
 
 	only    string // see Discover
 	round   int
 	roundAt int64
 	savedAt int64
 	// intervals holds the time since the previous round, and the time between the two rounds before.
-	intervals [2]int64
-	freshness pipeline.Freshness
-	isStale   map[int32]bool       // by __consumer_offsets partition: see pipeline.View.HasLatestRecords
-	readAt    map[int32]int64      // by __consumer_offsets partition, if it is polled or delayed
-	configs   brokerconfig.Configs // configs from which the logs' retention was computed
+	intervals  [2]int64
+	isOutdated bool                 // an obstacle affects the whole view
+	homes      []home               // by __consumer_offsets partition
+	configs    brokerconfig.Configs // configs from which the logs' retention was computed
 
 	recoveries map[bump]*recovery
 	requests   inflight.Set[request]
@@ -89,7 +91,7 @@ func New(o Options) *Tracker {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	t := &Tracker{Options: o, isStale: make(map[int32]bool), readAt: make(map[int32]int64)}
+	t := &Tracker{Options: o}
 	t.reset(o.Pipeline.TakeEnds(), nil)
 	return t
 }
@@ -207,53 +209,69 @@ func (t *Tracker) log(v *pipeline.View, c *commit) *log {
 func (t *Tracker) takeCommits(v *pipeline.View) lookupPlan {
 	since, wanted := t.roundAt, lookupPlan{make(pendingLookups), make(pendingLookups)}
 	t.round, t.roundAt = t.round+1, t.now()
-	t.freshness, t.intervals = v.Freshness(t.Now()), [2]int64{t.roundAt - since, t.intervals[0]}
-	clear(t.readAt)
-	for i := range v.Partitions {
-		p := &v.Partitions[i]
-		if t.isStale[p.Partition] = !v.HasLatestRecords(p.Partition, t.Now()); !p.ReadAt().IsZero() {
-			t.readAt[p.Partition] = p.ReadAt().UnixMilli()
-		}
-	}
+	t.intervals = [2]int64{t.roundAt - since, t.intervals[0]}
+	t.isOutdated = slices.ContainsFunc(v.Freshness(t.Now()), func(o pipeline.Obstacle) bool {
+		return o.Effect != pipeline.Current && len(o.Partitions) == 0
+	})
+	t.surveyHomes(v)
 	var commits []commit
+	tracked := 0
 	for of := range v.GroupsFrom("") {
 		if t.only == "" || t.only == of.ID {
-			commits = t.takeGroup(commits[:0], v, of, since, wanted)
+			commits, tracked = t.takeGroup(commits[:0], v, of, since, wanted), tracked+1
 		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return g.round != t.round })
+	if len(t.groups) > tracked {
+		maps.DeleteFunc(t.groups, func(_ string, g *group) bool { return g.round != t.round })
+	}
 	t.failure = nil
 	return wanted
 }
 
-// takeGroup updates one group with its latest committed offsets. It returns the commits buffer for reuse.
+// takeGroup updates one group with the latest end offsets, and with its committed offsets if they have changed. It returns the commits
+// buffer for reuse.
 func (t *Tracker) takeGroup(
 	commits []commit, v *pipeline.View, of *pipeline.Group, since int64, wanted lookupPlan,
 ) []commit {
 	defer fault.Blame(func() (fault.Subject, string) { return lagOf(of.ID), "" })
+	g := t.groups[of.ID] // only this goroutine writes the map
 	var problem string
+	var source commitSource
+	isUpToDate := false
 	if err := t.Guard.Quarantined(lagOf(of.ID)); err != nil {
 		problem = err.Error()
 	} else {
 		fault.Point("lag", of.ID)
-		commits, problem = t.commits(commits, v, of, t.roundAt)
-		problem = cmp.Or(problem, hiddenTopic(v, commits))
+		source = t.sourceOf(v, of)
+		if isUpToDate = g != nil && g.isUpToDate(source); !isUpToDate {
+			commits, problem = t.commits(commits, v, of, t.roundAt)
+			problem = cmp.Or(problem, hiddenTopic(v, commits))
+		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	g, measured := t.group(v, of.Group), slot{messages: notKnown}
-	g.followSource(of, commits, t.readAt[of.Partition])
-	if g.problem, g.outdated = problem, since-outdatedAfter; problem == "" {
-		t.take(g, v, commits, since)
+	if g == nil {
+		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of.Group)), epoch: of.Epoch, isUrgent: t.only != ""}
+		t.groups[of.ID] = g
+	}
+	g.round, g.at, g.problem, g.outdated = t.round, t.roundAt, problem, since-outdatedAfter
+	g.follow(of.Group)
+	g.followSource(of, commits, t.home(of).readAt)
+	measured, isChanged := slot{messages: notKnown}, source.group == nil || source.group != g.taken.group || source.topics != g.taken.topics
+	if g.taken = (commitSource{}); problem == "" {
+		if !isUpToDate && t.take(g, v, commits, since) {
+			g.memo, isChanged = nil, true
+		}
+		g.watchVanished()
 		t.refresh(of.ID, g, v.Answers(of), wanted)
-		t.watchUncommitted(g, v, of.Group)
+		t.watchUncommitted(g, v, of.Group, isChanged)
 		t.watchChangelogs(g, v, of.Group)
 		t.teach(g, v, of, since)
-		measured, g.knownAt = g.measure(), g.at
+		measured, g.knownAt, g.taken = g.measure(), g.at, source
 	}
-	if len(g.readStates) > 0 {
+	if g.followSteadiness(); len(g.readStates) > 0 {
 		t.record(g, v, of, since, measured)
 	}
 	return commits
@@ -270,18 +288,6 @@ func hiddenTopic(v *pipeline.View, commits []commit) string {
 	return ""
 }
 
-// group returns the state of a group, creating it if necessary, and marks it as seen in this round.
-func (t *Tracker) group(v *pipeline.View, of *groups.Group) *group {
-	g := t.groups[of.ID]
-	if g == nil {
-		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of)), epoch: of.Epoch, isUrgent: t.only != ""}
-		t.groups[of.ID] = g
-	}
-	g.round, g.at = t.round, t.roundAt
-	g.follow(of)
-	return g
-}
-
 // refresh updates a group's per-partition read states. answers is true if this sidecar is responsible for the group.
 // Only in that case does refresh add timestamp lookups to wanted and report messages lost to retention.
 func (t *Tracker) refresh(id string, g *group, answers bool, wanted lookupPlan) {
@@ -289,6 +295,7 @@ func (t *Tracker) refresh(id string, g *group, answers bool, wanted lookupPlan) 
 	for i := range g.readStates {
 		r := &g.readStates[i]
 		before := r.loss.count()
+		r.log.readAt = g.at
 		if r.refresh(g); !answers {
 			continue
 		}

@@ -61,13 +61,16 @@ type uncommitted struct {
 	resetEnd  int64 // a lower bound on the end offset at reset.At
 }
 
-// watchUncommitted updates the group's partitions that have no committed offset. It runs after take.
-func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group) {
+// watchUncommitted updates the group's partitions that have no committed offset. It runs after take. There can be new ones
+// only if isChanged is set.
+func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group, isChanged bool) {
 	if !of.IsConsumerGroup() {
 		g.uncommitted = nil
 		return
 	}
-	t.findUncommitted(g, v, of)
+	if isChanged || len(g.uncommitted) > 0 {
+		t.findUncommitted(g, v, of)
+	}
 	var startedEarly []string // IDs of the members that did not start at the log end
 	for i := range g.uncommitted {
 		u := &g.uncommitted[i]

@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // Offsets returns a group's committed offsets, including offsets in open transactions (groups.Shard.Offsets). It
@@ -33,4 +34,15 @@ func (p *Pipeline) AppendOffsets(
 		return l.currentOffsets(list, group)
 	}
 	return list
+}
+
+// OffsetsVersion returns groups.Shard.OffsetsVersion for a group in a __consumer_offsets partition. isKnown is false if the
+// offsets may change without it.
+func (p *Pipeline) OffsetsVersion(partition int32, group string) (version kafka.Offset, isKnown bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l := p.state.followed.logs[partition]; l != nil && l.offsetsPolledAt(group) == 0 {
+		return l.OffsetsVersion(group), true
+	}
+	return kafka.UnknownOffset, false
 }

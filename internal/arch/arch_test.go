@@ -55,6 +55,7 @@ var layers = map[string]layer{
 	"internal/logline":           {why: "finds the timestamp, the level and the message in a line of any log", pure: true},
 	"internal/clientfacts":       {why: "the typed facts from an application's log and thread dump", pure: true},
 	"internal/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them"},
+	"internal/steady":            {why: "what the lag tracker tells the diagnosis about a group that keeps up"},
 	"internal/lagarchive":        {why: "each group's past lag, at a resolution that coarsens with age"},
 	"web/internal/report":        {why: "writes an incident or a period as Markdown", imports: []string{"internal/differential", "web/api"}},
 	"internal/connect":           {why: "the states of Kafka Connect's connectors and tasks", pure: true},
@@ -144,7 +145,7 @@ var layers = map[string]layer{
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",
-		imports: []string{"internal/incident", "internal/pollreport", "internal/inflight", "internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
+		imports: []string{"internal/steady", "internal/incident", "internal/pollreport", "internal/inflight", "internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
 	"lag/logends": {
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
 		imports: []string{"internal/inflight", "internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
@@ -154,7 +155,7 @@ var layers = map[string]layer{
 		imports: []string{"findings/internal/rules", "internal/differential", "internal/incident", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"findings/internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/manualurl", "internal/lagarchive", "internal/nearest", "metadatalog/record", "internal/aclset", "internal/baseline", "internal/connect", "internal/differential", "internal/incident", "internal/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"internal/steady", "internal/manualurl", "internal/lagarchive", "internal/nearest", "metadatalog/record", "internal/aclset", "internal/baseline", "internal/connect", "internal/differential", "internal/incident", "internal/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -196,7 +197,7 @@ var layers = map[string]layer{
 		imports: []string{"image", "internal/lagarchive", "internal/config", "internal/differential", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/manualurl", "internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/incident", "internal/manualurl", "internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings"}},

@@ -1,0 +1,51 @@
+package lag
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/kraftside/kraftside/internal/steady"
+)
+
+// isSteady reports whether nothing about the group's lag needs a diagnosis.
+func (g *group) isSteady() bool {
+	isConsuming := false
+	for i := range g.readStates {
+		r := &g.readStates[i]
+		if r.state != KeepsUp || r.loss != nil || r.share != nil || r.log.problem != "" || r.isAhead() {
+			return false
+		}
+		isConsuming = isConsuming || g.subscribes(r.log.Topic)
+	}
+	mayHaveMessages := func(u uncommitted) bool {
+		return u.committed || u.reset.Count > 0 || len(u.log.ends) == 0 || u.log.ends.last().end > u.log.start
+	}
+	return isConsuming && g.problem == "" && !slices.ContainsFunc(g.uncommitted, mayHaveMessages)
+}
+
+// followSteadiness starts or ends the period in which the group is steady.
+func (g *group) followSteadiness() {
+	if !g.isSteady() {
+		g.memo = nil
+	} else if g.memo == nil {
+		g.memo = new(atomic.Value)
+	}
+}
+
+// Steady reports whether a group keeps up in all of its partitions, at a much lower cost than Group. Its result has an internal
+// type, and is only for kraftside's own packages.
+func (t *Tracker) Steady(id string) (_ steady.Group, isSteady bool) {
+	if t == nil {
+		return steady.Group{}, false
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	g := t.groups[id]
+	if g == nil || g.memo == nil || t.failure != nil {
+		return steady.Group{}, false
+	}
+	return steady.Group{At: g.at, Messages: g.messages, Age: g.age, Memo: g.memo}, true
+}
+
+// Memo holds what kraftside's own packages derive from the lag of all groups.
+func (t *Tracker) Memo() *atomic.Value { return &t.memo }

@@ -49,13 +49,25 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 // used during the iteration.
 func (c *Checker) Kinds(g *pipeline.Group) iter.Seq2[Kind, Severity] {
 	return func(yield func(Kind, Severity) bool) {
-		found := c.rules.CheckBriefly(g).Findings
-		for i := range found {
-			if !yield(Kind(found[i].Kind), Severity(found[i].Severity)) {
-				return
-			}
-		}
+		c.rules.Kinds(g, func(kind rules.Kind, severity rules.Severity) bool { return yield(Kind(kind), Severity(severity)) })
 	}
+}
+
+// HasProblem reports whether Check would return a warning or a critical finding, at the cost of Kinds.
+func (c *Checker) HasProblem(g *pipeline.Group) (hasProblem bool) {
+	c.rules.Kinds(g, func(_ rules.Kind, worst rules.Severity) bool {
+		hasProblem = worst != rules.Info
+		return false
+	})
+	return hasProblem
+}
+
+// WithReuse makes the Checker share results with the other Checkers of its lag tracker, and returns it. Kinds, HasProblem and
+// UpdateIncidents then skip a healthy group until something about it changes. UpdateIncidents omits the text of a group that has no problem.
+// With more than 10,000 groups, the evidence from other groups can be up to 30 s old.
+func (c *Checker) WithReuse() *Checker {
+	c.rules.Reuses = true
+	return c
 }
 
 // WithRules makes the Checker apply the operators' group rules, which may be nil, and returns it.
@@ -76,6 +88,9 @@ func (c *Checker) Lag(g *pipeline.Group) *lag.Group { return c.rules.Lag(g) }
 
 // Lags is like lag.Tracker.Groups, with the states that Lag returns.
 func (c *Checker) Lags() iter.Seq[*lag.Group] { return c.rules.Lags }
+
+// BriefLags is like Lags, at a lower cost. Of a group that keeps up, it may yield only the state, the messages and the likely age.
+func (c *Checker) BriefLags() iter.Seq[*lag.Group] { return c.rules.BriefLags }
 
 // AheadOfMetadata reports whether group g was assigned a topic that v's metadata is too old to contain. The two are
 // read independently, so this happens briefly when a consumer starts right after its topic is created. A topic's

@@ -5,34 +5,49 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// All groups are diagnosed every minDiagnosisInterval, or after a spacing per group if that is longer. Incidents alone are less
-// urgent than notifications.
+// The groups that are not steady are diagnosed every minDiagnosisInterval, or less often if there are many. Incidents alone are less
+// urgent than notifications, and wait incidentPatience times as long.
 const (
 	minDiagnosisInterval = 5 * time.Second
 	maxDiagnosisInterval = time.Minute
-	alertSpacing         = 2 * time.Millisecond
-	incidentSpacing      = 6 * time.Millisecond
+	// The interval is the shorter of a spacing per group that is not steady, and a spacing per group.
+	unsteadySpacing  = 10 * time.Millisecond
+	anyGroupSpacing  = 2 * time.Millisecond
+	incidentPatience = 3
 )
 
-func (s *Sidecar) diagnosisInterval(spacing time.Duration) time.Duration {
-	return min(max(minDiagnosisInterval, time.Duration(s.View().NumGroups())*spacing), maxDiagnosisInterval)
+// diagnosisInterval returns the pause after a sweep in which the given number of groups were not steady.
+func (s *Sidecar) diagnosisInterval(unsteady int, patience time.Duration) time.Duration {
+	spacing := min(time.Duration(unsteady)*unsteadySpacing, time.Duration(s.View().NumGroups())*anyGroupSpacing)
+	return min(max(minDiagnosisInterval, patience*spacing), maxDiagnosisInterval)
 }
 
 func (s *Sidecar) checker(v *pipeline.View, now time.Time) *findings.Checker {
-	return findings.NewChecker(v, now, s.commits, s.lag).WithRules(s.groupRules())
+	c := findings.NewChecker(v, now, s.commits, s.lag).WithRules(s.groupRules())
+	if needsAllText := s.notifies() && s.config.Notify.Severity == string(findings.Info); needsAllText {
+		return c
+	}
+	return c.WithReuse()
 }
 
 // trackIncidents maintains the incidents of a sidecar that sends no notifications, until ctx is done.
 func (s *Sidecar) trackIncidents(ctx context.Context) {
-	for pause.For(ctx, s.diagnosisInterval(incidentSpacing)) == nil {
-		s.updateIncidents()
+	for unsteady := 0; pause.For(ctx, s.diagnosisInterval(unsteady, incidentPatience)) == nil; {
+		unsteady = s.updateIncidents()
 	}
 }
 
-func (s *Sidecar) updateIncidents() {
-	s.checker(s.server.handler.OwnedView(), time.Now()).UpdateIncidents(nil)
+// updateIncidents returns the number of groups that are not steady.
+func (s *Sidecar) updateIncidents() (unsteady int) {
+	s.checker(s.server.handler.OwnedView(), time.Now()).UpdateIncidents(func(_ *pipeline.Group, o *incident.Observation) {
+		if !o.IsSteady {
+			unsteady++
+		}
+	})
+	return unsteady
 }

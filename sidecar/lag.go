@@ -19,8 +19,10 @@ const (
 	// peerSpacing is the minimum round interval per leader. It slows rounds down in large clusters, where each sidecar
 	// queries all the others.
 	peerSpacing = time.Second / 25
-	// groupSpacing is the minimum round interval per group, since a round visits every group.
-	groupSpacing = time.Second / 2000
+	// groupSpacing is the minimum round interval per group, since a round visits every group. Beyond maxGroupsInterval, which would
+	// delay pages, a tenth of it applies.
+	groupSpacing      = time.Second / 2000
+	maxGroupsInterval = 5 * time.Second
 	// sharesInterval is the minimum interval between requests for share group offsets. To serve one, a coordinator has
 	// to query other brokers.
 	sharesInterval = 5 * time.Second
@@ -78,7 +80,8 @@ func (s *Sidecar) trackLag(ctx context.Context) {
 	}
 	defer s.lag.Save()
 	for {
-		began, interval := time.Now(), max(s.config.Lag.Interval, time.Duration(s.View().NumGroups())*groupSpacing)
+		began, forGroups := time.Now(), time.Duration(s.View().NumGroups())*groupSpacing
+		interval := max(s.config.Lag.Interval, min(forGroups, maxGroupsInterval), forGroups/10)
 		if leaders := s.lag.Round(ctx); s.scope == pipeline.Local {
 			interval = max(interval, time.Duration(leaders)*peerSpacing)
 		}

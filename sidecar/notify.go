@@ -40,7 +40,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 }
 
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
-	for pause.For(ctx, s.diagnosisInterval(alertSpacing)) == nil {
+	for unsteady := 0; pause.For(ctx, s.diagnosisInterval(unsteady, 1)) == nil; {
 		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
 		if cluster == "" {
 			continue // the labels would change once the ID is known
@@ -52,6 +52,7 @@ func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *no
 		n.Update(o.Active, func(a *notify.Alert) notify.Status { return o.Status(lookups, a) })
 		cancel()
 		o.Publish(&s.notices)
+		unsteady = o.Unsteady
 	}
 }
 

@@ -89,12 +89,16 @@ func (m *Meter) observe(r *reading) {
 	if m.o.Lag != nil {
 		tracker = m.o.Lag()
 	}
-	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules())
+	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules()).WithReuse()
 	if tracker != nil {
-		ofGroups.lag(v, fresh, checker.Lags())
+		lags := checker.BriefLags()
+		if m.o.LagSeries.Topics != nil {
+			lags = checker.Lags()
+		}
+		ofGroups.lag(v, fresh, lags)
 		r.dataAges(v, tracker)
 	}
-	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker))
+	ofGroups.findings(diagnose(v, checker))
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

@@ -3,19 +3,9 @@ package telemetry
 import (
 	"cmp"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/pipeline"
-)
-
-// Diagnosing 10,000 groups at every scrape would take a tenth of the sidecar's CPU time. A sidecar with more than
-// reuseFrom groups therefore reuses its counts for reusePerGroup per group, up to maxReuse.
-const (
-	reuseFrom     = 2000
-	reusePerGroup = 5 * time.Millisecond
-	maxReuse      = time.Minute
 )
 
 type findingSeries struct {
@@ -32,33 +22,18 @@ type diagnoses struct {
 	byGroup map[string][]findingSeries
 }
 
-// diagnosisCache reuses diagnoses between scrapes. It is safe for concurrent use.
-type diagnosisCache struct {
-	mu        sync.Mutex
-	last      diagnoses
-	at, until time.Time
-}
-
-// of returns the diagnoses for view v. isCurrent reports that all of v is up to date, because groups with outdated data
-// have no findings.
-func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, checker *findings.Checker) diagnoses {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if isCurrent && !now.Before(c.at) && now.Before(c.until) {
-		return c.last
-	}
-	c.last, c.at, c.until = diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries, len(c.last.byGroup))}, now, now
-	groups := 0
+// diagnose returns the diagnoses for view v.
+func diagnose(v *pipeline.View, checker *findings.Checker) diagnoses {
+	d := diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries)}
 	var found, shared []findingSeries
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) {
 			continue
 		}
-		groups++
 		found = found[:0]
 		for kind, severity := range checker.Kinds(g) {
 			if s := (findingSeries{kind, severity}); !slices.Contains(found, s) {
-				c.last.counts[s]++
+				d.counts[s]++
 				found = append(found, s)
 			}
 		}
@@ -68,12 +43,9 @@ func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, che
 		if !slices.Equal(found, shared) { // most groups have the same findings as the previous one
 			shared = slices.Clone(found)
 		}
-		c.last.byGroup[g.ID] = shared
+		d.byGroup[g.ID] = shared
 	}
-	if isCurrent && groups > reuseFrom {
-		c.until = now.Add(min(maxReuse, time.Duration(groups)*reusePerGroup))
-	}
-	return c.last
+	return d
 }
 
 // worstGroups returns the first groups with a critical finding, followed by those with a warning.

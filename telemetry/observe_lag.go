@@ -51,7 +51,7 @@ func (r *reading) lag(v *pipeline.View, fresh pipeline.Freshness, lags iter.Seq[
 	all := lagTally{states: make(map[lag.State]int)}
 	for g := range lags {
 		// Old committed offsets and new log end offsets would add up to a lag that the group does not have.
-		if of, _ := v.Group(g.ID); len(fresh) > 0 && fresh.OfPartition(of.Partition).Offsets() != pipeline.Current {
+		if len(fresh) > 0 && !hasCurrentOffsets(v, fresh, g.ID) {
 			all.states[lag.Unknown]++
 			all.incomplete++
 			continue
@@ -72,6 +72,11 @@ func (r *reading) lag(v *pipeline.View, fresh pipeline.Freshness, lags iter.Seq[
 	r.setGroups("kraftside.group.lost.messages", all.lost)
 	slices.SortStableFunc(all.losing, func(a, b groupValue) int { return cmp.Compare(a.value, b.value) })
 	r.setFirst("kraftside.group.until_loss", all.losing)
+}
+
+func hasCurrentOffsets(v *pipeline.View, fresh pipeline.Freshness, group string) bool {
+	g, _ := v.Group(group)
+	return fresh.OfPartition(g.Partition).Offsets() == pipeline.Current
 }
 
 func (all *lagTally) add(g *lag.Group) {

@@ -24,7 +24,7 @@ func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
 
 // checker returns a findings.Checker for the groups in v, for use within one request.
 func (s *Server) checker(v *pipeline.View) *findings.Checker {
-	return findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules())
+	return findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules()).WithReuse()
 }
 
 // groupPath returns the URL path of a group.

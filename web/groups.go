@@ -122,7 +122,7 @@ func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Va
 	}
 	checker := s.pageChecker()
 	return s.writePage(w, r, q, selector, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
-		if !filter.Selects(g) {
+		if !filter.Selects(g) || selector.NeedsProblem() && !checker(v).HasProblem(g) {
 			return nil, api.ReadAt{}
 		}
 		d := api.NewBriefDiagnosis(checker(v).Check(g))

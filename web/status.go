@@ -92,7 +92,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		out.IgnoredGroups = api.NewIgnoredGroups(v, checker, func(id string) bool { return rules.For(id).Ignore })
 	}
 	if s.o.Lag() != nil {
-		out.Lag = api.SummarizeLag(checker.Lags())
+		out.Lag = api.SummarizeLag(checker.BriefLags())
 	}
 	if v.MetadataKnown() {
 		s.o.Guard.Retry(fault.Subject{Component: fault.Health}, func() {

@@ -24,6 +24,8 @@ type Observation struct {
 	Stalls []Stall
 	// NumUnchecked is the length of the diagnosis's list of unchecked conditions.
 	NumUnchecked int
+	// IsSteady is set for a healthy group whose diagnosis is reused. Its informational symptoms and unchecked conditions may be omitted.
+	IsSteady bool
 }
 
 // Condition is something that a diagnosis checks. Problem is the problem that it can hide, or "" for any.

@@ -26,6 +26,20 @@ func (l *Log) Watch(partitions map[int32]bool) (previous map[int32]bool) {
 	return previous
 }
 
+// Unsettled returns the groups for which an observation without a problem changes something.
+func (l *Log) Unsettled() map[string]bool {
+	groups := make(map[string]bool)
+	for _, i := range l.AllOpen() {
+		groups[i.Group] = true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for group := range l.onsets {
+		groups[group] = true
+	}
+	return groups
+}
+
 // Observe starts, continues and ends a group's incidents, and links the symptoms to them. Only the sidecar that owns the group may
 // call it.
 func (l *Log) Observe(o *Observation) {

@@ -45,7 +45,7 @@ const (
 func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
 	var all []GroupFinding
 	for g := range v.GroupsFrom("") {
-		if !v.Answers(g) {
+		if !v.Answers(g) || !checker.HasProblem(g) {
 			continue
 		}
 		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != findings.Info {

@@ -78,6 +78,11 @@ func (s *Selector) Selects(labels map[string]string, d *Diagnosis) bool {
 		(s.kinds == nil || slices.ContainsFunc(all, func(f Finding) bool { return slices.Contains(s.kinds, f.Kind) }))
 }
 
+// NeedsProblem reports whether the selector matches only groups with a warning or a critical finding.
+func (s *Selector) NeedsProblem() bool {
+	return s != nil && s.severities != nil && !slices.Contains(s.severities, string(findings.Info))
+}
+
 // NeedsAllFindings reports whether a group's most severe problem is not enough to apply the selector.
 func (s *Selector) NeedsAllFindings() bool {
 	return s != nil && (s.kinds != nil || slices.Contains(s.severities, string(findings.Info)))

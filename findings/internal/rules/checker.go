@@ -3,6 +3,7 @@ package rules
 import (
 	"math"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -38,13 +39,16 @@ type Checker struct {
 	GroupRules *grouprules.List
 	// SkipsCauses omits the differential diagnosis, for callers that need only the kinds and severities of findings.
 	SkipsCauses bool
+	// Reuses lets Kinds and UpdateIncidents skip the groups that an earlier Checker found healthy: see memo.
+	Reuses bool
 
-	// A scrape checks every group, so these are reused or cached between groups.
+	// These are reused or cached between groups.
 	current      diagnosis
 	groupLag     lag.Group
 	profile      baseline.Profile
 	availability availability
 	surroundings *surroundings
+	isSweep      bool // UpdateIncidents was called
 	brokerStops  []brokerStop
 	retentions   map[kafka.NodeID]int64 // offsets.retention.minutes by coordinator, in milliseconds
 }
@@ -56,11 +60,13 @@ func NewChecker(
 	tracker *lag.Tracker,
 ) *Checker {
 	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
-	return &Checker{
+	c := &Checker{
 		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, commits: commits, lag: tracker,
 		availability: newAvailability(configs), retentions: make(map[kafka.NodeID]int64), surroundings: newSurroundings(v, tracker),
 		brokerStops: recentBrokerStops(v.Changes(math.MaxInt64), now.UnixMilli()),
 	}
+	c.surroundings.neighbors = sync.OnceValue(c.neighbors)
+	return c
 }
 
 // Check diagnoses group g, which must belong to the Checker's view. The next call overwrites the report's slices.
@@ -70,12 +76,12 @@ func (c *Checker) Check(g *pipeline.Group) Report { return c.check(g, false) }
 func (c *Checker) CheckBriefly(g *pipeline.Group) Report { return c.check(g, true) }
 
 func (c *Checker) check(g *pipeline.Group, brief bool) Report {
-	d, fresh := &c.current, c.freshness.OfPartition(g.Partition)
+	d := &c.current
 	*d = diagnosis{
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability, configs: c.configs,
 		noMetadata: !c.view.MetadataKnown(), polledMetadata: c.view.Image.Provenance().Polled(),
 		outdatedMetadata: c.freshness.Metadata() != pipeline.Current,
-		outdated:         max(fresh.Metadata(), fresh.Offsets()) != pipeline.Current,
+		outdated:         !c.isCurrent(g.Partition),
 		offline:          c.view.Metadata.Offline, rebalances: c.view.Rebalances(g.ID),
 		offsets: d.offsets[:0], pending: d.pending[:0], Report: Report{Findings: d.Findings[:0], Unchecked: d.Unchecked[:0]},
 		baseline: &c.profile, settings: c.GroupRules.For(g.ID), uncheckedBy: d.uncheckedBy[:0],

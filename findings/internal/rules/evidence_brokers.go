@@ -119,7 +119,7 @@ func (q *inquiry) leaderServes(p partition) bool {
 // othersReadPast reports whether another group has consumed the message at which a partition is stalled. Only read_committed
 // fetches use the transaction index, and no record holds a group's isolation level.
 func (q *inquiry) othersReadPast(p partition) bool {
-	seen := q.surroundings.neighbors().of(p.Partition)
+	seen := q.surroundings.neighbors().progressOf(p.Partition)
 	return seen.furthest > max(p.Committed, 0) && seen.furthestAt > p.CommittedAt+minGrace && (p.Batches == nil || !p.Batches.Next.Transactional)
 }
 

@@ -109,7 +109,7 @@ var stopsAtMessage = &question{currentState, func(q *inquiry) fact {
 var othersBlockedThere = &question{currentState, func(q *inquiry) fact {
 	for _, p := range where(q.affected, q.hasHealthySibling) {
 		// A leader that cannot read the offset would block them too.
-		others := q.others(q.surroundings.neighbors().of(p.Partition).blocked[p.Committed])
+		others := q.others(q.surroundings.neighbors().progressOf(p.Partition).blocked[p.Committed])
 		if len(others) > 0 && q.ask(isReadable).is == isTrue {
 			return event("the message in "+positionOf(p)+" cannot be processed (a poison pill)",
 				fmt.Sprintf("%s %s blocked at the same offset, and the groups advance in other partitions.",

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"hash/maphash"
+
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -15,7 +17,11 @@ type availability struct {
 type topicAvailability struct {
 	offline, belowMinISR []int32
 	minISRUnknown        bool
+	// shape is a hash of the topic's ID and partition count, or 0 if the topic does not exist.
+	shape uint64
 }
+
+var shapeSeed = maphash.MakeSeed()
 
 func newAvailability(configs brokerconfig.Configs) availability {
 	return availability{configs.MinISR(), make(map[string]topicAvailability)}
@@ -35,6 +41,7 @@ func (c availability) check(topics *image.TopicsImage, name string) (a topicAvai
 	if !exists {
 		return a
 	}
+	a.shape = maphash.Comparable(shapeSeed, [2]any{topic.ID(), topic.NumPartitions()}) | 1
 	for number, p := range topic.Partitions() {
 		if p.Leader == kafka.NoNode {
 			a.offline = append(a.offline, number)

@@ -59,6 +59,11 @@ func workerOf(m *groups.Member) groups.ConnectWorker {
 	return *m.Classic.Connect
 }
 
+// mayBelongToConnect reports whether the group's findings may depend on a connector's status, or on another group.
+func (d *diagnosis) mayBelongToConnect() bool {
+	return strings.HasPrefix(d.ID, clients.SinkGroupPrefix) || isWorkerGroup(d.Group.Group) || d.connector() != ""
+}
+
 // connector returns the name of the sink connector whose tasks are the group's members, or "" if there is no evidence of one.
 func (d *diagnosis) connector() string {
 	name, hasPrefix := strings.CutPrefix(d.ID, clients.SinkGroupPrefix)

@@ -37,6 +37,9 @@ type retentionPeriod struct {
 
 func (p retentionPeriod) end() int64 { return p.start + p.length }
 
+// reportedFrom returns when the end of the period is near enough to be reported.
+func (p retentionPeriod) reportedFrom() int64 { return p.end() - min(forecastHorizon, p.length/2) }
+
 // expiry is a set of offsets that will soon be removed.
 type expiry struct {
 	partitions partitions
@@ -74,7 +77,7 @@ func (d *diagnosis) expiring() (e expiry) {
 		o := &d.offsets[i]
 		p := d.retentionOf(o)
 		in := p.end() - d.now
-		isNear := in <= min(forecastHorizon, p.length/2)
+		isNear := d.now >= p.reportedFrom()
 		isRefuted := d.isOverdue(p) || isDisproved && d.isAssumed(p)
 		if !isNear || isRefuted || d.isProtected(o) {
 			continue

@@ -17,19 +17,30 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 	v, current := c.view, make(map[int32]bool)
 	for i := range v.Partitions {
 		p := &v.Partitions[i]
-		fresh := c.freshness.OfPartition(p.Partition)
-		current[p.Partition] = p.Answers && max(fresh.Metadata(), fresh.Offsets()) == pipeline.Current
+		current[p.Partition] = p.Answers && c.isCurrent(p.Partition)
 	}
-	wasCurrent := v.Incidents.Watch(current)
+	wasCurrent, unsettled := v.Incidents.Watch(current), v.Incidents.Unsettled()
+	c.isSweep = true
 	var o incident.Observation
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) {
 			continue
 		}
-		c.Check(g)
-		c.current.observe(&o)
-		if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {
-			v.Incidents.Reconstruct(c.current.past())
+		needsText := !c.Reuses || !wasCurrent[g.Partition] || unsettled[g.ID]
+		if m, s := c.recall(g); m != nil && !needsText {
+			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.now, Outcome: incident.Recovered, IsSteady: true, Symptoms: o.Symptoms[:0]}
+			if c.GroupRules.For(g.ID).Ignore {
+				o.Outcome = incident.Ignored
+			}
+		} else {
+			if needsText || hasProblem(c.CheckBriefly(g)) {
+				c.Check(g)
+			}
+			c.current.observe(&o)
+			o.IsSteady = c.remember(s)
+			if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {
+				v.Incidents.Reconstruct(c.current.past())
+			}
 		}
 		if visit != nil {
 			visit(g, &o)
@@ -41,6 +52,8 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 		}
 	}
 }
+
+func hasProblem(r Report) bool { return len(r.Findings) > 0 && r.Findings[0].Severity != Info }
 
 func (d *diagnosis) observation() (o incident.Observation) {
 	d.observe(&o)

@@ -29,6 +29,27 @@ func (c *Checker) Lags(yield func(*lag.Group) bool) {
 	}
 }
 
+// BriefLags is like Lags, but of a group that keeps up, it may yield only the state, the messages and the likely age.
+func (c *Checker) BriefLags(yield func(*lag.Group) bool) {
+	var l lag.Group
+	for g := range c.view.GroupsFrom("") {
+		if !c.view.Answers(g) {
+			continue
+		}
+		if s, isSteady := c.lag.Steady(g.ID); isSteady {
+			total := lag.Lag{State: lag.KeepsUp, Messages: s.Messages, Age: lag.Age{Likely: s.Age, Most: lag.None}, CatchUpIn: lag.None, LossIn: lag.None}
+			l = lag.Group{ID: g.ID, At: s.At, Lag: total, Partitions: l.Partitions[:0]}
+		} else if !c.lag.ReadGroup(g.ID, &l) {
+			continue
+		} else if mayBeRevised(&l) {
+			c.revise(g, &l)
+		}
+		if !yield(&l) {
+			return
+		}
+	}
+}
+
 // mayBeRevised reports whether a diagnosis can change l, so that other groups need none.
 func mayBeRevised(l *lag.Group) bool {
 	return slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool { return p.State == lag.Stalled })

@@ -44,8 +44,8 @@ type rule struct {
 	// Replaces lists the rules that do not run if this rule has a finding.
 	Replaces []Kind
 	Manual   manual
-	// Check calls diagnosis.add for each finding, and diagnosis.notChecked for what it cannot decide. It runs for every
-	// group in every scrape, so it must not allocate for a healthy group.
+	// Check calls diagnosis.add for each finding, and diagnosis.notChecked for what it cannot decide. It should not allocate
+	// for a healthy group. If it can report a group that keeps up, see memo.
 	Check func(*diagnosis)
 }
 

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -52,8 +53,14 @@ type leaderProgress struct {
 	keepsUp      bool // some group keeps up with a partition that has traffic
 }
 
+func (l leaderProgress) with(p *lag.PartitionLag) leaderProgress {
+	return leaderProgress{max(l.lastProgress, p.CommittedAt), l.keepsUp || p.State == lag.KeepsUp}
+}
+
 // partitionProgress describes the groups that consume one partition.
 type partitionProgress struct {
+	leader         kafka.NodeID
+	leaderProgress // the partition's share of it
 	// furthest is the highest committed offset, and furthestAt when it was committed.
 	furthest, furthestAt int64
 	// blocked lists, by offset, the groups that are stalled there while they advance in another partition of the topic.
@@ -65,6 +72,35 @@ func newNeighbors() *neighbors {
 		make(map[kafka.NodeID]coordinatorProgress), make(map[kafka.NodeID]leaderProgress), make(map[lag.Partition]*partitionProgress),
 		make(map[kafka.NodeID][]string), make(map[string][]string), make(map[string]bool),
 	}
+}
+
+// Summarizing 100,000 groups takes a fraction of a second. For each group beyond freshNeighbors, a summary is therefore reused for
+// another 0.2 ms, up to maxNeighborsAge. The facts that it serves concern minutes.
+const (
+	freshNeighbors  = 10_000
+	maxNeighborsAge = 30 * second
+)
+
+// datedNeighbors is a summary that Checkers share. It is immutable.
+type datedNeighbors struct {
+	*neighbors
+	at int64
+}
+
+func (c *Checker) neighbors() *neighbors {
+	maxAge := min(int64(c.view.NumGroups()-freshNeighbors)/5, maxNeighborsAge)
+	if !c.Reuses || c.lag == nil || maxAge <= 0 || len(c.freshness) > 0 {
+		return findNeighbors(c.view, c.lag)
+	}
+	if c.isSweep { // so that queries find a summary that is recent enough
+		maxAge /= 2
+	}
+	last, _ := c.lag.Memo().Load().(datedNeighbors)
+	if last.neighbors == nil || c.now < last.at-second || c.now-last.at > maxAge {
+		last = datedNeighbors{findNeighbors(c.view, c.lag), c.now}
+		c.lag.Memo().Store(last)
+	}
+	return last.neighbors
 }
 
 func findNeighbors(v *pipeline.View, tracker *lag.Tracker) *neighbors {
@@ -93,14 +129,16 @@ func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.To
 	var lastProgress int64
 	hasStall, hasProgress := false, false
 	for i := range l.Partitions {
-		p, id := &l.Partitions[i], leaderOf(topics, l.Partitions[i].Partition)
+		p := &l.Partitions[i]
+		seen := n.of(p.Partition, topics)
 		lastProgress, hasStall = max(lastProgress, p.CommittedAt), hasStall || isLongStall(p, l.At)
 		hasProgress = hasProgress || p.State != lag.Stalled && l.At-p.CommittedAt < stallWarning
-		if seen := n.of(p.Partition); p.Committed > seen.furthest {
+		if p.Committed > seen.furthest {
 			seen.furthest, seen.furthestAt = p.Committed, p.CommittedAt
 		}
-		if old := n.leaders[id]; p.ReadRate > 0 { // a first sight of an offset is no progress
-			n.leaders[id] = leaderProgress{max(old.lastProgress, p.CommittedAt), old.keepsUp || p.State == lag.KeepsUp}
+		isNews := p.CommittedAt > seen.lastProgress || p.State == lag.KeepsUp && !seen.keepsUp
+		if p.ReadRate > 0 && isNews { // a first sight of an offset is no progress
+			seen.leaderProgress, n.leaders[seen.leader] = seen.with(p), n.leaders[seen.leader].with(p)
 		}
 	}
 	c, host := n.coordinators[coordinator], ""
@@ -139,7 +177,7 @@ func (n *neighbors) addPartialStall(l *lag.Group, topics *image.TopicsImage) {
 			continue
 		}
 		leader, halfway := leaderOf(topics, p.Partition), (p.CommittedAt+l.At)/2
-		if seen := n.of(p.Partition); movedTopic[p.Topic] > halfway {
+		if seen := n.of(p.Partition, topics); movedTopic[p.Topic] > halfway {
 			if seen.blocked == nil {
 				seen.blocked = make(map[int64][]string)
 			}
@@ -151,11 +189,18 @@ func (n *neighbors) addPartialStall(l *lag.Group, topics *image.TopicsImage) {
 	}
 }
 
-func (n *neighbors) of(p lag.Partition) *partitionProgress {
-	if n.partitions[p] == nil {
-		n.partitions[p] = &partitionProgress{furthest: -1}
+func (n *neighbors) of(p lag.Partition, topics *image.TopicsImage) *partitionProgress {
+	found := n.partitions[p]
+	if found == nil {
+		found = &partitionProgress{leader: leaderOf(topics, p), furthest: -1}
+		n.partitions[p] = found
 	}
-	return n.partitions[p]
+	return found
+}
+
+// progressOf is like of, but does not modify n.
+func (n *neighbors) progressOf(p lag.Partition) *partitionProgress {
+	return cmp.Or(n.partitions[p], &partitionProgress{furthest: -1})
 }
 
 // others returns the groups in a list without the inquiry's own.

@@ -58,6 +58,8 @@ type Rules struct {
 type Observation struct {
 	// Active lists the problems for which this sidecar may start an alert.
 	Active []notify.Alert
+	// Unsteady is the number of groups that the next observation must diagnose again.
+	Unsteady int
 
 	*Rules
 	view             *pipeline.View
@@ -104,6 +106,9 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 		}
 	}
 	o.checker.UpdateIncidents(func(g *pipeline.Group, diagnosis *incident.Observation) {
+		if !diagnosis.IsSteady {
+			o.Unsteady++
+		}
 		if !o.selects(g.ID) {
 			o.note(diagnosis, nil, because(api.NotificationIgnored, "notify.groups excludes the group"))
 		} else if diagnosis.Outcome != incident.Ignored {

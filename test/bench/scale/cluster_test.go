@@ -64,24 +64,30 @@ func (c *cluster) ends(_ context.Context, _ kafka.NodeID, q *lag.Question) (*lag
 
 func (c *cluster) end() int64 { return writeRate * int64(c.Now().Sub(c.began).Seconds()) }
 
-// consume lets the groups commit for four minutes. The first half of each group's partitions stall, and the group falls
+// consume lets the groups commit for four minutes. The first half of a broken group's partitions stall, and the group falls
 // behind in the others.
-func (c *cluster) consume(ids []string) {
+func (c *cluster) consume(broken, healthy []string) {
 	for round := range 4 {
-		var lines []string
-		for _, id := range ids {
-			for p := range c.partitions {
-				if stalled := p < c.partitions/2; round == 0 || !stalled {
-					lines = append(lines, fmt.Sprintf(
-						`1 {"group":%q,"topic":"orders","partition":%d} {"offset":%d,"commitTimestamp":%d,"topicId":"$1"}`,
-						id, p, c.end()/2, c.Now().UnixMilli()))
-				}
-			}
-		}
-		c.Groups(0, lines...)
+		c.commit(broken, min(round, 1)*c.partitions/2, c.end()/2)
+		c.commit(healthy, 0, c.end())
 		c.tracker.Round(c.tb.Context())
 		c.Wait(time.Minute)
+		c.commit(healthy, 0, c.end())
 		c.tracker.Round(c.tb.Context())
+	}
+}
+
+// commit commits an offset in the partitions from first on.
+func (c *cluster) commit(ids []string, first int, offset int64) {
+	var lines []string
+	for _, id := range ids {
+		for p := first; p < c.partitions; p++ {
+			lines = append(lines, fmt.Sprintf(`1 {"group":%q,"topic":"orders","partition":%d} {"offset":%d,"commitTimestamp":%d,"topicId":"$1"}`,
+				id, p, offset, c.Now().UnixMilli()))
+		}
+	}
+	if lines != nil {
+		c.Groups(0, lines...)
 	}
 }
 
@@ -91,8 +97,8 @@ func (c *cluster) settle() {
 	c.Metadata(`NoOpRecord {}`)
 }
 
-// manyGroups returns a cluster with n groups. Each has one member, one rebalance and two partitions, and one in five is
-// classic.
+// manyGroups returns a cluster with n groups, of which 100 are broken. Each has one member, one rebalance and two partitions, and
+// one in five is classic.
 func manyGroups(tb testing.TB, n int) *cluster {
 	c := newCluster(tb, 2)
 	var ids []string
@@ -107,7 +113,7 @@ func manyGroups(tb testing.TB, n int) *cluster {
 		}
 		c.Groups(0, lines...)
 	}
-	c.consume(ids)
+	c.consume(ids[n-100:], ids[:n-100])
 	c.settle()
 	return c
 }
@@ -124,7 +130,7 @@ func largeGroup(tb testing.TB, n int, assignor string) *cluster {
 		}
 	}
 	write(g.rebalance(0, n))
-	g.consume([]string{g.id})
+	g.consume([]string{g.id}, nil)
 	write(g.rebalance(1, n))
 	write(g.rebalance(1, n+1))
 	last := g.rebalance(1+n/2, n+1+n/2)

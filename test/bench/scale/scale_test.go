@@ -20,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/web"
@@ -66,8 +67,9 @@ func TestClusters(t *testing.T) {
 
 // sidecar serves a cluster on a loopback port.
 type sidecar struct {
-	tb  testing.TB
-	url string
+	tb      testing.TB
+	url     string
+	cluster *cluster
 }
 
 func serve(c *cluster) *sidecar {
@@ -77,7 +79,7 @@ func serve(c *cluster) *sidecar {
 	require.NoError(c.tb, err)
 	server := httptest.NewServer(handler)
 	c.tb.Cleanup(server.Close)
-	return &sidecar{c.tb, server.URL}
+	return &sidecar{c.tb, server.URL, c}
 }
 
 func (s *sidecar) get(path string) []byte {
@@ -172,7 +174,7 @@ func compare(b *testing.B, n int, build func(testing.TB, int) *cluster) {
 			pair(float64(small.allocated), float64(large.allocated), 1e6)+pair(float64(small.bytes), float64(large.bytes), 1e3))
 	}
 	for _, path := range []string{
-		"status", "timeline", "summaries?limit=1000", "summaries?verdict=stale", "explanation?group=" + largeID,
+		"status", "timeline", "summaries?severity=critical,warning", "summaries?limit=1000", "summaries?verdict=stale", "explanation?group=" + largeID,
 		"timeline?group=" + largeID, "coverage?group=" + largeID, "advice?group=" + largeID,
 	} {
 		row("/v1/"+path, func(s *sidecar) int { return s.request(path) })
@@ -180,6 +182,12 @@ func compare(b *testing.B, n int, build func(testing.TB, int) *cluster) {
 	for _, args := range []string{"status", "explain " + largeID} {
 		row("kraftside "+args, func(s *sidecar) int { return s.command(binary, args) })
 	}
+	row("one lag round", func(s *sidecar) int { return s.cluster.tracker.Round(b.Context()) })
+	row("one sweep for incidents and alerts", func(s *sidecar) int {
+		c := s.cluster
+		findings.NewChecker(c.View(), c.Now(), c.AppendOffsets, c.tracker).WithReuse().UpdateIncidents(nil)
+		return 1
+	})
 	fmt.Fprintln(out, "generate and replay the logs\t"+pair(float64(built[0]), float64(built[1]), 1e6))
 	fmt.Fprintln(out, "live heap, MB\t"+pair(heap[0], heap[1], 1e6))
 	b.ReportMetric(0, "ns/op")

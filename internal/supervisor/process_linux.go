@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -35,11 +36,13 @@ func isRuntimeVariable(entry string) bool {
 
 // environ returns this process's environment with the assignment added, and with the given runtime variables instead of
 // its own.
-func (a *assignment) environ(runtime []string) []string {
+func (a *assignment) environ(variables []string) []string {
 	text, _ := json.Marshal(a) // the type has only plain fields
 	others := slices.DeleteFunc(os.Environ(), isRuntimeVariable)
-	return slices.Concat(others, runtime, []string{assignmentVariable + "=" + string(text)})
+	return slices.Concat(others, variables, []string{assignmentVariable + "=" + string(text)})
 }
+
+const timerSlack = 2 * time.Millisecond
 
 // Become replaces this process with a supervisor, whose children run the same command line. It returns only on failure.
 func Become(o Options) error {
@@ -50,6 +53,11 @@ func Become(o Options) error {
 	// Two transparent huge pages would exceed the supervisor's whole budget. Children inherit the setting.
 	const prSetTHPDisable = 41
 	_, _, _ = syscall.RawSyscall6(syscall.SYS_PRCTL, prSetTHPDisable, 1, 0, 0, 0, 0) // only an optimization
+	// Go's monitor thread wakes up every 20 µs while a goroutine runs, which takes a tenth of a sidecar's CPU time. Timer slack
+	// lets the kernel merge those wakeups. It belongs to a thread, and survives exec and fork.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	_, _, _ = syscall.RawSyscall6(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, uintptr(timerSlack), 0, 0, 0, 0)
 	a := assignment{Role: roleSupervisor, Options: o}
 	a.Overridden = slices.DeleteFunc(os.Environ(), func(entry string) bool { return !isRuntimeVariable(entry) })
 	return fmt.Errorf("execute %s: %w", binary, syscall.Exec(binary, os.Args, a.environ(supervisorRuntime)))

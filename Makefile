@@ -93,6 +93,9 @@ build: ## build the full binary in bin, and the sidecar binary in bin/beside
 	$(GO) build -tags $(TAGS) -o bin/ $(BINARIES)
 	$(GO) build -tags $(BESIDE_TAGS) -o bin/beside/ $(BINARIES)
 
+install: ## install kraftside and kraftside-run in Go's bin directory, built like a release
+	$(GO) install -ldflags '-s -w' -tags $(TAGS) $(BINARIES)
+
 # -rewrite turns sampling off, so that it regenerates every golden file.
 test: ## run the tests that need only Go, sampling the slow ones (PKG=./lag FLAGS='-run TestX')
 	$(UNIT_TEST) $(if $(filter -rewrite,$(FLAGS)),,-short) -p $(PACKAGES_AT_ONCE) $(or $(PKG),./...) $(FLAGS)

@@ -7,7 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	volumehelpers "k8s.io/component-helpers/storage/volume"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	scheduling "k8s.io/component-helpers/scheduling/corev1"
 )
 
 // The kubelet starts no container until all of a pod's volumes are mounted, and the scheduler cannot place a pod whose
@@ -188,7 +189,7 @@ func (e *preflightRun) reach(ctx context.Context, t *trial, claim string, volume
 	}
 	var apart []string
 	for _, n := range able {
-		if volumehelpers.CheckNodeAffinity(volume, n.Labels) != nil {
+		if !isReachable(volume, n) {
 			apart = append(apart, n.Name)
 		}
 	}
@@ -224,9 +225,17 @@ func (e *preflightRun) nodesFor(ctx context.Context, p *pod) ([]*corev1.Node, er
 		if err != nil {
 			return nil, err
 		}
-		all = slices.DeleteFunc(all, func(n *corev1.Node) bool {
-			return volumehelpers.CheckNodeAffinity(volume, n.Labels) != nil
-		})
+		all = slices.DeleteFunc(all, func(n *corev1.Node) bool { return !isReachable(volume, n) })
 	}
 	return all, nil
+}
+
+// isReachable reports whether a volume's node affinity admits a node. As in the scheduler, only the node's labels count.
+func isReachable(volume *corev1.PersistentVolume, n *corev1.Node) bool {
+	affinity := volume.Spec.NodeAffinity
+	if affinity == nil || affinity.Required == nil {
+		return true
+	}
+	matches, err := scheduling.MatchNodeSelectorTerms(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Labels: n.Labels}}, affinity.Required)
+	return matches && err == nil
 }

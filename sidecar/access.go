@@ -92,7 +92,7 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 	var problem *metadatalog.Problem
 	for {
 		report, err := access.Probe(ctx, s.clients.queries, access.Options{
-			Quorum: s.quorumToProbe(), OnBrokers: s.clients.growBudget, LevelOnly: s.config.Focus != "",
+			Quorum: s.quorumToProbe(), OnBrokers: s.foundBrokers, LevelOnly: s.config.Focus != "",
 		})
 		old, delay := s.sources.Load(), accessInterval
 		switch {
@@ -125,6 +125,15 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 		if s.looking && s.sources.Load() != nil || pause.For(ctx, delay) != nil {
 			return nil
 		}
+	}
+}
+
+// foundBrokers implements access.Options.OnBrokers.
+func (s *Sidecar) foundBrokers(ids []kafka.NodeID) {
+	s.clients.growBudget(len(ids))
+	select {
+	case s.listed <- ids:
+	default:
 	}
 }
 

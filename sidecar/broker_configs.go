@@ -48,7 +48,7 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 	queries := make(map[kafka.NodeID]*configQuery)
 	var requests inflight.Set[kafka.NodeID]
 	defer requests.Finish()
-	for {
+	for began := time.Now(); ; {
 		v := s.View()
 		only := s.onlyConfigsOf(v)
 		for b := range v.Image.Cluster().Brokers() {
@@ -66,12 +66,14 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 			}
 		}
 		requests.Collect(configsTimeout / 2)
-		interval := firstConfigsInterval
-		if len(queries) > 0 {
+		var err error
+		if len(queries) == 0 {
+			err = pause.Briefly(ctx, began, firstConfigsInterval)
+		} else {
 			first()
-			interval = configsInterval
+			err = pause.About(ctx, configsInterval)
 		}
-		if pause.About(ctx, interval) != nil {
+		if err != nil {
 			return
 		}
 	}

@@ -27,7 +27,7 @@ func CheckAccess(ctx context.Context, c *config.Config, version string) (a *api.
 	if !c.ChoosesMetadata() && len(c.Metadata.Controllers) == 0 {
 		quorum = nil
 	}
-	report, err := access.Probe(s.clients.excuseDelays(ctx), s.clients.queries, access.Options{Quorum: quorum, OnBrokers: s.clients.growBudget})
+	report, err := access.Probe(s.clients.excuseDelays(ctx), s.clients.queries, access.Options{Quorum: quorum, OnBrokers: s.foundBrokers})
 	if err != nil {
 		return nil, nil, s.unreachable(err)
 	}

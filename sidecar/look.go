@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/loadorder"
 	"github.com/kraftside/kraftside/sidecar/internal/metadatapoll"
 )
@@ -19,9 +20,9 @@ import (
 const focusBytesPerSecond = 64 << 20
 
 // Look reads a cluster for a single command, and returns a handler for the HTTP API that works until ctx is done. It
-// opens no port and exports nothing. It calls progress with a description of what it is waiting for, and fails if no
+// opens no port and exports nothing. It calls show with what it knows so far and what it is waiting for, and fails if no
 // broker responds. If c.Focus is set, the handler is only for requests about that group.
-func Look(ctx context.Context, c *config.Config, version string, progress func(string)) (http.Handler, error) {
+func Look(ctx context.Context, c *config.Config, version string, show func(string)) (http.Handler, error) {
 	if c = new(*c); c.Focus != "" {
 		c.Groups.MaxBytesPerSecond = focusBytesPerSecond
 	}
@@ -29,16 +30,21 @@ func Look(ctx context.Context, c *config.Config, version string, progress func(s
 	if err != nil {
 		return nil, err
 	}
-	if s.looking, s.looked = true, make(chan struct{}); c.Focus != "" {
+	if s.looking = true; c.Focus != "" {
+		s.listed = make(chan []kafka.NodeID, 1)
 		s.clients.shareConnections()
 		s.loadOrder = loadorder.New(func(count int32) int32 { return groups.PartitionFor(c.Focus, count) })
 	}
 	if err := s.open(); err != nil {
 		return nil, err
 	}
-	go func() { _ = s.Wait(ctx) }() // there is no store to close
+	first, answered := &glance{group: c.Focus}, make(chan struct{})
+	go func() { // there is no store to close, and so no error
+		_ = s.wait(ctx, func(restart context.CancelCauseFunc) tasks { return s.lookTasks(restart, first, answered) })
+	}()
 	defer os.RemoveAll(s.snapshotDir())
-	defer close(s.looked) // ui and mcp keep using the handler
+	defer close(answered)
+	progress := func(step string) { show(first.before(step)) }
 
 	if err := s.awaitLoaded(ctx, progress); err != nil {
 		return nil, err
@@ -46,27 +52,38 @@ func Look(ctx context.Context, c *config.Config, version string, progress func(s
 	s.awaitLookups(ctx)
 	s.awaitUnreadableGroups(ctx)
 	progress("measuring consumer lag")
-	m := measurement{Sidecar: s, progress: progress, polls: newCoordinatorPolls()}
+	m := measurement{Sidecar: s, progress: progress, polls: newCoordinatorPolls(), glance: first}
 	if m.run(s.clients.excuseDelays(ctx)); ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if c.MayPoll() {
 		_ = s.clients.setSeeds(c.Kafka.Bootstrap) // the access check replaced them, and they are valid
 	}
+	s.awaitConfigs(ctx)
 	s.pipeline.Tick(time.Now())
 	s.updateIncidents()
 	return s.server.handler, nil
 }
 
-// afterLook returns a task that starts only once Look has done the same work for its first answer.
-func (s *Sidecar) afterLook(task func(context.Context)) func(context.Context) {
-	if !s.looking {
-		return task
+// lookTasks returns the loops of a one-shot query. The periodic tasks start once answered is closed, for ui and mcp, which keep using
+// the handler.
+func (s *Sidecar) lookTasks(restart context.CancelCauseFunc, first *glance, answered <-chan struct{}) tasks {
+	all := s.sourceTasks(restart)
+	all["the periodic tasks"] = func(ctx context.Context) {
+		<-answered
+		s.runTasks(ctx, s.periodicTasks())
 	}
-	return func(ctx context.Context) {
-		<-s.looked
-		task(ctx)
+	if !s.config.MayPoll() { // otherwise the access check finds the ID, and must have the bootstrap addresses to itself
+		all["the cluster id check"] = restartOnError(restart, s.identify)
 	}
+	all["the first look"] = func(ctx context.Context) {
+		select {
+		case brokers := <-s.listed:
+			first.run(ctx, s.clients.brokers, brokers)
+		case <-ctx.Done():
+		}
+	}
+	return all
 }
 
 // hurry returns how to shorten the first poll of the metadata, or nil if no user is waiting for it.

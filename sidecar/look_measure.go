@@ -24,6 +24,8 @@ const (
 	watchInterval = 500 * time.Millisecond
 	// commitInterval is how long undecided groups are watched for their next commit. Most clients commit every 5 s.
 	commitInterval = 5500 * time.Millisecond
+	// minPlausibleAge, in milliseconds, tells a message's timestamp from one in the future, which counts as the time of the sample.
+	minPlausibleAge = 50
 	// othersLoading and othersLag limit how long a query about an unhealthy group reads the other groups, and measures their lag.
 	othersLoading = 2 * time.Second
 	othersLag     = 1500 * time.Millisecond
@@ -34,6 +36,7 @@ type measurement struct {
 	*Sidecar
 	progress func(string)
 	polls    *coordinatorPolls
+	glance   *glance
 
 	sampled, polled time.Time // when leaders and coordinators were last queried
 	widened         time.Time // when the other groups were requested, or zero
@@ -41,14 +44,18 @@ type measurement struct {
 
 func (m *measurement) run(ctx context.Context) {
 	began, committed := time.Now(), m.committed()
+	if first := m.glance.offsets.Load(); first != nil && m.View().Assignment.Polled && !hasAdvanced(first.committed, committed) {
+		began = first.at // polls date no commit, so the wait for one began with the first sight of these offsets
+	}
 	m.polls.requests.Start(kafka.NoNode, func() func() {
 		voters := m.lookAtVoters(ctx)
 		return func() { m.pipeline.SetReplication(voters) }
 	})
 	m.pollCoordinators(ctx)
 	m.track(m.config.Focus)
-	// The second sample shows write rates and clock skew, and proves that a commit is ahead of its log.
-	for range 2 {
+	m.sample(ctx, maxStall)
+	// A second sample shows write rates and clock skew, and proves that a commit is ahead of its log.
+	if m.widenIfNeeded(); !m.plainlyKeepsUp() {
 		m.sample(ctx, maxStall)
 		m.widenIfNeeded()
 	}
@@ -61,17 +68,48 @@ func (m *measurement) run(ctx context.Context) {
 		m.sample(ctx, othersLag)
 	}
 	m.watch(ctx, began.Add(commitInterval))
-	if m.View().Assignment.Polled && m.committed() > committed { // polls do not date the earlier commit, so a rate takes one more
+	if m.View().Assignment.Polled && m.awaitsRate(committed) { // polls do not date the earlier commit, so a rate takes one more
 		m.watch(ctx, began.Add(2*commitInterval))
 	}
 }
 
-// committed returns the sum of the committed offsets of the group that the query is about.
-func (m *measurement) committed() (sum int64) {
+// committed returns the committed offsets of the group that the query is about.
+func (m *measurement) committed() map[lag.Partition]int64 {
+	all := make(map[lag.Partition]int64)
 	for _, o := range m.pipeline.Offsets(m.config.Focus) {
-		sum += o.Offset
+		all[lag.Partition{Topic: o.Topic, Number: o.Partition}] = o.Offset
 	}
-	return sum
+	return all
+}
+
+func hasAdvanced(before, after map[lag.Partition]int64) bool {
+	for p, offset := range before {
+		if after[p] != offset {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitsRate reports whether a partition is behind, and has advanced since the given offsets.
+func (m *measurement) awaitsRate(before map[lag.Partition]int64) bool {
+	l := m.lag.Group(m.config.Focus)
+	return l != nil && slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool {
+		return p.State != lag.KeepsUp && p.Committed > before[p.Partition]
+	})
+}
+
+// plainlyKeepsUp reports whether one sample settles that the query's group keeps up: its records date a recent commit in every partition
+// with a backlog, and no timestamp suggests a producer's clock that is ahead.
+func (m *measurement) plainlyKeepsUp() bool {
+	l := m.lag.Group(m.config.Focus)
+	if l == nil || !m.widened.IsZero() || m.View().Assignment.Polled {
+		return false
+	}
+	return !slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool {
+		isRecent := l.At-p.CommittedAt <= commitInterval.Milliseconds() && p.Age.Least >= minPlausibleAge
+		return p.State != lag.KeepsUp || p.Committed > p.End || p.Messages > 0 && !isRecent
+	})
 }
 
 // watch keeps sampling until no group is undecided, or until the deadline.
@@ -129,22 +167,13 @@ func (m *measurement) anyGroup(test func(*findings.Checker, *pipeline.Group) boo
 // workers of a connector, or to suggest a similar name.
 func (m *measurement) widenIfNeeded() {
 	standsAlone := func(c *findings.Checker, g *pipeline.Group) bool {
-		return !hasProblem(c, g) && !m.isUndecided(c, g) && !strings.HasPrefix(g.ID, libraries.SinkGroupPrefix)
+		return !c.HasProblem(g) && !m.isUndecided(c, g) && !strings.HasPrefix(g.ID, libraries.SinkGroupPrefix)
 	}
 	if m.config.Focus != "" && m.widened.IsZero() && !m.anyGroup(standsAlone) {
 		m.widened = time.Now()
 		m.loadOrder.Widen()
 		m.progress("comparing with other groups")
 	}
-}
-
-func hasProblem(c *findings.Checker, g *pipeline.Group) bool {
-	for _, severity := range c.Kinds(g) {
-		if severity != findings.Info {
-			return true
-		}
-	}
-	return false
 }
 
 // isUndecided reports whether a few more seconds may change a group's diagnosis: its rebalance may end, new messages may prove that
@@ -163,7 +192,7 @@ func (m *measurement) isUndecided(c *findings.Checker, g *pipeline.Group) bool {
 		return isOpen && p.Note != lag.Unsubscribed
 	})
 	isSuspect := g.Rebalancing != nil || l.State == lag.Stalled
-	return hasOpenPartition || isSuspect && !hasProblem(c, g)
+	return hasOpenPartition || isSuspect && !c.HasProblem(g)
 }
 
 // lookAtVoters returns the state of the quorum's voters, which pollVoters first queries only after several seconds. It

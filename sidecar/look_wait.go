@@ -21,7 +21,7 @@ const (
 // awaitCondition waits until done returns true, ctx is done or the limit has passed.
 func awaitCondition(ctx context.Context, limit time.Duration, done func() bool) {
 	for began := time.Now(); !done() && time.Since(began) < limit; {
-		if pause.For(ctx, lookInterval) != nil {
+		if pause.Briefly(ctx, began, lookInterval) != nil {
 			return
 		}
 	}
@@ -39,7 +39,7 @@ func (s *Sidecar) isLoading(v *pipeline.View) bool {
 // awaitLoaded waits until the sidecar has read everything that it can.
 func (s *Sidecar) awaitLoaded(ctx context.Context, progress func(string)) error {
 	var position kafka.Offset
-	for advanced := time.Now(); ; {
+	for began, advanced := time.Now(), time.Now(); ; {
 		v := s.View()
 		if p := v.Metadata.Problem; p != nil && !v.MetadataKnown() {
 			// The access check tries every bootstrap address, whereas a source tries one per attempt.
@@ -57,13 +57,15 @@ func (s *Sidecar) awaitLoaded(ctx context.Context, progress func(string)) error 
 			progress("connecting")
 		} else if s.config.Focus != "" && v.MetadataKnown() {
 			progress("reading the group")
+		} else if s.config.Focus != "" && v.Metadata.Problem == nil && v.Metadata.Snapshot == nil {
+			progress("reading the metadata")
 		} else if len(obstacles) > 0 {
 			progress(obstacles[len(obstacles)-1].What)
 		}
 		if time.Since(advanced) > maxStall {
 			return nil // responses say what is missing
 		}
-		if err := pause.For(ctx, lookInterval); err != nil {
+		if err := pause.Briefly(ctx, began, lookInterval); err != nil {
 			return err
 		}
 	}

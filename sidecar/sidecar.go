@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -83,7 +82,7 @@ type Sidecar struct {
 	extraReasons func() []api.Reason // additional reasons for not being ready; may be nil
 	follows      bool                // started by Follow, and therefore running in a container
 	looking      bool                // started by Look, and therefore without listeners and export
-	looked       chan struct{}       // closed once Look no longer polls by itself
+	listed       chan []kafka.NodeID // receives the brokers that the access check finds, if it has room
 	claims       alerts.Claims
 	notices      alerts.Notices
 	notifier     atomic.Pointer[notify.Notifier] // nil without notifications
@@ -349,14 +348,12 @@ func (s *Sidecar) AdminAddress() string { return s.admin.address() }
 func (s *Sidecar) ClusterID() string { return *s.clusterID.Load() }
 
 // Wait runs the log sources until ctx is done, and then shuts all components down in the reverse order of startup.
-func (s *Sidecar) Wait(ctx context.Context) error {
+func (s *Sidecar) Wait(ctx context.Context) error { return s.wait(ctx, s.tasks) }
+
+func (s *Sidecar) wait(ctx context.Context, list func(restart context.CancelCauseFunc) tasks) error {
 	ctx, cancel := context.WithCancelCause(s.clients.excuseDelays(ctx))
 	defer cancel(nil)
-	var running sync.WaitGroup
-	for name, task := range s.tasks(cancel) {
-		running.Go(func() { s.supervise(ctx, name, task) })
-	}
-	running.Wait()
+	s.runTasks(ctx, list(cancel))
 	s.pipeline.Remember()
 	s.pipeline.Tick(time.Now()) // so that the store receives everything that was read
 	err := s.close()

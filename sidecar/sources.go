@@ -103,7 +103,8 @@ func (s *Sidecar) metadataSource(found []string) (metadataSource, string, error)
 // readGroups reads __consumer_offsets. The source is restarted after a store rebuild, because the stored group state is
 // then behind.
 func (s *Sidecar) readGroups(ctx context.Context) {
-	if s.awaitSources(ctx) == nil {
+	chosen := s.awaitSources(ctx)
+	if chosen == nil {
 		return
 	}
 	awaitMetadata := sync.OnceFunc(func() {
@@ -114,6 +115,8 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 	})
 	if !s.looking { // a one-shot query connects and fetches in the meantime
 		awaitMetadata()
+	} else if chosen.pollsGroups && chosen.pollsMetadata { // a first poll has no rebalance to explain
+		awaitMetadata = func() {}
 	}
 	s.runSource(ctx, "the "+kafka.OffsetsTopic+" reader", s.rebuilt, func(ctx context.Context) error {
 		return s.groupsSource().Run(ctx, gatedSink{s.groupsSink(), awaitMetadata})
@@ -149,10 +152,10 @@ func (g gatedSink) Start(start offsetslog.Start) error {
 // awaitReplay waits while the initial replay of the metadata log is making progress, and reports whether it waited.
 // Until the replay ends, the sidecar does not know which groups its broker coordinates, and so what to export.
 func awaitReplay(ctx context.Context, view func() *pipeline.View) (waited bool) {
-	for {
+	for began := time.Now(); ; {
 		v := view()
 		if !v.Metadata.Replaying || v.Metadata.Problem != nil || v.Refused != nil ||
-			pause.For(ctx, firstConfigsInterval) != nil {
+			pause.Briefly(ctx, began, firstConfigsInterval) != nil {
 			return waited
 		}
 		waited = true

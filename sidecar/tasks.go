@@ -3,6 +3,7 @@ package sidecar
 import (
 	"context"
 	"maps"
+	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/config"
@@ -21,63 +22,83 @@ const (
 	panicInterval = 5 * time.Second
 )
 
-// tasks returns the sidecar's background loops, keyed by the name under which their panics are reported. Each loop
-// returns no later than when its context is done. A task calls restart to have the whole sidecar rebuilt.
-func (s *Sidecar) tasks(restart context.CancelCauseFunc) map[string]func(context.Context) {
-	restartOnError := func(f func(context.Context) error) func(context.Context) {
-		return func(ctx context.Context) {
-			if err := f(ctx); err != nil {
-				restart(err)
-			}
-		}
+// tasks holds background loops, keyed by the name under which their panics are reported. Each returns no later than when its context
+// is done.
+type tasks = map[string]func(context.Context)
+
+// tasks returns all of a sidecar's loops. A task calls restart to have the whole sidecar rebuilt.
+func (s *Sidecar) tasks(restart context.CancelCauseFunc) tasks {
+	all := s.sourceTasks(restart)
+	maps.Copy(all, s.periodicTasks())
+	all["the HTTP listener"], all["the Admin API listener"] = s.server.run, s.admin.run
+	all["the cluster id check"] = restartOnError(restart, s.identify)
+	if s.exporter != nil {
+		all["the export loop"] = s.export
 	}
-	tasks := map[string]func(context.Context){
-		"the HTTP listener":              s.server.run,
-		"the Admin API listener":         s.admin.run,
+	return all
+}
+
+// sourceTasks returns the loops that feed the pipeline.
+func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
+	all := tasks{
 		"the pipeline clock":             s.tick,
 		"the metadata log tail":          s.readMetadata,
 		"the offsets topic tail":         s.readGroups,
 		"broker configuration polling":   s.pollBrokerConfigs,
-		"classic group polling":          s.afterLook(s.pollCoordinators),
-		"share group offset polling":     s.afterLook(s.pollShareOffsets),
 		"broker metadata offset polling": s.pollAppliedOffset,
-		"quorum voter polling":           s.afterLook(s.pollVoters),
 		"the node id check":              s.checkNodeID,
 		"the history backfill":           s.backfill,
 		"the suspension check":           s.suspension.watch,
 		"the bootstrap fallback":         s.fallBackToStoredBrokers,
-		"the group rules check":          s.watchRules,
-		"the lag loop":                   s.afterLook(s.trackLag),
-		"the cluster id check":           restartOnError(s.identify),
-		"the access level check":         restartOnError(s.watchAccess),
-		"the log directory check":        restartOnError(s.awaitLocation),
-		"the store directory check":      restartOnError(s.awaitStore),
-	}
-	if s.looking {
-		delete(tasks, "the HTTP listener")
-	}
-	if s.looking && s.config.MayPoll() { // the access check finds the ID, and must have the bootstrap addresses to itself
-		delete(tasks, "the cluster id check")
+		"the access level check":         restartOnError(restart, s.watchAccess),
+		"the log directory check":        restartOnError(restart, s.awaitLocation),
+		"the store directory check":      restartOnError(restart, s.awaitStore),
 	}
 	if len(s.config.Kafka.Bootstrap) > 0 {
-		tasks["unreadable group polling"] = s.pollUnreadableGroups
+		all["unreadable group polling"] = s.pollUnreadableGroups
 	}
 	if len(s.config.Connect.StatusTopics) > 0 {
-		tasks["the Kafka Connect status tail"] = s.readConnectStatus
+		all["the Kafka Connect status tail"] = s.readConnectStatus
+	}
+	s.brokerLog.addTasks(all, s.View)
+	return all
+}
+
+// periodicTasks returns the loops that measure what neither log has, and diagnose the groups.
+func (s *Sidecar) periodicTasks() tasks {
+	all := tasks{
+		"classic group polling":      s.pollCoordinators,
+		"share group offset polling": s.pollShareOffsets,
+		"quorum voter polling":       s.pollVoters,
+		"the group rules check":      s.watchRules,
+		"the lag loop":               s.trackLag,
 	}
 	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {
-		tasks["topic offset polling"] = s.pollTopicOffsets
-	}
-	s.brokerLog.addTasks(tasks, s.View)
-	if s.exporter != nil {
-		tasks["the export loop"] = s.export
+		all["topic offset polling"] = s.pollTopicOffsets
 	}
 	if s.notifies() {
-		maps.Copy(tasks, s.notifyTasks()) // which also maintain the incidents
+		maps.Copy(all, s.notifyTasks()) // which also maintain the incidents
 	} else {
-		tasks["incident tracking"] = s.afterLook(s.trackIncidents)
+		all["incident tracking"] = s.trackIncidents
 	}
-	return tasks
+	return all
+}
+
+func restartOnError(restart context.CancelCauseFunc, task func(context.Context) error) func(context.Context) {
+	return func(ctx context.Context) {
+		if err := task(ctx); err != nil {
+			restart(err)
+		}
+	}
+}
+
+// runTasks returns once all tasks have ended.
+func (s *Sidecar) runTasks(ctx context.Context, all tasks) {
+	var running sync.WaitGroup
+	for name, task := range all {
+		running.Go(func() { s.supervise(ctx, name, task) })
+	}
+	running.Wait()
 }
 
 // supervise runs a task, and starts it again after a panic unless that panic has quarantined it.

@@ -47,8 +47,20 @@ func (p *Progress) Show(step string) {
 	}
 	if now := p.out.Now(); !now.Before(p.next) {
 		p.next, p.drawn = now.Add(progressPause), true
-		fmt.Fprintf(p.out.Err, "\r\x1b[K%s", human.Escape(step))
+		fmt.Fprintf(p.out.Err, "\r\x1b[K%s", p.clip(human.Escape(step)))
 	}
+}
+
+// clip keeps a line from wrapping, because only its last row could then be erased.
+func (p *Progress) clip(line string) string {
+	columns := 0
+	if p.out.Size != nil {
+		columns, _ = p.out.Size()
+	}
+	for runes := []rune(line); columns > 0 && width(line) >= columns; line = string(runes) {
+		runes = runes[:min(len(runes), 2*columns)-1]
+	}
+	return line
 }
 
 // Clear erases the progress line. Call it before writing any other output, and when the operation ends.

@@ -23,6 +23,12 @@ func For(ctx context.Context, d time.Duration) error {
 	}
 }
 
+// Briefly is like For, for a loop that has been checking a condition since began. It sleeps for a twentieth of that time, up to most,
+// so that neither a short wait is prolonged nor a long one costs CPU time.
+func Briefly(ctx context.Context, began time.Time, most time.Duration) error {
+	return For(ctx, min(most, max(2*time.Millisecond, time.Since(began)/20)))
+}
+
 // Align rounds t to the nearest whole second. Periodic tasks use it to wake up together, because waking an idle process
 // costs more than most of them do.
 func Align(t time.Time) time.Time { return t.Add(t.Round(time.Second).Sub(t)) } // Add keeps the monotonic clock

@@ -2,6 +2,7 @@
 package proxy
 
 import (
+	"crypto/tls"
 	"io"
 	"net"
 	"sync"
@@ -19,6 +20,8 @@ type Proxy struct {
 	// before listening.
 	Latency          time.Duration
 	HidesControllers bool
+	// TLS, if not nil, makes the proxy the TLS server of its clients. Set it before listening.
+	TLS *tls.Config
 
 	t testing.TB
 
@@ -118,6 +121,9 @@ func (p *Proxy) listen(address, server string, forward func(client, server net.C
 func (p *Proxy) serve(client net.Conn, address string, forward func(client, server net.Conn)) {
 	if p.Latency > 0 {
 		client = withLatency(client, p.Latency)
+	}
+	if p.TLS != nil {
+		client = tls.Server(client, p.TLS)
 	}
 	defer client.Close()
 	p.awaitFlow()

@@ -34,11 +34,12 @@ const (
 // probe holds the state of one call to Probe.
 type probe struct {
 	Report
-	client *kgo.Client
-	broker *kgo.Broker
-	all    []kmsg.MetadataResponseBroker
-	topic  *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
-	offers map[kmsg.Key]int16          // the highest version of each request
+	client    *kgo.Client
+	broker    *kgo.Broker
+	isHurried bool // see Options.LevelOnly
+	all       []kmsg.MetadataResponseBroker
+	topic     *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
+	offers    map[kmsg.Key]int16          // the highest version of each request
 }
 
 // Options says what Probe checks.
@@ -48,8 +49,8 @@ type Options struct {
 	Quorum *metadatalog.QuorumConfig
 	// LevelOnly omits the checks that do not determine the access level.
 	LevelOnly bool
-	// OnBrokers, if not nil, is called with the number of brokers before any request goes to all of them.
-	OnBrokers func(int)
+	// OnBrokers, if not nil, is called with the brokers before any request goes to one of them.
+	OnBrokers func([]kafka.NodeID)
 }
 
 // Probe sends about a dozen read-only requests to find out what the cluster allows.
@@ -57,19 +58,23 @@ type Options struct {
 // Probe fails rather than report a lower level if a broker does not respond, so that an outage is not taken for a
 // refusal.
 func Probe(ctx context.Context, client *kgo.Client, o Options) (*Report, error) {
-	p := &probe{client: client, offers: make(map[kmsg.Key]int16)}
+	p := &probe{client: client, isHurried: o.LevelOnly, offers: make(map[kmsg.Key]int16)}
 	cluster, err := p.listBrokers(ctx)
-	if err == nil {
-		err = p.connect(ctx, cluster)
-	}
 	if err != nil {
+		return nil, err
+	}
+	var ids []kafka.NodeID
+	for _, b := range cluster.Brokers {
+		ids = append(ids, kafka.NodeID(b.NodeID))
+	}
+	if o.OnBrokers != nil {
+		o.OnBrokers(ids)
+	}
+	if err := p.connect(ctx, cluster); err != nil {
 		return nil, err
 	}
 	required, cancel := inflight.WithTimeout(ctx, requiredTimeout)
 	defer cancel()
-	if o.OnBrokers != nil {
-		o.OnBrokers(p.Brokers)
-	}
 	if o.LevelOnly {
 		return &p.Report, p.checkLogsConcurrently(required, o.Quorum)
 	}
@@ -248,6 +253,8 @@ func (p *probe) checkOffsets(ctx context.Context) error {
 			return unavailable("the cluster has groups, but does not list the topic")
 		}
 		p.Provisional, err = true, nil
+	case err == nil && p.isHurried && deniesRead(p.topic.AuthorizedOperations): // a Fetch would need another connection
+		err = kerr.TopicAuthorizationFailed
 	case err == nil:
 		err = p.fetchOffsets(ctx)
 	}
@@ -259,9 +266,15 @@ func (p *probe) checkOffsets(ctx context.Context) error {
 	return nil
 }
 
+// deniesRead reports whether a topic's authorized operations are known, and lack READ. A listed topic always allows DESCRIBE.
+func deniesRead(operations int32) bool {
+	return operations&(1<<kmsg.ACLOperationDescribe) != 0 && operations&(1<<kmsg.ACLOperationRead) == 0
+}
+
 func (p *probe) findOffsetsTopic(ctx context.Context) error {
 	const mayDisableCreation = 4
 	req := kmsg.NewPtrMetadataRequest()
+	req.IncludeTopicAuthorizedOperations = p.isHurried
 	if p.offers[kmsg.Metadata] >= mayDisableCreation {
 		req.Topics = []kmsg.MetadataRequestTopic{{Topic: new(kafka.OffsetsTopic)}}
 	}

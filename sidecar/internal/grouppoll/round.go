@@ -109,7 +109,16 @@ func (s *Source) pollBrokers(ctx context.Context, started int64) (*coverage, err
 // updateBrokers refreshes the list of running brokers. The client sends each such request to another broker, so a failure says
 // nothing about the rest, and the previous list stays in use.
 func (s *Source) updateBrokers(ctx context.Context) {
-	s.requests.Collect(0)
+	if s.requests.Collect(0); s.round > 1 || len(s.brokers) == 0 && s.noBrokers == nil {
+		s.requestBrokers(ctx)
+	}
+	if len(s.brokers) == 0 {
+		s.requests.Finish()
+	}
+	s.requests.Collect(s.patience / 2)
+}
+
+func (s *Source) requestBrokers(ctx context.Context) {
 	s.requests.Start(kafka.NoNode, func() func() {
 		ids, err := s.findBrokers(ctx)
 		return func() {
@@ -120,10 +129,6 @@ func (s *Source) updateBrokers(ctx context.Context) {
 			}
 		}
 	})
-	if len(s.brokers) == 0 {
-		s.requests.Finish()
-	}
-	s.requests.Collect(s.patience / 2)
 }
 
 // startPolls polls each broker whose previous poll has ended.

@@ -7,6 +7,7 @@
 //	coverage.go  which partitions the polls account for
 //	requests.go  the requests, and the handling of old versions and refusals
 //	apply.go     what the result for one group changes
+//	glance.go    a first look at one group
 //	records.go   the records of classic groups and committed offsets
 //	modern.go    the records of consumer, share and streams groups
 //
@@ -148,6 +149,7 @@ func (s *Source) Run(ctx context.Context, sink offsetslog.Sink) error {
 	defer s.requests.Finish()
 	defer cancel()
 	s.sink = sink
+	s.requestBrokers(ctx) // the first poll then needs no round trip for them
 	if err := s.awaitImage(ctx); err != nil {
 		return err
 	}

@@ -33,7 +33,8 @@ const (
 	stallTime = 3 * time.Minute
 )
 
-// BenchmarkOneShot prints how long explain takes with --bootstrap-server, as medians of three, and checks its diagnosis:
+// BenchmarkOneShot prints how long explain takes with --bootstrap-server, as medians of three, and checks its diagnosis.
+// -short omits the runs with 2 GB of offsets.
 //
 //	make build && go test -tags e2e -timeout 30m -bench OneShot ./test/bench/ready
 func BenchmarkOneShot(b *testing.B) {
@@ -52,11 +53,16 @@ func BenchmarkOneShot(b *testing.B) {
 	explain := func(setup, address string, ids ...string) {
 		for _, id := range ids {
 			want := map[string]string{healthy: "OK  ", poisoned: "a poison pill", typical: "a poison pill"}[id]
-			timeCommand(b, setup, want, program, "explain", "--bootstrap-server", address, id)
+			for binary := range strings.SplitSeq(*programs, ",") {
+				timeCommand(b, setup, want, binary, "explain", "--bootstrap-server", address, id)
+			}
 		}
 	}
 	explain("1,000 groups", near, healthy, poisoned)
 	explain("250 ms", far, healthy, poisoned)
+	if testing.Short() {
+		return
+	}
 	require.NoError(b, fill(b.Context(), cluster, 2e9))
 	explain("2 GB", near, healthy, poisoned, typical)
 	explain("2 GB and 250 ms", far, typical)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,10 +35,13 @@ type exporter struct {
 
 // exporters returns the sidecars, and the other programs that were given. The first of -programs also runs with
 // per-partition series.
-func exporters(cluster *realkafka.Cluster) (all []*exporter) {
+func exporters(cluster *realkafka.Cluster, webhook string) (all []*exporter) {
 	sidecar := func(name, binary string, flags ...string) {
 		all = append(all, &exporter{name: name, ready: "/metrics", start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
 			kafka := process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap())
+			if *notify {
+				kafka = append(kafka, "--notify.webhook.url", webhook)
+			}
 			return startSidecar(ctx, binary, dir, append(kafka, flags...)...)
 		}})
 	}
@@ -80,9 +85,11 @@ func exporters(cluster *realkafka.Cluster) (all []*exporter) {
 // compareExporters prints the medians of each exporter for n groups. Each run has a new broker and new processes.
 func compareExporters(ctx context.Context, dir string, n int) error {
 	var results []*exporter
+	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer webhook.Close()
 	for run := range runs {
 		err := withGroups(ctx, dir, n, func(cluster *realkafka.Cluster, l *load) error {
-			all := exporters(cluster)
+			all := exporters(cluster, webhook.URL)
 			if run == 0 {
 				results = all
 			}

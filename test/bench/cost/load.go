@@ -35,11 +35,11 @@ type group struct {
 	reads       float64 // fraction of the produced messages that it consumes
 }
 
-// shareRead returns the fraction of messages that a group consumes. Of every hundred groups, one consumes nothing and
-// nine fall steadily behind.
+// shareRead returns the fraction of messages that a group consumes. Of every hundred groups, ten consume nothing or fall
+// steadily behind.
 func shareRead(group int) float64 {
 	switch {
-	case group%100 == 0:
+	case group%100 < *stalled:
 		return 0
 	case group%100 < 10:
 		return 0.5

@@ -48,6 +48,8 @@ var (
 	warmUp        = flag.Duration("warm-up", 20*time.Second, "warm-up period before measuring")
 	kminion       = flag.String("kminion", "", "kminion binary to compare with")
 	kafkaExporter = flag.String("kafka-exporter", "", "kafka_exporter binary to compare with")
+	stalled       = flag.Int("stalled", 1, "percentage of the groups that consume nothing, up to 10; the rest of a tenth falls behind")
+	notify        = flag.Bool("notify", false, "in a comparison, let the sidecars send notifications to a local webhook")
 	duration      = flag.Duration("for", 90*time.Second, "duration of the measurement")
 )
 

@@ -62,15 +62,25 @@ func (m *measurement) run(ctx context.Context) {
 	m.polls.requests.Finish()
 	awaitCondition(ctx, maxStall, func() bool { return len(m.config.Connect.StatusTopics) == 0 || m.statusRead.Load() })
 
-	if m.widenIfNeeded(); !m.widened.IsZero() {
-		awaitCondition(ctx, othersLoading-time.Since(m.widened), func() bool { return !m.isLoading(m.View()) })
-		m.track("")
-		m.sample(ctx, othersLag)
-	}
+	hasCompared := m.compareIfNeeded(ctx)
 	m.watch(ctx, began.Add(commitInterval))
 	if m.View().Assignment.Polled && m.awaitsRate(committed) { // polls do not date the earlier commit, so a rate takes one more
 		m.watch(ctx, began.Add(2*commitInterval))
 	}
+	if !hasCompared {
+		m.compareIfNeeded(ctx)
+	}
+}
+
+// compareIfNeeded measures the other groups if widenIfNeeded requests them, and reports whether it did.
+func (m *measurement) compareIfNeeded(ctx context.Context) bool {
+	if m.widenIfNeeded(); m.widened.IsZero() {
+		return false
+	}
+	awaitCondition(ctx, othersLoading-time.Since(m.widened), func() bool { return !m.isLoading(m.View()) })
+	m.track("")
+	m.sample(ctx, othersLag)
+	return true
 }
 
 // committed returns the committed offsets of the group that the query is about.
@@ -167,7 +177,8 @@ func (m *measurement) anyGroup(test func(*findings.Checker, *pipeline.Group) boo
 // workers of a connector, or to suggest a similar name.
 func (m *measurement) widenIfNeeded() {
 	standsAlone := func(c *findings.Checker, g *pipeline.Group) bool {
-		return !c.HasProblem(g) && !m.isUndecided(c, g) && !strings.HasPrefix(g.ID, libraries.SinkGroupPrefix)
+		mayGetProblem := !g.Polled && m.isUndecided(c, g) // a few seconds of polls rarely prove one
+		return !c.HasProblem(g) && !mayGetProblem && !strings.HasPrefix(g.ID, libraries.SinkGroupPrefix)
 	}
 	if m.config.Focus != "" && m.widened.IsZero() && !m.anyGroup(standsAlone) {
 		m.widened = time.Now()

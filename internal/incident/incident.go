@@ -196,7 +196,7 @@ func Merge(a, b *Incident) *Incident {
 	if cmp.Or(cmp.Compare(max(first.SeenAt, first.ClosedAt), max(second.SeenAt, second.ClosedAt)), cmp.Compare(first.End, second.End)) > 0 {
 		earlier, latest = second, first
 	}
-	out := merge(first, earlier, latest)
+	out := merge(first, earlier.observedAfter(latest), latest.observedAfter(earlier))
 	out.cover(first, second)
 	out.AlertKind = cmp.Or(first.AlertKind, second.AlertKind)
 	return out

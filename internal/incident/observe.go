@@ -173,6 +173,8 @@ func (o *Observation) extend(last *Incident, lead *Symptom) *Incident {
 	elapsed := min(max(o.At-last.SeenAt, 0), maxGap)
 	if isNew := last.SeenAt == o.At && len(last.Accounts) == 0; isNew { // the first finding stands for the time before it was observed
 		elapsed = o.At - last.Start
+		last = new(*last)
+		last.Accounts = []Account{{Finding: last.Peak, Partitions: last.Impact.Partitions}} // or that time would count twice
 	} else {
 		seen.SeenAt = max(o.At, last.SeenAt+1)
 	}

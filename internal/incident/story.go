@@ -3,6 +3,7 @@ package incident
 import (
 	"cmp"
 	"slices"
+	"sort"
 )
 
 // This file chooses the finding that tells an incident's story. The latest finding cannot, because a repair changes the evidence
@@ -109,6 +110,29 @@ func (i *Incident) accountFor(s *Symptom, elapsed int64) Account {
 		a.extend(s.Severity, elapsed)
 	}
 	return a
+}
+
+// observedAfter returns the record without the time that its first finding was credited with before it was observed, if another
+// record shows a different finding then.
+func (i *Incident) observedAfter(other *Incident) *Incident {
+	if len(i.Phases) == 0 {
+		return i
+	}
+	first := &i.Phases[0]
+	isFirst := func(kind, cause string) bool { return kind == first.Kind && cause == first.Cause }
+	next := sort.Search(len(other.Phases), func(n int) bool { return other.Phases[n].At >= first.At })
+	if next == 0 || isFirst(other.Phases[next-1].Kind, other.Phases[next-1].Cause) {
+		return i
+	}
+	out, credit := *i, first.At-i.Start
+	out.Accounts = slices.Clone(i.accounts())
+	for n := range out.Accounts {
+		if a := &out.Accounts[n]; isFirst(a.Finding.Kind, a.Finding.Cause) && a.Lasted >= credit {
+			a.Lasted, a.CriticalFor = a.Lasted-credit, max(0, a.CriticalFor-credit)
+			break
+		}
+	}
+	return &out
 }
 
 // tell sets the phases, the accounts and the peak from two records of the incident. Sidecars continue each other's records, so

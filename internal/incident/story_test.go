@@ -121,3 +121,14 @@ func TestStoredIncidentsStaySeparate(t *testing.T) {
 	observe(&l, 2*minute, because("stuck", ""), Symptom{Finding: Finding{Kind: "rebalanceStorm", Severity: warning}, Problem: "stability"})
 	require.Len(t, l.AllOpen(), 2)
 }
+
+// A sidecar that takes a group over without its incident credits its first finding with the whole outage.
+func TestLateObserverDoesNotRewriteTheStory(t *testing.T) {
+	early, late := play(lasting(120, because("noConsumers", ""))).All()[0], new(Log)
+	for after := int64(7 * minute); after < 8*minute; after += 5000 {
+		observe(late, after, because("stuck", ""))
+	}
+	require.Equal(t, "stuck", late.All()[0].Peak.Kind)
+	require.Equal(t, "noConsumers", Merge(early, late.All()[0]).Peak.Kind)
+	require.Equal(t, "noConsumers", Merge(late.All()[0], early).Peak.Kind)
+}

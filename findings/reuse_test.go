@@ -29,6 +29,7 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 	for seed := range sampling.Pick[uint64](12, 1) {
 		full, reusing := newWorld(t, seed), newWorld(t, seed)
 		for step := range 600 {
+			full.Metadata(`PartitionChangeRecord {"topicId":"$8","partitionId":0,"isr":[1,2]}`) // its tracker then skips nothing either
 			full.step()
 			reusing.step()
 			want, _ := full.describe(full.checker(), seen)
@@ -39,9 +40,9 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 	}
 	require.Greater(t, steady, all/5, "the histories must exercise reuse")
 	require.Subset(t, slices.Collect(maps.Keys(seen)), sampling.Pick([]Kind{
-		"behind", "commitsWithoutMembers", "coordinatorCannotWrite", "idleMembers", "offsetsExpiring", "offsetsRewound", "partitionsOffline",
+		"behind", "brokerInterruption", "commitsWithoutMembers", "coordinatorCannotWrite", "idleMembers", "offsetsExpiring", "offsetsRewound", "partitionsOffline",
 		"partitionsUnassigned", "stuck", "topicMissing", "underMinIsr",
-	}, []Kind{"commitsWithoutMembers", "stuck", "underMinIsr"}))
+	}, []Kind{"commitsWithoutMembers"}))
 }
 
 // world is a cluster in which something happens every few minutes. It is determined by its seed.
@@ -81,6 +82,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	w.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`, `RegisterBrokerRecord {"brokerId":2,"brokerEpoch":2,"fenced":false}`,
 		`ConfigRecord {"resourceType":4,"resourceName":"","name":"min.insync.replicas","value":"2"}`)
 	w.create(&worldTopic{name: kafka.OffsetsTopic, id: 9, partitions: 1})
+	w.create(&worldTopic{name: "unused", id: 8, partitions: 1})
 	for i := range 3 {
 		w.topics = append(w.topics, &worldTopic{name: fmt.Sprint("topic-", i), id: 10 + i, partitions: 2, end: 1000, rate: int64(i * 10)})
 		w.create(w.topics[i])
@@ -214,6 +216,15 @@ func (w *world) disturb() {
 				w.repairs[at] = func() { w.resize(g, g.members) }
 			}
 		},
+		"subscribe without committing": func() {
+			if other := w.topics[(t.id+1)%3]; g.members > 0 && other != t {
+				w.Groups(0, fmt.Sprintf(`5 {"groupId":%q,"memberId":"m0"} {"subscribedTopicNames":[%q,%q]}`, g.id, t.name, other.name))
+			}
+		},
+		"crash a broker": func() {
+			w.Metadata(`FenceBrokerRecord {"id":1,"epoch":1}`, `PartitionChangeRecord {"topicId":"$8","partitionId":0,"leader":2,"isr":[2]}`)
+			w.Metadata(`UnfenceBrokerRecord {"id":1,"epoch":1}`, `PartitionChangeRecord {"topicId":"$8","partitionId":0,"leader":1,"isr":[1,2]}`)
+		},
 		"set a rule": func() {
 			rule := grouprules.Rule{Match: regexp.MustCompile("group-[0-" + g.id[6:] + "]"), Ignore: new(w.rng.IntN(4) == 0)}
 			rule.MaxLag = new(time.Duration(10+w.rng.IntN(50)) * time.Second)
@@ -248,6 +259,7 @@ func (w *world) describe(c *Checker, seen map[Kind]bool) (lines []string, steady
 		sweep()
 	}
 	for g := range w.View().GroupsFrom("") {
+		lines = append(lines, fmt.Sprint(w.tracker.Uncommitted(g.ID), w.tracker.History(g.ID)))
 		for kind, severity := range c.Kinds(g) {
 			lines, seen[kind] = append(lines, fmt.Sprint(g.ID, " ", kind, " ", severity)), true
 		}

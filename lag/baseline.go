@@ -48,7 +48,7 @@ func (t *Tracker) teach(g *group, v *pipeline.View, of *pipeline.Group, since in
 	hasSlowed := isKnown && g.followRate(lag)
 	v.Baselines.Update(of.ID, of.Partition, func(p *baseline.Profile) {
 		for i := range advances {
-			a, completeSince := &advances[i], t.home(of).completeSince
+			a, completeSince := &advances[i], t.offsetsPartitionOf(of).completeSince
 			isUndated := a.isFirst && (of.Polled || g.readStates[0].share != nil) // no record dates the previous offset
 			if isUndated || g.followsGap(since) {
 				completeSince = max(completeSince, a.Previous)

@@ -21,8 +21,8 @@ type commit struct {
 	share      *ShareOffset
 }
 
-// home is the state of a __consumer_offsets partition during a round.
-type home struct {
+// offsetsPartition is the state of a __consumer_offsets partition during a round.
+type offsetsPartition struct {
 	isStale    bool  // see pipeline.View.HasLatestRecords
 	isUnusable bool  // its commits must not be taken
 	readAt     int64 // 0 unless it is polled or delayed
@@ -30,26 +30,26 @@ type home struct {
 	clockBehind, completeSince int64
 }
 
-// surveyHomes updates t.homes.
-func (t *Tracker) surveyHomes(v *pipeline.View) {
-	t.homes = t.homes[:0]
+// updateOffsetsPartitions updates t.offsetsPartitions.
+func (t *Tracker) updateOffsetsPartitions(v *pipeline.View) {
+	t.offsetsPartitions = t.offsetsPartitions[:0]
 	for i := range v.Partitions {
 		p := &v.Partitions[i]
-		h := home{isStale: !v.HasLatestRecords(p.Partition, t.Now()), clockBehind: p.ClockBehind.Milliseconds(), completeSince: p.CompleteSince}
+		h := offsetsPartition{isStale: !v.HasLatestRecords(p.Partition, t.Now()), clockBehind: p.ClockBehind.Milliseconds(), completeSince: p.CompleteSince}
 		if at := p.ReadAt(); !at.IsZero() {
 			h.readAt = at.UnixMilli()
 		}
 		// Without the time up to which it was read, a stale partition would show a lag, and even losses, that the group never had.
 		h.isUnusable = p.Loading || p.Problem != nil || h.isStale && h.readAt == 0
-		t.homes = append(append(t.homes, make([]home, int(p.Partition)-len(t.homes))...), h)
+		t.offsetsPartitions = append(append(t.offsetsPartitions, make([]offsetsPartition, int(p.Partition)-len(t.offsetsPartitions))...), h)
 	}
 }
 
-func (t *Tracker) home(g *pipeline.Group) home {
-	if int(g.Partition) < len(t.homes) {
-		return t.homes[g.Partition]
+func (t *Tracker) offsetsPartitionOf(g *pipeline.Group) offsetsPartition {
+	if int(g.Partition) < len(t.offsetsPartitions) {
+		return t.offsetsPartitions[g.Partition]
 	}
-	return home{}
+	return offsetsPartition{}
 }
 
 // commitSource identifies everything that a group's list of commits depends on.
@@ -61,7 +61,7 @@ type commitSource struct {
 
 // sourceOf returns the zero value if a group's commits must be read in every round.
 func (t *Tracker) sourceOf(v *pipeline.View, g *pipeline.Group) commitSource {
-	if g.Type == groups.Share || t.home(g).isUnusable {
+	if g.Type == groups.Share || t.offsetsPartitionOf(g).isUnusable {
 		return commitSource{}
 	}
 	version, isKnown := t.Pipeline.OffsetsVersion(g.Partition, g.ID)
@@ -84,7 +84,7 @@ func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, no
 	if g.Type == groups.Share {
 		return t.shareCommits(list, v, g.Group, now)
 	}
-	home := t.home(g)
+	home := t.offsetsPartitionOf(g)
 	if home.isUnusable {
 		return list, sentence.LagCommitsLoading
 	}

@@ -119,7 +119,7 @@ func (g *group) recordHeat(total slot) {
 	}
 	g.heatStep = step
 	g.heatSteps[step/64%2] |= 1 << (step % 64)
-	if isCool := total.messages >= noMessages && g.age < lagarchive.HeatLimits[0] && g.heats == nil; isCool && g.memo != nil {
+	if hasNoLevel := total.messages >= noMessages && g.age < lagarchive.HeatLimits[0] && g.heats == nil; hasNoLevel && g.memo != nil {
 		return
 	}
 	maps.DeleteFunc(g.heats, func(_ Partition, h *heat) bool { return h.last <= step-heatSteps || h.last > step })

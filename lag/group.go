@@ -29,10 +29,11 @@ type group struct {
 	rebalancedAt int64
 	epoch        int32
 
-	uncommitted []uncommitted // sorted by topic and partition
-	established bool          // the group had members and committed offsets in the previous round
-	changelogs  *changelogs   // nil unless the group is a Kafka Streams application
-	history     history
+	uncommitted    []uncommitted // sorted by topic and partition
+	hadUncommitted bool          // the previous round tracked such partitions
+	established    bool          // the group had members and committed offsets in the previous round
+	changelogs     *changelogs   // nil unless the group is a Kafka Streams application
+	history        history
 	// heatSteps has a bit for each step, modulo 128, up to heatStep. It is set if the partitions were measured in that step.
 	heatStep   int64
 	heatSteps  [2]uint64

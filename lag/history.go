@@ -99,7 +99,7 @@ func (g *group) measure() slot {
 // isCurrent reports whether the round's measurement of a group can be kept. A sidecar that no longer sees the commits, for
 // example because its broker is down or catching up, would measure a growing lag.
 func (t *Tracker) isCurrent(of *pipeline.Group) bool {
-	return !t.isOutdated && !t.home(of).isStale
+	return !t.isOutdated && !t.offsetsPartitionOf(of).isStale
 }
 
 // record adds the measurement of the round that followed the one at since to the group's history and to the archive.

@@ -64,10 +64,10 @@ type Tracker struct {
 	roundAt int64
 	savedAt int64
 	// intervals holds the time since the previous round, and the time between the two rounds before.
-	intervals  [2]int64
-	isOutdated bool                 // an obstacle affects the whole view
-	homes      []home               // by __consumer_offsets partition
-	configs    brokerconfig.Configs // configs from which the logs' retention was computed
+	intervals         [2]int64
+	isOutdated        bool                 // an obstacle affects the whole view
+	offsetsPartitions []offsetsPartition   // by __consumer_offsets partition
+	configs           brokerconfig.Configs // configs from which the logs' retention was computed
 
 	recoveries map[bump]*recovery
 	requests   inflight.Set[request]
@@ -213,7 +213,7 @@ func (t *Tracker) takeCommits(v *pipeline.View) lookupPlan {
 	t.isOutdated = slices.ContainsFunc(v.Freshness(t.Now()), func(o pipeline.Obstacle) bool {
 		return o.Effect != pipeline.Current && len(o.Partitions) == 0
 	})
-	t.surveyHomes(v)
+	t.updateOffsetsPartitions(v)
 	var commits []commit
 	tracked := 0
 	for of := range v.GroupsFrom("") {
@@ -258,7 +258,7 @@ func (t *Tracker) takeGroup(
 	}
 	g.round, g.at, g.problem, g.outdated = t.round, t.roundAt, problem, since-outdatedAfter
 	g.follow(of.Group)
-	g.followSource(of, commits, t.home(of).readAt)
+	g.followSource(of, commits, t.offsetsPartitionOf(of).readAt)
 	measured, isChanged := slot{messages: notKnown}, source.group == nil || source.group != g.taken.group || source.topics != g.taken.topics
 	if g.taken = (commitSource{}); problem == "" {
 		if !isUpToDate && t.take(g, v, commits, since) {

@@ -61,16 +61,17 @@ type uncommitted struct {
 	resetEnd  int64 // a lower bound on the end offset at reset.At
 }
 
-// watchUncommitted updates the group's partitions that have no committed offset. It runs after take. There can be new ones
-// only if isChanged is set.
+// watchUncommitted updates the group's partitions that have no committed offset. It runs after take. isChanged says that
+// the group, its topics or the set of its committed partitions may have changed.
 func (t *Tracker) watchUncommitted(g *group, v *pipeline.View, of *groups.Group, isChanged bool) {
 	if !of.IsConsumerGroup() {
 		g.uncommitted = nil
 		return
 	}
-	if isChanged || len(g.uncommitted) > 0 {
+	if isChanged || g.hadUncommitted { // a partition that was dropped with its log may need a new entry
 		t.findUncommitted(g, v, of)
 	}
+	g.hadUncommitted = len(g.uncommitted) > 0
 	var startedEarly []string // IDs of the members that did not start at the log end
 	for i := range g.uncommitted {
 		u := &g.uncommitted[i]

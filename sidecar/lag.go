@@ -19,8 +19,8 @@ const (
 	// peerSpacing is the minimum round interval per leader. It slows rounds down in large clusters, where each sidecar
 	// queries all the others.
 	peerSpacing = time.Second / 25
-	// groupSpacing is the minimum round interval per group, since a round visits every group. Beyond maxGroupsInterval, which would
-	// delay pages, a tenth of it applies.
+	// groupSpacing is the minimum round interval per group, since a round visits every group. The result is capped at
+	// maxGroupsInterval, so that pages are not delayed, but is never below a tenth of groupSpacing per group.
 	groupSpacing      = time.Second / 2000
 	maxGroupsInterval = 5 * time.Second
 	// sharesInterval is the minimum interval between requests for share group offsets. To serve one, a coordinator has

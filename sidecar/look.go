@@ -38,13 +38,14 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 	if err := s.open(); err != nil {
 		return nil, err
 	}
-	first, answered := &glance{group: c.Focus}, make(chan struct{})
+	first, answered := &preview{group: c.Focus, measuresLag: s.lag != nil}, make(chan struct{})
 	go func() { // there is no store to close, and so no error
 		_ = s.wait(ctx, func(restart context.CancelCauseFunc) tasks { return s.lookTasks(restart, first, answered) })
 	}()
 	defer os.RemoveAll(s.snapshotDir())
 	defer close(answered)
-	progress := func(step string) { show(first.before(step)) }
+	defer first.keepShowing(ctx, show)()
+	progress := first.setStep
 
 	if err := s.awaitLoaded(ctx, progress); err != nil {
 		return nil, err
@@ -52,7 +53,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 	s.awaitLookups(ctx)
 	s.awaitUnreadableGroups(ctx)
 	progress("measuring consumer lag")
-	m := measurement{Sidecar: s, progress: progress, polls: newCoordinatorPolls(), glance: first}
+	m := measurement{Sidecar: s, progress: progress, polls: newCoordinatorPolls(), preview: first}
 	if m.run(s.clients.excuseDelays(ctx)); ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -67,7 +68,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 
 // lookTasks returns the loops of a one-shot query. The periodic tasks start once answered is closed, for ui and mcp, which keep using
 // the handler.
-func (s *Sidecar) lookTasks(restart context.CancelCauseFunc, first *glance, answered <-chan struct{}) tasks {
+func (s *Sidecar) lookTasks(restart context.CancelCauseFunc, first *preview, answered <-chan struct{}) tasks {
 	all := s.sourceTasks(restart)
 	all["the periodic tasks"] = func(ctx context.Context) {
 		<-answered
@@ -76,7 +77,7 @@ func (s *Sidecar) lookTasks(restart context.CancelCauseFunc, first *glance, answ
 	if !s.config.MayPoll() { // otherwise the access check finds the ID, and must have the bootstrap addresses to itself
 		all["the cluster id check"] = restartOnError(restart, s.identify)
 	}
-	all["the first look"] = func(ctx context.Context) {
+	all["the preview"] = func(ctx context.Context) {
 		select {
 		case brokers := <-s.listed:
 			first.run(ctx, s.clients.brokers, brokers)

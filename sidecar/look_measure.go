@@ -24,7 +24,7 @@ const (
 	watchInterval = 500 * time.Millisecond
 	// commitInterval is how long undecided groups are watched for their next commit. Most clients commit every 5 s.
 	commitInterval = 5500 * time.Millisecond
-	// minPlausibleAge, in milliseconds, tells a message's timestamp from one in the future, which counts as the time of the sample.
+	// minPlausibleAge, in milliseconds, is the age below which a timestamp may be in the future. The tracker clamps those to now.
 	minPlausibleAge = 50
 	// othersLoading and othersLag limit how long a query about an unhealthy group reads the other groups, and measures their lag.
 	othersLoading = 2 * time.Second
@@ -36,7 +36,7 @@ type measurement struct {
 	*Sidecar
 	progress func(string)
 	polls    *coordinatorPolls
-	glance   *glance
+	preview  *preview
 
 	sampled, polled time.Time // when leaders and coordinators were last queried
 	widened         time.Time // when the other groups were requested, or zero
@@ -44,9 +44,6 @@ type measurement struct {
 
 func (m *measurement) run(ctx context.Context) {
 	began, committed := time.Now(), m.committed()
-	if first := m.glance.offsets.Load(); first != nil && m.View().Assignment.Polled && !hasAdvanced(first.committed, committed) {
-		began = first.at // polls date no commit, so the wait for one began with the first sight of these offsets
-	}
 	m.polls.requests.Start(kafka.NoNode, func() func() {
 		voters := m.lookAtVoters(ctx)
 		return func() { m.pipeline.SetReplication(voters) }
@@ -63,6 +60,9 @@ func (m *measurement) run(ctx context.Context) {
 	awaitCondition(ctx, maxStall, func() bool { return len(m.config.Connect.StatusTopics) == 0 || m.statusRead.Load() })
 
 	hasCompared := m.compareIfNeeded(ctx)
+	if first := m.preview.offsets.Load(); first != nil && !hasAdvanced(first.committed, committed) && m.awaitsOnlyCommits() {
+		began = first.at // polls date no commit, so the wait for one began when these offsets were first seen
+	}
 	m.watch(ctx, began.Add(commitInterval))
 	if m.View().Assignment.Polled && m.awaitsRate(committed) { // polls do not date the earlier commit, so a rate takes one more
 		m.watch(ctx, began.Add(2*commitInterval))
@@ -99,6 +99,13 @@ func hasAdvanced(before, after map[lag.Partition]int64) bool {
 		}
 	}
 	return false
+}
+
+// awaitsOnlyCommits reports whether a polled group is neither rebalancing, nor has a backlog that may hold only transaction markers.
+func (m *measurement) awaitsOnlyCommits() bool {
+	g, exists := m.View().Group(m.config.Focus)
+	l := m.lag.Group(m.config.Focus)
+	return exists && g.Polled && g.Rebalancing == nil && l != nil && l.Unknown == 0
 }
 
 // awaitsRate reports whether a partition is behind, and has advanced since the given offsets.
@@ -155,6 +162,13 @@ func (m *measurement) sample(ctx context.Context, patience time.Duration) {
 	err := pause.For(ctx, lookLagInterval-min(time.Since(m.sampled), time.Since(m.lag.OldestEnd())))
 	if m.sampled = time.Now(); err == nil && m.lag != nil {
 		m.lag.RoundWithin(ctx, patience)
+	}
+	if g, exists := m.View().Group(m.config.Focus); exists && g.MembersProblem() == "" {
+		messages := int64(unknownLag)
+		if l := m.lag.Group(g.ID); l != nil && !l.Incomplete() && l.Ahead == 0 && len(m.lag.Uncommitted(g.ID)) == 0 {
+			messages = l.Messages
+		}
+		m.preview.describe(string(g.CurrentState()), len(g.Members), messages)
 	}
 }
 

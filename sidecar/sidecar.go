@@ -82,7 +82,7 @@ type Sidecar struct {
 	extraReasons func() []api.Reason // additional reasons for not being ready; may be nil
 	follows      bool                // started by Follow, and therefore running in a container
 	looking      bool                // started by Look, and therefore without listeners and export
-	listed       chan []kafka.NodeID // receives the brokers that the access check finds, if it has room
+	listed       chan []kafka.NodeID // receives the first list of brokers; nil unless Look has a focus
 	claims       alerts.Claims
 	notices      alerts.Notices
 	notifier     atomic.Pointer[notify.Notifier] // nil without notifications

@@ -79,7 +79,7 @@ var observed = []instrument{
 	{"kraftside.lag.groups", "", false, "Groups with committed offsets that this sidecar serves, by the lag state of their worst partition."},
 	{"kraftside.lag.incomplete.groups", "", false, "Groups whose lag is not known for at least one partition."},
 	{"kraftside.group.finding", "", false, "1 for each finding of a group, by group, kind and severity. Limited to 50 groups with a warning or a critical finding, and the groups that have a series in another kraftside metric with only a group label. As old as kraftside_findings."},
-	{"kraftside.findings", "", false, "Groups with a finding, by its kind and severity. Absent for combinations that no group has."},
+	{"kraftside.findings", "", false, "Groups with a finding, by its kind and severity. Absent for combinations that no group has. Up to a minute old on a sidecar with more than 2,000 groups that do not keep up."},
 	{"kraftside.group.lag", "s", false, "Age of the oldest message that a group has not committed. Reported for lag.metrics.groups, and for the lag.metrics.worst groups that are furthest behind and not keeping up."},
 	{"kraftside.group.lag.messages", "", false, "Consumer lag in messages, for the same groups as kraftside_group_lag_seconds."},
 	{"kraftside.group.until_caught_up", "s", false, "Estimated time until a group catches up at recent rates, for the same groups as kraftside_group_lag_seconds; absent unless it is catching up."},

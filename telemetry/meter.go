@@ -83,6 +83,7 @@ type Meter struct {
 	registry *prometheus.Registry
 	provider *sdk.MeterProvider
 	gauges   map[string]observer
+	findings diagnosisCache
 	requests metric.Int64Counter
 	connects metric.Int64Counter
 

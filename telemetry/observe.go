@@ -98,7 +98,7 @@ func (m *Meter) observe(r *reading) {
 		ofGroups.lag(v, fresh, lags)
 		r.dataAges(v, tracker)
 	}
-	ofGroups.findings(diagnose(v, checker))
+	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker, tracker))
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

@@ -3,9 +3,20 @@ package telemetry
 import (
 	"cmp"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
+)
+
+// Diagnosing 10,000 groups at every scrape would take a tenth of the sidecar's CPU time. A sidecar with more than
+// reuseFrom groups that are not steady therefore reuses its counts for reusePerGroup per such group, up to maxReuse.
+const (
+	reuseFrom     = 2000
+	reusePerGroup = 5 * time.Millisecond
+	maxReuse      = time.Minute
 )
 
 type findingSeries struct {
@@ -22,18 +33,35 @@ type diagnoses struct {
 	byGroup map[string][]findingSeries
 }
 
-// diagnose returns the diagnoses for view v.
-func diagnose(v *pipeline.View, checker *findings.Checker) diagnoses {
-	d := diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries)}
+// diagnosisCache reuses diagnoses between scrapes. It is safe for concurrent use.
+type diagnosisCache struct {
+	mu        sync.Mutex
+	last      diagnoses
+	at, until time.Time
+}
+
+// of returns the diagnoses for view v. isCurrent reports that all of v is up to date, because groups with outdated data
+// have no findings.
+func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, checker *findings.Checker, tracker *lag.Tracker) diagnoses {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if isCurrent && !now.Before(c.at) && now.Before(c.until) {
+		return c.last
+	}
+	c.last, c.at, c.until = diagnoses{make(map[findingSeries]int), make(map[string][]findingSeries, len(c.last.byGroup))}, now, now
+	groups := 0
 	var found, shared []findingSeries
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) {
 			continue
 		}
+		if _, isSteady := tracker.Steady(g.ID); !isSteady {
+			groups++
+		}
 		found = found[:0]
 		for kind, severity := range checker.Kinds(g) {
 			if s := (findingSeries{kind, severity}); !slices.Contains(found, s) {
-				d.counts[s]++
+				c.last.counts[s]++
 				found = append(found, s)
 			}
 		}
@@ -43,9 +71,12 @@ func diagnose(v *pipeline.View, checker *findings.Checker) diagnoses {
 		if !slices.Equal(found, shared) { // most groups have the same findings as the previous one
 			shared = slices.Clone(found)
 		}
-		d.byGroup[g.ID] = shared
+		c.last.byGroup[g.ID] = shared
 	}
-	return d
+	if isCurrent && groups > reuseFrom {
+		c.until = now.Add(min(maxReuse, time.Duration(groups)*reusePerGroup))
+	}
+	return c.last
 }
 
 // worstGroups returns the first groups with a critical finding, followed by those with a warning.

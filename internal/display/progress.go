@@ -18,6 +18,7 @@ type Progress struct {
 	done  int64
 	next  time.Time // when it may be drawn again
 	drawn bool
+	step  string // the last one that was drawn
 }
 
 // NewProgress starts showing progress toward a total number of bytes. It returns nil if progress cannot be shown. An
@@ -45,8 +46,8 @@ func (p *Progress) Show(step string) {
 	if p == nil {
 		return
 	}
-	if now := p.out.Now(); !now.Before(p.next) {
-		p.next, p.drawn = now.Add(progressPause), true
+	if now := p.out.Now(); !now.Before(p.next) && (!p.drawn || step != p.step) {
+		p.next, p.drawn, p.step = now.Add(progressPause), true, step
 		fmt.Fprintf(p.out.Err, "\r\x1b[K%s", p.clip(human.Escape(step)))
 	}
 }

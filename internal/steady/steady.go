@@ -1,5 +1,5 @@
 // Package steady lets the diagnosis skip the groups that keep up. The lag tracker compares every group with its logs anyway, so
-// it says for how long an earlier diagnosis holds.
+// it discards a group's diagnosis when its lag changes in a way that matters.
 package steady
 
 import "sync/atomic"

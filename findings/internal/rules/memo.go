@@ -18,7 +18,7 @@ import (
 // and the time at which it may fire in holdsUntil. TestMemoAgreesWithFullSweep checks that.
 
 // lastingKinds are the findings that only a change of a memo's inputs, or its deadline, can end.
-var lastingKinds = []Kind{"commitsWithoutMembers", "idleMembers", "subscriptionsDiffer", "unevenAssignment"}
+var lastingKinds = []Kind{"brokerInterruption", "commitsWithoutMembers", "idleMembers", "subscriptionsDiffer", "unevenAssignment"}
 
 // A memo lasts for one to two times memoLifetime. That limits the harm of a deadline that holdsUntil lacks.
 const memoLifetime = 5 * minute
@@ -39,17 +39,20 @@ type memoInputs struct {
 	rebalances       int
 	lastOffsetEvent  int64
 	offsetsRetention int64
+	brokerStops      int64  // the sum of their times
 	topics           uint64 // the sum of topicAvailability.shape
 }
 
-// inputsOf returns the inputs of a group that consumes the given topics. isCalm is false if the state of the cluster rules out a memo.
-func (c *Checker) inputsOf(g *pipeline.Group, topics []string) (in memoInputs, isCalm bool) {
+// inputsOf returns the inputs of a group that consumes the given topics. isReusable is false if the state of the cluster rules out a memo.
+func (c *Checker) inputsOf(g *pipeline.Group, topics []string) (in memoInputs, isReusable bool) {
 	all := c.view.Image.Topics()
-	mayBeInterrupted := len(c.brokerStops) > 0 && len(g.Members) > 0
-	if mayBeInterrupted || !c.isCurrent(g.Partition) || slices.Contains(c.availability.of(all, kafka.OffsetsTopic).belowMinISR, g.Partition) {
+	if !c.isCurrent(g.Partition) || slices.Contains(c.availability.of(all, kafka.OffsetsTopic).belowMinISR, g.Partition) {
 		return in, false
 	}
 	in = memoInputs{group: g, rules: c.GroupRules, offsetsRetention: c.offsetsRetention(g.Coordinator)}
+	for _, s := range c.brokerStops {
+		in.brokerStops += s.at + s.back
+	}
 	for _, name := range topics {
 		a := c.availability.of(all, name)
 		if in.topics += a.shape; a.shape == 0 || a.offline != nil || a.belowMinISR != nil {
@@ -81,7 +84,7 @@ func (c *Checker) recall(g *pipeline.Group) (*memo, steady.Group) {
 		return nil, s
 	}
 	if m, _ := s.Memo.Load().(*memo); m != nil && m.inputs.group == g && m.from <= c.now && c.now < m.until {
-		if in, isCalm := c.inputsOf(g, m.topics); isCalm && in == m.inputs {
+		if in, isReusable := c.inputsOf(g, m.topics); isReusable && in == m.inputs {
 			return m, s
 		}
 	}
@@ -101,8 +104,8 @@ func (c *Checker) remember(s steady.Group) bool {
 	for i := range d.Findings {
 		m.kinds = append(m.kinds, d.Findings[i].Kind)
 	}
-	var isCalm bool
-	if m.inputs, isCalm = c.inputsOf(d.Group, m.topics); !isCalm || m.until <= c.now || c.now-m.inputs.lastOffsetEvent <= eventWindow {
+	var isReusable bool
+	if m.inputs, isReusable = c.inputsOf(d.Group, m.topics); !isReusable || m.until <= c.now || c.now-m.inputs.lastOffsetEvent <= eventWindow {
 		return false
 	}
 	s.Memo.Store(new(m))
@@ -127,6 +130,10 @@ func (d *diagnosis) holdsUntil() int64 {
 	until := d.now + memoLifetime + int64(crc32.ChecksumIEEE([]byte(d.ID)))%memoLifetime
 	if d.commitsWithoutMembers() {
 		until = min(until, d.lastCommit()+activeCommits)
+	}
+	// The lag that a graceful stop causes shows afterward. The finding is informational, so it may be a minute late.
+	if slices.ContainsFunc(d.brokerStops, func(s brokerStop) bool { return !s.isCrash && d.now-max(s.at, s.back) < 2*minute }) {
+		until = min(until, d.now+minute)
 	}
 	if d.objective() > 0 && d.lag.Age.Most == lag.None {
 		return 0

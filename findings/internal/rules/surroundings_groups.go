@@ -75,7 +75,7 @@ func newNeighbors() *neighbors {
 }
 
 // Summarizing 100,000 groups takes a fraction of a second. For each group beyond freshNeighbors, a summary is therefore reused for
-// another 0.2 ms, up to maxNeighborsAge. The facts that it serves concern minutes.
+// another 0.2 ms, up to maxNeighborsAge. The evidence tolerates that, because it compares stalls of at least a minute.
 const (
 	freshNeighbors  = 10_000
 	maxNeighborsAge = 30 * second
@@ -136,8 +136,8 @@ func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.To
 		if p.Committed > seen.furthest {
 			seen.furthest, seen.furthestAt = p.Committed, p.CommittedAt
 		}
-		isNews := p.CommittedAt > seen.lastProgress || p.State == lag.KeepsUp && !seen.keepsUp
-		if p.ReadRate > 0 && isNews { // a first sight of an offset is no progress
+		addsProgress := p.CommittedAt > seen.lastProgress || p.State == lag.KeepsUp && !seen.keepsUp
+		if p.ReadRate > 0 && addsProgress { // a first sight of an offset is no progress
 			seen.leaderProgress, n.leaders[seen.leader] = seen.with(p), n.leaders[seen.leader].with(p)
 		}
 	}

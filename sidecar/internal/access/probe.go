@@ -36,7 +36,7 @@ type probe struct {
 	Report
 	client    *kgo.Client
 	broker    *kgo.Broker
-	isHurried bool // see Options.LevelOnly
+	levelOnly bool
 	all       []kmsg.MetadataResponseBroker
 	topic     *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
 	offers    map[kmsg.Key]int16          // the highest version of each request
@@ -58,7 +58,7 @@ type Options struct {
 // Probe fails rather than report a lower level if a broker does not respond, so that an outage is not taken for a
 // refusal.
 func Probe(ctx context.Context, client *kgo.Client, o Options) (*Report, error) {
-	p := &probe{client: client, isHurried: o.LevelOnly, offers: make(map[kmsg.Key]int16)}
+	p := &probe{client: client, levelOnly: o.LevelOnly, offers: make(map[kmsg.Key]int16)}
 	cluster, err := p.listBrokers(ctx)
 	if err != nil {
 		return nil, err
@@ -253,7 +253,7 @@ func (p *probe) checkOffsets(ctx context.Context) error {
 			return unavailable("the cluster has groups, but does not list the topic")
 		}
 		p.Provisional, err = true, nil
-	case err == nil && p.isHurried && deniesRead(p.topic.AuthorizedOperations): // a Fetch would need another connection
+	case err == nil && p.levelOnly && deniesRead(p.topic.AuthorizedOperations): // a Fetch would need another connection
 		err = kerr.TopicAuthorizationFailed
 	case err == nil:
 		err = p.fetchOffsets(ctx)
@@ -274,7 +274,7 @@ func deniesRead(operations int32) bool {
 func (p *probe) findOffsetsTopic(ctx context.Context) error {
 	const mayDisableCreation = 4
 	req := kmsg.NewPtrMetadataRequest()
-	req.IncludeTopicAuthorizedOperations = p.isHurried
+	req.IncludeTopicAuthorizedOperations = p.levelOnly
 	if p.offers[kmsg.Metadata] >= mayDisableCreation {
 		req.Topics = []kmsg.MetadataRequestTopic{{Topic: new(kafka.OffsetsTopic)}}
 	}

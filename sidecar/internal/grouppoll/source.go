@@ -7,7 +7,7 @@
 //	coverage.go  which partitions the polls account for
 //	requests.go  the requests, and the handling of old versions and refusals
 //	apply.go     what the result for one group changes
-//	glance.go    a first look at one group
+//	preview.go   a preview of one group
 //	records.go   the records of classic groups and committed offsets
 //	modern.go    the records of consumer, share and streams groups
 //

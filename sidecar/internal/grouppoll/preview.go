@@ -11,17 +11,19 @@ import (
 	"github.com/kraftside/kraftside/internal/inflight"
 )
 
-// Glance is what one round trip to its coordinator shows of a classic or consumer group.
-type Glance struct {
+// Preview is what one round trip to its coordinator shows of a classic or consumer group.
+type Preview struct {
 	State   string
 	Members int
+	// Assigned is the number of partitions that the members own.
+	Assigned int
 	// Committed holds the offsets by topic and partition, without the topics that the members do not subscribe to.
 	Committed map[string]map[int32]int64
 }
 
-// GlanceAt returns nil unless the broker coordinates the group, and describes it.
-func GlanceAt(ctx context.Context, broker *kgo.Broker, id string) *Glance {
-	var g Glance
+// PreviewOf returns nil unless the broker coordinates the group, and describes it.
+func PreviewOf(ctx context.Context, broker *kgo.Broker, id string) *Preview {
+	var g Preview
 	var topics []string
 	var requests inflight.Set[kmsg.Key]
 	requests.Start(kmsg.DescribeGroups, func() func() {
@@ -36,6 +38,11 @@ func GlanceAt(ctx context.Context, broker *kgo.Broker, id string) *Glance {
 				if _, err := s.Parse(m.ProtocolMetadata); err == nil {
 					topics = append(topics, s.Topics...)
 				}
+				var a kmsg.ConsumerMemberAssignment
+				_ = a.ReadFrom(m.MemberAssignment) // it is empty during a rebalance
+				for _, t := range a.Topics {
+					g.Assigned += len(t.Partitions)
+				}
 			}
 		}
 	})
@@ -49,7 +56,7 @@ func GlanceAt(ctx context.Context, broker *kgo.Broker, id string) *Glance {
 			for _, m := range resp.Groups[0].Members {
 				topics = append(topics, m.SubscribedTopics...)
 				for _, t := range m.TargetAssignment.TopicPartitions { // the matches of a regular expression
-					topics = append(topics, t.Topic)
+					topics, g.Assigned = append(topics, t.Topic), g.Assigned+len(t.Partitions)
 				}
 			}
 		}

@@ -35,13 +35,12 @@ type group struct {
 	reads       float64 // fraction of the produced messages that it consumes
 }
 
-// shareRead returns the fraction of messages that a group consumes. Of every hundred groups, ten consume nothing or fall
-// steadily behind.
+// shareRead returns the fraction of messages that a group consumes.
 func shareRead(group int) float64 {
 	switch {
 	case group%100 < *stalled:
 		return 0
-	case group%100 < 10:
+	case group%100 < *stalled+*slow:
 		return 0.5
 	}
 	return 1

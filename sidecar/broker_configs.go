@@ -48,7 +48,7 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 	queries := make(map[kafka.NodeID]*configQuery)
 	var requests inflight.Set[kafka.NodeID]
 	defer requests.Finish()
-	for began := time.Now(); ; {
+	for {
 		v := s.View()
 		only := s.onlyConfigsOf(v)
 		for b := range v.Image.Cluster().Brokers() {
@@ -68,7 +68,7 @@ func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
 		requests.Collect(configsTimeout / 2)
 		var err error
 		if len(queries) == 0 {
-			err = pause.Briefly(ctx, began, firstConfigsInterval)
+			err = pause.Briefly(ctx, s.askedAt, firstConfigsInterval)
 		} else {
 			first()
 			err = pause.About(ctx, configsInterval)

@@ -30,7 +30,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 	if err != nil {
 		return nil, err
 	}
-	if s.looking = true; c.Focus != "" {
+	if s.looking, s.askedAt = true, time.Now(); c.Focus != "" {
 		s.listed = make(chan []kafka.NodeID, 1)
 		s.clients.shareConnections()
 		s.loadOrder = loadorder.New(func(count int32) int32 { return groups.PartitionFor(c.Focus, count) })

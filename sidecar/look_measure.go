@@ -60,9 +60,6 @@ func (m *measurement) run(ctx context.Context) {
 	awaitCondition(ctx, maxStall, func() bool { return len(m.config.Connect.StatusTopics) == 0 || m.statusRead.Load() })
 
 	hasCompared := m.compareIfNeeded(ctx)
-	if first := m.preview.offsets.Load(); first != nil && !hasAdvanced(first.committed, committed) && m.awaitsOnlyCommits() {
-		began = first.at // polls date no commit, so the wait for one began when these offsets were first seen
-	}
 	m.watch(ctx, began.Add(commitInterval))
 	if m.View().Assignment.Polled && m.awaitsRate(committed) { // polls do not date the earlier commit, so a rate takes one more
 		m.watch(ctx, began.Add(2*commitInterval))
@@ -90,22 +87,6 @@ func (m *measurement) committed() map[lag.Partition]int64 {
 		all[lag.Partition{Topic: o.Topic, Number: o.Partition}] = o.Offset
 	}
 	return all
-}
-
-func hasAdvanced(before, after map[lag.Partition]int64) bool {
-	for p, offset := range before {
-		if after[p] != offset {
-			return true
-		}
-	}
-	return false
-}
-
-// awaitsOnlyCommits reports whether a polled group is neither rebalancing, nor has a backlog that may hold only transaction markers.
-func (m *measurement) awaitsOnlyCommits() bool {
-	g, exists := m.View().Group(m.config.Focus)
-	l := m.lag.Group(m.config.Focus)
-	return exists && g.Polled && g.Rebalancing == nil && l != nil && l.Unknown == 0
 }
 
 // awaitsRate reports whether a partition is behind, and has advanced since the given offsets.

@@ -30,14 +30,7 @@ type preview struct {
 	group       string
 	measuresLag bool
 	step        atomic.Pointer[string]
-	offsets     atomic.Pointer[datedOffsets]
 	line        atomic.Pointer[string]
-}
-
-// datedOffsets holds committed offsets, and when they arrived.
-type datedOffsets struct {
-	committed map[lag.Partition]int64
-	at        time.Time
 }
 
 // run asks every broker for the group, and then for its log end offsets. A failure is not reported, because the sources run into it too.
@@ -64,7 +57,6 @@ func (v *preview) measure(ctx context.Context, client *kgo.Client, brokers []kaf
 			committed[lag.Partition{Topic: topic, Number: number}] = offset
 		}
 	}
-	v.offsets.Store(&datedOffsets{committed, time.Now()})
 	v.describe(found.State, found.Members, unknownLag)
 	if !v.measuresLag || found.Assigned > len(committed) { // a partition without a commit may have any backlog
 		return

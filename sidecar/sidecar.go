@@ -83,6 +83,7 @@ type Sidecar struct {
 	follows      bool                // started by Follow, and therefore running in a container
 	looking      bool                // started by Look, and therefore without listeners and export
 	listed       chan []kafka.NodeID // receives the first list of brokers; nil unless Look has a focus
+	askedAt      time.Time           // when Look was called, or zero
 	claims       alerts.Claims
 	notices      alerts.Notices
 	notifier     atomic.Pointer[notify.Notifier] // nil without notifications

@@ -109,7 +109,7 @@ func (s *Sidecar) readGroups(ctx context.Context) {
 	}
 	awaitMetadata := sync.OnceFunc(func() {
 		s.awaitConfigs(ctx)
-		if awaitReplay(ctx, s.View) {
+		if awaitReplay(ctx, s.View, s.askedAt) {
 			s.awaitConfigs(ctx)
 		}
 	})
@@ -151,11 +151,11 @@ func (g gatedSink) Start(start offsetslog.Start) error {
 
 // awaitReplay waits while the initial replay of the metadata log is making progress, and reports whether it waited.
 // Until the replay ends, the sidecar does not know which groups its broker coordinates, and so what to export.
-func awaitReplay(ctx context.Context, view func() *pipeline.View) (waited bool) {
-	for began := time.Now(); ; {
+func awaitReplay(ctx context.Context, view func() *pipeline.View, askedAt time.Time) (waited bool) {
+	for {
 		v := view()
 		if !v.Metadata.Replaying || v.Metadata.Problem != nil || v.Refused != nil ||
-			pause.Briefly(ctx, began, firstConfigsInterval) != nil {
+			pause.Briefly(ctx, askedAt, firstConfigsInterval) != nil {
 			return waited
 		}
 		waited = true

@@ -21,9 +21,9 @@ func TestGroupsWaitForMetadataReplay(t *testing.T) {
 				}
 				return &pipeline.View{Metadata: then}
 			}
-			require.True(t, awaitReplay(t.Context(), view))
-			require.WithinRange(t, time.Now(), began.Add(time.Minute), began.Add(time.Minute+firstConfigsInterval))
-			require.False(t, awaitReplay(t.Context(), view))
+			require.True(t, awaitReplay(t.Context(), view, time.Time{}))
+			require.Equal(t, time.Minute, time.Since(began))
+			require.False(t, awaitReplay(t.Context(), view, time.Time{}))
 		}
 	})
 }

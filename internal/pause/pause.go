@@ -24,7 +24,7 @@ func For(ctx context.Context, d time.Duration) error {
 }
 
 // Briefly is like For, for a loop that has been checking a condition since began. It sleeps for a twentieth of that time, up to most,
-// so that neither a short wait is prolonged nor a long one costs CPU time.
+// so that neither a short wait is prolonged nor a long one costs CPU time. With the zero time, it always sleeps for most.
 func Briefly(ctx context.Context, began time.Time, most time.Duration) error {
 	return For(ctx, min(most, max(2*time.Millisecond, time.Since(began)/20)))
 }

@@ -31,6 +31,7 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 		for step := range 600 {
 			full.Metadata(`PartitionChangeRecord {"topicId":"$8","partitionId":0,"isr":[1,2]}`) // its tracker then skips nothing either
 			full.step()
+			reusing.Metadata("NoOpRecord")
 			reusing.step()
 			want, _ := full.describe(full.checker(), seen)
 			got, skipped := reusing.describe(reusing.checker().WithReuse(), seen)
@@ -40,8 +41,8 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 	}
 	require.Greater(t, steady, all/5, "the histories must exercise reuse")
 	require.Subset(t, slices.Collect(maps.Keys(seen)), sampling.Pick([]Kind{
-		"behind", "brokerInterruption", "commitsWithoutMembers", "coordinatorCannotWrite", "idleMembers", "offsetsExpiring", "offsetsRewound", "partitionsOffline",
-		"partitionsUnassigned", "stuck", "topicMissing", "underMinIsr",
+		"behind", "brokerInterruption", "commitsWithoutMembers", "coordinatorCannotWrite", "offsetsExpiring", "offsetsRewound", "partitionsOffline",
+		"partitionsUnassigned", "stuck", "topicMissing", "underMinIsr", "unevenAssignment",
 	}, []Kind{"commitsWithoutMembers"}))
 }
 

@@ -83,8 +83,8 @@ func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
 	}
 	if q.Has("log") {
 		line = append(line, "--client-log=-")
-	} else if line = append(append(line, "--pods"), l.podsFlags...); q.Get("workload") != "" {
-		line = append(line, "--workload="+q.Get("workload"))
+	} else {
+		line = append(append(line, "--pods"), l.podsFlags...)
 	}
 	select {
 	case l.running <- struct{}{}:

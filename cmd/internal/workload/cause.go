@@ -128,7 +128,7 @@ func (w *Workload) causeOfTroubles(all []*trouble) *Cause {
 	switch t.cause {
 	case oomKilled:
 		if c.Next = exitAdvice[oomKilled]; t.pod.memoryLimit(t.status.Name) == "" {
-			c.Next = "The node has run out of memory. Find out what uses it, and give the container a memory request."
+			c.Next = "The container has no memory limit of its own. Check the pod's limit and the node's free memory, and give the container a memory request."
 		}
 	case nodeDown:
 		c.Next, c.Command = "Check the pod's node:", describe

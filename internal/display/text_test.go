@@ -52,6 +52,14 @@ func TestProgress(t *testing.T) {
 	p.Clear()
 	require.Equal(t, "\r\x1b[K 50% b\\u001B\r\x1b[K100% d\r\x1b[K", b.String())
 
+	b.Reset()
+	out.Size = func() (int, int) { return 6, 24 }
+	for range 2 {
+		now = now.Add(progressPause)
+		p.Show("a long step")
+	}
+	require.Equal(t, "\r\x1b[Ka lon", b.String(), "a line neither wraps nor repeats")
+
 	out.ShowsProgress = false
 	p = out.NewProgress(1)
 	p.Add(1, "x")

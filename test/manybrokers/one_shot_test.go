@@ -2,8 +2,10 @@ package manybrokers
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,5 +50,23 @@ func TestOneShotReadsOtherGroupsOnlyForAProblem(t *testing.T) {
 		stalled, other := c.look(c.stalled)
 		require.EqualValues(t, 8*partitions, *stalled.Lag.Messages)
 		require.Equal(t, http.StatusOK, other)
+	})
+}
+
+func TestOneShotShowsTheLagBeforeItHasReadTheGroup(t *testing.T) {
+	eachCluster(t, []int{3}, func(t *testing.T, c *cluster) {
+		c.stalled = name(1)
+		for range 8 {
+			c.advance()
+		}
+		settings, first := c.config(), ""
+		settings.Focus = c.stalled
+		_, err := sidecar.Look(t.Context(), settings, "test", func(step string) {
+			if first == "" && strings.Contains(step, "a lag of") {
+				first = step
+			}
+		})
+		require.NoError(t, err)
+		require.Regexp(t, fmt.Sprintf(`^%s: \w+, \d+ members?, a lag of %d messages; (connecting|reading the metadata)$`, c.stalled, 8*partitions), first)
 	})
 }

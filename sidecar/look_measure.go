@@ -24,8 +24,6 @@ const (
 	watchInterval = 500 * time.Millisecond
 	// commitInterval is how long undecided groups are watched for their next commit. Most clients commit every 5 s.
 	commitInterval = 5500 * time.Millisecond
-	// minPlausibleAge, in milliseconds, is the age below which a timestamp may be in the future. The tracker clamps those to now.
-	minPlausibleAge = 50
 	// othersLoading and othersLag limit how long a query about an unhealthy group reads the other groups, and measures their lag.
 	othersLoading = 2 * time.Second
 	othersLag     = 1500 * time.Millisecond
@@ -98,14 +96,14 @@ func (m *measurement) awaitsRate(before map[lag.Partition]int64) bool {
 }
 
 // plainlyKeepsUp reports whether one sample settles that the query's group keeps up: its records date a recent commit in every partition
-// with a backlog, and no timestamp suggests a producer's clock that is ahead.
+// with a backlog. A timestamp in the future is not enough for the state KeepsUp.
 func (m *measurement) plainlyKeepsUp() bool {
 	l := m.lag.Group(m.config.Focus)
 	if l == nil || !m.widened.IsZero() || m.View().Assignment.Polled {
 		return false
 	}
 	return !slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool {
-		isRecent := l.At-p.CommittedAt <= commitInterval.Milliseconds() && p.Age.Least >= minPlausibleAge
+		isRecent := l.At-p.CommittedAt <= commitInterval.Milliseconds()
 		return p.State != lag.KeepsUp || p.Committed > p.End || p.Messages > 0 && !isRecent
 	})
 }

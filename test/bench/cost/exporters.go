@@ -35,12 +35,12 @@ type exporter struct {
 
 // exporters returns the sidecars, and the other programs that were given. The first of -programs also runs with
 // per-partition series.
-func exporters(cluster *realkafka.Cluster, webhook string) (all []*exporter) {
+func exporters(cluster *realkafka.Cluster, webhookFile string) (all []*exporter) {
 	sidecar := func(name, binary string, flags ...string) {
 		all = append(all, &exporter{name: name, ready: "/metrics", start: func(ctx context.Context, dir string) (*process.Sidecar, error) {
 			kafka := process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap())
 			if *notify {
-				kafka = append(kafka, "--notify.webhook.url", webhook)
+				kafka = append(kafka, "--notify.webhook.url-file", webhookFile)
 			}
 			return startSidecar(ctx, binary, dir, append(kafka, flags...)...)
 		}})
@@ -87,9 +87,13 @@ func compareExporters(ctx context.Context, dir string, n int) error {
 	var results []*exporter
 	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer webhook.Close()
+	webhookFile := dir + "-webhook"
+	if err := os.WriteFile(webhookFile, []byte(webhook.URL), 0o600); err != nil {
+		return err
+	}
 	for run := range runs {
 		err := withGroups(ctx, dir, n, func(cluster *realkafka.Cluster, l *load) error {
-			all := exporters(cluster, webhook.URL)
+			all := exporters(cluster, webhookFile)
 			if run == 0 {
 				results = all
 			}

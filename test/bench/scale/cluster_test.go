@@ -67,12 +67,13 @@ func (c *cluster) end() int64 { return writeRate * int64(c.Now().Sub(c.began).Se
 // consume lets the groups commit for four minutes. The first half of a broken group's partitions stall, and the group falls
 // behind in the others.
 func (c *cluster) consume(broken, healthy []string) {
+	c.commit(healthy, 0, c.end())
 	for round := range 4 {
 		c.commit(broken, min(round, 1)*c.partitions/2, c.end()/2)
-		c.commit(healthy, 0, c.end())
 		c.tracker.Round(c.tb.Context())
-		c.Wait(time.Minute)
-		c.commit(healthy, 0, c.end())
+		if c.Wait(time.Minute); round == 3 {
+			c.commit(healthy, 0, c.end())
+		}
 		c.tracker.Round(c.tb.Context())
 	}
 }

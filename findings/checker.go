@@ -67,7 +67,7 @@ func (c *Checker) HasProblem(g *pipeline.Group) (hasProblem bool) {
 // UpdateIncidents omits the text of a group that has no problem. With more than 10,000 groups, the evidence from
 // other groups can be up to 30 s old.
 func (c *Checker) WithReuse() *Checker {
-	c.rules.Reuses = true
+	c.rules.Reuse()
 	return c
 }
 

@@ -33,8 +33,8 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 			full.step()
 			reusing.Metadata("NoOpRecord")
 			reusing.step()
-			want, _ := full.describe(full.checker(), seen)
-			got, skipped := reusing.describe(reusing.checker().WithReuse(), seen)
+			want, _ := full.describe(false, seen)
+			got, skipped := reusing.describe(true, seen)
 			require.Equal(t, want, got, "seed %d, step %d, after %q", seed, step, full.events)
 			steady, all = steady+skipped, all+len(full.groups)
 		}
@@ -44,6 +44,31 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 		"behind", "brokerInterruption", "commitsWithoutMembers", "coordinatorCannotWrite", "offsetsExpiring", "offsetsRewound", "partitionsOffline",
 		"partitionsUnassigned", "stuck", "topicMissing", "underMinIsr", "unevenAssignment",
 	}, []Kind{"commitsWithoutMembers"}))
+}
+
+func TestCheckersShareTheEvidenceOfManyGroups(t *testing.T) {
+	w := newWorld(t, 0)
+	stalled := w.groups[1]
+	for stalled.isStopped = true; w.steps < 40; {
+		w.repairs[w.steps+1] = func() {} // nothing else happens
+		w.step()
+	}
+	summary := func() any {
+		g, _ := w.View().Group(stalled.id)
+		require.NotNil(t, w.checker().WithReuse().Check(g).Findings[0].Differential)
+		return w.tracker.Memo().Load()
+	}
+	require.Nil(t, summary(), "few groups are always summarized again")
+	var lines []string
+	for i := range 15_000 {
+		lines = append(lines, fmt.Sprintf(`1 {"group":"more-%d","topic":"topic-0","partition":0} {"offset":1000}`, i))
+	}
+	w.Groups(0, lines...)
+	first := summary()
+	require.NotNil(t, first)
+	require.True(t, first == summary())
+	w.Wait(2 * time.Second)
+	require.False(t, first == summary(), "with 15,000 groups, a summary lasts for 1 s")
 }
 
 // world is a cluster in which something happens every few minutes. It is determined by its seed.
@@ -207,7 +232,7 @@ func (w *world) disturb() {
 		"re-create": func() {
 			w.Metadata(fmt.Sprintf(`RemoveTopicRecord {"topicId":"$%d"}`, t.id))
 			w.Wait(time.Second)
-			w.describe(w.checker(), map[Kind]bool{})
+			w.describe(false, map[Kind]bool{})
 			t.id, t.start = t.id+3, 0
 			w.create(t)
 		},
@@ -246,7 +271,12 @@ func (w *world) checker() *Checker {
 }
 
 // describe runs a sweep and a scrape, in either order, and returns their results and the number of steady groups.
-func (w *world) describe(c *Checker, seen map[Kind]bool) (lines []string, steady int) {
+func (w *world) describe(reuses bool, seen map[Kind]bool) (lines []string, steady int) {
+	c := w.checker()
+	lags := c.Lags()
+	if reuses {
+		lags = c.WithReuse().BriefLags()
+	}
 	sweep := func() {
 		c.UpdateIncidents(func(_ *pipeline.Group, o *incident.Observation) {
 			if o.IsSteady {
@@ -265,7 +295,6 @@ func (w *world) describe(c *Checker, seen map[Kind]bool) (lines []string, steady
 			lines, seen[kind] = append(lines, fmt.Sprint(g.ID, " ", kind, " ", severity)), true
 		}
 	}
-	lags := map[bool]func(func(*lag.Group) bool){false: c.Lags(), true: c.BriefLags()}[c.rules.Reuses]
 	for l := range lags {
 		lines = append(lines, fmt.Sprint(l.ID, l.State, l.Messages, l.Age.Likely, l.Lost, l.Ahead, l.LossIn, l.Incomplete()))
 	}

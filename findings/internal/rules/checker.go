@@ -39,8 +39,7 @@ type Checker struct {
 	GroupRules *grouprules.List
 	// SkipsCauses omits the differential diagnosis, for callers that need only the kinds and severities of findings.
 	SkipsCauses bool
-	// Reuses lets Kinds and UpdateIncidents skip the groups that an earlier Checker found healthy: see memo.
-	Reuses bool
+	reuses      bool
 
 	// These are reused or cached between groups.
 	current      diagnosis
@@ -60,13 +59,16 @@ func NewChecker(
 	tracker *lag.Tracker,
 ) *Checker {
 	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
-	c := &Checker{
+	return &Checker{
 		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, commits: commits, lag: tracker,
 		availability: newAvailability(configs), retentions: make(map[kafka.NodeID]int64), surroundings: newSurroundings(v, tracker),
 		brokerStops: recentBrokerStops(v.Changes(math.MaxInt64), now.UnixMilli()),
 	}
-	c.surroundings.neighbors = sync.OnceValue(c.neighbors)
-	return c
+}
+
+// Reuse lets Kinds and UpdateIncidents skip the groups that an earlier Checker found healthy: see memo. c must not be copied afterward.
+func (c *Checker) Reuse() {
+	c.reuses, c.surroundings.neighbors = true, sync.OnceValue(c.sharedNeighbors)
 }
 
 // Check diagnoses group g, which must belong to the Checker's view. The next call overwrites the report's slices.

@@ -26,7 +26,7 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 		if !v.Answers(g) {
 			continue
 		}
-		needsText := !c.Reuses || !wasCurrent[g.Partition] || unsettled[g.ID]
+		needsText := !c.reuses || !wasCurrent[g.Partition] || unsettled[g.ID]
 		if m, s := c.recall(g); m != nil && !needsText {
 			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.now, Outcome: incident.Recovered, IsSteady: true, Symptoms: o.Symptoms[:0]}
 			if c.GroupRules.For(g.ID).Ignore {

@@ -76,7 +76,7 @@ func (c *Checker) isCurrent(partition int32) bool {
 
 // recall returns a group's memo if it still holds. Otherwise it returns what remember needs after the next check.
 func (c *Checker) recall(g *pipeline.Group) (*memo, steady.Group) {
-	if !c.Reuses || c.commits == nil || c.view.ClientFacts != nil {
+	if !c.reuses || c.commits == nil || c.view.ClientFacts != nil {
 		return nil, steady.Group{}
 	}
 	s, isSteady := c.lag.Steady(g.ID)

@@ -87,9 +87,9 @@ type datedNeighbors struct {
 	at int64
 }
 
-func (c *Checker) neighbors() *neighbors {
+func (c *Checker) sharedNeighbors() *neighbors {
 	maxAge := min(int64(c.view.NumGroups()-freshNeighbors)/5, maxNeighborsAge)
-	if !c.Reuses || c.lag == nil || maxAge <= 0 || len(c.freshness) > 0 {
+	if c.lag == nil || maxAge <= 0 || len(c.freshness) > 0 {
 		return findNeighbors(c.view, c.lag)
 	}
 	if c.isSweep { // so that queries find a summary that is recent enough

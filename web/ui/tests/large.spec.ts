@@ -2,7 +2,10 @@ import { card, expect, link, says, test } from "./common";
 
 test("of 10,000 lanes only those in sight are drawn, the critical ones first", async ({ page }) => {
   await page.goto("");
-  await expect(card(page, "200 groups need attention").getByRole("listitem")).toHaveCount(3);
+  await expect(card(page, "200 groups need attention").getByRole("listitem")).toHaveText([
+    /checkout/,
+    /group-0000.*Same diagnosis: +group-0004/,
+  ]);
   const lanes = page.locator("li.lane");
   await expect(lanes.first()).toHaveAttribute("aria-setsize", "10000");
   await expect(lanes.first()).toContainText("critical: stalled");

@@ -14,13 +14,11 @@ import { troubles } from "./cluster";
 const most = 3;
 
 /** Reports whether two groups have the same diagnosis, so that one answer stands for both. */
-const isAlike = (a: api.GroupFinding, b: api.GroupFinding) =>
-  a === b ||
-  (Boolean(a.answer?.why) &&
-    a.kind === b.kind &&
-    a.severity === b.severity &&
-    a.answer?.why === b.answer?.why &&
-    a.answer?.where === b.answer?.where);
+const isAlike = (a: api.GroupFinding, b: api.GroupFinding) => diagnosisOf(a) === diagnosisOf(b);
+
+/** A finding without a differential diagnosis has its reason only in its text, so it resembles no other. */
+const diagnosisOf = ({ group, kind, severity, place, differential: d }: api.GroupFinding) =>
+  JSON.stringify(d ? [kind, severity, place, d.cause, d.cause ? (d.sharedId ?? group) : d.suspects] : group);
 
 export function Problems({ status, failed }: { status: api.Status; failed: boolean }) {
   const [wrong, attention] = [troubles(status.health), status.attention];

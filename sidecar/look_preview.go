@@ -19,13 +19,14 @@ import (
 	"github.com/kraftside/kraftside/sidecar/internal/grouppoll"
 )
 
-// maxPreviewBrokers is the largest cluster whose brokers are all queried concurrently. Finding the right ones first would take two more round trips.
+// maxPreviewBrokers is the largest cluster whose brokers are all queried concurrently. Finding the right ones first
+// would take two more round trips.
 const maxPreviewBrokers = 16
 
 const previewInterval = 25 * time.Millisecond
 
-// preview holds the state and the lag that a one-shot query shows while it works. Its first requests also open the connections that the sources need later, which take up
-// to six round trips each. It is safe for concurrent use.
+// preview holds the state and the lag that a one-shot query shows while it works. Its first requests also open the connections
+// that the sources need later, which take up to six round trips each. It is safe for concurrent use.
 type preview struct {
 	group       string
 	measuresLag bool

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -49,12 +50,18 @@ func TestOneShotReadsOtherGroupsOnlyForAProblem(t *testing.T) {
 
 		stalled, other := c.look(c.stalled)
 		require.EqualValues(t, 8*partitions, *stalled.Lag.Messages)
-		require.Equal(t, http.StatusOK, other)
+		if c.hasLog {
+			require.Equal(t, http.StatusOK, other)
+		} else { // polls do not date the last commit, so they prove no problem
+			require.Nil(t, stalled.Diagnosis.Problem())
+			require.Equal(t, http.StatusServiceUnavailable, other)
+		}
 	})
 }
 
 func TestOneShotShowsTheLagBeforeItHasReadTheGroup(t *testing.T) {
-	eachCluster(t, []int{3}, func(t *testing.T, c *cluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, "polling", latency)
 		c.stalled = name(1)
 		for range 8 {
 			c.advance()

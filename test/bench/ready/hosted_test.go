@@ -24,6 +24,7 @@ import (
 
 var (
 	programs = flag.String("programs", program, "binaries to compare")
+	isSmall  = flag.Bool("small", false, "omit the runs of BenchmarkOneShot with 2 GB of offsets")
 	trace    = flag.Bool("trace", false, "print when each request of BenchmarkHosted reaches a broker")
 )
 

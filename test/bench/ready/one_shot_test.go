@@ -33,8 +33,7 @@ const (
 	stallTime = 3 * time.Minute
 )
 
-// BenchmarkOneShot prints how long explain takes with --bootstrap-server, as medians of three, and checks its diagnosis.
-// -short omits the runs with 2 GB of offsets.
+// BenchmarkOneShot prints how long explain takes with --bootstrap-server, as medians of three, and checks its diagnosis:
 //
 //	make build && go test -tags e2e -timeout 30m -bench OneShot ./test/bench/ready
 func BenchmarkOneShot(b *testing.B) {
@@ -60,7 +59,7 @@ func BenchmarkOneShot(b *testing.B) {
 	}
 	explain("1,000 groups", near, healthy, poisoned)
 	explain("250 ms", far, healthy, poisoned)
-	if testing.Short() {
+	if *isSmall {
 		return
 	}
 	require.NoError(b, fill(b.Context(), cluster, 2e9))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -53,6 +54,7 @@ func (t *Tracker) watchRecoveries() {
 		if r == nil {
 			return t.roundAt-w.since > minute // the rebalance is not durable yet, or is no longer retained
 		}
+		t.confirmTimeouts(v, r)
 		state, at := t.watch(w, v, r)
 		if w.messages > 0 && (r.Recovery == nil || r.Recovery.State != state) {
 			updates[r] = rebalance.Recovery{State: state, Messages: w.messages, MinMessages: w.atLeast, At: at}
@@ -60,6 +62,21 @@ func (t *Tracker) watchRecoveries() {
 		return state != rebalance.CatchingUp
 	})
 	t.Pipeline.SetRecoveries(updates)
+}
+
+// confirmTimeouts confirms the doubtful session timeouts in a rebalance if messages arrived that a running member would have
+// committed before its removal.
+func (t *Tracker) confirmTimeouts(v *pipeline.View, r *rebalance.Rebalance) {
+	for i := range r.Pauses {
+		pause := &r.Pauses[i]
+		wasWritten := func(p Partition) bool {
+			l, until := t.logs[p], pause.RemovedAt-departure.CommitInterval
+			return l != nil && len(l.ends) > 0 && l.ends.writtenAtLeast(max(pause.From, l.ends[0].at), min(until, l.ends.last().at)) > 0
+		}
+		if pause.RemovedAt > 0 && pause.Epoch == r.Epoch && slices.ContainsFunc(partitionsOf(v, r, pause), wasWritten) {
+			t.Pipeline.ConfirmTimeout(r, pause.Member)
+		}
+	}
 }
 
 func (b bump) in(v *pipeline.View) *rebalance.Rebalance {

@@ -105,6 +105,23 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
+// The only member's last commit is one session timeout old when it is removed. That shows a timeout only if messages were waiting.
+func TestTimeoutNeedsWaitingMessages(t *testing.T) {
+	for rate, want := range map[int64]rebalance.PauseReason{0: rebalance.PauseLeft, 10: rebalance.PauseSilent} {
+		r := newHandoff(t, rate)
+		r.read(20, 100)
+		for range 29 {
+			r.Metadata(`NoOpRecord {}`)
+			r.tracker.Round(t.Context())
+		}
+		r.generation++
+		r.Groups(0, `2 {"group":"g"} {"protocolType":"consumer","generation":2}`)
+		r.handOver()
+		r.read(2, 100)
+		require.Equal(t, want, rebalance.PausesOf(r.View().Rebalances("g")[0])[0].Reason)
+	}
+}
+
 func TestRecoveryThatIsNotSeen(t *testing.T) {
 	quiet := newHandoff(t, 0)
 	quiet.read(20, 100)

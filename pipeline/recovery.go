@@ -37,6 +37,15 @@ func (s *state) noteBegun(r *rebalance.Rebalance) {
 	b.Bumps = append(b.Bumps, r.ID.Offset)
 }
 
+// ConfirmTimeout calls rebalance.Explainer.ConfirmTimeout.
+func (p *Pipeline) ConfirmTimeout(of *rebalance.Rebalance, member string) {
+	// The callback never returns an error.
+	_ = p.update(func(s *state) error {
+		s.explainer.ConfirmTimeout(of, member)
+		return nil
+	})
+}
+
 // SetRecoveries attaches lag recoveries to their rebalances. A recovery in a final state is never overwritten, and is
 // exported if the sidecar is responsible for the group.
 func (p *Pipeline) SetRecoveries(all map[*rebalance.Rebalance]rebalance.Recovery) {

@@ -41,7 +41,7 @@ func CostOf(pauses []Pause) (c Cost) {
 func PausesOf(list ...*Rebalance) (ended []Pause) {
 	for _, r := range list {
 		for _, p := range r.Pauses {
-			if r.SeenAt > 0 {
+			if p.dropDoubtfulTimeout(); r.SeenAt > 0 {
 				p.From = min(p.From, max(p.Earliest, r.SeenAt))
 			}
 			if p.Until > 0 {
@@ -54,7 +54,18 @@ func PausesOf(list ...*Rebalance) (ended []Pause) {
 
 // Unended returns the consumption pauses that are ongoing, or that were still ongoing when the rebalance ended.
 func (r *Rebalance) Unended() []Pause {
-	return only(r.Pauses, func(p *Pause) bool { return p.Until == 0 })
+	list := only(r.Pauses, func(p *Pause) bool { return p.Until == 0 })
+	for i := range list {
+		list[i].dropDoubtfulTimeout()
+	}
+	return list
+}
+
+// dropDoubtfulTimeout reduces a pause with a RemovedAt to the part that the records prove.
+func (p *Pause) dropDoubtfulTimeout() {
+	if p.RemovedAt > 0 {
+		p.Reason, p.Timeout, p.From, p.RemovedAt = PauseLeft, 0, p.RemovedAt, 0
+	}
 }
 
 // OfTasks reports whether the group's members are assigned tasks rather than partitions.

@@ -29,7 +29,7 @@ func (t *track) dropRest(i int) {
 	if last.emptyFor(t.rebalances[i]) <= shortestRest {
 		return
 	}
-	timedOut := slices.ContainsFunc(last.Unended(), func(p Pause) bool { return p.Timeout > 0 })
+	timedOut := slices.ContainsFunc(last.Pauses, func(p Pause) bool { return p.Until == 0 && p.Timeout > 0 })
 	ranBriefly := slices.ContainsFunc(t.rebalances[:i], func(r *Rebalance) bool {
 		return last.StartedAt-r.StartedAt <= longestJob && r.startsGroup()
 	})

@@ -126,7 +126,7 @@ func (p *Pause) timedOut(d *departure.Departure) bool {
 	default:
 		return false
 	}
-	p.Timeout, p.From = d.Timeout(reason), max(p.Earliest, d.StoppedBy(reason))
+	p.Timeout, p.From, p.RemovedAt = d.Timeout(reason), max(p.Earliest, d.StoppedBy(reason)), 0
 	return true
 }
 

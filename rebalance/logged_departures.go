@@ -126,7 +126,7 @@ func correctPauses(list []*Rebalance, d *departure.Departure) {
 			case d.Tied, d.Stall() != 0 && d.Timeout(d.Stall()) > 0:
 				p.timedOut(d)
 			case p.Timeout > 0: // the timing suggested a timeout that the log rules out
-				p.Reason, p.Timeout, p.From = PauseLeft, 0, max(p.Earliest, d.At)
+				p.Reason, p.Timeout, p.From, p.RemovedAt = PauseLeft, 0, max(p.Earliest, d.At), 0
 			default:
 				p.From = min(p.From, max(p.Earliest, d.At))
 			}

@@ -25,6 +25,10 @@ type Pause struct {
 	Earliest int64 `cbor:"Earliest"`
 	// Until is when the partitions were assigned again, or 0 if that did not happen in this rebalance.
 	Until int64 `cbor:"Until"`
+	// RemovedAt is when the member was removed, if only the group's silence suggests that its session had expired. A clean
+	// departure from an idle topic leaves the same records, so PausesOf and Unended do not report that timeout. It is 0 otherwise,
+	// and after Explainer.ConfirmTimeout.
+	RemovedAt int64 `cbor:"RemovedAt,omitempty"`
 }
 
 // PauseReason is the reason why a member stopped consuming its partitions.
@@ -50,7 +54,8 @@ func (x *extractor) pauses() {
 	}
 	if last := x.track.current(); last != nil && last.Type == n.Type && last.Epoch == n.PreviousEpoch &&
 		last.emptyFor(n) <= longestRestart {
-		n.Pauses = last.Unended()
+		isSettled := last.CompletedAt > 0 && !last.defersPauses() && !last.emptiesGroup()
+		n.Pauses = only(last.Pauses, func(p *Pause) bool { return p.Until == 0 && (!isSettled || p.mayEndIn(n)) })
 	}
 	if n.Type == groups.Classic {
 		x.classicPauses(x.op.before, x.op.after)
@@ -75,6 +80,10 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 		if d := departure.Explain(x.classicEvidence(m, last)); p.timedOut(&d) {
 			waited = min(waited, p.From)
 		}
+		// A static member does not leave when it shuts down.
+		if p.Reason == PauseSilent && m.InstanceID == "" && last.commit > 0 && x.wasSilentSince(p.From) {
+			p.RemovedAt = at
+		}
 		p.Partitions = outside(p.Partitions, kept)
 		pauses, left[m] = append(pauses, p), true
 	}
@@ -95,6 +104,12 @@ func (x *extractor) classicPauses(before, after *groups.Group) {
 	}
 	n.pause(pauses...)
 	n.resume(assigned, at)
+}
+
+// wasSilentSince reports whether no member committed after a time, or joined in this generation. Either would show that messages
+// were arriving, or that the group was waiting for the member that stopped.
+func (x *extractor) wasSilentSince(at int64) bool {
+	return len(x.diff.joined) == 0 && x.groupCommit() <= at
 }
 
 // eagerAssignors lists the assignors whose members revoke all partitions before joining, regardless of the partitions
@@ -220,15 +235,26 @@ func indexAlike(pauses []Pause, p *Pause) int {
 func distance(a, b int64) int64 { return max(a-b, b-a) }
 
 // dropUnwanted drops the pauses that are still open when a rebalance ends. No member will be assigned their partitions,
-// because the topic was deleted or has no subscribers. Open pauses are kept if a follow-up rebalance is expected, or if
-// the group is starting. The first members of a starting group are assigned nothing until the group's regular
-// expression is resolved or its topology is ready.
+// because the topic was deleted or has no subscribers. The pauses of a departed member are kept, because it may have been its
+// topic's only subscriber, and may return.
 func (r *Rebalance) dropUnwanted() {
+	if !r.defersPauses() {
+		r.Pauses = only(r.Pauses, func(p *Pause) bool { return p.Until > 0 || p.mayEndIn(r) })
+	}
+}
+
+// defersPauses reports whether a later rebalance is expected to assign the partitions that r leaves unassigned: r is unfinished,
+// or the group is starting. The first members of a starting group are assigned nothing until the group's regular expression is
+// resolved or its topology is ready.
+func (r *Rebalance) defersPauses() bool {
 	starts := slices.ContainsFunc(r.Members, func(m Member) bool { return m.Joined }) &&
 		!slices.ContainsFunc(r.Members, func(m Member) bool { return len(m.After) > 0 })
-	if !r.Unfinished && !starts {
-		r.Pauses = only(r.Pauses, func(p *Pause) bool { return p.Until > 0 })
-	}
+	return r.Unfinished || starts
+}
+
+// mayEndIn reports whether the pause is a departed member's, and rebalance r is early enough to be part of that member's restart.
+func (p *Pause) mayEndIn(r *Rebalance) bool {
+	return p.Member != "" && r.StartedAt-p.From-p.Timeout <= longestRestart
 }
 
 func only(pauses []Pause, wanted func(*Pause) bool) (list []Pause) {

@@ -1,5 +1,7 @@
 package rebalance
 
+import "slices"
+
 // Recovery describes how the consumption pauses during a rebalance affected consumer lag. It is one sidecar's
 // observation, and cannot be derived from the logs.
 type Recovery struct {
@@ -43,6 +45,24 @@ func (e *Explainer) RecoveryExported(of *Rebalance) {
 	if n := e.editKept(of); n != nil {
 		r := *of.Recovery
 		r.Due, n.Recovery = false, &r
+	}
+}
+
+// ConfirmTimeout records that messages were waiting during a pause with a RemovedAt, which began in the given rebalance. An idle
+// topic then no longer explains why the member had stopped committing.
+func (e *Explainer) ConfirmTimeout(of *Rebalance, member string) {
+	t := e.groups[of.Group]
+	if e.editKept(of) == nil {
+		return
+	}
+	for _, r := range t.rebalances[t.index(of.ID):] {
+		for at, p := range r.Pauses {
+			if p.RemovedAt > 0 && p.Member == member && p.Epoch == of.Epoch {
+				r = t.edit(r)
+				r.Pauses = slices.Clone(r.Pauses)
+				r.Pauses[at].RemovedAt = 0
+			}
+		}
 	}
 }
 

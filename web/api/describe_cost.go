@@ -116,7 +116,7 @@ func (p *Pause) length() int64 {
 var pauseReasons = map[string]string{
 	"revoked":        "handed over to another member",
 	"rejoined":       "revoked while the member rejoined",
-	"left":           "the member had left",
+	"left":           "the member had left or was removed",
 	"sessionTimeout": "the member's session timed out (likely)",
 	"pollTimeout":    "the member exceeded its poll interval or rebalance timeout (likely)",
 }

@@ -64,6 +64,30 @@ func TestShortGapContinuesTheIncident(t *testing.T) {
 	require.True(t, l.All()[0].IsOpen())
 }
 
+// A client that commits one offset too many is level with the log end whenever a message is waiting.
+func TestIntermittentFindingMustStayAbsent(t *testing.T) {
+	var l Log
+	absent := func(after int64) *Incident {
+		l.Observe(&Observation{Group: "g", At: start + after, Outcome: Recovered, Intermittent: []string{"aheadOfLog"}})
+		return l.All()[0]
+	}
+	observe(&l, minute, symptom("aheadOfLog", "warning", 0))
+	require.True(t, absent(minute+10_000).IsOpen())
+	observe(&l, minute+20_000, symptom("aheadOfLog", "warning", 0))
+	require.True(t, absent(2*minute+10_000).IsOpen())
+	i := absent(2*minute + 20_000)
+	require.Equal(t, []any{Recovered, true}, []any{i.Outcome, i.EndIsBound})
+}
+
+func TestMaskedFindingHasUnknownOutcome(t *testing.T) {
+	for kind, want := range map[string]Outcome{"commitsOneShort": Unknown, "stuck": Recovered} {
+		var l Log
+		observe(&l, minute, symptom(kind, "warning", 0))
+		l.Observe(&Observation{Group: "g", At: start + 2*minute, Outcome: Recovered, Masked: []string{"commitsOneShort"}})
+		require.Equal(t, want, l.All()[0].Outcome, kind)
+	}
+}
+
 func TestRecoveryNeedsEvidence(t *testing.T) {
 	unchecked := func(name string, o Observation) *Observation {
 		o.Group, o.Outcome, o.Unchecked, o.UncheckedNames = "g", Recovered, map[string]int{"": 1}, []Condition{{Name: name}}

@@ -22,6 +22,11 @@ type Observation struct {
 	WaitingSince int64
 	// Stalls lists the stalled partitions whose offsets no record dates, up to MaxStalls.
 	Stalls []Stall
+	// Masked lists the kinds of findings whose cause may persist although this observation does not show them. If one of them was
+	// the last to be seen, the incident ends with an unknown outcome.
+	Masked []string
+	// Intermittent lists the kinds of findings that a single observation can miss. Their incidents end after intermittentFor.
+	Intermittent []string
 	// NumUnchecked is the length of the diagnosis's list of unchecked conditions.
 	NumUnchecked int
 	// IsSteady is set for a healthy group whose diagnosis is reused. Its informational symptoms and unchecked conditions may be omitted.

@@ -15,6 +15,8 @@ const (
 	aftermath = 300_000
 	// maxGap is longer than the time between two diagnoses of a group.
 	maxGap = 90_000
+	// intermittentFor is how long an intermittent finding must be absent. It covers several samples of the log end offsets.
+	intermittentFor = 60_000
 )
 
 // Watch records the __consumer_offsets partitions whose groups are about to be observed with current data, and returns the
@@ -216,7 +218,18 @@ func (l *Log) end(open *Incident, o *Observation) {
 	if i.Outcome == "" || i.Outcome == Unknown && o.At-i.SeenAt < unknownAfter {
 		return
 	}
-	i.ClosedAt, i.End, i.EndIsBound = max(o.At, i.SeenAt+1), o.At, o.At-i.SeenAt > maxGap
+	lastKind := i.Peak.Kind
+	if len(i.Phases) > 0 {
+		lastKind = i.Phases[len(i.Phases)-1].Kind
+	}
+	isIntermittent := i.Outcome == Recovered && slices.Contains(o.Intermittent, lastKind)
+	if isIntermittent && o.At-i.SeenAt < intermittentFor {
+		return
+	}
+	if i.Outcome == Recovered && slices.Contains(o.Masked, lastKind) {
+		i.Outcome = Unknown
+	}
+	i.ClosedAt, i.End, i.EndIsBound = max(o.At, i.SeenAt+1), o.At, o.At-i.SeenAt > maxGap || isIntermittent
 	if i.LastEvent > 0 {
 		i.End, i.EndIsBound = max(i.LastEvent, i.Start), false
 	}

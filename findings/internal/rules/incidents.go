@@ -65,7 +65,7 @@ func (d *diagnosis) observe(o *incident.Observation) {
 	*o = incident.Observation{
 		Group: d.ID, Partition: d.Partition, At: d.now, Outcome: incident.Recovered, NumUnchecked: len(d.Unchecked),
 		Symptoms: o.Symptoms[:0], Unchecked: o.Unchecked, UncheckedNames: o.UncheckedNames[:0], WaitingSince: d.waitingSince(),
-		Stalls: d.undatedStalls(),
+		Stalls: d.undatedStalls(), Intermittent: intermittentKinds, Masked: d.maskedKinds(),
 	}
 	clear(o.Unchecked)
 	switch {
@@ -97,6 +97,24 @@ func (d *diagnosis) observe(o *incident.Observation) {
 			o.Unchecked[string(neverCommitted)]++
 		}
 	}
+}
+
+var (
+	// intermittentKinds implements incident.Observation.Intermittent. A client that commits too far is level with the log end
+	// whenever a new message is waiting.
+	intermittentKinds = []string{"aheadOfLog"}
+	// maskedByTraffic lists the kinds that show only while no messages arrive.
+	maskedByTraffic = []string{"commitsOneShort"}
+)
+
+// maskedKinds implements incident.Observation.Masked. Only a commit at the log end shows that commits are no longer one short.
+func (d *diagnosis) maskedKinds() []string {
+	for p := range d.lagging {
+		if p.State != lag.Unknown && p.Messages == 0 {
+			return nil
+		}
+	}
+	return maskedByTraffic
 }
 
 // undatedStalls implements incident.Observation.Stalls.

@@ -245,15 +245,16 @@ func describeImpact(g *Group, withAge bool) string {
 		return ""
 	case l.Messages == nil || l.AgeMs == nil || l.MinAgeMs == nil:
 		return "not known"
-	case *l.Messages == 0 && (len(g.Unread) > 0 || slices.ContainsFunc(g.Diagnosis.Unchecked, isAboutLag)):
+	case *l.Messages == 0 && (len(g.Unread) > 0 || l.UncommittedPartitions > 0 || slices.ContainsFunc(g.Diagnosis.Unchecked, isAboutLag)):
 		return "none where it could be measured"
 	case *l.Messages == 0 && l.Problem == "":
 		return "none"
 	}
 	text, age := human.Count(*l.Messages, "message"), human.Seconds(*l.AgeMs)
-	if l.Problem != "" {
+	if l.Problem != "" || l.UncommittedPartitions > 0 {
 		text = "at least " + text
-	} else if l.MaxAgeMs == nil {
+	}
+	if l.Problem == "" && l.MaxAgeMs == nil {
 		age = "at least " + human.Seconds(*l.MinAgeMs)
 	}
 	if withAge {

@@ -118,7 +118,8 @@ func noteLines(all []PartitionLag) (lines []string) {
 	return lines
 }
 
-// uncommittedLines names the assigned partitions that have no committed offset, and therefore no known lag.
+// uncommittedLines names the assigned partitions that have no committed offset, and therefore no known lag. For a group
+// without members, it counts them.
 func uncommittedLines(g *Group) []string {
 	if g.Lag == nil || len(g.Lag.Partitions) == 0 {
 		return nil
@@ -136,8 +137,12 @@ func uncommittedLines(g *Group) []string {
 			}
 		}
 	}
-	if len(uncommitted) == 0 {
-		return nil
+	const why = ": not counted, because no offset is committed"
+	switch {
+	case len(uncommitted) > 0:
+		return []string{human.Partitions(uncommitted) + why}
+	case g.Lag.UncommittedPartitions > 0 && len(g.Members) == 0:
+		return []string{human.Count(g.Lag.UncommittedPartitions, "other partition") + why}
 	}
-	return []string{human.Partitions(uncommitted) + ": not counted, because no offset is committed"}
+	return nil
 }

@@ -20,7 +20,12 @@ func TestNoConsumers(t *testing.T) {
 			d.stall(0, 9, hour)
 			d.Rebalancing = new(pipeline.Rebalancing)
 		}, nil},
-		"stopped":           {func(d *diagnosis) { d.empty(hour); d.stall(0, 9, hour) }, []string{"critical noConsumers"}},
+		"stopped": {func(d *diagnosis) { d.empty(hour); d.stall(0, 9, hour) }, []string{"critical noConsumers"}},
+		"a partition has no commit": {func(d *diagnosis) {
+			d.empty(hour)
+			d.stall(0, 9, hour)
+			d.offsets = d.offsets[:1]
+		}, []string{"critical noConsumers"}},
 		"being redeployed":  {func(d *diagnosis) { d.empty(minute); d.stall(0, 9, minute) }, []string{"info noConsumers"}},
 		"fades after a day": {func(d *diagnosis) { d.empty(25 * hour); d.stall(0, 9, 25*hour); d.lag.Dormant = true }, []string{"warning noConsumers"}},
 		"died long after it dropped a topic": {func(d *diagnosis) {

@@ -413,6 +413,7 @@ export interface GroupLag {
   problem?: string;
   asOf: string;
   unknownPartitions?: number;
+  uncommittedPartitions?: number;
   dormant?: boolean;
   partitions?: Array<PartitionLag>;
   history?: Array<LagSample>;
@@ -610,6 +611,7 @@ export interface LaggingGroup {
   problem?: string;
   asOf: string;
   unknownPartitions?: number;
+  uncommittedPartitions?: number;
   dormant?: boolean;
   partitions?: Array<PartitionLag>;
   history?: Array<LagSample>;

@@ -15,7 +15,7 @@ func reportedTruth(f reportedFault) score.Truth {
 	oneShort := passed(append(because("commitsOneShort"), "commitsOneShort"), joined)
 	sharedGroup := passed([]string{"subscriptionsDiffer"}, churn...)
 	crashInSharedGroup := passed(sharedGroup.Causes, withChurn("cause/sessionTimeout")...)
-	pollsLate := shown(stops(append(because("slowProcessing"), pollTimeout), gone("memberTimeouts", "cause/application")...))
+	pollsLate := shown(stops(append(because("slowProcessing"), pollTimeout), gone("memberTimeouts", "crashLoop", "cause/application")...))
 	truth := map[string]score.Truth{
 		"activity-sink": {
 			Fault: f.fault, Causes: []string{"offsetsSkipped", "offsetsJumped"}, Ongoing: true, Pages: true,

@@ -53,6 +53,9 @@ func membersText(g *api.Group) string {
 	if !membersKnown(g) {
 		return "members not known"
 	}
+	if g.Classic != nil && g.Classic.Rebalancing != nil { // Members is the last generation
+		return human.Count(len(g.Classic.Rebalancing.WaitedFor)+len(g.Classic.Rebalancing.Joining), "member")
+	}
 	return human.Count(len(g.Members), "member")
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/demo"
 	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/test/podfaults"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 // recordedShop serves a recording of test/node at one of its snapshots.
@@ -88,6 +89,7 @@ func (s *recordedShop) check(t *testing.T, cases []podfaults.Case) (transcript s
 }
 
 func TestPodFaults(t *testing.T) {
+	sampling.Skip(t)
 	archive, err := os.ReadFile("testdata/pods.zip")
 	require.NoError(t, err)
 	r, err := demo.Read(archive)

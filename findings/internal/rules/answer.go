@@ -103,7 +103,7 @@ func (d *diagnosis) backlogOf(f *Finding) (messages, age int64) {
 func describeSuspects(kind Kind, named []judgment) string {
 	var titles []string
 	for _, j := range named {
-		if isTheFinding := j.Name == string(kind) || j.Name == "membersRestart" && kind == "crashLoop"; !isTheFinding {
+		if j.Name != string(kind) {
 			titles = append(titles, j.Title)
 		}
 	}

@@ -201,8 +201,9 @@ var placeCases = map[string]causeCase{
 	"a broker returns with the same address": {
 		changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: haltAll, open: "brokerRestart", ruledOut: "listenerChanged",
 	},
-	"one broker's partitions slow down": {change: func(d *diagnosis) { d.slowDown(2, 10, 4, 5, 6, 7) }, suspect: "brokerSlow"},
-	"one member's partitions stall":     {change: func(d *diagnosis) { d.halt(0, 4) }, suspect: "memberStopped"},
+	"one broker's partitions slow down":            {change: func(d *diagnosis) { d.slowDown(2, 10, 4, 5, 6, 7) }, suspect: "brokerSlow"},
+	"a member commits only some of its partitions": {change: haltFirst, suspect: "badRecord", open: "commitsFail", ruledOut: "memberStopped"},
+	"one member's partitions stall":                {change: func(d *diagnosis) { d.halt(0, 4) }, suspect: "memberStopped"},
 	"one rack's members stall": {
 		change: func(d *diagnosis) {
 			for i, m := range d.Members {

@@ -74,6 +74,13 @@ var ownersStay = &question{currentState, func(q *inquiry) fact {
 	return observedIf(q.hasSteadyMembers() && every(ownersOf(q.affected), q.isAlive), "The members are alive.")
 }}
 
+var ownersCommitNothing = &question{currentState, func(q *inquiry) fact {
+	if q.ask(ownerMayBeDown).is == isFalse {
+		return fact{}
+	}
+	return q.ask(ownersStay)
+}}
+
 var mayBeDisconnected = &question{currentState, func(q *inquiry) fact {
 	if q.symptom != rebalancing && every(q.affected, q.fetchesFromLeader) {
 		return refuted("The same members keep up in other partitions on the same brokers")
@@ -182,6 +189,13 @@ func (q *inquiry) recentMembers() (all []sentence.GroupMember) {
 
 // suspectedMembers returns the members that the problem concerns.
 func (q *inquiry) suspectedMembers() []sentence.GroupMember {
+	if r := q.Rebalancing; r != nil && len(r.Members) > 0 && !slices.ContainsFunc(q.Members, func(m *groups.Member) bool { return isIn(r, m) }) {
+		var joining []sentence.GroupMember // the last generation's members are gone
+		for _, m := range r.Members {
+			joining = append(joining, identityOfJoining(m))
+		}
+		return joining
+	}
 	if _, owners := describeMembers(ownersOf(q.affected)); len(owners) > 0 && q.symptom != rebalancing {
 		return owners
 	}

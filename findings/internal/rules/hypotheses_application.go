@@ -173,9 +173,10 @@ var applicationHypotheses = []hypothesis{{
 	Only: crashReported, Reported: crashReported, Logs: "an uncaught error",
 	Fix: "Fix that error, or roll back the deployment that introduced it.",
 }, {
-	// Suspected if the members are alive. A restart would repeat the messages.
+	// Suspected if the members are alive and commit nothing. Commits in other partitions do not rule it out, because frameworks
+	// track each partition's offset separately. A restart would repeat the messages.
 	Name: "commitsFail", Title: "processing without committing", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
-	HarmedBy: restartsMembers, Requires: questions{ownerMayBeDown}, Scope: ownersStay,
+	HarmedBy: restartsMembers, Scope: ownersCommitNothing,
 	Check:    "Check whether messages still arrive downstream. If they do, a restart repeats them.",
 	Reported: commitFailureReported,
 }, {

@@ -22,7 +22,7 @@ var pastTense = map[Kind]string{
 	"connectorPaused":         "had a paused connector{for}",
 	"coordinatorCannotWrite":  "had a coordinator that could not write{for}",
 	"coordinatorUnavailable":  "had no coordinator{for}",
-	"crashLoop":               "was in a crash loop{for}",
+	"crashLoop":               "kept losing members without progress{for}",
 	"fallingBehind":           "was lagging{for}",
 	"fetchesFail":             "could not fetch messages{for}",
 	"hotPartition":            "was lagging in a hot partition{for}",

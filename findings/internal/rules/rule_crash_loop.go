@@ -17,7 +17,7 @@ var _ = define(rule{
 	Needs: State, Explains: missingCommits, Replaces: []Kind{"memberTimeouts", "rebalanceStorm"},
 	Check: (*diagnosis).checkCrashLoop,
 	Manual: manual{
-		Meaning: "Members keep leaving the group without getting past the same offset.",
+		Meaning: "Members keep leaving the group without getting past the same offset, because they crash or time out.",
 		// Without lag, one client must have left 3 times while other partitions advanced. Before the first commit, one client must
 		// have left a partition that holds messages 3 times. Critical if a backlog is proven: by the lag, or by a message written
 		// after the first assignment.
@@ -153,12 +153,13 @@ type crashLoop struct {
 	HasMessages bool
 }
 
-// describeCrashLoop describes a group whose members keep leaving without getting past the same offsets.
+// describeCrashLoop describes a group whose members keep leaving without getting past the same offsets. Whether their
+// processes crash is a question of the cause: a member that keeps exceeding its poll interval leaves the same records.
 func describeCrashLoop(group string, l crashLoop) wording {
 	d := wording{
-		Summary: fmt.Sprintf("The members of %s left %d times without getting past %s, as in a crash loop",
+		Summary: fmt.Sprintf("The members of %s left %d times without getting past %s",
 			human.Name(group), l.Departures, positions(l.At)),
-		Headline: fmt.Sprintf("%s looks like a crash loop: members left %d times without progress on %s", human.Name(group), l.Departures,
+		Headline: fmt.Sprintf("%s keeps losing members: they left %d times without progress on %s", human.Name(group), l.Departures,
 			stalledPositions(l.At)),
 		Evidence: "Other partitions advanced in the meantime. The log end offset is not known, so the partition may instead be idle.",
 	}

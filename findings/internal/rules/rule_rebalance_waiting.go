@@ -44,7 +44,7 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 	silent := d.silentMembers(r)
 	var waitedFor []string
 	for _, m := range r.Members {
-		member := sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+		member := identityOfJoining(m)
 		i, known := slices.BinarySearchFunc(d.Members, m.MemberID, func(old *groups.Member, id string) int {
 			return strings.Compare(old.ID, id)
 		})
@@ -80,6 +80,15 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 	text := describeClassicRebalanceWaiting(d.ID, wait)
 	text.Evidence = evidence
 	d.add(f, text)
+}
+
+func identityOfJoining(m pipeline.Joining) sentence.GroupMember {
+	return sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+}
+
+// isIn reports whether the coordinator still has a member of the last generation during a rebalance.
+func isIn(r *pipeline.Rebalancing, m *groups.Member) bool {
+	return slices.ContainsFunc(r.Members, func(j pipeline.Joining) bool { return j.MemberID == m.ID })
 }
 
 // expulsionTime returns how long a rebalance takes if it waits for a member that exited without leaving the group.
@@ -181,8 +190,7 @@ const rebalanceSeenAfter = 2 * second
 // silentMembers returns the members that own partitions, but have committed nothing since a classic rebalance began.
 func (d *diagnosis) silentMembers(r *pipeline.Rebalancing) []*groups.Member {
 	return slices.DeleteFunc(slices.Clone(d.Members), func(m *groups.Member) bool {
-		isKnown := slices.ContainsFunc(r.Members, func(j pipeline.Joining) bool { return j.MemberID == m.ID })
 		last := d.lastCommitOf(m)
-		return !isKnown || last == 0 || last >= r.Since-rebalanceSeenAfter
+		return !isIn(r, m) || last == 0 || last >= r.Since-rebalanceSeenAfter
 	})
 }

@@ -24,6 +24,13 @@ func TestRebalanceWaiting(t *testing.T) {
 			d.stall(0, 9, hour)
 			d.depart("a", "a", "a")
 		}, []string{"critical crashLoop", "info rebalanceWaiting"}},
+		"the last generation's members are gone": {func(d *diagnosis) {
+			d.Rebalancing = &pipeline.Rebalancing{
+				State: groups.PreparingRebalance, Since: now - 5*minute, Restarts: 9,
+				Members: []pipeline.Joining{{MemberID: "new-1", ClientID: "new", ClientHost: "/10.0.0.9"}},
+			}
+			d.stall(0, 9, hour)
+		}, []string{"critical rebalanceWaiting"}},
 		"first look at a revocation": {func(d *diagnosis) { d.State, d.rebalances = groups.Reconciling, nil }, nil},
 		"classic rebalance explains the stall": {func(d *diagnosis) {
 			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - minute}

@@ -29,12 +29,16 @@ func (e *Explanation) past(t *display.Text) {
 		if !i.Ongoing && i.KnownUntil() < p.Since {
 			had = "may still have had"
 		}
-		story := "At its peak: " + human.Escape(i.Finding.Summary)
+		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)
 		if p.Since == p.Until && len(i.Phases) > 1 {
 			phase, until := i.PhaseAt(p.Until)
 			story = fmt.Sprintf("In the phase that lasted until %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
+			if phase.Severity != i.Severity {
+				title = "an incident"
+				story += ". Its severity was " + human.Name(phase.Severity) + " then, and " + human.Name(i.Severity) + " at its peak"
+			}
 		}
-		t.Printf("%s %s a %s %s. %s.\n", group, had, incidentTitle(t, i), when, story)
+		t.Printf("%s %s %s %s. %s.\n", group, had, title, when, story)
 	case len(p.Lag) > 0:
 		t.Printf("No incident of %s is recorded %s.\n", group, when)
 	default:

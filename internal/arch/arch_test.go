@@ -222,7 +222,6 @@ var layers = map[string]layer{
 	"cmd/internal/workload": {
 		why:     "follows a group's members to their Kubernetes pods, and finds there why they stop",
 		imports: []string{"web/api", "cmd/internal/applog", "internal/differential"}},
-	"cmd/internal/poddemo": {why: "embeds the recording of the demo's crash loop"},
 	"cmd/internal/ask": {
 		why:     "queries sidecars over HTTP for the commands, and merges their responses",
 		imports: []string{"internal/authority", "internal/pause", "cmd/internal/cli", "internal/textfile", "web/api", "whatif"}},

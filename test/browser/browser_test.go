@@ -81,9 +81,12 @@ func TestApplication(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "kraftside") // the sidecar build has no Kubernetes client
 	out, err := exec.Command("env", "CGO_ENABLED=0", "go", "build", "-tags", "grpcnotrace", "-o", program, "../../cmd/kraftside").CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	recording := serving(t, program, "demo", "--pods", "--http.listen", "127.0.0.1:0", "--admin.listen=")
+	recording := serving(t, program, "demo", "--http.listen", "127.0.0.1:0", "--admin.listen=")
 	withToken := servingAt(t, regexp.MustCompile(`http://\S+token=\w+`), program, "ui", "--server", recording, "--port", "0", "--no-browser")
 	t.Setenv("TOKEN_URL", withToken)
+	faults, err := os.ReadFile("../../cmd/internal/command/testdata/pods.zip") // its consumers join before they crash
+	require.NoError(t, err)
+	t.Setenv("FAULTS_URL", recorded.Serve(t, faults))
 	play(t, "application", pageURL.FindString(withToken), nil)
 }
 

@@ -15,7 +15,6 @@ import (
 
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/cmd/internal/poddemo"
 	"github.com/kraftside/kraftside/demo"
 	compat "github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
@@ -29,7 +28,7 @@ const (
 )
 
 type demoFlags struct {
-	once, pods    bool
+	once          bool
 	speed         float64
 	listen, admin string
 }
@@ -39,7 +38,7 @@ func demoCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "Replay a recorded Kafka cluster",
-		Long: `demo replays built-in recordings of real Kafka clusters and of their consumers on Kubernetes. It needs no Kafka,
+		Long: `demo replays a built-in recording of a real Kafka cluster and of its consumers on Kubernetes. It needs no Kafka,
 Java or network. It diagnoses three groups: one lost an ACL, one is in a crash loop, and one rebalanced long after a rack
 change. It also compares the coordinators' stored hashes with the hashes that kraftside computes, and exits with code 1 if
 any hash does not match. -o wide adds the recording's timeline and the evidence, and -o json prints only the totals.
@@ -61,7 +60,6 @@ The demo then keeps running as a sidecar until you interrupt it. The web UI and 
 	f := c.Flags()
 	f.SortFlags = false
 	f.BoolVar(&flags.once, "once", false, "exit when the recording ends")
-	f.BoolVar(&flags.pods, "pods", false, "serve the recording of the crash loop, instead of the recording of the other two scenarios")
 	f.Float64Var(&flags.speed, "speed", 0, "play at `N` times the recorded speed; 0 plays at a readable pace on a terminal, and without pauses elsewhere")
 	f.StringVar(&flags.listen, "http.listen", defaultListen, "serve the web UI and the HTTP API on `HOST:PORT`")
 	f.StringVar(&flags.admin, "admin.listen", defaultAdminListen, "serve the Admin API endpoint on `HOST:PORT`; an empty value disables it")
@@ -106,7 +104,7 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 	if err != nil {
 		return err
 	}
-	recorded, err := openDemo(flags.pods)
+	recorded, err := demo.Open()
 	if err != nil {
 		return demoFailed(err)
 	}
@@ -120,43 +118,9 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 	}
 	stop, err := serveDemo(ctx, recorded, player, listeners)
 	if err == nil {
-		err = errors.Join(playDemo(ctx, out, flags, player, listeners), stop())
+		err = errors.Join(playDemo(ctx, out, recorded.KafkaVersion, player, listeners), stop())
 	}
 	return errors.Join(err, demoFailed(player.Close()))
-}
-
-func openDemo(crashLoop bool) (*demo.Recording, error) {
-	if crashLoop {
-		return demo.Read(poddemo.Archive)
-	}
-	return demo.Open()
-}
-
-// narrateBoth narrates all scenarios. It replays the recording that l does not serve, and serves it only meanwhile.
-func narrateBoth(ctx context.Context, out *display.Output, servesCrashLoop bool, l demoListeners) (err error) {
-	recorded, err := openDemo(!servesCrashLoop)
-	if err != nil {
-		return err
-	}
-	other, err := listenForDemo(ctx, demoFlags{once: true})
-	if err != nil {
-		return err
-	}
-	defer other.close()
-	player, err := demo.New(recorded, demo.Options{})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, player.Close()) }()
-	if _, err := player.Play(ctx); err != nil {
-		return err
-	}
-	stop, err := serveDemo(ctx, recorded, player, other)
-	if err != nil {
-		return err
-	}
-	servers := map[bool]string{servesCrashLoop: l.own.Addr().String(), !servesCrashLoop: other.own.Addr().String()}
-	return errors.Join(narrateDemo(ctx, out, recorded.KafkaVersion, servers[false], servers[true]), stop())
 }
 
 func demoFailed(err error) error {
@@ -167,10 +131,10 @@ func demoFailed(err error) error {
 }
 
 // playDemo plays the recording, and narrates it. If the user can connect, it then waits until ctx is canceled.
-func playDemo(ctx context.Context, out *display.Output, flags demoFlags, player *demo.Player, l demoListeners) error {
+func playDemo(ctx context.Context, out *display.Output, kafkaVersion string, player *demo.Player, l demoListeners) error {
 	summary, err := player.Play(ctx)
 	if err == nil && out.IsText() {
-		err = narrateBoth(ctx, out, flags.pods, l)
+		err = narrateDemo(ctx, out, kafkaVersion, l.own.Addr().String())
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -182,7 +146,7 @@ func playDemo(ctx context.Context, out *display.Output, flags demoFlags, player 
 		return err
 	}
 	if l.http != nil {
-		fmt.Fprint(out.Err, nextSteps(l, flags.pods))
+		fmt.Fprint(out.Err, nextSteps(l))
 		<-ctx.Done()
 	}
 	if summary.Mismatches > 0 {

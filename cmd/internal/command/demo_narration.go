@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
-// demoScenarios describes what test/node did to the recorded clusters. The answers are computed from the recordings.
+// demoScenarios describes what test/node did to the recorded cluster. The answers are computed from the recording.
 var demoScenarios = []struct {
 	title, narration, group string
 	needsPods               bool
@@ -21,8 +21,8 @@ var demoScenarios = []struct {
 	group: "mailer",
 }, {
 	title: "A rollout ends in a crash loop",
-	narration: "In a second recording, a new image of billing needs an environment variable that is not set. The brokers see only " +
-		"that the members have left, so --pods follows the group to Kubernetes. Run kraftside demo --pods to query this recording yourself.",
+	narration: "A new image of billing needs an environment variable that is not set. The brokers see only that the members " +
+		"have left, so --pods follows the group to Kubernetes.",
 	group: "billing", needsPods: true,
 }, {
 	title: "A rack change rebalances a group ten minutes later",
@@ -35,11 +35,11 @@ var demoScenarios = []struct {
 // readingPause is the delay between scenarios on a terminal, which lets the user start reading before the output scrolls.
 const readingPause = 4 * time.Second
 
-// narrateDemo prints each scenario, with the answer of the server for its recording.
-func narrateDemo(ctx context.Context, out *display.Output, kafkaVersion, server, crashLoopServer string) error {
+// narrateDemo prints each scenario, with the answer of the server.
+func narrateDemo(ctx context.Context, out *display.Output, kafkaVersion, server string) error {
 	text := display.NewText(out)
-	text.Sentence("", "This demo replays recordings of Apache Kafka "+kafkaVersion+" with consumers on Kubernetes. "+
-		"kraftside computes each answer from those recordings.", 0)
+	text.Sentence("", "This demo replays a recording of Apache Kafka "+kafkaVersion+" with consumers on Kubernetes. "+
+		"kraftside computes each answer from that recording.", 0)
 	for i, s := range demoScenarios {
 		if i > 0 && out.Terminal {
 			if err := pause.For(ctx, readingPause); err != nil {
@@ -63,7 +63,7 @@ func narrateDemo(ctx context.Context, out *display.Output, kafkaVersion, server,
 			return err
 		}
 		text.Reset()
-		line = append(line, "--server", map[bool]string{false: server, true: crashLoopServer}[s.needsPods])
+		line = append(line, "--server", server)
 		if _, err := executeNested(ctx, line, "", *out); err != nil {
 			return err
 		}
@@ -72,18 +72,13 @@ func narrateDemo(ctx context.Context, out *display.Output, kafkaVersion, server,
 }
 
 // nextSteps suggests what to try on the recording.
-func nextSteps(l demoListeners, servesCrashLoop bool) string {
+func nextSteps(l demoListeners) string {
 	address, server := l.http.Addr().String(), ""
 	if address != defaultListen {
 		server = " --server http://" + address
 	}
 	text := "\nThe demo keeps running until you press Ctrl-C. Try these in another terminal:\n\n"
-	commands := []string{"status", "report mailer", "whatif --add-partitions orders=6"}
-	if servesCrashLoop {
-		pods := map[bool]string{true: " --pods"}[hasKubernetes]
-		commands = []string{"status", "explain shipping" + pods, "report billing" + pods}
-	}
-	for _, command := range commands {
+	for _, command := range []string{"status", "report mailer", "whatif --add-partitions orders=6"} {
 		text += fmt.Sprintf("  kraftside %s%s\n", command, server)
 	}
 	text += fmt.Sprintf("\nThe web UI is at http://%s/\n", address)

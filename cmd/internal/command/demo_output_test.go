@@ -19,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/test/podfaults"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -61,7 +62,12 @@ func startDemo(t *testing.T) (story, nextSteps string) {
 	var narration bytes.Buffer
 	ended := make(chan error, 1)
 	go func() {
-		out := &display.Output{Out: &narration, Err: write, Format: display.TextFormat, Unicode: true, Now: time.Now}
+		// Times have a date unless the recording is from today, so the clock must not be the real one.
+		later := time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
+		out := &display.Output{
+			Out: &narration, Err: write, Format: display.TextFormat, Unicode: true,
+			Clock: human.Clock{Now: later}, Now: func() time.Time { return later },
+		}
 		ended <- runDemo(t.Context(), out, demoFlags{listen: "127.0.0.1:0", admin: "127.0.0.1:0"})
 		write.Close()
 	}()

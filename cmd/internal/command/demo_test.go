@@ -15,10 +15,10 @@ import (
 )
 
 func TestDemoOnce(t *testing.T) {
-	o := runLine("demo --once --pods --speed 1000000")
+	o := runLine("demo --once --speed 1000000")
 	require.Zero(t, o.code, o.stderr)
 	require.Empty(t, o.stderr)
-	require.Regexp(t, `^\d\d:\d\d:\d\d CET  The consumers fail\n\d+ metadata changes, .* 0 mismatches\n`, o.stdout)
+	require.Regexp(t, `^\d\d:\d\d:\d\d CET  The consumers of mailer, billing and payments start\n(.*\n){5}\d+ metadata changes, .* 0 mismatches\n`, o.stdout)
 	require.Equal(t, len(demoScenarios), strings.Count(o.stdout, "\n$ kraftside explain "))
 	require.NotContains(t, o.stdout, "UTC")
 	require.NotContains(t, o.stdout, "\x1b")

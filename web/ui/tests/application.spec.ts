@@ -50,8 +50,8 @@ test("on a phone, an alert's link shows the whole answer without scrolling", asy
 });
 
 test("an incident's story has the members' departures, and the chart marks its onset", async ({ page }) => {
-  await page.goto("#/incidents?q=shipping+critical");
-  await link(page, /crash loop/).click();
+  await page.goto(`${process.env.FAULTS_URL}/#/incidents?q=exits+critical`);
+  await link(page, /losing members/).click();
   await expect(page.locator(".story")).toContainText(/The incident began.*rdkafka \(10\.244\.0\.\d+\) left or timed out.*joined/);
   await expect(page.locator(".plot .milestone text")).toHaveText([/onset|began by/]);
   await page.screenshot({ path: "../../bin/gallery/pods-incident.png", fullPage: true });

@@ -54,7 +54,7 @@ func (t *Tracker) watchRecoveries() {
 		if r == nil {
 			return t.roundAt-w.since > minute // the rebalance is not durable yet, or is no longer retained
 		}
-		t.confirmTimeouts(v, r)
+		t.confirmTimeouts(w, v, r)
 		state, at := t.watch(w, v, r)
 		if w.messages > 0 && (r.Recovery == nil || r.Recovery.State != state) {
 			updates[r] = rebalance.Recovery{State: state, Messages: w.messages, MinMessages: w.atLeast, At: at}
@@ -64,16 +64,22 @@ func (t *Tracker) watchRecoveries() {
 	t.Pipeline.SetRecoveries(updates)
 }
 
-// confirmTimeouts confirms the doubtful session timeouts in a rebalance if messages arrived that a running member would have
+// confirmTimeouts confirms the doubtful session timeouts in a rebalance if messages were waiting that a running member would have
 // committed before its removal.
-func (t *Tracker) confirmTimeouts(v *pipeline.View, r *rebalance.Rebalance) {
+func (t *Tracker) confirmTimeouts(w *recovery, v *pipeline.View, r *rebalance.Rebalance) {
 	for i := range r.Pauses {
 		pause := &r.Pauses[i]
-		wasWritten := func(p Partition) bool {
-			l, until := t.logs[p], pause.RemovedAt-departure.CommitInterval
-			return l != nil && len(l.ends) > 0 && l.ends.writtenAtLeast(max(pause.From, l.ends[0].at), min(until, l.ends.last().at)) > 0
+		hadBacklog := func(p Partition) bool {
+			l, last := t.logs[p], w.committed(p)
+			if l == nil || len(l.ends) == 0 {
+				return false
+			}
+			until := min(pause.RemovedAt-departure.CommitInterval, l.ends.last().at)
+			wasBehind := last != nil && l.ends.reached(until) > last.Offset+1 // a single offset may be a transaction marker
+			return wasBehind || l.ends.writtenAtLeast(max(pause.From, l.ends[0].at), until) > 0
 		}
-		if pause.RemovedAt > 0 && pause.Epoch == r.Epoch && slices.ContainsFunc(partitionsOf(v, r, pause), wasWritten) {
+		isDoubtful := pause.RemovedAt > 0 && !pause.MessagesWaited
+		if isDoubtful && pause.Epoch == r.Epoch && slices.ContainsFunc(partitionsOf(v, r, pause), hadBacklog) {
 			t.Pipeline.ConfirmTimeout(r, pause.Member)
 		}
 	}

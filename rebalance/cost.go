@@ -61,9 +61,9 @@ func (r *Rebalance) Unended() []Pause {
 	return list
 }
 
-// dropDoubtfulTimeout reduces a pause with a RemovedAt to the part that the records prove.
+// dropDoubtfulTimeout reduces a pause with a doubtful timeout to the part that the records prove.
 func (p *Pause) dropDoubtfulTimeout() {
-	if p.RemovedAt > 0 {
+	if p.hasDoubtfulTimeout() {
 		p.Reason, p.Timeout, p.From, p.RemovedAt = PauseLeft, 0, p.RemovedAt, 0
 	}
 }

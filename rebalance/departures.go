@@ -12,7 +12,7 @@ import (
 )
 
 // Departures yields each member that a group's rebalances removed, with the possible reasons. Both list and the result
-// are ordered newest first.
+// are ordered newest first. A timeout may rest on its timing alone, so callers weigh it against the group's lag.
 func Departures(list []*Rebalance) iter.Seq2[*Member, departure.Departure] {
 	return func(yield func(*Member, departure.Departure) bool) {
 		past := slices.Clone(list)

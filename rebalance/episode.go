@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/clients"
@@ -58,6 +59,7 @@ func Episodes(list []*Rebalance) (all []Episode) {
 // libraries holds the client libraries that the group may use.
 func splitEpisodes(past []*Rebalance, libraries clients.Set) []episode.Episode {
 	t, steps := newTimeline(past, libraries), make([]episode.Step, len(past))
+	maps.DeleteFunc(t.timeouts, func(_ departureKey, p *Pause) bool { return p.hasDoubtfulTimeout() })
 	for i := range past {
 		steps[i] = t.step(i)
 	}

@@ -26,10 +26,15 @@ type Pause struct {
 	// Until is when the partitions were assigned again, or 0 if that did not happen in this rebalance.
 	Until int64 `cbor:"Until"`
 	// RemovedAt is when the member was removed, if only the group's silence suggests that its session had expired. A clean
-	// departure from an idle topic leaves the same records, so PausesOf and Unended do not report that timeout. It is 0 otherwise,
-	// and after Explainer.ConfirmTimeout.
+	// departure from an idle topic leaves the same records, so PausesOf and Unended report that timeout only if MessagesWaited is
+	// set. RemovedAt is 0 for any other pause.
 	RemovedAt int64 `cbor:"RemovedAt,omitempty"`
+	// MessagesWaited is set if a sidecar has observed that the topic was not idle before RemovedAt. See Explainer.ConfirmTimeout.
+	MessagesWaited bool `cbor:"MessagesWaited,omitempty"`
 }
+
+// hasDoubtfulTimeout reports whether a clean departure from an idle topic explains the pause as well as its timeout does.
+func (p *Pause) hasDoubtfulTimeout() bool { return p.RemovedAt > 0 && !p.MessagesWaited }
 
 // PauseReason is the reason why a member stopped consuming its partitions.
 type PauseReason string

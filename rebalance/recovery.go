@@ -57,10 +57,10 @@ func (e *Explainer) ConfirmTimeout(of *Rebalance, member string) {
 	}
 	for _, r := range t.rebalances[t.index(of.ID):] {
 		for at, p := range r.Pauses {
-			if p.RemovedAt > 0 && p.Member == member && p.Epoch == of.Epoch {
+			if p.hasDoubtfulTimeout() && p.Member == member && p.Epoch == of.Epoch {
 				r = t.edit(r)
 				r.Pauses = slices.Clone(r.Pauses)
-				r.Pauses[at].RemovedAt = 0
+				r.Pauses[at].MessagesWaited = true
 			}
 		}
 	}

@@ -348,7 +348,7 @@ func TestEnvironment(t *testing.T) {
 }
 
 // Requests stay below the 4 MiB limit of gRPC receivers, however long the names in a cluster are.
-func TestRequestsAreBounded(t *testing.T) {
+func TestExportRequestsAreBounded(t *testing.T) {
 	sampling.Skip(t)
 	r := newReceiver(t)
 	one := item(1)

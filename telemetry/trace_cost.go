@@ -1,6 +1,9 @@
 package telemetry
 
 import (
+	"cmp"
+	"slices"
+
 	"fmt"
 	"time"
 
@@ -15,7 +18,11 @@ func (b *builder) costFacts() []attribute.KeyValue {
 	if !b.r.PausesKnown {
 		return nil
 	}
-	c := rebalance.CostOf(b.r.Pauses)
+	pauses := slices.Clone(b.r.Pauses)
+	for i := range pauses {
+		pauses[i].From = cmp.Or(pauses[i].RemovedAt, pauses[i].From) // only a sidecar's observation confirms the earlier start
+	}
+	c := rebalance.CostOf(pauses)
 	return []attribute.KeyValue{
 		pausedKey.Int(c.Partitions), pauseLongestKey.Int64(c.Longest), pauseAtMostKey.Int64(c.AtMost),
 		pauseTotalKey.Int64(c.Total),

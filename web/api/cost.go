@@ -81,7 +81,7 @@ type Pause struct {
 	// Earliest is the earliest possible start of the pause.
 	Earliest Time `json:"earliest"`
 	// Until is the end of the pause. It is null if the pause did not end in this rebalance, in which case the next
-	// rebalance lists it again.
+	// rebalance lists it again, unless the partitions have been without a subscriber for more than 2 minutes.
 	Until *Time `json:"until"`
 }
 

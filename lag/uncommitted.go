@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -221,4 +222,23 @@ func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
 		list = append(list, one)
 	}
 	return list
+}
+
+// Omitted returns the number of partitions of the measured topics that have no committed offset, for a group whose members have all
+// left. Tracker.Uncommitted covers a group with members, and a group that never joins may consume only some partitions. g may be nil.
+func (g *Group) Omitted(topics *image.TopicsImage, of *groups.Group) (count int) {
+	hasJoined := of.Type != groups.Classic || of.Classic != nil && of.Classic.ProtocolType != ""
+	if g == nil || len(of.Members) > 0 || !hasJoined {
+		return 0
+	}
+	for i := range g.Partitions {
+		topic, exists := topics.ByName(g.Partitions[i].Topic)
+		if !exists {
+			continue
+		}
+		if count--; i == 0 || g.Partitions[i-1].Topic != g.Partitions[i].Topic {
+			count += topic.NumPartitions()
+		}
+	}
+	return max(count, 0)
 }

@@ -112,3 +112,17 @@ func TestUncommittedAfterTheTopicIsRecreated(t *testing.T) {
 		require.EqualValues(t, 3, got[0].Messages)
 	})
 }
+
+func TestOmitted(t *testing.T) {
+	r := newHandoff(t, 10)
+	r.read(3, 100)
+	r.Metadata(`PartitionRecord {"topicId":"$1","partitionId":1,"replicas":[1],"isr":[1],"leader":1}`)
+	omitted := func() int {
+		r.tracker.Round(t.Context())
+		g, _ := r.View().Group("g")
+		return r.tracker.Group("g").Omitted(r.View().Image.Topics(), g.Group)
+	}
+	require.Zero(t, omitted(), "Uncommitted covers a group with members")
+	r.Groups(0, `2 {"group":"g"} {"protocolType":"consumer","generation":2}`)
+	require.Equal(t, 1, omitted())
+}

@@ -43,9 +43,11 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 		one.SetNotCurrent(reasons)
 		s.addSettings(one)
 		checker := s.checker(v)
-		if one.SetLag(checker.Lag(g)); one.Lag != nil {
+		measured := checker.Lag(g)
+		if one.SetLag(measured); one.Lag != nil {
 			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
 			one.Lag.SetLeaders(v)
+			one.Lag.UncommittedPartitions = measured.Omitted(v.Image.Topics(), g.Group)
 		}
 		report := checker.Check(g)
 		if logged := s.withPeerLogs(r, v, id, report); logged != nil {

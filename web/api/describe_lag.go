@@ -141,7 +141,7 @@ func uncommittedLines(g *Group) []string {
 	switch {
 	case len(uncommitted) > 0:
 		return []string{human.Partitions(uncommitted) + why}
-	case g.Lag.UncommittedPartitions > 0 && len(g.Members) == 0:
+	case g.Lag.UncommittedPartitions > 0:
 		return []string{human.Count(g.Lag.UncommittedPartitions, "other partition") + why}
 	}
 	return nil

@@ -57,8 +57,8 @@ type GroupLag struct {
 	AsOf Time `json:"asOf"`
 	// UnknownPartitions is the number of partitions whose lag is unknown.
 	UnknownPartitions int `json:"unknownPartitions,omitempty"`
-	// UncommittedPartitions is the number of further partitions of the same topics, in which the group has no committed offset.
-	// The figures do not include them. List responses omit it.
+	// UncommittedPartitions is the number of further partitions of the same topics in which no offset is committed. The figures
+	// do not include them. It is counted only for a group whose members have all left, and list responses omit it.
 	UncommittedPartitions int `json:"uncommittedPartitions,omitempty"`
 	// Dormant is true if the group appears to be abandoned. It has then had no members and no commit for 6 hours, and no
 	// habit explains that, or it belonged to a single process.
@@ -173,22 +173,15 @@ func (g *Group) SetLag(l *lag.Group) {
 	}
 }
 
-// SetLeaders adds the leaders to the lag of the partitions, and counts the partitions that have no committed offset.
+// SetLeaders adds the leaders to the lag of the partitions.
 func (l *GroupLag) SetLeaders(v *pipeline.View) {
 	var found image.Partition
-	uncommitted := 0
 	for i := range l.Partitions {
 		p := &l.Partitions[i]
-		topic, exists := v.Image.Topics().ByName(p.Topic)
-		if isFirst := i == 0 || l.Partitions[i-1].Topic != p.Topic; exists && isFirst {
-			uncommitted += topic.NumPartitions()
-		}
-		if exists && topic.Partition(p.Partition, &found) {
+		if topic, exists := v.Image.Topics().ByName(p.Topic); exists && topic.Partition(p.Partition, &found) {
 			p.Leader = Node(found.Leader)
-			uncommitted--
 		}
 	}
-	l.UncommittedPartitions = uncommitted
 }
 
 // owners maps each partition to the members that consume it.

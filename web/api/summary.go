@@ -62,6 +62,9 @@ func NewSummary(v *pipeline.View, g *pipeline.Group, l *lag.Group) *Summary {
 		Coordinator: Node(g.Coordinator), Verdict: g.Answer.Verdict, OutdatedTopics: g.Answer.Outdated,
 		Lag: NewGroupLag(l), ReadAt: readAt(v, g), Polled: newGroupPoll(v, g),
 	}
+	if g.Rebalancing != nil { // g.Members is the last generation
+		s.Members = len(g.Rebalancing.Members)
+	}
 	if g.Classic != nil {
 		s.ProtocolType = g.Classic.ProtocolType
 	}

@@ -83,6 +83,8 @@ func (d *diagnosis) describeImpact(f *Finding) string {
 		return ""
 	case f.rule.Symptom == slow:
 		return "with a lag of " + human.Count(messages, "message") + " and " + human.Seconds(age)
+	case d.omitsPartitions():
+		return "with at least " + human.Count(messages, "message") + " waiting"
 	default:
 		return "with " + human.Count(messages, "message") + " waiting"
 	}

@@ -100,3 +100,6 @@ func (d *diagnosis) lastCommitOf(m *groups.Member) (last int64) {
 	})
 	return last
 }
+
+// omitsPartitions reports whether the lag of a group without members omits partitions, because they have no committed offset.
+func (d *diagnosis) omitsPartitions() bool { return d.lag.Omitted(d.topics, d.Group.Group) > 0 }

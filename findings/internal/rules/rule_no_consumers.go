@@ -74,7 +74,7 @@ func (d *diagnosis) checkNoConsumers() {
 		d.add(f, describeBetweenCommits(d.ID, s.messages, s.lasted))
 		return
 	}
-	if d.hasUncommitted(s.partitions) {
+	if d.omitsPartitions() {
 		s.messages = measure.AtLeast(s.messages.Least())
 	}
 	text := describeNoConsumers(d.commandGroup(), s.messages, s.lasted, d.isSimple())
@@ -96,22 +96,6 @@ func (d *diagnosis) checkNoConsumers() {
 		text.Evidence = joinSentences(d.describeLastMembers(), text.Evidence)
 	}
 	d.add(f, text)
-}
-
-// hasUncommitted reports whether the topics of some partitions have a partition without a committed offset, which has no lag.
-func (d *diagnosis) hasUncommitted(some partitions) bool {
-	total, committed := 0, 0
-	for name := range some {
-		if topic, exists := d.topics.ByName(name); exists {
-			total += topic.NumPartitions()
-		}
-	}
-	for i := range d.offsets {
-		if some[d.offsets[i].Topic] != nil {
-			committed++
-		}
-	}
-	return committed < total
 }
 
 // describeMissedRun returns the summary for a scheduled job whose run was due lateMs ago.

@@ -24,7 +24,7 @@ func TestNoConsumers(t *testing.T) {
 		"a partition has no commit": {func(d *diagnosis) {
 			d.empty(hour)
 			d.stall(0, 9, hour)
-			d.offsets = d.offsets[:1]
+			d.offsets, d.lag.Partitions = d.offsets[:1], d.lag.Partitions[:1]
 		}, []string{"critical noConsumers"}},
 		"being redeployed":  {func(d *diagnosis) { d.empty(minute); d.stall(0, 9, minute) }, []string{"info noConsumers"}},
 		"fades after a day": {func(d *diagnosis) { d.empty(25 * hour); d.stall(0, 9, 25*hour); d.lag.Dormant = true }, []string{"warning noConsumers"}},

@@ -49,15 +49,17 @@ function answerIn(e: api.Explanation): api.Answer {
   );
 }
 
-function figuresOf({ lag, members, polled, notCurrent }: api.Group): Figure[] {
+function figuresOf({ lag, members, classic, polled, notCurrent }: api.Group): Figure[] {
+  const joins = classic?.rebalancing; // members is the last generation
   const ofMembers = {
     label: notCurrent ? "Members (last known)" : "Members",
-    value: polled?.membersProblem ? "not known" : number(members.length),
+    value: polled?.membersProblem ? "not known" : number(joins ? joins.joining.length + joins.waitedFor.length : members.length),
   };
   if (!lag) return [ofMembers];
+  const isPartial = lag.unknownPartitions || lag.uncommittedPartitions;
   const catchesUp = lag.catchUpInMs !== null && lag.state !== "keepsUp";
   return [
-    { label: "Lag (messages)", value: lag.messages === null ? "not known" : `${lag.unknownPartitions ? "≥ " : ""}${number(lag.messages)}` },
+    { label: "Lag (messages)", value: lag.messages === null ? "not known" : `${isPartial ? "≥ " : ""}${number(lag.messages)}` },
     { label: "Time lag", value: timeLag(lag) },
     catchesUp ? { label: "Catches up in", value: span(lag.catchUpInMs ?? 0) } : ofMembers,
   ];

@@ -171,7 +171,7 @@ func (q *inquiry) logShowsOnly(reasons departure.Reasons) bool {
 	return every(q.recentDepartures(), func(d departure.Departure) bool { return d.IsLogged && !d.Possible.Has(^reasons) })
 }
 
-// timeouts returns the departures whose timing matches a timeout, if they are at least half of all.
+// timeouts returns the departures whose timing matches a timeout, if they are the majority.
 func (q *inquiry) timeouts(reason departure.Reasons) (found []departure.Departure) {
 	for _, left := range q.recentDepartures() {
 		matches := left.Stall() == reason || reason == departure.PollTimeout && q.followsPollInterval(&left)
@@ -179,7 +179,7 @@ func (q *inquiry) timeouts(reason departure.Reasons) (found []departure.Departur
 			found = append(found, left)
 		}
 	}
-	if 2*len(found) <= len(q.recentDepartures()) && (q.finding.Kind != "memberTimeouts" || len(found) < evictionTimeouts) {
+	if 2*len(found) <= len(q.recentDepartures()) {
 		return nil
 	}
 	return found

@@ -53,7 +53,7 @@ var leftWhileCaughtUp = &question{currentState, func(q *inquiry) fact {
 	if !hasLeft || !wasCaughtUp || len(q.Members) > 0 {
 		return fact{}
 	}
-	return fact{is: isTrue, isHint: true, text: "Its last member left normally while it was caught up."}
+	return fact{is: isTrue, isHint: true, text: "Its last member probably left normally, while the group was caught up."}
 }}
 
 // Members that stay for long without progress may give up on a fault of their partitions.

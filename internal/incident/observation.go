@@ -22,8 +22,8 @@ type Observation struct {
 	WaitingSince int64
 	// Stalls lists the stalled partitions whose offsets no record dates, up to MaxStalls.
 	Stalls []Stall
-	// Masked lists the kinds of findings whose cause may persist although this observation does not show them. If one of them was
-	// the last to be seen, the incident ends with an unknown outcome.
+	// Masked lists the kinds of findings whose cause may persist although this observation does not show them. An incident that
+	// peaked and ended with such a finding ends with an unknown outcome.
 	Masked []string
 	// Intermittent lists the kinds of findings that a single observation can miss. Their incidents end after intermittentFor.
 	Intermittent []string

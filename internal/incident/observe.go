@@ -226,7 +226,7 @@ func (l *Log) end(open *Incident, o *Observation) {
 	if isIntermittent && o.At-i.SeenAt < intermittentFor {
 		return
 	}
-	if i.Outcome == Recovered && slices.Contains(o.Masked, lastKind) {
+	if i.Outcome == Recovered && slices.Contains(o.Masked, lastKind) && slices.Contains(o.Masked, i.Peak.Kind) {
 		i.Outcome = Unknown
 	}
 	i.ClosedAt, i.End, i.EndIsBound = max(o.At, i.SeenAt+1), o.At, o.At-i.SeenAt > maxGap || isIntermittent

@@ -30,7 +30,10 @@ func (e *Explanation) past(t *display.Text) {
 			had = "may still have had"
 		}
 		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)
-		if p.Since == p.Until && len(i.Phases) > 1 {
+		isInstant := p.Since == p.Until
+		if isInstant && len(i.Phases) > 0 && p.Until < i.Phases[0].At {
+			title, story = "an incident", fmt.Sprintf("It was detected only at %s: %s", t.Second(int64(i.Phases[0].At)), human.Escape(i.Phases[0].Summary))
+		} else if isInstant && len(i.Phases) > 1 {
 			phase, until := i.PhaseAt(p.Until)
 			story = fmt.Sprintf("In the phase that lasted until %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
 			if phase.Severity != i.Severity {

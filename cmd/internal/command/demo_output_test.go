@@ -49,6 +49,7 @@ func TestDemoOutput(t *testing.T) {
 	}
 
 	assert.Regexp(t, `mailer .* Stable +2\n`, runLine("groups --server "+address).stdout)
+	assert.Contains(t, runLine("explain mailer --at 6m30s --server "+address).stdout, "It was detected only at ")
 	var payments api.Rebalances
 	getJSON(t, address+"/v1/groups/payments/rebalances", &payments)
 	last := payments.Rebalances[0]

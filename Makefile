@@ -268,14 +268,16 @@ race-one-thread:
 race-all-threads:
 	CGO_ENABLED=1 $(TEST) $(RACE) $(filter-out $(shell $(GO) list $(ONE_THREAD)),$(shell $(GO) list -tags $(TAGS),detectors ./...))
 
-# These tests run on one goroutine, and are very slow under the race detector. make test-unsampled and make race still run them.
+# The following tests are very slow under the race detector. The gate runs them without it, and make race with it.
+# These run on one goroutine.
 SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicsMatchModel)$$
-
-# These tests replay many recordings, which is very slow under the race detector. make test and make race still run them.
-REPLAYS = ^Test(PodFaults|DemoOnce|SurfaceCommands|InvisibleCharactersAreEscaped|NoClaimsWithoutData|Reports|Tutorial)$$
+# These replay recordings or released stores, through code that other tests also run concurrently.
+REPLAYS = ^Test(Gaps|Recorded|Stored)|^Test(PodFaults|DemoOnce|GroupsOrder|SurfaceCommands|InvisibleCharactersAreEscaped|NoClaimsWithoutData|Reports|Tutorial)$$
+# These check a limit or a format with large inputs.
+BULKY = ^Test(LagSeriesAreBounded|ExportRequestsAreBounded|StreamFormats|RateLimit|DecompressionIsBounded|ReaderReadsLargeBatches|DamagedFiles)$$
 
 race-concurrent: ## run the race detector on the packages that start goroutines
-	CGO_ENABLED=1 GOGC=400 $(TEST) $(RACE) -short -skip '$(SEQUENTIAL)|$(REPLAYS)' $(CONCURRENT)
+	CGO_ENABLED=1 GOGC=400 $(TEST) $(RACE) -short -skip '$(SEQUENTIAL)|$(REPLAYS)|$(BULKY)' $(CONCURRENT)
 
 lint: ## run gofmt, go vet and staticcheck, with every build tag
 	@unformatted=$$(gofmt -l .); if [ -n "$$unformatted" ]; then \

@@ -63,7 +63,7 @@
 {{- fail (printf "the brokers are in namespace %s: install the chart there, because their pods cannot mount a ConfigMap from namespace %s" $v.brokersNamespace .Release.Namespace) }}
 {{- end }}
 {{- if and (eq $v.injection.mode "policy") (not (include "kraftside.policyAPI" .)) }}
-{{- fail "injection.mode=policy requires Kubernetes 1.36 or later, or 1.34 with MutatingAdmissionPolicy enabled in admissionregistration.k8s.io/v1beta1; otherwise use snippet, kyverno or standalone mode" }}
+{{- fail "injection.mode=policy requires Kubernetes 1.36 or later, or 1.34 with MutatingAdmissionPolicy enabled in admissionregistration.k8s.io/v1beta1; otherwise use snippet, kyverno or standalone mode. For helm template, add --api-versions admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
 {{- end }}
 {{- if and $injects (eq $v.source "quorum") (or (not $v.kafka.bootstrap) (not $v.kafka.controllers)) }}
 {{- fail "source=quorum requires kafka.bootstrap and kafka.controllers" }}

@@ -5,7 +5,7 @@ import { amend, href, param } from "./address";
 import type * as api from "./api";
 import type { Answer } from "./live";
 import { Refusal } from "./server";
-import { count, dated, lagState, named, number, second, shown, spaced, span } from "./words";
+import { count, dated, kindName, lagState, named, number, second, shown, span } from "./words";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
 
@@ -158,7 +158,7 @@ export function Search({ label }: { label: string }) {
 /** A group's one colored label. Kafka's state and the hash verdict are details, because both are fine for a stuck group. */
 export function Health(p: { health?: string; problem?: api.Finding; lastKnown?: boolean; quiet?: boolean }) {
   const health = p.problem?.severity ?? p.health ?? "unknown";
-  const text = p.problem ? `${health}: ${p.problem.kind === "stuck" ? "stalled" : spaced(p.problem.kind)}` : health;
+  const text = p.problem ? `${health}: ${kindName(p.problem.kind)}` : health;
   if (p.quiet && !p.problem && !p.lastKnown) return <span class="dim">{shown(text)}</span>;
   return p.lastKnown && health !== "unknown" ? (
     <Badge>{shown(text)} (last known)</Badge>

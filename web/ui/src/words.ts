@@ -41,6 +41,14 @@ export const named = (name: string) => (name.trim() ? shown(name) : `"${shown(na
 /** memberTimedOut becomes "member timed out". */
 export const spaced = (kind: string) => kind.replace(/(?<=[a-z])[A-Z]/g, (c) => ` ${c.toLowerCase()}`);
 
+const kindNames = new Map([
+  ["stuck", "stalled"],
+  ["crashLoop", "losing members"], // they may time out instead of crashing
+]);
+
+/** Names a kind of finding. */
+export const kindName = (kind: string) => kindNames.get(kind) ?? spaced(kind);
+
 /** Names a lag state as the command line does. */
 export const lagState = (state: string) => (state === "keepsUp" ? "keeping up" : spaced(state));
 

@@ -6,7 +6,7 @@ import { Answered, Badge, GroupLink, grows, Health, Labels, labelsOf, lacks, Sea
 import { ask, askAll } from "../server";
 import { Sparkline } from "../sparkline";
 import { Table } from "../table";
-import { count, hour, minute, notableVerdicts, number, second, shown, spaced } from "../words";
+import { count, hour, kindName, minute, notableVerdicts, number, second, shown, spaced } from "../words";
 
 const ages = { "over 10 s": 10 * second, "over 1 min": minute, "over 10 min": 10 * minute, "over 1 h": hour };
 
@@ -26,7 +26,8 @@ const urgency = (g: api.Summary) => (g.problem?.severity === "critical" ? 0 : g.
 
 /** Each word must be a part of a name, or a whole value such as stale or critical. */
 function matches(g: api.Summary, words: string[]): boolean {
-  const names = [g.group, ...(g.keywords ?? []), ...labelsOf(g), spaced(g.problem?.kind ?? "")].map((name) => name.toLowerCase());
+  const kind = g.problem?.kind ?? "";
+  const names = [g.group, ...(g.keywords ?? []), ...labelsOf(g), spaced(kind), kindName(kind)].map((name) => name.toLowerCase());
   const values = () => [g.health, g.lag?.state, ...Object.values(filters).flatMap((valuesOf) => valuesOf(g))];
   return words.every((word) => names.some((name) => name.includes(word)) || values().some((value) => value?.toLowerCase() === word));
 }

@@ -5,7 +5,7 @@ import { useAnswer } from "../live";
 import { Answered, Badge, GroupLink, lacks, Search, severityTone, Title } from "../parts";
 import { ask } from "../server";
 import { Table } from "../table";
-import { count, dated, day, hour, number, shown, spaced, span } from "../words";
+import { count, dated, day, hour, kindName, number, shown, spaced, span } from "../words";
 
 const periods = new Map([
   ["12h", 12 * hour],
@@ -93,7 +93,7 @@ const Tally = ({ incidents, hasMore }: { incidents: api.Incident[]; hasMore: boo
 
 /** Names an incident's cause if one is known, and otherwise its symptom. */
 export const problemOf = (i: api.Incident) => {
-  const symptom = i.finding.kind === "stuck" ? "stalled" : spaced(i.finding.kind);
+  const symptom = kindName(i.finding.kind);
   return shown(
     i.cause && i.cause !== i.finding.kind
       ? `${symptom}: ${spaced(i.cause)}${i.finding.confidence === "certain" ? "" : " (likely)"}`

@@ -54,8 +54,9 @@ PACKAGES_AT_ONCE = $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 # The gate replays these scenarios from recordings, so make e2e-live skips them.
 REPLAYED = ^Test(Causes|Hashes|WithoutHashes|Upgraded|Roll|StreamsUpgraded|Predictions|Runbooks|LiveBrokerLog)$$
 
-# These live tests need further servers. Only make e2e and make test-all run them.
-UNGATED = ^TestKerberos$$
+# These live tests need further servers, or start many JVMs. The gate omits them, and make e2e runs them.
+KERBEROS = ^TestKerberos$$
+ADMIN    = ^Test(Admin|AdminAccess|AdminClients|PrintedCommands)$$
 
 # The packages that make e2e-live runs on Kafka. Apart from test/jaeger and test/mcp, the rest of E2E tests the test harness, or regenerates the vectors that make test reads.
 INTEGRATION = ./test/e2e ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump
@@ -101,6 +102,10 @@ test: ## run the tests that need only Go, sampling the slow ones (PKG=./lag FLAG
 	$(UNIT_TEST) $(if $(filter -rewrite,$(FLAGS)),,-short) -p $(PACKAGES_AT_ONCE) $(or $(PKG),./...) $(FLAGS)
 
 test-unsampled: unsampled-real-time unsampled-simulated ## run in full the tests that make test samples or skips
+	$(UNIT_TEST) -run '$(FORTNIGHT)' ./sidecar/internal/alerts
+
+# The gate omits this simulation. make score and make test-unsampled run it.
+FORTNIGHT = ^TestFortnight$$
 
 # The sampled tests of these packages run entirely in simulated time, so .ci/run can run them at the lowest priority.
 SIMULATED = ./test/scenarios ./sidecar/internal/alerts ./test/manybrokers ./test/simquorum
@@ -110,7 +115,7 @@ unsampled-real-time:
 	$(UNIT_TEST) -p $(PACKAGES_AT_ONCE) '$(firstword $(UNSAMPLED))' $(filter-out -run=% $(SIMULATED),$(UNSAMPLED))
 
 unsampled-simulated:
-	$(UNIT_TEST) '$(firstword $(UNSAMPLED))' $(SIMULATED)
+	$(UNIT_TEST) '$(firstword $(UNSAMPLED))' -skip '$(FORTNIGHT)' $(SIMULATED)
 
 test-all: ## run every suite, which takes hours; a rerun resumes where it stopped (SUITES='lint race')
 	.ci/all $(SUITES)
@@ -133,10 +138,13 @@ e2e: ## run all live tests on one Kafka version (KAFKA=4.4.0, E2E=packages)
 # The first run of the Jaeger tests builds Jaeger, which must not compete with Kafka for the CPU.
 e2e-live: ## run the live tests that no recording can replace
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 ./test/jaeger ./test/mcp
-	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)|$(UNGATED)' $(INTEGRATION)
+	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)|$(KERBEROS)|$(ADMIN)' $(INTEGRATION)
 
 e2e-auth: ## run the live tests of Kerberos and AWS IAM, which make e2e also runs
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '$(UNGATED)|^TestIAMAgainstJava$$' ./test/e2e ./internal/kafkaclient
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '$(KERBEROS)|^TestIAMAgainstJava$$' ./test/e2e ./internal/kafkaclient
+
+e2e-admin: ## compare the Admin API endpoint with real brokers, and run the printed commands, which make e2e also does
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 20 -run '$(ADMIN)' ./test/e2e -kafka $(KAFKA)
 
 e2e-older: ## run the live tests that depend on the Kafka version on older versions, one version at a time (OLDER)
 	for version in $(subst $(comma), ,$(OLDER)); do $(MAKE) e2e KAFKA=$$version E2E='$(VERSIONED)' || exit; done

@@ -61,11 +61,16 @@ func (g *group) subscribes(topic string) bool {
 	return found || g.members == 0 || len(g.topics) == 0
 }
 
+// membersHaveLeft reports whether a group is empty. A group that commits without joining has no members, but may be running.
+func membersHaveLeft(g *groups.Group) bool {
+	neverJoins := g.Type == groups.Classic && (g.Classic == nil || g.Classic.ProtocolType == "")
+	return len(g.Members) == 0 && !neverJoins
+}
+
 // follow updates g with the current epoch, membership and subscriptions from the given group snapshot.
 func (g *group) follow(of *groups.Group) {
 	g.topics, g.members = of.SubscribedTopics, len(of.Members)
-	simple := of.Type == groups.Classic && (of.Classic == nil || of.Classic.ProtocolType == "")
-	g.empty = g.members == 0 && !simple
+	g.empty = membersHaveLeft(of)
 	if g.members > 0 {
 		g.activeAt = g.at
 	}

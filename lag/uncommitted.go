@@ -227,8 +227,7 @@ func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
 // Omitted returns the number of partitions of the measured topics that have no committed offset, for a group whose members have all
 // left. Tracker.Uncommitted covers a group with members, and a group that never joins may consume only some partitions. g may be nil.
 func (g *Group) Omitted(topics *image.TopicsImage, of *groups.Group) (count int) {
-	hasJoined := of.Type != groups.Classic || of.Classic != nil && of.Classic.ProtocolType != ""
-	if g == nil || len(of.Members) > 0 || !hasJoined {
+	if g == nil || !membersHaveLeft(of) {
 		return 0
 	}
 	for i := range g.Partitions {

@@ -220,12 +220,11 @@ func (p *Partition) merge(t *track, i int, r *Rebalance, detail Detail) bool {
 	if ownDetail&recoveryKnown == 0 && r.Recovery != nil {
 		merged.Recovery = r.Recovery
 	}
+	confirmed := only(slices.Concat(own.Pauses, r.Pauses), func(p *Pause) bool { return p.MessagesWaited })
 	merged.Pauses = slices.Clone(merged.Pauses)
 	for at := range merged.Pauses {
 		pause := &merged.Pauses[at]
-		pause.MessagesWaited = slices.ContainsFunc(slices.Concat(own.Pauses, r.Pauses), func(o Pause) bool {
-			return o.MessagesWaited && o.Member == pause.Member && o.Epoch == pause.Epoch
-		})
+		pause.MessagesWaited = slices.ContainsFunc(confirmed, func(o Pause) bool { return o.Member == pause.Member && o.Epoch == pause.Epoch })
 	}
 	t.rebalances[i], t.own = &merged, nil
 	// The two records may list different members, so all rows of the rebalance are rewritten.

@@ -2,9 +2,8 @@ package telemetry
 
 import (
 	"cmp"
-	"slices"
-
 	"fmt"
+	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"

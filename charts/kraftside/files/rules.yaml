@@ -14,7 +14,7 @@
   labels: {severity: page}
   annotations:
     summary: "{{ $value }} partitions are below min.insync.replicas"
-    description: "Producers with acks=all fail, and consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"
+    description: "Producers with acks=all fail. Since Kafka 3.7, consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"
 - alert: KraftsideBrokerDown
   expr: max by (kafka_cluster) (kraftside_brokers_down) > 0
   for: 15m

@@ -7,9 +7,9 @@ var _ = define(rule{
 	Needs: State | Metadata, Subject: Cluster,
 	Check: (*diagnosis).checkUnderMinISR,
 	Manual: manual{
-		Meaning: "The group receives no new messages from a partition, because too few replicas are in sync.",
+		Meaning: "The group may receive no new messages from a partition, because too few replicas are in sync.",
 		Evidence: "A consumed partition's ISR is smaller than `min.insync.replicas`, which holds back the high " +
-			"watermark.",
+			"watermark since Kafka 3.7.",
 		Confirm: "`kafka-topics.sh --describe --under-min-isr-partitions` lists the partition.",
 		Fix:     "Bring the missing replicas back into the ISR.",
 	},
@@ -25,12 +25,13 @@ func (d *diagnosis) checkUnderMinISR() {
 	}
 }
 
-// describeUnderMinISR describes consumed partitions that are below min.insync.replicas.
+// describeUnderMinISR describes consumed partitions that are below min.insync.replicas. Before Kafka 3.7
+// (KAFKA-15583), consumers still receive the messages that are produced with acks=0 or acks=1.
 func describeUnderMinISR(group string, partitions map[string][]int32) wording {
 	return wording{
-		Summary: human.Name(group) + " receives no new messages from " + somePartitions(partitions) +
+		Summary: human.Name(group) + " may receive no new messages from " + somePartitions(partitions) +
 			", because too few replicas are in sync",
-		Evidence: "The high watermark does not advance while the ISR is smaller than min.insync.replicas.",
+		Evidence: "Since Kafka 3.7, the high watermark does not advance while the ISR is smaller than min.insync.replicas.",
 		Remedy:   "Bring the missing replicas back into the ISR.",
 	}
 }

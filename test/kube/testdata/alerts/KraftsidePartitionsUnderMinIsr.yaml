@@ -22,5 +22,5 @@ tests:
           - exp_labels: {severity: page, kafka_cluster: prod}
             exp_annotations:
               summary: 4 partitions are below min.insync.replicas
-              description: "Producers with acks=all fail, and consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"
+              description: "Producers with acks=all fail. Since Kafka 3.7, consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"
               runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsidePartitionsUnderMinIsr.md

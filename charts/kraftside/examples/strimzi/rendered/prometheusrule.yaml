@@ -27,8 +27,8 @@ spec:
         -
           alert: KraftsidePartitionsUnderMinIsr
           annotations:
-            description: 'Producers with acks=all fail, and consumers receive no new records.
-              On __consumer_offsets, groups cannot commit. Run: kraftside status'
+            description: 'Producers with acks=all fail. Since Kafka 3.7, consumers receive no
+              new records. On __consumer_offsets, groups cannot commit. Run: kraftside status'
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsidePartitionsUnderMinIsr.md
             summary: '{{ $value }} partitions are below min.insync.replicas'
           expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="min_isr"}) > 0

@@ -96,8 +96,10 @@
     summary: The lag of {{ $value }} groups is unknown for some partitions
     description: "Lag alerts cannot fire for these partitions. Run: kraftside status"
 - alert: KraftsideNoSidecar
+  # KraftsideBrokerDown covers the brokers that are down. Their count is absent while the health check is quarantined.
   expr: |-
-    max by (cluster_id) (kraftside_brokers * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})
+    max by (cluster_id) ((kraftside_brokers - kraftside_brokers_down or kraftside_brokers)
+        * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})
       > count by (cluster_id) (kraftside_cluster_info{scope="local"})
   for: 15m
   labels: {severity: page}

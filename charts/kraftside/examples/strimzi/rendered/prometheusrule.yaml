@@ -171,7 +171,8 @@ spec:
             runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideNoSidecar.md
             summary: A broker of cluster {{ $labels.cluster_id }} has no sidecar
           expr: |-
-            max by (cluster_id) (kraftside_brokers * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})
+            max by (cluster_id) ((kraftside_brokers - kraftside_brokers_down or kraftside_brokers)
+                * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})
               > count by (cluster_id) (kraftside_cluster_info{scope="local"})
           for: 15m
           labels:

@@ -93,6 +93,7 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 	for {
 		report, err := access.Probe(ctx, s.clients.queries, access.Options{
 			Quorum: s.quorumToProbe(), OnBrokers: s.foundBrokers, LevelOnly: s.config.Focus != "",
+			SeparatePrincipal: access.HasSeparatePrincipal(s.config),
 		})
 		old, delay := s.sources.Load(), accessInterval
 		switch {
@@ -220,7 +221,7 @@ func (u *sources) describe(c *config.Config, denied []string) *api.Access {
 		a.Notes = append(a.Notes, sentence.ListingsMayBeIncomplete(u.pollsMetadata, u.pollsGroups))
 	}
 	for _, check := range failed {
-		do, addsACL := check.Do(&c.Kafka)
+		do, addsACL := check.Do(c)
 		a.Missing = append(a.Missing, api.Reason{What: check.What(), Do: do})
 		if addsACL && !slices.Contains(a.Notes, access.FirstACLWarning) {
 			a.Notes = slices.Insert(a.Notes, 0, access.FirstACLWarning)

@@ -27,7 +27,9 @@ func CheckAccess(ctx context.Context, c *config.Config, version string) (a *api.
 	if !c.ChoosesMetadata() && len(c.Metadata.Controllers) == 0 {
 		quorum = nil
 	}
-	report, err := access.Probe(s.clients.excuseDelays(ctx), s.clients.queries, access.Options{Quorum: quorum, OnBrokers: s.foundBrokers})
+	report, err := access.Probe(s.clients.excuseDelays(ctx), s.clients.queries, access.Options{
+		Quorum: quorum, OnBrokers: s.foundBrokers, SeparatePrincipal: access.HasSeparatePrincipal(c),
+	})
 	if err != nil {
 		return nil, nil, s.unreachable(err)
 	}
@@ -51,7 +53,7 @@ func (u *sources) refused(c *config.Config) error {
 		if !required || check.Problem == "" {
 			continue
 		}
-		switch do, addsACL := check.Do(&c.Kafka); {
+		switch do, addsACL := check.Do(c); {
 		case addsACL:
 			return fmt.Errorf("cannot read %s: %s; %s; to fix: %s", check.Data, check.Problem, access.FirstACLWarning, do)
 		case do != "":

@@ -89,7 +89,7 @@ var consequences = map[Data]string{
 // What describes a failed check and its consequence.
 func (c *Check) What() string {
 	text := fmt.Sprintf("cannot read %s: %s; %s", c.Data, c.Problem, consequences[c.Data])
-	if c.ACL == metadataLogACL {
+	if c.ACL == metadataLogACL || c.ACL == controllerFetchACL {
 		text += ". ClusterAction gives full control of the cluster, so prefer a sidecar that reads the broker's disk"
 	}
 	return text

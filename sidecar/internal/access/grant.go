@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -27,7 +28,8 @@ var iamPermissions = map[Data]struct{ action, resource string }{
 }
 
 // Do returns the command or advice that fixes a failed check, or "". addsACL reports that it is a kafka-acls.sh command.
-func (c *Check) Do(k *config.Kafka) (do string, addsACL bool) {
+func (c *Check) Do(settings *config.Config) (do string, addsACL bool) {
+	k := &settings.Kafka
 	if c.ACL == "" {
 		return c.Advice, false
 	}
@@ -39,6 +41,9 @@ func (c *Check) Do(k *config.Kafka) (do string, addsACL bool) {
 		return fmt.Sprintf("in the IAM policy, allow kafka-cluster:%s on arn:aws:kafka:REGION:ACCOUNT:%s", p.action, p.resource), false
 	}
 	user := k.User()
+	if c.ACL == controllerFetchACL {
+		user = cmp.Or(settings.Controllers.User(), "CONTROLLERS_PRINCIPAL")
+	}
 	if user == "" {
 		user = "PRINCIPAL"
 	}
@@ -65,5 +70,29 @@ func DeniedTopics(names []string) Check {
 	return Check{
 		Data: UsedTopics, ACL: acl,
 		Problem: "not authorized to describe " + human.And(human.Limit(human.Names(names), human.MaxListed)),
+	}
+}
+
+// HasSeparatePrincipal reports whether the controllers.* settings identify the client differently from kafka.*.
+func HasSeparatePrincipal(c *config.Config) bool {
+	return identityOf(&c.Controllers) != identityOf(&c.Kafka.Security)
+}
+
+// identity holds the settings from which Kafka derives a principal.
+type identity struct {
+	username, tokenFile                    string
+	kerberosPrincipal, keytab, ticketCache string
+	certFile, keystoreFile                 string
+	certText                               config.Secret
+}
+
+func identityOf(s *config.Security) identity {
+	a, t := &s.SASL, &s.TLS
+	if a.Mechanism == config.NoSASL { // a SASL listener ignores the certificate's subject
+		return identity{certFile: t.CertFile, keystoreFile: t.KeystoreFile, certText: t.CertText}
+	}
+	return identity{
+		username: a.Username, tokenFile: a.TokenFile,
+		kerberosPrincipal: a.Kerberos.Principal, keytab: a.Kerberos.KeytabFile, ticketCache: a.Kerberos.TicketCache,
 	}
 }

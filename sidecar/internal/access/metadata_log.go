@@ -15,7 +15,11 @@ import (
 )
 
 const (
-	metadataLogACL    = "--operation ClusterAction --operation Describe --cluster"
+	// metadataLogACL lets one principal find the controllers and fetch from them. Separate principals need one half each.
+	metadataLogACL     = "--operation ClusterAction --operation Describe --cluster"
+	findControllersACL = "--operation Describe --cluster"
+	controllerFetchACL = "--operation ClusterAction --cluster"
+
 	metadataLogAdvice = "set metadata.controllers and the controllers.* settings, or run next to a broker with metadata.dir"
 )
 
@@ -26,10 +30,14 @@ func (p *probe) checkMetadataLog(ctx context.Context, quorum metadatalog.QuorumC
 	}
 	ctx, cancel := inflight.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
+	findACL, fetchACL := metadataLogACL, metadataLogACL
+	if p.separatePrincipal {
+		findACL, fetchACL = findControllersACL, controllerFetchACL
+	}
 	if len(quorum.Controllers) == 0 {
 		var err error
 		if quorum.Controllers, err = p.findControllers(ctx); err != nil {
-			return resultOf(MetadataLog, metadataLogACL, err)
+			return resultOf(MetadataLog, findACL, err)
 		}
 	}
 	if len(quorum.Controllers) == 0 {
@@ -46,7 +54,7 @@ func (p *probe) checkMetadataLog(ctx context.Context, quorum metadatalog.QuorumC
 		p.Controllers = quorum.Controllers
 		return Check{Data: MetadataLog}
 	case sink.problem != nil && errors.Is(sink.problem, kerr.ClusterAuthorizationFailed):
-		return resultOf(MetadataLog, metadataLogACL, sink.problem)
+		return resultOf(MetadataLog, fetchACL, sink.problem)
 	case sink.problem != nil:
 		return Check{
 			Data: MetadataLog, Problem: "controller " + sink.problem.Address + ": " + sink.problem.Err.Error(),
@@ -56,17 +64,27 @@ func (p *probe) checkMetadataLog(ctx context.Context, quorum metadatalog.QuorumC
 	return Check{Data: MetadataLog, Problem: "the controllers do not respond", Advice: metadataLogAdvice}
 }
 
-// findControllers returns the addresses of the voters, which brokers report from Kafka 3.9 on. It fails for a principal
-// without CLUSTER_ACTION, so that no controller is contacted in vain.
-func (p *probe) findControllers(ctx context.Context) (addresses []string, err error) {
+// requireClusterAction returns an error unless the principal of the broker connection has CLUSTER_ACTION.
+func (p *probe) requireClusterAction(ctx context.Context) error {
 	describe := kmsg.NewPtrDescribeClusterRequest()
 	describe.IncludeClusterAuthorizedOperations = true
 	cluster, err := describe.RequestWith(ctx, p.broker)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if cluster.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationClusterAction) == 0 {
-		return nil, kerr.ClusterAuthorizationFailed
+		return kerr.ClusterAuthorizationFailed
+	}
+	return nil
+}
+
+// findControllers returns the addresses of the voters, which brokers report from Kafka 3.9 on. If brokers and controllers
+// see the same principal, it fails without CLUSTER_ACTION, so that no controller is contacted in vain.
+func (p *probe) findControllers(ctx context.Context) (addresses []string, err error) {
+	if !p.separatePrincipal {
+		if err := p.requireClusterAction(ctx); err != nil {
+			return nil, err
+		}
 	}
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = []kmsg.DescribeQuorumRequestTopic{

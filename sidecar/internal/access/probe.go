@@ -40,6 +40,8 @@ type probe struct {
 	all       []kmsg.MetadataResponseBroker
 	topic     *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
 	offers    map[kmsg.Key]int16          // the highest version of each request
+
+	separatePrincipal bool
 }
 
 // Options says what Probe checks.
@@ -47,6 +49,8 @@ type Options struct {
 	// Quorum says how to connect to controllers, which are looked up if it lists none. If it is nil, the metadata log is not
 	// checked.
 	Quorum *metadatalog.QuorumConfig
+	// SeparatePrincipal is set if Quorum authenticates with other credentials than the broker client.
+	SeparatePrincipal bool
 	// LevelOnly omits the checks that do not determine the access level.
 	LevelOnly bool
 	// OnBrokers, if not nil, is called with the brokers before any request goes to one of them.
@@ -58,7 +62,7 @@ type Options struct {
 // Probe fails rather than report a lower level if a broker does not respond, so that an outage is not taken for a
 // refusal.
 func Probe(ctx context.Context, client *kgo.Client, o Options) (*Report, error) {
-	p := &probe{client: client, levelOnly: o.LevelOnly, offers: make(map[kmsg.Key]int16)}
+	p := &probe{client: client, levelOnly: o.LevelOnly, separatePrincipal: o.SeparatePrincipal, offers: make(map[kmsg.Key]int16)}
 	cluster, err := p.listBrokers(ctx)
 	if err != nil {
 		return nil, err

@@ -116,7 +116,7 @@ func TestFixMatchesTheAuthorizer(t *testing.T) {
 		{msk, config.SASL{Mechanism: config.OAuthBearer}, iam},
 	} {
 		check := resultOf(Groups, "OPTIONS", kerr.GroupAuthorizationFailed)
-		do, addsACL := check.Do(&config.Kafka{Bootstrap: []string{c.bootstrap}, Security: config.Security{SASL: c.sasl}})
+		do, addsACL := check.Do(&config.Config{Kafka: config.Kafka{Bootstrap: []string{c.bootstrap}, Security: config.Security{SASL: c.sasl}}})
 		require.Equal(t, []any{c.want, c.want != iam}, []any{do, addsACL})
 	}
 	for data := range consequences {

@@ -79,6 +79,21 @@ func TestPodMonitor(t *testing.T) {
 	}
 }
 
+// The PodMonitor's second endpoint selects only the sidecars without declared ports, so none is scraped twice.
+func TestPodMonitorWithHostNetwork(t *testing.T) {
+	objects, err := render(t, `{cluster: prod, ports: {http: 7000}, monitoring: {podMonitor: {enabled: true, relabelings: [{targetLabel: own}]}}}`)
+	require.NoError(t, err)
+	endpoint := one(t, objects, "PodMonitor")["spec"].(map[string]any)["podMetricsEndpoints"].([]any)[1].(map[string]any)
+	require.NotContains(t, endpoint, "port")
+	rules := endpoint["relabelings"].([]any)
+	require.Len(t, rules, 4)
+	for i, want := range []map[string]any{
+		{"action": "keep", "regex": "kraftside;"}, {"replacement": "$1:7000"}, {"replacement": "[$1]:7000"}, {"targetLabel": "own"},
+	} {
+		require.Subset(t, rules[i], want)
+	}
+}
+
 // The ServiceMonitor matches every Service of the Helm release and its port. The Service for the broker pods is
 // headless, includes pods that are not ready, and targets the sidecar's port by name.
 func TestServiceMonitor(t *testing.T) {

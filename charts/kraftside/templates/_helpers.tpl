@@ -122,3 +122,13 @@ metricRelabelings:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end -}}
+
+{{/*
+Relabeling rules that select the sidecars of hostNetwork brokers, as a YAML list. The policy declares no ports for them,
+so Prometheus discovers a target without a port. The rules add the port to the pod's IPv4 or IPv6 address.
+*/}}
+{{- define "kraftside.hostNetworkTargets" -}}
+- {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name, __meta_kubernetes_pod_container_port_number], regex: "kraftside;"}
+- {action: replace, sourceLabels: [__meta_kubernetes_pod_ip], regex: "([^:]+)", targetLabel: __address__, replacement: "$1:{{ .Values.ports.http }}"}
+- {action: replace, sourceLabels: [__meta_kubernetes_pod_ip], regex: "(.*:.*)", targetLabel: __address__, replacement: "[$1]:{{ .Values.ports.http }}"}
+{{- end -}}

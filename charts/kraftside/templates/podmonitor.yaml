@@ -26,6 +26,11 @@ spec:
     - port: ks-http
       path: /metrics
       {{- include "kraftside.scrape" (dict "root" $ "monitor" $m) | nindent 6 }}
+    {{- if and (eq $name "brokers") (ne $.Values.injection.mode "snippet") }}
+    {{- $relabelings := concat (fromYamlArray (include "kraftside.hostNetworkTargets" $)) ($m.relabelings | default list) }}
+    - path: /metrics
+      {{- include "kraftside.scrape" (dict "root" $ "monitor" (set (deepCopy $m) "relabelings" $relabelings)) | nindent 6 }}
+    {{- end }}
 ---
 {{ end -}}
 {{- end }}

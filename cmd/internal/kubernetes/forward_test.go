@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/streaming/pkg/httpstream"
 	"k8s.io/streaming/pkg/httpstream/spdy"
 
@@ -79,5 +80,18 @@ func TestForward(t *testing.T) {
 		require.NoError(t, conn.Close())
 		require.NoError(t, (<-tunnels).Close())
 		<-f.ended
+	}
+}
+
+func TestEndpointWithHostNetwork(t *testing.T) {
+	settings := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "ks"}}
+	for listen, want := range map[string]int32{":9464": 9464, "[::]:7000": 7000, "": 0, "9464": 0, ":70000": 0} {
+		e, found := endpointOf(&corev1.Pod{Spec: corev1.PodSpec{
+			HostNetwork:    true,
+			InitContainers: []corev1.Container{{Name: containerName, Env: []corev1.EnvVar{{Name: "KRAFTSIDE_HTTP_LISTEN", Value: listen}}}},
+			Volumes:        []corev1.Volume{{Name: configVolume, VolumeSource: corev1.VolumeSource{ConfigMap: settings}}},
+		}})
+		require.Equal(t, want, e.port, listen)
+		require.Equal(t, want != 0, found, listen)
 	}
 }

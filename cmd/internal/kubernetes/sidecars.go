@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net"
 	"slices"
+	"strconv"
 
 	"go.yaml.in/yaml/v3"
 	corev1 "k8s.io/api/core/v1"
@@ -33,11 +35,7 @@ func endpointOf(p *corev1.Pod) (e endpoint, found bool) {
 	if at < 0 {
 		return e, false
 	}
-	for _, port := range containers[at].Ports {
-		if port.Name == httpPort {
-			e.pod, e.port = p.Name, port.ContainerPort
-		}
-	}
+	e.pod, e.port = p.Name, httpPortOf(&containers[at])
 	for _, v := range p.Spec.Volumes {
 		if v.Name == configVolume && v.ConfigMap != nil {
 			e.configMap = v.ConfigMap.Name
@@ -49,6 +47,27 @@ func endpointOf(p *corev1.Pod) (e endpoint, found bool) {
 		return s.Name == containerName && s.Ready
 	})
 	return e, e.port != 0 && e.configMap != ""
+}
+
+// httpPortOf returns the HTTP port of a sidecar container, or 0 if it is unknown. With host networking, the injection
+// policy declares no ports, so only the listen address has it.
+func httpPortOf(c *corev1.Container) int32 {
+	for _, port := range c.Ports {
+		if port.Name == httpPort {
+			return port.ContainerPort
+		}
+	}
+	var port string
+	for _, v := range c.Env { // the last definition wins
+		if v.Name == "KRAFTSIDE_HTTP_LISTEN" {
+			_, port, _ = net.SplitHostPort(v.Value) // an invalid address leaves the port empty
+		}
+	}
+	number, err := strconv.ParseUint(port, 10, 16)
+	if err != nil {
+		return 0
+	}
+	return int32(number)
 }
 
 // sidecars returns the namespace's sidecars by Kafka cluster name. The name comes from the sidecar configuration,

@@ -18,3 +18,23 @@ spec:
     - port: ks-http
       path: /metrics
       interval: 30s
+    - path: /metrics
+      interval: 30s
+      relabelings:
+        - action: keep
+          regex: kraftside;
+          sourceLabels:
+          - __meta_kubernetes_pod_container_name
+          - __meta_kubernetes_pod_container_port_number
+        - action: replace
+          regex: ([^:]+)
+          replacement: $1:9464
+          sourceLabels:
+          - __meta_kubernetes_pod_ip
+          targetLabel: __address__
+        - action: replace
+          regex: (.*:.*)
+          replacement: '[$1]:9464'
+          sourceLabels:
+          - __meta_kubernetes_pod_ip
+          targetLabel: __address__

@@ -86,10 +86,16 @@ var (
 	}
 )
 
-func (w *follower) load() (*config.Config, string, error) {
+// load returns the latest configuration and its fingerprint. Unless it is replacing a running sidecar, it omits the
+// notification receivers whose files are unreadable, so that a sidecar can start. run then reports those files, and
+// restarts the sidecar when they appear.
+func (w *follower) load(replacing bool) (*config.Config, string, error) {
 	c, err := w.Load()
 	if err != nil {
 		return nil, "", err
+	}
+	if !replacing {
+		c = withoutUnreadableReceivers(*c)
 	}
 	if err := c.Readable(); err != nil { // a Secret may appear after the configuration that refers to its files
 		return nil, "", err
@@ -108,10 +114,30 @@ func (w *follower) load() (*config.Config, string, error) {
 	return c, w.fingerprint, nil
 }
 
+// withoutUnreadableReceivers disables the receivers whose files cannot be opened. If they stayed enabled, the sidecar
+// could be chosen to send the cluster alerts although it has no working receiver.
+func withoutUnreadableReceivers(c config.Config) *config.Config {
+	for _, r := range []*config.Receiver{&c.Notify.Alertmanager, &c.Notify.Webhook.Receiver} {
+		if !canOpen(r.URLFile) || !canOpen(r.TokenFile) {
+			*r = config.Receiver{}
+		}
+	}
+	return &c
+}
+
+// canOpen reports whether an optional file is unset or readable.
+func canOpen(path string) bool {
+	if path == "" {
+		return true
+	}
+	f, err := os.Open(path)
+	return err == nil && f.Close() == nil
+}
+
 // prepare creates a sidecar from the latest configuration, or returns nil if the configuration is unchanged. It also
-// returns the configuration's fingerprint.
+// returns the configuration's fingerprint. former is the running sidecar's fingerprint, or empty if none is running.
 func (w *follower) prepare(former string) (*Sidecar, string, error) {
-	c, fingerprint, err := w.load()
+	c, fingerprint, err := w.load(former != "")
 	if err != nil || fingerprint == former {
 		return nil, fingerprint, err
 	}
@@ -206,7 +232,7 @@ func (w *follower) await(ctx context.Context, failed string) {
 		<-served
 	}()
 	for begin := time.Now(); pause.For(ctx, w.Every) == nil; {
-		switch _, now, err := w.load(); {
+		switch _, now, err := w.load(false); {
 		case err != nil:
 			w.note(unusable, err)
 		case now != failed, time.Since(begin) > retryInterval:

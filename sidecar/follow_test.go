@@ -151,3 +151,32 @@ func TestFollow(t *testing.T) {
 	<-ended
 	require.Empty(t, readiness(first))
 }
+
+// A sidecar starts although its pod does not mount the notification Secret yet, and reports the file until it appears.
+func TestFollowStartsWithoutNotificationFiles(t *testing.T) {
+	address := freeAddress(t)
+	c := reachable(t, address)
+	c.Notify.Webhook.URLFile = filepath.Join(t.TempDir(), "url")
+	c.Notify.Alertmanager.URL = config.Secret("http://" + address)
+	initial := withoutUnreadableReceivers(*c).Notify
+	require.True(t, initial.Alertmanager.Enabled())
+	require.False(t, initial.Webhook.Enabled())
+
+	var following sync.WaitGroup
+	t.Cleanup(following.Wait)
+	following.Go(func() {
+		Follow(t.Context(), Following{
+			Load: (&source{c: c}).load, Listen: address, Every: 10 * time.Millisecond, Version: "test",
+			Log: func(*config.Config) *slog.Logger { return slog.New(slog.DiscardHandler) },
+		})
+	})
+	runs := func(reportsFile bool) func() bool {
+		return func() bool {
+			reasons := fmt.Sprint(readiness(address))
+			return strings.Contains(reasons, "__consumer_offsets") && strings.Contains(reasons, "notify.webhook.url-file") == reportsFile
+		}
+	}
+	await.True(t, "the sidecar runs, and reports the file", runs(true))
+	require.NoError(t, os.WriteFile(c.Notify.Webhook.URLFile, []byte("http://"+address), 0o600))
+	await.True(t, "the sidecar no longer reports the file", runs(false))
+}

@@ -45,9 +45,9 @@ func (w *follower) standBy(ctx context.Context, state supervisor.State) {
 		})
 	})
 
-	_, failed, _ := w.load()
+	_, failed, _ := w.load(false)
 	for pause.For(ctx, w.Every) == nil {
-		if _, now, err := w.load(); err == nil && now != failed {
+		if _, now, err := w.load(false); err == nil && now != failed {
 			log.Info("configuration changed, trying the worker again")
 			return
 		}

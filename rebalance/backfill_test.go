@@ -23,3 +23,20 @@ func TestDetailBreaksTies(t *testing.T) {
 		require.False(t, record(a, 0).Improves(record(a, 9e6)), "equal causes need no copy")
 	}
 }
+
+func TestMergeKeepsConfirmedTimeouts(t *testing.T) {
+	record := func(confirmed string, confidence Confidence) *Rebalance {
+		r := &Rebalance{StartedAt: 1e7, CompletedAt: 1e7, Settled: true, Causes: []Cause{{Kind: MemberLeft, Confidence: confidence}}}
+		for _, member := range []string{"a", "b", "c"} {
+			r.Pauses = append(r.Pauses, Pause{Member: member, Reason: PauseSilent, RemovedAt: 1e7, MessagesWaited: member == confirmed})
+		}
+		return r
+	}
+	p, own, better := Partition{e: new(Explainer)}, &track{rebalances: []*Rebalance{record("a", Likely)}}, record("b", Certain)
+	require.True(t, p.merge(own, 0, better, better.Detail(0)))
+	merged := own.rebalances[0]
+	require.Equal(t, Certain, merged.Causes[0].Confidence)
+	for _, pause := range merged.Pauses {
+		require.Equal(t, pause.Member == "c", pause.hasDoubtfulTimeout(), pause.Member)
+	}
+}

@@ -30,3 +30,10 @@ func TestPolledGroupShowsNoPlaceholders(t *testing.T) {
 	}
 	require.NotRegexp(t, `-1\b|0 members|no coordinator`, string(text.Bytes()))
 }
+
+func TestMembersDuringClassicRebalance(t *testing.T) {
+	g := api.Group{Members: make([]api.Member, 2), Classic: new(api.Classic)}
+	require.Equal(t, "2 members", membersText(&g))
+	g.Classic.Rebalancing = &api.Rebalancing{Joining: make([]api.Client, 5), WaitedFor: make([]api.Client, 1)}
+	require.Equal(t, "6 members", membersText(&g))
+}

@@ -72,8 +72,9 @@ func (r *readState) wantsLookup(now int64) bool {
 		return false
 	}
 	if s := r.stamp; s != nil && s.offset == r.first {
+		mayChange := s.note == OpenTransaction || !s.known() || s.batches != nil && s.batches.Corrupt // another replica may become the leader
 		return s.unfinished || r.mayBeHeld(now) && !s.stuck || r.wantsBatches(now) && !s.inspected ||
-			now-s.lookedAt >= lookupRetryInterval && (s.note == OpenTransaction || !s.known())
+			now-s.lookedAt >= lookupRetryInterval && mayChange
 	}
 	age := now - r.seen.likely
 	imprecise := r.seen.latest-r.seen.earliest > max(exactEnough, age/100)

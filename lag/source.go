@@ -113,6 +113,9 @@ type Batches struct {
 	Next Batch `json:"next"`
 	// Previous is the last batch of messages before Next, or nil if it is unknown.
 	Previous *Batch `json:"previous,omitempty"`
+	// Intact is set if Next matches its checksum, and Corrupt if it does not. Neither is set if it was not verified.
+	Intact  bool `json:"intact,omitempty"`
+	Corrupt bool `json:"corrupt,omitempty"`
 }
 
 // Batch holds facts from the header of a record batch. It never holds a key or a value.

@@ -60,7 +60,7 @@ func (l *Lag) settings() []setting {
 		{"interval", duration(&l.Interval), "how often to read log end offsets, from 500ms to 1m. " +
 			"The effective interval is at least 1s per 2,000 groups up to 5s, and 1s per 20,000 groups"},
 		{"fetch-batch-headers", boolean(&l.FetchBatchHeaders), "with lag.source kafka, fetch the record batch at which a " +
-			"group has stalled, to find a new codec or an oversized batch. Only its header is read. Requires READ on the topics"},
+			"group has stalled, to find a new codec, or an oversized or corrupt batch. Its records are not decoded. Requires READ on the topics"},
 		{"metrics.worst", count(&l.Metrics.Worst, maxWorst),
 			"number of most-lagging groups that get their own time series"},
 		{"metrics.groups", expression(&l.Metrics.Groups),

@@ -24,14 +24,19 @@ var ErrFar = errors.New("too many batches to scan")
 // contains offset from or, if there is none, at the next batch. It reads no records, so it is safe to use on user
 // topics.
 func (l *Listing) Headers(from kafka.Offset, take func(*recordbatch.Header) bool) error {
+	return l.Batches(from, func(h *recordbatch.Header, _ io.ReaderAt) bool { return take(h) })
+}
+
+// Batches is like Headers, but take may also read the bytes of the batch until it returns.
+func (l *Listing) Batches(from kafka.Offset, take func(*recordbatch.Header, io.ReaderAt) bool) error {
 	first := l.find(from)
 	if first < 0 {
 		return fmt.Errorf("no segment contains offset %d", from)
 	}
 	left, more := maxHeaders, true
 	for _, s := range l.Segments[first:] {
-		err := s.headers(from, func(h *recordbatch.Header) bool {
-			left, more = left-1, h.LastOffset() < from || take(h)
+		err := s.headers(from, func(h *recordbatch.Header, batch io.ReaderAt) bool {
+			left, more = left-1, h.LastOffset() < from || take(h, batch)
 			return more && left > 0
 		})
 		if err != nil || !more {
@@ -51,7 +56,7 @@ func (l *Listing) End() kafka.Offset {
 	}
 	newest := l.Segments[len(l.Segments)-1]
 	end, left := newest.Base, maxHeaders
-	_ = newest.headers(math.MaxInt64, func(h *recordbatch.Header) bool { // a preallocated file ends in zeros
+	_ = newest.headers(math.MaxInt64, func(h *recordbatch.Header, _ io.ReaderAt) bool { // a preallocated file ends in zeros
 		end, left = h.LastOffset()+1, left-1
 		return left > 0
 	})
@@ -59,13 +64,14 @@ func (l *Listing) End() kafka.Offset {
 }
 
 // headers reads the batch headers of one segment, starting shortly before offset from.
-func (s Segment) headers(from kafka.Offset, take func(*recordbatch.Header) bool) error {
+func (s Segment) headers(from kafka.Offset, take func(*recordbatch.Header, io.ReaderAt) bool) error {
 	file, err := Open(s.Path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	var raw [recordbatch.HeaderSize]byte
+	var batch io.SectionReader
 	for position := s.position(from); ; {
 		if _, err := file.ReadAt(raw[:], position); errors.Is(err, io.EOF) {
 			return nil
@@ -76,7 +82,7 @@ func (s Segment) headers(from kafka.Offset, take func(*recordbatch.Header) bool)
 		if err != nil {
 			return fmt.Errorf("read %s at byte %d: %w", s.Path, position, err)
 		}
-		if !take(&h) {
+		if batch = *io.NewSectionReader(file, position, int64(h.Size)); !take(&h, &batch) {
 			return nil
 		}
 		position += int64(h.Size)

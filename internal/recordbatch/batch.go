@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -264,4 +265,19 @@ func ParseHeader(b *[HeaderSize]byte) (Header, error) {
 	h := readHeader(b[:])
 	h.Size = size
 	return h, nil
+}
+
+// Verify checks the CRC of the batch that h describes, without decoding or keeping its records. batch starts at the header. The
+// error is ErrCorrupt for a mismatch, and ErrPartial if batch ends early.
+func (h *Header) Verify(batch io.ReaderAt) error {
+	sum, covered := crc32.New(castagnoli), int64(h.Size-crcStart)
+	switch n, err := io.Copy(sum, io.NewSectionReader(batch, crcStart, covered)); {
+	case err != nil:
+		return err
+	case n < covered:
+		return ErrPartial
+	case sum.Sum32() != h.CRC:
+		return ErrCorrupt
+	}
+	return nil
 }

@@ -1,7 +1,10 @@
 package logends
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"io"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,25 +15,39 @@ import (
 	"github.com/kraftside/kraftside/lag"
 )
 
-// headerAt returns the header of the first batch that ends at or after an offset, or nil if it cannot be read.
-type headerAt func(offset int64) *recordbatch.Header
+// headerAt returns the header of the first batch that ends at or after an offset, or nil if it cannot be read. It
+// first passes the batch to inspect, which may read its bytes.
+type headerAt func(offset int64, inspect inspector) *recordbatch.Header
+
+type inspector func(*recordbatch.Header, io.ReaderAt)
+
+// maxVerified is the size of the largest batch whose checksum is verified, in bytes: about twice the default max.message.bytes.
+const maxVerified = 2 << 20
 
 // maxSkipped is the number of transaction markers that may lie between a stalled offset and the batches next to it.
 const maxSkipped = 2
 
 // batchesAt describes the first batch of messages from an offset on, and the batch before it. It returns nil if there is none.
 func batchesAt(offset int64, read headerAt) *lag.Batches {
-	next := read(offset)
+	found := new(lag.Batches)
+	// A broker sends a batch from its disk without verifying it, so only the consumer notices corruption.
+	verify := func(h *recordbatch.Header, batch io.ReaderAt) {
+		if !h.IsControl() && h.Size <= maxVerified {
+			err := h.Verify(batch)
+			found.Intact, found.Corrupt = err == nil, errors.Is(err, recordbatch.ErrCorrupt)
+		}
+	}
+	next := read(offset, verify)
 	for i := 0; next != nil && next.IsControl() && i < maxSkipped; i++ {
-		next = read(int64(next.NextOffset()))
+		next = read(int64(next.NextOffset()), verify)
 	}
 	if next == nil || next.IsControl() {
 		return nil
 	}
-	found := &lag.Batches{Next: describeBatch(next)}
+	found.Next = describeBatch(next)
 	before := min(offset, int64(next.BaseOffset))
 	for i := 0; before > 0 && i <= maxSkipped; i++ {
-		h := read(before - 1)
+		h := read(before-1, func(*recordbatch.Header, io.ReaderAt) {})
 		if h == nil || int64(h.BaseOffset) >= before { // retention or compaction has removed it
 			break
 		}
@@ -51,8 +68,9 @@ func describeBatch(h *recordbatch.Header) lag.Batch {
 
 // headersIn reads batch headers from a partition's segments.
 func headersIn(files *logdir.Listing) headerAt {
-	return func(offset int64) (found *recordbatch.Header) {
-		_ = files.Headers(kafka.Offset(offset), func(h *recordbatch.Header) bool { // on error, the result is nil
+	return func(offset int64, inspect inspector) (found *recordbatch.Header) {
+		_ = files.Batches(kafka.Offset(offset), func(h *recordbatch.Header, batch io.ReaderAt) bool { // on error, the result is nil
+			inspect(h, batch)
 			found = new(*h)
 			return false
 		})
@@ -92,9 +110,9 @@ func (b *Broker) limitInspections(lookups []lag.Lookup) (kept []lag.Lookup) {
 func (b *Broker) findBatches(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
 	for i, l := range lookups {
 		if b.fetchesBatches && l.Batches && found[i].Offset < l.End && b.denied.of(kmsg.Fetch, l.Topic) == nil {
-			found[i].Batches = batchesAt(found[i].Offset, func(offset int64) *recordbatch.Header {
+			found[i].Batches = batchesAt(found[i].Offset, func(offset int64, inspect inspector) *recordbatch.Header {
 				cost += fetchCost
-				return b.fetchHeader(ctx, l.Partition, offset)
+				return b.fetchHeader(ctx, l.Partition, offset, inspect)
 			})
 		}
 	}
@@ -107,7 +125,7 @@ type fetchByName struct{ *kmsg.FetchRequest }
 func (fetchByName) MaxVersion() int16 { return 12 }
 
 // fetchHeader requests a single byte, to which a broker responds with exactly one batch (KIP-74).
-func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64) *recordbatch.Header {
+func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64, inspect inspector) *recordbatch.Header {
 	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Number, offset, 1
 	req.MaxBytes, req.Topics = 1, []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
@@ -127,5 +145,6 @@ func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64)
 	if err != nil {
 		return nil
 	}
+	inspect(&h, bytes.NewReader(fetched.RecordBatches))
 	return &h
 }

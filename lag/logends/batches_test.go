@@ -1,7 +1,10 @@
 package logends
 
 import (
+	"bytes"
 	"context"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +34,39 @@ func TestBatchHeadersOnDisk(t *testing.T) {
 		require.Equal(t, []int64{2, 8}, []int64{got.Next.Offset, got.Next.ProducerID})
 		require.Equal(t, &first.Next, got.Previous)
 	}
+}
+
+func TestChecksumsOnDisk(t *testing.T) {
+	for name, c := range map[string]struct {
+		size            int
+		change          func([]byte) []byte
+		intact, corrupt bool
+	}{
+		"intact":      {size: 100_000, change: bytes.Clone, intact: true},
+		"flipped bit": {size: 100_000, change: func(b []byte) []byte { b[len(b)-2] ^= 1; return b }, corrupt: true},
+		"truncated":   {size: 100_000, change: func(b []byte) []byte { return b[:len(b)-1] }},
+		"too large":   {size: maxVerified, change: bytes.Clone},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newPartitionDir(t, 0)
+			d.write(-1, 0, 1)
+			d.AppendBatch(recordbatch.Header{}, []recordbatch.Record{{Value: make([]byte, c.size)}})
+			path := d.Path(d.Segments() - 1)
+			segment, err := os.ReadFile(path)
+			require.NoError(t, err)
+			require.NoError(t, os.WriteFile(path, c.change(segment), 0o600))
+			found, _ := d.reader.look(t.Context(), []lag.Lookup{{Partition: orders, Offset: 1, End: 2, Batches: true}})
+			require.Equal(t, []bool{c.intact, c.corrupt}, []bool{found[0].Batches.Intact, found[0].Batches.Corrupt})
+		})
+	}
+}
+
+func TestVerificationIsBounded(t *testing.T) {
+	d := newPartitionDir(t, 0)
+	d.AppendBatch(recordbatch.Header{}, []recordbatch.Record{{Value: make([]byte, 1<<20)}})
+	found, cost := d.reader.look(t.Context(), slices.Repeat([]lag.Lookup{{Partition: orders, End: 1, Batches: true}}, lag.MaxLookups))
+	require.Len(t, found, 8)
+	require.Greater(t, cost, 8)
 }
 
 // fetchCounter counts the Fetch requests to a broker.
@@ -79,4 +115,5 @@ func TestBatchHeadersAreFetchedOnlyOnRequest(t *testing.T) {
 	got := found[0].Batches
 	require.Equal(t, []string{"none", "zstd"}, []string{got.Previous.Codec, got.Next.Codec})
 	require.Greater(t, got.Previous.Bytes, int32(1000))
+	require.True(t, got.Intact)
 }

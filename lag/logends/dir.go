@@ -159,17 +159,24 @@ func uncheckpointedStart(dir string) (kafka.Offset, error) {
 }
 
 // look implements Reader by running timestamp lookups on disk. For rate limiting, four header scans (passes) count
-// as one request. A lookup takes one pass, unless it has to cross a long transaction.
+// as one request. A lookup takes one pass, unless it has to cross a long transaction. Each MiB of a verified batch also counts as a
+// request. Like limitInspections, look omits the lookups that would read too much.
 func (d *Dir) look(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
-	now, passes := d.read(), 0
+	now, passes, verified := d.read(), 0, 0
 	for i := range lookups {
+		if lookups[i].Batches && verified >= maxInspected*maxVerified {
+			continue
+		}
 		if on := now.of(lookups[i].Partition); on != nil && ctx.Err() == nil {
 			w := walk{Lookup: &lookups[i], scans: &d.scans}
-			found = append(found, w.run(on.dir(w.Partition)))
-			passes += max(1, w.passes)
+			f := w.run(on.dir(w.Partition))
+			found, passes = append(found, f), passes+max(1, w.passes)
+			if f.Batches != nil {
+				verified += min(int(f.Batches.Next.Bytes), maxVerified)
+			}
 		}
 	}
-	return found, 1 + passes/4
+	return found, 1 + passes/4 + verified>>20
 }
 
 // timestamps returns bounds on the timestamp of the message at offset in a batch.

@@ -143,3 +143,14 @@ func (b *brokerWatcher) listOffset(ctx context.Context, l *partitionLog, timesta
 	}
 	return resp.Topics[0].Partitions[0].Offset
 }
+
+// NoteCorrupt records that a batch was corrupted after it had been fetched.
+func (w *Watcher) NoteCorrupt(topic string, partition int32, baseOffset int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, l := range w.logs {
+		if l.topic == topic && l.partition == partition {
+			l.Corrupt = append(l.Corrupt, baseOffset)
+		}
+	}
+}

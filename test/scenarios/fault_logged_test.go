@@ -5,6 +5,7 @@ package scenarios
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"slices"
@@ -12,10 +13,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/test/score"
 )
 
@@ -324,7 +327,13 @@ func corruptNextMessage(v *service, _ *traffic) {
 		v.must(err)
 		const value = `{"id":1}`
 		older := bytes.LastIndex(segment[:bytes.LastIndex(segment, []byte(value))], []byte(value)) // the recorder has read it
-		r.overwrite(path, append(segment[:older], `{"id":2}`...))
+		copy(segment[older:], `{"id":2}`)
+		r.overwrite(path, segment[:older+len(value)])
+		for err == nil {
+			_, segment, err = recordbatch.Split(segment)
+		}
+		require.ErrorIs(v.t, err, recordbatch.ErrCorrupt)
+		v.watcher.NoteCorrupt(v.topic, 1, int64(binary.BigEndian.Uint64(segment)))
 	})
 }
 

@@ -37,6 +37,7 @@ func (b batch) record(t *testing.T, name string) {
 	c := startCluster(t, b.cluster)
 	watcher, err := recorder.Watch(c.Cluster)
 	require.NoError(t, err)
+	c.watcher = watcher
 	if b.cluster.prepare != nil {
 		b.cluster.prepare(&reproduction{testCluster: c, t: t})
 	}

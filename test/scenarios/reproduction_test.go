@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/recorder"
 	"github.com/kraftside/kraftside/test/score"
 )
 
@@ -22,6 +23,8 @@ type testCluster struct {
 	client *kgo.Client // for the requests that kadm lacks
 	mu     sync.Mutex  // Cluster's methods are not safe for concurrent use
 	origin time.Time   // when the first scenario started
+	// watcher is nil unless the cluster is being recorded.
+	watcher *recorder.Watcher
 	// network is nil unless the cluster has the listeners of the fault matrix.
 	network *network
 	heal    func() // ends the network fault of duringCut

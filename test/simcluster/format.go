@@ -57,6 +57,8 @@ type Messages struct {
 	Offsets, Timestamps []int64
 	// Batches is nil in recordings that predate it.
 	Batches *Batches `json:",omitempty"`
+	// Corrupt holds the absolute base offsets of the batches that a scenario corrupted on the leader's disk.
+	Corrupt []int64 `json:",omitempty"`
 }
 
 // Batches holds the headers of a partition's record batches, one element per batch in each list. Offsets holds the

@@ -3,6 +3,7 @@ package simcluster
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"sort"
 	"strconv"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
 const metadataLog = kafka.MetadataTopic + "-0"
@@ -61,16 +63,27 @@ func (b *broker) fetchDelay(q *kmsg.FetchRequest) time.Duration {
 // isForMessages reports whether a Fetch request is for an application's topic. kraftside names only those.
 func isForMessages(q *kmsg.FetchRequest) bool { return len(q.Topics) == 1 && q.Topics[0].Topic != "" }
 
-// fetchHeader responds with the header of a batch, because its records are not recorded.
+// encode returns the batch with zeros in place of its records, which are not recorded.
+func (h *header) encode() []byte {
+	const lengthEnd, crcEnd = 12, 21 // byte positions
+	b := kmsg.RecordBatch{
+		FirstOffset: int64(h.BaseOffset), Length: int32(h.Size - lengthEnd), Magic: 2, Attributes: int16(h.Attributes),
+		LastOffsetDelta: h.LastOffsetDelta, ProducerID: h.ProducerID, NumRecords: h.Count,
+		Records: make([]byte, h.Size-recordbatch.HeaderSize),
+	}
+	b.CRC = int32(crc32.Checksum(b.AppendTo(nil)[crcEnd:], crc32.MakeTable(crc32.Castagnoli)))
+	if h.isCorrupt {
+		b.Records[0]++
+	}
+	return b.AppendTo(nil)
+}
+
+// fetchHeader responds with one batch of an application's topic.
 func (b *broker) fetchHeader(t *kmsg.FetchRequestTopic) kmsg.Response {
 	asked, p := t.Partitions[0], kmsg.NewFetchResponseTopicPartition()
 	all := b.headers[b.partitionName(t.Topic, asked.Partition)]
 	if i := sort.Search(len(all), func(i int) bool { return int64(all[i].LastOffset()) >= asked.FetchOffset }); i < len(all) {
-		h := &all[i]
-		p.RecordBatches = (&kmsg.RecordBatch{
-			FirstOffset: int64(h.BaseOffset), Length: int32(h.Size - 12), Magic: 2, Attributes: int16(h.Attributes),
-			LastOffsetDelta: h.LastOffsetDelta, ProducerID: h.ProducerID, NumRecords: h.Count,
-		}).AppendTo(nil)
+		p.RecordBatches = all[i].encode()
 	}
 	p.Partition = asked.Partition
 	return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Topic: t.Topic, Partitions: []kmsg.FetchResponseTopicPartition{p}}}}

@@ -33,11 +33,11 @@ type Recording struct {
 	ClientLogs map[string][]byte
 
 	timelines map[Subject][]*state
-	names     map[Subject][]string            // by the Subject with an empty name
-	messages  map[string][]message            // by PartitionName
-	headers   map[string][]recordbatch.Header // by PartitionName
-	logs      map[string][]batch              // by TOPIC-PARTITION
-	brokers   map[string]int32                // by address
+	names     map[Subject][]string // by the Subject with an empty name
+	messages  map[string][]message // by PartitionName
+	headers   map[string][]header  // by PartitionName
+	logs      map[string][]batch   // by TOPIC-PARTITION
+	brokers   map[string]int32     // by address
 }
 
 // state is a Fact whose value is decoded on first use.
@@ -50,6 +50,11 @@ type state struct {
 }
 
 type message struct{ offset, timestamp int64 }
+
+type header struct {
+	recordbatch.Header
+	isCorrupt bool
+}
 
 type batch struct {
 	at, next int64 // when the batch was written, and the offset after it
@@ -66,7 +71,7 @@ func Open(path string) (*Recording, error) {
 	defer archive.Close()
 	r := &Recording{
 		timelines: make(map[Subject][]*state), names: make(map[Subject][]string), messages: make(map[string][]message),
-		logs: make(map[string][]batch), brokers: make(map[string]int32), headers: make(map[string][]recordbatch.Header),
+		logs: make(map[string][]batch), brokers: make(map[string]int32), headers: make(map[string][]header),
 	}
 	for _, f := range archive.File {
 		content, err := fs.ReadFile(archive, f.Name)
@@ -192,10 +197,10 @@ func (r *Recording) readMessages(content []byte) error {
 		var base kafka.Offset
 		for i, b := 0, m.Batches; b != nil && i < len(b.Offsets); i++ {
 			base += kafka.Offset(b.Offsets[i])
-			r.headers[name] = append(r.headers[name], recordbatch.Header{
+			r.headers[name] = append(r.headers[name], header{recordbatch.Header{
 				BaseOffset: base, Size: int(b.Sizes[i]), Attributes: recordbatch.Attributes(b.Attributes[i]),
 				LastOffsetDelta: int32(b.Counts[i] - 1), ProducerID: b.ProducerIDs[i], Count: int32(b.Counts[i]),
-			})
+			}, slices.Contains(m.Corrupt, int64(base))})
 		}
 	}
 	return err

@@ -306,6 +306,9 @@ var recordCases = map[string]causeCase{
 		change:    loseYoungMessages, leads: "settingChanged", place: inCluster,
 	},
 	"messages are deleted within their retention": {change: loseYoungMessages, suspect: "recordsDeleted", place: inCluster},
+	"a batch is corrupt": {
+		change: func(d *diagnosis) { d.stall(0, 6000, onsetAgo).Batches = &lag.Batches{Corrupt: true} }, leads: "fetchErrors", place: inCluster,
+	},
 	"a batch is huge": {change: haltAtBatch(lag.Batch{Offset: 50, Codec: "none", Bytes: 5 << 20, ProducerID: -1}), leads: "oversizedBatch"},
 	"a commit waits in a transaction": {
 		change: func(d *diagnosis) {

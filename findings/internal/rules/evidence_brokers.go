@@ -124,7 +124,7 @@ func (q *inquiry) othersReadPast(p partition) bool {
 }
 
 var unreadByOthers = &question{currentState, func(q *inquiry) fact {
-	if every(q.affected, q.othersReadPast) && q.ask(fetchErrorsLogged).is != isTrue {
+	if every(q.affected, q.othersReadPast) && q.ask(isUnreadable).is != isTrue {
 		return refuted("Other groups have read past the stalled offsets")
 	}
 	return observed("No other group is known to have read those messages.")
@@ -137,7 +137,8 @@ var isReadable = &question{currentState, func(q *inquiry) fact {
 	case every(q.affected, q.othersReadPast):
 		return observed("Other groups have read past the stalled offsets.")
 	case every(q.affected, func(p partition) bool {
-		return q.othersReadPast(p) || p.Batches != nil && !p.Batches.Next.Transactional && q.leaderServes(p)
+		isIntact := p.Batches != nil && p.Batches.Intact && !p.Batches.Next.Transactional
+		return q.othersReadPast(p) || isIntact && q.leaderServes(p)
 	}):
 		return observed("The leaders serve other fetches, and the stalled offsets are readable.")
 	}
@@ -150,6 +151,18 @@ var leadersKeepUp = &question{currentState, func(q *inquiry) fact {
 	}
 	return unknown("No consumer is known to keep up on the same brokers.")
 }}
+
+// Other groups can read past a corrupt batch, from a follower or without check.crcs, which librdkafka turns off by default.
+var isUnreadable = &question{currentState, func(q *inquiry) fact {
+	corrupt := where(q.affected, func(p partition) bool { return p.Batches != nil && p.Batches.Corrupt })
+	if len(corrupt) == 0 {
+		return q.ask(fetchErrorsLogged)
+	}
+	return event("the batch in "+positionOf(corrupt[0])+" is corrupt", "The leader's copy did not match its checksum.").
+		fixedBy(adviseOnCorruption).in(corrupt).sharedAs(positionOf(corrupt[0]))
+}}
+
+const adviseOnCorruption = "Check the leader's log segment with kafka-dump-log.sh. If another replica is in sync, make it the partition's leader."
 
 var fetchErrorsLogged = &question{brokerLog, func(q *inquiry) fact {
 	var last brokerlog.Event

@@ -89,8 +89,7 @@ var coordinatorErrorsReported = whenStanding(func(q *inquiry, e clientEvent) fac
 }, clientfacts.CoordinatorUnavailable)
 
 var corruptionReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	return q.proven(e, "its client gets a corrupt batch"+e.in()).
-		fixedBy("Check the leader's log segment with kafka-dump-log.sh. If another replica is in sync, make it the partition's leader.")
+	return q.proven(e, "its client gets a corrupt batch"+e.in()).fixedBy(adviseOnCorruption)
 }, clientfacts.Corrupt)
 
 var missingCodecReported = whenStanding(func(q *inquiry, e clientEvent) fact {

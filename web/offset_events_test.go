@@ -84,7 +84,7 @@ func TestOffsetEventsInRebalanceCost(t *testing.T) {
 		"rewind":             {commits: []int{40, 50}, reread: 60, text: "at least 60 messages had to be read again"},
 		"unconfirmed rewind": {commits: []int{40}},
 		"late commit":        {commits: []int{40, 100}},
-		"reset":              {empty: true, commits: []int{400}, skipped: 300, text: "300 messages were probably skipped"},
+		"reset":              {empty: true, commits: []int{400}, skipped: 300, text: "300 messages may have been skipped"},
 		"progress":           {commits: []int{400}},
 		"much later rewind":  {delay: 2 * time.Minute, commits: []int{40, 50}},
 		"two writers":        {commits: []int{40, 101, 41, 102, 42}},

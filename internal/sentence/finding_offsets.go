@@ -94,7 +94,7 @@ func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
 		return polledSkip(group, c)
 	}
 	return Diagnosis{
-		Summary: fmt.Sprintf("%s probably skipped %s, because its offsets jumped forward while it had no members",
+		Summary: fmt.Sprintf("%s may have skipped %s, because its offsets jumped forward while it had no members",
 			human.Name(group), human.Count(c.Distance, "message")),
 		Evidence: c.Evidence(),
 		Remedy: "If this was an unintended offset reset, stop the group and reset it to the previous offsets. " +

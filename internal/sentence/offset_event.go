@@ -26,11 +26,8 @@ func Redelivery(reread, skipped int64) string {
 	if reread > 0 {
 		parts = append(parts, "at least "+human.Count(reread, "message")+" had to be read again")
 	}
-	switch {
-	case skipped == 1:
-		parts = append(parts, "1 message was probably skipped")
-	case skipped > 1:
-		parts = append(parts, human.Count(skipped, "message")+" were probably skipped")
+	if skipped > 0 {
+		parts = append(parts, human.Count(skipped, "message")+" may have been skipped")
 	}
 	if parts == nil {
 		return ""

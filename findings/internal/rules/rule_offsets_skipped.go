@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/departure"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/measure"
 	"github.com/kraftside/kraftside/internal/sentence"
@@ -23,7 +24,8 @@ var _ = define(rule{
 		Confirm: "The application's log shows whether it processed the offsets that the evidence names.",
 		Fix:     "If the reset was unintended, stop the group and reset it to the previous offsets.",
 		FalseAlarms: "If an evicted member commits and is then slow to rejoin, Kafka writes the same records as for an " +
-			"offset reset. A KIP-848 member clears the finding when it returns with the same member ID.",
+			"offset reset. A jump of up to 500 messages is therefore only informational if the last member had just exceeded its poll " +
+			"interval, or kept leaving. A KIP-848 member clears the finding when it returns with the same member ID.",
 		Limits: "`offsetsJumped` reports a forward jump by a running member, but only if it is large.",
 	},
 })
@@ -34,8 +36,8 @@ const rejoinWait = 10 * second
 
 func (d *diagnosis) checkOffsetsSkipped() {
 	d.addEvent(groups.OffsetsAdvancedWhileEmpty, func(e *groups.OffsetEvent, f *Finding) (text wording) {
-		if isPolled(e) {
-			f.Severity = Info // a job that runs between two polls looks the same
+		if isPolled(e) || d.mayFinishLastPoll(e) { // with polling, a job that runs between two polls looks the same
+			f.Severity = Info
 		} else {
 			f.Messages = measure.Exact(e.Distance)
 		}
@@ -80,4 +82,27 @@ func (d *diagnosis) keptRunning(e *groups.OffsetEvent) bool {
 	return slices.ContainsFunc(d.rebalances[emptied].Members, func(left rebalance.Member) bool {
 		return slices.ContainsFunc(d.rebalances[emptied-1].Members, func(m rebalance.Member) bool { return m.MemberID == left.MemberID })
 	})
+}
+
+// defaultPollRecords is the default of max.poll.records.
+const defaultPollRecords = 500
+
+// mayFinishLastPoll reports whether a jump may be the commit of a member that had exceeded its poll interval. Such a member leaves
+// while its handler keeps running (KIP-62), and Kafka accepts a commit without a generation while the group is empty. Some clients
+// do not send their poll interval, so repeated departures count too.
+func (d *diagnosis) mayFinishLastPoll(e *groups.OffsetEvent) bool {
+	if e.Distance > defaultPollRecords {
+		return false
+	}
+	var own []departure.Departure // of the client that left last
+	for _, left := range rebalance.Departures(d.rebalances) {
+		if left.At < e.First-stormWindow {
+			break
+		}
+		if left.At <= e.First && (own == nil || departure.Client(left.Member) == departure.Client(own[0].Member)) {
+			own = append(own, left)
+		}
+	}
+	polledLate := func(left departure.Departure) bool { return left.Stall() == departure.PollTimeout || left.Tied }
+	return len(own) >= evictionDepartures || slices.ContainsFunc(own, polledLate)
 }

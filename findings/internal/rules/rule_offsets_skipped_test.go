@@ -23,11 +23,30 @@ func TestOffsetsSkipped(t *testing.T) {
 			})
 		}
 	}
+	afterDeparture := func(reason rebalance.PauseReason, distance int64) func(*diagnosis) {
+		return func(d *diagnosis) {
+			d.depart("a")
+			d.rebalances[0].Pauses = []rebalance.Pause{{Reason: reason, Timeout: 20 * second}}
+			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)
+			d.events[0].Distance = distance
+		}
+	}
 	testRule(t, "offsetsSkipped", cases{
-		"a member has started since": {restart, []string{"critical offsetsSkipped"}},
-		"skips a poison pill":        {func(d *diagnosis) { restart(d); d.events[0].Distance = 1 }, []string{"warning offsetsSkipped"}},
-		"ends an outage":             {during(hour), []string{"warning offsetsSkipped"}},
-		"the stop for it was slow":   {during(200 * second), []string{"critical offsetsSkipped"}},
+		"one poll after a poll timeout": {afterDeparture(rebalance.PauseSlow, 500), []string{"info offsetsSkipped"}},
+		"one poll after repeated departures": {func(d *diagnosis) {
+			d.depart("a", "a", "a")
+			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)
+		}, []string{"info offsetsSkipped"}},
+		"one poll after all members stopped": {func(d *diagnosis) {
+			d.depart("a", "b", "c")
+			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)
+		}, []string{"warning offsetsSkipped"}},
+		"more after a poll timeout":        {afterDeparture(rebalance.PauseSlow, 501), []string{"warning offsetsSkipped"}},
+		"one poll after a session timeout": {afterDeparture(rebalance.PauseSilent, 500), []string{"warning offsetsSkipped"}},
+		"a member has started since":       {restart, []string{"critical offsetsSkipped"}},
+		"skips a poison pill":              {func(d *diagnosis) { restart(d); d.events[0].Distance = 1 }, []string{"warning offsetsSkipped"}},
+		"ends an outage":                   {during(hour), []string{"warning offsetsSkipped"}},
+		"the stop for it was slow":         {during(200 * second), []string{"critical offsetsSkipped"}},
 		"restores the offsets after a replay": {
 			func(d *diagnosis) { d.event(groups.OffsetsRewound, 9*minute, 1, false); restart(d) }, []string{"info offsetsRewound"},
 		},

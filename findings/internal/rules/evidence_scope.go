@@ -82,7 +82,7 @@ var ownersCommitNothing = &question{currentState, func(q *inquiry) fact {
 }}
 
 var mayBeDisconnected = &question{currentState, func(q *inquiry) fact {
-	if q.symptom != rebalancing && every(q.affected, q.fetchesFromLeader) {
+	if q.symptom != rebalancing && q.hasSteadyMembers() && every(q.affected, q.fetchesFromLeader) {
 		return refuted("The same members keep up in other partitions on the same brokers")
 	}
 	return observed("")

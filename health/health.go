@@ -17,7 +17,7 @@ type Health struct {
 	// UnderReplicated partitions have replicas that are not in sync.
 	UnderReplicated Partitions
 	// UnderMinISR partitions reject produce requests with acks=all. Their high watermark does not advance, so consumers
-	// receive no new records (Partition.maybeIncrementLeaderHW).
+	// receive no new records (Partition.maybeIncrementLeaderHW, since Kafka 3.7).
 	UnderMinISR Partitions
 	// OffsetsUnderMinISR holds the UnderMinISR partitions of __consumer_offsets, whose groups can neither commit nor
 	// rebalance.

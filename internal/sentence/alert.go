@@ -57,7 +57,7 @@ func (c ClusterImpact) effects() string {
 	}
 	if n := c.UnderMinISR.Count - c.Offline.Count; n > 0 {
 		all = append(all, fmt.Sprintf("On %s below min.insync.replicas, producers with acks=all fail and consumers "+
-			"receive no new records.", human.Count(n, "partition")))
+			"receive no new records (Kafka 3.7+).", human.Count(n, "partition")))
 	}
 	if c.OffsetsAffected {
 		all = append(all, "Part of __consumer_offsets is affected, so some groups cannot commit offsets or rebalance.")

@@ -34,7 +34,7 @@ func OutageSummary(o PredictedOutage) string {
 			o.affectedGroups(), until)
 	case "underMinIsr":
 		return fmt.Sprintf("%s will be below min.insync.replicas %s: producers with acks=all will fail, "+
-			"and consumers will receive no new records", partitions, until)
+			"and consumers will receive no new records (Kafka 3.7+)", partitions, until)
 	case "coordinatorUnderMinIsr":
 		return fmt.Sprintf(
 			"the offsets partitions of %s will be below min.insync.replicas %s: offset commits and rebalances will fail",

@@ -26,7 +26,7 @@ func (a *Status) faults(t *display.Text) (found bool) {
 	}
 	if n := &h.UnderMinISR; n.Count > 0 {
 		worst(countText(n, "is below min.insync.replicas", "are below min.insync.replicas") +
-			": producers with acks=all fail, and consumers receive no new records")
+			": producers with acks=all fail, and consumers receive no new records (Kafka 3.7+)")
 	}
 	if n := h.OffsetsUnderMinISR; n != nil {
 		worst("groups cannot commit offsets or rebalance if they are stored in " + offsetsPartitionsText(n))

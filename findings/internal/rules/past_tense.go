@@ -54,7 +54,7 @@ var pastTense = map[Kind]string{
 	"topicMissing":            "subscribed to a topic that did not exist{for}",
 	"topicUnsubscribed":       "had no subscriber for one of its topics{for}",
 	"topologyInvalid":         "could not run its topology{for}",
-	"underMinIsr":             "received no new messages from partitions below min.insync.replicas{for}",
+	"underMinIsr":             "had partitions below min.insync.replicas{for}",
 	"unevenAssignment":        "had an uneven assignment",
 }
 

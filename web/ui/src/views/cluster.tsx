@@ -16,7 +16,12 @@ function risks(h: api.Health) {
     partitions?.count ? [{ tone, partitions, impact, what: `${count(partitions.count, "partition")} ${problem}` }] : [];
   return [
     ...of("bad", h.leaderless, "offline (no leader)", "Produce and fetch requests fail."),
-    ...of("bad", h.underMinIsr, "below min.insync.replicas", "Producers with acks=all fail, and consumers receive no new records."),
+    ...of(
+      "bad",
+      h.underMinIsr,
+      "below min.insync.replicas",
+      "Producers with acks=all fail, and consumers receive no new records (Kafka 3.7+).",
+    ),
     ...of("bad", h.offsetsUnderMinIsr, "of the offsets topic not writable", "Their groups cannot commit offsets or rebalance."),
     ...of("bad", h.offlineDirectory, "with a replica in a failed log directory", "The replica is offline."),
     ...of("warn", h.underReplicated, "under-replicated", "They tolerate fewer broker failures."),

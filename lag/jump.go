@@ -22,7 +22,10 @@ func (r *readState) watchJump(c mark) {
 	if r.state <= KeepsUp || rate == 0 || hasGaps {
 		return
 	}
-	work := float64(c.offset-r.committed) / rate * second
+	// The rate shows the group's capacity only while messages are waiting. It says nothing about a burst that has just arrived,
+	// as when producers flush their buffers after an outage.
+	backlog := min(c.offset, r.log.ends.reached(r.movedAt-tolerance)) - r.committed
+	work := float64(backlog) / rate * second
 	if work >= float64(max(minJump, jumpFactor*(c.at-r.movedAt))) {
 		r.jump = &Jump{c.at, r.committed, c.offset, rate}
 	}

@@ -298,8 +298,10 @@ lint: ## run gofmt, go vet and staticcheck, with every build tag
 	cd test/scenarios/members && $(STATICCHECK) . ./services/...
 	cd test/scenarios/members/services/unseen/watermill && $(STATICCHECK) .
 	@echo "Checking the other build tags, for files and helpers that the tags above exclude:"
-	$(GO) vet -tags $(BESIDE_TAGS) ./image/loader ./cmd/internal/command
-	$(STATICCHECK) -tags $(BESIDE_TAGS) ./image/loader ./cmd/internal/command
+	$(GO) vet -tags $(TAGS) ./image/loader ./internal/fault
+	$(STATICCHECK) -tags $(TAGS) ./image/loader ./internal/fault
+	$(GO) vet -tags $(BESIDE_TAGS),detectors ./cmd/internal/command
+	$(STATICCHECK) -tags $(BESIDE_TAGS),detectors ./cmd/internal/command
 	$(STATICCHECK) -tags $(TAGS),detectors $(filter-out ./test/%,$(E2E))
 
 vulncheck: ## report known vulnerabilities in the code that the binary uses (needs access to vuln.go.dev)

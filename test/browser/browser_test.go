@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"syscall"
 	"testing"
@@ -23,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/test/recorded"
 )
@@ -37,12 +37,6 @@ func play(t testing.TB, file, url string, next func()) {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "../../web/ui", os.Stdout, os.Stderr
 	cmd.Env = append(os.Environ(), "PAGE_URL="+url, "NEXT_URL="+hook.URL, "CHROMIUM="+chromium)
 	require.NoError(t, cmd.Run(), "run make browser to install the dependencies")
-}
-
-func build(t testing.TB) string {
-	program, err := process.Build(t.Context(), t.TempDir())
-	require.NoError(t, err)
-	return program
 }
 
 var pageURL = regexp.MustCompile(`http://127[0-9.:]+/`)
@@ -78,9 +72,7 @@ func TestSixGroups(t *testing.T) { play(t, "demo", sixGroups(t), nil) }
 
 // TestApplication runs kraftside ui for the demo's crash loop.
 func TestApplication(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "kraftside") // the sidecar build has no Kubernetes client
-	out, err := exec.Command("env", "CGO_ENABLED=0", "go", "build", "-tags", "grpcnotrace", "-o", program, "../../cmd/kraftside").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	program := kraftsidebin.Path(t)
 	recording := serving(t, program, "demo", "--http.listen", "127.0.0.1:0", "--admin.listen=")
 	withToken := servingAt(t, regexp.MustCompile(`http://\S+token=\w+`), program, "ui", "--server", recording, "--port", "0", "--no-browser")
 	t.Setenv("TOKEN_URL", withToken)
@@ -93,7 +85,7 @@ func TestApplication(t *testing.T) {
 // BenchmarkPage takes the screenshots for docs/ui.md, and prints the measurements quoted in that document.
 func BenchmarkPage(b *testing.B) {
 	play(b, "pictures", sixGroups(b), nil)
-	play(b, "answer-picture", serving(b, build(b), "demo", "--http.listen", "127.0.0.1:0", "--admin.listen="), nil)
+	play(b, "answer-picture", serving(b, kraftsidebin.SidecarPath(b), "demo", "--http.listen", "127.0.0.1:0", "--admin.listen="), nil)
 	b.Setenv("SCREENSHOT", "1")
 	playCluster(b)
 	play(b, "frames", large.serve(b), nil)
@@ -101,7 +93,7 @@ func BenchmarkPage(b *testing.B) {
 
 // TestKafka inspects a real Kafka cluster as a user would, by running `kraftside ui` with a saved target.
 func TestKafka(t *testing.T) {
-	ctx, program := await.Context(t), build(t)
+	ctx, program := await.Context(t), kraftsidebin.SidecarPath(t)
 	cluster := realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 1})
 	readBehind(t, cluster)
 	sidecar, err := process.Start(ctx, program, append(process.Kafka(cluster.Bootstrap(), cluster.ControllerBootstrap()), "--groups.scope", "all", "--store.dir", t.TempDir())...)

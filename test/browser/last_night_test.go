@@ -25,6 +25,7 @@ import (
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -35,7 +36,7 @@ const messagesPerSecond = 10
 // TestLastNight breaks a group on real Kafka, lets it recover and restarts kraftside. It then asks what happened, in every way
 // that a user can. Screenshots go to bin/last-night.
 func TestLastNight(t *testing.T) {
-	program, previous := build(t), buildRelease(t, "0fc29260")
+	program, previous := kraftsidebin.SidecarPath(t), buildRelease(t, "0fc29260")
 	cluster := realkafka.Start(t, realkafka.Config{
 		Controllers: 1, Brokers: 2, Properties: map[string]string{"broker.session.timeout.ms": "18000"},
 		Security: &realkafka.Security{Protocol: "SASL_PLAINTEXT", Users: map[string]string{"shop": "secret"}},
@@ -106,7 +107,7 @@ func TestLastNight(t *testing.T) {
 	time.Sleep(20 * time.Second)
 
 	explain := fmt.Sprint("explain payments --target prod --at ", broken.Add(100*time.Second).UnixMilli())
-	assert.Regexp(t, `^payments had a critical incident.*because the ACL`, run(explain))
+	assert.Regexp(t, `^payments had an incident.*because the ACL.*critical at its peak`, run(explain))
 	var got struct{ Past struct{ Lag []api.LagSpan } }
 	encoded, err := exec.Command(program, strings.Fields(explain+" -o json")...).Output()
 	require.NoError(t, errors.Join(err, json.Unmarshal(encoded, &got)))

@@ -17,25 +17,37 @@ import (
 // directory.
 func Path(t testing.TB) string {
 	t.Helper()
-	path, err := build()
+	path, err := buildFull()
 	require.NoError(t, err)
 	return path
 }
 
-var build = sync.OnceValues(func() (string, error) {
+// SidecarPath is like Path, for the binary of the container image, which has no Kubernetes client.
+func SidecarPath(t testing.TB) string {
+	t.Helper()
+	path, err := buildSidecar()
+	require.NoError(t, err)
+	return path
+}
+
+// The paths are fixed, so that go build can skip linking if nothing changed.
+var (
+	buildFull    = sync.OnceValues(func() (string, error) { return build("bin/e2e/kraftside", "grpcnotrace,detectors") })
+	buildSidecar = sync.OnceValues(func() (string, error) { return build("bin/e2e/beside/kraftside", "grpcnotrace,detectors,beside") })
+)
+
+func build(path, tags string) (string, error) {
 	// Listing the command's sources makes them inputs of go test's result cache.
 	for _, dir := range []string{"../../cmd", "../../internal"} {
 		if err := filepath.WalkDir(dir, func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {
 			return "", err
 		}
 	}
-	// The path is fixed, so that go build can skip linking if nothing changed.
-	const path = "bin/e2e/kraftside"
 	// -C selects the main module, since test/kube is a module of its own.
-	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,detectors", "-ldflags", "-w",
+	cmd := exec.Command("go", "build", "-C", "../..", "-tags", tags, "-ldflags", "-w",
 		"-o", filepath.Dir(path)+"/", "./cmd/kraftside", "./cmd/kraftside-run")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
 	}
 	return filepath.Abs("../../" + path)
-})
+}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/test/recorded"
 )
@@ -59,8 +59,7 @@ func TestPythonClient(t *testing.T) {
 		return nil
 	})
 	require.NoError(t, err)
-	program := filepath.Join(t.TempDir(), "kraftside")
-	output(t, nil, "go", "build", "-tags", "grpcnotrace,detectors", "-o", program, "../../cmd/kraftside")
+	program := kraftsidebin.Path(t)
 	t.Setenv("PYTHONPATH", packages)
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	ports, err := realkafka.FreePorts(1)

@@ -363,8 +363,8 @@ func (s *scenario) checkCounts() {
 func (s *scenario) checkContent() {
 	for _, r := range s.receivers() {
 		for a, want := range map[alert]struct{ alertname, summary string }{
-			poisonAlert:     {"KraftsideFinding", "payments is stalled in"},
-			mentionAlert:    {"KraftsideFinding", "has not advanced past"},
+			poisonAlert:     {"KraftsideFinding", "payments has been stalled on orders-0 at offset"},
+			mentionAlert:    {"KraftsideFinding", "!channel> has been stalled on orders-0 at offset"},
 			deploymentAlert: {"KraftsideRebalancePause", deployedGroup},
 			brokerAlert:     {"KraftsideCluster", "broker 1"},
 		} {
@@ -380,9 +380,9 @@ func (s *scenario) checkContent() {
 				}
 				if a.kind == "stuck" {
 					assert.Contains(s.t, m.summary, poisonedTopic, where)
-					assert.Contains(s.t, m.evidence, "Assigned to", where)
 					assert.Contains(s.t, m.evidence, "poison pill", "%s: with one partition, it is only a candidate", where)
 					assert.Contains(s.t, m.remedy, "Search the log of", where)
+					assert.Contains(s.t, m.remedy, "-1 (127.0.0.1)", "%s: it names the partition's owner", where)
 				}
 				link, err := url.PathUnescape(m.link)
 				assert.NoError(s.t, err, where)

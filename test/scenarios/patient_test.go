@@ -87,7 +87,8 @@ type printed struct {
 	evidence, remedy string
 }
 
-// told waits until kraftside prints the remedy of a term, and checks that it has the phrases that the trial is about to follow.
+// told waits until kraftside prints the remedy of a term, with the phrases that the trial is about to follow. A finding has only a
+// check until the causes that its fix would harm are ruled out.
 func (p *patient) told(term string, phrases ...string) (found printed) {
 	kind, isAdvice := strings.CutPrefix(term, "advice/")
 	await.Until(p.t, "kraftside prints "+term, func() error {
@@ -107,7 +108,8 @@ func (p *patient) told(term string, phrases ...string) (found printed) {
 		}
 		all, err := p.findings()
 		for _, f := range all {
-			if seen = append(seen, f.Summary); slices.Contains(termsOf(&f), term) && f.Remedy != "" {
+			hasFix := f.Remedy != "" && !slices.ContainsFunc(phrases, func(phrase string) bool { return !strings.Contains(f.Remedy, phrase) })
+			if seen = append(seen, f.Summary, f.PlaceEvidence, f.Remedy); slices.Contains(termsOf(&f), term) && hasFix {
 				found = printed{p, f.Summary + ". " + f.Evidence, f.Remedy}
 				return nil
 			}

@@ -171,11 +171,16 @@ func clusterTrials() []trial {
 			p.authenticate(topic)
 			p.cured(list(topic))
 		}},
-		{"quota", "cause/quota", rdClassic, "Raise the quota", nil, func(p *patient) {
+		{"quota", "cause/quota", rdClassic, "Remove the quota", nil, func(p *patient) {
 			_, t := p.running(1)
 			p.limitFetches("client-id", p.clientID(1), 10)
-			p.told("cause/quota", "Raise or remove the quota")
-			p.limitFetches("client-id", p.clientID(1), 1e9)
+			p.told("cause/quota", "undo the change", "--delete-config consumer_byte_rate")
+			altered, err := p.Admin().AlterClientQuotas(p.t.Context(), []kadm.AlterClientQuotaEntry{{
+				Entity: kadm.ClientQuotaEntity{{Type: "client-id", Name: new(p.clientID(1))}},
+				Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Remove: true}},
+			}})
+			p.must(err)
+			p.must(altered[0].Err)
 			p.cured(list(t.topic))
 		}},
 		{"address-blocked", "cause/settingChanged", franzClassic, "Remove the host from `max.connections.per.ip.overrides`", nil, func(p *patient) {

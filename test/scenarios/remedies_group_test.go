@@ -282,7 +282,7 @@ func adviceTrials() []trial {
 			}
 		} else {
 			require.Contains(p.t, r.remedy, "stop all members first")
-			p.replace(members, t.topic, settings...)
+			p.replace(members, t.topic, settings[0], r.match(`strategy=([\w-]+) in librdkafka`))
 		}
 		p.settle(2)
 		described, err := p.Admin().DescribeGroups(p.t.Context(), p.group)

@@ -108,7 +108,9 @@ func (p *patient) told(term string, phrases ...string) (found printed) {
 		}
 		all, err := p.findings()
 		for _, f := range all {
-			hasFix := f.Remedy != "" && !slices.ContainsFunc(phrases, func(phrase string) bool { return !strings.Contains(f.Remedy, phrase) })
+			isUndecided := f.Differential != nil && f.Differential.Cause == nil
+			lacksPhrase := slices.ContainsFunc(phrases, func(phrase string) bool { return !strings.Contains(f.Remedy, phrase) })
+			hasFix := f.Remedy != "" && (!isUndecided || !lacksPhrase)
 			if seen = append(seen, f.Summary, f.PlaceEvidence, f.Remedy); slices.Contains(termsOf(&f), term) && hasFix {
 				found = printed{p, f.Summary + ". " + f.Evidence, f.Remedy}
 				return nil

@@ -31,6 +31,8 @@ type stamp struct {
 	inspected   bool // the value of Lookup.Batches in the request
 }
 
+func (s *stamp) isCorrupt() bool { return s.batches != nil && s.batches.Corrupt }
+
 // corrected returns the looked-up timestamp converted to the local clock, given the measured clock skew. The skew may
 // have been different when the message was written, so the correction only ever widens the bounds.
 func (s *stamp) corrected(skew span) span {
@@ -72,7 +74,8 @@ func (r *readState) wantsLookup(now int64) bool {
 		return false
 	}
 	if s := r.stamp; s != nil && s.offset == r.first {
-		mayChange := s.note == OpenTransaction || !s.known() || s.batches != nil && s.batches.Corrupt // another replica may become the leader
+		mayHeal := s.isCorrupt() && r.wantsBatches(now) // another replica may become the leader
+		mayChange := s.note == OpenTransaction || !s.known() || mayHeal
 		return s.unfinished || r.mayBeHeld(now) && !s.stuck || r.wantsBatches(now) && !s.inspected ||
 			now-s.lookedAt >= lookupRetryInterval && mayChange
 	}
@@ -213,6 +216,10 @@ func (s *stamp) fallBackOn(old *stamp) {
 	// The same offset is blocked by the same transaction, even if its coordinator did not respond this time.
 	if s.note == OpenTransaction && s.transaction == nil && old != nil && old.offset == s.offset {
 		s.transaction = old.transaction
+	}
+	// A failed read does not show that a corrupt batch was replaced.
+	if s.batches == nil && old != nil && old.offset == s.offset && old.isCorrupt() {
+		s.batches = old.batches
 	}
 	if !s.known() && s.note == "" && old != nil && old.known() {
 		s.span, s.offset = old.span, old.offset

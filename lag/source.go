@@ -113,8 +113,9 @@ type Batches struct {
 	Next Batch `json:"next"`
 	// Previous is the last batch of messages before Next, or nil if it is unknown.
 	Previous *Batch `json:"previous,omitempty"`
-	// Intact is set if Next matches its checksum, and Corrupt if it does not. Neither is set if it was not verified.
-	Intact  bool `json:"intact,omitempty"`
+	// Intact is set if the next batch was verified and matches its checksum.
+	Intact bool `json:"intact,omitempty"`
+	// Corrupt is set if the next batch was verified and does not match its checksum.
 	Corrupt bool `json:"corrupt,omitempty"`
 }
 

@@ -31,7 +31,7 @@ type Options struct {
 	// OnLoss is called during Round whenever a group that this sidecar is responsible for loses messages. It must not
 	// call the Tracker. It may be nil.
 	OnLoss func(group string, messages int64)
-	// ReadsBatches is set if Source can read batch headers. They are then requested once per stall.
+	// ReadsBatches is set if Source can read batch headers. They are then requested once per stall, and a corrupt batch repeatedly.
 	ReadsBatches bool
 	// Patience is how long a round waits for partition leaders. A later response is used in a later round. With 0, a round waits
 	// for all responses.

@@ -134,6 +134,8 @@ var isReadable = &question{currentState, func(q *inquiry) fact {
 	switch {
 	case len(ownersOf(q.affected)) == 0 && q.finding.rule.NamesCause: // no member tries to fetch
 		return observed("")
+	case slices.ContainsFunc(q.affected, hasCorruptBatch):
+		return unknown("A batch at the stalled offsets is corrupt.")
 	case every(q.affected, q.othersReadPast):
 		return observed("Other groups have read past the stalled offsets.")
 	case every(q.affected, func(p partition) bool {
@@ -154,13 +156,15 @@ var leadersKeepUp = &question{currentState, func(q *inquiry) fact {
 
 // Other groups can read past a corrupt batch, from a follower or without check.crcs, which librdkafka turns off by default.
 var isUnreadable = &question{currentState, func(q *inquiry) fact {
-	corrupt := where(q.affected, func(p partition) bool { return p.Batches != nil && p.Batches.Corrupt })
+	corrupt := where(q.affected, hasCorruptBatch)
 	if len(corrupt) == 0 {
 		return q.ask(fetchErrorsLogged)
 	}
 	return event("the batch in "+positionOf(corrupt[0])+" is corrupt", "The leader's copy did not match its checksum.").
 		fixedBy(adviseOnCorruption).in(corrupt).sharedAs(positionOf(corrupt[0]))
 }}
+
+func hasCorruptBatch(p partition) bool { return p.Batches != nil && p.Batches.Corrupt }
 
 const adviseOnCorruption = "Check the leader's log segment with kafka-dump-log.sh. If another replica is in sync, make it the partition's leader."
 

@@ -63,7 +63,7 @@ var clusterHypotheses = []hypothesis{{
 }, {
 	// The leader logs Error processing fetch for a stalled partition, or the batch at the stalled offset fails its checksum.
 	// Otherwise ruled out if other groups have read past the offset.
-	Name: "fetchErrors", Title: "fetch errors on the leader", Symptoms: stopping, Place: inCluster,
+	Name: "fetchErrors", Title: "an unreadable batch on the leader", Symptoms: stopping, Place: inCluster,
 	Only: hasPartitions, Requires: questions{unreadByOthers}, Scope: onlySomePartitions, Event: isUnreadable,
 	Check: "Search the leader's log for \"Error processing fetch\".",
 	Fix: "Read the exception in that broker's log. If another replica is in sync, make it the partition's leader. " +

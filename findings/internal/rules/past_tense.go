@@ -40,7 +40,7 @@ var pastTense = map[Kind]string{
 	"offsetsOscillate":        "had an offset that kept going backward{for}",
 	"offsetsRemoved":          "lost committed offsets",
 	"offsetsRewound":          "had its offsets rewound",
-	"offsetsSkipped":          "probably skipped messages",
+	"offsetsSkipped":          "may have skipped messages",
 	"openTransaction":         "was probably blocked by an open transaction{for}",
 	"partitionsOffline":       "could not consume partitions without a leader{for}",
 	"partitionsUnassigned":    "had unassigned partitions{for}",

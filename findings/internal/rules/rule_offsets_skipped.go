@@ -16,7 +16,7 @@ var _ = define(rule{
 	Needs: OffsetEvents,
 	Check: (*diagnosis).checkOffsetsSkipped,
 	Manual: manual{
-		Meaning: "An offset reset probably skipped messages.",
+		Meaning: "An offset reset may have skipped messages.",
 		// A commit at the moment of rejoining does not count, so on a live cluster, an empty group gets this finding 10 s after the
 		// jump. A reset that undoes a rewind, or that has been undone, is no finding.
 		Evidence: "Offsets jumped forward after the last member left. Likely, because no record identifies a reset. Critical once a " +
@@ -24,7 +24,7 @@ var _ = define(rule{
 		Confirm: "The application's log shows whether it processed the offsets that the evidence names.",
 		Fix:     "If the reset was unintended, stop the group and reset it to the previous offsets.",
 		FalseAlarms: "If an evicted member commits and is then slow to rejoin, Kafka writes the same records as for an " +
-			"offset reset. A jump of up to 500 messages is therefore only informational if the last member had just exceeded its poll " +
+			"offset reset. A jump of up to 500 messages is therefore only informational if the last member had recently exceeded its poll " +
 			"interval, or kept leaving. A KIP-848 member clears the finding when it returns with the same member ID.",
 		Limits: "`offsetsJumped` reports a forward jump by a running member, but only if it is large.",
 	},
@@ -104,5 +104,18 @@ func (d *diagnosis) mayFinishLastPoll(e *groups.OffsetEvent) bool {
 		}
 	}
 	polledLate := func(left departure.Departure) bool { return left.Stall() == departure.PollTimeout || left.Tied }
-	return len(own) >= evictionDepartures || slices.ContainsFunc(own, polledLate)
+	// Several members can share a client ID and a host, so only a client that rejoined has left repeatedly.
+	keptLeaving := len(own) >= evictionDepartures && d.joins(departure.Client(own[0].Member), own[len(own)-1].At, own[0].At) >= evictionDepartures-1
+	return keptLeaving || slices.ContainsFunc(own, polledLate)
+}
+
+// joins returns how many rebalances between two times added a member of a client.
+func (d *diagnosis) joins(client departure.Key, from, to int64) (n int) {
+	isJoin := func(m rebalance.Member) bool { return m.Joined && departure.Client(m.Identity()) == client }
+	for _, r := range d.rebalances {
+		if from <= r.StartedAt && r.StartedAt <= to && slices.ContainsFunc(r.Members, isJoin) {
+			n++
+		}
+	}
+	return n
 }

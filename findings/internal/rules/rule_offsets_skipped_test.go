@@ -35,8 +35,15 @@ func TestOffsetsSkipped(t *testing.T) {
 		"one poll after a poll timeout": {afterDeparture(rebalance.PauseSlow, 500), []string{"info offsetsSkipped"}},
 		"one poll after repeated departures": {func(d *diagnosis) {
 			d.depart("a", "a", "a")
+			for _, r := range d.rebalances[1:] {
+				r.Members = append(r.Members, rebalance.Member{ClientID: "a", Joined: true})
+			}
 			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)
 		}, []string{"info offsetsSkipped"}},
+		"one poll after members with the same client ID stopped": {func(d *diagnosis) {
+			d.depart("a", "a", "a")
+			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)
+		}, []string{"warning offsetsSkipped"}},
 		"one poll after all members stopped": {func(d *diagnosis) {
 			d.depart("a", "b", "c")
 			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)

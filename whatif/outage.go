@@ -21,7 +21,7 @@ const (
 	Leaderless OutageKind = "leaderless"
 	// NoCoordinator is a leaderless __consumer_offsets partition. Its groups can neither heartbeat nor commit.
 	NoCoordinator OutageKind = "noCoordinator"
-	// UnderMinISR partitions reject produce requests with acks=all, and deliver no new records to consumers.
+	// UnderMinISR partitions reject produce requests with acks=all, and deliver no new records to consumers (Kafka 3.7+).
 	UnderMinISR OutageKind = "underMinIsr"
 	// CoordinatorUnderMinISR is a __consumer_offsets partition below min.insync.replicas. Its groups can neither commit
 	// nor rebalance, because the high watermark does not advance past the coordinator's writes

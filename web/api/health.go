@@ -23,7 +23,7 @@ type Health struct {
 	// UnderReplicated counts the under-replicated partitions.
 	UnderReplicated PartitionCount `json:"underReplicated"`
 	// UnderMinISR counts the partitions below min.insync.replicas, which reject producers that use acks=all and
-	// deliver no new records to consumers.
+	// deliver no new records to consumers (Kafka 3.7+).
 	UnderMinISR PartitionCount `json:"underMinIsr"`
 	// OffsetsUnderMinISR counts the partitions of __consumer_offsets that are below min.insync.replicas or offline. Their
 	// groups can neither commit nor rebalance. It is absent if there are none.

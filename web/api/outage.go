@@ -30,7 +30,7 @@ type Outage struct {
 	//   - quorumLost: the controller quorum has no majority. The partition is __cluster_metadata-0.
 	//   - leaderless: the partitions cannot be read or written.
 	//   - noCoordinator: the same for __consumer_offsets, so groups can neither heartbeat nor commit.
-	//   - underMinIsr: the partitions reject producers that use acks=all, and deliver no new records to consumers.
+	//   - underMinIsr: the partitions reject producers that use acks=all, and deliver no new records to consumers (Kafka 3.7+).
 	//   - coordinatorUnderMinIsr: the same for __consumer_offsets, so groups can neither commit nor rebalance.
 	//   - reassignmentWaits: the partitions keep their old replicas because a target broker is down.
 	Kind whatif.OutageKind `json:"kind"`

@@ -22,7 +22,7 @@ func Path(t testing.TB) string {
 	return path
 }
 
-// SidecarPath is like Path, for the binary of the container image, which has no Kubernetes client.
+// SidecarPath is like Path, for a binary that omits the Kubernetes client, as the container image does.
 func SidecarPath(t testing.TB) string {
 	t.Helper()
 	path, err := buildSidecar()

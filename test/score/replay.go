@@ -86,7 +86,7 @@ func newReplay(t *testing.T, m mode, recording *simcluster.Recording, manifest *
 	if m.startsLate { // half of the faults have begun
 		faults := slices.DeleteFunc(slices.Clone(manifest.Runs), func(r Run) bool { return r.Began.IsZero() })
 		slices.SortFunc(faults, func(a, b Run) int { return a.Began.Compare(b.Began) })
-		// The lag rounds keep their phase. Otherwise the two sidecars would see different states, and neither has less input.
+		// The lag rounds keep their phase. Otherwise the two sidecars would see different states, so the comparison would not test reduced input.
 		r.start = r.start.Add(faults[len(faults)/2].Began.Add(Hold).Sub(r.start).Round(config.Default().Lag.Interval))
 		manifest.SidecarRestarts = slices.DeleteFunc(manifest.SidecarRestarts, func(s SidecarRestart) bool { return s.At.Before(r.start.Add(Hold)) })
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// metadataLogACL lets one principal find the controllers and fetch from them. Separate principals need one half each.
+	// metadataLogACL lets one principal find the controllers and fetch from them. Separate principals each need one of the two operations.
 	metadataLogACL     = "--operation ClusterAction --operation Describe --cluster"
 	findControllersACL = "--operation Describe --cluster"
 	controllerFetchACL = "--operation ClusterAction --cluster"

@@ -49,7 +49,7 @@ type Options struct {
 	// Quorum says how to connect to controllers, which are looked up if it lists none. If it is nil, the metadata log is not
 	// checked.
 	Quorum *metadatalog.QuorumConfig
-	// SeparatePrincipal is set if Quorum authenticates with other credentials than the broker client.
+	// SeparatePrincipal is set if Quorum authenticates with different credentials from the broker client.
 	SeparatePrincipal bool
 	// LevelOnly omits the checks that do not determine the access level.
 	LevelOnly bool

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	facts "github.com/kraftside/kraftside/internal/clientfacts"
@@ -108,3 +109,10 @@ func TestClientFactsChangeNoSeverity(t *testing.T) {
 }
 
 var hostileKind = facts.Kind(hostileName)
+
+func TestLoggedDenialIsLinkedToTheDeletedACL(t *testing.T) {
+	c := causeCase{changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: reporting(haltAll, facts.Denied), leads: "accessRevoked"}
+	require.Equal(t, 1, c.check(t).ClientEvent)
+	c.change = reporting(haltAll, facts.Denied, unidentified)
+	require.Zero(t, c.check(t).ClientEvent)
+}

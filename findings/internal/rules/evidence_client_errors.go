@@ -53,6 +53,14 @@ var denialReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 		fixedBy("Allow the application's principal to read " + resource + ". Then restart the members that have stopped.")
 }, clientfacts.Denied)
 
+// denialConfirmed links a logged denial to the ACL change that caused it. It proves nothing by itself.
+var denialConfirmed = whenStanding(func(q *inquiry, e clientEvent) (f fact) {
+	if q.doubtAbout(e) == "" {
+		f.clientEvent = e.number
+	}
+	return f
+}, clientfacts.Denied)
+
 var handshakeFailureReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	if e.Kind == clientfacts.TLSFailed {
 		// The brokers' certificate may have expired, which leaves no record.

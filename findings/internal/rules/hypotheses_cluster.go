@@ -11,7 +11,7 @@ var clusterHypotheses = []hypothesis{{
 	// outlive their session may still read the group. If access has been restored, the members must have left. Any other loss of
 	// WRITE is a suspect.
 	Name: "accessRevoked", Title: "an ACL change", Symptoms: disrupting, Place: inCluster, Frequency: occasional,
-	Requires: questions{accessLost}, Event: accessLost, Logs: "authorization errors",
+	Requires: questions{accessLost}, Event: accessLost, Logs: "authorization errors", Reported: denialConfirmed,
 }, {
 	// Since the problem began, the broker's log shows a denied request for the group, or for an affected topic from a member's
 	// host, and the group has not advanced there since.

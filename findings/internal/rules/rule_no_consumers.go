@@ -87,6 +87,9 @@ func (d *diagnosis) checkNoConsumers() {
 	} else if d.isDisposable() {
 		text.Remedy, text.Command = "", kafkacmd.Command{}
 	}
+	if f.Severity == Critical { // during an outage, a pasted deletion would lose the offsets that recovery needs
+		text.Command = kafkacmd.Command{}
+	}
 	if text.Remedy != "" { // a cause may have a better step, but the deletion never is one
 		f.Answer.Next = "If the application should be running, check that it is."
 	}

@@ -23,10 +23,14 @@ func (e *Explanation) past(t *display.Text) {
 	if p.Since == p.Until {
 		when = "at " + t.Second(int64(p.Until))
 	}
+	isAfterData := !t.End.IsZero() && t.End.UnixMilli() < int64(p.Since)
+	if isAfterData {
+		t.Printf("The log ends at %s.\n", t.Second(t.End.UnixMilli()))
+	}
 	switch i := e.WorstPastIncident(); {
 	case i != nil:
 		had := "had"
-		if !i.Ongoing && i.KnownUntil() < p.Since {
+		if isAfterData || !i.Ongoing && i.KnownUntil() < p.Since {
 			had = "may still have had"
 		}
 		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)

@@ -17,7 +17,7 @@ func TestOutageCountsGroupsOnlyIfAllAreKnown(t *testing.T) {
 			Kind:       whatif.NoCoordinator,
 			Partitions: api.PartitionCount{Count: 2, First: []api.NamedPartition{{Partition: 0}, {Partition: 1}}},
 		}
-		return NewWhatif(&api.Whatif[api.Prediction]{
+		return NewWhatif(nil, &api.Whatif[api.Prediction]{
 			Harm: api.Harm{Outages: []api.Outage{outage}}, Examined: []api.Examined{{Groups: 2}}, Completeness: c,
 		}, false)
 	}
@@ -26,6 +26,15 @@ func TestOutageCountsGroupsOnlyIfAllAreKnown(t *testing.T) {
 	loading := summarize(api.Completeness{Loading: []api.Loading{{Partition: 1}}})
 	require.Equal(t, "groups"+effect, loading.Outages[0].Summary)
 	require.ErrorContains(t, loading.Lacking(), "incomplete")
+}
+
+func TestOnlyAPredictionRulesOutOutages(t *testing.T) {
+	covers := func(kind whatif.Kind, outages []api.Outage) bool {
+		return NewWhatif([]whatif.Change{{Kind: kind}}, &api.Whatif[api.Prediction]{Harm: api.Harm{Outages: outages}}, false).coversOutages
+	}
+	require.True(t, covers(whatif.RestartBroker, []api.Outage{}))
+	require.False(t, covers(whatif.RestartBroker, nil), "an earlier release responded")
+	require.False(t, covers(whatif.Upgrade, []api.Outage{}))
 }
 
 // Lowering the replication factor can be intentional, so it changes the exit code only below min.insync.replicas.

@@ -14,15 +14,19 @@ import (
 type Whatif struct {
 	api.Harm
 	Groups []api.Prediction `json:"groups"` // the affected groups, by id
-	// Unaffected counts all other groups.
+	// Unaffected counts all other groups. They do not rebalance, but an outage can affect them.
 	Unaffected int `json:"unaffected"`
 	Scope
 	examined []api.Examined
+	// coversOutages is set if an empty list of outages means that there are none.
+	coversOutages bool
 }
 
-// NewWhatif wraps a for printing. files is true if the prediction was made from log files instead of by sidecars.
-func NewWhatif(a *api.Whatif[api.Prediction], files bool) *Whatif {
+// NewWhatif wraps a plan's prediction for printing. files is true if the prediction was made from log files instead of by sidecars.
+func NewWhatif(plan []whatif.Change, a *api.Whatif[api.Prediction], files bool) *Whatif {
 	w := &Whatif{Groups: a.Groups, Harm: a.Harm, Scope: NewScope(&a.Completeness, files), examined: a.Examined}
+	isRoll := func(c whatif.Change) bool { return c.Kind == whatif.Upgrade || c.Kind == whatif.Downgrade }
+	w.coversOutages = w.Outages != nil && !slices.ContainsFunc(plan, isRoll)
 	if w.Outages == nil { // earlier releases do not report outages
 		w.Outages = []api.Outage{}
 	}
@@ -65,6 +69,9 @@ func (w *Whatif) Text(t *display.Text) {
 	total := human.Count(len(w.Groups)+w.Unaffected, "group")
 	stopped := w.stopped(t)
 	w.outages(t)
+	if w.coversOutages && len(w.Outages) == 0 && !stopped {
+		t.Printf("no outage is predicted\n")
+	}
 	w.durabilityLosses(t)
 	switch certain, likely := w.of(whatif.Certain), w.of(whatif.Likely); {
 	case len(likely) > 0:
@@ -94,9 +101,6 @@ func (w *Whatif) Text(t *display.Text) {
 		t.Printf("\n%s, although the plan changes their topics:\n",
 			human.Plural(len(not), "group will not rebalance", "groups will not rebalance"))
 		t.Table("  ", predictionRows(t, not))
-	}
-	if w.Unaffected > 0 {
-		t.Printf("\n%s not affected\n", human.Plural(w.Unaffected, "group is", "groups are"))
 	}
 	if len(w.AssumedVoters) > 0 {
 		t.Printf("\n")

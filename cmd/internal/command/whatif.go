@@ -58,7 +58,7 @@ exit code 4 that it names a missing topic, partition or broker.
 			if err != nil {
 				return a.failed(err)
 			}
-			w := answer.NewWhatif(got, a.files != nil)
+			w := answer.NewWhatif(plan.changes, got, a.files != nil)
 			return a.print(out, w, w.Text, cli.FoundIf(w.Found()))
 		},
 	}

@@ -71,7 +71,7 @@ function Groups({ groups, examined, assumed }: api.Whatif) {
       <Table
         label="Predictions"
         rows={rows}
-        empty="The plan does not affect any group."
+        empty="The plan makes no group rebalance."
         columns={{
           Group: (p) => (
             <>

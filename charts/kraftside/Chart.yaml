@@ -1,6 +1,6 @@
 apiVersion: v2
 name: kraftside
-description: A sidecar for Apache Kafka brokers that explains consumer group rebalances
+description: A sidecar for Apache Kafka brokers that diagnoses consumer groups and explains their rebalances
 type: application
 # The binaries, the packages and the image take their version from this line.
 version: &release "0.5.0"

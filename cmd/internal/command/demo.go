@@ -43,8 +43,8 @@ Java or network. It diagnoses three groups: one lost an ACL, one is in a crash l
 change. It also compares the coordinators' stored hashes with the hashes that kraftside computes, and exits with code 1 if
 any hash does not match. -o wide adds the recording's timeline and the evidence, and -o json prints only the totals.
 
-The demo then keeps running as a sidecar until you interrupt it. The web UI and the other commands connect to
---http.listen, and Kafka's own tools and clients connect to --admin.listen.`,
+The demo then serves the end of the recording until you interrupt it. The web UI and the other commands connect to
+--http.listen, and Kafka's own tools connect to --admin.listen. It has no metrics, and that endpoint has no log end offsets.`,
 		Example: `  kraftside demo
   kraftside demo --once --speed 10`,
 		Args: takes(0, 0, "expected no arguments"),

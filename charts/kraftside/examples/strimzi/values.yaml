@@ -1,5 +1,5 @@
 # Sidecars for a Strimzi Kafka resource named "prod". They read the logs from the brokers' disks, so they need no Kafka
-# credentials. The sidecars share a token (see docs/kubernetes.md).
+# credentials. The sidecars share a token (see docs/kubernetes.md). These are the values after the rollout.
 cluster: prod
 flavour: strimzi
 injection: {enabled: true}

@@ -72,7 +72,8 @@ func (l *Log) isKnown(d *delta.Delta) bool {
 		l.previous, l.rereadEnd = nil, l.newest().Offset+1
 		return true
 	}
-	return !found && i == 0 // older than the oldest entry
+	precedesEntries := !found && (i == 0 || l.entries[i-1].Log != l.log) // an earlier log number may stand for polls
+	return precedesEntries && !l.diverges(d.Image().Provenance())
 }
 
 // diverges reports whether the metadata log being re-read differs from the original at the given position. Within one

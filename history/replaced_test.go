@@ -114,3 +114,25 @@ func TestLogThatBeginsWithASnapshot(t *testing.T) {
 		require.Equal(t, want, fmt.Sprint(offsets(l)))
 	}
 }
+
+// A sidecar that polled at first has no entries for the start of the log.
+func TestLogAgainAfterPolling(t *testing.T) {
+	for start, want := range map[int64][]string{
+		1:  nil,
+		60: {"log 2, offset 0: logReplaced", "log 2, offset 0: topicCreated", "log 2, offset 1: topicCreated"},
+	} {
+		c, l := newCluster(t), New(DefaultLimits)
+		writeLog := func(start int64) {
+			l.Follow(c.reset())
+			l.Follow(c.next(start, topic(1)))
+			l.Follow(c.next(start+10, topic(2)))
+		}
+		l.Follow(c.snapshot(kafka.PolledOffset(4000)))
+		l.Follow(c.apply(delta.New(c.image), kafka.PolledOffset(5000), 4, []record.Message{topic(1)}))
+		writeLog(1)
+		before := describe(l)
+		require.Equal(t, []string{"log 1, offset 1: sourceChanged", "log 1, offset 1: topicCreated"}, before[1:])
+		writeLog(start)
+		require.Equal(t, append(before, want...), describe(l))
+	}
+}

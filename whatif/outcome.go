@@ -183,7 +183,7 @@ func (w *walk) explain(out *Prediction, later bool) {
 	case out.Bump == IfHeartbeatFallsInside && out.After != nil && out.Before != nil && *out.After == *out.Before:
 		out.Why = add(out.Why, sentence.PlanTransientChange)
 	case out.Bump == IfHeartbeatFallsInside && later:
-		out.Why = add(out.Why, sentence.PlanDeferredWithoutHeartbeat(w.staleTopics()))
+		out.Why = add(out.Why, sentence.PlanMayBeDeferred(w.staleTopics()))
 	case out.Bump == AtNextEvent:
 		out.Why = add(out.Why, sentence.PlanUnnoticed(w.staleTopics()))
 	}

@@ -29,9 +29,9 @@ const (
 	Certain Bump = "certain"
 	// Likely takes the place of Certain for a polled group, which may have changed since the last poll.
 	Likely Bump = "likely"
-	// IfHeartbeatFallsInside means that the epoch is bumped only if a member heartbeats between certain steps.
-	// Otherwise the coordinator sees no difference. For a classic group, it means that the outcome depends on the
-	// clients.
+	// IfHeartbeatFallsInside means that a bump depends on whether a member heartbeats between certain steps. A heartbeat
+	// can reveal a temporary change, or cache a hash that a later step outdates. For a classic group, it means that the
+	// outcome depends on the clients.
 	IfHeartbeatFallsInside Bump = "ifHeartbeatFallsInside"
 	// AtNextEvent means that the plan makes the coordinator's cached hash stale. The coordinator does not notice until
 	// something else changes the topic's metadata or moves the coordinator.

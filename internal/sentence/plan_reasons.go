@@ -148,11 +148,11 @@ func PlanAutoCommitBlocks(topic string, pollIntervalMs int64) string {
 		"for up to max.poll.interval.ms (%s), and the group waits for them", human.Name(topic), interval)
 }
 
-// PlanDeferredWithoutHeartbeat returns a message stating that the rebalance is deferred if no member sends a heartbeat
-// during the change. The group then rebalances only when the topics' metadata next changes or its coordinator moves.
-func PlanDeferredWithoutHeartbeat(topics []string) string {
-	return fmt.Sprintf("if no member heartbeats during the change, "+
-		"the group rebalances at the next metadata change to %s, or when the coordinator moves", planTopics(topics))
+// PlanMayBeDeferred returns a message stating that the coordinator may not notice a change. That happens if a heartbeat
+// refills its cache with the old hash, for example between a broker's shutdown and its unregistration.
+func PlanMayBeDeferred(topics []string) string {
+	return fmt.Sprintf("the rebalance may be deferred until the next metadata change to %s, or until the coordinator moves",
+		planTopics(topics))
 }
 
 // PlanUnnoticed returns a message stating that the coordinator does not notice a change, because nothing evicts its

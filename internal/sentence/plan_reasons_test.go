@@ -26,7 +26,7 @@ func TestPlanReasons(t *testing.T) {
 			PlanAutoCommitBlocks("orders", 0),
 			PlanAutoCommitBlocks("orders", 45_000),
 		},
-		"PlanDeferredWithoutHeartbeat": {PlanDeferredWithoutHeartbeat([]string{"orders"})},
+		"PlanMayBeDeferred": {PlanMayBeDeferred([]string{"orders"})},
 		"PlanUnnoticed": {
 			PlanUnnoticed([]string{"orders", "returns"}),
 			PlanUnnoticed([]string{"a", "b", "c", "d", "e", "f"}),

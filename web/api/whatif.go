@@ -41,8 +41,8 @@ type Prediction struct {
 	// Bump predicts whether the group will rebalance:
 	//   - certain: yes, whenever its members send heartbeats.
 	//   - likely: the same, for a group that is only known from polling.
-	//   - ifHeartbeatFallsInside: only if a heartbeat arrives between the steps of the plan. For a classic group, it
-	//     depends on the clients.
+	//   - ifHeartbeatFallsInside: it depends on whether a heartbeat arrives between the steps of the plan. For a classic
+	//     group, it depends on the clients.
 	//   - atNextEvent: later, when a subscribed topic's metadata changes or the coordinator moves.
 	//   - no: the group will not rebalance, although that might be expected; see [Prediction.Why].
 	Bump whatif.Bump `json:"bump"`

@@ -20,6 +20,8 @@ type Whatif struct {
 	examined []api.Examined
 	// coversOutages is set if an empty list of outages means that there are none.
 	coversOutages bool
+	// restarts counts the plan's broker restarts, which are simulated one after another.
+	restarts int
 }
 
 // NewWhatif wraps a plan's prediction for printing. files is true if the prediction was made from log files instead of by sidecars.
@@ -27,6 +29,11 @@ func NewWhatif(plan []whatif.Change, a *api.Whatif[api.Prediction], files bool) 
 	w := &Whatif{Groups: a.Groups, Harm: a.Harm, Scope: NewScope(&a.Completeness, files), examined: a.Examined}
 	isRoll := func(c whatif.Change) bool { return c.Kind == whatif.Upgrade || c.Kind == whatif.Downgrade }
 	w.coversOutages = w.Outages != nil && !slices.ContainsFunc(plan, isRoll)
+	for _, c := range plan {
+		if c.Kind == whatif.RestartBroker || c.Kind == whatif.Rack {
+			w.restarts++
+		}
+	}
 	if w.Outages == nil { // earlier releases do not report outages
 		w.Outages = []api.Outage{}
 	}
@@ -70,7 +77,7 @@ func (w *Whatif) Text(t *display.Text) {
 	stopped := w.stopped(t)
 	w.outages(t)
 	if w.coversOutages && len(w.Outages) == 0 && !stopped {
-		t.Printf("no outage is predicted\n")
+		t.Printf("no outage is predicted%s\n", map[bool]string{true: " if each broker is in sync again before the next one stops"}[w.restarts > 1])
 	}
 	w.durabilityLosses(t)
 	switch certain, likely := w.of(whatif.Certain), w.of(whatif.Likely); {
@@ -131,8 +138,7 @@ func (w *Whatif) possible(t *display.Text) {
 		back = nil
 	}
 	if len(groups) > 0 {
-		t.Printf("\n%s a member sends a heartbeat during the change:\n",
-			human.Plural(len(groups), "group will rebalance if", "groups will rebalance if"))
+		t.Printf("\n%s may rebalance, depending on the timing of heartbeats:\n", human.Count(len(groups), "group"))
 		t.Table("  ", predictionRows(t, groups))
 	}
 	if len(back) == 0 {

@@ -163,12 +163,12 @@ extraVolumeMounts: []
 
 # A Strimzi KafkaUser for reading the logs over the network. It has only the ACLs listed in docs/permissions.md.
 kafkaUser:
-  # -- Create the KafkaUser. If kafka.controllers is empty, it gets the ACLs for polling instead of ClusterAction.
+  # -- Create the KafkaUser. If kafka.controllers is empty, it gets the ACLs for polling, and DescribeConfigs, instead of ClusterAction.
   enabled: false
   # -- Authentication type: tls or scram-sha-512. The operator creates a Secret named after the release, which you can
   # mount with `secrets`.
   authentication: tls
-  # -- Also grant the optional ACLs that consumer lag requires: Describe on all topics, all groups and the cluster.
+  # -- Also grant the optional ACLs that consumer lag requires: Describe on all topics, all groups and the cluster, and DescribeConfigs on the cluster.
   describe: false
 
 standalone:

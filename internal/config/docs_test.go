@@ -18,7 +18,7 @@ const docsHead = `# Configuration reference
 
 <!-- Generated from internal/config by ` + "`go test ./internal/config -rewrite`" + `. -->
 
-Every setting of ` + "`kraftside run`" + ` can be given in three ways, listed in order of precedence. Lists are replaced, not
+Settings of ` + "`kraftside run`" + ` come from three sources, listed in order of precedence. Lists are replaced, not
 merged.
 
 | Source | Example |
@@ -36,8 +36,8 @@ file when it changes, and reports errors on ` + "`/readyz`" + ` instead of exiti
 [` + "`kraftside config check FILE`" + `](commands.md#config-check) prints the effective settings and the source of each.
 
 **Secrets** are files, which are reread for every connection or authentication, so you can rotate them without a restart.
-A missing or invalid file is retried, except that the files under ` + "`http`" + ` must be valid at startup. Passwords have no flag
-or YAML key, because other users can often read those. [Secured clusters](secured-clusters.md) has examples.
+A missing or invalid file is retried, except that the files under ` + "`http`" + ` must be valid at startup. Passwords, tokens and
+receiver URLs have no flag or YAML key, because other users can often read those. [Secured clusters](secured-clusters.md) has examples.
 
 **Sizes** are in bytes, with an optional binary (` + "`KiB`" + `, ` + "`MiB`" + `, ` + "`GiB`" + `, ` + "`TiB`" + `) or decimal (` + "`KB`" + `, ` + "`MB`" + `, ` + "`GB`" + `, ` + "`TB`" + `) unit. As
 in Kubernetes, the ` + "`B`" + ` is optional. **Durations** look like ` + "`90s`" + `, ` + "`5 min`" + `, ` + "`1h30m`" + ` or ` + "`30d`" + `. Size units and keywords such

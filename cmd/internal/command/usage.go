@@ -192,7 +192,7 @@ func furtherHelp(c *cobra.Command) []string {
   kraftside help cli       Output formats, times and exit codes
 `}
 	case takesSettings(c):
-		return []string{"Every other setting is a flag too. To list them: kraftside help configuration\n"}
+		return []string{"All settings but secrets are flags. To list them: kraftside help configuration\n"}
 	case c.Parent() == c.Root() && manualOf(c.Root()).Has(c.Name()+".md"):
 		return []string{"For the manual page of the same name: kraftside help " + c.Name() + ".md\n"}
 	}

@@ -23,6 +23,9 @@ type replaced struct {
 	diverged bool
 }
 
+// clockStep tolerates a small backward clock adjustment, in milliseconds.
+const clockStep = 1000
+
 func (l *Log) newest() *Entry { return l.entries[len(l.entries)-1] }
 
 // resume initializes the log replacement state after Restore. If image m is older than the newest entry, the process
@@ -72,15 +75,15 @@ func (l *Log) isKnown(d *delta.Delta) bool {
 		l.previous, l.rereadEnd = nil, l.newest().Offset+1
 		return true
 	}
-	precedesEntries := !found && (i == 0 || l.entries[i-1].Log != l.log) // an earlier log number may stand for polls
-	return precedesEntries && !l.diverges(d.Image().Provenance())
+	// The entries of a log begin after its first records if polls covered those, or if it continues a truncated log.
+	precedesEntries := !found && (i == 0 || l.entries[i-1].Log != l.log)
+	return precedesEntries && (i == len(l.entries) || e.Time <= l.entries[i].Time+clockStep)
 }
 
 // diverges reports whether the metadata log being re-read differs from the original at the given position. Within one
 // log, epochs increase with offsets, and so do timestamps within an epoch. A record that is newer than an entry at the
 // same or a later offset must have been written after the log lost that entry.
 func (l *Log) diverges(at image.Provenance) bool {
-	const clockStep = 1000 // milliseconds; tolerates a small backward clock adjustment
 	i, _ := slices.BinarySearchFunc(l.entries, PlaceOf(l.log, at.Offset), byPlace)
 	if i == len(l.entries) {
 		return false

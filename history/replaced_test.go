@@ -96,6 +96,15 @@ func TestLogFromABackup(t *testing.T) {
 	}, describe(l))
 	require.Equal(t, "the metadata log was truncated to offset 1 because the controllers are running with an older copy of their data",
 		l.entries[3].Changes[0].Summary())
+
+	before := describe(l)
+	l.Follow(c.reset())
+	l.Follow(c.next(1, topic(1)))
+	require.Equal(t, before, describe(l), "the same log is read again")
+	l.entries[3].Epoch = 2
+	l.Follow(c.reset())
+	l.Follow(c.next(70, topic(6)))
+	require.Equal(t, append(before, "log 2, offset 0: logReplaced", "log 2, offset 0: topicCreated"), describe(l), "a new log has a lower epoch")
 }
 
 // The topic IDs in a snapshot identify which log it belongs to.

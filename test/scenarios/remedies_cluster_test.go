@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -73,9 +74,14 @@ func (p *patient) duringOutage(term, phrase, topic string) {
 }
 
 func (p *patient) duringCut(term, phrase, topic string) {
+	p.undiagnosed.Add(1)
+	diagnosed := sync.OnceFunc(p.undiagnosed.Done)
+	defer diagnosed() // in case the trial fails
 	time.Sleep(habitTime)
 	p.together("cut", func() { p.heal = p.network.remote.proxies[cutOff-1].Reset() })
 	p.told(term, phrase)
+	diagnosed()
+	p.undiagnosed.Wait()
 	time.Sleep(time.Minute)
 	p.together("heal", func() { p.heal() })
 	p.cured(list(topic))

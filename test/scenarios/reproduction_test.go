@@ -28,6 +28,8 @@ type testCluster struct {
 	// network is nil unless the cluster has the listeners of the fault matrix.
 	network *network
 	heal    func() // ends the network fault of duringCut
+	// undiagnosed counts the trials for which that fault must continue.
+	undiagnosed sync.WaitGroup
 	// edits holds the properties that brokers get in addition when they next start.
 	edits map[string]string
 	// once holds a func() for each action that several scenarios share, by name.

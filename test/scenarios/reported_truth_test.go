@@ -30,7 +30,7 @@ func reportedTruth(f reportedFault) score.Truth {
 		"search-indexer":   shown(withoutTrace(passed(nil, joined))),
 		"chat-push":        withoutTrace(passed(because("slowFetching"), joined, "rebalance/classicRebalance")),
 		"sms-sender":       passed([]string{"aheadOfLog"}, joined, left, restart),
-		"log-forwarder":    shown(passed(because("membersRejoin"), withChurn("rebalanceStorm", "idleMembers")...)),
+		"log-forwarder":    shown(passed(because("membersRejoin", "membersRestart"), withChurn("rebalanceStorm", "idleMembers")...)),
 		"invoice-events":   {Fault: f.fault, Causes: because("commitsFail"), Symptoms: []string{"neverCommitted", joined}, Ongoing: true},
 		"perf-reader":      {Fault: f.fault, Causes: []string{"idleMembers"}, Symptoms: []string{"neverCommitted", "cause/partitionPaused", joined}, Ongoing: true},
 

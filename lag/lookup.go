@@ -210,18 +210,22 @@ func (e *pendingLookup) done(f *Found, now int64) {
 // busy to respond, a group that is hours behind would appear to lag by no more than the sidecar's uptime.
 // For the same reason, an unfinished lookup does not disprove an open transaction.
 func (s *stamp) fallBackOn(old *stamp) {
-	if s.unfinished && s.note == "" && old != nil && old.offset == s.offset && old.note == OpenTransaction {
+	if old == nil {
+		return
+	}
+	isSameOffset := old.offset == s.offset
+	if isSameOffset && s.unfinished && s.note == "" && old.note == OpenTransaction {
 		s.span, s.note, s.transaction = old.span, old.note, old.transaction
 	}
 	// The same offset is blocked by the same transaction, even if its coordinator did not respond this time.
-	if s.note == OpenTransaction && s.transaction == nil && old != nil && old.offset == s.offset {
+	if isSameOffset && s.note == OpenTransaction && s.transaction == nil {
 		s.transaction = old.transaction
 	}
 	// A failed read does not show that a corrupt batch was replaced.
-	if s.batches == nil && old != nil && old.offset == s.offset && old.isCorrupt() {
+	if isSameOffset && s.batches == nil && old.isCorrupt() {
 		s.batches = old.batches
 	}
-	if !s.known() && s.note == "" && old != nil && old.known() {
+	if !s.known() && s.note == "" && old.known() {
 		s.span, s.offset = old.span, old.offset
 	}
 }

@@ -27,10 +27,12 @@ type Whatif struct {
 // NewWhatif wraps a plan's prediction for printing. files is true if the prediction was made from log files instead of by sidecars.
 func NewWhatif(plan []whatif.Change, a *api.Whatif[api.Prediction], files bool) *Whatif {
 	w := &Whatif{Groups: a.Groups, Harm: a.Harm, Scope: NewScope(&a.Completeness, files), examined: a.Examined}
-	isRoll := func(c whatif.Change) bool { return c.Kind == whatif.Upgrade || c.Kind == whatif.Downgrade }
-	w.coversOutages = w.Outages != nil && !slices.ContainsFunc(plan, isRoll)
+	w.coversOutages = w.Outages != nil
 	for _, c := range plan {
-		if c.Kind == whatif.RestartBroker || c.Kind == whatif.Rack {
+		switch c.Kind {
+		case whatif.Upgrade, whatif.Downgrade:
+			w.coversOutages = false
+		case whatif.RestartBroker, whatif.Rack:
 			w.restarts++
 		}
 	}
@@ -75,10 +77,7 @@ func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 func (w *Whatif) Text(t *display.Text) {
 	total := human.Count(len(w.Groups)+w.Unaffected, "group")
 	stopped := w.stopped(t)
-	w.outages(t)
-	if w.coversOutages && len(w.Outages) == 0 && !stopped {
-		t.Printf("no outage is predicted%s\n", map[bool]string{true: " if each broker is in sync again before the next one stops"}[w.restarts > 1])
-	}
+	w.outages(t, stopped)
 	w.durabilityLosses(t)
 	switch certain, likely := w.of(whatif.Certain), w.of(whatif.Likely); {
 	case len(likely) > 0:

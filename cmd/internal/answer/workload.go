@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/cmd/internal/applog"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/web/api"
@@ -21,12 +22,25 @@ func (e *Explanation) addWorkload() {
 		last = &e.Episodes[0]
 	}
 	e.Workload.Complete(e.Answer, last)
-	if a := e.Answer; e.Workload.Cause != nil && e.ClientLog != nil && e.ClientLog.IsOnlyOfPods {
-		// Only the last runs were read, so a count would mislead, and a silent log is no news.
-		if len(e.ClientLog.Quotes) == 0 || e.ClientLog.Quotes[0].IsCrash {
-			a.Log = ""
-		}
+	cause, log := e.Workload.Cause, e.ClientLog
+	if cause == nil || log == nil || !log.IsOnlyOfPods {
+		return
 	}
+	if len(log.Quotes) == 0 { // a silent log is no news
+		e.Answer.Log = ""
+	} else if q := &log.Quotes[0]; q.IsCrash {
+		e.Answer.Log = introduceCrash(q, cause.Pod(), log.HasSeveralSources)
+	}
+}
+
+// introduceCrash returns the line before the quote of a crash, or "" if the quote can follow the sentence that names pod.
+// It has no count, because only the last runs were read.
+func introduceCrash(q *applog.Quote, pod string, hasSeveralSources bool) string {
+	mayBeOfAnotherPod := !q.IsInPod(pod) && (pod != "" || hasSeveralSources)
+	if mayBeOfAnotherPod && len(q.Lines) > 0 {
+		return "In " + q.Source + ":"
+	}
+	return ""
 }
 
 // workload prints everything that Kubernetes says.

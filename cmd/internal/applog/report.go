@@ -52,6 +52,16 @@ type Quote struct {
 	Lines []string `json:"lines"`
 	// IsLinked is set if the diagnosis uses the entries, or if they name a stalled partition. Otherwise only their timing fits.
 	IsLinked bool `json:"linked"`
+
+	alsoIn []string // the other sources that have the same lines
+}
+
+// IsInPod reports whether a log of the pod has the quoted lines.
+func (q *Quote) IsInPod(pod string) bool {
+	return slices.ContainsFunc(append([]string{q.Source}, q.alsoIn...), func(source string) bool {
+		name, _, _ := strings.Cut(source, "/") // a container's name may follow
+		return name == pod
+	})
 }
 
 // These limit the lists of a report.
@@ -132,14 +142,16 @@ func (report *Report) addQuote(o *observation, isUsed, withText bool) {
 		q.Since, q.Last, q.HasStopped = api.Time(o.Since), api.Time(o.Last), !o.Repeats || o.stream.now-o.Last > restartPause
 	}
 	q.Lines = o.cluster.quotes()
-	isRepeated := slices.ContainsFunc(report.Quotes, func(other Quote) bool {
+	similar := slices.IndexFunc(report.Quotes, func(other Quote) bool {
 		return other.Kind == q.Kind && (!q.Kind.IsFromApplication() || !withText || resembles(other.Lines, q.Lines))
 	})
 	if !withText {
 		q.Lines = []string{}
 	}
-	if !isRepeated {
+	if similar < 0 {
 		report.Quotes = append(report.Quotes, q)
+	} else if first := &report.Quotes[similar]; slices.Equal(first.Lines, q.Lines) {
+		first.alsoIn = append(first.alsoIn, q.Source)
 	}
 }
 

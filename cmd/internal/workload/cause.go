@@ -25,6 +25,14 @@ type Cause struct {
 	troubles []*trouble
 }
 
+// Pod returns the failing pod that Why describes, or "" if no pod is failing now.
+func (c *Cause) Pod() string {
+	if len(c.troubles) == 0 {
+		return ""
+	}
+	return c.troubles[0].pod.name()
+}
+
 // cause returns nil if Kubernetes does not explain the problem.
 func (w *Workload) cause() *Cause {
 	f := w.problem()

@@ -26,7 +26,7 @@ func (e *Explanation) incidents(t *display.Text) {
 	}
 	for at := range shown {
 		i := &shown[at]
-		t.Printf("\n%s   %s\n", t.Bold(incidentTitle(t, i)), incidentPeriod(t, i))
+		t.Printf("\n%s   %s\n", t.Bold(incidentTitle(t, i)), e.Past.relationOf(i)+incidentPeriod(t, i))
 		t.Fit("  ", e.incidentFacts(t, i))
 	}
 	if more := len(e.Incidents) - len(shown); more > 0 {

@@ -57,6 +57,20 @@ func (e *Explanation) past(t *display.Text) {
 	t.Fit("  ", out)
 }
 
+// relationOf returns a prefix for an incident that is only near the time of --at, so that it is not taken for the state at
+// that time. p may be nil.
+func (p *Past) relationOf(i *api.Incident) string {
+	switch {
+	case p == nil || i.Overlaps(p.Since, p.Until):
+		return ""
+	case i.Start > p.Until && !i.StartIsBound:
+		return "(later)   "
+	case i.Start <= p.Until && i.HasEnded():
+		return "(earlier)   "
+	}
+	return "" // its start or end was not observed
+}
+
 // PastProblem returns when the worst incident of the past period began and ended. onset is 0 if there is none.
 func (e *Explanation) PastProblem() (onset, end api.Time) {
 	if i := e.WorstPastIncident(); i != nil {

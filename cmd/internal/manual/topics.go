@@ -24,6 +24,7 @@ var (
 	page           = category{"page", "Pages", ""}
 	finding        = category{"finding", "Findings", "findings"}
 	rootCause      = category{"root cause", "Root causes", "root-causes"}
+	podCause       = category{"cause in Kubernetes", "Causes in Kubernetes", "pods"}
 	rebalanceCause = category{"rebalance cause", "Rebalance causes and triggers", "causes"}
 	runbook        = category{"runbook", "Alert runbooks", ""}
 )
@@ -45,7 +46,7 @@ func key(name string) string {
 
 var topics = sync.OnceValue(func() []topic {
 	return slices.Concat(files(page, "*.md"), findingSections(), tableRows(rootCause, "cause"),
-		tableRows(rebalanceCause, "kind"), files(runbook, "runbooks/*.md"))
+		tableRows(podCause, "`cause`"), tableRows(rebalanceCause, "kind"), files(runbook, "runbooks/*.md"))
 })
 
 func read(file string) string {
@@ -140,7 +141,7 @@ func (m Manual) Names() (names []string) {
 
 // List adds the names of all topics to out, by category.
 func (m Manual) List(out *display.Text) {
-	for _, c := range []category{page, finding, rootCause, rebalanceCause, runbook} {
+	for _, c := range []category{page, finding, rootCause, podCause, rebalanceCause, runbook} {
 		var names []string
 		for _, t := range topics() {
 			if t.category == c {

@@ -47,8 +47,16 @@ func TestRules(t *testing.T) {
 	require.Equal(t, []string{
 		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown", "KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
 		"KraftsideGroupBehind", "KraftsideMessagesAtRisk", "KraftsideMessagesLost", "KraftsideLagUnknown",
-		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideWorkerDown", "KraftsideMetadataTailStopped", "KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",
+		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideWorkerDown", "KraftsideMetadataTailStopped", "KraftsideNotReady",
+		"KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",
 	}, names)
+}
+
+// A misspelled exclusion would leave its alert enabled. It must not fail the installation, because earlier releases accepted it.
+func TestUnknownExclusionIsReported(t *testing.T) {
+	got := notes(t, `{cluster: prod, monitoring: {rules: {enabled: true, exclude: [KraftsideStale, KraftsideBrokersDown]}}}`)
+	require.Contains(t, got, "monitoring.rules.exclude names KraftsideBrokersDown, which is not an alert")
+	require.NotContains(t, got, "KraftsideStale")
 }
 
 const (

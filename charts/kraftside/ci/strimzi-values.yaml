@@ -16,7 +16,7 @@ monitoring:
   rules:
     enabled: true
     labels: {release: prometheus}
-    exclude: [KraftsideStale]
+    exclude: [KraftsideStale, NoSuchAlert]
   dashboard:
     enabled: true
     annotations: {grafana_folder: Kafka}

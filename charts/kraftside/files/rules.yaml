@@ -129,6 +129,16 @@
   annotations:
     summary: The sidecar {{ $labels.instance }} is not receiving metadata updates
     description: "Its view of topics and brokers is outdated. Run: curl http://{{ $labels.instance }}/readyz"
+- alert: KraftsideNotReady
+  # This covers the reasons that have no alert of their own, such as a notification receiver whose file is missing.
+  expr: |-
+    max by (kafka_cluster, instance) (kraftside_ready) == 0
+      unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_metadata_lag_seconds > 60 or kraftside_metadata_problem > 0)
+  for: 30m
+  labels: {severity: ticket}
+  annotations:
+    summary: The sidecar {{ $labels.instance }} is not ready
+    description: "It may miss a problem, or send no notification for it. Run: curl http://{{ $labels.instance }}/readyz"
 - alert: KraftsideDrift
   expr: sum by (kafka_cluster, type) (kraftside_group_verdicts{verdict="drift"}) > 0
   for: 15m

@@ -214,6 +214,19 @@ spec:
           labels:
             severity: page
         -
+          alert: KraftsideNotReady
+          annotations:
+            description: 'It may miss a problem, or send no notification for it. Run: curl http://{{
+              $labels.instance }}/readyz'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideNotReady.md
+            summary: The sidecar {{ $labels.instance }} is not ready
+          expr: |-
+            max by (kafka_cluster, instance) (kraftside_ready) == 0
+              unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_metadata_lag_seconds > 60 or kraftside_metadata_problem > 0)
+          for: 30m
+          labels:
+            severity: ticket
+        -
           alert: KraftsideDrift
           annotations:
             description: 'A broker and the metadata log disagree about topics or racks. Run:

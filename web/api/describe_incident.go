@@ -37,7 +37,7 @@ func recentIncident(clock human.Clock, incidents []Incident) string {
 	if latest.EndIsBound {
 		when = "by " + clock.Minute(int64(*latest.End))
 	}
-	text := fmt.Sprintf("Earlier, it %s. That ended %s", findings.Kind(latest.Finding.Kind).Was(latest.Lasted()), when)
+	text := fmt.Sprintf("Earlier, it %s. That ended %s", latest.predicate(), when)
 	if latest.Outcome != nil {
 		text += endReasons[incident.Outcome(*latest.Outcome)]
 	}
@@ -52,8 +52,35 @@ func (i *Incident) Story() string {
 	if i.Ongoing {
 		return human.Escape(i.Finding.short().What)
 	}
-	return human.Name(i.Group) + " " + findings.Kind(i.Finding.Kind).Was(i.Lasted())
+	return human.Name(i.Group) + " " + i.predicate()
 }
+
+// predicate says what the group did during the incident. The duration is that of the whole incident, so it describes the
+// finding only if no other finding led for long.
+func (i *Incident) predicate() string {
+	kind, lasted := findings.Kind(i.Finding.Kind), i.Lasted()
+	plain, timed := kind.Was(""), kind.Was(lasted)
+	var otherwise Time
+	for n, p := range i.Phases {
+		from, until := p.At, i.KnownUntil()
+		if n == 0 {
+			from = i.Start
+		}
+		if n+1 < len(i.Phases) {
+			until = i.Phases[n+1].At
+		}
+		if findings.Kind(p.Kind).Was("") != plain { // several kinds share a predicate
+			otherwise += max(until-from, 0)
+		}
+	}
+	if timed != plain && otherwise > max(repairTime, (i.KnownUntil()-i.Start)/10) {
+		return plain + " during an incident of " + lasted
+	}
+	return timed
+}
+
+// repairTime is how long other findings may lead while a restarted consumer joins its group and commits, in milliseconds.
+const repairTime = 60_000
 
 // Answer returns the short form of the incident's finding, for a reader at any later time.
 func (i *Incident) Answer() FindingAnswer {

@@ -133,6 +133,18 @@ func TestOnlyMembersOfUnsampledEpochsAreExcused(t *testing.T) {
 	assert.False(t, claim{facts: facts{hasMember + "b": exactly(1)}}.fellBetweenSamples(w), "the claim has no epoch")
 }
 
+func TestBriefClassicMemberIsKnownFromItsSync(t *testing.T) {
+	s, group := new(soak), groupIDs[0]
+	with := func(members ...string) facts { return groupFacts("classic", "Stable", 1, 0, members) }
+	s.oracle.record(group, 1, with("a"))
+	s.oracle.record(syncsOf(group), -1, facts{hasMember + "b": exactly(1)})
+	w, _ := s.windowFor(group, &exchange{sent: time.Now(), received: time.Now()})
+	assert.Empty(t, claim{facts: with("a", "b")}.contradictions(w.facts))
+	assert.Empty(t, claim{facts: with("a")}.contradictions(w.facts))
+	assert.NotEmpty(t, claim{facts: with("a", "c")}.contradictions(w.facts), "c has never synced")
+	assert.NotEmpty(t, claim{facts: with("b")}.contradictions(w.facts), "a was a member throughout")
+}
+
 // windowFor returns what Kafka said about a subject around the time of an exchange, and the tolerance that it used.
 func (s *soak) windowFor(subject string, e *exchange) (w window, tolerance time.Duration) {
 	if subject == allGroups {
@@ -163,6 +175,10 @@ func (s *soak) windowFor(subject string, e *exchange) (w window, tolerance time.
 		elected := maps.Clone(w.facts)
 		maps.Copy(elected, s.oracle.window(leaderOf(subject), e.sent.Add(-tolerance), end).facts)
 		w.facts.widen(elected)
+		// A classic group is not sampled during a rebalance, so only the member itself may know of a brief membership.
+		for member := range s.oracle.window(syncsOf(subject), e.sent.Add(-tolerance), end).facts {
+			w.facts[member] = span{w.facts[member].low, 1}
+		}
 	}
 	return w, tolerance
 }

@@ -17,6 +17,9 @@ const cluster = "the cluster"
 // leaderOf returns the subject of the facts about the leader of a group's __consumer_offsets partition.
 func leaderOf(group string) string { return "the leader of " + group }
 
+// syncsOf returns the subject of the facts that the members of a classic group learn from their SyncGroup responses.
+func syncsOf(group string) string { return "the syncs of " + group }
+
 // maxGap is the longest time without a sample during which Kafka's state is still considered known.
 const maxGap = 2500 * time.Millisecond
 

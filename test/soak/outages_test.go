@@ -207,8 +207,13 @@ func (s *soak) checkOutage(v *service, o period, incidents []api.Incident, messa
 		i := &incidents[0]
 		story = i.Finding.Kind
 		assert.Equal(s.t, map[bool]string{false: "noConsumers", true: "stuck"}[v.hangs], story, name)
-		// The faults may have delayed the last commit, or the next message.
-		assert.WithinDuration(s.t, o.from, timeOf(i.Start), time.Minute, "the start of %s", name)
+		// The faults may have delayed the last commit, or the next message. Their rack changes can also cause a rebalance storm,
+		// which shares the incident. The story must not count the storm as part of the outage.
+		if beganAsStorm := i.Phases[0].Kind == "rebalanceStorm" && timeOf(i.Start).Before(o.from.Add(-time.Minute)); beganAsStorm {
+			assert.Contains(s.t, i.Story(), "during an incident of", name)
+		} else {
+			assert.WithinDuration(s.t, o.from, timeOf(i.Start), time.Minute, "the start of %s", name)
+		}
 		assert.True(s.t, i.HasEnded() && timeOf(*i.End).After(o.until), "the end of %s", name)
 	}
 	return fmt.Sprintf("%s\t%s\t%d\t%s\t%d\t%d\t%s", v.group, clock(o.from), len(incidents), story, counts["firing"], counts["resolved"], pagedAfter)

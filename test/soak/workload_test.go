@@ -136,7 +136,11 @@ func (s *soak) member(ctx context.Context, group, name string) {
 		options = append(options, kgo.ConsumerGroup(group), kgo.ServerSideBalancer())
 	default:
 		options = append(options, kgo.ConsumerGroup(group), kgo.HeartbeatInterval(time.Second),
-			kgo.SessionTimeout(10*time.Second), kgo.RebalanceTimeout(10*time.Second))
+			kgo.SessionTimeout(10*time.Second), kgo.RebalanceTimeout(10*time.Second),
+			kgo.OnPartitionsAssigned(func(_ context.Context, c *kgo.Client, _ map[string][]int32) {
+				id, _ := c.GroupMetadata()
+				s.oracle.record(syncsOf(group), -1, facts{hasMember + id: exactly(1)})
+			}))
 	}
 	client := s.newClient(options...)
 	defer client.Close()

@@ -135,7 +135,7 @@ func TestIncidentsInExplanation(t *testing.T) {
 		}
 		got := explain("group=moved")
 		require.Equal(t, []string{"moved30", "moved90"}, incidentIDs(got.Incidents))
-		require.Contains(t, got.Words.Sentence, ". Earlier, it was stalled for 20 min. That ended at ")
+		require.Contains(t, got.Words.Sentence, ". Earlier, it was stalled during an incident of 20 min. That ended at ")
 		require.NotContains(t, explain("group=moved&epoch=1").Words.Sentence, "Earlier, it was")
 
 		got = explain("group=gone")

@@ -14,7 +14,7 @@ func outage(place string) *Facts {
 	f := &Facts{Group: []string{"g"}, IsIncident: true, Coverage: new(api.Coverage), Timeline: &api.Timeline{Until: 60 * minute}}
 	f.Incidents = []api.Incident{{
 		Group: "g", Severity: "critical", Start: 10 * minute, End: new(api.Time(17 * minute)), Outcome: new("recovered"),
-		Phases: []api.IncidentPhase{{At: 12 * minute}}, Impact: api.IncidentImpact{WaitingMessages: 747},
+		Phases: []api.IncidentPhase{{At: 12 * minute, Kind: "stuck"}}, Impact: api.IncidentImpact{WaitingMessages: 747},
 		Finding: api.Finding{Kind: "stuck", Place: place, Answer: &api.FindingAnswer{
 			What: "g has been stalled", Impact: "with 700 messages waiting",
 			Why: "Probably because the ACL that allowed User:g READ on topic orders was deleted.",

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// DurabilityKind describes how a reassignment makes partitions less durable.
+// DurabilityKind describes how a reassignment or a rack change makes partitions less durable.
 type DurabilityKind string
 
 // These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies.
@@ -46,12 +46,12 @@ type durabilityKey struct {
 const supports37 = 15
 
 // DurabilityLosses returns the partitions that have fewer replicas, or replicas in fewer racks, once the plan's
-// reassignments have completed, most severe first. reported is the configuration reported by the brokers and may be nil.
+// reassignments and rack changes have completed, most severe first. reported is the configuration reported by the brokers and may be nil.
 // assumed is true if Kafka's default min.insync.replicas was used for a partition that loses replicas.
 func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityLoss, assumed bool) {
 	minISR := brokerconfig.Configs{Log: p.End().Configs(), Told: reported}.MinISR()
 	found := make(map[durabilityKey][]TopicPartition)
-	p.eachReassigned(func(name TopicPartition, was, is *image.Partition) {
+	p.eachMoved(func(name TopicPartition, was, is *image.Partition) {
 		// A reassignment in progress lists both the old and the new replicas.
 		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
 		key := durabilityKey{FewerReplicas, sentence.Redundancy{Before: len(before), After: len(after)}}
@@ -78,11 +78,25 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	return list, assumed
 }
 
-// eachReassigned calls visit for each existing partition whose replicas the plan changes, ordered by topic and partition.
-func (p *Plan) eachReassigned(visit func(name TopicPartition, was, is *image.Partition)) {
+// eachMoved calls visit for each existing partition whose replicas the plan changes or puts in another rack, ordered by topic
+// and partition.
+func (p *Plan) eachMoved(visit func(name TopicPartition, was, is *image.Partition)) {
+	var inOtherRack []nodeID
+	for b := range p.Start().Cluster().Brokers() {
+		from, _ := p.Start().Cluster().Rack(b.ID)
+		if to, ok := p.End().Cluster().Rack(b.ID); ok && to != from {
+			inOtherRack = append(inOtherRack, b.ID)
+		}
+	}
+	changesRack := func(id nodeID) bool { return slices.Contains(inOtherRack, id) }
 	touched := make(map[string]struct{})
 	for i := range p.steps {
 		maps.Copy(touched, p.steps[i].touched)
+	}
+	if len(inOtherRack) > 0 { // a broker that is out of sync restarts without a change to its partitions
+		for topic := range p.Start().Topics().All() {
+			touched[topic.Name()] = struct{}{}
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(touched)) {
 		before, existed := p.Start().Topics().ByName(name)
@@ -92,7 +106,7 @@ func (p *Plan) eachReassigned(visit func(name TopicPartition, was, is *image.Par
 		}
 		var was image.Partition
 		for number, is := range after.Partitions() {
-			if before.Partition(number, &was) && !slices.Equal(was.Replicas, is.Replicas) {
+			if before.Partition(number, &was) && (!slices.Equal(was.Replicas, is.Replicas) || slices.ContainsFunc(is.Replicas, changesRack)) {
 				visit(TopicPartition{name, number}, &was, is)
 			}
 		}

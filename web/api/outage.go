@@ -13,7 +13,7 @@ import (
 type Harm struct {
 	// Outages lists the partition outages that the plan would cause, most severe first. Every page repeats it.
 	Outages []Outage `json:"outages"`
-	// DurabilityLosses lists the partitions that the plan's reassignments leave with fewer replicas, or with replicas in
+	// DurabilityLosses lists the partitions that the plan leaves with fewer replicas, or with replicas in
 	// fewer racks, most severe first. It is absent if there are none. Every page repeats it.
 	DurabilityLosses []DurabilityLoss `json:"durabilityLosses,omitempty"`
 	// Assumed is set if no broker reported min.insync.replicas. It states the assumed value and the reason, as a

@@ -98,7 +98,11 @@ func (e *Explanation) details(t *display.Text) {
 		if s := e.episodeAt(i); s != nil {
 			episode(t, s, epochWord(r))
 		}
-		t.Printf("\n%s\n", rebalanceHead(t, r))
+		head := rebalanceHead(t, r)
+		if isLater := e.Past != nil && r.StartedAt > e.Past.Until && r.Polled == nil; isLater {
+			head += "   (later)"
+		}
+		t.Printf("\n%s\n", head)
 		facts := rows(rebalanceFacts(t, r))
 		facts.add("pod", e.Workload.Exits(r)...)
 		t.Table("  ", facts)

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,16 +41,13 @@ func quorumText(q *api.Quorum) string {
 	return text
 }
 
-// voterLagRows returns the status row with the lag of each voter. If no lag is known, only -o wide has the row.
+// voterLagRows returns the status row with the state and lag of each voter. If no lag is known, only -o wide has the row.
 func voterLagRows(h *api.Health, wide bool) [][]string {
 	if h == nil || h.Quorum == nil {
 		return nil
 	}
-	if !slices.ContainsFunc(h.Quorum.Voters, func(v api.Voter) bool { return v.Lag != nil }) {
-		if !wide {
-			return nil
-		}
-		return [][]string{{"quorum", "voter lag unknown"}}
+	if !wide && !slices.ContainsFunc(h.Quorum.Voters, func(v api.Voter) bool { return v.Lag != nil }) {
+		return nil
 	}
 	var parts []string
 	for _, v := range h.Quorum.Voters {
@@ -60,9 +58,15 @@ func voterLagRows(h *api.Health, wide bool) [][]string {
 		if v.SinceFetchMs != nil && v.State != health.VoterUp {
 			text += fmt.Sprintf(" (last fetch %s ago)", human.Millis(*v.SinceFetchMs))
 		}
-		parts = append(parts, fmt.Sprintf("node %d %s", v.Node, text))
+		state := cmp.Or(voterStates[v.State], human.Escape(string(v.State)))
+		parts = append(parts, fmt.Sprintf("node %d %s, %s", v.Node, state, text))
 	}
-	return [][]string{{"quorum", strings.Join(parts, ", ")}}
+	return [][]string{{"quorum", strings.Join(parts, "; ")}}
+}
+
+var voterStates = map[health.VoterState]string{
+	health.VoterUp: "is up", health.VoterBrokerDown: "has its broker down", health.VoterNotFetching: "is not fetching",
+	health.VoterBehind: "is behind", health.VoterUnknown: "is in an unknown state",
 }
 
 // checkVotersText returns advice to check the dedicated controllers on which the quorum's majority depends.

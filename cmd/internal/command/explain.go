@@ -53,7 +53,8 @@ with --client-log to tell them apart. They are read on this machine, and none of
 
 On Kubernetes, --pods finds the group's workload, and adds its crashes, probes, rollouts and logs. It only reads.
 
-With --at or --until, it shows the incidents, lag and rebalances of that time instead of the current problems.
+With --at, it describes that time, and lists the incidents and rebalances within 15 minutes of it. With --until, it describes
+the period that ends then. An incident is always listed as a whole, so its figures may be from another time.
 
 With --all, it explains the rebalances of all groups, and combines those caused by the same metadata change. Text output
 then shows 10 changes with 20 rebalances each; -o wide shows all of them. Other rebalances are counted by kind of cause,

@@ -41,7 +41,7 @@ func TestVoterLag(t *testing.T) {
 	const restart = "whatif --restart-broker 2 --server $1"
 	report(metadatalog.Replication{Voter: 3, Lag: 60, SinceFetch: 30 * time.Second, SinceCaughtUp: 30 * time.Second})
 	status := unwrapped(c.expect(cli.OK, "status --server $1"))
-	require.Contains(t, status, "node 1 lag 0, node 2 lag 1, node 3 lag 60 (last fetch 30 s ago)")
+	require.Contains(t, status, "node 1 is up, lag 0; node 2 is up, lag 1; node 3 is not fetching, lag 60 (last fetch 30 s ago)")
 	require.Contains(t, status, "has 2 known to be up: the leader has no recent fetch from node 3")
 	require.Contains(t, status, "do not restart broker 2 now: the controller quorum would lose its majority")
 	require.Contains(t, unwrapped(runLine(c.expand(restart)).stdout), "first let controller 3 catch up")

@@ -168,7 +168,7 @@ kafkaUser:
   # -- Authentication type: tls or scram-sha-512. The operator creates a Secret named after the release, which you can
   # mount with `secrets`.
   authentication: tls
-  # -- Also grant the optional ACLs that consumer lag requires: Describe on all topics, all groups and the cluster, and DescribeConfigs on the cluster.
+  # -- Also grant the optional ACLs for consumer lag, open rebalances and broker settings: Describe on all topics, all groups and the cluster, and DescribeConfigs on the cluster.
   describe: false
 
 standalone:

@@ -55,7 +55,7 @@ func (i *Incident) Story() string {
 	return human.Name(i.Group) + " " + i.predicate()
 }
 
-// predicate says what the group did during the incident. The duration is that of the whole incident, so it describes the
+// predicate says what the group did during the incident. The duration covers the whole incident, so it describes the
 // finding only if no other finding led for long.
 func (i *Incident) predicate() string {
 	kind, lasted := findings.Kind(i.Finding.Kind), i.Lasted()

@@ -34,15 +34,18 @@ func (e *Explanation) past(t *display.Text) {
 			had = "may still have had"
 		}
 		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)
-		isInstant := p.Since == p.Until
-		if isInstant && len(i.Phases) > 0 && p.Until < i.Phases[0].At {
-			title, story = "an incident", fmt.Sprintf("It was detected only at %s: %s", t.Second(int64(i.Phases[0].At)), human.Escape(i.Phases[0].Summary))
-		} else if isInstant && len(i.Phases) > 1 {
+		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
+			// A phase keeps its latest summary, so the figures in it are from the phase's end.
 			phase, until := i.PhaseAt(p.Until)
-			story = fmt.Sprintf("In the phase that lasted until %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
-			if phase.Severity != i.Severity {
+			later := fmt.Sprintf("by %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
+			switch {
+			case p.Until < phase.At:
+				title, story = "an incident", fmt.Sprintf("It was detected only at %s. Later, %s", t.Second(int64(phase.At)), later)
+			case phase.Severity != i.Severity:
 				title = "an incident"
-				story += ". Its severity was " + human.Name(phase.Severity) + " then, and " + human.Name(i.Severity) + " at its peak"
+				story = fmt.Sprintf("Later, %s. Its severity was %s then, and %s at its peak", later, human.Name(phase.Severity), human.Name(i.Severity))
+			case len(i.Phases) > 1:
+				story = "Later, " + later
 			}
 		}
 		t.Printf("%s %s %s %s. %s.\n", group, had, title, when, story)

@@ -40,7 +40,7 @@ func notifyTestCommand(out *display.Output) *cobra.Command {
 notify settings as run does, from --config, KRAFTSIDE_… environment variables and flags. It needs neither Kafka nor a
 running sidecar. In Alertmanager, the sample is named KraftsideTest and expires after 2 minutes.
 
-Exit code 1 means that a receiver did not accept the sample.`,
+Exit code 1 means that the sample could not be sent to a receiver, or was rejected.`,
 		Example: `  KRAFTSIDE_NOTIFY_WEBHOOK_URL=https://hooks.slack.com/services/… kraftside notify test --notify.webhook.format slack
   kraftside notify test --config /etc/kraftside/kraftside.yaml`,
 		Args: takes(0, 0, "takes no arguments; specify the receiver in KRAFTSIDE_NOTIFY_WEBHOOK_URL or KRAFTSIDE_NOTIFY_ALERTMANAGER_URL"),
@@ -66,7 +66,7 @@ Exit code 1 means that a receiver did not accept the sample.`,
 			}
 		})
 		if err == nil && slices.ContainsFunc(results, func(r notify.Result) bool { return r.Error != "" }) {
-			return cli.Errorf(cli.Failed, "notify test: a receiver did not accept the sample")
+			return cli.Errorf(cli.Failed, "notify test: the sample was not delivered to every receiver")
 		}
 		return err
 	}

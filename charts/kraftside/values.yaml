@@ -163,7 +163,7 @@ extraVolumeMounts: []
 
 # A Strimzi KafkaUser for reading the logs over the network. It has only the ACLs listed in docs/permissions.md.
 kafkaUser:
-  # -- Create the KafkaUser. If kafka.controllers is empty, it gets the ACLs for polling, and DescribeConfigs, instead of ClusterAction.
+  # -- Create the KafkaUser, which may read __consumer_offsets. If kafka.controllers is empty, it gets the ACLs for polling, and DescribeConfigs, instead of ClusterAction.
   enabled: false
   # -- Authentication type: tls or scram-sha-512. The operator creates a Secret named after the release, which you can
   # mount with `secrets`.

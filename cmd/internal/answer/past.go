@@ -37,15 +37,15 @@ func (e *Explanation) past(t *display.Text) {
 		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
 			// A phase keeps its latest summary, so the figures in it are from the phase's end.
 			phase, until := i.PhaseAt(p.Until)
-			later := fmt.Sprintf("by %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
+			summary := fmt.Sprintf("As of %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
 			switch {
 			case p.Until < phase.At:
-				title, story = "an incident", fmt.Sprintf("It was detected only at %s. Later, %s", t.Second(int64(phase.At)), later)
+				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), summary)
 			case phase.Severity != i.Severity:
 				title = "an incident"
-				story = fmt.Sprintf("Later, %s. Its severity was %s then, and %s at its peak", later, human.Name(phase.Severity), human.Name(i.Severity))
+				story = fmt.Sprintf("%s. Its severity was %s then, and %s at its peak", summary, human.Name(phase.Severity), human.Name(i.Severity))
 			case len(i.Phases) > 1:
-				story = "Later, " + later
+				story = summary
 			}
 		}
 		t.Printf("%s %s %s %s. %s.\n", group, had, title, when, story)

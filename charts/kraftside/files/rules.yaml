@@ -130,10 +130,11 @@
     summary: The sidecar {{ $labels.instance }} is not receiving metadata updates
     description: "Its view of topics and brokers is outdated. Run: curl http://{{ $labels.instance }}/readyz"
 - alert: KraftsideNotReady
-  # This covers the reasons that have no alert of their own, such as a notification receiver whose file is missing.
+  # This omits the reasons that raise another alert for the same sidecar. One that remains is a notification receiver's missing file.
   expr: |-
     max by (kafka_cluster, instance) (kraftside_ready) == 0
-      unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_metadata_lag_seconds > 60 or kraftside_metadata_problem > 0)
+      unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_quarantined > 0
+        or min_over_time(kraftside_metadata_lag_seconds[5m]) > 60 or min_over_time(kraftside_metadata_problem[5m]) > 0)
   for: 30m
   labels: {severity: ticket}
   annotations:

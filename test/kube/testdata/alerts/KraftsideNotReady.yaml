@@ -1,4 +1,5 @@
-# The first sidecar lacks a file for 40 minutes. The second one loads its logs for 20 minutes, and the last two have alerts of their own.
+# The first sidecar lacks a file for 40 minutes, and has one brief metadata error. The second one loads its logs for 20 minutes.
+# The others have alerts of their own.
 rule_files: [rules.yaml]
 evaluation_interval: 1m
 tests:
@@ -7,7 +8,7 @@ tests:
       - series: kraftside_ready{kafka_cluster="prod", instance="10.0.0.1:9464"}
         values: 0x40 1x5
       - series: kraftside_metadata_problem{kafka_cluster="prod", instance="10.0.0.1:9464"}
-        values: 0x45
+        values: 0x20 1 0x23
       - series: kraftside_ready{kafka_cluster="prod", instance="10.0.0.2:9464"}
         values: 0x20 1x25
       - series: kraftside_ready{kafka_cluster="prod", instance="10.0.0.3:9464"}
@@ -18,6 +19,10 @@ tests:
         values: 0x45
       - series: kraftside_metadata_lag_seconds{kafka_cluster="prod", instance="10.0.0.4:9464"}
         values: 0+60x45
+      - series: kraftside_ready{kafka_cluster="prod", instance="10.0.0.5:9464"}
+        values: 0x45
+      - series: kraftside_quarantined{kafka_cluster="prod", instance="10.0.0.5:9464"}
+        values: 1x45
     alert_rule_test:
       - alertname: KraftsideNotReady
         eval_time: 29m

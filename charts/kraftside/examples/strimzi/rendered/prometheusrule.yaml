@@ -222,7 +222,8 @@ spec:
             summary: The sidecar {{ $labels.instance }} is not ready
           expr: |-
             max by (kafka_cluster, instance) (kraftside_ready) == 0
-              unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_metadata_lag_seconds > 60 or kraftside_metadata_problem > 0)
+              unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_quarantined > 0
+                or min_over_time(kraftside_metadata_lag_seconds[5m]) > 60 or min_over_time(kraftside_metadata_problem[5m]) > 0)
           for: 30m
           labels:
             severity: ticket

@@ -211,6 +211,9 @@ func (s *soak) checkOutage(v *service, o period, incidents []api.Incident, messa
 		// which shares the incident. The story must not count the storm as part of the outage.
 		if beganAsStorm := i.Phases[0].Kind == "rebalanceStorm" && timeOf(i.Start).Before(o.from.Add(-time.Minute)); beganAsStorm {
 			assert.Contains(s.t, i.Story(), "during an incident of", name)
+			assert.True(s.t, slices.ContainsFunc(i.Phases, func(p api.IncidentPhase) bool {
+				return p.Kind == story && timeOf(p.At).After(o.from) && timeOf(p.At).Sub(o.from) <= pagedAfter+time.Second
+			}), "%s has a phase that began between the fault and the page", name)
 		} else {
 			assert.WithinDuration(s.t, o.from, timeOf(i.Start), time.Minute, "the start of %s", name)
 		}

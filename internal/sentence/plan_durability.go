@@ -6,7 +6,7 @@ import (
 	"github.com/kraftside/kraftside/internal/human"
 )
 
-// This file describes reassignments that make partitions less durable.
+// This file describes changes that make partitions less durable.
 
 // MinISREnforcement is how a partition leader treats a min.insync.replicas that exceeds the replica count.
 type MinISREnforcement int

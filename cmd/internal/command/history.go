@@ -51,7 +51,7 @@ printed when it begins, escalates and ends.
 	f.StringVar(&flags.group, "group", "",
 		"show only the rebalances, offset events and incidents of `GROUP`, and the changes that triggered its rebalances")
 	f.StringVar(&flags.topic, "topic", "",
-		"show only changes to `TOPIC` or its brokers, its offset events, and the rebalances that it caused")
+		"show only changes to `TOPIC` or its brokers, its offset events, and the rebalances that it caused; omits its ACLs")
 	flags.addFlag(c, "events", "default: "+lastHour+", or everything when reading files")
 	f.BoolVarP(&flags.follow, "follow", "f", false, "keep printing new events until interrupted")
 	flags.addUntil(c)

@@ -89,7 +89,7 @@ func (d *diagnosis) slowDown(consumed, produced float64, partitions ...int) {
 func (d *diagnosis) addNeighbor(id string) {
 	other, n := *d.lag, d.surroundings.neighbors()
 	other.ID, other.Partitions = id, slices.Clone(other.Partitions)
-	n.add(&other, d.Coordinator, d.topics, nil)
+	n.add(&other, &groups.Group{ID: id}, d.Coordinator, d.topics, nil)
 }
 
 // These are Kafka's codes for ACL permissions and resource types.

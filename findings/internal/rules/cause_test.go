@@ -220,6 +220,30 @@ var placeCases = map[string]causeCase{
 	"all groups of the coordinator stall, and another coordinator's advance": {
 		change: stopWithNeighbors, leads: "coordinatorFault", place: inCluster,
 	},
+	"the coordinator removes other groups' members, but not this group's": {
+		change: func(d *diagnosis) {
+			stopWithNeighbors(d)
+			stops := d.surroundings.neighbors().coordinators[d.Coordinator].stops
+			stops[0].group, stops[1].isEmptied, stops[2].isEmptied = d.Group.Group, true, true
+		},
+		suspect: "application", ruledOut: "coordinatorFault",
+	},
+	"one of two companions keeps its member": {
+		change: func(d *diagnosis) {
+			stopWithNeighbors(d)
+			stops := d.surroundings.neighbors().coordinators[d.Coordinator].stops
+			stops[1].isEmptied, stops[2].group.Members = true, []*groups.Member{{SessionTimeoutMs: 10_000}}
+		},
+		suspect: "application", ruledOut: "coordinatorFault",
+	},
+	"a companion's long session has not expired yet": {
+		change: func(d *diagnosis) {
+			stopWithNeighbors(d)
+			stops := d.surroundings.neighbors().coordinators[d.Coordinator].stops
+			stops[1].isEmptied, stops[2].group.Members = true, []*groups.Member{{SessionTimeoutMs: 1_800_000}}
+		},
+		leads: "coordinatorFault", place: inCluster,
+	},
 	"a follower of the offsets partition keeps lagging": {
 		change: func(d *diagnosis) {
 			d.haltAll()

@@ -124,7 +124,16 @@ func (q *inquiry) stopsWithNeighbors() fact {
 	if unstable := len(q.others(own.unstable)); q.symptom == rebalancing && unstable >= minCompanions && 2*unstable > own.groups {
 		return hinted("Most other groups on the same coordinator keep rebalancing too.")
 	}
-	others := len(stoppedTogether(own)) - 1
+	// A coordinator that still removes members would also have removed those that cannot reach it. A group that has kept a member
+	// has therefore stopped for another reason.
+	companions := stoppedTogether(own)
+	if slices.ContainsFunc(companions, func(s stop) bool { return s.isEmptied }) {
+		if slices.ContainsFunc(companions, func(s stop) bool { return s.group.ID == q.ID && q.outlastsSession(s) }) {
+			return fact{}
+		}
+		companions = slices.DeleteFunc(companions, q.outlastsSession)
+	}
+	others := len(companions) - 1
 	if others < minCompanions || own.lastProgress > q.onset.until+lateCommitLimit {
 		return fact{}
 	}
@@ -135,7 +144,7 @@ func (q *inquiry) stopsWithNeighbors() fact {
 		hasAdvanced := c.lastProgress > max(q.onset.until+lateCommitLimit, q.now-lateCommitLimit)
 		othersWork, othersStop = othersWork || hasAdvanced, othersStop || id != q.Coordinator && len(stoppedTogether(c)) > 0 && !hasAdvanced
 	}
-	hosts := distinct(stoppedTogether(own), func(s stop) string { return s.host })
+	hosts := distinct(companions, func(s stop) string { return s.host })
 	mayBeOneHost := len(hosts) == 1 && !q.surroundings.neighbors().workingHosts[hosts[0]]
 	if own.isPartial || !othersWork || othersStop || mayBeOneHost || q.ask(leftWhileCaughtUp).is == isTrue {
 		return hinted(evidence)
@@ -143,6 +152,19 @@ func (q *inquiry) stopsWithNeighbors() fact {
 	return event(fmt.Sprintf("its coordinator, broker %d, is unreachable for clients or has stopped serving groups", q.Coordinator), evidence).
 		fixedBy("Check that clients can connect to that broker's listener, and read its log. Do not restart the applications.").
 		sharedAs(fmt.Sprint(q.Coordinator))
+}
+
+// outlastsSession reports whether a stopped group still has a member that must have sent heartbeats since it stopped. A new
+// coordinator restarts every session (GroupMetadataManager.onLoaded).
+func (q *inquiry) outlastsSession(s stop) bool {
+	since := s.at + lateCommitLimit // the fault may have begun at any time before the next commit was due
+	if n := len(q.elections); n > 0 {
+		since = max(since, q.elections[n-1].Image.AppendTime+minGrace)
+	}
+	return slices.ContainsFunc(s.group.Members, func(m *groups.Member) bool {
+		session := q.sessionIn(s.group, m)
+		return session > 0 && s.seenAt > since+session
+	})
 }
 
 var loadFailureLogged = &question{brokerLog, func(q *inquiry) fact {

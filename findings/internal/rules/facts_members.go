@@ -109,11 +109,14 @@ func namesOf(members []*groups.Member) string {
 }
 
 // sessionOf returns a member's session timeout, or 0 if it is unknown.
-func (d *diagnosis) sessionOf(m *groups.Member) int64 {
-	if m.SessionTimeoutMs > 0 || d.Type == groups.Classic {
+func (d *diagnosis) sessionOf(m *groups.Member) int64 { return d.sessionIn(d.Group.Group, m) }
+
+// sessionIn is like sessionOf, for a member of any group that has the same coordinator.
+func (d *diagnosis) sessionIn(g *groups.Group, m *groups.Member) int64 {
+	if m.SessionTimeoutMs > 0 || g.Type == groups.Classic {
 		return int64(m.SessionTimeoutMs)
 	}
-	timeout, _ := d.configs.Group(d.Coordinator, d.ID, d.Type.String()+".session.timeout.ms") // 0 means unknown
+	timeout, _ := d.configs.Group(d.Coordinator, g.ID, g.Type.String()+".session.timeout.ms") // 0 means unknown
 	return timeout
 }
 

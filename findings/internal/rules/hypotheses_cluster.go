@@ -54,8 +54,8 @@ var clusterHypotheses = []hypothesis{{
 }, {
 	// Most of the symptoms coincide with a running follower leaving the ISR of the group's __consumer_offsets partition, or with
 	// logged write timeouts. Or two other groups on the coordinator stopped within a minute, while groups on other coordinators
-	// advance, and no single host accounts for that. A logged load failure proves it. Records that become visible late make it a
-	// suspect.
+	// advance, and no single host accounts for that. A group does not count if it keeps a member while others lose theirs. A logged
+	// load failure proves it. Records that become visible late make it a suspect.
 	Name: "coordinatorFault", Title: "a coordinator fault", Place: inCluster, Frequency: occasional,
 	Symptoms: symptoms{stalled, slow, cannotJoin, rebalancing, repeating}, HarmedBy: restartsMembers | tunesTimeouts,
 	Requires: questions{coordinatorFails}, Event: coordinatorFails, Proof: loadFailureLogged, Logs: "coordinator errors",

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
@@ -41,10 +42,14 @@ type coordinatorProgress struct {
 	isPartial bool
 }
 
-// stop is the last progress of a group, and the lowest address of its last members.
+// stop describes a group that no longer advances.
 type stop struct {
-	at   int64
-	host string
+	at     int64  // its last progress
+	host   string // the lowest address of its last members
+	group  *groups.Group
+	seenAt int64 // when it had the state in group
+	// isEmptied is set if the coordinator has removed its last member since its last progress.
+	isEmptied bool
 }
 
 // leaderProgress describes the consumers of the partitions that one broker leads.
@@ -110,7 +115,7 @@ func findNeighbors(v *pipeline.View, tracker *lag.Tracker) *neighbors {
 	var l lag.Group
 	for g := range v.GroupsFrom("") {
 		if tracker.ReadGroup(g.ID, &l) && !l.Dormant {
-			n.add(&l, g.Coordinator, v.Image.Topics(), v.Rebalances(g.ID))
+			n.add(&l, g.Group, g.Coordinator, v.Image.Topics(), v.Rebalances(g.ID))
 		}
 		for _, m := range g.Members {
 			if host := strings.TrimPrefix(m.ClientHost, "/"); len(n.hosts[host]) < 2 && !slices.Contains(n.hosts[host], g.ID) {
@@ -127,7 +132,7 @@ func findNeighbors(v *pipeline.View, tracker *lag.Tracker) *neighbors {
 }
 
 // add includes a group.
-func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.TopicsImage, rebalances []*rebalance.Rebalance) {
+func (n *neighbors) add(l *lag.Group, g *groups.Group, coordinator kafka.NodeID, topics *image.TopicsImage, rebalances []*rebalance.Rebalance) {
 	var lastProgress int64
 	hasStall, hasProgress := false, false
 	for i := range l.Partitions {
@@ -155,7 +160,8 @@ func (n *neighbors) add(l *lag.Group, coordinator kafka.NodeID, topics *image.To
 	case hasStall && hasProgress:
 		n.addPartialStall(l, topics)
 	case hasStall:
-		c.stops = append(c.stops, stop{lastProgress, host})
+		isEmptied := len(g.Members) == 0 && len(rebalances) > 0 && rebalances[0].StartedAt > lastProgress
+		c.stops = append(c.stops, stop{lastProgress, host, g, l.At, isEmptied})
 	}
 	n.coordinators[coordinator] = c
 }

@@ -64,7 +64,7 @@ func groupTrials() []trial {
 			start := func(id string) team { return p.startTeam(1, topic, append(session[:4:4], "group.instance.id", id)...) }
 			start("pod-a")
 			old := start("pod-b")
-			time.Sleep(habitTime)
+			time.Sleep(2 * habitTime) // members that join within two minutes count as one deployment
 			old.do("stop")
 			time.Sleep(5 * time.Second) // otherwise, its final commit looks like a response to the rebalance
 			start("pod-c")
@@ -85,6 +85,7 @@ func groupTrials() []trial {
 		}},
 		{"hot-key", "hotPartition cause/hotPartition", rdClassic, "Spread the keys", nil, func(p *patient) {
 			members, t := p.running(2)
+			time.Sleep(habitTime) // the traffic before the onset is measured over at least a minute of the group's life
 			members.do("work", "300")
 			t.change(func() { t.counts = []int{20, 1, 1, 1} })
 			p.told("cause/hotPartition", "Spread the message keys")

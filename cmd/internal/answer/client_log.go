@@ -46,6 +46,9 @@ func describeQuote(clock human.Clock, q *applog.Quote, log *applog.Report) strin
 	}
 	if log.HasSeveralSources {
 		text += ", in " + q.Source
+		if len(q.AlsoIn) > 0 {
+			text += " (also logged in " + human.And(human.Limit(q.AlsoIn, 1)) + ")"
+		}
 	}
 	if len(q.Lines) == 0 {
 		text += ": an entry of the kind " + string(q.Kind)

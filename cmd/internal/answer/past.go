@@ -43,7 +43,7 @@ func (e *Explanation) past(t *display.Text) {
 				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), summary)
 			case phase.Severity != i.Severity:
 				title = "an incident"
-				story = fmt.Sprintf("%s. Its severity was %s then, and %s at its peak", summary, human.Name(phase.Severity), human.Name(i.Severity))
+				story = fmt.Sprintf("%s. Its severity was %s %s, and %s at its peak", summary, human.Name(phase.Severity), when, human.Name(i.Severity))
 			case len(i.Phases) > 1:
 				story = summary
 			}

@@ -52,13 +52,17 @@ type Quote struct {
 	Lines []string `json:"lines"`
 	// IsLinked is set if the diagnosis uses the entries, or if they name a stalled partition. Otherwise only their timing fits.
 	IsLinked bool `json:"linked"`
+	// AlsoIn lists the other sources that have the same lines.
+	AlsoIn []string `json:"-"`
+}
 
-	alsoIn []string // the other sources that have the same lines
+func (q *Quote) isIn(source string) bool {
+	return source == q.Source || slices.Contains(q.AlsoIn, source)
 }
 
 // IsInPod reports whether a log of the pod has the quoted lines.
 func (q *Quote) IsInPod(pod string) bool {
-	return slices.ContainsFunc(append([]string{q.Source}, q.alsoIn...), func(source string) bool {
+	return slices.ContainsFunc(append([]string{q.Source}, q.AlsoIn...), func(source string) bool {
 		name, _, _ := strings.Cut(source, "/") // a container's name may follow
 		return name == pod
 	})
@@ -150,8 +154,8 @@ func (report *Report) addQuote(o *observation, isUsed, withText bool) {
 	}
 	if similar < 0 {
 		report.Quotes = append(report.Quotes, q)
-	} else if first := &report.Quotes[similar]; slices.Equal(first.Lines, q.Lines) {
-		first.alsoIn = append(first.alsoIn, q.Source)
+	} else if first := &report.Quotes[similar]; withText && slices.Equal(first.Lines, q.Lines) && !first.isIn(q.Source) {
+		first.AlsoIn = append(first.AlsoIn, q.Source)
 	}
 }
 

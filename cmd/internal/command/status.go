@@ -29,9 +29,10 @@ func statusCommand(out *display.Output) *cobra.Command {
 that are down, and sidecars that are not ready. If nothing is broken, its first line says so.
 
 It then lists brokers that are unsafe to restart, rebalances in progress, other groups with consumer lag, groups that
-rebalanced more than once in 15 minutes, and the last hour's metadata changes and ended critical incidents.
+rebalanced more than once in 15 minutes, and the last hour's ended critical incidents and up to five latest metadata
+changes. kraftside history lists all changes.
 
--o wide adds the hash verdicts, the controller quorum, the access level, and how far each sidecar has read the metadata
+-o wide adds the hash verdicts, the controller quorum, the access level if kraftside chose it, and how far each sidecar has read the metadata
 log and __consumer_offsets. They are also shown if they reveal a problem.
 
 With several targets, status prints one line per cluster, as soon as that cluster responds.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,7 +27,13 @@ type service struct {
 	group, protocol string
 	// fails is false for a service that stays healthy. An outage kills the member, or with hangs blocks its handler.
 	fails, hangs bool
-	outages      []period
+	outages      []outage
+}
+
+type outage struct {
+	period
+	// keptMember is set if Kafka listed a member halfway through. Every new coordinator restarts a dead member's session.
+	keptMember bool
 }
 
 type period struct{ from, until time.Time }
@@ -71,13 +78,28 @@ func (s *soak) runService(ctx context.Context, v *service) {
 			member.Kill()
 			member.Close()
 		}
+		time.Sleep(time.Until(from.Add(outageTime / 2)))
+		keptMember := s.hasMembers(v.group, from.Add(outageTime))
 		time.Sleep(time.Until(from.Add(outageTime)))
 		s.logf("%s is repaired", v.group)
 		if isHanging.Store(false); !v.hangs {
 			member = s.startService(v, &isHanging)
 		}
-		v.outages = append(v.outages, period{from, time.Now()})
+		v.outages = append(v.outages, outage{period{from, time.Now()}, keptMember})
 	}
+}
+
+// hasMembers reports whether Kafka lists a group as not empty. It returns false if no broker lists the group by the deadline.
+func (s *soak) hasMembers(group string, deadline time.Time) bool {
+	for ; time.Now().Before(deadline); time.Sleep(time.Second) {
+		ctx, cancel := context.WithTimeout(s.t.Context(), maxGap)
+		listed, _ := s.Admin().ListGroups(ctx) // one broker's response is enough
+		cancel()
+		if g, isListed := listed[group]; isListed {
+			return g.State != "Empty"
+		}
+	}
+	return false
 }
 
 func (s *soak) startService(v *service, isHanging *atomic.Bool) *groupmember.Member {
@@ -143,6 +165,19 @@ func (w *webhook) about(group string, p period) []notification {
 	})
 }
 
+// firingFor returns the first firing message in a period that stands for a group besides its own, or nil.
+func (w *webhook) firingFor(group string, p period) *notification {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, n := range w.received {
+		isInPeriod := n.at.After(p.from) && n.at.Before(p.until)
+		if isInPeriod && n.Status == "firing" && n.Group != group && strings.Contains(n.Summary, group) {
+			return &n
+		}
+	}
+	return nil
+}
+
 func timeOf(t api.Time) time.Time { return time.UnixMilli(int64(t)) }
 
 // checkOutages checks that each outage has one incident, one firing message and one resolution, and that the faults alone
@@ -188,7 +223,7 @@ func (s *soak) wasWipedAfter(n notification) bool {
 }
 
 // checkOutage returns the outage's row of the table.
-func (s *soak) checkOutage(v *service, o period, incidents []api.Incident, messages []notification) string {
+func (s *soak) checkOutage(v *service, o outage, incidents []api.Incident, messages []notification) string {
 	name, counts, story, pagedAfter := v.group+" at "+clock(o.from), map[string]int{}, "", time.Duration(0)
 	for i, n := range messages {
 		if i > 0 && n.Status == messages[i-1].Status && s.wasWipedAfter(messages[i-1]) {
@@ -202,11 +237,22 @@ func (s *soak) checkOutage(v *service, o period, incidents []api.Incident, messa
 		}
 		assert.Equal(s.t, messages[0].ID, n.ID, name)
 	}
-	assert.Equal(s.t, map[string]int{"firing": 1, "resolved": 1}, counts, name)
+	if lead := s.webhook.firingFor(v.group, o.period); len(messages) == 0 && lead != nil {
+		s.logf("%s shared the alert of %s", name, lead.Group)
+		pagedAfter = lead.at.Sub(o.from).Round(time.Second)
+	} else {
+		assert.Equal(s.t, map[string]int{"firing": 1, "resolved": 1}, counts, name)
+	}
 	if assert.Len(s.t, incidents, 1, name) {
 		i := &incidents[0]
 		story = i.Finding.Kind
-		assert.Equal(s.t, map[bool]string{false: "noConsumers", true: "stuck"}[v.hangs], story, name)
+		stories := []string{"noConsumers"}
+		if v.hangs {
+			stories = []string{"stuck"}
+		} else if o.keptMember {
+			stories = append(stories, "stuck")
+		}
+		assert.Contains(s.t, stories, story, name)
 		// The faults may have delayed the last commit, or the next message. Their rack changes can also cause a rebalance storm,
 		// which shares the incident. The story must not count the storm as part of the outage.
 		if beganAsStorm := i.Phases[0].Kind == "rebalanceStorm" && timeOf(i.Start).Before(o.from.Add(-time.Minute)); beganAsStorm {

@@ -259,7 +259,7 @@ func (s *soak) checkOutage(v *service, o outage, incidents []api.Incident, messa
 			assert.Contains(s.t, i.Story(), "during an incident of", name)
 			assert.True(s.t, slices.ContainsFunc(i.Phases, func(p api.IncidentPhase) bool {
 				return p.Kind == story && timeOf(p.At).After(o.from) && timeOf(p.At).Sub(o.from) <= pagedAfter+time.Second
-			}), "%s has a phase that began between the fault and the page", name)
+			}), "%s has a phase that began between the fault and the notification", name)
 		} else {
 			assert.WithinDuration(s.t, o.from, timeOf(i.Start), time.Minute, "the start of %s", name)
 		}

@@ -6,7 +6,7 @@ test("a group's view shows a stall that has just ended", async ({ page }) => {
   await expect(lane).toContainText("billingwas critical: stalled");
   await accessible(page);
   await lane.getByRole("link", { name: "billing", exact: true }).click();
-  await expect(page.getByRole("region", { name: "Answer" })).toContainText(/it was stalled for 7 min. That ended at/i);
+  await expect(page.getByRole("region", { name: "Answer" })).toContainText(/it was stalled during an incident of 7 min. That ended at/i);
   await unfold(page, "Incidents");
   const incidents = page.getByRole("table", { name: "Incidents" });
   await expect(incidents.locator("[data-column=Duration]")).toHaveText(["7 min", "10 min"]);

@@ -165,13 +165,15 @@ func (w *webhook) about(group string, p period) []notification {
 	})
 }
 
-// firingFor returns the first firing message in a period that stands for a group besides its own, or nil.
+// firingFor returns the first firing message in a period that counts a group as part of its own group's application, or nil.
+// The services have one host, so this is right for two that are killed at the same moment.
 func (w *webhook) firingFor(group string, p period) *notification {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, n := range w.received {
 		isInPeriod := n.at.After(p.from) && n.at.Before(p.until)
-		if isInPeriod && n.Status == "firing" && n.Group != group && strings.Contains(n.Summary, group) {
+		_, others, _ := strings.Cut(n.Summary, "The same holds for")
+		if isInPeriod && n.Status == "firing" && strings.Contains(others, group) {
 			return &n
 		}
 	}
@@ -188,6 +190,9 @@ func (s *soak) checkOutages() {
 		list, err := fetch[api.IncidentList](s.sidecars[survivor], "/v1/incidents?group="+v.group, "")
 		assert.NoError(s.t, err)
 		incidents, messages := list.Incidents, s.webhook.about(v.group, period{until: time.Now()})
+		for _, n := range messages {
+			assert.NotContains(s.t, n.Summary, "The same cause affects", "the services fail independently")
+		}
 		for _, o := range v.outages {
 			withAftermath := period{o.from, o.until.Add(calmTime)}
 			isOutside := func(i api.Incident) bool {

@@ -54,6 +54,9 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	p.eachMoved(func(name TopicPartition, was, is *image.Partition) {
 		// A reassignment in progress lists both the old and the new replicas.
 		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
+		if slices.Equal(was.Replicas, is.Replicas) { // only a rack changes, and a reassignment in progress is not the plan's
+			before = after
+		}
 		key := durabilityKey{FewerReplicas, sentence.Redundancy{Before: len(before), After: len(after)}}
 		if len(after) < len(before) {
 			var known bool

@@ -66,7 +66,7 @@ func awaitLoggedLeave(t *testing.T, clientID string) {
 	require.NoError(t, err)
 	await.True(t, "an assignment", func() bool { return numAssigned.Load() > 0 })
 	member.Close()
-	awaitOutput(t, "explain payments --target prod", "left normally", "broker log, ", "Member "+clientID+"-")
+	awaitOutput(t, "explain payments -o wide --target prod", "left normally", "broker log, ", "Member "+clientID+"-")
 }
 
 // loggedRequests sends requests that a coordinator logs for 10 s, one at a time, and returns their rate per second. Each asks for a

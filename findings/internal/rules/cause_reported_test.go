@@ -110,6 +110,14 @@ func TestClientFactsChangeNoSeverity(t *testing.T) {
 
 var hostileKind = facts.Kind(hostileName)
 
+func TestCrashAfterLongSilenceMayBeOld(t *testing.T) {
+	after := func(silence int64) func(*diagnosis) {
+		return reporting(emptied, facts.Failed, fatal, single, undated, func(_ *diagnosis, e *facts.Event) { e.Last = now - silence })
+	}
+	causeCase{change: after(5 * hour), leads: "crashed"}.check(t)
+	assert.Contains(t, causeCase{change: after(2 * day)}.check(t).Answer.Why, "If the logged error is recent")
+}
+
 func TestLoggedDenialIsLinkedToTheDeletedACL(t *testing.T) {
 	c := causeCase{changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: reporting(haltAll, facts.Denied), leads: "accessRevoked"}
 	require.Equal(t, 1, c.check(t).ClientEvent)

@@ -67,10 +67,15 @@ func (q *inquiry) standing(kinds ...clientfacts.Kind) (_ clientEvent, found bool
 	return all[max(0, slices.IndexFunc(all, func(e clientEvent) bool { return q.doubtAbout(e) == "" }))], true
 }
 
+// longestSilence is how long before a problem a log's last timestamp may be, for a later crash to count as recent. Runtimes print an
+// uncaught error without a timestamp, and an application may log nothing after its start.
+const longestSilence = 24 * hour
+
 // doubtAbout returns the condition under which an event is about this problem, or "" if it certainly is. An offset that is still
-// waiting dates an entry, and so does the crash that ends a log.
+// waiting dates an entry, and so does the crash that ends a log, unless the log had long been silent.
 func (q *inquiry) doubtAbout(e clientEvent) string {
 	namesOffset := e.named != nil && e.Offset >= 0
+	mayBeOldLog := e.Last > 0 && e.Last < q.onset.from-longestSilence
 	switch {
 	case e.IsAnonymous && e.Kind.IsThreadState():
 		return "the thread dump is from this group's process"
@@ -78,7 +83,7 @@ func (q *inquiry) doubtAbout(e clientEvent) string {
 		return "the logged error is from this group"
 	case e.Kind.IsThreadState() && !q.isSinceOnset(e):
 		return "the thread dump is recent"
-	case !q.isSinceOnset(e) && !namesOffset && !e.IsCrash:
+	case !q.isSinceOnset(e) && !namesOffset && (!e.IsCrash || mayBeOldLog):
 		return "the logged error is recent"
 	}
 	return ""

@@ -287,10 +287,15 @@ var exitAdvice = map[string]string{
 }
 
 func (w *Workload) causeOfExits(members []*member) *Cause {
-	if cause, why := w.describeExits(members); cause != "" {
-		return &Cause{Cause: cause, Why: why, Next: exitAdvice[cause]}
+	cause, why := w.describeExits(members)
+	if cause == "" {
+		return nil
 	}
-	return nil
+	// Kubernetes shows why the members left, but not that their departure caused the problem.
+	if reason, isAsserted := strings.CutPrefix(why, "Because "); isAsserted {
+		why = "Probably because " + reason
+	}
+	return &Cause{Cause: cause, Why: why, Next: exitAdvice[cause]}
 }
 
 func (w *Workload) logsCommand(t *trouble) string {

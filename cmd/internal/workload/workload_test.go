@@ -111,7 +111,7 @@ func TestSituations(t *testing.T) {
 				w.event(podKind, pod, "Killing", "Stopping container app", ago)
 				w.member(fmt.Sprint("10.0.1.", ago), longAgo, ago-2)
 			}
-		}, "Why Because of the rollout of revision 2"},
+		}, "Why Probably because of the rollout of revision 2"},
 		"a pod that has recovered": {"", func(w *world) {
 			status := looping("Error", 1, 562, 560)
 			status["state"] = dict{"running": dict{"startedAt": stamp(540)}}

@@ -73,6 +73,21 @@ func newOutputs(c *config.Notify, version string) (all []*output) {
 	return all
 }
 
+// CheckFiles returns a message for each file of a configured receiver that cannot be used.
+func CheckFiles(c *config.Notify) (problems []string) {
+	for _, o := range newOutputs(c, "") {
+		_, urlErr := o.urls()
+		_, tokenErr := o.token()
+		_, caErr := o.newTransport()
+		for _, err := range []error{urlErr, tokenErr, caErr} {
+			if err != nil && !slices.Contains(problems, err.Error()) { // the receivers share the CA file
+				problems = append(problems, err.Error())
+			}
+		}
+	}
+	return problems
+}
+
 // Senders returns a loop for each output, by the output's name. Each delivers the output's messages in order, until its
 // context is done. A slow receiver delays only its own loop.
 func (n *Notifier) Senders() map[string]func(context.Context) {

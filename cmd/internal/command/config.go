@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/internal/notify"
 	"github.com/kraftside/kraftside/sidecar"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -45,7 +46,7 @@ func configCheckCommand(out *display.Output) *cobra.Command {
 		Long: `config check loads the configuration exactly as run does: from FILE, KRAFTSIDE_… environment variables and
 flags. It prints the settings with the file line, variable or flag that set each, and with -o wide also the defaults.
 Secrets are redacted. It does not start
-the sidecar. It decodes the certificates and credentials for Kafka. A missing or invalid file is
+the sidecar. It decodes the certificates and credentials for Kafka and for notifications. A missing or invalid file is
 only a note, because the sidecar may run on another host. FILE may also be a Kafka client's .properties file.
 
 With --connect, it queries the cluster, and prints what the cluster allows, the resulting access level, and the ACL
@@ -124,6 +125,7 @@ func noteFiles(out *display.Output, c *config.Config) {
 		if c.Controllers.TLS != c.Kafka.TLS || !reflect.DeepEqual(c.Controllers.SASL, c.Kafka.SASL) {
 			notes = append(notes, kafkaclient.New("controllers", c.Controllers, "").CheckFiles()...)
 		}
+		notes = append(notes, notify.CheckFiles(&c.Notify)...)
 	}
 	if ignored := c.Kafka.IgnoredProperties; len(ignored) > 0 {
 		notes = append(notes, c.Kafka.CommandConfig+": ignored "+human.And(ignored))

@@ -4,6 +4,9 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -43,4 +46,14 @@ func TestNotifyTest(t *testing.T) {
 	o = runLine("notify test")
 	require.Equal(t, cli.Failed, o.code)
 	require.Equal(t, "alertmanager: the receiver responded with status 404 Not Found\nwebhook: accepted the sample\n", o.stdout)
+}
+
+func TestConfigCheckDecodesReceiverFiles(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(path, []byte("a secret\n"), 0o600))
+	o := runLine("config check --bootstrap-server b:9092 --notify.webhook.url-file " + path + " --notify.webhook.token-file " + path +
+		" --notify.ca-file " + path)
+	require.Equal(t, cli.OK, o.code, o.stderr)
+	require.Equal(t, 3, strings.Count(o.stderr, "note: "+path), o.stderr)
+	require.NotContains(t, o.stderr, "a secret")
 }

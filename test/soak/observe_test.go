@@ -168,8 +168,17 @@ func underMinISRWithout(id int32) string { return fmt.Sprintf("under min ISR wit
 
 // sampledPartition is a partition's state in one Metadata response.
 type sampledPartition struct {
-	isr   []int32
-	facts facts
+	replicas, isr []int32
+	facts         facts
+}
+
+// afterChangeOf returns the partition's facts after one replica has joined or left the ISR.
+func (p sampledPartition) afterChangeOf(id int32, up []int32) facts {
+	isr := without(p.isr, id)
+	if len(isr) == len(p.isr) {
+		isr = append(isr, id)
+	}
+	return partitionFacts(p.replicas, isr, up, len(isr) == 0)
 }
 
 // clusterFacts returns the facts in a broker's response, and the partitions to pass as previous with its next response.
@@ -190,18 +199,14 @@ func clusterFacts(resp *kmsg.MetadataResponse, previous map[string]sampledPartit
 		for _, p := range topic.Partitions {
 			name := fmt.Sprint(*topic.Topic, "-", p.Partition)
 			one := partitionFacts(p.Replicas, p.ISR, up, p.Leader < 0)
-			current[name] = sampledPartition{p.ISR, maps.Clone(one)}
+			current[name] = sampledPartition{p.Replicas, p.ISR, maps.Clone(one)}
 			before, existed := previous[name]
 			if previous != nil {
 				one.widen(before.facts)
 			}
 			for _, id := range p.Replicas {
-				if was := slices.Contains(before.isr, id); existed && was != slices.Contains(p.ISR, id) {
-					between := without(before.isr, id)
-					if !was {
-						between = append(between, id)
-					}
-					one.widen(partitionFacts(p.Replicas, between, up, len(between) == 0))
+				if existed && slices.Contains(before.isr, id) != slices.Contains(p.ISR, id) {
+					one.widen(before.afterChangeOf(id, up))
 				}
 			}
 			for quantity, n := range one {
@@ -211,7 +216,11 @@ func clusterFacts(resp *kmsg.MetadataResponse, previous map[string]sampledPartit
 	}
 	for name, before := range previous {
 		if _, exists := current[name]; !exists {
-			for quantity, n := range before.facts {
+			last := maps.Clone(before.facts)
+			for _, id := range before.replicas { // its ISR may have changed before it was deleted
+				last.widen(before.afterChangeOf(id, up))
+			}
+			for quantity, n := range last {
 				f.add(quantity, 0, n.high)
 			}
 		}
@@ -244,6 +253,7 @@ func TestClusterFactsCoverStatesBetweenSamples(t *testing.T) {
 		{"no change", [][]int32{{1, 2, 3}, {1, 3}}, exactly(1)},
 		{"a partition is deleted, and an ISR shrinks", [][]int32{{2, 3}}, span{0, 2}},
 		{"a partition is created, and an ISR expands", [][]int32{{1, 2, 3}, {1, 3}}, span{0, 2}},
+		{"two partitions are deleted, perhaps after an ISR has shrunk", nil, span{0, 2}},
 	} {
 		var f facts
 		f, previous = clusterFacts(response(step.isrs...), previous)

@@ -193,10 +193,13 @@ func (s *soak) checkOutages() {
 		for _, n := range messages {
 			assert.NotContains(s.t, n.Summary, "The same cause affects", "the services fail independently")
 		}
-		for _, o := range v.outages {
+		for n, o := range v.outages {
 			withAftermath := period{o.from, o.until.Add(calmTime)}
+			if n+1 < len(v.outages) && s.senderKeptRestarting(v.group, period{o.until, withAftermath.until}) {
+				withAftermath.until = v.outages[n+1].from
+			}
 			isOutside := func(i api.Incident) bool {
-				return timeOf(i.Start).After(withAftermath.until.Add(-time.Minute)) || timeOf(i.KnownUntil()).Before(o.from)
+				return timeOf(i.Start).After(o.until.Add(calmTime-time.Minute)) || timeOf(i.KnownUntil()).Before(o.from)
 			}
 			rows = append(rows, s.checkOutage(v, o, slices.DeleteFunc(slices.Clone(incidents), isOutside), s.webhook.about(v.group, withAftermath)))
 			incidents = slices.DeleteFunc(incidents, func(i api.Incident) bool { return !isOutside(i) })
@@ -218,6 +221,17 @@ func (s *soak) checkHeldUp(group string, p period, claim string) {
 	} else {
 		s.logf("the faults held %s up for %s, which caused %s", group, peak.Round(time.Second), claim)
 	}
+}
+
+// senderKeptRestarting reports whether the sidecar that last sent a message about a group was restarted several times in a
+// period. A resolution needs 30 s of uninterrupted observation, so each restart can delay it.
+func (s *soak) senderKeptRestarting(group string, p period) bool {
+	earlier := s.webhook.about(group, period{until: p.from})
+	restarts := slices.DeleteFunc(s.faults.during(p.from, p.until), func(f fault) bool {
+		isRestart := f.target == aSidecar && (f.verb == "kill" || f.verb == "wipe")
+		return !isRestart || len(earlier) == 0 || earlier[len(earlier)-1].sender != fmt.Sprint("/sidecar-", f.id)
+	})
+	return len(restarts) > 2
 }
 
 // wasWipedAfter reports whether a message's sender lost its store within the 5 s in which no peer knows of the message.

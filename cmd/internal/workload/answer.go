@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -115,7 +114,7 @@ func (r *Report) Complete(a *api.Answer, last *api.Episode) {
 	explainsRebalance := false
 	if a.Rebalance != nil && last != nil {
 		texts = append(texts, &a.Rebalance.Why, &a.Rebalance.Cost, &a.Rebalance.Advice)
-		if _, why := w.describeExits(w.departed(int64(last.StartedAt), int64(a.Rebalance.At))); why != "" {
+		if _, why := w.describeExits(w.departed(int64(last.StartedAt), int64(a.Rebalance.At)), "Because"); why != "" {
 			a.Rebalance.Why, explainsRebalance = why, true
 		}
 	}
@@ -146,9 +145,9 @@ func (w *Workload) describeLatest() string {
 	if len(last) == 0 || last[0].exit == nil || last[0].exit.pod == "" || w.pod(last[0].exit.pod) != nil && w.troubleOf(w.pod(last[0].exit.pod)) != nil {
 		return ""
 	}
-	_, why := w.describeExits(last[:1])
-	if cause := last[0].exit.cause; cause == rolledOut || cause == scaledDown {
-		why = "Pod " + human.Name(last[0].exit.pod) + " " + last[0].exit.predicate + " at " + w.at(last[0].exit.at) + "."
+	e := last[0].exit
+	if e.cause == rolledOut || e.cause == scaledDown {
+		return w.describeExit(e)
 	}
-	return why
+	return w.describeExit(e) + w.describeDelay(last[0])
 }

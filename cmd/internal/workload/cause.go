@@ -287,13 +287,10 @@ var exitAdvice = map[string]string{
 }
 
 func (w *Workload) causeOfExits(members []*member) *Cause {
-	cause, why := w.describeExits(members)
+	// Kubernetes shows why the members left, but not that their departure caused the problem.
+	cause, why := w.describeExits(members, "Probably because")
 	if cause == "" {
 		return nil
-	}
-	// Kubernetes shows why the members left, but not that their departure caused the problem.
-	if reason, isAsserted := strings.CutPrefix(why, "Because "); isAsserted {
-		why = "Probably because " + reason
 	}
 	return &Cause{Cause: cause, Why: why, Next: exitAdvice[cause]}
 }

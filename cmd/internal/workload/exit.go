@@ -162,8 +162,8 @@ func (w *Workload) departed(from, until int64) []*member {
 }
 
 // describeExits returns the cause and sentences for why some members left, newest first. It returns "" unless one cause explains all
-// of those that Kubernetes can still know about, and that includes the latest.
-func (w *Workload) describeExits(members []*member) (cause, why string) {
+// of those that Kubernetes can still know about, and that includes the latest. because introduces a rollout or a scale-down.
+func (w *Workload) describeExits(members []*member, because string) (cause, why string) {
 	if len(members) == 0 || members[0].exit == nil {
 		return "", ""
 	}
@@ -176,21 +176,25 @@ func (w *Workload) describeExits(members []*member) (cause, why string) {
 			pods[cmp.Or(other.exit.pod, other.ID)] = true
 		}
 	}
+	switch {
+	case e.cause == rolledOut:
+		why = because + " of " + w.describeRollout(e.rollout) + "."
+	case e.cause == scaledDown:
+		why = because + " " + e.whole + " at " + w.at(e.at) + "."
+	case len(pods) > 1:
+		why = w.describeExit(e) + " The same happened to " + human.Count(len(pods)-1, "other pod") + "."
+	default:
+		why = w.describeExit(e)
+	}
+	return e.cause, why + w.describeDelay(m)
+}
+
+func (w *Workload) describeExit(e *exit) string {
 	subject := "A pod"
 	if e.pod != "" {
 		subject = "Pod " + human.Name(e.pod)
 	}
-	switch {
-	case e.cause == rolledOut:
-		why = "Because of " + w.describeRollout(e.rollout) + "."
-	case e.cause == scaledDown:
-		why = "Because " + e.whole + " at " + w.at(e.at) + "."
-	case len(pods) > 1:
-		why = fmt.Sprintf("%s %s at %s. The same happened to %s.", subject, e.predicate, w.at(e.at), human.Count(len(pods)-1, "other pod"))
-	default:
-		why = subject + " " + e.predicate + " at " + w.at(e.at) + "."
-	}
-	return e.cause, why + w.describeDelay(m)
+	return subject + " " + e.predicate + " at " + w.at(e.at) + "."
 }
 
 // describeDelay says if a pod that was stopped did not leave the group. A static member never does.

@@ -75,15 +75,18 @@ func newOutputs(c *config.Notify, version string) (all []*output) {
 
 // CheckFiles returns a message for each file of a configured receiver that cannot be used.
 func CheckFiles(c *config.Notify) (problems []string) {
-	for _, o := range newOutputs(c, "") {
-		_, urlErr := o.urls()
-		_, tokenErr := o.token()
-		_, caErr := o.newTransport()
-		for _, err := range []error{urlErr, tokenErr, caErr} {
-			if err != nil && !slices.Contains(problems, err.Error()) { // the receivers share the CA file
-				problems = append(problems, err.Error())
-			}
+	check := func(_ any, err error) {
+		if err != nil {
+			problems = append(problems, err.Error())
 		}
+	}
+	outputs := newOutputs(c, "")
+	for _, o := range outputs {
+		check(o.urls())
+		check(o.token())
+	}
+	if len(outputs) > 0 { // the receivers share the CA file
+		check(outputs[0].newTransport())
 	}
 	return problems
 }

@@ -6,18 +6,35 @@ on:
 permissions:
   contents: read
 jobs:
-  test-all:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v4
+      # The omitted suites need Debian's packages, not Ubuntu's.
+      - id: list
+        run: echo "suites=$(.ci/all --list | jq -Rnc '[inputs] - ["test-node", "test-pods", "test-cgroup2"]')" >>"$GITHUB_OUTPUT"
+  # Together, the suites exceed GitHub's limit of six hours for a job.
+  suite:
+    name: ${{ matrix.suite }}
+    needs: list
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      # The Kubernetes and package suites need root. The two omitted suites need Debian's packages, not Ubuntu's.
-      - run: sudo --preserve-env env "PATH=$PATH" OMIT="test-node test-pods test-cgroup2" make test-all
+      # The Kubernetes and package suites need root.
+      - run: sudo --preserve-env env "PATH=$PATH" make prerequisites test-all SUITES=${{ matrix.suite }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-all-logs
+          name: ${{ matrix.suite }}-logs
           path: bin/test-all
   vulncheck:
     runs-on: ubuntu-24.04

@@ -91,3 +91,12 @@ func TestWorkflowRunsEveryStepOfTheGate(t *testing.T) {
 	require.NotNil(t, listed)
 	assert.ElementsMatch(t, strings.Fields(run(t, ".ci/run", "", "--list")), strings.Split(listed[1], ", "))
 }
+
+// Otherwise a renamed target would fail only hours into make test-all.
+func TestEverySuiteIsATarget(t *testing.T) {
+	makefile, suites := read(t, "Makefile"), strings.Fields(run(t, ".ci/all", "", "--list"))
+	assert.Contains(t, suites, "soak")
+	for _, suite := range suites {
+		assert.True(t, strings.Contains(makefile, "\n"+suite+":"), "%s is not a make target", suite)
+	}
+}

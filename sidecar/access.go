@@ -217,6 +217,15 @@ func (u *sources) describe(c *config.Config, denied []string) *api.Access {
 	if len(denied) > 0 {
 		failed = slices.Insert(failed, 0, access.DeniedTopics(denied))
 	}
+	isDenied := func(data access.Data) bool {
+		return slices.ContainsFunc(failed, func(check access.Check) bool { return check.Data == data && check.ACL != "" })
+	}
+	if u.pollsMetadata && (isDenied(access.Topics) || isDenied(access.UsedTopics)) {
+		a.Hidden = append(a.Hidden, "topics")
+	}
+	if isDenied(access.Groups) {
+		a.Hidden = append(a.Hidden, "groups")
+	}
 	if u.pollsMetadata || u.pollsGroups {
 		a.Notes = append(a.Notes, sentence.ListingsMayBeIncomplete(u.pollsMetadata, u.pollsGroups))
 	}

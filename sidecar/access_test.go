@@ -46,3 +46,24 @@ func TestGroupsUpgradeWhileLogIsRead(t *testing.T) {
 	require.Equal(t, access.Full, next.level())
 	require.False(t, old.recheck(c, &access.Report{}).replaces(old))
 }
+
+func TestOnlyPolledListsAreHidden(t *testing.T) {
+	settings := config.Default()
+	settings.Kafka.Bootstrap = []string{"b:9092"}
+	refused := &access.Report{Checks: []access.Check{
+		{Data: access.Topics, Problem: "not authorized", ACL: "--topic '*'"}, {Data: access.Groups, Problem: "not authorized", ACL: "--group '*'"},
+	}}
+	timedOut := &access.Report{Checks: []access.Check{{Data: access.Topics, Problem: "timed out"}}}
+	for name, c := range map[string]struct {
+		sources
+		denied, want []string
+	}{
+		"both are polled":         {sources{refused, true, true}, nil, []string{"topics", "groups"}},
+		"the metadata is polled":  {sources{refused, true, false}, nil, []string{"topics"}},
+		"both logs are read":      {sources{refused, false, false}, nil, nil},
+		"a timeout is no refusal": {sources{timedOut, true, true}, nil, nil},
+		"one topic has an ACL":    {sources{new(access.Report), true, true}, []string{"orders"}, []string{"topics"}},
+	} {
+		require.Equal(t, c.want, c.describe(settings, c.denied).Hidden, name)
+	}
+}

@@ -85,12 +85,29 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 			return slices.Contains(rejected, e.OffsetsPartition)
 		}))
 	}
+	page.Missing = append(s.hiddenByACLs(), page.Missing...)
 	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
 	summarizeOutages(harm.Outages, examined, !partial && !isLocal(r))
 	writeJSON(w, http.StatusOK, api.Whatif[json.RawMessage]{
 		Harm: harm, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,
 	})
 	return nil
+}
+
+// hiddenByACLs returns an entry for Completeness.Missing if the cluster may hide topics or groups, which a plan can harm too.
+// The result is never nil.
+func (s *Server) hiddenByACLs() []api.Missing {
+	var a *api.Access
+	if s.o.AccessLevel != nil {
+		a = s.o.AccessLevel()
+	}
+	if a == nil || len(a.Hidden) == 0 {
+		return []api.Missing{}
+	}
+	return []api.Missing{{
+		Broker: kafka.NoNode,
+		Error:  "ACLs may hide " + human.And(a.Hidden) + " that the plan affects; kraftside status shows the missing ACLs",
+	}}
 }
 
 // summarizeOutages sets the summary of each outage. The summaries count the affected groups only if complete is true,

@@ -28,6 +28,9 @@ func (b *builder) topic(name string) (image.Topic, error) {
 			}
 		}
 	})
+	if b.plan.Start().Provenance().Polled() {
+		return image.Topic{}, notFound("topic %.300q does not exist, or ACLs hide it%s", name, meant(like))
+	}
 	return image.Topic{}, notFound("topic %.300q does not exist%s", name, meant(like))
 }
 

@@ -86,6 +86,32 @@ func TestOpenByDefault(t *testing.T) {
 	require.Equal(t, []string{"orders"}, topics.Names(), "no request created a topic")
 }
 
+// TestWithoutACLs checks that a principal that sees nothing is not told that all is well.
+func TestWithoutACLs(t *testing.T) {
+	w := newWorldWithoutACLs(t, realkafka.Config{Version: jvm.Newest, Controllers: 1, Brokers: 1})
+	w.createTopic(t, "orders", 1)
+	w.join(t, "billing", "orders").awaitPartitions(t, 1)
+	run := func(command string) (string, error) {
+		out, _, err := kraftside(t, append(strings.Fields(command), w.connection(polling)...)...)
+		return out, err
+	}
+	out, err := run("status")
+	require.NoError(t, err)
+	require.Regexp(t, "^UNKNOWN .* ACLs may hide topics and groups", out)
+	out, err = run("whatif --restart-broker 1")
+	require.ErrorContains(t, err, "exit status 6")
+	require.Contains(t, out, "no outage is known, but the data is incomplete")
+	_, err = run("whatif --add-partitions orders=2")
+	require.ErrorContains(t, err, "or ACLs hide it")
+
+	w.allow(t, polling, kadm.NewACLs().Topics("*").Groups("*").Operations(kadm.OpDescribe))
+	await.Until(t, "the prediction is complete", func() error {
+		out, err = run("whatif --restart-broker 1")
+		return err
+	})
+	require.Contains(t, out, "orders-0")
+}
+
 func hasFinding(d *api.Diagnosis, kind string) bool {
 	return d != nil && slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return f.Kind == kind })
 }

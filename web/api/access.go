@@ -11,6 +11,9 @@ type Access struct {
 	ZooKeeper bool `json:"zooKeeper,omitempty"`
 	// Missing lists what the sidecar cannot read. [Reason.Do] is the ACL command or setting that helps, or is empty.
 	Missing []Reason `json:"missing"`
+	// Hidden holds "topics", "groups" or both, if they are polled and the cluster has denied DESCRIBE on some names. Lists of
+	// them may then be incomplete. Its absence proves nothing, because brokers silently omit what an ACL hides.
+	Hidden []string `json:"hidden,omitempty"`
 	// Notes holds caveats, each as a sentence without a final period: what polls cannot see, and the risk of the ACL
 	// commands in [Access.Missing]. Show them wherever those commands are shown.
 	Notes []string `json:"notes,omitempty"`

@@ -27,7 +27,7 @@ type Completeness struct {
 }
 
 // Missing is a sidecar that did not respond, or did not cover every partition that its broker leads. It can be the
-// queried sidecar itself.
+// queried sidecar itself. In a prediction, it can also be a sidecar from which ACLs may hide topics or groups.
 type Missing struct {
 	// Broker is the sidecar's local broker. It is -1 for a sidecar without a local broker, and for partitions without a
 	// leader.

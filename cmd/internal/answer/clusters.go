@@ -12,7 +12,7 @@ import (
 // Cluster is one line of the overview of several targets. web/ui/src/views/clusters.tsx reads it too.
 type Cluster struct {
 	Target string `json:"target"`
-	// Health is critical, warning, ok, unknown if the status is incomplete and shows no problem, or unreachable.
+	// Health is critical, warning, ok, unreachable, or unknown if the status shows no problem but may have missed one.
 	Health string `json:"health"`
 	// Summary lists the problems, worst first.
 	Summary  string `json:"summary"`
@@ -61,6 +61,9 @@ func (a *Status) Overview(target string) Cluster {
 		problems["unknown"] = []string{first}
 	}
 	c := Cluster{Target: target, Health: "ok", Complete: lacking == nil, Summary: a.calmText()}
+	if a.mayBeHidden() {
+		c.Health = "unknown"
+	}
 	var listed []string
 	for _, health := range []string{"unknown", "warning", "critical"} {
 		if listed = slices.Concat(problems[health], listed); problems[health] != nil {

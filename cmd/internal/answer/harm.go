@@ -56,7 +56,11 @@ func shutdownRows(t *display.Text, p *api.Prediction) (rows [][]string) {
 // outages prints each predicted outage: a one-sentence summary, the affected partitions, and what to do before making
 // the change. It says that there is none, unless an application shuts down.
 func (w *Whatif) outages(t *display.Text, hasShutdown bool) {
-	if w.coversOutages && len(w.Outages) == 0 && !hasShutdown {
+	switch {
+	case !w.coversOutages || len(w.Outages) > 0 || hasShutdown:
+	case w.Partial():
+		t.Printf("%s\n", t.Yellow("no outage is known, but the data is incomplete"))
+	default:
 		t.Printf("no outage is predicted%s\n", map[bool]string{true: " if each broker is in sync again before the next one stops"}[w.restarts > 1])
 	}
 	shown := w.Outages

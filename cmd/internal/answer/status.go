@@ -113,16 +113,24 @@ func (a *Status) calm(t *display.Text) {
 	case len(a.scope().NotCurrent) > 0:
 	case a.Lacking() != nil:
 		t.Sentence("", t.Yellow("INCOMPLETE")+"  no problem found in the known groups, but others may exist", 2)
+	case a.mayBeHidden():
+		t.Sentence("", t.Yellow("UNKNOWN")+"  "+a.calmText(), 2)
 	default:
 		t.Sentence("", t.Green("OK")+"  "+a.calmText(), 4)
 	}
 }
 
+// mayBeHidden reports whether ACLs may hide topics or groups. The exit code ignores that, because a team may be meant to see
+// only its own.
+func (a *Status) mayBeHidden() bool { return a.Access != nil && len(a.Access.Hidden) > 0 }
+
 // calmText summarizes a complete status that shows no problem.
 func (a *Status) calmText() string {
 	groups := a.TotalCounts().Groups
 	text := "no problem found in " + human.Count(groups, "group")
-	if groups > 0 && (a.Lag == nil || a.Lag.Incomplete > 0) {
+	if a.mayBeHidden() {
+		text += ", but ACLs may hide " + human.Escape(human.And(a.Access.Hidden))
+	} else if groups > 0 && (a.Lag == nil || a.Lag.Incomplete > 0) {
 		text += ", but consumer lag is not known for all of them"
 	}
 	return text

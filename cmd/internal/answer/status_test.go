@@ -59,3 +59,11 @@ the disk is full
 
 cluster `, statusText(s, display.TextFormat))
 }
+
+func TestStatusIsNotOKIfACLsHideGroups(t *testing.T) {
+	s := healthyStatus()
+	s.Access.Hidden = []string{"groups"}
+	require.Regexp(t, `^UNKNOWN  no problem found in 2 groups, but ACLs may hide groups\n`, statusText(s, display.TextFormat))
+	require.Equal(t, "unknown", NewStatus(s, false).Overview("prod").Health)
+	require.NoError(t, NewStatus(s, false).Lacking())
+}

@@ -4,6 +4,7 @@ export interface Access {
   level: string;
   zooKeeper?: boolean;
   missing: Array<Reason>;
+  hidden?: Array<string>;
   notes?: Array<string>;
 }
 

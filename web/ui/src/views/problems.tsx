@@ -73,6 +73,7 @@ export function Problems({ status, failed }: { status: api.Status; failed: boole
 /** Returns why the absence of problems proves nothing, or "". A stall shows only in the lag. */
 function doubtAbout(status: api.Status, failed: boolean): string {
   if (failed || lacks(status) || !status.health) return "the data is incomplete or not current";
+  if (status.access?.hidden) return `ACLs may hide ${status.access.hidden.join(" and ")}`;
   if (!status.lag) return "consumer lag is not tracked";
   const { incomplete, problem } = status.lag;
   return incomplete ? `the lag of ${count(incomplete, "group")} is not known${problem ? `: ${problem}` : ""}` : "";

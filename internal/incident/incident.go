@@ -91,6 +91,8 @@ type Finding struct {
 	Alternatives string `cbor:"Alternatives,omitempty"`
 	// Place is a differential.Place. It is empty for an informational or a reconstructed finding.
 	Place string `cbor:"Place,omitempty"`
+	// IsAfterRepair is set if the cause has been removed, but its effect lasts. The finding then has another remedy.
+	IsAfterRepair bool `cbor:"IsAfterRepair,omitempty"`
 	// Answer is the zero value in the record of an earlier release.
 	Answer brief.Answer `cbor:"Answer,omitzero"`
 }

@@ -9,7 +9,8 @@ import (
 // This file chooses the finding that tells an incident's story. The latest finding cannot, because a repair changes the evidence
 // before the group recovers: a dead consumer's replacement looks stuck until its first commit.
 
-// Account is one explanation of an incident: the findings that had the same kind, cause and place.
+// Account is one explanation of an incident: the findings that had the same kind, cause and place, either before or after
+// the cause was removed.
 type Account struct {
 	// Finding is the latest of them that had their highest severity and their highest number of Partitions.
 	Finding    Finding `cbor:"Finding"`
@@ -36,7 +37,8 @@ const (
 )
 
 func (a *Account) matches(f *Finding) bool {
-	return a.Finding.Kind == f.Kind && a.Finding.Cause == f.Cause && a.Finding.Place == f.Place
+	hasSameCause := a.Finding.Cause == f.Cause && a.Finding.IsAfterRepair == f.IsAfterRepair
+	return a.Finding.Kind == f.Kind && hasSameCause && a.Finding.Place == f.Place
 }
 
 // weight returns whether an account was critical for more than a moment, as 0 or 1, and its duration. Evidence multiplies the

@@ -132,3 +132,13 @@ func TestLateObserverDoesNotRewriteTheStory(t *testing.T) {
 	require.Equal(t, "noConsumers", Merge(early, late.All()[0]).Peak.Kind)
 	require.Equal(t, "noConsumers", Merge(late.All()[0], early).Peak.Kind)
 }
+
+func TestRepairIsASeparateAccount(t *testing.T) {
+	revoked, restored := because("noConsumers", "accessRevoked"), because("noConsumers", "accessRevoked")
+	revoked.Remedy, restored.Remedy, restored.IsAfterRepair = "restore the ACL", "restart the consumers", true
+	for seconds, want := range map[int64]string{10: revoked.Remedy, 3600: restored.Remedy} {
+		incidents := play(lasting(300, revoked), lasting(seconds, restored), lasting(5)).All()
+		require.Len(t, incidents, 1)
+		require.Equal(t, want, incidents[0].Peak.Remedy, "%d s after the repair", seconds)
+	}
+}

@@ -127,3 +127,9 @@ func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoredAccessIsAfterRepair(t *testing.T) {
+	restored, deleted := triggerCases["access is restored, but the members have left"], accessCases["the group's ACL is deleted"]
+	assert.True(t, restored.check(t).isAfterRepair)
+	assert.False(t, deleted.check(t).isAfterRepair)
+}

@@ -23,7 +23,7 @@ func (q *inquiry) conclude() {
 	}
 	lead, named := leader(all), suspects(all, f.Place)
 	if lead != nil {
-		f.ClientEvent = lead.clientEvent
+		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isUndone
 	}
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return

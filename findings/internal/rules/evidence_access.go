@@ -181,7 +181,9 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 		clause, fix = "its consumers stopped while "+p.String()+" was revoked", "Access has been restored, so restart the consumers that have stopped."
 		command = kafkacmd.Command{}
 	}
-	return event(clause, q.describeTiming(c)).fixedBy(fix).with(command).in(covers).sharedAs(c.Name)
+	f := event(clause, q.describeTiming(c)).fixedBy(fix).with(command).in(covers).sharedAs(c.Name)
+	f.isUndone = isRestored
+	return f
 }
 
 func describeLoss(p permission, c change, principal string) (clause, fix string, command kafkacmd.Command) {

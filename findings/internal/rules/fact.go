@@ -61,6 +61,7 @@ type fact struct {
 	place      differential.Place
 	partitions []partition
 	sharedID   string // see differential.Candidate.SharedID
+	isUndone   bool   // the event has been reversed, but its effect lasts
 	// check replaces the check of a hypothesis that the fact hints at.
 	check string
 

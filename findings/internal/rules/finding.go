@@ -68,6 +68,8 @@ type Finding struct {
 	lacksPlaceEvidence bool
 	// isConsequence is set if the finding can result from messages being held up: see placeConsequences.
 	isConsequence bool
+	// isAfterRepair is incident.Finding.IsAfterRepair.
+	isAfterRepair bool
 }
 
 // Outlook returns the sentence, without a final period, that says how much harm can still be prevented, or "".

@@ -158,7 +158,7 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 		Finding: incident.Finding{
 			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(),
-			Place: string(f.Place), Answer: f.Answer,
+			Place: string(f.Place), Answer: f.Answer, IsAfterRepair: f.isAfterRepair,
 		},
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.rule.Subject == Cluster) && !d.settings.Ignore, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,

@@ -9,6 +9,7 @@ import (
 
 	facts "github.com/kraftside/kraftside/internal/clientfacts"
 	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/differential"
 )
 
 // eventEdit changes an event that began with the problem, still repeats, and names no partition.
@@ -51,6 +52,8 @@ func ofStranger(_ *diagnosis, e *facts.Event)   { e.Members = []string{"another"
 
 func haltOneOfMember(d *diagnosis) { d.keepOneMember(); d.halt(0) }
 
+func haltUnobserved(d *diagnosis) { d.haltAll(); d.polledMetadata = true }
+
 func withJavaSettings(d *diagnosis, _ *facts.Event) {
 	c := d.surroundings.client
 	c.Library, c.PollRecords, c.PollIntervalMs = clients.Java, 500, 300_000
@@ -84,6 +87,12 @@ var reportedCases = map[string]causeCase{
 	"a working member is in a call":        {change: reporting(haltOneOfMember, facts.Blocked), suspect: "partitionPaused"},
 	"the thread is polling":                {change: reporting(haltAll, facts.Polling), suspect: "partitionPaused"},
 	"the thread is gone":                   {change: reporting(emptied, facts.Gone), leads: "crashed"},
+	"the offset cannot be decoded, and the coordinator was not observed": {
+		change: reporting(haltUnobserved, facts.Undecodable, past(0, 0)), leads: "badRecord", place: inApplication,
+	},
+	"a call fails, and the coordinator was not observed": {
+		change: reporting(haltUnobserved, facts.Failed, past(0, 0)), leads: "application", place: differential.UnknownPlace,
+	},
 	"an ACL is deleted, and a call fails": {
 		changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: reporting(haltAll, facts.Failed, past(0, 0)), leads: "accessRevoked",
 	},

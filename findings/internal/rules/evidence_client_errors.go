@@ -101,11 +101,11 @@ var corruptionReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 }, clientfacts.Corrupt)
 
 var missingCodecReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	return q.proven(e, "its client cannot decompress a batch"+e.in()).leading()
+	return q.proven(e, "its client cannot decompress a batch"+e.in()).leading().aboutData()
 }, clientfacts.MissingCodec)
 
 var oversizedBatchReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	return q.proven(e, "a fetch response is larger than its client accepts").leading().
+	return q.proven(e, "a fetch response is larger than its client accepts").leading().aboutData().
 		fixedBy("Raise the client's limit for a fetch response, and check that it has enough memory.")
 }, clientfacts.TooLarge)
 

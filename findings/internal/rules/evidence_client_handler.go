@@ -41,7 +41,7 @@ func (q *inquiry) heldUpBy(e clientEvent) []partition {
 var badRecordReported = &question{clientLog, func(q *inquiry) fact {
 	const fix = "Fix the deserializer or the producer, or send such messages to a dead letter topic."
 	if e, found := q.failureAtOffset(clientfacts.DeserializerFailed, clientfacts.Undecodable); found {
-		return q.proven(e, "the message at "+e.position()+" cannot be decoded (a poison pill)").in(q.heldUpBy(e)).leading().fixedBy(fix)
+		return q.proven(e, "the message at "+e.position()+" cannot be decoded (a poison pill)").in(q.heldUpBy(e)).leading().aboutData().fixedBy(fix)
 	}
 	// An error that does not depend on the message would stop the member's other partitions too.
 	if e, found := q.failureAtOffset(clientfacts.Failed); found && q.ask(ownerMayBeDown).is == isFalse {

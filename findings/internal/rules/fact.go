@@ -71,6 +71,8 @@ type fact struct {
 	condition   string
 	// isProof is set if the client has named what is stalled. isRoot is set if the application's other faults can result from this one.
 	isProof, isRoot bool
+	// isAboutData is set if the client cannot read what it has fetched, which no fault of the coordinator can cause.
+	isAboutData bool
 }
 
 func observed(text string) fact { return fact{is: isTrue, text: text} }
@@ -110,6 +112,7 @@ func (f fact) sharedAs(id string) fact        { f.sharedID = id; return f }
 func (f fact) fixedBy(fix string) fact        { f.fix = fix; return f }
 func (f fact) checkedBy(check string) fact    { f.check = check; return f }
 func (f fact) leading() fact                  { f.isRoot = true; return f }
+func (f fact) aboutData() fact                { f.isAboutData = true; return f }
 func (f fact) with(c kafkacmd.Command) fact   { f.command = c; return f }
 func (f fact) at(p differential.Place) fact   { f.place = p; return f }
 

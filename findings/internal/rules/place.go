@@ -43,7 +43,9 @@ var alibis = []alibi{
 // what is missing.
 func (q *inquiry) place(all []judgment) (_ differential.Place, evidence string) {
 	var place differential.Place
+	mayFollowCoordinator := q.symptom != skipping // a sick coordinator makes members misbehave
 	if j := leader(all); j != nil {
+		mayFollowCoordinator = mayFollowCoordinator && !(j.isProven && q.reportOf(j.hypothesis).isAboutData)
 		place = cmp.Or(j.place, j.Place)
 	}
 	elsewhere := slices.IndexFunc(all, func(j judgment) bool {
@@ -56,7 +58,7 @@ func (q *inquiry) place(all []judgment) (_ differential.Place, evidence string) 
 		return place, ""
 	case elsewhere >= 0:
 		return differential.UnknownPlace, all[elsewhere].text
-	case place != "" && (q.symptom == skipping || q.ask(coordinatorFails).is == isFalse): // a sick coordinator makes members misbehave
+	case place != "" && (!mayFollowCoordinator || q.ask(coordinatorFails).is == isFalse):
 		return place, ""
 	}
 	isGap := false

@@ -29,6 +29,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
+        with:
+          cache-name: ${{ matrix.suite }}
       # The Kubernetes and package suites need root.
       - run: sudo --preserve-env env "PATH=$PATH" make prerequisites test-all SUITES=${{ matrix.suite }}
       - if: failure()

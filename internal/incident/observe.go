@@ -161,7 +161,7 @@ func (o *Observation) record(s *Symptom, start int64) *Incident {
 	return &Incident{
 		ID: newID(o.Group, s.Problem, start), Group: o.Group, Partition: o.Partition, Problem: s.Problem,
 		Start: start, StartIsBound: s.SinceIsBound || s.Since == 0, SeenAt: o.At, LastEvent: s.Until,
-		Peak: s.Finding, Phases: []Phase{{o.At, s.Kind, s.Severity, s.Summary, s.Cause}}, Impact: s.Impact,
+		Peak: s.Finding, Phases: []Phase{s.phase(o.At)}, Impact: s.Impact,
 		Unchecked: o.Unchecked[""] + o.Unchecked[s.Problem], UncheckedNames: o.uncheckedFor(s.Problem),
 	}
 }
@@ -171,7 +171,7 @@ func (o *Observation) extend(last *Incident, lead *Symptom) *Incident {
 	// Start and ID stay as they are, although the new finding may date the problem differently.
 	seen := *last
 	seen.Critical = last.criticalProblems()
-	seen.Peak, seen.Phases, seen.Accounts = lead.Finding, []Phase{{o.At, lead.Kind, lead.Severity, lead.Summary, lead.Cause}}, nil
+	seen.Peak, seen.Phases, seen.Accounts = lead.Finding, []Phase{lead.phase(o.At)}, nil
 	elapsed := min(max(o.At-last.SeenAt, 0), maxGap)
 	if isNew := last.SeenAt == o.At && len(last.Accounts) == 0; isNew { // the first finding stands for the time before it was observed
 		elapsed = o.At - last.Start

@@ -27,7 +27,22 @@ type Phase struct {
 	Severity string `cbor:"Severity"`
 	Summary  string `cbor:"Summary"` // the latest summary
 	Cause    string `cbor:"Cause,omitempty"`
+	// IsAfterRepair is set if the cause had already been removed.
+	IsAfterRepair bool `cbor:"IsAfterRepair,omitempty"`
 }
+
+func (f *Finding) phase(at int64) Phase {
+	return Phase{at, f.Kind, f.Severity, f.Summary, f.Cause, f.IsAfterRepair}
+}
+
+// explanation is the part of a finding that both a phase and an account keep constant.
+type explanation struct {
+	kind, cause   string
+	isAfterRepair bool
+}
+
+func (f *Finding) explanation() explanation { return explanation{f.Kind, f.Cause, f.IsAfterRepair} }
+func (p *Phase) explanation() explanation   { return explanation{p.Kind, p.Cause, p.IsAfterRepair} }
 
 const (
 	maxAccounts = 6
@@ -37,8 +52,7 @@ const (
 )
 
 func (a *Account) matches(f *Finding) bool {
-	hasSameCause := a.Finding.Cause == f.Cause && a.Finding.IsAfterRepair == f.IsAfterRepair
-	return a.Finding.Kind == f.Kind && hasSameCause && a.Finding.Place == f.Place
+	return a.Finding.explanation() == f.explanation() && a.Finding.Place == f.Place
 }
 
 // weight returns whether an account was critical for more than a moment, as 0 or 1, and its duration. Evidence multiplies the
@@ -74,7 +88,7 @@ func (i *Incident) accounts() []Account {
 	a := Account{Finding: i.Peak, Partitions: i.Impact.Partitions}
 	hasCauses := slices.ContainsFunc(i.Phases, func(p Phase) bool { return p.Cause != "" })
 	for n, p := range i.Phases {
-		if p.Kind == i.Peak.Kind && (p.Cause == i.Peak.Cause || !hasCauses) {
+		if p.explanation() == i.Peak.explanation() || p.Kind == i.Peak.Kind && !hasCauses {
 			from := p.At
 			if n == 0 {
 				from = i.Start
@@ -121,15 +135,14 @@ func (i *Incident) observedAfter(other *Incident) *Incident {
 		return i
 	}
 	first := &i.Phases[0]
-	isFirst := func(kind, cause string) bool { return kind == first.Kind && cause == first.Cause }
 	next := sort.Search(len(other.Phases), func(n int) bool { return other.Phases[n].At >= first.At })
-	if next == 0 || isFirst(other.Phases[next-1].Kind, other.Phases[next-1].Cause) {
+	if next == 0 || other.Phases[next-1].explanation() == first.explanation() {
 		return i
 	}
 	out, credit := *i, first.At-i.Start
 	out.Accounts = slices.Clone(i.accounts())
 	for n := range out.Accounts {
-		if a := &out.Accounts[n]; isFirst(a.Finding.Kind, a.Finding.Cause) && a.Lasted >= credit {
+		if a := &out.Accounts[n]; a.Finding.explanation() == first.explanation() && a.Lasted >= credit {
 			a.Lasted, a.CriticalFor = a.Lasted-credit, max(0, a.CriticalFor-credit)
 			break
 		}
@@ -161,7 +174,7 @@ func (i *Incident) tell(earlier, latest *Incident) {
 	// The current account starts last, and must be able to grow.
 	current := i.Phases[len(i.Phases)-1]
 	for n := len(i.Accounts) - 1; len(i.Accounts) > maxAccounts; n-- {
-		if f := &i.Accounts[n].Finding; f.Kind != current.Kind || f.Cause != current.Cause || n == 1 {
+		if i.Accounts[n].Finding.explanation() != current.explanation() || n == 1 {
 			i.Accounts = slices.Delete(i.Accounts, n, n+1)
 			n = len(i.Accounts)
 		}
@@ -181,7 +194,7 @@ func condense(phases []Phase) []Phase {
 	for {
 		joined := phases[:1]
 		for _, p := range phases[1:] {
-			if last := &joined[len(joined)-1]; last.Kind == p.Kind && last.Severity == p.Severity && last.Cause == p.Cause {
+			if last := &joined[len(joined)-1]; last.explanation() == p.explanation() && last.Severity == p.Severity {
 				last.Summary = p.Summary
 			} else {
 				joined = append(joined, p)

@@ -140,5 +140,6 @@ func TestRepairIsASeparateAccount(t *testing.T) {
 		incidents := play(lasting(300, revoked), lasting(seconds, restored), lasting(5)).All()
 		require.Len(t, incidents, 1)
 		require.Equal(t, want, incidents[0].Peak.Remedy, "%d s after the repair", seconds)
+		require.Len(t, incidents[0].Phases, 2)
 	}
 }

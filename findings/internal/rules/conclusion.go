@@ -23,7 +23,7 @@ func (q *inquiry) conclude() {
 	}
 	lead, named := leader(all), suspects(all, f.Place)
 	if lead != nil {
-		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isUndone
+		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isAfterRepair
 	}
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return

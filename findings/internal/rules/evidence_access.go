@@ -182,7 +182,7 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 		command = kafkacmd.Command{}
 	}
 	f := event(clause, q.describeTiming(c)).fixedBy(fix).with(command).in(covers).sharedAs(c.Name)
-	f.isUndone = isRestored
+	f.isAfterRepair = isRestored
 	return f
 }
 

@@ -61,7 +61,8 @@ type fact struct {
 	place      differential.Place
 	partitions []partition
 	sharedID   string // see differential.Candidate.SharedID
-	isUndone   bool   // the event has been reversed, but its effect lasts
+	// isAfterRepair is set if the event has been reversed, but its effect lasts.
+	isAfterRepair bool
 	// check replaces the check of a hypothesis that the fact hints at.
 	check string
 

@@ -68,7 +68,7 @@ type Finding struct {
 	lacksPlaceEvidence bool
 	// isConsequence is set if the finding can result from messages being held up: see placeConsequences.
 	isConsequence bool
-	// isAfterRepair is incident.Finding.IsAfterRepair.
+	// isAfterRepair is set if the leading cause has been removed, but its effect lasts.
 	isAfterRepair bool
 }
 

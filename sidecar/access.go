@@ -50,9 +50,16 @@ func chooseSources(c *config.Config, r *access.Report) *sources {
 func (u *sources) level() access.Level { return access.LevelOf(u.pollsMetadata, u.pollsGroups) }
 
 // recheck returns the sources that a later report allows. The controllers are not checked again while the metadata log
-// is in use, so their addresses are carried over.
+// is in use, so their addresses are carried over. So is a denial, until the same check succeeds.
 func (u *sources) recheck(c *config.Config, r *access.Report) *sources {
 	later := *r
+	later.Checks = slices.Clone(r.Checks)
+	for i, check := range later.Checks {
+		denial := slices.IndexFunc(u.report.Checks, func(old access.Check) bool { return old.Data == check.Data && old.ACL != "" })
+		if isInconclusive := check.Problem != "" && check.ACL == "" && check.Advice == ""; isInconclusive && denial >= 0 {
+			later.Checks[i] = u.report.Checks[denial]
+		}
+	}
 	if !u.pollsMetadata {
 		later.Controllers = u.report.Controllers
 	}
@@ -198,7 +205,11 @@ func (s *Sidecar) access() *api.Access {
 	}
 	v := s.View()
 	u = &sources{u.report, u.pollsMetadata || v.PollsInstead(), u.pollsGroups}
-	return u.describe(s.config, v.Metadata.Unlisted.Denied())
+	a := u.describe(s.config, v.Metadata.Unlisted.Denied())
+	if v.Metadata.TopicsHidden && !slices.Contains(a.Hidden, "topics") { // the poller has its own check
+		a.Hidden = slices.Insert(a.Hidden, 0, "topics")
+	}
+	return a
 }
 
 // describe converts u to its API form. denied holds the topics that groups use, and that the principal may not describe.

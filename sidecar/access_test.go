@@ -66,4 +66,8 @@ func TestOnlyPolledListsAreHidden(t *testing.T) {
 	} {
 		require.Equal(t, c.want, c.describe(settings, c.denied).Hidden, name)
 	}
+
+	old, allowed := &sources{refused, true, true}, &access.Report{Checks: []access.Check{{Data: access.Topics}}}
+	require.Equal(t, refused.Checks[:1], old.recheck(settings, timedOut).report.Checks, "a timeout does not end a denial")
+	require.Equal(t, allowed.Checks, old.recheck(settings, allowed).report.Checks)
 }

@@ -63,6 +63,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	own.Completeness = api.NewCompleteness(v, s.o.Now())
+	own.Missing = append(own.Missing, s.hiddenByACLs(v)...)
 	parts := []*groupList{own}
 	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v)}}
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
@@ -85,7 +86,6 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 			return slices.Contains(rejected, e.OffsetsPartition)
 		}))
 	}
-	page.Missing = append(s.hiddenByACLs(), page.Missing...)
 	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
 	summarizeOutages(harm.Outages, examined, !partial && !isLocal(r))
 	writeJSON(w, http.StatusOK, api.Whatif[json.RawMessage]{
@@ -95,18 +95,22 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 }
 
 // hiddenByACLs returns an entry for Completeness.Missing if the cluster may hide topics or groups, which a plan can harm too.
-// The result is never nil.
-func (s *Server) hiddenByACLs() []api.Missing {
-	var a *api.Access
-	if s.o.AccessLevel != nil {
-		a = s.o.AccessLevel()
+func (s *Server) hiddenByACLs(v *pipeline.View) []api.Missing {
+	var hidden []string
+	if v.Metadata.TopicsHidden { // a sidecar that polls only as a fallback has no access level
+		hidden = []string{"topics"}
 	}
-	if a == nil || len(a.Hidden) == 0 {
-		return []api.Missing{}
+	if s.o.AccessLevel != nil {
+		if a := s.o.AccessLevel(); a != nil {
+			hidden = a.Hidden
+		}
+	}
+	if len(hidden) == 0 {
+		return nil
 	}
 	return []api.Missing{{
-		Broker: kafka.NoNode,
-		Error:  "ACLs may hide " + human.And(a.Hidden) + " that the plan affects; kraftside status shows the missing ACLs",
+		Broker: kafka.NoNode, Hidden: true,
+		Error: "ACLs may hide " + human.And(hidden) + " that the plan affects; grant kraftside DESCRIBE on all of them",
 	}}
 }
 

@@ -12,7 +12,7 @@ import (
 func TestHiddenTopicsMakePredictionIncomplete(t *testing.T) {
 	inBubble(func(t *testing.T) {
 		var access api.Access
-		s := manySidecars(t, 1, func(_ kafka.NodeID, o *Options) { o.AccessLevel = func() *api.Access { return &access } })
+		s := manySidecars(t, 3, func(_ kafka.NodeID, o *Options) { o.AccessLevel = func() *api.Access { return &access } })
 		missing := func() []api.Missing {
 			return decode[api.Completeness](t, s.sidecars[1].post("/v1/whatif", `[{"kind":"restartBroker","broker":1}]`)).Missing
 		}

@@ -60,6 +60,8 @@ type Incident struct {
 	// Cause identifies the cause that the finding leads with. It is absent if the cause is unknown, or if the finding's kind
 	// names it.
 	Cause string `json:"cause,omitempty"`
+	// AfterRepair is true if the finding says that its cause had already been removed.
+	AfterRepair bool `json:"afterRepair,omitempty"`
 	// SharedID is the same as [Differential.SharedID]. Incidents that overlap in time and have the same value have one cause.
 	SharedID string `json:"sharedId,omitempty"`
 	// Phases lists the leading finding over time, oldest first. It is never empty. A long list omits its shortest phases.
@@ -85,6 +87,8 @@ type IncidentPhase struct {
 	Summary string `json:"summary"`
 	// Cause is as in [Incident.Cause].
 	Cause string `json:"cause,omitempty"`
+	// AfterRepair is as in [Incident.AfterRepair].
+	AfterRepair bool `json:"afterRepair,omitempty"`
 }
 
 // IncidentImpact holds the highest values that were observed during an incident. Each is a lower bound, and is absent if
@@ -123,10 +127,12 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated,
 		},
 		ClosedAt: timeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
-		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID,
+		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair,
 	}
 	for at, p := range i.Phases {
-		out.Phases[at] = IncidentPhase{At: Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause}
+		out.Phases[at] = IncidentPhase{
+			At: Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause, AfterRepair: p.IsAfterRepair,
+		}
 	}
 	return out
 }
@@ -168,7 +174,7 @@ func (i *Incident) record() *incident.Incident {
 		SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
 		Peak: incident.Finding{
 			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
-			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID,
+			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair,
 		},
 		Impact: incident.Impact{
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
@@ -189,7 +195,9 @@ func (i *Incident) record() *incident.Incident {
 		out.Outcome = incident.Outcome(*i.Outcome)
 	}
 	for _, p := range i.Phases {
-		out.Phases = append(out.Phases, incident.Phase{At: int64(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause})
+		out.Phases = append(out.Phases, incident.Phase{
+			At: int64(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause, IsAfterRepair: p.AfterRepair,
+		})
 	}
 	return out
 }

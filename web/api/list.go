@@ -27,14 +27,14 @@ type Completeness struct {
 }
 
 // Missing is a sidecar that did not respond, or did not cover every partition that its broker leads. It can be the
-// queried sidecar itself. In a prediction, it can also be a sidecar from which ACLs may hide topics or groups.
+// queried sidecar itself.
 type Missing struct {
 	// Broker is the sidecar's local broker. It is -1 for a sidecar without a local broker, and for partitions without a
 	// leader.
 	Broker kafka.NodeID `json:"broker"`
 	// Host is the sidecar's host. It is empty for the queried sidecar itself, and if it is unknown.
 	Host string `json:"host"`
-	// Error explains why the sidecar's groups are missing.
+	// Error explains why the data is missing.
 	Error string `json:"error"`
 	// NotListening is true if the host refused the connection, as it does if the broker has no sidecar.
 	NotListening bool `json:"notListening,omitempty"`
@@ -43,6 +43,9 @@ type Missing struct {
 	// Covered is true if no groups are missing, because the broker leads no partition of __consumer_offsets. Only
 	// /v1/status lists such sidecars.
 	Covered bool `json:"covered,omitempty"`
+	// Hidden is true if the entry stands for topics or groups that ACLs may hide, and not for a sidecar. [Missing.Broker] is then
+	// -1. Only /v1/whatif lists such an entry, at most once.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // NewCompleteness returns the completeness, at the given time, of a response from v's sidecar alone.
@@ -79,7 +82,12 @@ func NotKnown(v *pipeline.View) string {
 
 // Add merges in the completeness of another sidecar's response.
 func (c *Completeness) Add(other Completeness) {
-	c.Missing = append(list(c.Missing), other.Missing...)
+	c.Missing = list(c.Missing)
+	for _, m := range other.Missing {
+		if !m.Hidden || !slices.ContainsFunc(c.Missing, func(known Missing) bool { return known.Hidden }) {
+			c.Missing = append(c.Missing, m)
+		}
+	}
 	c.Loading = append(c.Loading, other.Loading...)
 	c.PolledMetadata = cmp.Or(c.PolledMetadata, other.PolledMetadata)
 	c.NotCurrent = JoinNotCurrent(c.NotCurrent, other.NotCurrent)

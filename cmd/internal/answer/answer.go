@@ -67,10 +67,10 @@ func (s *Scope) Lacking() error {
 // some data is not current.
 func (s *Scope) Partial() bool { return len(s.Missing)+len(s.Loading)+len(s.NotCurrent) > 0 }
 
-// none returns the phrase for an empty result, such as "no events". If the result is partial, it appends the areKnown
-// argument to the phrase, because unreported items may still exist.
+// none returns the phrase for an empty result, such as "no events". If the result is partial or polled, it appends the
+// areKnown argument to the phrase, because unreported items may still exist.
 func (s *Scope) none(things, areKnown string) string {
-	if s.Partial() || s.predatesHistory() {
+	if s.Partial() || s.PolledMetadata != nil || s.predatesHistory() {
 		things += areKnown
 	}
 	return "no " + things

@@ -95,7 +95,7 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 		var lines []string
 		for _, p := range i.Phases {
 			line := fmt.Sprintf("%s  %s %s", t.Format(int64(p.At)), human.Name(p.Severity), human.Name(p.Kind))
-			if p.Kind != f.Kind && !e.isCurrent(i, p.Kind, p.Severity, p.Summary) {
+			if differs := p.Kind != f.Kind || p.AfterRepair != i.AfterRepair; differs && !e.isCurrent(i, p.Kind, p.Severity, p.Summary) {
 				line += ": " + human.Escape(p.Summary)
 			}
 			lines = append(lines, line)

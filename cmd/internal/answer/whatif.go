@@ -76,6 +76,9 @@ func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 // partitions, and then the groups that are certain to rebalance.
 func (w *Whatif) Text(t *display.Text) {
 	total := human.Count(len(w.Groups)+w.Unaffected, "group")
+	if w.Partial() {
+		total = human.Count(len(w.Groups)+w.Unaffected, "known group")
+	}
 	stopped := w.stopped(t)
 	w.outages(t, stopped)
 	w.durabilityLosses(t)

@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -20,9 +21,13 @@ func (c *Client) complete(ctx context.Context, all []*api.Completeness) (out api
 	slices.Sort(out.OffsetsPartitions)
 	out.OffsetsPartitions = slices.Compact(out.OffsetsPartitions)
 	reached := false
+	var hidden []api.Missing // any response may be the one that is used
 	for _, one := range all {
+		out.PolledMetadata = cmp.Or(out.PolledMetadata, one.PolledMetadata)
 		for _, m := range one.Missing {
-			if !missingInAll(all, m.Broker) {
+			if m.Hidden {
+				hidden = []api.Missing{m}
+			} else if !missingInAll(all, m.Broker) {
 				reached = true
 			} else if !isMissing(out.Missing, m.Broker) {
 				out.Missing = append(out.Missing, m)
@@ -42,11 +47,12 @@ func (c *Client) complete(ctx context.Context, all []*api.Completeness) (out api
 		// One server reached a sidecar that another did not, so check for partitions that no response covers.
 		out.Missing = append(out.Missing, c.uncovered(ctx, &out)...)
 	}
+	out.Missing = append(hidden, out.Missing...)
 	return out
 }
 
 func isMissing(missing []api.Missing, broker kafka.NodeID) bool {
-	return slices.ContainsFunc(missing, func(m api.Missing) bool { return m.Broker == broker })
+	return slices.ContainsFunc(missing, func(m api.Missing) bool { return m.Broker == broker && !m.Hidden })
 }
 
 func missingInAll(all []*api.Completeness, broker kafka.NodeID) bool {

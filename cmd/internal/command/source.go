@@ -28,7 +28,7 @@ nor a running cluster, but the last records may be uncommitted. With --bootstrap
 itself, which needs no sidecar but shows less history.
 
 Exit code 6 means that the output is incomplete or not current: a sidecar did not respond, is still loading, or cannot
-read from Kafka.`
+read everything that it needs from Kafka.`
 
 // querier is the interface for querying a data source, which is a set of sidecars, a set of log files or a cluster.
 type querier interface {

@@ -507,6 +507,7 @@ export interface Incident {
   severity: string;
   finding: Finding;
   cause?: string;
+  afterRepair?: boolean;
   sharedId?: string;
   phases: Array<IncidentPhase>;
   impact: IncidentImpact;
@@ -538,6 +539,7 @@ export interface IncidentPhase {
   severity: string;
   summary: string;
   cause?: string;
+  afterRepair?: boolean;
 }
 
 export interface KafkaStatus {
@@ -727,6 +729,7 @@ export interface Missing {
   notListening?: boolean;
   unauthorized?: boolean;
   covered?: boolean;
+  hidden?: boolean;
 }
 
 export interface MissingTopic {

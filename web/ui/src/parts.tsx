@@ -126,7 +126,8 @@ function Lacking({ missing = [], loading = [] }: Partial<Completeness>) {
   return (
     <div class="notice warn" role="status">
       <p>
-        <strong>Incomplete: some groups may be missing.</strong> <a href={href("sidecars")}>View sidecar status</a>
+        <strong>Incomplete: some {missing.some((m) => m.hidden) ? "outages or groups" : "groups"} may be missing.</strong>{" "}
+        <a href={href("sidecars")}>View sidecar status</a>
       </p>
       <Lines of={lines.slice(0, 3)} />
     </div>

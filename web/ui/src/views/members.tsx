@@ -96,7 +96,7 @@ export function Gantt({ r, now }: { r: api.Rebalance; now: string }) {
               />
             </div>
           ),
-          Duration: (row) => (row.to === null ? "not finished" : timed(row) ? span(row.to - row.from) : "–"),
+          Duration: (row) => (row.to === null ? "not finished in this rebalance" : timed(row) ? span(row.to - row.from) : "–"),
           Details: (row) => row.did,
         }}
       />

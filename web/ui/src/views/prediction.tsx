@@ -71,7 +71,7 @@ function Groups({ groups, examined, assumed }: api.Whatif) {
       <Table
         label="Predictions"
         rows={rows}
-        empty="The plan makes no group rebalance."
+        empty="No rebalance is predicted."
         columns={{
           Group: (p) => (
             <>

@@ -119,7 +119,8 @@ var generatedID = regexp.MustCompile(`^(console|perf)-(share-)?consumer-\d+$` +
 	`|-[bcdfghjklmnpqrstvwxz24-9]{8,10}-[bcdfghjklmnpqrstvwxz24-9]{5}($|[^a-z0-9])`) // the pod name of a Kubernetes Deployment
 
 // isDisposable reports whether a group without members belonged to a single process, or only to console consumers. A
-// generated ID is an ordinary ID if it has outlived a process, or if operators have given it an objective.
+// generated ID is an ordinary ID if it has outlived a process, or if operators have given it an objective. An objective
+// also holds for a console consumer, unless its ID is generated too.
 func (d *diagnosis) isDisposable() bool {
 	if len(d.Members) > 0 || d.Rebalancing != nil {
 		return false
@@ -136,7 +137,8 @@ func (d *diagnosis) isDisposable() bool {
 		a := &d.baseline.Activity
 		isLongRunningJob := !a.HasLeft() && a.RunStart > 0 && a.ActiveAt-a.RunStart >= baseline.FadeAfter
 		isOrdinary := hasSeveralHosts || a.HasReturned || isLongRunningJob || d.objective() > 0
-		if d.disposable = no; isConsole && host != "" || !isOrdinary && generatedID.MatchString(d.ID) {
+		isAdHoc := isConsole && host != "" && (d.objective() == 0 || generatedID.MatchString(d.ID))
+		if d.disposable = no; isAdHoc || !isOrdinary && generatedID.MatchString(d.ID) {
 			d.disposable = yes
 		}
 	}
@@ -162,7 +164,7 @@ func (d *diagnosis) missesObjective(p *lag.PartitionLag) bool {
 // describeExpectation returns the sentence that says what is normal, or "" if there is nothing to say.
 func (d *diagnosis) describeExpectation(e *baseline.Expectation) string {
 	switch {
-	case d.objective() > 0:
+	case d.objective() > 0 && !d.isDisposable():
 		return "Its time lag objective is " + human.Millis(d.objective()) + "."
 	case e.Habit == baseline.Scheduled:
 		return "It usually runs every " + human.Seconds(e.Usual) + "."

@@ -14,7 +14,21 @@ import (
 )
 
 func TestNoConsumers(t *testing.T) {
+	console := func(id string, objective time.Duration) func(*diagnosis) {
+		return func(d *diagnosis) {
+			d.ID, d.settings.MaxLag = id, objective
+			d.empty(hour)
+			d.stall(0, 9, hour)
+			d.rebalances = nil
+			d.resize(hour, 1)
+			m := &d.rebalances[0].Members[0]
+			m.ClientID, m.ClientHost, m.Left = "console-consumer", "10.0.0.1", true
+		}
+	}
 	testRule(t, "noConsumers", cases{
+		"console consumer":                   {console("shop", 0), []string{"info noConsumers"}},
+		"console consumer with an objective": {console("shop", time.Minute), []string{"critical noConsumers"}},
+		"console consumer without --group":   {console("console-consumer-48211", time.Minute), []string{"info noConsumers"}},
 		"first members are joining": {func(d *diagnosis) {
 			d.empty(hour)
 			d.stall(0, 9, hour)

@@ -82,7 +82,7 @@ func TestAdviceNeedsARestart(t *testing.T) {
 		},
 		"a normal shutdown": {
 			generations: rolling[:2], lines: []brokerlog.Event{left(1000, "a/1", "the consumer is being closed")},
-			want: "0 0 false", why: "a (h) was stopped, scaled down or redeployed",
+			want: "0 0 false", why: "a (h) left the group, for example in a redeployment or after an error",
 		},
 		"replaced stream threads": {
 			generations: []generation{{1, "t1/1"}, {1000, "t2/1"}, {1048, "t1/2"}, {1096, "t2/2"}}, edit: threads,

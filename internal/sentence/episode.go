@@ -19,7 +19,10 @@ const (
 )
 
 // MemberWasStopped names the explanations for a member that closed its consumer, which look the same from the brokers.
-func MemberWasStopped(who string) string { return who + " was stopped, scaled down or redeployed" }
+// An application also closes its consumer when it fails, so they are only examples.
+func MemberWasStopped(who string) string {
+	return who + " left the group, for example in a redeployment or after an error"
+}
 
 // ThreadsReplaced returns a message stating how often Kafka Streams replaced a thread.
 func ThreadsReplaced(times int) string {

@@ -72,11 +72,11 @@ func TestStoryOfSeveralProblems(t *testing.T) {
 	from := func(minutes float64, kind string) IncidentPhase {
 		return IncidentPhase{At: Time(minutes * minute), Kind: kind}
 	}
-	require.Equal(t, "billing was stalled without consumers during an incident of 14 min",
+	require.Equal(t, "billing had no consumers, and was stalled during an incident of 14 min",
 		story("noConsumers", from(8, "rebalanceStorm"), from(9, "noConsumers")), "a storm came first")
 	require.Equal(t, "billing was stalled during an incident of 14 min",
 		story("stuck", from(2, "stuck"), from(8, "behind")), "the backlog took long to drain")
-	require.Equal(t, "billing was stalled without consumers for 14 min",
+	require.Equal(t, "billing had no consumers, and was stalled for 14 min",
 		story("noConsumers", from(3, "noConsumers"), from(14.5, "stuck")), "the repair was brief")
 	require.Equal(t, "billing was lagging for 14 min", story("behind", from(2, "fallingBehind"), from(8, "behind")))
 	require.Equal(t, "billing had its offsets rewound", story("offsetsRewound", from(2, "offsetsRewound"), from(8, "behind")))

@@ -91,6 +91,9 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 			}
 		}
 	}
+	if e.Past != nil && e.Workload != nil && e.Workload.Cause != nil {
+		out.add("  note", "This diagnosis was made without the pods.")
+	}
 	if len(i.Phases) > 1 {
 		var lines []string
 		for _, p := range i.Phases {

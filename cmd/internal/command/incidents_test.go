@@ -122,7 +122,7 @@ func TestIncidents(t *testing.T) {
 			firstLine, _, _ := strings.Cut(output("explain billing "+flags, current), "\n")
 			require.Contains(t, firstLine, want, flags)
 		}
-		require.Contains(t, output("report billing", current), "billing was stalled without consumers during an incident of 16 min 40 s", "it hung for the first 5 min")
+		require.Contains(t, output("report billing", current), "billing had no consumers, and was stalled during an incident of 16 min 40 s", "it hung for the first 5 min")
 	})
 	t.Run("explain", func(t *testing.T) {
 		require.Contains(t, output("explain payments", current), "Also   Earlier, it was stalled for 7 min.")

@@ -32,7 +32,7 @@ var pastTense = map[Kind]string{
 	"messagesLost":            "lost messages that Kafka deleted before they were consumed",
 	"messagesUnfinished":      "left messages unfinished{for}",
 	"neverCommitted":          "had partitions without a committed offset{for}",
-	"noConsumers":             "was stalled without consumers{for}",
+	"noConsumers":             "had no consumers, and was stalled{for}",
 	"offsetOutOfRange":        "discarded a committed offset",
 	"offsetResetApplied":      "fell back to auto.offset.reset",
 	"offsetsExpiring":         "had offsets that were about to expire",

@@ -58,6 +58,9 @@ func (f *Facts) milestones(n int) []event {
 		name = fmt.Sprint("Incident ", n+1)
 	}
 	all := []event{{at: i.Start, what: name + map[bool]string{false: " began", true: " had begun"}[i.StartIsBound]}}
+	if i.Problem == "progress" && !i.StartIsBound { // committed offsets can date it before its cause
+		all[0].what += " (estimated)"
+	}
 	if critical := slices.IndexFunc(i.Phases, func(p api.IncidentPhase) bool { return p.Severity == "critical" }); !i.Reconstructed {
 		if len(i.Phases) > 0 && i.Phases[0].At >= i.Start+slack {
 			all = append(all, event{at: i.Phases[0].At, what: name + " was detected"})

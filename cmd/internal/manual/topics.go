@@ -37,7 +37,7 @@ type topic struct {
 }
 
 // synonyms maps the terms that the output uses to the topics that explain them, where the two differ.
-var synonyms = map[string]string{"stalled": "stuck", "poisonpill": "badrecord", "verdict": "concepts"}
+var synonyms = map[string]string{"stalled": "stuck", "poisonpill": "badrecord", "verdict": "concepts", "sizing": "cost"}
 
 // key returns the form in which names are compared, so that "crash loop" finds crashLoop.
 func key(name string) string {

@@ -82,7 +82,7 @@ var consequences = map[Data]string{
 	Offsets:       "groups are polled, so brief rebalances can be missed and no hash is verified",
 	MetadataLog:   "metadata is polled, so brief changes can be missed and metadata causes are at most likely",
 	TopicConfigs:  "retention and min.insync.replicas are unknown",
-	BrokerConfigs: "group timeouts and offset retention are assumed to be Kafka's defaults",
+	BrokerConfigs: "group timeouts and offset retention are assumed to be Kafka's defaults, and message loss may not be predicted",
 	Reassignments: "a partition that is being reassigned counts as under-replicated",
 }
 
@@ -91,6 +91,9 @@ func (c *Check) What() string {
 	text := fmt.Sprintf("cannot read %s: %s; %s", c.Data, c.Problem, consequences[c.Data])
 	if c.ACL == metadataLogACL || c.ACL == controllerFetchACL {
 		text += ". ClusterAction gives full control of the cluster, so prefer a sidecar that reads the broker's disk"
+	}
+	if c.ACL == metadataLogACL {
+		text += ", or a separate principal (see kraftside help permissions)"
 	}
 	return text
 }

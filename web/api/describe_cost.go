@@ -124,7 +124,7 @@ var pauseReasons = map[string]string{
 func pauseText(t *display.Text, r *Rebalance, p *Pause) string {
 	why := cmp.Or(pauseReasons[p.Reason], human.Name(p.Reason))
 	if p.Until == nil {
-		return fmt.Sprintf("%s paused at %s (not resumed in this rebalance): %s", r.assignmentText(p.Partitions), t.Format(int64(p.From)), why)
+		return fmt.Sprintf("%s paused around %s (not resumed in this rebalance): %s", r.assignmentText(p.Partitions), t.Format(int64(p.From)), why)
 	}
 	lasted := human.Millis(p.length())
 	if p.From-p.Earliest > sentence.PauseToleranceMs {

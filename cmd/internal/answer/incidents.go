@@ -91,8 +91,12 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 			}
 		}
 	}
-	if e.Past != nil && e.Workload != nil && e.Workload.Cause != nil {
-		out.add("  note", "This diagnosis was made without the pods.")
+	if e.Past != nil {
+		note := "Figures and ages are from the time of this diagnosis."
+		if e.Workload != nil && e.Workload.Cause != nil {
+			note += " It was made without the pods."
+		}
+		out.add("  note", note)
 	}
 	if len(i.Phases) > 1 {
 		var lines []string

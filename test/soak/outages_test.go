@@ -273,14 +273,16 @@ func (s *soak) checkOutage(v *service, o outage, incidents []api.Incident, messa
 		}
 		assert.Contains(s.t, stories, story, name)
 		// The faults may have delayed the last commit, or the next message. Their rack changes can also cause a rebalance storm,
-		// which shares the incident. The story must not count the storm as part of the outage.
-		if beganAsStorm := i.Phases[0].Kind == "rebalanceStorm" && timeOf(i.Start).Before(o.from.Add(-time.Minute)); beganAsStorm {
+		// and their frozen brokers repeated timeouts. Both share the incident, whose story must not count them as part of the outage.
+		first := i.Phases[0].Kind
+		beganAsChurn := first == "rebalanceStorm" || first == "memberTimeouts" && s.sessionExpiredAt(v.group, timeOf(i.Start))
+		if beganAsChurn && timeOf(i.Start).Before(o.from.Add(-time.Minute)) {
 			assert.Contains(s.t, i.Story(), "during an incident of", name)
 			assert.True(s.t, slices.ContainsFunc(i.Phases, func(p api.IncidentPhase) bool {
 				return p.Kind == story && timeOf(p.At).After(o.from) && timeOf(p.At).Sub(o.from) <= pagedAfter+time.Second
 			}), "%s has a phase that began between the fault and the notification", name)
 		} else {
-			assert.WithinDuration(s.t, o.from, timeOf(i.Start), time.Minute, "the start of %s", name)
+			assert.WithinDuration(s.t, o.from, timeOf(i.Start), time.Minute, "the start of %s, with the phases %+v", name, i.Phases)
 		}
 		assert.True(s.t, i.HasEnded() && timeOf(*i.End).After(o.until), "the end of %s", name)
 	}

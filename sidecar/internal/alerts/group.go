@@ -263,7 +263,7 @@ func describePeak(i *incident.Impact) string {
 	case i.Repeated > 0:
 		return ", and repeated at least " + human.Count(i.Repeated, "message")
 	case i.Waiting > 0:
-		return ", with a peak lag of " + human.Count(i.Waiting, "message") + " and " + human.Seconds(i.TimeLag)
+		return ", with a peak lag of at least " + human.Count(i.Waiting, "message") + " and " + human.Seconds(i.TimeLag)
 	}
 	return ""
 }

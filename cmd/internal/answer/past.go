@@ -35,9 +35,13 @@ func (e *Explanation) past(t *display.Text) {
 		}
 		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)
 		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
-			// A phase keeps its latest summary, so the figures in it are from the phase's end.
+			// A phase keeps its latest summary. The diagnosis that ended the phase found something else.
 			phase, until := i.PhaseAt(p.Until)
-			summary := fmt.Sprintf("As of %s: %s", t.Second(int64(until)), human.Escape(phase.Summary))
+			dated := "Last diagnosis before " + t.Second(int64(until))
+			if isLast := phase == &i.Phases[len(i.Phases)-1]; isLast {
+				dated = "As of " + t.Second(int64(min(until, i.LastSeen)))
+			}
+			summary := dated + ": " + human.Escape(phase.Summary)
 			switch {
 			case p.Until < phase.At:
 				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), summary)

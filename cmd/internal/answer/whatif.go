@@ -75,9 +75,14 @@ func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 // Text prints the most harmful effects first: applications that shut down, unavailable partitions, less durable
 // partitions, and then the groups that are certain to rebalance.
 func (w *Whatif) Text(t *display.Text) {
-	total := human.Count(len(w.Groups)+w.Unaffected, "group")
+	noun := "group"
 	if w.Partial() {
-		total = human.Count(len(w.Groups)+w.Unaffected, "known group")
+		noun = "known group"
+	}
+	total := human.Count(len(w.Groups)+w.Unaffected, noun)
+	none := "none of " + total
+	if len(w.Groups)+w.Unaffected < 2 {
+		none = "no " + noun
 	}
 	stopped := w.stopped(t)
 	w.outages(t, stopped)
@@ -94,10 +99,10 @@ func (w *Whatif) Text(t *display.Text) {
 	case stopped: // there is no need to say that no other group rebalances
 	case w.bumps():
 		blankLine(t)
-		t.Printf("%s\n", t.Bold("none of "+total+" is certain to rebalance"))
+		t.Printf("%s\n", t.Bold(none+" is certain to rebalance"))
 	default:
 		blankLine(t)
-		t.Printf("%s\n", t.Bold("none of "+total+" will rebalance"))
+		t.Printf("%s\n", t.Bold(none+" will rebalance"))
 	}
 	w.possible(t)
 	w.possibleClassic(t)

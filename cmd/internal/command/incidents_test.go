@@ -118,9 +118,11 @@ func TestIncidents(t *testing.T) {
 			ID: "storm", Group: "billing", Problem: "stability", Start: at(199_100), SeenAt: at(199_000), End: at(199_000), Outcome: incident.Recovered,
 			Peak: incident.Finding{Kind: "rebalanceStorm", Severity: "warning", Summary: "billing storms"}, Phases: make([]incident.Phase, 1),
 		})
-		for flags, want := range map[string]string{"--at 199950s": "billing hangs", "--at 199800s": "billing hangs", "--at 199050s": "billing is dead"} {
+		for flags, want := range map[string]string{
+			"--at 199950s": "billing hangs", "--at 199800s": "Last diagnosis before .*: billing hangs", "--at 199050s": "As of .*: billing is dead",
+		} {
 			firstLine, _, _ := strings.Cut(output("explain billing "+flags, current), "\n")
-			require.Contains(t, firstLine, want, flags)
+			require.Regexp(t, want, firstLine, flags)
 		}
 		require.Contains(t, output("report billing", current), "billing had no consumers, and was stalled during an incident of 16 min 40 s", "it hung for the first 5 min")
 	})

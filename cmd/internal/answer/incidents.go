@@ -92,9 +92,9 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 		}
 	}
 	if e.Past != nil {
-		note := "Figures and ages are from the time of this diagnosis."
+		note := "Figures and ages are from the incident's peak."
 		if e.Workload != nil && e.Workload.Cause != nil {
-			note += " It was made without the pods."
+			note += " That diagnosis was made without the pods."
 		}
 		out.add("  note", note)
 	}

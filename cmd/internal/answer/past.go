@@ -35,21 +35,16 @@ func (e *Explanation) past(t *display.Text) {
 		}
 		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)
 		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
-			// A phase keeps its latest summary. The diagnosis that ended the phase found something else.
 			phase, until := i.PhaseAt(p.Until)
-			dated := "Last diagnosis before " + t.Second(int64(until))
-			if isLast := phase == &i.Phases[len(i.Phases)-1]; isLast {
-				dated = "As of " + t.Second(int64(min(until, i.LastSeen)))
+			// A phase that only repeats the peak would add figures from a third time.
+			if resemblesPeak := phase.Kind == i.Finding.Kind && phase.Cause == i.Cause && phase.AfterRepair == i.AfterRepair; !resemblesPeak {
+				story = datedSummary(t, i, phase, until)
 			}
-			summary := dated + ": " + human.Escape(phase.Summary)
 			switch {
 			case p.Until < phase.At:
-				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), summary)
+				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), story)
 			case phase.Severity != i.Severity:
-				title = "an incident"
-				story = fmt.Sprintf("%s. Its severity was %s %s, and %s at its peak", summary, human.Name(phase.Severity), when, human.Name(i.Severity))
-			case len(i.Phases) > 1:
-				story = summary
+				title, story = "an incident", fmt.Sprintf("Its severity then was %s. %s", human.Name(phase.Severity), story)
 			}
 		}
 		t.Printf("%s %s %s %s. %s.\n", group, had, title, when, story)
@@ -62,6 +57,16 @@ func (e *Explanation) past(t *display.Text) {
 	out.add("lag", api.DescribeLag(p.Lag, p.Since, p.Until, t.Second)...)
 	t.Printf("\n%s   %s\n", t.Bold(group), when)
 	t.Fit("  ", out)
+}
+
+// datedSummary returns the summary of a phase that ended at until. That is its latest summary, because the diagnosis that ended
+// the phase found something else.
+func datedSummary(t *display.Text, i *api.Incident, phase *api.IncidentPhase, until api.Time) string {
+	dated := "Last diagnosis before " + t.Second(int64(until))
+	if isLast := phase == &i.Phases[len(i.Phases)-1]; isLast {
+		dated = "As of " + t.Second(int64(min(until, i.LastSeen)))
+	}
+	return dated + ": " + human.Escape(phase.Summary)
 }
 
 // relationOf returns a prefix for an incident that is only near the time of --at, so that it is not taken for the state at

@@ -111,7 +111,8 @@ func TestIncidents(t *testing.T) {
 			Peak: incident.Finding{Kind: "noConsumers", Severity: "critical", Summary: "billing is dead"},
 			Phases: []incident.Phase{
 				{At: at(199_900), Kind: "stuck", Severity: "critical", Summary: "billing hangs"},
-				{At: at(199_700), Kind: "noConsumers", Severity: "critical", Summary: "billing is dead"},
+				{At: at(199_700), Kind: "noConsumers", Severity: "critical", Summary: "billing has just died"},
+				{At: at(199_020), Kind: "stuck", Severity: "warning", Summary: "billing restarts"},
 			},
 		})
 		c.View().Incidents.Adopt(&incident.Incident{ // as an earlier release recorded it
@@ -119,7 +120,8 @@ func TestIncidents(t *testing.T) {
 			Peak: incident.Finding{Kind: "rebalanceStorm", Severity: "warning", Summary: "billing storms"}, Phases: make([]incident.Phase, 1),
 		})
 		for flags, want := range map[string]string{
-			"--at 199950s": "billing hangs", "--at 199800s": "Last diagnosis before .*: billing hangs", "--at 199050s": "As of .*: billing is dead",
+			"--at 199950s": "billing hangs", "--at 199800s": "Last diagnosis before .*: billing hangs", "--at 199050s": "At its peak: billing is dead",
+			"--at 199010s": "severity then was warning. As of .*: billing restarts",
 		} {
 			firstLine, _, _ := strings.Cut(output("explain billing "+flags, current), "\n")
 			require.Regexp(t, want, firstLine, flags)

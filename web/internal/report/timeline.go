@@ -44,8 +44,8 @@ func (f *Facts) timeline(w *writer) {
 	for _, e := range listed {
 		w.item(stamp(int64(e.at)), e.what)
 	}
-	if omitted > 0 {
-		w.item("Not listed", human.Count(omitted, "other event")+" around that time; see kraftside history")
+	if omitted > 0 { // one entry can stand for several changes or rebalances
+		w.item("Not listed", "At least "+human.Count(omitted, "other event")+" around that time; see kraftside history")
 	}
 }
 

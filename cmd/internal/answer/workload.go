@@ -77,7 +77,7 @@ func (e *Explanation) workload(t *display.Text) {
 }
 
 // diagnosisItems matches the items of an incident's description that a cause from Kubernetes supersedes.
-var diagnosisItems = regexp.MustCompile(`(?m)(^- \*\*(Where|Why|Next step|Step suggested at the time):\*\* .*\n(\n      .*\n\n)?)+`)
+var diagnosisItems = regexp.MustCompile(`(?m)(^- \*\*(Where|Why|Next step|Step suggested at the time|Since then):\*\* .*\n(\n      .*\n\n)?)+`)
 
 // AddToReport returns a Markdown report with what the pods and their logs say. isOneIncident is set if the report describes only the
 // incident that e is about.

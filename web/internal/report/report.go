@@ -133,10 +133,24 @@ func describe(w *writer, i *api.Incident) {
 	w.item("Impact", describeImpact(i))
 	w.item("Where", answer.Where)
 	w.item("Why", answer.Why)
-	if w.item(map[bool]string{true: "Next step", false: "Step suggested at the time"}[i.Ongoing], answer.Next); answer.Command != "" && i.Ongoing {
+	if !i.Ongoing || isRepaired(i) {
+		w.item("Step suggested at the time", answer.Next)
+	} else if w.item("Next step", answer.Next); answer.Command != "" {
 		fmt.Fprintf(w, "\n      %s\n\n", human.Escape(answer.Command)) // a code block in the list item
 	}
+	if i.Ongoing && isRepaired(i) {
+		w.item("Since then", "The cause has been removed, but the group has not recovered. See kraftside explain.")
+	}
 	w.item("Incident ID", i.ID)
+}
+
+// isRepaired reports whether the cause of an incident's peak has since been removed.
+func isRepaired(i *api.Incident) bool {
+	if i.AfterRepair || len(i.Phases) == 0 {
+		return false
+	}
+	last := &i.Phases[len(i.Phases)-1]
+	return last.AfterRepair && last.Cause == i.Cause
 }
 
 // describeImpact uses only the incident's own figures. The lag around it can be from before or after the outage.

@@ -41,6 +41,21 @@ func TestTimelineHasOnlyTheStory(t *testing.T) {
 	assert.NotContains(t, outage("application").Markdown(), "Cluster: ")
 }
 
+func TestStepFromBeforeARepair(t *testing.T) {
+	f := outage("cluster")
+	i := &f.Incidents[0]
+	i.Ongoing, i.End, i.Outcome = true, nil, nil
+	i.Finding.Answer.Next, i.Finding.Answer.Command = "Restore the ACL.", "kafka-acls.sh --add"
+	assert.Contains(t, f.Markdown(), "**Next step:** Restore the ACL.\n\n      kafka-acls.sh --add")
+
+	i.Phases = append(i.Phases, api.IncidentPhase{At: 16 * minute, Kind: "stuck", AfterRepair: true})
+	assert.Contains(t, f.Markdown(), "**Step suggested at the time:** Restore the ACL.\n- **Since then:** The cause has been removed")
+	assert.NotContains(t, f.Markdown(), "kafka-acls.sh")
+
+	i.Cause = "badRecord"
+	assert.NotContains(t, f.Markdown(), "removed", "another cause was repaired")
+}
+
 func TestImpactThatWasNotMeasured(t *testing.T) {
 	f := outage("")
 	f.Incidents[0].Reconstructed, f.Incidents[0].Impact = true, api.IncidentImpact{}

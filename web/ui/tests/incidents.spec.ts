@@ -48,6 +48,18 @@ test("a span of the timeline leads to its incident, whose report can be copied",
   await accessible(page);
 });
 
+test("an ongoing incident does not ask for a repair that has been made", async ({ page }) => {
+  await page.route("**/v1/report?*", async (route) => {
+    const json = await (await route.fetch()).json();
+    Object.assign(json.incidents[0], { ongoing: true, end: null, outcome: null }).phases.at(-1).afterRepair = true;
+    await route.fulfill({ json });
+  });
+  await page.goto("");
+  await link(page, "billing: stalled").click();
+  await says(page, "The cause has been removed");
+  await says(page, "Suggested at the time");
+});
+
 test("durations sort by their length", async ({ page }) => {
   await page.goto("#/incidents");
   await page.getByRole("button", { name: "Sort by Duration" }).dblclick();

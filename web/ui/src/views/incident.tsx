@@ -30,7 +30,7 @@ export function Incident() {
               <AnswerPanel
                 answer={deeper?.answer ?? pastAnswer(i)}
                 figures={figuresOf(i)}
-                next={i.ongoing ? "Next" : "Suggested at the time"}
+                next={i.ongoing && (deeper || !isRepaired(i)) ? "Next" : "Suggested at the time"}
                 tone={i.ongoing ? undefined : "plain"}
               >
                 {i.ongoing && <Application group={group} deeper={deeper} onChange={setDeeper} />}
@@ -60,10 +60,18 @@ export function Incident() {
   );
 }
 
-/** The step for an incident that has ended may no longer be safe, so the answer has no command. */
+/** Whether the cause of the peak has since been removed. */
+function isRepaired(i: api.Incident) {
+  const last = i.phases.at(-1);
+  return !i.afterRepair && last?.afterRepair && last.cause === i.cause;
+}
+
+/** The step for an incident that has ended or been repaired may no longer be safe, so the answer has no command. */
 function pastAnswer(i: api.Incident): api.Answer {
   const a = answerOf(i.finding);
   const also = i.reconstructed ? ["This incident was reconstructed from Kafka's logs, without consumer lag."] : undefined;
+  if (i.ongoing && isRepaired(i))
+    return { ...a, also: ["The cause has been removed, but the group has not recovered."], command: undefined };
   if (i.ongoing) return { ...a, also };
   const end =
     i.outcome === "recovered" && i.end

@@ -1,7 +1,7 @@
 // The predicted effects of a plan, most severe first.
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, Card, GroupLink, Lines } from "../parts";
+import { Answered, Badge, Card, GroupLink, Lines, lacks } from "../parts";
 import { askAll } from "../server";
 import { Table } from "../table";
 import { count, number, shown, spaced } from "../words";
@@ -57,7 +57,8 @@ const Outage = (o: api.Outage) => (
   </div>
 );
 
-function Groups({ groups, examined, assumed }: api.Whatif) {
+function Groups(w: api.Whatif) {
+  const { groups, examined, assumed } = w;
   const byFate = Map.groupBy(groups, (p) => fates.find((fate) => fate.has(p)));
   const rows = fates.flatMap((fate) => (byFate.get(fate) ?? []).map((p) => ({ ...p, fate })));
   const sums = fates.slice(0, -1).flatMap((fate) => (byFate.has(fate) ? `${number(byFate.get(fate)?.length)} ${fate.words}` : []));
@@ -65,7 +66,7 @@ function Groups({ groups, examined, assumed }: api.Whatif) {
     <Card
       title={`Of ${count(
         examined.reduce((sum, e) => sum + e.groups, 0),
-        "group",
+        lacks(w) ? "known group" : "group",
       )}, ${sums.join(", ") || "none will rebalance"}`}
     >
       <Table

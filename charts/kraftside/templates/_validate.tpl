@@ -72,7 +72,7 @@
 {{- fail "kafkaUser requires Strimzi: with other flavours, grant the principal the ACLs listed in docs/permissions.md" }}
 {{- end }}
 {{- if and $v.kafkaUser.enabled (eq $v.source "dir") (not $v.standalone.enabled) }}
-{{- fail "kafkaUser is not needed: with source=dir, the sidecar makes no requests that require ACLs" }}
+{{- fail "kafkaUser is not needed to read the logs with source=dir: for the optional ACLs in docs/permissions.md, create your own KafkaUser" }}
 {{- end }}
 {{- if and $v.standalone.enabled (not $v.kafka.bootstrap) }}
 {{- fail "standalone mode requires kafka.bootstrap: set it to the address of at least one broker" }}

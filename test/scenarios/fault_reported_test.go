@@ -279,9 +279,11 @@ func exceedQuotaWindow(r *rollout) {
 
 func giveUpInOutage(r *rollout) {
 	r.orders()
-	r.deploy("DEFECT", "never-rejoins")
+	v := r.deploy("DEFECT", "never-rejoins")
 	r.breakNow()
 	r.must(r.StopBroker(expendable))
+	// KafkaJS nests its retries, so it gives up after 10 s or after a minute, depending on which request fails first.
+	v.awaitLine("[Consumer] Crash")
 	r.at(r.begins + 0.6)
 	r.must(r.Restart(expendable))
 	r.expectLag(0, piledUp, piledUp)

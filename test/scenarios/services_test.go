@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
@@ -176,6 +178,17 @@ func (v *service) runOnce(cmd *exec.Cmd) {
 	v.mu.Unlock()
 	v.collect(output)
 	_ = cmd.Wait() // most faults make a service fail
+}
+
+func (v *service) awaitLine(text string) {
+	await.Until(v.t, v.group+" logs "+text, func() error {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		if !bytes.Contains(v.log.Bytes(), []byte(text)) {
+			return errors.New("no such line")
+		}
+		return nil
+	})
 }
 
 // collect adds lines to the log, each after the time of its arrival, as kubectl logs --timestamps prints it.

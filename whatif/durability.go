@@ -10,14 +10,14 @@ import (
 	"github.com/kraftside/kraftside/internal/sentence"
 )
 
-// DurabilityKind describes how a reassignment or a rack change makes partitions less durable.
+// DurabilityKind describes how a plan makes partitions less durable.
 type DurabilityKind string
 
 // These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies.
 const (
 	// ReplicasBelowMinISR partitions lose replicas, and are left with fewer than min.insync.replicas.
 	ReplicasBelowMinISR DurabilityKind = "replicasBelowMinIsr"
-	// FewerReplicas partitions get a lower replication factor.
+	// FewerReplicas partitions get a lower replication factor, or keep a replica on a broker that the plan unregisters.
 	FewerReplicas DurabilityKind = "fewerReplicas"
 	// FewerRacks partitions have their replicas in fewer racks than before.
 	FewerRacks DurabilityKind = "fewerRacks"
@@ -39,14 +39,16 @@ type DurabilityLoss struct {
 type durabilityKey struct {
 	kind DurabilityKind
 	sentence.Redundancy
+	// isStranded is set if the lost replicas are still assigned, to unregistered brokers.
+	isStranded bool
 }
 
 // supports37 is 3.7-IV0. Since Kafka 3.7, a leader caps min.insync.replicas at the partition's replica count
 // (Partition.effectiveMinIsr).
 const supports37 = 15
 
-// DurabilityLosses returns the partitions that have fewer replicas, or replicas in fewer racks, once the plan's
-// reassignments and rack changes have completed, most severe first. reported is the configuration reported by the brokers and may be nil.
+// DurabilityLosses returns the partitions that have fewer replicas, or replicas in fewer racks, once the plan has
+// completed, most severe first. reported is the configuration reported by the brokers and may be nil.
 // assumed is true if Kafka's default min.insync.replicas was used for a partition that loses replicas.
 func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityLoss, assumed bool) {
 	minISR := brokerconfig.Configs{Log: p.End().Configs(), Told: reported}.MinISR()
@@ -54,19 +56,22 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	p.eachMoved(func(name TopicPartition, was, is *image.Partition) {
 		// A reassignment in progress lists both the old and the new replicas.
 		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
-		if slices.Equal(was.Replicas, is.Replicas) { // only a rack changes, and a reassignment in progress is not the plan's
+		if slices.Equal(was.Replicas, is.Replicas) { // only a broker changes, and a reassignment in progress is not the plan's
 			before = after
 		}
-		key := durabilityKey{FewerReplicas, sentence.Redundancy{Before: len(before), After: len(after)}}
-		if len(after) < len(before) {
+		key := durabilityKey{kind: FewerReplicas, Redundancy: sentence.Redundancy{Before: len(before), After: len(after)}}
+		switch {
+		case len(after) < len(before):
 			var known bool
 			key.MinISR, known = minISR.Of(name.Topic, is.Leader)
 			assumed = assumed || !known
 			if len(after) < key.MinISR {
 				key.kind, key.Enforcement = ReplicasBelowMinISR, enforcement(p.End(), after)
 			}
-		} else {
-			key = durabilityKey{FewerRacks, sentence.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}}
+		case slices.ContainsFunc(after, p.unregisters): // Outages covers min.insync.replicas, which these replicas still count toward
+			key.isStranded, key.Before, key.After = true, len(after), countRegistered(p.End(), after)
+		default:
+			key.kind, key.Before, key.After = FewerRacks, countRacks(p.Start(), before), countRacks(p.End(), after)
 		}
 		if 0 < key.After && key.After < key.Before {
 			found[key] = append(found[key], name)
@@ -81,22 +86,38 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	return list, assumed
 }
 
-// eachMoved calls visit for each existing partition whose replicas the plan changes or puts in another rack, ordered by topic
-// and partition.
-func (p *Plan) eachMoved(visit func(name TopicPartition, was, is *image.Partition)) {
-	var inOtherRack []nodeID
-	for b := range p.Start().Cluster().Brokers() {
-		from, _ := p.Start().Cluster().Rack(b.ID)
-		if to, ok := p.End().Cluster().Rack(b.ID); ok && to != from {
-			inOtherRack = append(inOtherRack, b.ID)
+// unregisters reports whether a broker is registered before the plan, but not after it.
+func (p *Plan) unregisters(id nodeID) bool {
+	_, was := p.Start().Cluster().Broker(id)
+	_, is := p.End().Cluster().Broker(id)
+	return was && !is
+}
+
+func countRegistered(m *image.MetadataImage, brokers []nodeID) (n int) {
+	for _, id := range brokers {
+		if _, ok := m.Cluster().Broker(id); ok {
+			n++
 		}
 	}
-	changesRack := func(id nodeID) bool { return slices.Contains(inOtherRack, id) }
+	return n
+}
+
+// eachMoved calls visit for each existing partition whose replicas the plan changes, puts in another rack or leaves on an
+// unregistered broker, ordered by topic and partition.
+func (p *Plan) eachMoved(visit func(name TopicPartition, was, is *image.Partition)) {
+	var changed []nodeID
+	for b := range p.Start().Cluster().Brokers() {
+		from, _ := p.Start().Cluster().Rack(b.ID)
+		if to, ok := p.End().Cluster().Rack(b.ID); ok && to != from || p.unregisters(b.ID) {
+			changed = append(changed, b.ID)
+		}
+	}
+	isChanged := func(id nodeID) bool { return slices.Contains(changed, id) }
 	touched := make(map[string]struct{})
 	for i := range p.steps {
 		maps.Copy(touched, p.steps[i].touched)
 	}
-	if len(inOtherRack) > 0 { // a broker that is out of sync restarts without a change to its partitions
+	if len(changed) > 0 { // a broker that is out of sync restarts without a change to its partitions
 		for topic := range p.Start().Topics().All() {
 			touched[topic.Name()] = struct{}{}
 		}
@@ -109,7 +130,7 @@ func (p *Plan) eachMoved(visit func(name TopicPartition, was, is *image.Partitio
 		}
 		var was image.Partition
 		for number, is := range after.Partitions() {
-			if before.Partition(number, &was) && (!slices.Equal(was.Replicas, is.Replicas) || slices.ContainsFunc(is.Replicas, changesRack)) {
+			if before.Partition(number, &was) && (!slices.Equal(was.Replicas, is.Replicas) || slices.ContainsFunc(is.Replicas, isChanged)) {
 				visit(TopicPartition{name, number}, &was, is)
 			}
 		}
@@ -161,8 +182,11 @@ func (k durabilityKey) compare(o durabilityKey) int {
 }
 
 func (k durabilityKey) summary(partitions int) string {
-	if k.kind == FewerRacks {
+	switch {
+	case k.kind == FewerRacks:
 		return sentence.PlanFewerRacks(partitions, k.Redundancy)
+	case k.isStranded:
+		return sentence.PlanStrandedReplicas(partitions, k.Redundancy)
 	}
 	return sentence.PlanFewerReplicas(partitions, k.Redundancy)
 }

@@ -56,6 +56,13 @@ func (r Redundancy) belowMinISR() string {
 	return "A leader on Kafka 3.7 or later " + capped + ". An older leader " + strict
 }
 
+// PlanStrandedReplicas returns a message stating that partitions stay assigned to an unregistered broker. Kafka does not
+// replace such a replica.
+func PlanStrandedReplicas(partitions int, r Redundancy) string {
+	return fmt.Sprintf("%s will stay assigned to an unregistered broker, with %d of %d replicas left. Kafka does not replace a replica, so reassign first",
+		human.Count(partitions, "partition"), r.After, r.Before)
+}
+
 // PlanFewerRacks returns a message stating that the replicas of partitions will be spread over fewer racks.
 func PlanFewerRacks(partitions int, r Redundancy) string {
 	text := fmt.Sprintf("the replicas of %s will be in %s instead of %d",

@@ -51,7 +51,7 @@ type Outage struct {
 type DurabilityLoss struct {
 	// Kind is the type of loss. A partition is listed only under the first that applies:
 	//   - replicasBelowMinIsr: the partitions are left with fewer replicas than min.insync.replicas.
-	//   - fewerReplicas: the partitions get a lower replication factor.
+	//   - fewerReplicas: the partitions get a lower replication factor, or keep a replica on a broker that the plan unregisters.
 	//   - fewerRacks: the replicas are in fewer racks than before.
 	Kind whatif.DurabilityKind `json:"kind"`
 	// Partitions counts the affected partitions and names at most 50.

@@ -41,7 +41,7 @@ test("no view makes claims without current data", async ({ page }) => {
       "group?id=billing": "Stable (last known)",
       topics: "orders",
       "topic?name=absent": "cannot determine whether",
-      [whatif]: "Of 1 group",
+      [whatif]: "Of 1 known group",
       cluster: "up (last known)not known",
       sidecars: "not known to be current",
     },

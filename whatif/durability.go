@@ -13,7 +13,8 @@ import (
 // DurabilityKind describes how a plan makes partitions less durable.
 type DurabilityKind string
 
-// These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies.
+// These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies,
+// except that a replica on an unregistered broker is always reported.
 const (
 	// ReplicasBelowMinISR partitions lose replicas, and are left with fewer than min.insync.replicas.
 	ReplicasBelowMinISR DurabilityKind = "replicasBelowMinIsr"
@@ -53,28 +54,35 @@ const supports37 = 15
 func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityLoss, assumed bool) {
 	minISR := brokerconfig.Configs{Log: p.End().Configs(), Told: reported}.MinISR()
 	found := make(map[durabilityKey][]TopicPartition)
-	p.eachMoved(func(name TopicPartition, was, is *image.Partition) {
+	reracked, unregistered := p.changedBrokers()
+	isUnregistered := func(id nodeID) bool { return slices.Contains(unregistered, id) }
+	p.eachMoved(slices.Concat(reracked, unregistered), func(name TopicPartition, was, is *image.Partition) {
+		add := func(key durabilityKey) {
+			if 0 < key.After && key.After < key.Before {
+				found[key] = append(found[key], name)
+			}
+		}
 		// A reassignment in progress lists both the old and the new replicas.
 		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
 		if slices.Equal(was.Replicas, is.Replicas) { // only a broker changes, and a reassignment in progress is not the plan's
 			before = after
 		}
-		key := durabilityKey{kind: FewerReplicas, Redundancy: sentence.Redundancy{Before: len(before), After: len(after)}}
+		isStranded := slices.ContainsFunc(after, isUnregistered)
+		if isStranded { // Outages covers min.insync.replicas, which these replicas still count toward
+			add(durabilityKey{kind: FewerReplicas, isStranded: true, Redundancy: sentence.Redundancy{Before: len(after), After: countRegistered(p.End(), after)}})
+		}
 		switch {
 		case len(after) < len(before):
+			key := durabilityKey{kind: FewerReplicas, Redundancy: sentence.Redundancy{Before: len(before), After: len(after)}}
 			var known bool
 			key.MinISR, known = minISR.Of(name.Topic, is.Leader)
 			assumed = assumed || !known
 			if len(after) < key.MinISR {
 				key.kind, key.Enforcement = ReplicasBelowMinISR, enforcement(p.End(), after)
 			}
-		case slices.ContainsFunc(after, p.unregisters): // Outages covers min.insync.replicas, which these replicas still count toward
-			key.isStranded, key.Before, key.After = true, len(after), countRegistered(p.End(), after)
-		default:
-			key.kind, key.Before, key.After = FewerRacks, countRacks(p.Start(), before), countRacks(p.End(), after)
-		}
-		if 0 < key.After && key.After < key.Before {
-			found[key] = append(found[key], name)
+			add(key)
+		case !isStranded:
+			add(durabilityKey{kind: FewerRacks, Redundancy: sentence.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}})
 		}
 	})
 	for _, key := range slices.SortedFunc(maps.Keys(found), durabilityKey.compare) {
@@ -86,11 +94,20 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	return list, assumed
 }
 
-// unregisters reports whether a broker is registered before the plan, but not after it.
-func (p *Plan) unregisters(id nodeID) bool {
-	_, was := p.Start().Cluster().Broker(id)
-	_, is := p.End().Cluster().Broker(id)
-	return was && !is
+// changedBrokers returns the brokers that the plan puts in another rack, and those that it unregisters.
+func (p *Plan) changedBrokers() (reracked, unregistered []nodeID) {
+	for b := range p.Start().Cluster().Brokers() {
+		_, isRegistered := p.End().Cluster().Broker(b.ID)
+		from, _ := p.Start().Cluster().Rack(b.ID)
+		to, hasRack := p.End().Cluster().Rack(b.ID)
+		switch {
+		case !isRegistered:
+			unregistered = append(unregistered, b.ID)
+		case hasRack && to != from:
+			reracked = append(reracked, b.ID)
+		}
+	}
+	return reracked, unregistered
 }
 
 func countRegistered(m *image.MetadataImage, brokers []nodeID) (n int) {
@@ -102,16 +119,9 @@ func countRegistered(m *image.MetadataImage, brokers []nodeID) (n int) {
 	return n
 }
 
-// eachMoved calls visit for each existing partition whose replicas the plan changes, puts in another rack or leaves on an
-// unregistered broker, ordered by topic and partition.
-func (p *Plan) eachMoved(visit func(name TopicPartition, was, is *image.Partition)) {
-	var changed []nodeID
-	for b := range p.Start().Cluster().Brokers() {
-		from, _ := p.Start().Cluster().Rack(b.ID)
-		if to, ok := p.End().Cluster().Rack(b.ID); ok && to != from || p.unregisters(b.ID) {
-			changed = append(changed, b.ID)
-		}
-	}
+// eachMoved calls visit for each existing partition whose replicas the plan changes, or that has a replica on one of the changed
+// brokers, ordered by topic and partition.
+func (p *Plan) eachMoved(changed []nodeID, visit func(name TopicPartition, was, is *image.Partition)) {
 	isChanged := func(id nodeID) bool { return slices.Contains(changed, id) }
 	touched := make(map[string]struct{})
 	for i := range p.steps {

@@ -102,7 +102,7 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 		var lines []string
 		for _, p := range i.Phases {
 			line := fmt.Sprintf("%s  %s %s", t.Format(int64(p.At)), human.Name(p.Severity), human.Name(p.Kind))
-			if differs := p.Kind != f.Kind || p.AfterRepair != i.AfterRepair; differs && !e.isCurrent(i, p.Kind, p.Severity, p.Summary) {
+			if !resemblesPeak(i, &p) && !e.isCurrent(i, p.Kind, p.Severity, p.Summary) {
 				line += ": " + human.Escape(p.Summary)
 			}
 			lines = append(lines, line)

@@ -40,6 +40,7 @@ func TestIncidentsInExplanation(t *testing.T) {
 	changing.Impact = api.IncidentImpact{Partitions: 2, WaitingMessages: 4200, TimeLagMs: 420_000}
 	changing.Phases = []api.IncidentPhase{
 		{At: 21 * minute, Kind: "stuck", Severity: "critical", Summary: "g is stuck"},
+		{At: 23 * minute, Kind: "stuck", Severity: "critical", Summary: "g is denied access", Cause: "acl"},
 		{At: 25 * minute, Kind: "noConsumers", Severity: "warning", Summary: "g\x1b has no consumers"},
 	}
 	unobserved.StartIsBound = true
@@ -54,6 +55,7 @@ warning incident   began 00:50:00.000 UTC   ongoing for 10 min
 critical incident   began 00:20:00.000 UTC   lasted 7 min
   what     g\u001B is stuck
   phases   00:21:00.000 UTC  critical stuck
+           00:23:00.000 UTC  critical stuck: g is denied access
            00:25:00.000 UTC  warning noConsumers: g\u001B has no consumers
   impact   at least 4200 messages waiting, 7 min of time lag and 2 partitions
            affected

@@ -133,12 +133,13 @@ func describe(w *writer, i *api.Incident) {
 	w.item("Impact", describeImpact(i))
 	w.item("Where", answer.Where)
 	w.item("Why", answer.Why)
-	if !i.Ongoing || isRepaired(i) {
+	isRecovering := i.Ongoing && isRepaired(i)
+	if !i.Ongoing || isRecovering {
 		w.item("Step suggested at the time", answer.Next)
 	} else if w.item("Next step", answer.Next); answer.Command != "" {
 		fmt.Fprintf(w, "\n      %s\n\n", human.Escape(answer.Command)) // a code block in the list item
 	}
-	if i.Ongoing && isRepaired(i) {
+	if isRecovering {
 		w.item("Since then", "The cause has been removed, but the group has not recovered. See kraftside explain.")
 	}
 	w.item("Incident ID", i.ID)

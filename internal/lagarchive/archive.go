@@ -145,7 +145,7 @@ func (a *Archive) Restore(rows map[string][]byte) {
 			continue
 		}
 		spans, isOpen := unpack(row[1:], maxSeriesBytes/2), row[0] == 1
-		if last := len(spans) - 1; isOpen && last >= 0 && clock < 1<<36 {
+		if last := len(spans) - 1; isOpen && last >= 0 && clock < maxValue {
 			spans[last].Until = max(spans[last].Until, int64(clock)*second)
 		}
 		a.groups[group] = &series{closed: pack(spans), isStoredOpen: isOpen}

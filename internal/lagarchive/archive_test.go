@@ -128,6 +128,18 @@ func TestClockIsSetBack(t *testing.T) {
 	assert.Equal(t, []Span{{start, start + 10*second, 100, 5 * second}}, a.Of("g"))
 }
 
+// Dropping the oldest spans adds their periods to the first gap, which must still be readable.
+func TestSpansEndAtTheTimeLimit(t *testing.T) {
+	const late = (maxValue - 20) * second
+	var spans []Span
+	for i := range int64(40) {
+		spans = append(spans, Span{From: late + 2*i*second, Until: late + (2*i+1)*second})
+	}
+	a := New(1)
+	a.Adopt("g", pack(spans).bytes)
+	assert.Equal(t, spans[:10], a.Of("g"))
+}
+
 func FuzzRestore(f *testing.F) {
 	f.Add(append([]byte{1}, pack([]Span{{start, start + hour, 5, second}}).bytes...), []byte{9})
 	f.Fuzz(func(t *testing.T, row, clock []byte) {

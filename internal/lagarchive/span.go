@@ -96,19 +96,25 @@ func pack(spans []Span) (p packed) {
 	return p
 }
 
+// maxValue is the limit of each packed field, which keeps sums from overflowing. It also limits the end of a span, in seconds,
+// so that no field exceeds it after spans are joined or dropped.
+const maxValue = 1 << 36
+
 // unpack decodes spans up to the first invalid one, and at most the given number.
 func unpack(b []byte, most int) (spans []Span) {
 	for end := int64(0); len(b) > 0 && len(spans) < most; {
 		var fields [4]int64
 		for i := range fields {
 			n, size := binary.Uvarint(b)
-			if size <= 0 || n >= 1<<36 { // the limit keeps sums from overflowing
+			if size <= 0 || n >= maxValue {
 				return spans
 			}
 			fields[i], b = int64(n), b[size:]
 		}
 		from := end + fields[0]*second
-		end = from + fields[1]*second
+		if end = from + fields[1]*second; end >= maxValue*second {
+			return spans
+		}
 		spans = append(spans, Span{from, end, fields[2], fields[3] * second})
 	}
 	return spans

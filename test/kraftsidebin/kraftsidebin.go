@@ -46,6 +46,8 @@ func build(path, tags string) (string, error) {
 	// -C selects the main module, since test/kube is a module of its own.
 	cmd := exec.Command("go", "build", "-C", "../..", "-tags", tags, "-ldflags", "-w",
 		"-o", filepath.Dir(path)+"/", "./cmd/kraftside", "./cmd/kraftside-run")
+	// Released binaries have no C code, but the tests inherit cgo from make race, or from Go's default.
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
 	}

@@ -13,8 +13,7 @@ import (
 // DurabilityKind describes how a plan makes partitions less durable.
 type DurabilityKind string
 
-// These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies,
-// except that a replica on an unregistered broker is always reported.
+// These are the kinds of durability loss, most severe first. A partition is reported only with the first that applies.
 const (
 	// ReplicasBelowMinISR partitions lose replicas, and are left with fewer than min.insync.replicas.
 	ReplicasBelowMinISR DurabilityKind = "replicasBelowMinIsr"
@@ -40,8 +39,6 @@ type DurabilityLoss struct {
 type durabilityKey struct {
 	kind DurabilityKind
 	sentence.Redundancy
-	// isStranded is set if the lost replicas are still assigned, to unregistered brokers.
-	isStranded bool
 }
 
 // supports37 is 3.7-IV0. Since Kafka 3.7, a leader caps min.insync.replicas at the partition's replica count
@@ -57,33 +54,34 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	reracked, unregistered := p.changedBrokers()
 	isUnregistered := func(id nodeID) bool { return slices.Contains(unregistered, id) }
 	p.eachMoved(slices.Concat(reracked, unregistered), func(name TopicPartition, was, is *image.Partition) {
-		add := func(key durabilityKey) {
-			if 0 < key.After && key.After < key.Before {
-				found[key] = append(found[key], name)
-			}
-		}
 		// A reassignment in progress lists both the old and the new replicas.
 		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
 		if slices.Equal(was.Replicas, is.Replicas) { // only a broker changes, and a reassignment in progress is not the plan's
 			before = after
 		}
-		isStranded := slices.ContainsFunc(after, isUnregistered)
-		if isStranded { // Outages covers min.insync.replicas, which these replicas still count toward
-			add(durabilityKey{kind: FewerReplicas, isStranded: true, Redundancy: sentence.Redundancy{Before: len(after), After: countRegistered(p.End(), after)}})
+		key := durabilityKey{FewerReplicas, sentence.Redundancy{Before: len(before), After: len(after)}}
+		if slices.ContainsFunc(after, isUnregistered) {
+			key.Stranded = len(after) - countRegistered(p.End(), after)
 		}
 		switch {
 		case len(after) < len(before):
-			key := durabilityKey{kind: FewerReplicas, Redundancy: sentence.Redundancy{Before: len(before), After: len(after)}}
 			var known bool
 			key.MinISR, known = minISR.Of(name.Topic, is.Leader)
 			assumed = assumed || !known
 			if len(after) < key.MinISR {
 				key.kind, key.Enforcement = ReplicasBelowMinISR, enforcement(p.End(), after)
 			}
-			add(key)
-		case !isStranded:
-			add(durabilityKey{kind: FewerRacks, Redundancy: sentence.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}})
+		case key.Stranded == len(after): // Outages reports a partition without any replica left
+			return
+		case key.Stranded > 0:
+			key.Before = key.After // a higher replication factor is no loss
+		default:
+			key = durabilityKey{FewerRacks, sentence.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}}
+			if key.After == 0 || key.After >= key.Before {
+				return
+			}
 		}
+		found[key] = append(found[key], name)
 	})
 	for _, key := range slices.SortedFunc(maps.Keys(found), durabilityKey.compare) {
 		names := found[key]
@@ -187,15 +185,15 @@ func enforcement(m *image.MetadataImage, brokers []nodeID) sentence.MinISREnforc
 
 func (k durabilityKey) compare(o durabilityKey) int {
 	return cmp.Or(cmp.Compare(slices.Index(durabilityKinds, k.kind), slices.Index(durabilityKinds, o.kind)),
-		cmp.Compare(k.After, o.After), cmp.Compare(o.Before, k.Before), cmp.Compare(o.MinISR, k.MinISR),
-		cmp.Compare(k.Enforcement, o.Enforcement))
+		cmp.Compare(k.After-k.Stranded, o.After-o.Stranded), cmp.Compare(o.Before, k.Before), cmp.Compare(k.After, o.After),
+		cmp.Compare(o.MinISR, k.MinISR), cmp.Compare(k.Enforcement, o.Enforcement))
 }
 
 func (k durabilityKey) summary(partitions int) string {
 	switch {
 	case k.kind == FewerRacks:
 		return sentence.PlanFewerRacks(partitions, k.Redundancy)
-	case k.isStranded:
+	case k.Stranded > 0:
 		return sentence.PlanStrandedReplicas(partitions, k.Redundancy)
 	}
 	return sentence.PlanFewerReplicas(partitions, k.Redundancy)

@@ -213,11 +213,12 @@ func (w *outageTracker) outages() (list []Outage) {
 		slices.SortFunc(o.partitions, func(a, b TopicPartition) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
+		ends := s.until < len(w.plan.steps)
 		one := Outage{
 			Kind: s.kind, After: w.plan.steps[s.from].after, Partitions: len(o.partitions),
-			First: o.partitions[:min(len(o.partitions), maxFirst)], Advice: o.advice(s.kind),
+			First: o.partitions[:min(len(o.partitions), maxFirst)], Advice: o.advice(s.kind, ends),
 		}
-		if s.until < len(w.plan.steps) {
+		if ends {
 			one.Until = w.plan.steps[s.until].after
 		}
 		list = append(list, one)

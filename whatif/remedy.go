@@ -58,7 +58,7 @@ func (r *remedy) join(other *remedy) {
 	}
 }
 
-func (r *remedy) advice(kind OutageKind) string {
+func (r *remedy) advice(kind OutageKind, ends bool) string {
 	minISR := max(r.isr, 1)
 	switch {
 	case r.means == catchUp:
@@ -66,7 +66,7 @@ func (r *remedy) advice(kind OutageKind) string {
 	case r.means == startBroker:
 		return sentence.OutageStartBrokers(r.brokers)
 	case r.means == lowerMinISR:
-		return sentence.OutageLowerMinISR(minISR)
+		return sentence.OutageLowerMinISR(minISR, ends)
 	case kind == UnderMinISR, kind == CoordinatorUnderMinISR:
 		return sentence.OutageAddReplicaOrLowerMinISR(minISR)
 	}

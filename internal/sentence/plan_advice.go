@@ -42,9 +42,12 @@ func OutageAwaitVoters(voters []kafka.NodeID) string {
 	return fmt.Sprintf("first let %s catch up, so that the quorum has a voter to spare", human.And(names))
 }
 
-// OutageLowerMinISR returns advice to lower min.insync.replicas to minISR during a planned change. It is for partitions
-// that an additional replica would not help.
-func OutageLowerMinISR(minISR int) string {
+// OutageLowerMinISR returns advice to lower min.insync.replicas to minISR before a planned change. It is for partitions
+// that an additional replica would not help. ends is true if a step of the change ends their outage.
+func OutageLowerMinISR(minISR int, ends bool) string {
+	if !ends {
+		return fmt.Sprintf("first set min.insync.replicas to %d, until the missing replicas are back in sync or replaced", minISR)
+	}
 	return fmt.Sprintf("first set min.insync.replicas to %d for the duration of the change", minISR)
 }
 

@@ -16,7 +16,7 @@ func TestPlanAdvice(t *testing.T) {
 		"OutageAwaitVoters":             {OutageAwaitVoters([]kafka.NodeID{3})},
 		"OutageStartVoters":             {OutageStartVoters([]kafka.NodeID{3})},
 		"OutageAddVoters":               {OutageAddVoters},
-		"OutageLowerMinISR":             {OutageLowerMinISR(1)},
+		"OutageLowerMinISR":             {OutageLowerMinISR(1, true), OutageLowerMinISR(1, false)},
 		"OutageAddReplicaOrLowerMinISR": {OutageAddReplicaOrLowerMinISR(1)},
 		"PlanKeepSource":                {PlanKeepSource("orders")},
 		"PlanKeepInternalTopic":         {PlanKeepInternalTopic("app-counts-changelog")},

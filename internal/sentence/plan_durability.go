@@ -21,6 +21,8 @@ const (
 // Redundancy is the number of a partition's replicas, or of their racks, before and after a plan.
 type Redundancy struct {
 	Before, After int
+	// Stranded is how many of the After replicas are on unregistered brokers.
+	Stranded int
 	// MinISR is the partition's min.insync.replicas. Enforcement matters only if MinISR exceeds After.
 	MinISR      int
 	Enforcement MinISREnforcement
@@ -57,10 +59,17 @@ func (r Redundancy) belowMinISR() string {
 }
 
 // PlanStrandedReplicas returns a message stating that partitions stay assigned to an unregistered broker. Kafka does not
-// replace such a replica.
+// replace such a replica. The message omits the effect on producers, which is an outage of its own.
 func PlanStrandedReplicas(partitions int, r Redundancy) string {
-	return fmt.Sprintf("%s will stay assigned to an unregistered broker, with %d of %d replicas left. Kafka does not replace a replica, so reassign first",
-		human.Count(partitions, "partition"), r.After, r.Before)
+	text := fmt.Sprintf("%s will stay assigned to an unregistered broker, with %d of %s left",
+		human.Count(partitions, "partition"), r.After-r.Stranded, human.Count(r.After, "replica"))
+	if r.After < r.Before {
+		text += fmt.Sprintf(", after the replication factor drops from %d to %d", r.Before, r.After)
+	}
+	if r.After < r.MinISR {
+		text += fmt.Sprintf(", below min.insync.replicas=%d", r.MinISR)
+	}
+	return text + ". Kafka does not replace a replica, so reassign first"
 }
 
 // PlanFewerRacks returns a message stating that the replicas of partitions will be spread over fewer racks.

@@ -80,8 +80,8 @@ func withAge(t *display.Text, text string, at api.Time) string {
 }
 
 func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows) {
-	f := &i.Finding
-	if e.isCurrent(i, f.Kind, f.Severity, f.Summary) {
+	f, peak := &i.Finding, peakOf(i)
+	if e.isCurrent(i, peak) {
 		out.add("what", human.Name(f.Kind)+" (see above)")
 	} else {
 		out.add("what", human.Escape(f.Summary))
@@ -102,7 +102,7 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 		var lines []string
 		for _, p := range i.Phases {
 			line := fmt.Sprintf("%s  %s %s", t.Format(int64(p.At)), human.Name(p.Severity), human.Name(p.Kind))
-			if !resemblesPeak(i, &p) && !e.isCurrent(i, p.Kind, p.Severity, p.Summary) {
+			if !resembles(i, &p, peak) && !e.isCurrent(i, &p) {
 				line += ": " + human.Escape(p.Summary)
 			}
 			lines = append(lines, line)
@@ -126,10 +126,30 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 
 const endUnknown = "its end was not observed"
 
-// isCurrent reports whether a finding of incident i is among the current findings, which explain has already printed.
-func (e *Explanation) isCurrent(i *api.Incident, kind, severity, summary string) bool {
+// peakOf returns the incident's peak as a phase without a time.
+func peakOf(i *api.Incident) *api.IncidentPhase {
+	f := &i.Finding
+	return &api.IncidentPhase{Kind: f.Kind, Severity: f.Severity, Summary: f.Summary, Cause: i.Cause, AfterRepair: i.AfterRepair}
+}
+
+// resembles reports whether two phases of incident i have the same explanation, so that only their figures differ.
+func resembles(i *api.Incident, a, b *api.IncidentPhase) bool {
+	// Release 0.4.0 recorded a cause only for the peak.
+	hasCauses := slices.ContainsFunc(i.Phases, func(p api.IncidentPhase) bool { return p.Cause != "" })
+	return a.Kind == b.Kind && a.AfterRepair == b.AfterRepair && (a.Cause == b.Cause || !hasCauses)
+}
+
+// isCurrent reports whether the finding of phase p is among the current findings, which explain has already printed.
+func (e *Explanation) isCurrent(i *api.Incident, p *api.IncidentPhase) bool {
+	continues := i.Ongoing
+	for _, latest := range slices.Backward(i.Phases) {
+		if latest.Kind == p.Kind {
+			continues = continues && resembles(i, p, &latest)
+			break
+		}
+	}
 	return e.Diagnosis != nil && slices.ContainsFunc(e.Diagnosis.Findings, func(f api.Finding) bool {
-		return f.Kind == kind && (i.Ongoing && f.Severity == severity || f.Summary == summary)
+		return f.Kind == p.Kind && (continues && f.Severity == p.Severity || f.Summary == p.Summary)
 	})
 }
 

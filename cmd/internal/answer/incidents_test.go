@@ -73,6 +73,43 @@ critical incident   began 00:05:00.000 UTC or earlier   lasted at least 5 min
 	require.Contains(t, printed(display.TextFormat, e.incidents), "   ongoing\n")
 }
 
+func TestEarlierCauseOfOngoingIncident(t *testing.T) {
+	i := stall("critical", 20, 60, "")
+	i.Phases = []api.IncidentPhase{
+		{At: 21 * minute, Kind: "stuck", Severity: "critical", Summary: "g is denied access", Cause: "acl"},
+		{At: 25 * minute, Kind: "stuck", Severity: "critical", Summary: "g is throttled", Cause: "quota"},
+	}
+	now := &api.Diagnosis{Findings: []api.Finding{{Kind: "stuck", Severity: "critical", Summary: "g is still throttled"}}}
+	withPeak := func(p api.IncidentPhase) string {
+		i.Cause, i.Finding.Summary = p.Cause, p.Summary
+		return printed(display.TextFormat, (&Explanation{Incidents: []api.Incident{i}, Diagnosis: now}).incidents)
+	}
+	require.Contains(t, withPeak(i.Phases[1]), `
+  what     stuck (see above)
+  phases   00:21:00.000 UTC  critical stuck: g is denied access
+           00:25:00.000 UTC  critical stuck
+`)
+	require.Contains(t, withPeak(i.Phases[0]), `
+  what     g is denied access
+  phases   00:21:00.000 UTC  critical stuck
+           00:25:00.000 UTC  critical stuck
+`)
+}
+
+// Release 0.4.0 recorded no cause for a phase.
+func TestPhasesWithoutCausesDoNotRepeatThePeak(t *testing.T) {
+	i := stall("critical", 20, 27, "recovered")
+	i.Cause = "acl"
+	i.Phases = []api.IncidentPhase{
+		{At: 21 * minute, Kind: "stuck", Severity: "warning", Summary: "g is denied access for 2 min"},
+		{At: 23 * minute, Kind: "stuck", Severity: "critical", Summary: "g is denied access for 6 min"},
+	}
+	require.Contains(t, printed(display.TextFormat, (&Explanation{Incidents: []api.Incident{i}}).incidents), `
+  phases   00:21:00.000 UTC  warning stuck
+           00:23:00.000 UTC  critical stuck
+`)
+}
+
 func TestIncidentsInHistory(t *testing.T) {
 	bounded, rewound := stall("critical", 1, 4, "retired"), stall("warning", 20, 20, "recovered")
 	bounded.End, bounded.EndIsBound, bounded.Impact.LostMessages = new(api.Time(8*minute)), true, 1

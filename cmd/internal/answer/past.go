@@ -37,7 +37,7 @@ func (e *Explanation) past(t *display.Text) {
 		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
 			phase, until := i.PhaseAt(p.Until)
 			// A phase that only repeats the peak would add figures from a third time.
-			if !resemblesPeak(i, phase) {
+			if !resembles(i, phase, peakOf(i)) {
 				story = datedSummary(t, i, phase, until)
 			}
 			switch {
@@ -57,11 +57,6 @@ func (e *Explanation) past(t *display.Text) {
 	out.add("lag", api.DescribeLag(p.Lag, p.Since, p.Until, t.Second)...)
 	t.Printf("\n%s   %s\n", t.Bold(group), when)
 	t.Fit("  ", out)
-}
-
-// resemblesPeak reports whether a phase has the same explanation as the incident's peak, so that only their figures differ.
-func resemblesPeak(i *api.Incident, phase *api.IncidentPhase) bool {
-	return phase.Kind == i.Finding.Kind && phase.Cause == i.Cause && phase.AfterRepair == i.AfterRepair
 }
 
 // datedSummary returns the summary of a phase that ended at until. That is its latest summary, because the diagnosis that ended

@@ -128,7 +128,7 @@ func TestClockIsSetBack(t *testing.T) {
 	assert.Equal(t, []Span{{start, start + 10*second, 100, 5 * second}}, a.Of("g"))
 }
 
-// Dropping the oldest spans adds their periods to the first gap, which must still be readable.
+// Spans that end past the limit are rejected, because dropping older ones would leave a first gap that cannot be read.
 func TestSpansEndAtTheTimeLimit(t *testing.T) {
 	const late = (maxValue - 20) * second
 	var spans []Span

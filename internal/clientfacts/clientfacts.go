@@ -25,6 +25,8 @@ const (
 	Denied                 Kind = "denied"
 	AuthenticationFailed   Kind = "authenticationFailed"
 	TLSFailed              Kind = "tlsFailed"
+	TLSRequired            Kind = "tlsRequired" // a plaintext connection has received a TLS alert
+	NotKafka               Kind = "notKafka"    // a connection has received another protocol, such as HTTP
 	Unreachable            Kind = "unreachable"
 	CoordinatorUnavailable Kind = "coordinatorUnavailable"
 	Throttled              Kind = "throttled"

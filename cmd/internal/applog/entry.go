@@ -91,6 +91,9 @@ func (s *stream) read(line, quoted []byte) {
 			isTelling = e.take(m) && e.offset < 0 || isTelling
 		}
 	}
+	if e.best != nil && e.best.kind == facts.TooLarge {
+		e.best = cmp.Or(protocolMismatch(line), e.best)
+	}
 	if e.level < logline.Error && !e.soundsBad {
 		e.soundsBad = reportsFailure(s.folded)
 	}

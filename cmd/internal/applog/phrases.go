@@ -23,25 +23,30 @@ func errorsOf(all ...*kerr.Error) []*kerr.Error { return all }
 // the commit. The phrases are from the sources of the versions in internal/clients/README.md, and of Spring Kafka and Kafka Streams.
 var wordings = []wording{
 	{kind: facts.MissingCodec, errors: errorsOf(kerr.UnsupportedCompressionType), phrases: []string{
-		"UnsupportedCodecError", "compression not implemented", "compression codec not found", "Decompression (codec",
-		"unable to decompress batch", "unknown compression codec", "Could not initialize class org.xerial.snappy",
+		"UnsupportedCodecError", "compression not implemented", "compression codec not found", "bytes failed: Local: Not implemented",
+		"unknown compression codec", "its codec has not been imported", "Could not initialize class org.xerial.snappy",
 		"Could not initialize class com.github.luben.zstd", "SnappyError: [FAILED_TO_LOAD_NATIVE_LIBRARY]",
 	}},
 	{kind: facts.TLSFailed, phrases: []string{
 		"SSL handshake failed", "SslAuthenticationException", "Local: SSL error", "unable to dial: tls", "unable to dial: x509",
 	}},
+	{kind: facts.TLSRequired, phrases: []string{"broker appears to be expecting TLS"}},
 	{kind: facts.AuthenticationFailed, errors: errorsOf(kerr.SaslAuthenticationFailed, kerr.UnsupportedSaslMechanism, kerr.IllegalSaslState),
 		phrases: []string{
 			"failed authentication due to", "SASL authentication error", "SaslAuthenticationException", "Local: Authentication failure",
 			"Error while performing SASL", "invalid credentials with SASL mechanism",
 		}},
+	// protocolMismatch revises these by the size that they state.
 	{kind: facts.TooLarge, phrases: []string{
 		"increase receive.message.max.bytes", "might be too large to fetch", "invalid large response size", "error decoding packet: message of length",
-		"larger than Consumer.Fetch.Max", "whose size is larger than the fetch size",
+		"larger than Consumer.Fetch.Max", "whose size is larger than the fetch size", "invalid negative response size",
+		"InvalidReceiveError: Invalid frame length", "than MaxDecompressBatchBytes", "batch decompressed to more than",
 	}},
 	{kind: facts.Corrupt, errors: errorsOf(kerr.CorruptMessage), phrases: []string{
 		"Encountered corrupt message", "Record is corrupt", "CorruptRecordException", "CorruptRecordError", "failed CRC32C check",
 		"failed CRC32 check", "CRC didn't match", "does not match calculated crc", "Broker: Invalid message",
+		// The client has the codec, which rejects the data.
+		"unable to decompress batch", "Local: Invalid compressed data",
 	}},
 	{kind: facts.Denied, errors: errorsOf(kerr.TopicAuthorizationFailed), phrases: []string{
 		"TopicAuthorizationException", "Not authorized to read from", "Not authorized to access topics", "Not authorized to commit to topics",

@@ -78,6 +78,8 @@ var reportedCases = map[string]causeCase{
 	"SASL fails in an anonymous log":       {change: reporting(emptied, facts.AuthenticationFailed, unidentified), suspect: "securityFailure"},
 	"SASL fails in a log without times":    {change: reporting(emptied, facts.AuthenticationFailed, undated), suspect: "securityFailure"},
 	"TLS fails, and so do the connections": {change: reporting(reporting(emptied, facts.Unreachable), facts.TLSFailed), leads: "securityFailure"},
+	"the listener expects TLS":             {change: reporting(reporting(emptied, facts.Unreachable), facts.TLSRequired), leads: "securityFailure"},
+	"the port speaks HTTP":                 {change: reporting(reporting(emptied, facts.Unreachable), facts.NotKafka), leads: "brokerUnreachable"},
 	"a broker is unreachable":              {change: reporting(emptied, facts.Unreachable), leads: "brokerUnreachable"},
 	"a broker has been for hours":          {change: reporting(emptied, facts.Unreachable, chronic), open: "brokerUnreachable"},
 	"a broker was unreachable briefly":     {change: reporting(emptied, facts.Unreachable, single), open: "brokerUnreachable"},

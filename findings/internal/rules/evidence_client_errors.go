@@ -62,18 +62,26 @@ var denialConfirmed = whenStanding(func(q *inquiry, e clientEvent) (f fact) {
 }, clientfacts.Denied)
 
 var handshakeFailureReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	if e.Kind == clientfacts.TLSFailed {
+	switch e.Kind {
+	case clientfacts.TLSRequired:
+		return q.reported(e, "its client connects in plaintext to a port that expects TLS").at(differential.UnknownPlace).
+			fixedBy("Enable TLS in the client, or correct the port in its bootstrap servers or in advertised.listeners.")
+	case clientfacts.TLSFailed:
 		// The brokers' certificate may have expired, which leaves no record.
 		return q.reported(e, "its client's TLS handshake with the brokers fails").at(differential.UnknownPlace).
 			fixedBy("Check that the client's security protocol matches the listener, and that the listener's certificate is valid and trusted.")
 	}
 	return q.reported(e, "its client fails SASL authentication").fixedBy("Check the client's credentials and its SASL mechanism.")
-}, clientfacts.TLSFailed, clientfacts.AuthenticationFailed)
+}, clientfacts.TLSFailed, clientfacts.TLSRequired, clientfacts.AuthenticationFailed)
 
 var connectionFailureReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	// A failed handshake ends the connection too, and a client keeps trying a broker that is down, even if it does not need it.
 	if q.ask(handshakeFailureReported).clientEvent != 0 {
 		return fact{}
+	}
+	if wrongPort, found := q.standing(clientfacts.NotKafka); found {
+		return q.reported(wrongPort, "its client connects to a port that responds in another protocol than Kafka's").
+			at(differential.UnknownPlace).fixedBy("Check the client's bootstrap servers, advertised.listeners, and any proxy in between.")
 	}
 	for b := range q.surroundings.image.Cluster().Brokers() {
 		if b.Fenced {
@@ -82,7 +90,7 @@ var connectionFailureReported = whenStanding(func(q *inquiry, e clientEvent) fac
 	}
 	return q.reported(e, "its client cannot connect to a broker").
 		fixedBy("Test the connection from the application's host. Check DNS, firewalls, advertised.listeners and the security protocol.")
-}, clientfacts.Unreachable)
+}, clientfacts.Unreachable, clientfacts.NotKafka)
 
 var throttlingReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	return q.reported(e, "the brokers throttle its client")
@@ -105,8 +113,8 @@ var missingCodecReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 }, clientfacts.MissingCodec)
 
 var oversizedBatchReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	return q.proven(e, "a fetch response is larger than its client accepts").leading().aboutData().
-		fixedBy("Raise the client's limit for a fetch response, and check that it has enough memory.")
+	return q.proven(e, "a response or a batch is larger than its client accepts").leading().aboutData().
+		fixedBy("Raise the client's limit for that size, and check that it has enough memory.")
 }, clientfacts.TooLarge)
 
 var outOfRangeReported = whenStanding(func(q *inquiry, e clientEvent) fact {

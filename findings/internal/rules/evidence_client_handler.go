@@ -110,7 +110,7 @@ var threadIsBlocked = &question{clientLog, func(q *inquiry) fact {
 func (q *inquiry) clientFails() bool {
 	_, found := q.standing(clientfacts.DeserializerFailed, clientfacts.CommitRejected, clientfacts.Denied, clientfacts.Corrupt,
 		clientfacts.OutOfRange, clientfacts.MissingCodec, clientfacts.TooLarge, clientfacts.JoinRefused, clientfacts.TLSFailed,
-		clientfacts.AuthenticationFailed, clientfacts.Unreachable)
+		clientfacts.TLSRequired, clientfacts.NotKafka, clientfacts.AuthenticationFailed, clientfacts.Unreachable)
 	return found
 }
 

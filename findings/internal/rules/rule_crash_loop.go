@@ -24,7 +24,7 @@ var _ = define(rule{
 		Evidence: "A partition's owners left at least 3 times without committing a new offset, and messages are waiting. Critical once a " +
 			"backlog is proven.",
 		Confirm: "The application's log shows the same failure or timeout before each departure.",
-		Fix:     "Fix the failure. Skip a message only if it is confirmed to be the cause, because the group then never processes it.",
+		Fix:     "Fix the failure. Skip a message only if later messages are known to succeed, because the group then never processes it.",
 		FalseAlarms: "Without lag, an idle partition whose owner restarts repeatedly looks the same. So does a group " +
 			"that starts at the latest offset and has had nothing to commit.",
 	},

@@ -72,7 +72,7 @@ func describeBlockedByTransaction(group string, partitions map[string][]int32, l
 		Summary: human.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
 		Evidence: "The group has waited at the last stable offset for " + lasted.Seconds() +
 			", as consumers with isolation.level=read_committed do.",
-		Remedy: "Find the producer. If its transaction is hanging, abort it.",
+		Remedy: "Find the producer. If its transaction is hanging, abort it, which discards its messages.",
 	}
 	if open == nil {
 		topic := slices.Min(slices.Collect(maps.Keys(partitions)))

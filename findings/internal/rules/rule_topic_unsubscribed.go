@@ -121,6 +121,9 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 			f.Severity = Warning
 		}
 		text := describeTopicUnsubscribed(d.commandGroup(), drop, s.messages, s.lasted)
+		if f.Severity == Critical { // during an outage, a pasted deletion would lose the offsets that recovery needs
+			text.Command = kafkacmd.Command{}
+		}
 		f.Answer.Why, f.Answer.Next = text.Evidence, brief.FirstSentence(text.Remedy)
 		text.Evidence = joinSentences(d.describeExpectation(&s.expected), text.Evidence)
 		d.add(f, text)

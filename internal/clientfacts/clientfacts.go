@@ -66,11 +66,22 @@ func (k Kind) IsRoutine() bool {
 	return k == Seek || k == OffsetReset || k == Restoring || k == OtherGroup || k == Paused
 }
 
+// Dependency is a kind of system that an application calls. The values are API.
+type Dependency string
+
+// These are the dependencies that an error can identify.
+const (
+	SchemaRegistry Dependency = "schemaRegistry"
+	HTTPService    Dependency = "httpService"
+)
+
 // Event stands for similar entries of one process's log, or for one thread.
 type Event struct {
 	Kind Kind
 	// Code is the Kafka error code that the entries name, or 0.
 	Code int16
+	// Dependency is the system whose call has failed. It is empty unless Kind is DependencyFailed and the entries identify the system.
+	Dependency Dependency
 	// Count is the number of entries in the latest run, which began at Since and ended at Last. For entries without a timestamp, Since
 	// is 0, and Last is a lower bound, or 0. For a thread, Last is the time of the dump.
 	Count       int64

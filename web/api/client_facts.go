@@ -46,6 +46,9 @@ type ClientEvent struct {
 	Kind string `json:"kind"`
 	// Code is the Kafka error code that the entries name.
 	Code int16 `json:"code,omitempty"`
+	// Dependency is schemaRegistry or httpService if the kind is dependencyFailed and the entries identify the system. Later releases may
+	// add values.
+	Dependency string `json:"dependency,omitempty"`
 	// Count is the number of entries in their latest run.
 	Count int64 `json:"count"`
 	// Since is when that run began. It is absent if the entries have no timestamps.
@@ -77,6 +80,7 @@ func NewClientFacts(f *clientfacts.Facts) *ClientFacts {
 		c.Events = append(c.Events, ClientEvent{
 			Kind: string(e.Kind), Code: e.Code, Count: e.Count, Since: Time(e.Since), Last: Time(e.Last), Repeats: e.Repeats, IsFinal: e.IsFinal,
 			IsCrash: e.IsCrash, IsAnonymous: e.IsAnonymous, Topic: e.Topic, Partition: e.Partition, Offset: e.Offset, Members: e.Members,
+			Dependency: string(e.Dependency),
 		})
 	}
 	return c
@@ -95,7 +99,7 @@ func (c *ClientFacts) about(group string) *clientfacts.Facts {
 		f.Events = append(f.Events, clientfacts.Event{
 			Kind: clientfacts.Kind(e.Kind), Code: e.Code, Count: e.Count, Since: int64(e.Since), Last: int64(e.Last), Repeats: e.Repeats,
 			IsFinal: e.IsFinal, IsCrash: e.IsCrash, IsAnonymous: e.IsAnonymous, Topic: e.Topic, Partition: e.Partition, Offset: e.Offset,
-			Members: e.Members,
+			Members: e.Members, Dependency: clientfacts.Dependency(e.Dependency),
 		})
 	}
 	return f

@@ -13,11 +13,12 @@ import (
 
 // clusterKey holds what all entries of a cluster have in common.
 type clusterKey struct {
-	stream  *stream
-	kind    facts.Kind
-	code    int16
-	form    logline.Form
-	isBound bool
+	stream     *stream
+	kind       facts.Kind
+	code       int16
+	dependency facts.Dependency
+	form       logline.Form
+	isBound    bool
 	// isCrash and isFatal are as in entry and trace.
 	isCrash, isFatal bool
 	owner            owner

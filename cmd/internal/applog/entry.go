@@ -94,6 +94,9 @@ func (s *stream) read(line, quoted []byte) {
 	if e.best != nil && e.best.kind == facts.TooLarge {
 		e.best = cmp.Or(protocolMismatch(line), e.best)
 	}
+	if e.level != logline.Debug && e.level != logline.Info {
+		e.marks |= httpMarks(line, s.folded)
+	}
 	if e.level < logline.Error && !e.soundsBad {
 		e.soundsBad = reportsFailure(s.folded)
 	}
@@ -164,13 +167,13 @@ func (e *entry) kind() facts.Kind {
 		return facts.ClientError
 	case has(aboutTLS) && (kind == facts.Unreachable || kind == "" && has(ofClient)):
 		return facts.TLSFailed
-	case kind == facts.DeserializerFailed && has(aboutCall): // a schema registry is down
+	case kind == facts.DeserializerFailed && has(aboutCall|aboutTLS|aboutHTTP): // a deserializer fetches schemas
 		return facts.DependencyFailed
 	case kind != "" && kind != facts.Failed:
 		return kind
 	case kind == "" && has(ofClient) && !has(aboutDecoding):
 		return facts.ClientError
-	case has(aboutCall | aboutTLS):
+	case has(aboutCall | aboutTLS | aboutHTTP):
 		return facts.DependencyFailed
 	case has(aboutDecoding):
 		return facts.Undecodable

@@ -118,7 +118,7 @@ var wordings = []wording{
 }
 
 // mark is something that a phrase says about its entry, other than the kind.
-type mark uint16
+type mark uint32
 
 const (
 	ofClient       mark = 1 << iota // the Kafka consumer wrote the entry, or its error
@@ -131,6 +131,8 @@ const (
 	aboutTLS                        // the error is about TLS, on a connection to any system
 	aboutDecoding                   // something cannot be parsed
 	aboutCall                       // a call to another system has failed
+	aboutHTTP                       // the entry names an HTTP request or an HTTP error status
+	aboutRegistry                   // the entry names a schema registry, or a schema that comes from one
 	endsProcess                     // the error is fatal
 	skipsMessage                    // the application continues with the next message
 	inKafkaContext                  // the entry is about Kafka, and not about another system with similar words
@@ -167,6 +169,8 @@ var markings = []struct {
 	{mark: aboutTLS, phrases: []string{
 		"x509: certificate", "tls: failed to verify", "does not look like a TLS handshake", "remote error: tls", "certificate verify failed",
 		"SSLHandshakeException", "secure TLS connection was established", "self-signed certificate", "certificate has expired",
+		"PKIX path validation", "PKIX path building", "CertificateExpiredException", "SSLException", "SSLPeerUnverifiedException",
+		"unable to verify the first certificate", "SSL connection could not be established",
 	}},
 	{mark: aboutDecoding, phrases: []string{
 		"JsonParseException", "JsonMappingException", "MismatchedInputException", "InvalidFormatException", "JsonSyntaxException",
@@ -182,6 +186,13 @@ var markings = []struct {
 		"SQLRecoverable", "OperationalError", "RemoteDisconnected", "urllib.error.URLError", "ECONNREFUSED", "other side closed",
 		"TypeError: fetch failed", "context deadline exceeded", "no route to host", "Service Unavailable", "Too Many Requests", "Gateway Timeout",
 		"Read timed out", "Error retrieving Avro", "Connection is not available",
+		"Name or service not known", "Temporary failure in name resolution", "getaddrinfo ENOTFOUND", "dial tcp: lookup", "network is unreachable",
+		"HttpRequestException", "HttpTimeoutException", "HTTPStatusError", "SchemaRegistryError", "SchemaRegistryException",
+		"Error retrieving Protobuf", "Error retrieving JSON",
+	}},
+	// Confluent's Java deserializers name the ID of the schema that they need.
+	{mark: aboutRegistry, phrases: []string{
+		"schema registry", "schema for id", "Avro message for id", "Protobuf message for id", "JSON message for id",
 	}},
 	{mark: endsProcess, phrases: []string{
 		"java.lang.OutOfMemoryError", "JavaScript heap out of memory", "Application run failed", "streams client is going to shut down",

@@ -160,7 +160,7 @@ func (c *cluster) observe() observation {
 	}
 	o := observation{stream: s, cluster: c, Event: facts.Event{
 		Kind: c.kind, Code: c.code, Count: run.count, Last: s.actual(run.last, c.form), Topic: c.topic, Partition: c.partition, Offset: c.offset,
-		IsFinal: c.lastEntry > max(s.lastJoin, s.lastResume),
+		IsFinal: c.lastEntry > max(s.lastJoin, s.lastResume), Dependency: c.dependency,
 	}}
 	// In a process with several groups, an entry that names none may be about any of them.
 	mayBeOthers := len(s.others) > 0 && c.owner == ofStream && !c.isAtCommit() && !c.isCrash

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"strconv"
 
+	facts "github.com/kraftside/kraftside/internal/clientfacts"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/logline"
 )
@@ -143,6 +144,9 @@ func (s *stream) endEntry() {
 	key.isCrash, key.isFatal = e.isCrash, e.isFatal || e.marks&endsProcess != 0
 	if e.best != nil && kind == e.best.kind {
 		key.code = e.best.code
+	}
+	if kind == facts.DependencyFailed {
+		key.dependency = e.dependency()
 	}
 	// The same error at ever new offsets is one problem too, so an entry with an offset counts twice.
 	if !isGeneral(kind) || e.offset < 0 {

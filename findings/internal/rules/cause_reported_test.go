@@ -49,6 +49,7 @@ func single(_ *diagnosis, e *facts.Event)       { e.Count, e.Last, e.Repeats = 1
 func fatal(_ *diagnosis, e *facts.Event)        { e.IsCrash = true }
 func lasting(_ *diagnosis, e *facts.Event)      { e.Repeats = true }
 func ofStranger(_ *diagnosis, e *facts.Event)   { e.Members = []string{"another"} }
+func ofRegistry(_ *diagnosis, e *facts.Event)   { e.Dependency = facts.SchemaRegistry }
 
 func haltOneOfMember(d *diagnosis) { d.keepOneMember(); d.halt(0) }
 
@@ -60,8 +61,10 @@ func withJavaSettings(d *diagnosis, _ *facts.Event) {
 }
 
 var reportedCases = map[string]causeCase{
-	"the offset cannot be decoded":         {change: reporting(haltAll, facts.Undecodable, past(0, 0)), leads: "badRecord", place: inApplication},
-	"the same without timestamps":          {change: reporting(haltAll, facts.Undecodable, past(0, 0), undated), leads: "badRecord"},
+	"the offset cannot be decoded":         {change: reporting(haltFirst, facts.Undecodable, past(0, 0)), leads: "badRecord", place: inApplication},
+	"the same without timestamps":          {change: reporting(haltFirst, facts.Undecodable, past(0, 0), undated), leads: "badRecord"},
+	"no message may be decodable":          {change: reporting(haltAll, facts.Undecodable, past(0, 0)), leads: "application", open: "badRecord"},
+	"the schema registry fails":            {change: reporting(haltFirst, facts.DependencyFailed, past(0, 0), ofRegistry), leads: "application"},
 	"a later offset keeps failing":         {change: reporting(haltOneOfMember, facts.Failed, past(0, 7)), leads: "badRecord"},
 	"a later offset has failed once":       {change: reporting(haltOneOfMember, facts.Failed, past(0, 7), single), suspect: "badRecord"},
 	"a healthy partition's offset fails":   {change: reporting(haltFirst, facts.Undecodable, past(1, 0)), suspect: "badRecord"},
@@ -90,7 +93,7 @@ var reportedCases = map[string]causeCase{
 	"the thread is polling":                {change: reporting(haltAll, facts.Polling), suspect: "partitionPaused"},
 	"the thread is gone":                   {change: reporting(emptied, facts.Gone), leads: "crashed"},
 	"the offset cannot be decoded, and the coordinator was not observed": {
-		change: reporting(haltUnobserved, facts.Undecodable, past(0, 0)), leads: "badRecord", place: inApplication,
+		change: reporting(haltUnobserved, facts.Undecodable, past(0, 0)), leads: "application", place: inApplication,
 	},
 	"a call fails, and the coordinator was not observed": {
 		change: reporting(haltUnobserved, facts.Failed, past(0, 0)), leads: "application", place: differential.UnknownPlace,

@@ -14,6 +14,9 @@ import (
 
 var applicationErrors = []clientfacts.Kind{clientfacts.Failed, clientfacts.Undecodable, clientfacts.DependencyFailed}
 
+// handlerErrors is ordered by precedence, because a handler may log a failed call and then its own error.
+var handlerErrors = []clientfacts.Kind{clientfacts.DependencyFailed, clientfacts.Failed}
+
 // failureAtOffset returns the first event of some kinds that names an offset at which the group is held up. A later offset than the
 // committed one counts only if it recurs, because the application may have skipped that message.
 func (q *inquiry) failureAtOffset(kinds ...clientfacts.Kind) (_ clientEvent, found bool) {
@@ -38,51 +41,49 @@ func (q *inquiry) heldUpBy(e clientEvent) []partition {
 	return where(q.affected, func(p partition) bool { return e.named.owner == nil || p.owner == nil || p.owner == e.named.owner })
 }
 
-var badRecordReported = &question{clientLog, func(q *inquiry) fact {
-	const fix = "Fix the deserializer or the producer, or send such messages to a dead letter topic."
-	if e, found := q.failureAtOffset(clientfacts.DeserializerFailed, clientfacts.Undecodable); found {
-		return q.proven(e, "the message at "+e.position()+" cannot be decoded (a poison pill)").in(q.heldUpBy(e)).leading().aboutData().fixedBy(fix)
+// describeFailure returns what has failed according to an error of the application, and the fix.
+func (e clientEvent) describeFailure() (actor, fix string) {
+	switch {
+	case e.Kind != clientfacts.DependencyFailed:
+		return "the application", "Fix that error, or roll back the deployment that introduced it."
+	case e.Dependency == clientfacts.SchemaRegistry:
+		return "a call to the schema registry", "Check the schema registry, its certificate, and the application's credentials for it."
+	case e.Dependency == clientfacts.HTTPService:
+		return "a call to an HTTP service", "Check the service that the application calls there."
 	}
-	// An error that does not depend on the message would stop the member's other partitions too.
-	if e, found := q.failureAtOffset(clientfacts.Failed); found && q.ask(ownerMayBeDown).is == isFalse {
-		return q.reported(e, "the application fails on the message at "+e.position()+" (a poison pill)").in(q.heldUpBy(e)).leading().
-			fixedBy("Fix the handler, or send such messages to a dead letter topic.")
-	}
-	// Most frameworks skip a message after they have logged it.
-	if e, found := q.standing(clientfacts.DeserializerFailed); found && e.IsCrash {
-		return q.reported(e, "a message cannot be deserialized (a poison pill), which ends the consumer").leading().fixedBy(fix)
-	}
-	e, found := q.standing(clientfacts.Undecodable, clientfacts.DeserializerFailed)
-	if found && e.named != nil && e.Offset < 0 && e.Repeats {
-		return q.reported(e, "a message"+e.in()+" cannot be decoded (a poison pill)").in(q.heldUpBy(e)).leading().fixedBy(fix)
-	}
-	return hintedIf(found && e.Offset < 0, "The application has logged that it cannot decode something.")
-}}
+	return "a call to another system", "Check the system that the error names."
+}
 
 var handlerFailureReported = &question{clientLog, func(q *inquiry) fact {
 	if q.ask(badRecordReported).clientEvent != 0 {
 		return fact{}
 	}
-	fixes := map[bool]string{
-		true:  "Check the system that the error names.",
-		false: "Fix that error. If only this message causes it, send the message to a dead letter topic.",
+	if f := q.ask(decodingFailureReported); f.clientEvent != 0 {
+		return f
 	}
-	if e, found := q.failureAtOffset(applicationErrors...); found {
-		actor := map[bool]string{true: "a call to another system", false: "the application"}[e.Kind == clientfacts.DependencyFailed]
-		return q.proven(e, actor+" fails at "+e.position()).in(q.heldUpBy(e)).leading().fixedBy(fixes[e.Kind == clientfacts.DependencyFailed])
+	for _, kind := range handlerErrors {
+		if e, found := q.failureAtOffset(kind); found {
+			actor, fix := e.describeFailure()
+			return q.proven(e, actor+" fails at "+e.position()).in(q.heldUpBy(e)).leading().fixedBy(fix)
+		}
 	}
 	if e, found := q.failureAtOffset(clientfacts.Seek); found {
 		return q.reported(e, "the application keeps seeking back to "+e.position()+" to retry it").in(q.heldUpBy(e)).
 			leading().fixedBy("Fix the error that it retries. If none is logged, the error handler may log it only at DEBUG.")
 	}
-	e, isFailing := q.standing(applicationErrors...)
-	// An application also logs the errors that its client returns, in its own words.
-	if isFailing && e.named != nil && e.Offset < 0 && e.Repeats && !q.clientFails() {
-		return q.reported(e, "the application keeps failing"+e.in()).in(q.heldUpBy(e)).leading().fixedBy(fixes[e.Kind == clientfacts.DependencyFailed])
+	for _, kind := range handlerErrors {
+		e, found := q.standing(kind)
+		isInPartition := found && e.named != nil && e.Offset < 0
+		// An application also logs the errors that its client returns, in its own words.
+		if isInPartition && e.Repeats && !q.clientFails() {
+			actor, fix := e.describeFailure()
+			return q.reported(e, actor+" keeps failing"+e.in()).in(q.heldUpBy(e)).leading().fixedBy(fix)
+		}
 	}
 	if f := q.ask(threadIsBlocked); f.is == isTrue || f.isHint {
 		return f
 	}
+	e, isFailing := q.standing(applicationErrors...)
 	// A handler that fails whatever the message would stop the member's other partitions too.
 	mayStopHandler := isFailing && e.Repeats && q.doubtAbout(e) == "" && q.ask(ownerMayBeDown).is != isFalse
 	return hintedIf(mayStopHandler, "The application has been logging the same error since the problem began.").

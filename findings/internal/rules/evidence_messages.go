@@ -107,10 +107,13 @@ var stopsAtMessage = &question{currentState, func(q *inquiry) fact {
 }}
 
 var othersBlockedThere = &question{currentState, func(q *inquiry) fact {
+	if q.dependencyFails() { // the groups may share it
+		return fact{}
+	}
 	for _, p := range where(q.affected, q.hasHealthySibling) {
 		// A leader that cannot read the offset would block them too.
 		others := q.others(q.surroundings.neighbors().progressOf(p.Partition).blocked[p.Committed])
-		if len(others) > 0 && q.ask(isReadable).is == isTrue {
+		if len(others) > 0 && q.ask(isReadable).is == isTrue && len(q.advancingBeside([]partition{p}, 0)) > 0 {
 			return event("the message in "+positionOf(p)+" cannot be processed (a poison pill)",
 				fmt.Sprintf("%s %s blocked at the same offset, and the groups advance in other partitions.",
 					human.And(human.Limit(human.Names(others), maxInSummary)), isOrAre(len(others)))).in([]partition{p}).sharedAs(positionOf(p))

@@ -158,10 +158,10 @@ var applicationHypotheses = []hypothesis{{
 	Place: inApplication, Frequency: common, Only: joins, Scope: leftWhileCaughtUp, Check: "Check the application's last deployment and its replica count.",
 }, {
 	// A poison pill. Another group is stalled at the same readable offset. Suspected if one partition stalls, or the stall
-	// outlasts a restart.
+	// outlasts a restart. Its fix diverts messages, so all support needs advancingBeside.
 	Name: "badRecord", Title: "a poison pill", Symptoms: stopping, Place: inApplication, Frequency: common,
 	Only: hasPartitions, Scope: stopsAtMessage, Event: othersBlockedThere, Logs: "errors at or just after {offsets}",
-	Fix:      "Find that offset in the application's log. Fix the handlers, or add a dead letter topic.",
+	Fix:      "Find the error for that offset in the application's log. Use a dead letter topic only if the message itself is at fault.",
 	Reported: badRecordReported,
 }, {
 	Name: "application", Title: "a blocked or failing handler", Symptoms: disrupting, Place: inApplication, Frequency: common,

@@ -1,0 +1,43 @@
+package applog
+
+import (
+	"bytes"
+	"regexp"
+
+	facts "github.com/kraftside/kraftside/internal/clientfacts"
+)
+
+// This file recognizes failed calls that no fixed phrase identifies. A decoder that is given another system's error page fails in
+// the same words as on a malformed message.
+
+var (
+	// httpStatus matches an error status after a word that introduces it, or before its reason phrase (RFC 9110, section 15).
+	httpStatus = regexp.MustCompile(`(?i)\b(?:status(?:[ _]?code)?|response[ _]?code|http(?:/[\d.]+| error)?)\W{1,4}[45]\d\d\b|` +
+		`\b[45]\d\d\W{1,3}(?:bad (?:request|gateway)|unauthorized|forbidden|not found|internal server|(?:client|server) error)`)
+	// httpRequest matches a method and its URL. A URL alone may be part of a quoted message.
+	httpRequest = regexp.MustCompile(`\b(?:GET|POST|PUT|PATCH|DELETE|Get|Post|Put|Patch|Delete)(?: request for)? \\?"?https?://`)
+	// httpWords holds a folded word of every match, so that most lines need no regular expression.
+	httpWords = bytes.Fields([]byte("http status responsecode badrequest badgateway unauthorized forbidden notfound servererror clienterror"))
+)
+
+// httpMarks returns the marks for an HTTP request or an HTTP error status in a line, which is also given in folded form.
+func httpMarks(line, folded []byte) mark {
+	if !hasAny(folded, httpWords) || !httpStatus.Match(line) && !httpRequest.Match(line) {
+		return 0
+	}
+	if bytes.Contains(line, []byte(", SR code ")) { // confluent-kafka-python's SchemaRegistryError
+		return aboutHTTP | aboutRegistry
+	}
+	return aboutHTTP
+}
+
+// dependency returns the system that an entry of the kind DependencyFailed has called, or "" if the entry does not show it.
+func (e *entry) dependency() facts.Dependency {
+	switch {
+	case e.marks&aboutRegistry != 0:
+		return facts.SchemaRegistry
+	case e.marks&aboutHTTP != 0:
+		return facts.HTTPService
+	}
+	return ""
+}

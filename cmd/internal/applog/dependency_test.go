@@ -1,0 +1,38 @@
+package applog
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestFailedDependencies(t *testing.T) {
+	const (
+		java = "ERROR Consumer exception\norg.apache.kafka.common.errors.RecordDeserializationException: Error deserializing VALUE for " +
+			"partition orders-1 at offset 90\nCaused by: org.apache.kafka.common.errors.SerializationException: "
+		python    = `ERROR cannot consume orders [1] at offset 90: ValueDeserializationError: KafkaError{code=_VALUE_DESERIALIZATION,val=-159,str="`
+		handler   = "ERROR handle message topic=orders partition=1 offset=90 err="
+		errorPage = "invalid character '<' looking for beginning of value"
+	)
+	for entry, want := range map[string]string{
+		java + "Error deserializing Protobuf message for id 7\nCaused by: javax.net.ssl.SSLHandshakeException: validity check failed": "dependencyFailed schemaRegistry",
+		java + "Error retrieving Avro value schema for id 7":                                                                          "dependencyFailed schemaRegistry",
+		java + "x\nCaused by: java.security.cert.CertificateExpiredException: NotAfter":                                               "dependencyFailed ",
+		java + "Error deserializing Avro message for id 7\nCaused by: java.io.EOFException":                                           "deserializerFailed ",
+		java + "Unknown magic byte!":                                                                                      "deserializerFailed ",
+		python + `Unauthorized (HTTP status code 401, SR code 401)"}`:                                                     "dependencyFailed schemaRegistry",
+		python + `[SSL: CERTIFICATE_VERIFY_FAILED] certificate has expired"}`:                                             "dependencyFailed ",
+		python + `Unexpected magic byte 123. This message was not produced with a Confluent Schema Registry serializer"}`: "deserializerFailed ",
+		handler + "status 502: " + errorPage:                                                                              "dependencyFailed httpService",
+		handler + "403 Forbidden: " + errorPage:                                                                           "dependencyFailed httpService",
+		handler + `Post "https://tax.internal/v1/quote": ` + errorPage:                                                    "dependencyFailed httpService",
+		handler + errorPage: "undecodable ",
+		handler + `cannot unmarshal {"link":"https://example.com","total":502}`: "undecodable ",
+		handler + `cannot unmarshal {"status":"new","total":404}`:               "undecodable ",
+	} {
+		e := firstEvent(t, entry)
+		assert.Equal(t, want, fmt.Sprint(string(e.Kind), " ", string(e.Dependency)), entry)
+		assert.Equal(t, int64(90), e.Offset, entry)
+	}
+}

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -19,15 +20,66 @@ func (e *Explanation) addClientLog(clock human.Clock) {
 	switch a.LogNotes = log.Notes; {
 	case len(log.Quotes) > 0:
 		a.Log, a.Quote = describeQuote(clock, &log.Quotes[0], log), log.Quotes[0].Lines
-	case !log.HasLog || len(log.Notes) > 0:
-	case a.Kind == "":
-		a.Log = "It was not searched for errors, because the group has no problem."
-	default:
+	case !log.HasLog:
+	case !log.HasProblem:
+		a.Log = describeNoErrors(log)
+	case log.Older != nil:
+		a.Log, a.Quote = describeOlder(clock, log), log.Older.Lines
+	case len(log.Notes) == 0:
 		a.Log = "No repeating error was found that began with the problem. That excludes nothing."
 	}
+	e.qualifyByLog()
 	if len(log.Threads) > 0 {
 		a.Stack = describeThread(&log.Threads[0], log.HasSeveralSources)
 	}
+}
+
+func describeNoErrors(log *applog.Report) string {
+	if log.IsOnlyOfPods {
+		return "No error or warning was found in the members' recent logs."
+	}
+	return "No error or warning was found."
+}
+
+func describeOlder(clock human.Clock, log *applog.Report) string {
+	return "No repeating error began with the problem. An older error was logged " + describeQuote(clock, log.Older, log)
+}
+
+// logConcerns holds a predicate for each concern about a log.
+var logConcerns = map[applog.Concern]string{
+	applog.RepeatedWarnings: "has repeated warnings",
+	applog.SomeErrors:       "has errors",
+	applog.OngoingErrors:    "ends with errors",
+}
+
+// concernInLog returns words such as "log has errors" for a group in which the brokers show no problem, or "".
+func (e *Explanation) concernInLog() string {
+	// The pods can raise a finding to a warning after the log has been read.
+	if e.ClientLog == nil || e.ClientLog.Concern == applog.NoConcern || e.Diagnosis.Problem() != nil {
+		return ""
+	}
+	return "log " + logConcerns[e.ClientLog.Concern]
+}
+
+// qualifyByLog keeps an answer from calling a group healthy while its log has errors. The log shows that something fails, but not
+// whether messages are affected, so the state becomes unknown instead of a warning.
+func (e *Explanation) qualifyByLog() {
+	a, concern := e.Answer, e.concernInLog()
+	if concern == "" {
+		return
+	}
+	if a.State == "ok" {
+		a.State, a.What = "info", "The brokers show no problem in "+human.Name(e.Group)+", but its "+concern+"."
+	} else {
+		a.What += " The application's " + concern + "."
+	}
+	if a.Kind != "" || a.State == "deleted" { // neither reads as healthy
+		return
+	}
+	if e.ClientLog.Concern == applog.OngoingErrors && (a.State == "info" || a.State == "idle") {
+		a.State = "unknown"
+	}
+	a.Next = cmp.Or(a.Next, "Check whether those entries concern messages. The brokers cannot tell a dropped message from a processed one.")
 }
 
 func describeQuote(clock human.Clock, q *applog.Quote, log *applog.Report) string {
@@ -56,7 +108,7 @@ func describeQuote(clock human.Clock, q *applog.Quote, log *applog.Report) strin
 	if !log.HasText {
 		text += ", which --client-log-quotes would show"
 	}
-	if !q.IsLinked {
+	if !q.IsLinked && log.HasProblem {
 		text += ". It may be unrelated"
 	}
 	return text + map[bool]string{true: ".", false: ":"}[len(q.Lines) == 0]
@@ -112,8 +164,15 @@ func (e *Explanation) clientLog(t *display.Text) {
 		p.add("Log", describeQuote(t.Clock, &log.Quotes[i], log))
 		p.quote(log.Quotes[i].Lines...)
 	}
-	if len(log.Quotes) == 0 && log.HasLog {
+	switch {
+	case len(log.Quotes) > 0 || !log.HasLog:
+	case log.Older != nil:
+		p.add("Log", describeOlder(t.Clock, log))
+		p.quote(log.Older.Lines...)
+	case log.HasProblem:
 		p.add("Log", "Nothing in it is linked to a problem of the group. That excludes nothing.")
+	default:
+		p.add("Log", describeNoErrors(log))
 	}
 	for i := range log.Threads {
 		p.add("Stack", describeThread(&log.Threads[i], log.HasSeveralSources))

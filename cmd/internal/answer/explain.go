@@ -127,7 +127,11 @@ func (e *Explanation) present(t *display.Text) {
 		headline = api.EpisodeHeadline
 	}
 	isSaidBelow := !e.Detailed && e.Diagnosis.Problem() != nil
-	if line := api.WithRecentIncident(headline(t.Clock, e.Group, newest, e.Now, e.Unanswered), t.Clock, e.Incidents); line != "" && !isSaidBelow {
+	line := headline(t.Clock, e.Group, newest, e.Now, e.Unanswered)
+	if e.concernInLog() != "" && e.Answer != nil { // that headline may call the group healthy
+		line = e.Answer.What
+	}
+	if line = api.WithRecentIncident(line, t.Clock, e.Incidents); line != "" && !isSaidBelow {
 		t.Printf("%s\n\n", line)
 	}
 	if e.Now != nil {

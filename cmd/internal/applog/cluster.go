@@ -32,6 +32,8 @@ type cluster struct {
 	clusterKey
 	words words
 	level logline.Level
+	// isFailure is set if any of the entries says that something has failed or has been dropped.
+	isFailure bool
 	// first and root are from the entry that began the latest burst after a pause.
 	first, root string
 	bursts      bursts
@@ -75,6 +77,7 @@ func (s *stream) add(key clusterKey, e *entry) {
 	}
 	s.uses++
 	c.level, c.lastEntry, c.lastUse = max(c.level, e.level), s.entries, s.uses
+	c.isFailure = c.isFailure || e.isFailure() || e.reportsLoss()
 	c.bursts.add(e.at.At)
 }
 

@@ -25,8 +25,8 @@ type entry struct {
 	library clients.Set
 	position
 	settings
-	// soundsBad is set if an entry below ERROR has the words of a failure.
-	soundsBad, isCrash bool
+	// soundsBad is set if an entry below ERROR has the words of a failure, and soundsLossy if it says that something was dropped.
+	soundsBad, soundsLossy, isCrash bool
 	trace
 
 	// message is the first line without the layout's fields. telling is the line with the position or else the best phrase, and root
@@ -98,7 +98,7 @@ func (s *stream) read(line, quoted []byte) {
 		e.marks |= httpMarks(line, s.folded)
 	}
 	if e.level < logline.Error && !e.soundsBad {
-		e.soundsBad = reportsFailure(s.folded)
+		e.soundsBad, e.soundsLossy = affirms(s.folded, badWords), e.soundsLossy || affirms(s.folded, lossWords)
 	}
 	if e.best != nil && e.marks&inKafkaContext == 0 && hasAny(s.folded, kafkaWords) {
 		e.marks |= inKafkaContext
@@ -119,15 +119,16 @@ func (s *stream) read(line, quoted []byte) {
 var (
 	kafkaWords = bytes.Fields([]byte("kafka broker nodewithid consum topic partition coordinator commit heartbeat poll joingroup groupsession streamthread"))
 	badWords   = bytes.Fields([]byte("error fail exception cannot couldnot unableto refused timedout invalid missing isrequired isnotset"))
+	lossWords  = bytes.Fields([]byte("dropping dropped discarding discarded"))
 )
 
 func hasAny(text []byte, words [][]byte) bool {
 	return slices.ContainsFunc(words, func(word []byte) bool { return bytes.Contains(text, word) })
 }
 
-// reportsFailure reports whether a folded text has the word for a failure, other than in "error=<nil>", "failures: 0" or "no errors".
-func reportsFailure(text []byte) bool {
-	for _, word := range badWords {
+// affirms reports whether a folded text has one of some words, other than as in "error=<nil>", "failures: 0" or "no errors".
+func affirms(text []byte, words [][]byte) bool {
+	for _, word := range words {
 		for before, after, found := bytes.Cut(text, word); found; before, after, found = bytes.Cut(after, word) {
 			for _, suffix := range []string{"ure", "ed", "s", "count"} {
 				after = bytes.TrimPrefix(after, []byte(suffix))
@@ -146,6 +147,9 @@ func (e *entry) isFailure() bool {
 	return e.level >= logline.Error || e.soundsBad || e.isCrash || len(e.root) > 0 || e.marks&(aboutCall|aboutDecoding) != 0 || e.best != nil
 }
 
+// reportsLoss reports whether the entry says that the application has skipped or dropped something.
+func (e *entry) reportsLoss() bool { return e.soundsLossy || e.marks&skipsMessage != 0 }
+
 // kind returns "" for an entry that reports nothing.
 func (e *entry) kind() facts.Kind {
 	kind, has := facts.Kind(""), func(m mark) bool { return e.marks&m != 0 }
@@ -159,7 +163,7 @@ func (e *entry) kind() facts.Kind {
 			return facts.DependencyFailed
 		}
 	}
-	isProblem := e.level >= logline.Warn || e.level == logline.NoLevel && e.isFailure()
+	isProblem := e.level >= logline.Warn || e.level == logline.NoLevel && (e.isFailure() || e.reportsLoss())
 	switch {
 	case !e.isTelling || has(isConfigNotice) || kind == "" && !isProblem:
 		return ""

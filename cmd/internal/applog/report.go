@@ -20,7 +20,7 @@ type Report struct {
 	// PollRecords and PollIntervalMs are the max.poll.records and max.poll.interval.ms that the Java client has logged.
 	PollRecords    int64 `json:"maxPollRecords,omitempty"`
 	PollIntervalMs int64 `json:"maxPollIntervalMs,omitempty"`
-	// Quotes holds the entries that may be about the problem, the most telling first.
+	// Quotes holds the entries that may be about the problem, or any errors and warnings if there is none. The most telling is first.
 	Quotes  []Quote  `json:"quotes"`
 	Threads []Thread `json:"threads"`
 	// HasText is false if quotes are disabled.
@@ -29,6 +29,12 @@ type Report struct {
 	Notes []string `json:"notes"`
 	// HasLog is set if a log may belong to an affected member. Otherwise there are only thread dumps, or other logs.
 	HasLog bool `json:"-"`
+	// HasProblem is set if the quotes were selected for a problem that the brokers show. Otherwise they are any errors and warnings,
+	// and Concern rates the first.
+	HasProblem bool    `json:"-"`
+	Concern    Concern `json:"-"`
+	// Older is an error that was recurring before the problem began, and still is. It is nil if there is none.
+	Older *Quote `json:"-"`
 	// HasSeveralSources is set if there are logs of several processes, so that a quote must name its own.
 	HasSeveralSources bool `json:"-"`
 	// IsOnlyOfPods is set if the user has passed no file.
@@ -75,7 +81,7 @@ const maxQuotes, maxThreadStates, maxNotes = 5, 3, 5
 func (r *Result) Report(d *api.Diagnosis, clock human.Clock, withText bool) *Report {
 	report := &Report{
 		Library: r.library, PollRecords: r.Facts.PollRecords, PollIntervalMs: r.Facts.PollIntervalMs, Quotes: []Quote{}, Threads: []Thread{},
-		HasText: withText,
+		HasText: withText, HasProblem: r.logs.hasProblem,
 	}
 	var used []int
 	for _, f := range cmp.Or(d, new(api.Diagnosis)).Findings {
@@ -98,6 +104,11 @@ func (r *Result) Report(d *api.Diagnosis, clock human.Clock, withText bool) *Rep
 			report.addThread(o.thread, withText)
 		case o.cluster != nil && (isUsed || o.score >= 0):
 			report.addQuote(o, isUsed, withText)
+			if !report.HasProblem {
+				report.Concern = max(report.Concern, o.concern())
+			}
+		case o.cluster != nil && report.Older == nil && o.isChronic() && o.concern() == OngoingErrors:
+			report.Older = new(o.quote(withText))
 		}
 	}
 	// The answer itself says that the application retries, so the error that it retries is the better quote.
@@ -137,21 +148,30 @@ func (report *Report) addThread(t Thread, withText bool) {
 	}
 }
 
+func (o *observation) quote(withText bool) Quote {
+	s, c := o.stream, o.cluster
+	q := Quote{Source: sourceName(s, withText), Kind: o.Kind, Count: o.Count, IsCrash: o.IsCrash, Lines: []string{}}
+	if o.Since != 0 {
+		q.Since, q.Last, q.HasStopped = api.Time(o.Since), api.Time(o.Last), !o.Repeats || s.now-o.Last > restartPause
+	}
+	if !s.hasProblem && o.Since != 0 { // no onset singles out the latest run
+		q.Count, q.Since = c.bursts.total(), api.Time(s.actual(c.bursts.list[0].first, c.form))
+	}
+	if withText {
+		q.Lines = c.quotes()
+	}
+	return q
+}
+
 func (report *Report) addQuote(o *observation, isUsed, withText bool) {
 	if len(report.Quotes) == maxQuotes {
 		return
 	}
-	q := Quote{Source: sourceName(o.stream, withText), Kind: o.Kind, Count: o.Count, IsCrash: o.IsCrash, IsLinked: isUsed || o.Topic != ""}
-	if o.Since != 0 {
-		q.Since, q.Last, q.HasStopped = api.Time(o.Since), api.Time(o.Last), !o.Repeats || o.stream.now-o.Last > restartPause
-	}
-	q.Lines = o.cluster.quotes()
+	q := o.quote(withText)
+	q.IsLinked = isUsed || o.Topic != ""
 	similar := slices.IndexFunc(report.Quotes, func(other Quote) bool {
 		return other.Kind == q.Kind && (!q.Kind.IsFromApplication() || !withText || resembles(other.Lines, q.Lines))
 	})
-	if !withText {
-		q.Lines = []string{}
-	}
 	if similar < 0 {
 		report.Quotes = append(report.Quotes, q)
 	} else if first := &report.Quotes[similar]; withText && slices.Equal(first.Lines, q.Lines) && !first.isIn(q.Source) {

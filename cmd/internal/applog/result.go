@@ -61,13 +61,13 @@ func (l *Logs) Finish(zone *time.Location) *Result {
 	slices.SortFunc(clusters, func(a, b *cluster) int { return cmp.Compare(b.lastUse, a.lastUse) })
 	for _, c := range clusters {
 		isOthers := c.stream.isForeign() || c.owner == ofNewClient && c.stream.lastOwn > 0
-		if l.until < l.now {
+		if l.until < l.now && l.hasProblem {
 			c.bursts.dropAfter(func(at int64) bool { return c.isBound || c.stream.actual(at, c.form) > l.until+lead })
 		}
 		if isOthers || c.bursts.n == 0 {
 			continue
 		}
-		if o := c.observe(); o.Since == 0 || o.Last >= l.from() {
+		if o := c.observe(); o.Since == 0 || o.Last >= l.from() || !l.hasProblem {
 			r.observations = append(r.observations, o)
 		}
 	}
@@ -179,9 +179,16 @@ func (c *cluster) observe() observation {
 		isRetried := c.kind == facts.Unreachable || c.kind == facts.CoordinatorUnavailable || c.kind == facts.Throttled
 		o.Repeats = o.lastsToEnd && (!isRetried || min(s.file.savedAt, s.until)-o.Last <= run.pause)
 	}
-	o.score = o.rate()
+	if s.hasProblem {
+		o.score = o.rate()
+	} else {
+		o.score = o.rateWithoutProblem()
+	}
 	return o
 }
+
+// isChronic reports whether the entries were recurring before the problem began.
+func (o *observation) isChronic() bool { return o.Since != 0 && o.Since < o.stream.from() }
 
 // rate returns how much an observation says about the problem. It is negative if it is not worth quoting by itself.
 func (o *observation) rate() (score int) {
@@ -190,17 +197,17 @@ func (o *observation) rate() (score int) {
 	namesOffset := isAffected && o.Offset >= 0 && (c.isAtCommit() || o.lastsToEnd || o.IsCrash || !isAboutOffset(o.Kind))
 	isSpecific := !isGeneral(o.Kind)
 	isRecent := o.Last >= s.from() || o.Since == 0 && (o.Repeats || o.IsFinal)
-	isChronic := o.Since != 0 && o.Since < s.from()
 	// A few simultaneous lines are one failure.
 	keepsRepeating := o.lastsToEnd && o.Count > 2 && (o.Since == 0 || o.Last-o.Since >= 10*second)
 	isLastWord := o.IsCrash || o.IsFinal && (isSpecific || c.level >= logline.Error && s.entries-c.lastEntry <= lastWords)
 	isRemoval := o.Kind == facts.PollTimeout || o.Kind == facts.Evicted
+	standsOut := keepsRepeating || isLastWord || isRemoval
 	switch {
 	case o.Kind.IsRoutine() && !(namesOffset && keepsRepeating), o.Topic != "" && !isAffected:
 		return -1
 	case s.onset == 0 && !(isRemoval && isRecent), o.Offset >= 0 && !namesOffset:
 		return -2
-	case !namesOffset && (!isRecent || isChronic || !keepsRepeating && !isLastWord && !isRemoval):
+	case !namesOffset && (!isRecent || o.isChronic() || !standsOut):
 		return -2
 	}
 	for _, merit := range []struct {

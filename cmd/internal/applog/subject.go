@@ -22,6 +22,8 @@ type Subject struct {
 	// knowsOnset is set.
 	onset      int64
 	knowsOnset bool
+	// hasProblem is set if the brokers show a warning or a critical problem. A finding that only informs has an onset too.
+	hasProblem bool
 	// topics is ordered longest first, so that a name is not mistaken for another that it starts with.
 	topics []string
 	// waiting holds the offsets that have not been committed in each partition, and affected the partitions of the problem.
@@ -90,6 +92,7 @@ func NewSubject(group string, g *api.Group, rebalances []api.Rebalance, now time
 		if f.Severity != "info" || i == 0 && !f.Background {
 			s.addProblem(g, &f)
 		}
+		s.hasProblem = s.hasProblem || f.Severity != "info"
 	}
 	for i := 0; s.onset != 0 && !s.hasMembers && len(rebalances) > 0 && i < len(rebalances[0].Members); i++ {
 		s.needed = append(s.needed, s.members[rebalances[0].Members[i].MemberID])
@@ -147,6 +150,7 @@ func (s *Subject) Onset() int64 { return s.onset }
 // partitions, at any offset.
 func (s *Subject) During(onset, end api.Time) {
 	s.onset, s.until, s.knowsOnset, s.needed, s.lastRebalance = int64(onset), int64(end), onset != 0, nil, 0
+	s.hasProblem = onset != 0
 	clear(s.stoppedAt)
 	for p := range s.waiting {
 		s.waiting[p], s.affected[p] = offsets{-1, math.MaxInt64}, true

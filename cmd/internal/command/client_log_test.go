@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/test/recorded"
 )
 
 // The scenarios in test/scenarios run explain with the logs of real applications. These tests cover its flags.
@@ -47,5 +49,35 @@ func TestClientLogFlags(t *testing.T) {
 		got := runLine("explain " + flags + " " + source)
 		assert.Equal(t, cli.BadUsage, got.code, flags)
 		assert.Contains(t, got.stderr, want, flags)
+	}
+}
+
+func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
+	logFlag := func(line string) string {
+		path := filepath.Join(t.TempDir(), "app.log")
+		require.NoError(t, os.WriteFile(path, []byte(strings.Repeat(line+"\n", 40)), 0o644))
+		return " --client-log " + path
+	}
+	const failure = "cannot store the event, dropping it"
+	failing, quiet := logFlag("ERROR "+failure), logFlag("INFO stored the event")
+	server := " --server " + recorded.Serve(t, recorded.SixGroups)
+	_, files := unpackBrokerLogs(t, "4.4")
+
+	got := runJSON[answer.Explanation](t, "explain payments"+server+quiet).Answer
+	assert.Equal(t, []string{"ok", "No error or warning was found."}, []string{got.State, got.Log})
+	for _, line := range []string{"explain payments" + server, "explain closed " + files} {
+		got = runJSON[answer.Explanation](t, line+failing).Answer
+		assert.Equal(t, "unknown", got.State, line)
+		assert.Contains(t, got.What, "log ends with errors", line)
+		assert.Equal(t, []string{failure}, got.Quote, line)
+	}
+	assert.Contains(t, runLine("explain payments --at 1m"+server+failing).stdout, failure)
+
+	wide := runLine("explain payments -o wide" + server + failing).stdout
+	withoutQuotes := startMCP(t, "mcp"+server+failing)("explain", `{"group":"payments"}`).Content[0].Text
+	for _, text := range []string{wide, withoutQuotes} {
+		assert.Contains(t, text, "The brokers show no problem in payments, but its log ends with errors.")
+		assert.Contains(t, text, "40 times")
+		assert.NotRegexp(t, `is healthy|is keeping up`, text)
 	}
 }

@@ -19,6 +19,8 @@ const (
 	maxLogBytes                  = 2 << 20
 	tailLines                    = 2000
 	logLead                      = 3 * minute
+	// recentLogs is the period that is read if the group has no problem.
+	recentLogs = 15 * minute
 )
 
 // Log is a part of the log of one run of a container, with the kubelet's timestamps.
@@ -53,16 +55,24 @@ func (w *Workload) affectedPods() (pods []*pod) {
 	return pods
 }
 
-// Logs returns the current and previous logs of the affected pods. There are none if the group has no problem.
-func (w *Workload) Logs(ctx context.Context) []Log {
+// logsFrom returns the time from which the logs are read.
+func (w *Workload) logsFrom() int64 {
 	if w.Onset == 0 {
-		return nil
+		return cmp.Or(w.Until, w.Now) - recentLogs
 	}
+	return w.Onset - logLead
+}
+
+// Logs returns the current and previous logs of the affected pods, or of the members' pods if the group has no problem.
+func (w *Workload) Logs(ctx context.Context) []Log {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	var logs []*Log
 	var tasks []func() error
 	pods := w.affectedPods()
+	if w.Onset == 0 && len(pods) > maxLogPods {
+		w.gaps = append(w.gaps, fmt.Sprintf("The logs of only %d of %d pods were read.", maxLogPods, len(pods)))
+	}
 	for _, p := range pods[:min(len(pods), maxLogPods)] {
 		for _, r := range w.runsOf(p) {
 			log := &Log{Name: r.name, IsConsumer: len(p.consumers(w.ID)) == 1}
@@ -109,7 +119,7 @@ func (w *Workload) runsOf(p *pod) (all []run) {
 		if len(p.Spec.Containers)+len(p.Spec.InitContainers) > 1 {
 			name += "/" + s.Name
 		}
-		if last := s.LastState.Terminated; last != nil && s.State.Terminated == nil && int64(last.FinishedAt) >= w.Onset-logLead {
+		if last := s.LastState.Terminated; last != nil && s.State.Terminated == nil && int64(last.FinishedAt) >= w.logsFrom() {
 			all = append(all, run{name, s.Name, true})
 		}
 		if s.State.Waiting == nil {
@@ -130,7 +140,7 @@ func (w *Workload) readLog(ctx context.Context, p *pod, r run) ([]byte, error) {
 		defer body.Close()
 		return io.ReadAll(io.LimitReader(body, maxLogBytes))
 	}
-	head, err := fetch("sinceTime", time.UnixMilli(w.Onset-logLead).UTC().Format(time.RFC3339))
+	head, err := fetch("sinceTime", time.UnixMilli(w.logsFrom()).UTC().Format(time.RFC3339))
 	if len(head) > 0 && (head[0] < '0' || head[0] > '9') { // the kubelet reports a missing file with status 200
 		return nil, fmt.Errorf("%.200s", head)
 	}

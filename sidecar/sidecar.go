@@ -252,7 +252,7 @@ func (s *Sidecar) toolConnection() kafkacmd.Source {
 	}
 	if s.isOneShot() && k.CommandConfig != "" {
 		to.ConfigFile = k.CommandConfig
-	} else if k.TLS.Enabled == config.On || k.SASL.Mechanism != "" {
+	} else if !k.IsPlaintext() {
 		to.ConfigFile = kafkacmd.AdminProperties
 	}
 	return to

@@ -53,6 +53,9 @@ type Security struct {
 	PropertiesFile string
 }
 
+// IsPlaintext reports whether connections use neither TLS nor SASL, so that Kafka's tools need no client properties.
+func (s *Security) IsPlaintext() bool { return s.TLS.Enabled != On && s.SASL.Mechanism == NoSASL }
+
 // TLS configures client TLS. Its files are reread for every connection.
 type TLS struct {
 	Enabled    Toggle

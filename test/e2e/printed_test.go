@@ -27,7 +27,7 @@ import (
 )
 
 // TestPrintedCommands runs the lines that package kafkacmd builds, unchanged, with Kafka's own tools on a listener that requires
-// authentication. It checks their effect through the Admin API.
+// authentication, and the lines that the binary prints on a plaintext listener. It checks their effect through the Admin API.
 func TestPrintedCommands(t *testing.T) {
 	if !hasNewest(t) {
 		t.Skip("runs only with the tools of the newest Kafka version")
@@ -42,6 +42,7 @@ func TestPrintedCommands(t *testing.T) {
 		s.setOffsets(t, g)
 		s.testDelete(t, g)
 	})
+	t.Run("plaintext", s.testPlaintext)
 	t.Run("ACLs", s.testACLs)
 	t.Run("configs", s.testConfigs)
 	t.Run("quotas", s.testQuotas)

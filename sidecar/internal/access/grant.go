@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/kafkacmd"
 )
 
 // FirstACLWarning must accompany every kafka-acls.sh command.
@@ -44,11 +45,16 @@ func (c *Check) Do(settings *config.Config) (do string, addsACL bool) {
 	if c.ACL == controllerFetchACL {
 		user = cmp.Or(settings.Controllers.User(), "CONTROLLERS_PRINCIPAL")
 	}
-	if user == "" {
+	if user == "" && k.IsPlaintext() { // DefaultKafkaPrincipalBuilder
+		user = "ANONYMOUS"
+	} else if user == "" {
 		user = "PRINCIPAL"
 	}
-	return fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --command-config admin.properties --add --allow-principal %s %s",
-		human.ShellWord(k.Bootstrap[0]), human.ShellWord("User:"+user), c.ACL), true
+	to := kafkacmd.Connection{Bootstrap: k.Bootstrap[0]}
+	if !k.IsPlaintext() {
+		to.ConfigFile = kafkacmd.AdminProperties
+	}
+	return kafkacmd.AddACL("--allow-principal " + human.ShellWord("User:"+user) + " " + c.ACL).Line(to), true
 }
 
 // usesIAM reports whether Amazon MSK authorizes the client by an IAM policy. With OAUTHBEARER, MSK accepts only

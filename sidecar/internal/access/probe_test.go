@@ -112,6 +112,7 @@ func TestFixMatchesTheAuthorizer(t *testing.T) {
 			`--command-config admin.properties --add --allow-principal 'User:$(a'\''b)' OPTIONS`},
 		{msk, config.SASL{Mechanism: config.ScramSHA512, Username: "u"}, "kafka-acls.sh --bootstrap-server " + msk +
 			" --command-config admin.properties --add --allow-principal User:u OPTIONS"},
+		{"kafka:9092", config.SASL{Mechanism: config.NoSASL}, "kafka-acls.sh --bootstrap-server kafka:9092 --add --allow-principal User:ANONYMOUS OPTIONS"},
 		{"kafka.example:9098", config.SASL{Mechanism: config.AWSMSKIAM}, iam},
 		{msk, config.SASL{Mechanism: config.OAuthBearer}, iam},
 	} {

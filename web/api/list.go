@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -58,9 +57,9 @@ func NewCompleteness(v *pipeline.View, now time.Time) Completeness {
 		c.Missing = append(c.Missing, Missing{Broker: v.NodeID, Error: NotKnown(v)})
 	}
 	if since := v.Metadata.SilentSince; !since.IsZero() && len(c.NotCurrent) > 0 && v.MetadataKnown() {
-		c.Missing = append(c.Missing, Missing{Broker: v.NodeID, Error: fmt.Sprintf(
-			"its metadata may be outdated: the controller quorum has not responded since %s",
-			since.UTC().Format(time.RFC3339))})
+		// The silence does not show what has failed: a sidecar that reads the log from disk queries the quorum through a broker.
+		c.Missing = append(c.Missing, Missing{Broker: v.NodeID,
+			Error: "its metadata may be outdated, and was last known to be current at " + since.UTC().Format(time.RFC3339)})
 	}
 	for _, p := range OffsetsPartitions(v) {
 		if p.Answers {

@@ -11,13 +11,13 @@ import (
 	"github.com/kraftside/kraftside/web/webtest"
 )
 
-// Clients of earlier kraftside versions do not know the notCurrent field, so an unresponsive quorum must also be
-// reported in the missing field.
+// Clients of earlier kraftside versions do not know the notCurrent field, so a silent metadata log must also be
+// reported in the missing field. The brokers may be down while the quorum is healthy, so the entry blames neither.
 func TestOldMetadataIsIncomplete(t *testing.T) {
 	c := webtest.New(t, pipeline.Options{NodeID: 1, Scope: pipeline.Local})
 	c.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`)
 	require.Empty(t, NewCompleteness(c.View(), c.Now()).Missing)
 	c.MetadataProgress(metadatalog.Progress{SilentSince: c.Now()})
-	require.Equal(t, []Missing{{Broker: 1, Error: "its metadata may be outdated: the controller quorum has not responded since 2023-11-14T22:13:21Z"}},
+	require.Equal(t, []Missing{{Broker: 1, Error: "its metadata may be outdated, and was last known to be current at 2023-11-14T22:13:21Z"}},
 		NewCompleteness(c.View(), c.Now().Add(time.Minute)).Missing)
 }

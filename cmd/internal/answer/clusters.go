@@ -61,7 +61,7 @@ func (a *Status) Overview(target string) Cluster {
 		problems["unknown"] = []string{first}
 	}
 	c := Cluster{Target: target, Health: "ok", Complete: lacking == nil, Summary: a.calmText()}
-	if a.mayBeHidden() {
+	if a.doubt() != "" {
 		c.Health = "unknown"
 	}
 	var listed []string

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -113,25 +114,45 @@ func (a *Status) calm(t *display.Text) {
 	case len(a.scope().NotCurrent) > 0:
 	case a.Lacking() != nil:
 		t.Sentence("", t.Yellow("INCOMPLETE")+"  no problem found in the known groups, but others may exist", 2)
-	case a.mayBeHidden():
+	case a.doubt() != "":
 		t.Sentence("", t.Yellow("UNKNOWN")+"  "+a.calmText(), 2)
 	default:
 		t.Sentence("", t.Green("OK")+"  "+a.calmText(), 4)
 	}
 }
 
-// mayBeHidden reports whether ACLs may hide topics or groups. The exit code ignores that, because a team may be meant to see
-// only its own.
-func (a *Status) mayBeHidden() bool { return a.Access != nil && len(a.Access.Hidden) > 0 }
+// doubt returns why a complete status may have missed a problem, or "". The exit code ignores that, because a team may be meant
+// to see only its own topics and groups.
+func (a *Status) doubt() string {
+	switch {
+	case a.Access != nil && len(a.Access.Hidden) > 0:
+		return "ACLs may hide " + human.Escape(human.And(a.Access.Hidden))
+	case a.TotalCounts().Groups == 0:
+		return ""
+	case a.Lag == nil: // a stall shows only in the lag
+		return "consumer lag is not known"
+	case a.Lag.Incomplete > 0:
+		return "the consumer lag of " + human.Count(a.Lag.Incomplete, "group") + " is not known"
+	}
+	if at := slices.IndexFunc(a.Lag.Worst, mayBeStalled); at >= 0 {
+		return "it is not known yet whether " + human.Name(a.Lag.Worst[at].Group) + " is making progress"
+	}
+	return ""
+}
+
+// mayBeStalled reports whether a group's consumption rate is unknown, as in a one-shot query, while its lag may exceed a minute.
+// The rule for the finding "behind" reports such a group's progress as not checked.
+func mayBeStalled(g api.LaggingGroup) bool {
+	isUnrated := g.State == lag.Behind.String() && g.ReadRate == 0
+	mayBeOld := g.MaxAgeMs == nil || *g.MaxAgeMs >= time.Minute.Milliseconds()
+	return isUnrated && mayBeOld && !g.Dormant
+}
 
 // calmText summarizes a complete status that shows no problem.
 func (a *Status) calmText() string {
-	groups := a.TotalCounts().Groups
-	text := "no problem found in " + human.Count(groups, "group")
-	if a.mayBeHidden() {
-		text += ", but ACLs may hide " + human.Escape(human.And(a.Access.Hidden))
-	} else if groups > 0 && (a.Lag == nil || a.Lag.Incomplete > 0) {
-		text += ", but consumer lag is not known for all of them"
+	text := "no problem found in " + human.Count(a.TotalCounts().Groups, "group")
+	if doubt := a.doubt(); doubt != "" {
+		text += ", but " + doubt
 	}
 	return text
 }

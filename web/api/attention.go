@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -18,9 +19,9 @@ type Attention struct {
 	// Warning is the number of groups whose most severe finding is a warning. Sidecars of earlier releases report neither
 	// number, so the two may add up to less than [Attention.Count].
 	Warning int `json:"warning,omitempty"`
-	// Groups lists up to 50 groups with a critical finding, and then groups with a warning, up to a total of 10. Within a
-	// severity, groups that have lost messages come first, then the groups with the most affected messages, and then the
-	// oldest problems.
+	// Groups lists the 10 most urgent groups. Up to a total of 50, it also lists every group with a critical finding, and up to
+	// 10 groups with a warning whose lag is growing. Within a severity, groups that have lost messages come first. Next are
+	// warnings about a growing lag, the groups with the most affected messages, and the oldest problems.
 	Groups []GroupFinding `json:"groups"`
 }
 
@@ -32,12 +33,14 @@ type GroupFinding struct {
 	Labels map[string]string `json:"labels,omitempty"`
 	// LagMessages is the group's consumer lag in messages. It is absent if it is 0 or unknown.
 	LagMessages int64 `json:"lagMessages,omitempty"`
+	// LagIsGrowing is true if the group is stalled or falling behind while producers write.
+	LagIsGrowing bool `json:"lagIsGrowing,omitempty"`
 	Finding
 }
 
 const (
 	maxAttention = 10
-	maxCritical  = 50
+	maxUrgent    = 50
 )
 
 // NewAttention checks the groups that v is responsible for. It returns nil if none needs attention. The result has no
@@ -53,6 +56,7 @@ func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
 			one.omitCandidates()
 			if l := checker.Lag(g); l != nil {
 				one.LagMessages = max(l.Messages, 0)
+				one.LagIsGrowing = !l.Dormant && slices.ContainsFunc(l.Partitions, isGrowing)
 			}
 			all = append(all, one)
 		}
@@ -62,6 +66,11 @@ func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
 	}
 	critical := countCritical(all)
 	return &Attention{Count: len(all), Critical: critical, Warning: len(all) - critical, Groups: mostUrgent(all)}
+}
+
+// isGrowing reports whether a partition's lag is growing. The group's total rates would hide a single hot partition.
+func isGrowing(p lag.PartitionLag) bool {
+	return p.State == lag.FallingBehind || p.State == lag.Stalled && p.WriteRate > 0
 }
 
 func countCritical(all []GroupFinding) (n int) {
@@ -77,11 +86,25 @@ func countCritical(all []GroupFinding) (n int) {
 func mostUrgent(all []GroupFinding) []GroupFinding {
 	slices.SortFunc(all, func(a, b GroupFinding) int {
 		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)),
-			cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.affected(), a.affected()), cmp.Compare(a.began(), b.began()),
-			cmp.Compare(a.Group, b.Group))
+			cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.worsening(), a.worsening()), cmp.Compare(b.affected(), a.affected()),
+			cmp.Compare(a.began(), b.began()), cmp.Compare(a.Group, b.Group))
 	})
 	all = dedupeGroups(all, func(g GroupFinding) string { return g.Group })
-	return all[:min(len(all), max(maxAttention, min(countCritical(all), maxCritical)))]
+	urgent, growing := countCritical(all), 0
+	for i := urgent; i < len(all) && growing < maxAttention; i++ {
+		if all[i].LagIsGrowing {
+			urgent, growing = i+1, growing+1
+		}
+	}
+	return all[:min(len(all), max(maxAttention, min(urgent, maxUrgent)))]
+}
+
+// worsening returns 1 for a warning about a group whose lag is growing, which becomes critical unless someone acts, and otherwise 0.
+func (g *GroupFinding) worsening() int {
+	if g.LagIsGrowing && g.Severity == string(findings.Warning) {
+		return 1
+	}
+	return 0
 }
 
 // lost returns the number of messages that the group will never process.

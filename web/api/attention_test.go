@@ -3,8 +3,13 @@ package api
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/lag/lagtest"
 )
 
 func TestAttentionIsRankedByImpact(t *testing.T) {
@@ -46,4 +51,37 @@ func TestAttentionListsCriticalGroups(t *testing.T) {
 		require.Equal(t, max(c.critical-c.listed, 0), critical)
 		require.Equal(t, c.critical+c.warning-c.listed, critical+warning)
 	}
+}
+
+func TestAttentionListsWarningsWhoseLagIsGrowing(t *testing.T) {
+	for _, critical := range []int{0, 12} {
+		var all []GroupFinding
+		for i := range critical + 20 {
+			f := GroupFinding{Group: fmt.Sprint(i), LagMessages: 1e6, Finding: Finding{Severity: "warning"}}
+			if i < critical {
+				f.Severity = "critical"
+			}
+			all = append(all, f)
+		}
+		all = append(all, GroupFinding{Group: "hot", LagMessages: 300, LagIsGrowing: true, Finding: Finding{Severity: "warning"}})
+		listed := mostUrgent(all)
+		require.Len(t, listed, max(critical+1, 10))
+		require.Equal(t, "hot", listed[critical].Group)
+	}
+}
+
+func TestAttentionSaysWhetherLagIsGrowing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := lagtest.New(t, nil)
+		w.Topic("orders", 100)
+		w.Reader("slow", "orders", 50)
+		w.Topic("quiet", 0).Write(2)
+		w.Reader("stuck", "quiet", 0)
+		w.Run(20 * time.Minute)
+		growing := make(map[string]bool)
+		for _, g := range NewAttention(w.View(), findings.NewChecker(w.View(), time.Now(), w.AppendOffsets, w.Tracker)).Groups {
+			growing[g.Group] = g.LagIsGrowing
+		}
+		require.Equal(t, map[string]bool{"slow": true, "stuck": false}, growing)
+	})
 }

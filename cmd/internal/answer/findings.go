@@ -60,12 +60,13 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		return nil
 	}
 	t.Printf("%s\n", t.Yellow(human.Plural(a.Attention.Count, "group needs attention", "groups need attention")))
-	// Critical groups come first, and are all shown.
-	all := a.Attention.Groups
-	critical := slices.IndexFunc(all, func(g api.GroupFinding) bool { return g.Severity != "critical" })
-	shown := all
-	if critical >= 0 {
-		shown = all[:min(len(all), max(critical, human.MaxListed))]
+	// Critical groups and groups whose lag is growing come first, and are all shown.
+	shown := a.Attention.Groups
+	for !t.Wide && len(shown) > human.MaxListed {
+		if last := &shown[len(shown)-1]; last.Severity == "critical" || last.LagIsGrowing {
+			break
+		}
+		shown = shown[:len(shown)-1]
 	}
 	var rows [][]string
 	for i := range shown {

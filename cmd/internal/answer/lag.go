@@ -102,9 +102,11 @@ func partitionLags(t *display.Text, g *api.Group) {
 	t.Table("", rows)
 }
 
-// lagging prints the groups with the highest lag. Without -o wide, it omits the groups whose problems were reported.
+// lagging prints the groups with the highest lag. Without -o wide, it omits the groups whose problems were reported, and
+// prints nothing if some problems were not, because a lag that is no problem must not take their place.
 func (a *Status) lagging(t *display.Text, reported []api.GroupFinding) {
-	if a.Lag == nil {
+	omitsProblems := a.Attention != nil && a.Attention.Count > len(reported)
+	if a.Lag == nil || omitsProblems && !t.Wide {
 		return
 	}
 	worst := slices.DeleteFunc(slices.Clone(a.Lag.Worst), func(g api.LaggingGroup) bool {

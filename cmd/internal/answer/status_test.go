@@ -1,6 +1,8 @@
 package answer
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -66,4 +68,39 @@ func TestStatusIsNotOKIfACLsHideGroups(t *testing.T) {
 	require.Regexp(t, `^UNKNOWN  no problem found in 2 groups, but ACLs may hide groups\n`, statusText(s, display.TextFormat))
 	require.Equal(t, "unknown", NewStatus(s, false).Overview("prod").Health)
 	require.NoError(t, NewStatus(s, false).Lacking())
+}
+
+func TestStatusIsNotOKIfLagIsUnknown(t *testing.T) {
+	behind := func(maxAgeMs *int64, readRate float64) *api.LagStatus {
+		l := api.Lag{State: "behind", MaxAgeMs: maxAgeMs, ReadRate: readRate}
+		return &api.LagStatus{Worst: []api.LaggingGroup{{Group: "mailer", GroupLag: api.GroupLag{Lag: l}}}}
+	}
+	for _, c := range []struct {
+		lag          *api.LagStatus
+		health, want string
+	}{
+		{nil, "unknown", "UNKNOWN  no problem found in 2 groups, but consumer lag is not known\n"},
+		{&api.LagStatus{Incomplete: 1}, "unknown", "UNKNOWN  no problem found in 2 groups, but the consumer lag of 1 group is not known\n"},
+		{behind(nil, 0), "unknown", "UNKNOWN  no problem found in 2 groups, but it is not known yet whether mailer is making progress\n"},
+		{behind(new(int64(3000)), 0), "ok", "OK  no problem found in 2 groups\n"},
+		{behind(nil, 20), "ok", "OK  no problem found in 2 groups\n"},
+	} {
+		s := healthyStatus()
+		s.Lag = c.lag
+		first, _, _ := strings.Cut(statusText(s, display.TextFormat), "\n\n")
+		require.Equal(t, strings.Fields(c.want), strings.Fields(first))
+		require.Equal(t, c.health, NewStatus(s, false).Overview("prod").Health)
+	}
+}
+
+func TestStatusShowsAGrowingLagBeforeAHarmlessOne(t *testing.T) {
+	s := healthyStatus()
+	all := slices.Repeat([]api.GroupFinding{{Finding: api.Finding{Severity: "critical", Summary: "stalled"}}}, 9)
+	all = append(all, api.GroupFinding{LagIsGrowing: true, Finding: api.Finding{Severity: "warning", Summary: "hot partition"}})
+	s.Attention = &api.Attention{Count: 13, Critical: 9, Warning: 4, Groups: all}
+	s.Lag.Worst = []api.LaggingGroup{{Group: "harmless"}}
+	got := statusText(s, display.TextFormat)
+	require.Regexp(t, `warning +hot partition\n +and 3 more `, got)
+	require.NotContains(t, got, "harmless")
+	require.Contains(t, statusText(s, display.WideFormat), "harmless")
 }

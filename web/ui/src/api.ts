@@ -374,6 +374,7 @@ export interface GroupFinding {
   group: string;
   labels?: Record<string, string>;
   lagMessages?: number;
+  lagIsGrowing?: boolean;
   kind: string;
   severity: string;
   confidence: string;

@@ -218,7 +218,8 @@ var layers = map[string]layer{
 	"cmd/internal/mcpserver": {why: "offers the queries as tools of the Model Context Protocol", imports: []string{"cmd/internal/cli"}},
 	"cmd/internal/textlog":   {why: "decodes saved or piped logs, and parses the name of their time zone"},
 	"cmd/internal/serverlog": {why: "reads saved application logs of brokers, and determines their time zones", imports: []string{"web/api", "cmd/internal/textlog"}},
-	"cmd/internal/applog":    {why: "reads a consumer application's logs and thread dumps into facts and quotes", imports: []string{"web/api"}},
+	"cmd/internal/applog":    {why: "reads a consumer application's logs and thread dumps into facts and quotes", imports: []string{"web/api", "cmd/internal/secrets"}},
+	"cmd/internal/secrets":   {why: "masks credentials in quoted text"},
 	"cmd/internal/workload": {
 		why:     "follows a group's members to their Kubernetes pods, and finds there why they stop",
 		imports: []string{"web/api", "cmd/internal/applog", "internal/differential"}},

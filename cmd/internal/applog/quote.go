@@ -5,70 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kraftside/kraftside/cmd/internal/secrets"
 	"github.com/kraftside/kraftside/internal/human"
 )
-
-// secretKey matches the name of a credential, and the quotation mark that may end the name. An exception's class is no such name.
-const secretKey = `(?:passw(?:or)?d|passphrase|\bpwd|\bpass|_pass|secret|token|credentials?|authorization|\bauth|signature|\bsig|[?&]key|` +
-	`(?:api|access|account|private|secret|shared)[ _.-]?key|user\.info|jaas\.config)[\w.-]*\\?["']?`
-
-// secrets match credentials. The first group of each is kept, and so is the second if there is one.
-var secrets = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)(authorization\\?["']?\s*[=:,]\s*\[?b?\\?["']?(?:bearer|basic|digest|token|negotiate)\s+|\bbearer\s+)[^\s"',;]+`),
-	regexp.MustCompile(`(\bBasic )[A-Za-z0-9+/]*[A-Z0-9][A-Za-z0-9+/]{6,}=*`),
-	regexp.MustCompile(`(?i)(cookie\\?["']?\s*[=:]\s*).*`),
-	regexp.MustCompile(`(?i)(` + secretKey + `(?:\s*(?:=>|[=:]|%3D)\s*|["'], b?))(?:\\".*?(?:\\"|$)|"(?:\\.|[^"\\])*"?|'[^']*'?|(?:bearer|basic) \S+|\S+)`),
-	regexp.MustCompile(`(?i)(<[\w:]*` + secretKey + `>)[^<]*`),
-	regexp.MustCompile(`(?i)(--[a-z-]*(?:password|secret|token|key)\s+|password\s+(?:is|was)\s+|\s(?:-u|--user) [^\s:]+:)\S+`),
-	regexp.MustCompile(`(?i)(password\s+)(?:"[^"]*"|'[^']*')`),
-	regexp.MustCompile(`(://(?:[^/\s:@]*:)?|jdbc:oracle:\w+:\w+/)(?:[^\s/@]+|[^\s@]*@[^\s@]*)(@)`),
-	regexp.MustCompile(`(://[^/\s:@]*:)\S+(@)`),
-	regexp.MustCompile(`(\w+:)[^\s@/]+(@(?:tcp|unix)\()`),
-	regexp.MustCompile(`(-----BEGIN [A-Z ]*KEY-----).*`),
-	regexp.MustCompile(`()\b(?:eyJ[\w-]{8,}\.[\w.-]+|(?:AKIA|ASIA)[A-Z0-9]{16}|(?:gh[pousr]_|xox[abprs]-|[sr]k_(?:live|test)_|sk-|glpat-|AIza)[\w-]{16,})`),
-}
-
-// notSecretKey matches the end of a class or a source file whose name has a word such as token.
-var notSecretKey = regexp.MustCompile(`(Exception|Error|_FAILED|\.(java|kt|scala|py|go|js|ts)):\s*$`)
-
-// opaque matches a text that may be a key, whatever precedes it.
-var opaque = regexp.MustCompile(`[A-Za-z0-9+/]{32,}={0,2}`)
-
-const masked = "***"
-
-// mask replaces what looks like a credential. It cannot recognize a password that nothing marks as one.
-func mask(text string) string {
-	for _, secret := range secrets {
-		var done strings.Builder
-		for at := secret.FindStringSubmatchIndex(text); at != nil; at = secret.FindStringSubmatchIndex(text) {
-			kept, end := text[:at[3]], at[1]
-			if len(at) > 4 {
-				end = at[4]
-			}
-			if done.WriteString(kept); notSecretKey.MatchString(kept) {
-				end = at[3]
-			} else {
-				done.WriteString(masked)
-			}
-			text = text[end:]
-		}
-		text = done.String() + text
-	}
-	return opaque.ReplaceAllStringFunc(text, func(match string) string {
-		// Paths and class names are as long, but have few digits.
-		if digits := len(match) - len(strings.Map(dropDigit, match)); 10*digits < len(match) && !strings.HasSuffix(match, "=") {
-			return match
-		}
-		return masked
-	})
-}
-
-func dropDigit(r rune) rune {
-	if '0' <= r && r <= '9' {
-		return -1
-	}
-	return r
-}
 
 // packageName matches the package of an exception's class.
 var packageName = regexp.MustCompile(`\b(?:[a-z][a-z0-9_]*\.){2,}([A-Z])`)
@@ -88,7 +27,7 @@ func quoteThrough(line string, findEnd func(string) int) string {
 	if len(line) == maxKept { // the rest of a credential may have been cut off, with the mark that identifies it
 		line = line[:max(strings.LastIndexByte(line, ' ')+1, maxKept/2)]
 	}
-	text := packageName.ReplaceAllString(mask(strings.Join(strings.Fields(strings.ToValidUTF8(line, "\ufffd")), " ")), "$1")
+	text := packageName.ReplaceAllString(secrets.Mask(strings.Join(strings.Fields(strings.ToValidUTF8(line, "\ufffd")), " ")), "$1")
 	const head, context = 45, 55
 	end := findEnd(text)
 	if end > maxQuote-len("...") && len(text) > maxQuote {

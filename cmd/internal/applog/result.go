@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/cmd/internal/secrets"
 	facts "github.com/kraftside/kraftside/internal/clientfacts"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/human"
@@ -226,4 +227,4 @@ func (o *observation) rate() (score int) {
 }
 
 // named returns a name from a log as the output shows it.
-func named(name string) string { return human.Name(clip(mask(name), 80)) }
+func named(name string) string { return human.Name(clip(secrets.Mask(name), 80)) }

@@ -1,0 +1,82 @@
+// Package secrets masks credentials in text that kraftside quotes. It recognizes a token by its format, and any other credential
+// by its context, such as the name of its setting.
+package secrets
+
+import (
+	"regexp"
+	"strings"
+)
+
+// secretKey matches the name of a credential, and the quotation mark that may end the name. An exception's class is no such name.
+const secretKey = `(?:passw(?:or)?d|passphrase|\bpwd|\bpass|_pass|secret|token|credentials?|authorization|\bauth|signature|\bsig|[?&]key|` +
+	`(?:api|access|account|private|secret|shared)[ _.-]?key|user\.info|jaas\.config)[\w.-]*\\?["']?`
+
+// secretSuffix matches the end of a name such as ENCRYPTION_KEY or signingKey. These words are too common to count in the middle of a
+// name, as in key.deserializer, unless it is an environment variable.
+const secretSuffix = `(?:\w[_.-](?:keys?|pwd?|auth|creds|salt|pepper)\d*|(?-i:[a-z0-9](?:Keys?|Pwd|Pass|Salt)|(?:\b|_)KEY(?:_[A-Z0-9_]+)?))\\?["']?`
+
+// value matches a setting's value. A quotation mark in a password ends the string early, so the rest of the word belongs to it.
+const value = `(?:\\".*?(?:\\"|$)|(?:b?"(?:\\.|[^"\\])*"?|b?'[^']*'?)[^\s,;)}\]]*|(?:bearer|basic) \S+|\S+)`
+
+// inContext match credentials by what surrounds them. The first group of each is kept, and so is the second if there is one.
+var inContext = []*regexp.Regexp{
+	// If a password contains a space or a quotation mark, Kafka's JaasConfig and the JDK's ConfigFile echo a part of it.
+	regexp.MustCompile(`(Value not specified for key '|Invalid login module control flag ').*?(' in JAAS config|$)`),
+	regexp.MustCompile(`(expected \[[^]]*], found \[).*?(]?$)`),
+	regexp.MustCompile(`(?i)(authorization\\?["']?\s*[=:,]\s*\[?b?\\?["']?(?:bearer|basic|digest|token|negotiate)\s+|\bbearer\s+)[^\s"',;]+`),
+	regexp.MustCompile(`(\bBasic )[A-Za-z0-9+/]*[A-Z0-9][A-Za-z0-9+/]{6,}=*`),
+	regexp.MustCompile(`(?i)(cookie\\?["']?\s*[=:]\s*).*`),
+	regexp.MustCompile(`(?i)((?:` + secretKey + `|` + secretSuffix + `)(?:\s*(?:=>|[=:]|%3D)\s*|["'], b?))` + value),
+	regexp.MustCompile(`(?i)(<[\w:]*` + secretKey + `>)[^<]*`),
+	regexp.MustCompile(`(?i)(--[a-z-]*(?:password|secret|token|key)\s+|password\s+(?:is|was)\s+|\s(?:-u|--user) [^\s:]+:)\S+`),
+	regexp.MustCompile(`(?i)(password\s+)(?:"[^"]*"|'[^']*')`),
+	regexp.MustCompile(`(://(?:[^/\s:@]*:)?|jdbc:oracle:\w+:\w+/)(?:[^\s/@]+|[^\s@]*@[^\s@]*)(@)`),
+	regexp.MustCompile(`(://[^/\s:@]*:)\S+(@)`),
+	regexp.MustCompile(`(\w+:)[^\s@/]+(@(?:tcp|unix)\()`),
+	regexp.MustCompile(`(-----BEGIN [A-Z ]*KEY-----).*`),
+	// Unlike the formats from gitleaks, these common prefixes also match a token that was truncated.
+	regexp.MustCompile(`()\b(?:eyJ[\w-]{8,}\.[\w.-]+|(?:AKIA|ASIA)[A-Z0-9]{16}|(?:gh[pousr]_|xox[abprs]-|[sr]k_(?:live|test)_|sk-|glpat-|AIza)[\w-]{16,})`),
+}
+
+// notSecretKey matches the end of a class or a source file whose name has a word such as token.
+var notSecretKey = regexp.MustCompile(`(Exception|Error|_FAILED|\.(java|kt|scala|py|go|js|ts)):\s*$`)
+
+// opaque matches a text that may be a key, whatever precedes it.
+var opaque = regexp.MustCompile(`[A-Za-z0-9+/]{32,}={0,2}`)
+
+const masked = "***"
+
+// Mask replaces what looks like a credential. It cannot recognize a password that nothing marks as one.
+func Mask(text string) string {
+	text = maskTokens(text)
+	for _, secret := range inContext {
+		var done strings.Builder
+		for at := secret.FindStringSubmatchIndex(text); at != nil; at = secret.FindStringSubmatchIndex(text) {
+			kept, end := text[:at[3]], at[1]
+			if len(at) > 4 {
+				end = at[4]
+			}
+			if done.WriteString(kept); notSecretKey.MatchString(kept) {
+				end = at[3]
+			} else {
+				done.WriteString(masked)
+			}
+			text = text[end:]
+		}
+		text = done.String() + text
+	}
+	return opaque.ReplaceAllStringFunc(text, func(match string) string {
+		// Paths and class names are as long, but have few digits.
+		if digits := len(match) - len(strings.Map(dropDigit, match)); 10*digits < len(match) && !strings.HasSuffix(match, "=") {
+			return match
+		}
+		return masked
+	})
+}
+
+func dropDigit(r rune) rune {
+	if '0' <= r && r <= '9' {
+		return -1
+	}
+	return r
+}

@@ -30,7 +30,12 @@ func (l *clientLogFlags) addFlags(c *cobra.Command, quotesByDefault bool) {
 		"also use the application's log or thread dump in `FILE`, which may be gzipped, or - for standard input; can be repeated")
 	c.Flags().StringVar(&l.zoneName, "client-log-zone", "",
 		"time `ZONE` of --client-log, such as UTC, Europe/Berlin or +02:00 (default: derived from the members' joins)")
-	c.Flags().BoolVar(&l.quotes, "client-log-quotes", quotesByDefault, "show lines and stack frames from --client-log and --pods, with credentials masked")
+	l.addQuotesFlag(c, quotesByDefault)
+}
+
+// addQuotesFlag adds the flag that every command takes if it can quote an application's log.
+func (l *clientLogFlags) addQuotesFlag(c *cobra.Command, byDefault bool) {
+	c.Flags().BoolVar(&l.quotes, "client-log-quotes", byDefault, "show lines and stack frames from the application's logs, with credentials masked")
 }
 
 // check reports a mistake before anything is queried.

@@ -103,7 +103,7 @@ func TestPodFaults(t *testing.T) {
 		shop = serveShop(t, p, &snapshot)
 		transcript += shop.check(t, podfaults.All)
 	}
-	for _, line := range []string{"explain exits --pods -o wide", "explain killed --pods --last 2", "report exits --pods", "report bad-config --since 1h --pods", "explain oom --pods --at 1m"} {
+	for _, line := range []string{"explain exits --pods -o wide", "explain killed --pods --last 2", "report exits --pods", "report bad-config --since 1h --pods --client-log-quotes", "explain oom --pods --at 1m"} {
 		transcript += "$ kraftside " + line + "\n" + shop.run(t, line) + "\n"
 	}
 	if flag.Lookup("rewrite").Value.String() == "true" {
@@ -129,6 +129,9 @@ func TestPodFaults(t *testing.T) {
 		assert.Contains(t, strings.Join(strings.Fields(shop.run(t, line)), " "), want, line)
 	}
 	assert.NotContains(t, shop.run(t, "explain exits --pods --client-log-quotes=false -o json"), "currency")
+	assert.NotContains(t, shop.run(t, "report exits --pods"), "currency")
+	assert.NotContains(t, shop.run(t, "report exits --pods -o json"), "currency")
+	assert.Contains(t, shop.run(t, "report exits --pods --client-log-quotes"), "currency")
 
 	t.Run("without a workload, only a line is added", func(t *testing.T) {
 		plain := runJSON[answer.Explanation](t, "explain oom "+shop.server).Answer

@@ -16,12 +16,13 @@ func reportCommand(out *display.Output) *cobra.Command {
 	var s source
 	var p period
 	var incident string
-	application := applicationFlags{clientLog: clientLogFlags{quotes: true}}
+	var application applicationFlags
 	c := &cobra.Command{
 		Use:   "report [GROUP]",
 		Short: "Write an incident or a period as Markdown, for a postmortem",
 		Long: `report writes what happened, the impact, the cause or what is known, and a timeline of the events that belong to it.
 It describes a group's latest incident by default, and without a group the last 24 hours. Times are in UTC.
+A report is often shared widely, so --pods quotes log lines only with --client-log-quotes.
 
 ` + sourceHelp,
 		Example: `  kraftside report payments > postmortem.md
@@ -77,6 +78,7 @@ It describes a group's latest incident by default, and without a group the last 
 	c.MarkFlagsMutuallyExclusive("incident", "since")
 	c.MarkFlagsMutuallyExclusive("incident", "until")
 	application.pods.addFlags(c, &s, true)
+	application.clientLog.addQuotesFlag(c, false)
 	s.addFlags(c)
 	c.ValidArgsFunction = s.argument(groupNames)
 	return c

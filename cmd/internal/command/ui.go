@@ -30,6 +30,7 @@ func uiCommand(out *display.Output) *cobra.Command {
 	var port uint16
 	var noBrowser bool
 	var place target.Pods
+	var clientLog clientLogFlags
 	c := &cobra.Command{
 		Use:   "ui",
 		Short: "Open the web UI in a browser",
@@ -67,6 +68,7 @@ If the default port is in use, ui picks a free one. With several targets, it ope
 	c.Flags().Uint16Var(&port, "port", uiPort, "local `PORT` to listen on; 0 picks a free port")
 	c.Flags().BoolVar(&noBrowser, "no-browser", false, "print the URL without opening a browser")
 	addPodsPlace(c, &place, "")
+	clientLog.addQuotesFlag(c, true)
 	s.addFlags(c)
 	s.acceptSeveral()
 	return c

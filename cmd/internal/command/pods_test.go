@@ -167,6 +167,29 @@ func TestPodFaults(t *testing.T) {
 	})
 }
 
+func TestUITicketExpires(t *testing.T) {
+	for wait, want := range map[time.Duration]int{30 * time.Second: http.StatusOK, 2 * time.Minute: http.StatusForbidden} {
+		now := time.Now()
+		local := newLocalRoutes(nil, nil, nil, func() time.Time { return now })
+		now = now.Add(wait)
+		exchange := func(secret string) int {
+			r, w := httptest.NewRequest(http.MethodPost, localPath+"token", nil), httptest.NewRecorder()
+			r.Header.Set("Authorization", "Bearer "+secret)
+			local.mount(http.NotFoundHandler()).ServeHTTP(w, r)
+			return w.Code
+		}
+		assert.Equal(t, want, exchange(local.ticket), wait)
+		assert.Equal(t, http.StatusOK, exchange(local.token), "the printed token does not expire")
+	}
+}
+
+func TestEveryCommandThatReadsLogsCanOmitQuotes(t *testing.T) {
+	for _, command := range []string{"explain", "report", "mcp", "ui"} {
+		got := runLine(command + " --client-log-quotes=false --help")
+		assert.Zero(t, got.code, got.stderr)
+	}
+}
+
 func TestPodsFlags(t *testing.T) {
 	for flags, want := range map[string]string{
 		"explain g -n shop":                  "requires --pods",

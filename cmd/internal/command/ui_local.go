@@ -23,26 +23,38 @@ const localPath = "/-/local/"
 // localRoutes lets the web UI run explain with the user's kubeconfig, or with a log. Other users of the machine can reach the port, so
 // the routes need a token.
 type localRoutes struct {
-	// flags selects the cluster, unless there are several targets. podsFlags says where the consumers run.
+	// flags selects the cluster, unless there are several targets, and may disable quotes. podsFlags says where the consumers run.
 	flags, podsFlags, targets []string
 	now                       func() time.Time
 
 	token string
-	// ticket can be exchanged for the token once. It is for the browser's command line, which other users can read.
-	ticket  string
-	isSpent atomic.Bool
-	running chan struct{}
+	// ticket can be exchanged for the token once, until ticketExpiry. It is for the browser's command line, which other users can read.
+	ticket       string
+	ticketExpiry time.Time
+	isSpent      atomic.Bool
+	running      chan struct{}
 }
 
+// ticketLifetime leaves a browser time to start. If it never opens the URL, the ticket must not stay valid in the process list.
+const ticketLifetime = time.Minute
+
 func newLocalRoutes(flags, podsFlags, targets []string, now func() time.Time) *localRoutes {
-	return &localRoutes{flags: flags, podsFlags: podsFlags, targets: targets, now: now, token: rand.Text(), ticket: rand.Text(), running: make(chan struct{}, 1)}
+	return &localRoutes{
+		flags: flags, podsFlags: podsFlags, targets: targets, now: now, running: make(chan struct{}, 1),
+		token: rand.Text(), ticket: rand.Text(), ticketExpiry: now().Add(ticketLifetime),
+	}
+}
+
+// redeemTicket reports whether a request presents the ticket while it is valid, and spends the ticket if so.
+func (l *localRoutes) redeemTicket(r *http.Request) bool {
+	return presents(r, l.ticket) && l.now().Before(l.ticketExpiry) && !l.isSpent.Swap(true)
 }
 
 func (l *localRoutes) mount(page http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", page)
 	mux.HandleFunc("POST "+localPath+"token", func(w http.ResponseWriter, r *http.Request) {
-		if presents(r, l.token) || presents(r, l.ticket) && !l.isSpent.Swap(true) {
+		if presents(r, l.token) || l.redeemTicket(r) {
 			respond(w, http.StatusOK, l.token)
 		} else {
 			refuse(w, http.StatusForbidden, "forbidden", "open the URL that kraftside ui has printed")

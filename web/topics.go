@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// topics serves /v1/topics. Every sidecar has all topics, so peers are queried only for the subscribing groups.
+// topics serves /v1/topics. Every sidecar has all topics, so peers are queried only for the groups.
 func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 	q, err := query(r)
 	if err != nil {
@@ -32,11 +32,11 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	topics, more := pageOfTopics(v.Image.Topics(), p, matches) // first, so that peers are queried for these topics only
-	subscriptions, lacking := s.subscribers(r, v, topics)
-	out := api.TopicList[json.RawMessage]{Topics: []json.RawMessage{}, Completeness: lacking}
+	users := s.usersOf(r, v, topics)
+	out := api.TopicList[json.RawMessage]{Topics: []json.RawMessage{}, Completeness: users.Completeness}
 	describe, bytes := api.NewTopics(v), 0
 	for i, t := range topics {
-		encoded, err := json.Marshal(describe.Topic(t, subscriptions[t.Name()]))
+		encoded, err := json.Marshal(withUsers(describe, t, users))
 		if err != nil {
 			return err
 		}
@@ -65,11 +65,15 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusNotFound, codeNotFound,
 			"no topic %.300q at metadata offset %d", name, v.Image.Provenance().Offset)
 	}
-	subscriptions, lacking := s.subscribers(r, v, []image.Topic{t})
-	writeJSON(w, http.StatusOK, api.OneTopic{
-		Topic: api.NewTopics(v).Topic(t, subscriptions[name]), Completeness: lacking,
-	})
+	users := s.usersOf(r, v, []image.Topic{t})
+	writeJSON(w, http.StatusOK, api.OneTopic{Topic: withUsers(api.NewTopics(v), t, users), Completeness: users.Completeness})
 	return nil
+}
+
+func withUsers(describe *api.Topics, t image.Topic, users *api.SubscriptionList) *api.Topic {
+	out := describe.Topic(t, users.Topics[t.Name()])
+	out.OffsetsOnlyGroups = users.OffsetsOnly[t.Name()]
+	return out
 }
 
 // pageOfTopics returns one page of topics, sorted by name, and reports whether more follow. The image is not ordered by
@@ -98,48 +102,59 @@ func pageOfTopics(all *image.TopicsImage, p page, matches func(string) bool) (to
 
 func byName(a, b image.Topic) int { return cmp.Compare(a.Name(), b.Name()) }
 
-// subscribers collects, from all sidecars, the groups that subscribe to the given topics. The topics must be sorted by
-// name.
-func (s *Server) subscribers(r *http.Request, v *pipeline.View, topics []image.Topic) (api.Subscriptions, api.Completeness) {
-	lacking := api.NewCompleteness(v, s.o.Now())
+// usersOf collects, from all sidecars, the groups that subscribe to the given topics or have offsets in them. The topics must be
+// sorted by name.
+func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic) *api.SubscriptionList {
+	all := &api.SubscriptionList{
+		Topics: make(api.Subscriptions), OffsetsOnly: make(api.Subscriptions), Completeness: api.NewCompleteness(v, s.o.Now()),
+	}
 	if len(topics) == 0 {
-		return nil, lacking
+		return all
 	}
 	first, last := topics[0].Name(), topics[len(topics)-1].Name()
 	asked := s.peers.get(r, v, "/v1/subscriptions", url.Values{"first": {first}, "last": {last}}, maxPageBytes)
-	parts := map[kafka.NodeID]api.Subscriptions{v.NodeID: api.NewSubscriptions(v, first, last)}
-	roles := asked.parsed(lacking.OffsetsPartitions, func(a answer) ([]int32, error) {
-		var parsed api.SubscriptionList
-		if err := json.Unmarshal(a.body, &parsed); err != nil {
+	parts := map[kafka.NodeID]*api.SubscriptionList{v.NodeID: s.ownUsers(v, first, last)}
+	roles := asked.parsed(all.OffsetsPartitions, func(a answer) ([]int32, error) {
+		parsed := new(api.SubscriptionList)
+		if err := json.Unmarshal(a.body, parsed); err != nil {
 			return nil, err
 		}
-		parts[a.peer.broker] = parsed.Topics
-		lacking.Add(parsed.Completeness)
+		parts[a.peer.broker] = parsed
+		all.Add(parsed.Completeness)
 		return parsed.OffsetsPartitions, nil
 	})
-	roles.complete(&lacking)
+	roles.complete(&all.Completeness)
 	// The topics themselves come from this sidecar, whatever its role.
-	lacking.NotCurrent = api.JoinNotCurrent(api.MetadataNotCurrent(v, s.o.Now()), lacking.NotCurrent)
-	subscriptions := make(api.Subscriptions)
+	all.NotCurrent = api.JoinNotCurrent(api.MetadataNotCurrent(v, s.o.Now()), all.NotCurrent)
 	for broker, part := range parts {
 		if !roles.Superseded(broker) {
-			subscriptions.Add(part)
+			all.Topics.Add(part.Topics)
+			all.OffsetsOnly.Add(part.OffsetsOnly)
 		}
 	}
-	return subscriptions, lacking
+	return all
 }
 
-// subscriptions serves /v1/subscriptions, through which peers fetch this sidecar's groups by subscribed topic. The
-// query parameters "first" and "last" give the range of topic names.
+// ownUsers returns this sidecar's groups that use the topics from first to last inclusive.
+func (s *Server) ownUsers(v *pipeline.View, first, last string) *api.SubscriptionList {
+	return &api.SubscriptionList{
+		Topics:       api.NewSubscriptions(v, first, last),
+		OffsetsOnly:  s.topicUsers(v).OffsetsOnly(first, last),
+		Completeness: api.NewCompleteness(v, s.o.Now()),
+	}
+}
+
+func (s *Server) topicUsers(v *pipeline.View) *api.TopicUsers {
+	return api.NewTopicUsers(v, s.o.Commits, s.o.Lag())
+}
+
+// subscriptions serves /v1/subscriptions, through which peers fetch this sidecar's groups by topic. The query parameters "first"
+// and "last" give the range of topic names.
 func (s *Server) subscriptions(w http.ResponseWriter, r *http.Request) error {
 	q, err := query(r)
 	if err != nil {
 		return err
 	}
-	v := viewOf(r)
-	writeJSON(w, http.StatusOK, api.SubscriptionList{
-		Topics:       api.NewSubscriptions(v, q.Get("first"), q.Get("last")),
-		Completeness: api.NewCompleteness(v, s.o.Now()),
-	})
+	writeJSON(w, http.StatusOK, s.ownUsers(viewOf(r), q.Get("first"), q.Get("last")))
 	return nil
 }

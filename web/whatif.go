@@ -24,7 +24,8 @@ const maxPlanBytes = 4 << 20
 // whatifDetails holds the fields of one sidecar's /v1/whatif response that are not about a single group.
 type whatifDetails struct {
 	api.Harm
-	Examined []api.Examined
+	Examined      []api.Examined
+	DeletedTopics []api.DeletedTopic
 }
 
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
@@ -46,7 +47,11 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if err := s.requireMetadata(v); err != nil {
 		return err
 	}
-	plan, err := s.newPlan(v, body)
+	changes, err := decodeChanges(body)
+	if err != nil {
+		return err
+	}
+	plan, err := s.newPlan(v, changes)
 	if err != nil {
 		return err
 	}
@@ -65,7 +70,9 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	own.Completeness = api.NewCompleteness(v, s.o.Now())
 	own.Missing = append(own.Missing, s.hiddenByACLs(v)...)
 	parts := []*groupList{own}
-	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v)}}
+	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {
+		Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
+	}}
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part, err := parseGroups(a, p)
 		theirs := new(whatifDetails)
@@ -79,8 +86,11 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		return part.OffsetsPartitions, nil
 	})
 	page, harm := roles.page(parts, p), details[roles.Cluster.Broker].Harm
-	examined := []api.Examined{}
+	examined, deleted := []api.Examined{}, api.NewDeletedTopics(changes)
 	for broker, d := range details {
+		if !roles.Superseded(broker) {
+			deleted = api.JoinDeletedTopics(deleted, d.DeletedTopics)
+		}
 		rejected := roles.Rejected(broker)
 		examined = api.JoinExamined(examined, slices.DeleteFunc(d.Examined, func(e api.Examined) bool {
 			return slices.Contains(rejected, e.OffsetsPartition)
@@ -89,7 +99,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
 	summarizeOutages(harm.Outages, examined, !partial && !isLocal(r))
 	writeJSON(w, http.StatusOK, api.Whatif[json.RawMessage]{
-		Harm: harm, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,
+		Harm: harm, DeletedTopics: deleted, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,
 	})
 	return nil
 }
@@ -148,8 +158,7 @@ func readBody(w http.ResponseWriter, r *http.Request, what string) ([]byte, erro
 	return body, nil
 }
 
-// newPlan decodes a list of changes from body, and validates them against the metadata image of v.
-func (s *Server) newPlan(v *pipeline.View, body []byte) (*whatif.Plan, error) {
+func decodeChanges(body []byte) ([]whatif.Change, error) {
 	var changes []whatif.Change
 	in := json.NewDecoder(bytes.NewReader(body))
 	in.DisallowUnknownFields()
@@ -161,6 +170,11 @@ func (s *Server) newPlan(v *pipeline.View, body []byte) (*whatif.Plan, error) {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "unexpected data after the list of changes")
 	}
 	unquoteFiles(changes)
+	return changes, nil
+}
+
+// newPlan validates changes against the metadata image of v.
+func (s *Server) newPlan(v *pipeline.View, changes []whatif.Change) (*whatif.Plan, error) {
 	plan, err := whatif.Cluster{Image: v.Image, BrokerConfigs: v.BrokerConfigs, History: v.Changes(math.MaxInt64)}.Plan(changes)
 	switch {
 	case errors.Is(err, whatif.ErrNotFound):

@@ -129,6 +129,8 @@ type OneTopic struct {
 type SubscriptionList struct {
 	// Topics maps each topic to the IDs of this sidecar's groups that subscribe to it.
 	Topics Subscriptions `json:"topics"`
+	// OffsetsOnly maps each topic to the IDs of this sidecar's groups that have offsets in it, but do not subscribe to it.
+	OffsetsOnly Subscriptions `json:"offsetsOnly,omitempty"`
 	Completeness
 }
 

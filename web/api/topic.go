@@ -10,7 +10,7 @@ import (
 )
 
 // Topic is a topic with its partitions, its hashes and the groups that
-// subscribe to it.
+// use it.
 type Topic struct {
 	// Name is the topic name.
 	Name string `json:"name"`
@@ -22,6 +22,9 @@ type Topic struct {
 	Hash TopicHash `json:"hash"`
 	// Groups holds the sorted IDs of the subscribing groups in the whole cluster.
 	Groups []string `json:"groups"`
+	// OffsetsOnlyGroups holds the sorted IDs of the groups that have offsets in the topic, but no member that subscribes to it.
+	// Their consumers may be stopped, or assign partitions manually. Releases up to 0.5.0 do not report these groups.
+	OffsetsOnlyGroups []string `json:"offsetsOnlyGroups,omitempty"`
 	// ChangedAt identifies the latest metadata record that referred to the topic. It is null if none of the queried
 	// sidecar's groups subscribes to the topic, or if there has been no such record since one did.
 	ChangedAt *ChangedAt `json:"changedAt"`

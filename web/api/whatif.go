@@ -12,6 +12,9 @@ import (
 // P is either Prediction or its encoded form.
 type Whatif[P any] struct {
 	Harm
+	// DeletedTopics has an entry for each topic that the plan deletes, sorted by name. Every page repeats it. Releases up to
+	// 0.5.0 omit it.
+	DeletedTopics []DeletedTopic `json:"deletedTopics,omitempty"`
 	// Groups lists the groups that the plan affects, sorted by ID.
 	Groups []P `json:"groups"`
 	// Examined counts all examined groups, including unaffected groups, per __consumer_offsets partition, in ascending

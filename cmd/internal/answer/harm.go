@@ -28,6 +28,7 @@ func (w *Whatif) stopped(t *display.Text) bool {
 	if n == 0 {
 		return false
 	}
+	blankLine(t)
 	t.Printf("%s\n", t.Red(human.Plural(n, "Kafka Streams application will shut down:",
 		"Kafka Streams applications will shut down:")))
 	t.Table("  ", rows)
@@ -54,13 +55,15 @@ func shutdownRows(t *display.Text, p *api.Prediction) (rows [][]string) {
 }
 
 // outages prints each predicted outage: a one-sentence summary, the affected partitions, and what to do before making
-// the change. It says that there is none, unless an application shuts down.
+// the change. It says that there is none, unless an application shuts down or messages may be destroyed.
 func (w *Whatif) outages(t *display.Text, hasShutdown bool) {
 	switch {
 	case !w.coversOutages || len(w.Outages) > 0 || hasShutdown:
 	case w.Partial():
+		blankLine(t)
 		t.Printf("%s\n", t.Yellow("no outage is known, but the data is incomplete"))
-	default:
+	case !w.mayDestroyMessages():
+		blankLine(t)
 		t.Printf("no outage is predicted%s\n", map[bool]string{true: " if each broker is in sync again before the next one stops"}[w.restarts > 1])
 	}
 	shown := w.Outages

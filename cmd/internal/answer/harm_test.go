@@ -1,10 +1,12 @@
 package answer
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -45,4 +47,26 @@ func TestDurabilityLossIsFoundOnlyBelowMinISR(t *testing.T) {
 	require.True(t, found(whatif.ReplicasBelowMinISR))
 	require.False(t, found(whatif.FewerReplicas))
 	require.False(t, found(whatif.FewerRacks))
+}
+
+func TestDeletionIsHarmlessOnlyIfLagIsKnown(t *testing.T) {
+	for _, c := range []struct {
+		api.DeletedTopic
+		isFound bool
+		want    string
+	}{
+		{api.DeletedTopic{Groups: []api.UnconsumedMessages{{Group: "g", Problem: "consumer lag is not measured"}}}, true,
+			`^deleting topic t may destroy unconsumed messages:\n  g +not known: consumer lag is not measured`},
+		{api.DeletedTopic{Problem: "a sidecar is too old"}, true, `^deleting topic t may destroy .*\n  groups may be missing`},
+		{api.DeletedTopic{Groups: []api.UnconsumedMessages{{Group: "g", Messages: new(int64)}}}, false, `^the groups .*:\n  g +no lag`},
+		{api.DeletedTopic{}, false, `^no group subscribes to topic t or has offsets in it`},
+	} {
+		c.Topic = "t"
+		w := NewWhatif(nil, &api.Whatif[api.Prediction]{Harm: api.Harm{Outages: []api.Outage{}}, DeletedTopics: []api.DeletedTopic{c.DeletedTopic}}, false)
+		text := display.NewText(&display.Output{})
+		w.Text(text)
+		require.Regexp(t, c.want, string(text.Bytes()))
+		require.Equal(t, c.isFound, w.Found())
+		require.Equal(t, !c.isFound, bytes.Contains(text.Bytes(), []byte("no outage is predicted")))
+	}
 }

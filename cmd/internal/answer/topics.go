@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"strconv"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/human"
@@ -54,9 +55,21 @@ func (a *Topics) hashes(h *api.TopicHash) []string {
 func (a *Topics) row(t *display.Text, topic *api.Topic) []string {
 	row := append([]string{human.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}, a.hashes(&topic.Hash)...)
 	if !t.Wide {
-		return append(row, strconv.Itoa(len(topic.Groups)))
+		return append(row, strconv.Itoa(len(topic.Groups)+len(topic.OffsetsOnlyGroups)))
 	}
-	return append(row, orDash(names(topic.Groups)), changedAt(t, topic.ChangedAt), topic.TopicID.String())
+	return append(row, groupsText(topic), changedAt(t, topic.ChangedAt), topic.TopicID.String())
+}
+
+// groupsText lists the groups that subscribe to a topic, and then the groups that only have offsets in it.
+func groupsText(topic *api.Topic) string {
+	var parts []string
+	if len(topic.Groups) > 0 {
+		parts = append(parts, names(topic.Groups))
+	}
+	if len(topic.OffsetsOnlyGroups) > 0 {
+		parts = append(parts, "with offsets only: "+names(topic.OffsetsOnlyGroups))
+	}
+	return orDash(strings.Join(parts, "; "))
 }
 
 func changedAt(t *display.Text, c *api.ChangedAt) string {
@@ -88,7 +101,7 @@ func (a *Topics) details(t *display.Text, topic *api.Topic) {
 	if topic.Hash.Since != nil {
 		rows = append(rows, []string{"since", hashSinceText(t, topic.Hash.Since)})
 	}
-	rows = append(rows, []string{"groups", orDash(names(topic.Groups))})
+	rows = append(rows, []string{"groups", groupsText(topic)})
 	if topic.ChangedAt != nil {
 		rows = append(rows, []string{"changed", offsetText(t, topic.ChangedAt.Offset, topic.ChangedAt.Timestamp)})
 	}

@@ -13,7 +13,9 @@ import (
 // Whatif is the predicted effect of a planned change on partitions and groups.
 type Whatif struct {
 	api.Harm
-	Groups []api.Prediction `json:"groups"` // the affected groups, by id
+	// DeletedTopics is as in api.Whatif.
+	DeletedTopics []api.DeletedTopic `json:"deletedTopics,omitempty"`
+	Groups        []api.Prediction   `json:"groups"` // the affected groups, by id
 	// Unaffected counts all other groups. They do not rebalance, but an outage can affect them.
 	Unaffected int `json:"unaffected"`
 	Scope
@@ -26,7 +28,9 @@ type Whatif struct {
 
 // NewWhatif wraps a plan's prediction for printing. files is true if the prediction was made from log files instead of by sidecars.
 func NewWhatif(plan []whatif.Change, a *api.Whatif[api.Prediction], files bool) *Whatif {
-	w := &Whatif{Groups: a.Groups, Harm: a.Harm, Scope: NewScope(&a.Completeness, files), examined: a.Examined}
+	w := &Whatif{
+		Groups: a.Groups, Harm: a.Harm, DeletedTopics: a.DeletedTopics, Scope: NewScope(&a.Completeness, files), examined: a.Examined,
+	}
 	w.coversOutages = w.Outages != nil
 	for _, c := range plan {
 		switch c.Kind {
@@ -51,10 +55,10 @@ func NewWhatif(plan []whatif.Change, a *api.Whatif[api.Prediction], files bool) 
 }
 
 // Found reports whether the change causes an outage, leaves a partition with fewer replicas than min.insync.replicas,
-// or may make a group rebalance now or later.
+// may destroy unconsumed messages, or may make a group rebalance now or later.
 func (w *Whatif) Found() bool {
 	belowMinISR := func(l api.DurabilityLoss) bool { return l.Kind == whatif.ReplicasBelowMinISR }
-	return len(w.Outages) > 0 || slices.ContainsFunc(w.DurabilityLosses, belowMinISR) || w.bumps()
+	return len(w.Outages) > 0 || slices.ContainsFunc(w.DurabilityLosses, belowMinISR) || w.mayDestroyMessages() || w.bumps()
 }
 
 func (w *Whatif) bumps() bool {
@@ -72,8 +76,8 @@ func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 	return groups
 }
 
-// Text prints the most harmful effects first: applications that shut down, unavailable partitions, less durable
-// partitions, and then the groups that are certain to rebalance.
+// Text prints the most harmful effects first: destroyed messages, applications that shut down, unavailable partitions, less
+// durable partitions, and then the groups that are certain to rebalance.
 func (w *Whatif) Text(t *display.Text) {
 	noun := "group"
 	if w.Partial() {
@@ -84,6 +88,7 @@ func (w *Whatif) Text(t *display.Text) {
 	if len(w.Groups)+w.Unaffected < 2 {
 		none = "no " + noun
 	}
+	w.deletedTopics(t)
 	stopped := w.stopped(t)
 	w.outages(t, stopped)
 	w.durabilityLosses(t)

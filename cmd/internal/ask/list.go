@@ -20,8 +20,9 @@ type page[E any] struct {
 	Changes      []E `json:"changes"`
 	OffsetEvents []E `json:"offsetEvents"`
 	Incidents    []E `json:"incidents"`
-	// Examined and Harm are set only for predictions, and are the same on every page.
-	Examined []api.Examined `json:"examined"`
+	// Examined, DeletedTopics and Harm are set only for predictions, and are the same on every page.
+	Examined      []api.Examined     `json:"examined"`
+	DeletedTopics []api.DeletedTopic `json:"deletedTopics"`
 	api.Harm
 	api.Completeness
 	Next string `json:"next"`
@@ -31,6 +32,7 @@ type page[E any] struct {
 type list[E any] struct {
 	items    []E
 	examined []api.Examined
+	deleted  []api.DeletedTopic
 	harm     api.Harm
 	api.Completeness
 }
@@ -78,7 +80,7 @@ func pages[E any](
 		}
 		all.items = append(all.items, items...)
 		all.examined = api.JoinExamined(all.examined, p.Examined)
-		all.harm = p.Harm
+		all.harm, all.deleted = p.Harm, p.DeletedTopics
 		all.join(&p.Completeness, first)
 		if p.Next == "" {
 			return all, nil
@@ -149,10 +151,11 @@ func mergeResults[E any](
 		for i, l := range lists {
 			lacking[i] = &l.Completeness
 		}
-		out = &list[E]{items: merge(lists, o, pick), Completeness: c.complete(ctx, lacking)}
+		out = &list[E]{items: merge(lists, o, pick), deleted: out.deleted, Completeness: c.complete(ctx, lacking)}
 		outdated := false
 		for _, l := range lists {
 			out.examined = api.JoinExamined(out.examined, l.examined)
+			out.deleted = api.JoinDeletedTopics(out.deleted, l.deleted)
 			// Older sidecars do not report outages.
 			if l.harm.Outages != nil && (out.harm.Outages == nil || outdated) {
 				out.harm = l.harm

@@ -22,16 +22,21 @@ func (c *Client) Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Complete
 
 func topicName(t *api.Topic) string { return t.Name }
 
-// joinTopics merges two servers' views of a topic. Each server may know of subscribed groups that the other does not.
+// joinTopics merges two servers' views of a topic. Each server may know of groups that the other does not.
 func joinTopics(a, b *api.Topic) api.Topic {
 	out := *a
 	if changedAt(b) > changedAt(a) {
 		out = *b
 	}
-	out.Groups = slices.Concat(a.Groups, b.Groups)
-	slices.Sort(out.Groups)
-	out.Groups = slices.Compact(out.Groups)
+	out.Groups = union(a.Groups, b.Groups)
+	out.OffsetsOnlyGroups = union(a.OffsetsOnlyGroups, b.OffsetsOnlyGroups)
 	return out
+}
+
+func union(a, b []string) []string {
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 func changedAt(t *api.Topic) kafka.Offset {

@@ -21,7 +21,8 @@ func (c *Client) Whatif(ctx context.Context, changes []whatif.Change) (*api.What
 	if err != nil {
 		return nil, err
 	}
-	return &api.Whatif[api.Prediction]{Groups: l.items, Examined: l.examined, Harm: l.harm,
+	deleted := api.JoinDeletedTopics(api.NewDeletedTopics(changes), l.deleted)
+	return &api.Whatif[api.Prediction]{Groups: l.items, Examined: l.examined, Harm: l.harm, DeletedTopics: deleted,
 		Completeness: l.Completeness}, nil
 }
 

@@ -15,8 +15,8 @@ func topicsCommand(out *display.Output) *cobra.Command {
 		Use:   "topics [TOPIC]",
 		Short: "List topics with their hashes, or describe one",
 		Long: `topics lists the cluster's topics, each with the hash that coordinators compute for it and the number of
-subscribed groups. Given a TOPIC, it shows the subscribed groups and each partition's replicas and racks. The racks
-are part of the hash.
+groups that subscribe to it or have offsets in it. Given a TOPIC, it shows those groups and each partition's replicas and
+racks. The racks are part of the hash.
 
 ` + sourceHelp,
 		Example: `  kraftside topics orders

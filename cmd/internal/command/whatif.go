@@ -35,8 +35,8 @@ prediction is therefore a range. Some groups rebalance only if a heartbeat arriv
 unaffected until a later event makes their coordinator refresh the metadata.
 
 Exit code 3 means that the change takes something out of service, leaves a partition with fewer replicas than
-min.insync.replicas, or may make at least one group rebalance. Exit code 2 means that the change is not possible, and
-exit code 4 that it names a missing topic, partition or broker.
+min.insync.replicas, may destroy unconsumed messages, or may make at least one group rebalance. Exit code 2 means that
+the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
 
 ` + sourceHelp,
 		Example: `  kraftside whatif --reassign plan.json

@@ -113,6 +113,7 @@ func (s *Server) addTools(to *mcp.Server) {
 			c.isOldestFirst = true
 			return c
 		})
-	addTool(s, to, "whatif", "Predict which partitions go offline and which groups rebalance, without changing anything. "+
+	addTool(s, to, "whatif", "Predict which partitions go offline, which unconsumed messages are deleted and which groups rebalance, "+
+		"without changing anything. "+
 		"Topic changes apply first, then the reassignment, then broker changes.", whatifInput.call)
 }

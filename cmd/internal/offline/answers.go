@@ -71,9 +71,13 @@ func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness,
 		if len(all) == 0 {
 			return
 		}
-		describe, subscriptions := api.NewTopics(f.view), api.NewSubscriptions(f.view, "", all[len(all)-1].Name())
+		last := all[len(all)-1].Name()
+		describe, subscriptions := api.NewTopics(f.view), api.NewSubscriptions(f.view, "", last)
+		offsetsOnly := api.NewTopicUsers(f.view, f.commits, nil).OffsetsOnly("", last)
 		for _, t := range all {
-			if !yield(*describe.Topic(t, subscriptions[t.Name()])) {
+			one := describe.Topic(t, subscriptions[t.Name()])
+			one.OffsetsOnlyGroups = offsetsOnly[t.Name()]
+			if !yield(*one) {
 				return
 			}
 		}

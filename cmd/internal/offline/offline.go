@@ -46,6 +46,7 @@ type Files struct {
 	client    *ask.Client
 	brokerLog *api.BrokerLog // nil unless UseBrokerLog was called
 	view      *pipeline.View
+	commits   findings.Commits
 	missing   []api.Missing
 	// noMetadata is the error of the queries that need the metadata log, or nil if that log was read.
 	noMetadata error
@@ -79,7 +80,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 	if err != nil {
 		return nil, err
 	}
-	f := &Files{view: r.View(), Newest: r.now()}
+	f := &Files{view: r.View(), commits: r.AppendOffsets, Newest: r.now()}
 	findings.NewChecker(f.view, f.Newest, r.AppendOffsets, nil).UpdateIncidents(nil)
 	f.Notes, f.Damage = classifyErrors(unread)
 	switch {

@@ -204,6 +204,13 @@ export interface Coverage {
   partitions: Array<PartitionCoverage>;
 }
 
+export interface DeletedTopic {
+  topic: string;
+  groups: Array<UnconsumedMessages>;
+  truncated?: boolean;
+  problem?: string;
+}
+
 export interface Diagnosis {
   findings: Array<Finding>;
   unchecked: Array<string>;
@@ -815,6 +822,7 @@ export interface OneTopic {
   partitions: Array<Partition>;
   hash: TopicHash;
   groups: Array<string>;
+  offsetsOnlyGroups?: Array<string>;
   changedAt: ChangedAt | null;
   missing: Array<Missing>;
   loading?: Array<Loading>;
@@ -1234,6 +1242,7 @@ export interface Topic {
   partitions: Array<Partition>;
   hash: TopicHash;
   groups: Array<string>;
+  offsetsOnlyGroups?: Array<string>;
   changedAt: ChangedAt | null;
 }
 
@@ -1262,6 +1271,13 @@ export interface Trigger {
   kind: string;
   summary: string;
   evidence: Array<Evidence>;
+}
+
+export interface UnconsumedMessages {
+  group: string;
+  subscribes: boolean;
+  messages: number | null;
+  problem?: string;
 }
 
 export interface VersionRange {
@@ -1294,6 +1310,7 @@ export interface Whatif {
   durabilityLosses?: Array<DurabilityLoss>;
   assumed?: string;
   assumedVoters?: Array<number>;
+  deletedTopics?: Array<DeletedTopic>;
   groups: Array<Prediction>;
   examined: Array<Examined>;
   missing: Array<Missing>;

@@ -57,3 +57,9 @@ test("an incident's story has the members' departures, and the chart marks its o
   await page.screenshot({ path: "../../bin/gallery/pods-incident.png", fullPage: true });
   await accessible(page);
 });
+
+test("deleting the topic of a stopped group destroys its messages", async ({ page }) => {
+  await page.goto('#/whatif?plan=[{"kind":"deleteTopic","topic":"invoices"}]');
+  await says(page, /Deleting topic invoices destroys unconsumed messages.*billing: 178 messages/);
+  await accessible(page);
+});

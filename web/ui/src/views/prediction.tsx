@@ -23,6 +23,12 @@ export function Prediction({ plan }: { plan: api.Change[] }) {
     <Answered answer={answer}>
       {(w) => (
         <>
+          {w.deletedTopics?.map((topic) => (
+            <DeletedTopic key={topic.topic} of={topic} isPartial={!!lacks(w)} />
+          ))}
+          {!w.deletedTopics && plan.some((change) => change.kind === "deleteTopic") && (
+            <p class="notice warn">The plan may destroy unconsumed messages. This sidecar is too old to count them.</p>
+          )}
           {w.outages.map((o, i) => (
             <Outage key={i} {...o} />
           ))}
@@ -56,6 +62,36 @@ const Outage = (o: api.Outage) => (
     <Lines of={[places(o.partitions), o.advice]} />
   </div>
 );
+
+function DeletedTopic({ of: { topic, groups, truncated, problem }, isPartial }: { of: api.DeletedTopic; isPartial: boolean }) {
+  const destroys = groups.some((g) => g.messages);
+  const mayDestroy = isPartial || !!problem || groups.some((g) => g.messages === null);
+  const harmless = groups.length
+    ? `The groups that use topic ${topic} have consumed all of its messages.`
+    : `No group subscribes to topic ${topic} or has offsets in it. Consumers without a group are not visible.`;
+  const harmful = `Deleting topic ${topic} ${destroys ? "destroys" : "may destroy"} unconsumed messages.`;
+  return (
+    <div class={`notice ${destroys ? "bad" : mayDestroy ? "warn" : "plain"}`}>
+      <p>
+        <strong>{shown(destroys || mayDestroy ? harmful : harmless)}</strong>
+      </p>
+      {groups.map((g) => (
+        <p key={g.group}>
+          <GroupLink id={g.group} />: {shown(unconsumed(g))}
+          {!g.subscribes && <small> (no member subscribes to the topic)</small>}
+        </p>
+      ))}
+      {truncated && <p>More groups use the topic.</p>}
+      {problem && <p>Groups may be missing, because {shown(problem)}.</p>}
+    </div>
+  );
+}
+
+function unconsumed({ messages, problem }: api.UnconsumedMessages): string {
+  if (messages === null) return `not known: ${problem}`;
+  if (problem) return `at least ${count(messages, "message")}: ${problem}`;
+  return messages ? count(messages, "message") : "no lag";
+}
 
 function Groups(w: api.Whatif) {
   const { groups, examined, assumed } = w;

@@ -13,7 +13,7 @@ export interface Reader {
   lag?: api.Lag;
 }
 
-/** Finds the groups that subscribe to a topic or have lag on it, highest lag first. */
+/** Finds the groups that subscribe to a topic or have offsets in it, highest lag first. */
 export function useReaders(): (topic: api.Topic) => Reader[] {
   const groups = useSummaries().value?.groups;
   const lags = useMemo(() => {
@@ -21,7 +21,8 @@ export function useReaders(): (topic: api.Topic) => Reader[] {
     return Map.groupBy(all, (reader) => reader.topic);
   }, [groups]);
   return (topic) => {
-    const readers = new Map<string, Reader>(topic.groups.map((group) => [group, { group }]));
+    const ids = [...topic.groups, ...(topic.offsetsOnlyGroups ?? [])];
+    const readers = new Map<string, Reader>(ids.map((group) => [group, { group }]));
     for (const reader of lags.get(topic.name) ?? []) readers.set(reader.group, reader);
     return [...readers.values()].sort((a, b) => (b.lag?.ageMs ?? 0) - (a.lag?.ageMs ?? 0));
   };

@@ -18,7 +18,7 @@ const (
 	OffsetsRewound OffsetEventKind = iota + 1
 	// OffsetsAdvancedWhileEmpty means that the first commit after the last member had left was higher than the offset
 	// that it replaced. This is the trace that a forward offset reset leaves. The event is retracted if offsets keep
-	// advancing in the empty group.
+	// advancing in the empty group. A return to the offset before a retained rewind is no event.
 	OffsetsAdvancedWhileEmpty
 	// OffsetsRemoved means that committed offsets expired or were deleted. Kafka writes the same records for both.
 	OffsetsRemoved
@@ -52,7 +52,8 @@ type OffsetEvent struct {
 	// FromSince is when From was first committed, in Unix milliseconds. It is 0 unless a member rewound or
 	// invalidated the offset.
 	FromSince int64
-	// Unconfirmed is the part of Distance that members rewound, and that no later commit shows them consuming again.
+	// Unconfirmed is the part of Distance that members rewound, and that no later commit shows them consuming again,
+	// plus the part that a later reset has restored.
 	Unconfirmed int64
 
 	open    *openRewinds // nil if there are none
@@ -106,7 +107,7 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 	case old.offset >= 0 && c.offset < 0 && g.hasMembers():
 		s.recordOffsetEvent(g, OffsetsInvalidated, t, partition, old, c)
 	case old.offset < 0 && c.offset >= 0:
-		s.settleRewinds(g, t, partition, c.offset)
+		s.settleRewinds(g, t, partition, old, c)
 	case !hasBoth:
 	case c.offset == old.offset:
 		c.since = old.since
@@ -124,14 +125,15 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 
 // advanceOffset records what a commit that advances a partition's offset from old to c reveals.
 func (s *Shard) advanceOffset(g *group, t *topicOffsets, partition int32, old, c committed) {
-	s.settleRewinds(g, t, partition, c.offset)
+	s.settleRewinds(g, t, partition, old, c)
 	if s.onAdvance != nil {
 		s.onAdvance(Advance{g.id, t.name.Value(), partition, old.since, c.since, c.offset - old.offset})
 	}
 	switch {
+	case g.emptySince() < 0, s.restoreRewind(g, t, partition, old, c):
 	case old.commitTimestamp <= g.emptySince():
 		s.recordOffsetEvent(g, OffsetsAdvancedWhileEmpty, t, partition, old, c)
-	case g.emptySince() >= 0: // a second advance, so a consumer assigns partitions manually
+	default: // a second advance, so a consumer assigns partitions manually
 		s.retractJump(g)
 	}
 }

@@ -7,8 +7,16 @@ import (
 )
 
 // A member's commit that is lower than the previous one does not prove that messages are read again: a delayed commit
-// overwrites a newer one, and changes no consumer's position. The partition's next commit decides. If it is still below
-// the offset before the rewind, a member is consuming those messages again. Otherwise, it may never have gone back.
+// overwrites a newer one, and changes no consumer's position. The partition's next regular commit decides. If it is still
+// below the offset before the rewind, a member is consuming those messages again. Otherwise, it may never have gone back.
+
+// A client queues commits while its coordinator does not respond, and may then send the newest one first. The others
+// follow within burstGap of each other, and advance as a replay does. No queue takes longer than maxBurst to drain.
+// Both are in milliseconds.
+const (
+	burstGap = 1000
+	maxBurst = 10_000
+)
 
 // maxOpenRewinds limits the size of an event's row. Further rewinds are never confirmed.
 const maxOpenRewinds = 256
@@ -93,12 +101,15 @@ func (e *OffsetEvent) awaitNextCommit(r openRewind) {
 	}
 }
 
-// settleRewinds judges the open rewinds of a partition whose committed offset has advanced to the given offset.
-func (s *Shard) settleRewinds(g *group, t *topicOffsets, partition int32, offset int64) {
-	events, changed := s.offsetEvents[g.id], false
+// settleRewinds judges the open rewinds of a partition whose committed offset has advanced from old to c.
+func (s *Shard) settleRewinds(g *group, t *topicOffsets, partition int32, old, c committed) {
+	events, changed, offset := s.offsetEvents[g.id], false, c.offset
 	for i := range events {
 		e := &events[i]
-		isSettled := func(r openRewind) bool { return r.partition == partition && r.topic == t.name.Value() }
+		mayBeQueued := e.Kind == OffsetsRewound && c.commitTimestamp-old.commitTimestamp < burstGap && c.since-e.Last < maxBurst
+		isSettled := func(r openRewind) bool {
+			return r.partition == partition && r.topic == t.name.Value() && (offset >= r.from || !mayBeQueued)
+		}
 		if !slices.ContainsFunc(e.openRewinds(), isSettled) {
 			continue
 		}
@@ -119,6 +130,37 @@ func (s *Shard) settleRewinds(g *group, t *topicOffsets, partition int32, offset
 	if changed {
 		s.setOffsetEvents(g.id, events)
 	}
+}
+
+// restoreRewind reports whether a commit in an empty group returns a partition to its offset before a rewind. Such a reset
+// skips only messages that were consumed before, so it shortens the rewind instead of being an event.
+func (s *Shard) restoreRewind(g *group, t *topicOffsets, partition int32, old, c committed) bool {
+	events := s.offsetEvents[g.id]
+	for i := range slices.Backward(events) {
+		e := &events[i]
+		r, isRewound := e.rewindOf(t.name.Value(), partition)
+		// After a commit in the empty group other than the rewind, this one may come from a consumer that does not join.
+		isReset := old.commitTimestamp <= g.emptySince() || old.offset == r.to
+		if isRewound && isReset && c.offset == r.from && old.offset >= r.to {
+			e.Unconfirmed = min(e.Distance, e.Unconfirmed+r.from-old.offset)
+			s.setOffsetEvents(g.id, events)
+			return true
+		}
+	}
+	return false
+}
+
+// rewindOf returns a partition's first change, if the event rewound it.
+func (e *OffsetEvent) rewindOf(topic string, partition int32) (_ openRewind, found bool) {
+	if e.Kind != OffsetsRewound || e.rewound == nil {
+		return openRewind{e.Topic, e.Partition, e.From, e.To}, e.Kind == OffsetsRewound && e.Topic == topic && e.Partition == partition
+	}
+	for _, r := range e.rewound.list {
+		if r.topic == topic && r.partition == partition {
+			return r, true
+		}
+	}
+	return openRewind{}, false
 }
 
 // appendRewinds appends the fields that only a rewind by a member or of several partitions has to the row of a group's events. It

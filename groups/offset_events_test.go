@@ -121,20 +121,54 @@ func TestOffsetEvents(t *testing.T) {
 
 func TestOnlyConfirmedRewindsCountAsReread(t *testing.T) {
 	rewound := []string{classicWithMember, commitLine(1, 0, 64), commitLine(1, 1, 20), commitLine(2, 0, 34), commitLine(2, 1, 8)}
+	var everyMessage []string
+	for i := range int64(25) {
+		everyMessage = append(everyMessage, commitLine(500*(i+1), 0, 35+i))
+	}
 	for name, c := range map[string]struct {
 		next   []string
 		reread int64
 		undone bool
 	}{
-		"no commit yet":          {nil, 0, false},
-		"the same offsets":       {[]string{commitLine(3, 0, 34), commitLine(3, 1, 8)}, 0, false},
-		"both consumed again":    {[]string{commitLine(3, 0, 40), commitLine(3, 1, 9), commitLine(4, 1, 10)}, 42, false},
-		"one late commit":        {[]string{commitLine(3, 0, 64), commitLine(3, 1, 9)}, 12, false},
-		"both were late commits": {[]string{commitLine(3, 0, 64), commitLine(3, 1, 25)}, 0, true},
+		"no commit yet":       {nil, 0, false},
+		"the same offsets":    {[]string{commitLine(3, 0, 34), commitLine(3, 1, 8)}, 0, false},
+		"both consumed again": {[]string{commitLine(5000, 0, 40), commitLine(5000, 1, 9), commitLine(5001, 1, 10)}, 42, false},
+		"queued commits":      {[]string{commitLine(20, 0, 44), commitLine(20, 1, 12), commitLine(900, 0, 54)}, 0, false},
+		"queued commits, and the next regular one": {
+			[]string{commitLine(20, 0, 44), commitLine(20, 1, 12), commitLine(900, 0, 54), commitLine(5000, 0, 74), commitLine(5000, 1, 24)}, 0, true,
+		},
+		"a replay that commits every message": {everyMessage, 30, false},
+		"one late commit":                     {[]string{commitLine(5000, 0, 64), commitLine(5000, 1, 9)}, 12, false},
+		"both were late commits":              {[]string{commitLine(3, 0, 64), commitLine(3, 1, 25)}, 0, true},
 	} {
 		e := replayAll(t, slices.Concat(rewound, c.next)...).OffsetEvents("g")[0]
 		require.Equal(t, []any{int64(42), c.reread, c.undone}, []any{e.Distance, e.Reread(), e.Undone()}, name)
 		require.Equal(t, int64(1), e.FromSince, name)
+	}
+}
+
+func TestRestoringRewoundOffsetsSkipsNothing(t *testing.T) {
+	const emptiedAgain = `2 g {"protocolType":"consumer","generation":4,"currentStateTimestamp":60000}`
+	rewound := []string{
+		classicWithMember, commitLine(1, 0, 900), commitLine(1, 1, 800), classicEmptied, commitLine(3000, 0, 0), commitLine(3000, 1, 0),
+	}
+	replayed := []string{"ts=20000 " + classicWithMember, commitLine(30000, 0, 100), commitLine(30000, 1, 50), emptiedAgain}
+	for name, c := range map[string]struct {
+		next            []string
+		reread, skipped int64
+	}{
+		"before a member starts": {[]string{commitLine(9000, 0, 900), commitLine(9000, 1, 800)}, 0, 0},
+		"during the replay":      {append(slices.Clip(replayed), commitLine(70000, 1, 800), commitLine(70000, 0, 900)), 150, 0},
+		"one partition goes further": {
+			append(slices.Clip(replayed), commitLine(70000, 0, 900), commitLine(70000, 1, 850)), 900, 800,
+		},
+	} {
+		events, skipped := replayAll(t, slices.Concat(rewound, c.next)...).OffsetEvents("g"), int64(0)
+		for _, e := range events[1:] {
+			require.Equal(t, OffsetsAdvancedWhileEmpty, e.Kind, name)
+			skipped += e.Distance
+		}
+		require.Equal(t, []int64{c.reread, c.skipped}, []int64{events[0].Reread(), skipped}, name)
 	}
 }
 

@@ -36,6 +36,13 @@ func (c OffsetChange) Evidence() string {
 
 // OffsetsRewound describes committed offsets that went backward.
 func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance bool) Diagnosis {
+	if c.Unconfirmed > 0 && !hadMembers {
+		return Diagnosis{
+			Summary: fmt.Sprintf("The offsets of %s were rewound by %s, and a later reset restored the earlier offsets",
+				human.Name(group), human.Count(c.Distance, "message")),
+			Evidence: c.Evidence() + " That prevented up to " + human.Count(c.Unconfirmed, "message") + " from being read again.",
+		}
+	}
 	if c.Unconfirmed > 0 && c.Unconfirmed == c.Distance {
 		return Diagnosis{
 			Summary: fmt.Sprintf("The offsets of %s went back by %s, but no later commit shows that they were read again",

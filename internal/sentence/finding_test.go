@@ -32,6 +32,7 @@ func TestFindingOffsetsGolden(t *testing.T) {
 			OffsetsRewound(g, change(130), false, false), OffsetsRewound(g, change(130), true, true),
 			OffsetsRewound(g, change(130), true, false),
 			OffsetsRewound(g, unconfirmed(1052), true, true), OffsetsRewound(g, unconfirmed(1000), true, true),
+			OffsetsRewound(g, unconfirmed(1000), false, false),
 			OffsetsRewound(g, polled(change(130)), false, false), OffsetsRewound(g, polled(change(130)), true, false),
 		},
 		"OffsetsInvalidated": {

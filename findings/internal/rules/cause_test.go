@@ -343,8 +343,13 @@ var recordCases = map[string]causeCase{
 	},
 	"an unclean election truncates the log": {
 		changeLog: changeLog{onset: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2],"isr":[2],"leader":2,"leaderRecoveryState":1}`}},
-		change:    func(d *diagnosis) { d.event(groups.OffsetsRewound, onsetAgo, 1, true) }, leads: "logTruncated", ruledOut: "offsetReset",
+		change:    func(d *diagnosis) { d.event(groups.OffsetsRewound, onsetAgo, 1, true); d.offsets[0].Offset = 15 },
+		leads:     "logTruncated", ruledOut: "offsetReset",
 	},
+	"an evicted member may have committed": {
+		change: func(d *diagnosis) { d.commitAfterEviction(26) }, suspect: "lateCommit", open: "offsetReset",
+	},
+	"a reset follows an eviction": {change: func(d *diagnosis) { d.commitAfterEviction(90_000) }, leads: "offsetReset"},
 }
 
 func defaultRetention(value string) string {

@@ -193,6 +193,8 @@ func (q *inquiry) describeSymptom(covers []partition) string {
 		return "cannot finish rebalancing"
 	case q.symptom == rebalancing:
 		return "keeps rebalancing"
+	case q.symptom == repeating && (q.finding.event.Oscillates() || q.finding.event.Reread() == 0):
+		return "has committed offsets out of order" + in
 	case q.symptom == repeating:
 		return "is repeating messages" + in
 	case q.symptom == skipping:

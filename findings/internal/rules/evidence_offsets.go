@@ -31,9 +31,16 @@ var movedWhileStopped = &question{currentState, func(q *inquiry) fact {
 		return refuted("The group had members when its offsets moved, and Kafka then refuses a reset")
 	case q.isSimple() || e.Oscillates() || len(q.Members) == 0 && q.lastCommit() > e.Last+minGrace && q.lastJoin() < e.Last:
 		return unknown("Its consumers commit without joining, so a reset looks like any other commit.")
+	case q.ask(committedLate).isHint:
+		return unknown("A late commit from an evicted member looks the same.")
 	}
 	return event("its offsets were reset", "Kafka accepts a reset only while a group has no members.").
 		fixedBy("If the reset was unintended, stop the group and reset it to the previous offsets.")
+}}
+
+var committedLate = &question{currentState, func(q *inquiry) fact {
+	return hintedIf(q.ask(offsetMoved).is == isTrue && q.mayBeLateCommit(q.finding.event),
+		"Members had been evicted, and Kafka accepts their commits while the group is empty.")
 }}
 
 var followsRebalance = &question{groupHistory, func(q *inquiry) fact {

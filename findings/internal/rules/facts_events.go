@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -42,6 +44,50 @@ func (d *diagnosis) isRelevant(e *groups.OffsetEvent) bool {
 	mayExist := exists || d.noMetadata && e.Kind != groups.OffsetsRemoved
 	isActive := len(d.Members) > 0 || d.now-d.lastCommit() <= eventWindow // it must be stopped to restore its offsets
 	return mayExist && d.subscribes(e.Topic) && (d.now-d.tookEffect(e) <= eventWindow || isActive && d.replayOf(e).isFarBehind)
+}
+
+// quietPeriod is how long irregular commits must be absent before they count as ended. Package groups begins a new event after
+// the same time, so an event that has ended never continues.
+const quietPeriod = 5 * minute
+
+// hasStopped reports whether an event is no longer expected to recur. One that has recurred at longer intervals than quietPeriod
+// must also have missed its next turn, so that its finding does not flap.
+func (d *diagnosis) hasStopped(e *groups.OffsetEvent) bool {
+	interval := (e.Last - e.First) / max(e.Repeats-1, 1)
+	for i := range d.events {
+		earlier := &d.events[i]
+		isAlike := earlier.Kind == e.Kind && earlier.HadMembers == e.HadMembers && earlier.Oscillates() == e.Oscillates()
+		if gap := e.First - earlier.Last; isAlike && gap <= stormWindow {
+			interval = max(interval, gap)
+		}
+	}
+	return d.now-d.tookEffect(e) > max(quietPeriod, interval+interval/2)
+}
+
+// asHistory makes a finding about an event informational, and returns its text without the remedy.
+func (d *diagnosis) asHistory(f *Finding, text wording) wording {
+	f.Severity, f.Partitions = Info, nil // an answer leads with a finding that has partitions
+	return wording{Summary: text.Summary + ". That was " + human.Seconds(d.now-f.event.Last) + " ago", Evidence: text.Evidence}
+}
+
+// wasResetAfter reports whether a partition's offset was reset to at most the given offset, after a time.
+func (d *diagnosis) wasResetAfter(at int64, p lag.Partition, offset int64) bool {
+	return slices.ContainsFunc(d.events, func(e groups.OffsetEvent) bool {
+		return !e.HadMembers && e.First > at && hasRewind(&e, func(w groups.Rewind) bool { return partitionOf(w) == p && w.To <= offset })
+	})
+}
+
+// hasRewind reports whether an event has rewound a partition in a way that matches.
+func hasRewind(e *groups.OffsetEvent, matches func(groups.Rewind) bool) bool {
+	if e.Kind != groups.OffsetsRewound {
+		return false
+	}
+	rewinds, _ := e.Rewinds()
+	return slices.ContainsFunc(rewinds, matches)
+}
+
+func partitionOf(w groups.Rewind) lag.Partition {
+	return lag.Partition{Topic: w.Topic, Number: w.Partition}
 }
 
 // tookEffect returns when an event began to affect consumers. For an event in an empty group, that is when the next

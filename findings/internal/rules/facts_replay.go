@@ -24,16 +24,16 @@ type replay struct {
 	isFarBehind bool
 }
 
-// replayOf returns the progress of a rewind. It is empty without the committed offsets, and for a rewind whose
-// messages may never have been processed.
+// replayOf returns the progress of a rewind. It is empty without the committed offsets, and for a rewind that a
+// finding advised.
 func (d *diagnosis) replayOf(e *groups.OffsetEvent) (r replay) {
-	if e.Kind != groups.OffsetsRewound || e.Oscillates() || d.recoversLoss(e) {
+	if e.Kind != groups.OffsetsRewound || e.Oscillates() || d.isAdvised(e) {
 		return r
 	}
 	rewinds, isComplete := e.Rewinds()
 	r.isPartial = !isComplete
 	for _, w := range rewinds {
-		current := d.commitOf(lag.Partition{Topic: w.Topic, Number: w.Partition})
+		current := d.commitOf(partitionOf(w))
 		if current.Topic == "" || !d.subscribes(w.Topic) {
 			continue
 		}
@@ -41,6 +41,7 @@ func (d *diagnosis) replayOf(e *groups.OffsetEvent) (r replay) {
 			r.remaining, r.pending = r.remaining+w.From-current.Offset, append(r.pending, w)
 		}
 	}
+	r.repeated = min(r.repeated, e.Reread())
 	if d.wasRestored(e) {
 		r.repeated = 0
 	}
@@ -55,39 +56,66 @@ func (d *diagnosis) replayOf(e *groups.OffsetEvent) (r replay) {
 // wasRestored reports whether a later reset returned to the offsets before a rewind. The commits then no longer show how far the
 // replay came.
 func (d *diagnosis) wasRestored(rewind *groups.OffsetEvent) bool {
-	return slices.ContainsFunc(d.events, func(e groups.OffsetEvent) bool { return restores(&e, rewind) })
+	return !rewind.HadMembers && rewind.Unconfirmed > 0 ||
+		slices.ContainsFunc(d.events, func(e groups.OffsetEvent) bool { return restores(&e, rewind) })
 }
 
-// restores reports whether a reset returned to an offset that the group had already reached before a rewind.
+// restores reports whether a reset returned to an offset that the group had already reached before a rewind. Only releases up to
+// 0.5.0 record such a reset as an event.
 func restores(reset, rewind *groups.OffsetEvent) bool {
 	if reset.Kind != groups.OffsetsAdvancedWhileEmpty || rewind.Kind != groups.OffsetsRewound || reset.First < rewind.Last ||
 		reset.Distance > rewind.Distance {
 		return false
 	}
-	rewinds, _ := rewind.Rewinds()
-	return slices.ContainsFunc(rewinds, func(w groups.Rewind) bool {
+	return hasRewind(rewind, func(w groups.Rewind) bool {
 		return w.Topic == reset.Topic && w.Partition == reset.Partition && w.From == reset.To
 	})
 }
 
 // undoes reports whether a rewind returned to the offsets before a forward reset, so that it repeats only what was consumed since.
 func undoes(rewind, reset *groups.OffsetEvent) bool {
-	if reset.Kind != groups.OffsetsAdvancedWhileEmpty || rewind.Kind != groups.OffsetsRewound || rewind.First < reset.Last {
+	if reset.Kind != groups.OffsetsAdvancedWhileEmpty || rewind.First < reset.Last {
 		return false
 	}
-	rewinds, _ := rewind.Rewinds()
-	return !rewind.HadMembers && rewind.Distance >= reset.Distance && slices.ContainsFunc(rewinds, func(w groups.Rewind) bool {
+	return !rewind.HadMembers && rewind.Distance >= reset.Distance && hasRewind(rewind, func(w groups.Rewind) bool {
 		return w.Topic == reset.Topic && w.Partition == reset.Partition && w.To == reset.From
 	})
 }
 
-// recoversLoss reports whether a rewind is probably an operator's attempt to process messages that were skipped.
-func (d *diagnosis) recoversLoss(rewind *groups.OffsetEvent) bool {
-	followsLoss := func(i *incident.Incident) bool {
-		return incident.IsLoss(i.Problem) && i.Start <= rewind.First && rewind.First <= i.SeenAt+deploymentTime
+// advisesRewind lists the problems, other than losses, whose remedy is a reset to earlier offsets.
+var advisesRewind = []string{"aheadOfLog", "offsetResetApplied", "offsetsJumped"}
+
+// isAdvised reports whether a rewind is probably a reset that a finding advised. Undoing it would bring that problem back.
+func (d *diagnosis) isAdvised(rewind *groups.OffsetEvent) bool {
+	if rewind.HadMembers {
+		return false
 	}
-	return !rewind.HadMembers && slices.ContainsFunc(d.incidents.Of(d.ID), followsLoss) ||
-		slices.ContainsFunc(d.events, func(reset groups.OffsetEvent) bool { return undoes(rewind, &reset) })
+	followsAdvice := func(i *incident.Incident) bool {
+		isSoonAfter := i.Start <= rewind.First && rewind.First <= i.SeenAt+deploymentTime
+		return isSoonAfter && (incident.IsLoss(i.Problem) || slices.ContainsFunc(advisesRewind, i.Covers))
+	}
+	isUndone := func(earlier groups.OffsetEvent) bool { return undoes(rewind, &earlier) || endsReplay(rewind, &earlier) }
+	return slices.ContainsFunc(d.incidents.Of(d.ID), followsAdvice) || slices.ContainsFunc(d.events, isUndone) ||
+		hasRewind(rewind, d.repairsOffset)
+}
+
+// endsReplay reports whether a rewind is part of the reset that describeReplay prints. It rewinds the partitions that have finished
+// their replay since it was printed.
+func endsReplay(rewind, earlier *groups.OffsetEvent) bool {
+	return earlier.Last < rewind.First && rewind.Distance < earlier.Distance && hasRewind(rewind, func(w groups.Rewind) bool {
+		return hasRewind(earlier, func(first groups.Rewind) bool { return partitionOf(first) == partitionOf(w) && first.From == w.To })
+	})
+}
+
+// repairsOffset reports whether a rewind returns to the offset before a jump, or leaves an offset beyond the log end.
+func (d *diagnosis) repairsOffset(w groups.Rewind) bool {
+	for p := range d.lagging {
+		if p.Partition == partitionOf(w) {
+			wasAhead := p.State != lag.Unknown && p.End >= w.To && p.End < w.From
+			return wasAhead || p.Jump != nil && p.Jump.From == w.To
+		}
+	}
+	return false
 }
 
 // maxRestored limits the partitions in one command, so that a notification does not cut it off.

@@ -154,11 +154,20 @@ func (d *diagnosis) churn(rebalances, members int) {
 	}
 }
 
+// event adds changes of orders-0 that are 5 s apart, and ended the given time ago.
 func (d *diagnosis) event(kind groups.OffsetEventKind, ago, repeats int64, hadMembers bool) {
 	d.events = append(d.events, groups.OffsetEvent{
-		Kind: kind, First: now - ago, Last: now - ago, HadMembers: hadMembers, Topic: "orders", From: 20, To: 10,
+		Kind: kind, First: now - ago - (repeats-1)*5*second, Last: now - ago, HadMembers: hadMembers, Topic: "orders", From: 20, To: 10,
 		Changes: repeats, Repeats: repeats, Distance: 10,
 	})
+}
+
+// commitAfterEviction rewinds orders-0 while the group is empty, after a member has exceeded its poll interval.
+func (d *diagnosis) commitAfterEviction(distance int64) {
+	d.depart("a")
+	d.rebalances[0].Pauses = []rebalance.Pause{{Reason: rebalance.PauseSlow, Timeout: 20 * second}}
+	d.event(groups.OffsetsRewound, second, 1, false)
+	d.events[0].Distance = distance
 }
 
 // uncommit replaces the committed offset of the last partition that has one with an empty log.

@@ -136,6 +136,10 @@ var applicationHypotheses = []hypothesis{{
 	Only: offsetMoved, Requires: questions{movedWhileStopped}, Event: movedWhileStopped,
 	Check: "Ask whether anyone has reset the group's offsets.",
 }, {
+	// Suspected if the offsets moved a short distance while the group was empty, after a member had exceeded its poll interval.
+	Name: "lateCommit", Title: "a late commit from an evicted member", Symptoms: symptoms{repeating, skipping}, Place: inApplication,
+	Only: committedLate, Logs: "an exceeded max.poll.interval.ms",
+}, {
 	Name: "deliveryFailures", Title: "failed deliveries", Symptoms: symptoms{skipping}, Place: inApplication,
 	Only: recordsArchived, Event: recordsArchived, Logs: "failures at that offset",
 }, {

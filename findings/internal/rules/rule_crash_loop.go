@@ -22,7 +22,7 @@ var _ = define(rule{
 		// have left a partition that holds messages 3 times. Critical if a backlog is proven: by the lag, or by a message written
 		// after the first assignment.
 		Evidence: "A partition's owners left at least 3 times without committing a new offset, and messages are waiting. Critical once a " +
-			"backlog is proven.",
+			"backlog is proven. It ends when an owner has stayed twice as long as they did, and at least 2 min.",
 		Confirm: "The application's log shows the same failure or timeout before each departure.",
 		Fix:     "Fix the failure. Skip a message only if later messages are known to succeed, because the group then never processes it.",
 		FalseAlarms: "Without lag, an idle partition whose owner restarts repeatedly looks the same. So does a group " +
@@ -31,7 +31,8 @@ var _ = define(rule{
 })
 
 // A crash loop is at least crashLoopDepartures departures from one partition. It ends after crashLoopEnd without a
-// departure, which is longer than the longest restart delay of Kubernetes plus the default max.poll.interval.ms.
+// departure, which is longer than the longest restart delay of Kubernetes plus the default max.poll.interval.ms. It ends sooner if
+// an owner outlasts its predecessors.
 const (
 	crashLoopDepartures = 3
 	crashLoopEnd        = 11 * minute
@@ -54,7 +55,7 @@ func (d *diagnosis) checkCrashLoop() {
 		o := &d.offsets[i]
 		partition := lag.Partition{Topic: o.Topic, Number: o.Partition}
 		since := slices.DeleteFunc(left[partition], func(x ownerDeparture) bool { return x.at <= o.UnchangedSince })
-		if len(since) < crashLoopDepartures || d.now-since[0].at > crashLoopEnd {
+		if len(since) < crashLoopDepartures || d.hasStoppedLeaving(partition, since) {
 			continue
 		}
 		state := states[partition]
@@ -69,7 +70,7 @@ func (d *diagnosis) checkCrashLoop() {
 	for i := range d.uncommitted {
 		u := &d.uncommitted[i]
 		since := left[u.Partition]
-		keepsLeaving := len(since) > 0 && d.now-since[0].at <= crashLoopEnd && sameClient(since) >= crashLoopDepartures
+		keepsLeaving := sameClient(since) >= crashLoopDepartures && !d.hasStoppedLeaving(u.Partition, since)
 		if !u.Committed && u.Messages > 0 && keepsLeaving {
 			looping.add(u.Topic, u.Number)
 			loop.At = append(loop.At, sentence.Position{Topic: u.Topic, Partition: u.Number, Offset: -1})
@@ -85,6 +86,20 @@ func (d *diagnosis) checkCrashLoop() {
 		f.Severity = Critical
 	}
 	d.add(f, describeCrashLoop(d.ID, loop))
+}
+
+// hasStoppedLeaving reports whether a partition's owners have stopped leaving, given at least crashLoopDepartures departures, newest
+// first. If the partition is still stalled, other rules continue the incident.
+func (d *diagnosis) hasStoppedLeaving(p lag.Partition, since []ownerDeparture) bool {
+	// The oldest departure may end a long time of normal work, so only the later ones show how long a member takes to fail.
+	var longest int64
+	for i, left := range since[:crashLoopDepartures-1] {
+		longest = max(longest, left.at-max(left.joinedAt, since[i+1].at))
+	}
+	hasOutlasted := func(m *groups.Member) bool {
+		return d.now-max(d.joinedAt(m.ID), since[0].at) > max(2*longest, stormEnd)
+	}
+	return d.now-since[0].at > crashLoopEnd || d.Rebalancing == nil && every(d.owners(partitions{p.Topic: {p.Number}}), hasOutlasted)
 }
 
 // sameClient counts the departures of the client that left last. since is ordered newest first.
@@ -109,20 +124,21 @@ func looksBlocked(o *groups.CommittedOffset, since []ownerDeparture, lastProgres
 type ownerDeparture struct {
 	at           int64
 	stoppedAfter int64 // the earliest time at which the member can have stopped, given its timeouts
+	joinedAt     int64 // 0 if unknown
 	client       departure.Key
 }
 
 // departures returns the retained departures of each partition's owners, newest first.
 func (d *diagnosis) departures() map[lag.Partition][]ownerDeparture {
 	all := make(map[lag.Partition][]ownerDeparture)
-	for _, r := range d.rebalances {
+	for n, r := range d.rebalances {
 		for i := range r.Members {
 			m := &r.Members[i]
 			if !m.Left || r.OfTasks() {
 				continue
 			}
 			e := departure.Evidence{At: r.StartedAt, RebalanceTimeout: int64(m.RebalanceTimeoutMs)}
-			left := ownerDeparture{e.At, e.StoppedAfter(), departure.Client(m.Identity())}
+			left := ownerDeparture{e.At, e.StoppedAfter(), joinTime(d.rebalances[n+1:], m.MemberID), departure.Client(m.Identity())}
 			for _, t := range m.Before {
 				for _, number := range t.Partitions {
 					p := lag.Partition{Topic: topicName(d.topics, &t), Number: number}

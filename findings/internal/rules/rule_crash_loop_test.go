@@ -5,10 +5,30 @@ import (
 
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 func TestCrashLoop(t *testing.T) {
+	// Three members have each left after the given time, and the current one joined when the last had left.
+	restarted := func(failsAfter, joinedAgo int64) func(*diagnosis) {
+		return func(d *diagnosis) {
+			d.stall(0, 9, joinedAgo+3*failsAfter)
+			d.depart("a", "a", "a")
+			for i, r := range d.rebalances[:3] {
+				r.StartedAt = now - joinedAgo - int64(i)*failsAfter
+				r.CompletedAt = r.StartedAt
+			}
+		}
+	}
 	testRule(t, "crashLoop", cases{
+		"a member outlasts its predecessors":  {restarted(minute, 3*minute), []string{"critical stuck"}},
+		"members take 5 min to fail":          {restarted(5*minute, 6*minute), []string{"critical crashLoop"}},
+		"a member outlasts them, without lag": {func(d *diagnosis) { restarted(minute, 3*minute)(d); d.withoutLag() }, nil},
+		"the next member has only just started": {func(d *diagnosis) {
+			restarted(minute, 5*minute)(d)
+			join := &rebalance.Rebalance{StartedAt: now - second, CompletedAt: now - second, Members: []rebalance.Member{{MemberID: "a", Joined: true}}}
+			d.rebalances = append([]*rebalance.Rebalance{join}, d.rebalances...)
+		}, []string{"critical crashLoop"}},
 		"poison pill moves between members": {
 			func(d *diagnosis) { d.stall(0, 9, minute); d.depart("a", "b", "c") }, []string{"critical crashLoop"},
 		},

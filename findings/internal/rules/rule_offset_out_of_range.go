@@ -3,6 +3,7 @@ package rules
 import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -30,6 +31,10 @@ func (d *diagnosis) checkOffsetOutOfRange() {
 		} else if e.To >= 0 { // it resumed at or before the discarded offset
 			f.Severity = Info
 		}
-		return sentence.OffsetsInvalidated(d.ID, changeOf(e))
+		text := sentence.OffsetsInvalidated(d.ID, changeOf(e))
+		if d.wasResetAfter(e.Last, lag.Partition{Topic: e.Topic, Number: e.Partition}, e.To) {
+			return d.asHistory(f, text)
+		}
+		return text
 	})
 }

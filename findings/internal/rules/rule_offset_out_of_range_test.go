@@ -15,7 +15,11 @@ func TestOffsetOutOfRange(t *testing.T) {
 	}
 	testRule(t, "offsetOutOfRange", cases{
 		"has resumed further ahead": {invalidate(520, 500), []string{"critical offsetOutOfRange"}},
-		"has not resumed":           {invalidate(-1, 0), []string{"warning offsetOutOfRange"}},
-		"has resumed further back":  {invalidate(3, 0), []string{"info offsetOutOfRange"}},
+		"has been reset, as advised": {func(d *diagnosis) {
+			invalidate(520, 500)(d)
+			d.event(groups.OffsetsRewound, 6*minute, 1, false)
+		}, []string{"info offsetOutOfRange", "info offsetsRewound"}},
+		"has not resumed":          {invalidate(-1, 0), []string{"warning offsetOutOfRange"}},
+		"has resumed further back": {invalidate(3, 0), []string{"info offsetOutOfRange"}},
 	})
 }

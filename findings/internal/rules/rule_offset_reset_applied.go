@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/human"
@@ -39,7 +40,7 @@ func (d *diagnosis) checkOffsetResetApplied() {
 			u := &d.uncommitted[i]
 			r := &u.Reset
 			isRecent := r.Count > 0 && r.First == first && u.At-r.At <= eventWindow
-			if !isRecent || first && d.restartedSince(r.At) {
+			if !isRecent || first && d.restartedSince(r.At) || d.wasResetAfter(r.At, u.Partition, math.MaxInt64) {
 				continue
 			}
 			affected.add(u.Topic, u.Number)

@@ -33,7 +33,10 @@ func (d *diagnosis) checkOffsetsJumped() {
 	var largest *lag.PartitionLag
 	for p := range d.lagging {
 		isRecent := p.Jump != nil && d.now-p.Jump.At <= eventWindow && p.Lost == 0 // messagesLost reports a deleted backlog
-		if isRecent && (largest == nil || p.Jump.To-p.Jump.From > largest.Jump.To-largest.Jump.From) {
+		if !isRecent || d.wasResetAfter(p.Jump.At, p.Partition, p.Jump.From) {
+			continue
+		}
+		if largest == nil || p.Jump.To-p.Jump.From > largest.Jump.To-largest.Jump.From {
 			largest = p
 		}
 	}

@@ -12,7 +12,7 @@ var _ = define(rule{
 	Check: (*diagnosis).checkOffsetsOscillate,
 	Manual: manual{
 		Meaning:  "A partition's committed offset keeps going back, as when two consumers commit to it.",
-		Evidence: "One partition's offset went backward at least 3 times in one epoch.",
+		Evidence: "One partition's offset went backward at least 3 times in one epoch. Only `info` if that took a few seconds, or stopped 5 min ago.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` repeatedly. The current offset alternates between two " +
 			"positions.",
 		Fix:         "Look for a second job that uses the `group.id`.",
@@ -22,8 +22,15 @@ var _ = define(rule{
 
 func (d *diagnosis) checkOffsetsOscillate() {
 	d.addEvent(groups.OffsetsRewound, func(e *groups.OffsetEvent, f *Finding) (text wording) {
-		if e.Oscillates() {
-			f.Confidence, text = rebalance.Likely, sentence.OffsetsOscillate(d.ID, changeOf(e), e.Repeats)
+		if !e.Oscillates() {
+			return text
+		}
+		f.Confidence, text = rebalance.Likely, sentence.OffsetsOscillate(d.ID, changeOf(e), e.Repeats)
+		if e.Last-e.First < commitBurst {
+			f.Severity = Info
+		}
+		if d.hasStopped(e) {
+			return d.asHistory(f, text)
 		}
 		return text
 	})

@@ -20,9 +20,10 @@ var _ = define(rule{
 		// The count is a lower bound, because members consume before they commit. Only info if a member rewound by at most 15 s of
 		// traffic or one message per partition, as happens with a retried commit or an ordinary rebalance. If there are several
 		// rewinds, the latest warning takes precedence. A member's rewind counts as repeated messages only once the partition's next
-		// commit is still below the previous offset, because a late commit changes no consumer's position.
+		// regular commit is still below the previous offset, because a late commit changes no consumer's position.
 		Evidence: "A commit was lower than the previous offset. Critical while the replay leaves the group more than 5 min beyond its " +
-			"usual time lag, unless the reset follows lost messages. A rewind of a few seconds is only `info`.",
+			"usual time lag. Only `info` for a few seconds of traffic, delayed commits, a reset that a finding advised, or a finished " +
+			"replay after 5 min.",
 		Confirm: "The evidence names the record in `__consumer_offsets`. The application's log shows whether it " +
 			"processed those offsets twice.",
 		Fix: "While the replay lasts, the finding has the command that restores the earlier offsets. Otherwise, check that the application commits its work before it revokes partitions, and whether it seeks backward " +
@@ -32,23 +33,30 @@ var _ = define(rule{
 	},
 })
 
-// lateCommit is how much older than the previous commit a retried commit may be.
-const lateCommit = 15 * second
+const (
+	// lateCommit is how much older than the previous commit a retried commit may be.
+	lateCommit = 15 * second
+	// A client queues commits while its coordinator does not respond, and may then send them in any order, within commitBurst.
+	// maxQueued is how old they may be: the default of max.poll.interval.ms, after which a blocked member has left.
+	commitBurst = 4 * second
+	maxQueued   = 5 * minute
+)
 
 func (d *diagnosis) checkOffsetsRewound() {
 	d.addEvent(groups.OffsetsRewound, func(e *groups.OffsetEvent, f *Finding) (text wording) {
 		if e.Oscillates() {
 			return text
 		}
-		isSmall, afterRebalance := e.HadMembers && d.isWithinOneCommit(e), d.followsRebalance(e)
-		r := d.replayOf(e)
-		if isSmall || d.wasRestored(e) && r.remaining == 0 {
+		mayBeMember := e.HadMembers || d.mayBeLateCommit(e)
+		isSmall, afterRebalance := mayBeMember && d.isWithinOneCommit(e) || d.wasOvertaken(e), d.followsRebalance(e)
+		r, isAdvised := d.replayOf(e), d.isAdvised(e)
+		if isSmall || isAdvised || d.wasRestored(e) && r.remaining == 0 {
 			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
 		}
 		switch {
 		case e.Reread() == 0:
 			f.Confidence = rebalance.Likely
-		case d.wasRestored(e), d.recoversLoss(e): // the distance is no count of repeated messages
+		case d.wasRestored(e), isAdvised: // the distance is no count of repeated messages
 		case e.HadMembers || len(d.Members) > 0: // a reset repeats nothing until a member starts
 			f.Messages = measure.AtLeast(e.Reread())
 		}
@@ -59,7 +67,11 @@ func (d *diagnosis) checkOffsetsRewound() {
 			f.Partitions = nil
 			return describeCommitOutOfOrder(d.ID, changeOf(e))
 		}
-		return sentence.OffsetsRewound(d.ID, changeOf(e), e.HadMembers, afterRebalance)
+		text = sentence.OffsetsRewound(d.ID, changeOf(e), e.HadMembers, afterRebalance)
+		if !isAdvised && r.remaining == 0 && d.hasStopped(e) {
+			return d.asHistory(f, text)
+		}
+		return text
 	})
 }
 
@@ -67,7 +79,8 @@ func (d *diagnosis) checkOffsetsRewound() {
 func (d *diagnosis) describeProgress(f *Finding, r replay) {
 	isRunning := len(d.Members) > 0 || d.isSimple() && r.repeated > 0
 	f.Until, f.Messages, f.addendum = 0, measure.AtLeast(r.repeated), describeReplay(d.commandGroup(), r, isRunning)
-	if f.event.HadMembers && !r.isFarBehind { // fixing the application matters more, because it will rewind again
+	mayBeMember := f.event.HadMembers || d.mayBeLateCommit(f.event)
+	if mayBeMember && !r.isFarBehind { // fixing the application matters more, because it will rewind again
 		f.addendum.Remedy = ""
 	}
 	if isRunning && r.isFarBehind {
@@ -82,7 +95,21 @@ func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
 		return e.Undone()
 	}
 	// However low the rates are now, a commit advances by at least one message.
-	return e.Distance <= e.Changes || float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*lateCommit/second
+	return e.Distance <= e.Changes || d.isWithinTraffic(e, lateCommit)
+}
+
+// isWithinTraffic reports whether an event's distance is known to be no larger than the group's traffic in the given time.
+func (d *diagnosis) isWithinTraffic(e *groups.OffsetEvent, period int64) bool {
+	return d.lag != nil && float64(e.Distance) <= max(d.lag.ReadRate, d.lag.WriteRate)*float64(period)/second
+}
+
+// wasOvertaken reports whether a member's rewind looks like queued commits that a newer one has overtaken. They closely follow
+// that commit, and the next regular commit is beyond them all.
+func (d *diagnosis) wasOvertaken(e *groups.OffsetEvent) bool {
+	isInBurst := e.Last-e.FromSince < commitBurst
+	mayBeQueued := d.lag == nil || d.isWithinTraffic(e, maxQueued)
+	isUnconfirmed := e.HadMembers && e.Reread() == 0
+	return isUnconfirmed && mayBeQueued && (isInBurst || e.Undone())
 }
 
 // followsRebalance reports whether an event began within a minute after the rebalance that produced its epoch.

@@ -3,7 +3,9 @@ package rules
 import (
 	"testing"
 
+	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -12,8 +14,24 @@ func TestOffsetsRewound(t *testing.T) {
 	replay := func(ago, age int64) func(*diagnosis) {
 		return func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, ago, 1, false)
-			d.events[0].From, d.events[0].Distance = 900, 890
+			d.events[0].From, d.events[0].Distance, d.lag.Partitions[0].End = 900, 890, 1000
 			d.lag.Partitions[0].State, d.lag.Partitions[0].Age = lag.CatchingUp, lag.Age{Least: age, Likely: age, Most: age}
+		}
+	}
+	advisedBy := func(problem string) func(*diagnosis) {
+		return func(d *diagnosis) {
+			replay(minute, 3*hour)(d)
+			d.incidents = new(incident.Log)
+			d.incidents.Adopt(&incident.Incident{
+				ID: "i", Group: "g", Problem: problem, Start: now - 9*minute, SeenAt: now - 2*minute, Phases: make([]incident.Phase, 1),
+			})
+		}
+	}
+	queued := func(seconds int64) func(*diagnosis) {
+		return func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, minute, 1, true)
+			e := &d.events[0]
+			e.FromSince, e.Distance, e.Unconfirmed, d.lag.ReadRate = e.First-18, seconds, seconds, 1
 		}
 	}
 	testRule(t, "offsetsRewound", cases{
@@ -26,7 +44,36 @@ func TestOffsetsRewound(t *testing.T) {
 			d.event(groups.OffsetsRewound, minute, 1, false)
 			d.events[1].From, d.events[1].Distance = 900, 890
 			d.lag.Partitions[0].State, d.lag.Partitions[0].Age = lag.CatchingUp, lag.Age{Least: hour, Likely: hour, Most: hour}
-		}, []string{"warning offsetsRewound", "info behind"}},
+		}, []string{"info offsetsRewound", "info behind"}},
+		"reset that aheadOfLog advised":         {advisedBy("aheadOfLog"), []string{"info offsetsRewound", "info behind"}},
+		"reset that offsetResetApplied advised": {advisedBy("offsetResetApplied"), []string{"info offsetsRewound", "info behind"}},
+		"reset after a loss":                    {advisedBy("loss"), []string{"info offsetsRewound", "info behind"}},
+		"reset after a stall":                   {advisedBy("progress"), []string{"critical offsetsRewound", "info behind"}},
+		"reset of an offset beyond the log end": {
+			func(d *diagnosis) { replay(minute, 3*hour)(d); d.lag.Partitions[0].End = 600 }, []string{"info offsetsRewound", "info behind"},
+		},
+		"reset to the offset before a jump": {func(d *diagnosis) {
+			replay(minute, 3*hour)(d)
+			d.lag.Partitions[0].Jump = &lag.Jump{At: now - 9*minute, From: 10, To: 800, Rate: 1}
+			d.changeOrders(delta.ReplicasChanged, 9*minute)
+		}, []string{"info offsetsRewound", "info behind"}},
+		"restored before a member started": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, minute, 1, false)
+			d.events[0].Unconfirmed = 10
+		}, []string{"info offsetsRewound"}},
+		"restored after the replay had finished": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, 20*minute, 1, false)
+			d.event(groups.OffsetsRewound, minute, 1, false)
+			d.events[1].From, d.events[1].To, d.events[1].Distance = 25, 20, 5
+		}, []string{"info offsetsRewound"}},
+		"finished replay":                {func(d *diagnosis) { d.event(groups.OffsetsRewound, 6*minute, 1, false) }, []string{"info offsetsRewound"}},
+		"unfinished replay":              {replay(20*minute, 3*minute), []string{"warning offsetsRewound", "info behind"}},
+		"commits queued during a freeze": {queued(40), []string{"info offsetsRewound"}},
+		"a seek by an hour":              {queued(3600), []string{"warning offsetsRewound"}},
+		"late commit of an evicted member": {func(d *diagnosis) {
+			d.commitAfterEviction(10)
+			d.lag.ReadRate = 1
+		}, []string{"info offsetsRewound"}},
 		"replay of a few minutes": {replay(minute, 3*minute), []string{"warning offsetsRewound", "info behind"}},
 		"late commit": {func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, minute, 1, true)
@@ -48,7 +95,7 @@ func TestOffsetsRewound(t *testing.T) {
 			func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
 		},
 		"retried commit after a reset": {func(d *diagnosis) {
-			d.event(groups.OffsetsRewound, 9*minute, 1, false)
+			d.event(groups.OffsetsRewound, 4*minute, 1, false)
 			d.event(groups.OffsetsRewound, minute, 1, true)
 			d.lag.ReadRate = 1
 		}, []string{"warning offsetsRewound"}},

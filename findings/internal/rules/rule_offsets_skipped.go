@@ -20,7 +20,7 @@ var _ = define(rule{
 		// A commit at the moment of rejoining does not count, so on a live cluster, an empty group gets this finding 10 s after the
 		// jump. A reset that undoes a rewind, or that has been undone, is no finding.
 		Evidence: "Offsets jumped forward after the last member left. Likely, because no record identifies a reset. Critical once a " +
-			"member has started, unless the reset skipped one message per partition, or followed a page.",
+			"member has started, unless the reset skipped one message per partition, or followed a page. Such a repair is only `info` after 5 min.",
 		Confirm: "The application's log shows whether it processed the offsets that the evidence names.",
 		Fix:     "If the reset was unintended, stop the group and reset it to the previous offsets.",
 		FalseAlarms: "If an evicted member commits and is then slow to rejoin, Kafka writes the same records as for an " +
@@ -45,11 +45,15 @@ func (d *diagnosis) checkOffsetsSkipped() {
 		if isCanceled || d.mayBeRetracted(e) || d.keptRunning(e) {
 			return text
 		}
-		if hasTakenEffect := d.knowsCommits && d.tookEffect(e) > e.Last; f.Severity == Warning && hasTakenEffect && !d.isRepair(e) {
+		f.Confidence, text = rebalance.Likely, sentence.OffsetsSkipped(d.ID, changeOf(e))
+		switch hasTakenEffect := d.knowsCommits && d.tookEffect(e) > e.Last; {
+		case f.Severity == Info || !hasTakenEffect:
+		case !d.isRepair(e):
 			f.Severity = Critical
+		case d.hasStopped(e):
+			return d.asHistory(f, text)
 		}
-		f.Confidence = rebalance.Likely
-		return sentence.OffsetsSkipped(d.ID, changeOf(e))
+		return text
 	})
 }
 
@@ -91,9 +95,29 @@ const defaultPollRecords = 500
 // while its handler keeps running (KIP-62), and Kafka accepts a commit without a generation while the group is empty. Some clients
 // do not send their poll interval, so repeated departures count too.
 func (d *diagnosis) mayFinishLastPoll(e *groups.OffsetEvent) bool {
-	if e.Distance > defaultPollRecords {
+	return e.Distance <= defaultPollRecords && d.wasLastMemberEvicted(e)
+}
+
+// mayBeLateCommit reports whether a change in an empty group may come from evicted members, instead of a reset. Each finishes one
+// poll, and commits it over whatever its successors have consumed in the meantime.
+func (d *diagnosis) mayBeLateCommit(e *groups.OffsetEvent) bool {
+	if e.HadMembers || isPolled(e) {
 		return false
 	}
+	wasEvicted, before := d.wasLastMemberEvicted(e), period{e.First - stormWindow, e.First}
+	for _, left := range rebalance.Departures(d.rebalances) {
+		wasEvicted = wasEvicted || before.has(left.At) && polledLate(left)
+	}
+	isSmall := e.Distance <= defaultPollRecords*e.Changes || e.Kind == groups.OffsetsRewound && d.isWithinTraffic(e, maxQueued)
+	return wasEvicted && isSmall || d.keptRunning(e)
+}
+
+func polledLate(left departure.Departure) bool {
+	return left.Stall() == departure.PollTimeout || left.Tied
+}
+
+// wasLastMemberEvicted reports whether the client that left last before an event had exceeded its poll interval, or kept leaving.
+func (d *diagnosis) wasLastMemberEvicted(e *groups.OffsetEvent) bool {
 	var own []departure.Departure // of the client that left last
 	for _, left := range rebalance.Departures(d.rebalances) {
 		if left.At < e.First-stormWindow {
@@ -103,7 +127,6 @@ func (d *diagnosis) mayFinishLastPoll(e *groups.OffsetEvent) bool {
 			own = append(own, left)
 		}
 	}
-	polledLate := func(left departure.Departure) bool { return left.Stall() == departure.PollTimeout || left.Tied }
 	// Several members can share a client ID and a host, so only a client that rejoined has left repeatedly.
 	keptLeaving := len(own) >= evictionDepartures && d.joins(departure.Client(own[0].Member), own[len(own)-1].At, own[0].At) >= evictionDepartures-1
 	return keptLeaving || slices.ContainsFunc(own, polledLate)

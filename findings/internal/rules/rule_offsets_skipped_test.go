@@ -48,12 +48,14 @@ func TestOffsetsSkipped(t *testing.T) {
 			d.depart("a", "b", "c")
 			d.event(groups.OffsetsAdvancedWhileEmpty, second, 1, false)
 		}, []string{"warning offsetsSkipped"}},
-		"more after a poll timeout":        {afterDeparture(rebalance.PauseSlow, 501), []string{"warning offsetsSkipped"}},
-		"one poll after a session timeout": {afterDeparture(rebalance.PauseSilent, 500), []string{"warning offsetsSkipped"}},
-		"a member has started since":       {restart, []string{"critical offsetsSkipped"}},
-		"skips a poison pill":              {func(d *diagnosis) { restart(d); d.events[0].Distance = 1 }, []string{"warning offsetsSkipped"}},
-		"ends an outage":                   {during(hour), []string{"warning offsetsSkipped"}},
-		"the stop for it was slow":         {during(200 * second), []string{"critical offsetsSkipped"}},
+		"more after a poll timeout":         {afterDeparture(rebalance.PauseSlow, 501), []string{"warning offsetsSkipped"}},
+		"one poll after a session timeout":  {afterDeparture(rebalance.PauseSilent, 500), []string{"warning offsetsSkipped"}},
+		"a member has started since":        {restart, []string{"critical offsetsSkipped"}},
+		"skips a poison pill":               {func(d *diagnosis) { restart(d); d.events[0].Distance = 1 }, []string{"warning offsetsSkipped"}},
+		"skipped a poison pill a while ago": {func(d *diagnosis) { restart(d); d.events[0].Distance = 1; d.now += 6 * minute }, []string{"info offsetsSkipped"}},
+		"skipped a backlog a while ago":     {func(d *diagnosis) { restart(d); d.now += 6 * minute }, []string{"critical offsetsSkipped"}},
+		"ends an outage":                    {during(hour), []string{"warning offsetsSkipped"}},
+		"the stop for it was slow":          {during(200 * second), []string{"critical offsetsSkipped"}},
 		"restores the offsets after a replay": {
 			func(d *diagnosis) { d.event(groups.OffsetsRewound, 9*minute, 1, false); restart(d) }, []string{"info offsetsRewound"},
 		},

@@ -95,8 +95,11 @@ func (d *diagnosis) dropOf(topic string) (drop droppedTopic, wasHabit bool) {
 }
 
 // joinedAt returns when a member joined the group, or 0 if that was before the retained rebalances.
-func (d *diagnosis) joinedAt(id string) int64 {
-	for _, r := range d.rebalances {
+func (d *diagnosis) joinedAt(id string) int64 { return joinTime(d.rebalances, id) }
+
+// joinTime is like joinedAt, for the given rebalances, newest first.
+func joinTime(rebalances []*rebalance.Rebalance, id string) int64 {
+	for _, r := range rebalances {
 		if slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.Joined && m.MemberID == id }) {
 			return r.StartedAt
 		}

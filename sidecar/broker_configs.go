@@ -155,7 +155,8 @@ func describeBroker(
 	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance, "offsets.retention.minutes",
 		"group.max.size", "group.consumer.max.size", "group.share.max.size", "group.streams.max.size",
 		"group.min.session.timeout.ms", "group.max.session.timeout.ms", "offsets.topic.replication.factor",
-		"group.consumer.assignors", "group.share.assignors", "group.streams.assignors")
+		"group.consumer.assignors", "group.share.assignors", "group.streams.assignors",
+		"replica.selector.class", "follower.fetch.last.tiered.offset.enable")
 	if polled {
 		names = append(names, "advertised.listeners") // polled metadata does not name the listener of the peers
 	}

@@ -37,6 +37,8 @@ var batches = map[string]batch{
 
 	"twins": {cluster: twinsCluster, asked: twinsAsked, lingers: 100 * time.Second, faultCohort: "twins"},
 
+	"fetch-paths": {cluster: fetchPathsCluster, asked: fetchPathsAsked, faultCohort: "fetch paths"},
+
 	// These batches have the applications' logs and thread dumps, and their own scoreboard.
 	"client-logs": {cluster: loggedCluster(everyService...), asked: loggedAsked, faultCohort: "services", healthyCohort: "healthy services", hasClientLogs: true},
 

@@ -32,6 +32,8 @@ type cluster struct {
 	timetable bool
 	// secured adds an authorizer, a SASL listener and the listeners of a network.
 	secured bool
+	// tiered enables tiered storage.
+	tiered bool
 }
 
 // shortTimeouts has two brokers with the short sessions and heartbeats of realkafka.

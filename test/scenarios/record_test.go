@@ -110,6 +110,10 @@ func startCluster(t *testing.T, c cluster) *testCluster {
 	if c.secured {
 		running.network, config.Security = newNetwork(t, c.brokers), &realkafka.Security{Protocol: "SASL_PLAINTEXT"}
 	}
+	if c.tiered {
+		running.remoteTier = t.TempDir()
+		maps.Copy(properties, (&reproduction{t: t}).tieredStorage(running.remoteTier))
+	}
 	config.EditBroker = func(id int32, properties map[string]string) {
 		if maps.Copy(properties, running.edits); c.secured {
 			running.network.addListeners(id, properties)

@@ -36,6 +36,8 @@ type testCluster struct {
 	once sync.Map
 	// clientLogs is the directory for the services' logs and thread dumps.
 	clientLogs string
+	// remoteTier is the directory of tiered storage, if the cluster has it.
+	remoteTier string
 	// batch is the test that ends after all scenarios, and to which the shared processes connect and tools belong.
 	batch          *testing.T
 	connect, tools *member

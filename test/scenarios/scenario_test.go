@@ -40,7 +40,7 @@ func allScenarios() []scenario {
 			staticMemberFaults(), assignmentFaults(), topicFaults(), throughputFaults(), commitFaults(), offsetFaults(),
 			retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
 			streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(), twins()),
-		placed(score.Cluster, sickCoordinator()), loggedScenarios("client-logs", loggedFaults()),
+		placed(score.Cluster, sickCoordinator()), fetchPathFaults(), loggedScenarios("client-logs", loggedFaults()),
 		loggedScenarios("client-logs-spring", springServiceFaults()), loggedScenarios("client-logs-unseen", basicFaults(unseenServices...)),
 		placed(score.Application, healthyClients(), healthyApplications(), healthyPrograms()), blind3Scenarios(),
 	)

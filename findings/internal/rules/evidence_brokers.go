@@ -124,7 +124,13 @@ func (q *inquiry) othersReadPast(p partition) bool {
 }
 
 var unreadByOthers = &question{currentState, func(q *inquiry) fact {
+	if other := q.ask(bypassesLeaders); other.is == isTrue {
+		return other
+	}
 	if every(q.affected, q.othersReadPast) && q.ask(isUnreadable).is != isTrue {
+		if !every(q.affected, q.knowsTopicConfig) {
+			return observed("It is not known whether the topic uses tiered storage.")
+		}
 		return refuted("Other groups have read past the stalled offsets")
 	}
 	return observed("No other group is known to have read those messages.")
@@ -136,6 +142,8 @@ var isReadable = &question{currentState, func(q *inquiry) fact {
 		return observed("")
 	case slices.ContainsFunc(q.affected, hasCorruptBatch):
 		return unknown("A batch at the stalled offsets is corrupt.")
+	case q.ask(bypassesLeaders).is == isTrue:
+		return hinted(q.ask(bypassesLeaders).text)
 	case every(q.affected, q.othersReadPast):
 		return observed("Other groups have read past the stalled offsets.")
 	case every(q.affected, func(p partition) bool {
@@ -148,6 +156,9 @@ var isReadable = &question{currentState, func(q *inquiry) fact {
 }}
 
 var leadersKeepUp = &question{currentState, func(q *inquiry) fact {
+	if other := q.ask(bypassesLeaders); other.is == isTrue {
+		return hinted(other.text)
+	}
 	if every(q.affected, func(p partition) bool { return q.surroundings.neighbors().leaders[p.leader].keepsUp }) {
 		return observed("Other consumers keep up on the same brokers.")
 	}
@@ -179,6 +190,10 @@ var fetchErrorsLogged = &question{brokerLog, func(q *inquiry) fact {
 	})
 	if len(failing) == 0 {
 		return fact{}
+	}
+	if mayUseFollower(failing[0]) {
+		return event("a replica fails fetches of "+somePartitions(partitionsOf(failing[:1])), q.quoteFailedFetch(last)).in(failing).
+			sharedAs(last.Topic).fixedBy("Read the exception in that broker's log. Members without client.rack fetch from the leader instead.")
 	}
 	return event(fmt.Sprintf("its leader, broker %d, fails fetches of %s", failing[0].leader, somePartitions(partitionsOf(failing[:1]))),
 		q.quoteFailedFetch(last)).in(failing).sharedAs(last.Topic)

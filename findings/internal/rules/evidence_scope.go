@@ -42,6 +42,9 @@ var onlySomeTopics = &question{currentState, func(q *inquiry) fact {
 }}
 
 var onlyOneLeader = &question{currentState, func(q *inquiry) fact {
+	if follower := q.ask(onlyOneFollower); follower.isHint {
+		return follower
+	}
 	if set := q.onUnreachedLeaders(); len(set) > 0 {
 		f := observed(fmt.Sprintf("Only the partitions that %s leads are affected.", brokerNames(distinct(set, leaderID))))
 		f.isHint = isPattern(set, leaderID, isolate(q, ownerID), isolate(q, topicOf))
@@ -122,7 +125,7 @@ func isolate(q *inquiry, attribute func(partition) string) []partition {
 func (q *inquiry) onUnreachedLeaders() []partition {
 	set := isolate(q, func(p partition) string { return fmt.Sprint(p.leader) })
 	return where(set, func(p partition) bool {
-		return p.leader != kafka.NoNode && (q.symptom != stalled || p.leader != q.Coordinator)
+		return p.leader != kafka.NoNode && !mayUseFollower(p) && (q.symptom != stalled || p.leader != q.Coordinator)
 	})
 }
 
@@ -143,23 +146,31 @@ var membersAreSteady = &question{currentState, func(q *inquiry) fact {
 	return observedIf(q.finding.Kind != "crashLoop" && len(q.Members) > 0 && !slices.ContainsFunc(ownersOf(q.affected), hasJustJoined), "")
 }}
 
-// fetchesFromLeader reports whether a partition's owner advances in another partition with the same leader.
+// fetchesFromLeader reports whether a partition's owner advances in another partition on the same brokers.
 func (q *inquiry) fetchesFromLeader(p partition) bool {
 	isOwned := p.owner != nil || q.Type == groups.Share
-	return isOwned && p.leader != kafka.NoNode &&
-		slices.ContainsFunc(q.healthy, func(h partition) bool { return h.owner == p.owner && h.leader == p.leader })
+	return isOwned && slices.ContainsFunc(q.healthy, func(h partition) bool { return h.owner == p.owner && sharesBrokers(p, h) })
 }
 
-// heartbeatsToLeader reports whether a partition's owner is known to reach its leader, because that broker is also the coordinator.
+// sharesBrokers reports whether two partitions have the same leader, and are fetched from the same replica.
+func sharesBrokers(p, other partition) bool {
+	return p.source != kafka.NoNode && p.source == other.source && p.leader == other.leader
+}
+
+// heartbeatsToLeader reports whether a partition's owner fetches from its leader and is known to reach it, because that broker is
+// also the coordinator.
 func (q *inquiry) heartbeatsToLeader(p partition) bool {
-	return q.symptom == stalled && !q.Polled && p.leader == q.Coordinator && p.leader != kafka.NoNode && p.owner != nil && q.isAlive(p.owner)
+	usesCoordinator := p.leader == q.Coordinator && p.leader != kafka.NoNode && !mayUseFollower(p)
+	isHeartbeating := !q.Polled && p.owner != nil && q.isAlive(p.owner)
+	return q.symptom == stalled && usesCoordinator && isHeartbeating
 }
 
 // hasHealthySibling reports whether a partition's owner advances in another partition of the same topic and leader, which leaves
 // only the partition itself to differ.
 func (q *inquiry) hasHealthySibling(p partition) bool {
 	return q.hasSteadyMembers() && slices.ContainsFunc(q.healthy, func(h partition) bool {
-		return h.owner == p.owner && h.Topic == p.Topic && (h.leader == p.leader || q.heartbeatsToLeader(p))
+		hasSamePath := h.leader == p.leader && h.source == p.source
+		return h.owner == p.owner && h.Topic == p.Topic && (hasSamePath || q.heartbeatsToLeader(p))
 	})
 }
 

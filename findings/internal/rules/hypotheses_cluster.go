@@ -62,13 +62,19 @@ var clusterHypotheses = []hypothesis{{
 	Reported: coordinatorErrorsReported,
 }, {
 	// The leader logs Error processing fetch for a stalled partition, or the batch at the stalled offset fails its checksum.
-	// Otherwise ruled out if other groups have read past the offset.
-	Name: "fetchErrors", Title: "an unreadable batch on the leader", Symptoms: stopping, Place: inCluster,
+	// Otherwise ruled out if other groups have read past the offset, and this group reads it from the leader's disk.
+	Name: "fetchErrors", Title: "an unreadable batch on the broker", Symptoms: stopping, Place: inCluster,
 	Only: hasPartitions, Requires: questions{unreadByOthers}, Scope: onlySomePartitions, Event: isUnreadable,
 	Check: "Search the leader's log for \"Error processing fetch\".",
 	Fix: "Read the exception in that broker's log. If another replica is in sync, make it the partition's leader. " +
 		"The consumers need no change.",
 	Reported: corruptionReported,
+}, {
+	// Suspected if the topic has remote.storage.enable, and the waiting messages may have left the brokers' disks. Groups at the log
+	// end never read the remote tier (KIP-405).
+	Name: "remoteStorage", Title: "failing or slow reads from tiered storage", Symptoms: symptoms{stalled, slow}, Place: inCluster,
+	Frequency: occasional, Only: needsRemoteTier, Scope: needsRemoteTier,
+	Check: "Check the leader's RemoteFetchErrorsPerSec metric, and search its log for errors from the remote storage plugin.",
 }, {
 	// The effective value of a limit fell: retention, a group's session timeout, a share group's lock duration, delivery limit or
 	// isolation level, or the connection limit of a member's host. Other connection and security settings are suspects.

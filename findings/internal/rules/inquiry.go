@@ -33,6 +33,7 @@ type inquiry struct {
 type partition struct {
 	*lag.PartitionLag
 	leader kafka.NodeID
+	source kafka.NodeID   // see sourceOf
 	owner  *groups.Member // nil if the partition is unassigned, or if a share group's members consume it together
 }
 
@@ -86,7 +87,8 @@ func (q *inquiry) locate() {
 	}
 	var lastProgress int64
 	for _, p := range all {
-		at := partition{p, leaderOf(q.topics, p.Partition), owners[p.Partition]}
+		at := partition{PartitionLag: p, leader: leaderOf(q.topics, p.Partition), owner: owners[p.Partition]}
+		at.source = q.sourceOf(at)
 		// The state of a slow member's partitions changes as it takes turns between them.
 		isSlowToo := q.symptom == slow && q.finding.Kind != "hotPartition" && isWorkingOff(p)
 		if named.contains(p.Topic, p.Number) || named == nil && p.State == lag.Stalled || isSlowToo {

@@ -16,6 +16,7 @@ import (
 // defaults may be hidden from the principal.
 var topicSettings = []string{
 	"cleanup.policy", "delete.retention.ms", "max.message.bytes", "min.insync.replicas", "retention.bytes", "retention.ms",
+	"remote.storage.enable", "local.retention.bytes", "local.retention.ms",
 }
 
 // maxResources limits the topics or groups whose settings are requested in one poll.

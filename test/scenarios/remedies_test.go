@@ -49,11 +49,11 @@ var untried = map[string]string{
 		brokerInterruption cause/application cause/crashed cause/coordinatorMoved cause/deployment cause/partitionMoved
 		cause/fetchErrors cause/membersRejoin cause/notResumed cause/slowFetching
 		cause/brokerRestart cause/commitsOneShort cause/connectTaskFailed cause/connectorPaused cause/deliveryFailures cause/groupFull
-		cause/joinRefused cause/membersLost cause/membersRestart cause/offsetReset cause/openTransaction cause/partitionUnavailable
+		cause/joinRefused cause/lateCommit cause/membersLost cause/membersRestart cause/offsetReset cause/openTransaction cause/partitionUnavailable
 		cause/processingSlowed cause/rareCommits cause/retryDelay cause/secondCommitter cause/securityFailure cause/seek
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
-		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/retention`,
+		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,
 }
 
 // documentedTerms returns the kinds of findings, the causes and the kinds of advice that the manual lists.

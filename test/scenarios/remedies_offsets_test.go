@@ -86,6 +86,10 @@ func offsetTrials() []trial {
 			require.EqualValues(p.t, 1000, p.committed())
 			p.startTeam(1, topic)
 			p.cured(list(topic))
+			var events api.OffsetEventList
+			p.must(p.get("/v1/offset-events?group="+p.group, &events))
+			require.Len(p.t, events.OffsetEvents, 1, "restoring the offsets skips nothing")
+			require.Contains(p.t, events.OffsetEvents[0].Summary, "restored")
 		}},
 		{"overtaken", "offsetOutOfRange", "KafkaJS, classic", "Stop the group, and reset it to the earliest offset", nil, func(p *patient) {
 			topic := p.newTraffic(one).topic
@@ -101,7 +105,7 @@ func offsetTrials() []trial {
 			p.told("offsetOutOfRange")
 			p.configure(configOfTopic, topic, "retention.ms", "604800000")
 			p.rereads(members, topic)
-			p.cured(list(topic), "offsetsRewound", "offsetOutOfRange", "messagesLost")
+			p.cured(list(topic), "messagesLost")
 		}},
 		{"recreated", "assignedTopicDeleted", rdClassic, "Restart the member", nil, func(p *patient) {
 			topic := p.place(p.group, one)

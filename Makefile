@@ -54,9 +54,8 @@ PACKAGES_AT_ONCE = $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 # The gate replays these scenarios from recordings, so make e2e-live skips them.
 REPLAYED = ^Test(Causes|Hashes|WithoutHashes|Upgraded|Roll|StreamsUpgraded|Predictions|Runbooks|LiveBrokerLog)$$
 
-# These live tests need further servers, or start many JVMs. The gate omits them, and make e2e runs them.
+# This live test needs a Kerberos KDC. The gate omits it, and make e2e runs it.
 KERBEROS = ^TestKerberos$$
-ADMIN    = ^Test(Admin|AdminAccess|AdminClients|PrintedCommands)$$
 
 # The packages that make e2e-live runs on Kafka. Apart from test/jaeger and test/mcp, the rest of E2E tests the test harness, or regenerates the vectors that make test reads.
 INTEGRATION = ./test/e2e ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump
@@ -102,10 +101,6 @@ test: ## run the tests that need only Go, sampling the slow ones (PKG=./lag FLAG
 	$(UNIT_TEST) $(if $(filter -rewrite,$(FLAGS)),,-short) -p $(PACKAGES_AT_ONCE) $(or $(PKG),./...) $(FLAGS)
 
 test-unsampled: unsampled-real-time unsampled-simulated ## run in full the tests that make test samples or skips
-	$(UNIT_TEST) -run '$(FORTNIGHT)' ./sidecar/internal/alerts
-
-# The gate omits this simulation. make score and make test-unsampled run it.
-FORTNIGHT = ^TestFortnight$$
 
 # The sampled tests of these packages run entirely in simulated time, so .ci/run can run them at the lowest priority.
 SIMULATED = ./test/scenarios ./sidecar/internal/alerts ./test/manybrokers ./test/simquorum
@@ -115,7 +110,7 @@ unsampled-real-time:
 	$(UNIT_TEST) -p $(PACKAGES_AT_ONCE) '$(firstword $(UNSAMPLED))' $(filter-out -run=% $(SIMULATED),$(UNSAMPLED))
 
 unsampled-simulated:
-	$(UNIT_TEST) '$(firstword $(UNSAMPLED))' -skip '$(FORTNIGHT)' $(SIMULATED)
+	$(UNIT_TEST) '$(firstword $(UNSAMPLED))' $(SIMULATED)
 
 test-all: ## run every suite, which takes hours; a rerun resumes where it stopped (SUITES='lint race')
 	.ci/all $(SUITES)
@@ -138,13 +133,13 @@ e2e: ## run all live tests on one Kafka version (KAFKA=4.4.0, E2E=packages)
 # The first run of the Jaeger tests builds Jaeger, which must not compete with Kafka for the CPU.
 e2e-live: ## run the live tests that no recording can replace
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 ./test/jaeger ./test/mcp
-	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)|$(KERBEROS)|$(ADMIN)' $(INTEGRATION)
+	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)|$(KERBEROS)' $(INTEGRATION)
 
 e2e-auth: ## run the live tests of Kerberos and AWS IAM, which make e2e also runs
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '$(KERBEROS)|^TestIAMAgainstJava$$' ./test/e2e ./internal/kafkaclient
 
-e2e-admin: ## compare the Admin API endpoint with real brokers, and run the printed commands, which make e2e also does
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 20 -run '$(ADMIN)' ./test/e2e -kafka $(KAFKA)
+e2e-admin: ## compare the Admin API endpoint with real brokers, and run the printed commands, which the gate also does
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 20 -run '^Test(Admin|AdminAccess|AdminClients|PrintedCommands)$$' ./test/e2e -kafka $(KAFKA)
 
 e2e-older: ## run the live tests that depend on the Kafka version on older versions, one version at a time (OLDER)
 	for version in $(subst $(comma), ,$(OLDER)); do $(MAKE) e2e KAFKA=$$version E2E='$(VERSIONED)' || exit; done
@@ -189,8 +184,8 @@ routine: ## check that deployments, scaling, new partitions and a rolling restar
 score: ## grade the recorded scenarios in every mode, and explain every miss (FLAGS=-rewrite)
 	$(UNIT_TEST) -count 1 -v -run '^Test(Score|ClientLogs|Fortnight)$$' ./test/scenarios ./sidecar/internal/alerts $(FLAGS)
 
-properties: ## check on every recording that no claim is false, or is changed by less input or by noise
-	$(UNIT_TEST) -count 1 -timeout 1h -run '^TestProperties$$' ./test/scenarios -batches '*' $(FLAGS)
+properties: ## check on every recording that no claim is false, or is changed by less input or by noise, which the gate also does (FLAGS='-batches twins' for one recording)
+	$(UNIT_TEST) -count 1 -timeout 1h -run '^TestProperties$$' ./test/scenarios $(FLAGS)
 
 record-score: ## like scenarios, but save each batch as test/scenarios/testdata/BATCH.zip, which make test replays
 	$(MAKE) scenarios RECORD='-record testdata'
@@ -270,8 +265,10 @@ ONE_THREAD = ./test/manybrokers ./test/scenarios
 race: ## run all tests under the race detector
 	$(MAKE) --keep-going race-one-thread race-all-threads
 
+# The properties' modes start the same goroutines on every recording, so one recording is enough for the detector.
 race-one-thread:
-	CGO_ENABLED=1 $(TEST) $(RACE) -cpu 1 -timeout 2h $(ONE_THREAD)
+	CGO_ENABLED=1 $(TEST) $(RACE) -cpu 1 -timeout 2h -skip '^TestProperties$$' $(ONE_THREAD)
+	CGO_ENABLED=1 $(TEST) $(RACE) -cpu 1 -run '^TestProperties$$' ./test/scenarios -batches trial
 
 race-all-threads:
 	CGO_ENABLED=1 $(TEST) $(RACE) $(filter-out $(shell $(GO) list $(ONE_THREAD)),$(shell $(GO) list -tags $(TAGS),detectors ./...))

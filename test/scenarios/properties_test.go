@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/test/score"
 )
 
-var propertyBatches = flag.String("batches", "trial", "`pattern` of the recordings on which TestProperties runs")
+var propertyBatches = flag.String("batches", "*", "`pattern` of the recordings on which TestProperties runs")
 
 // TestProperties checks that no cause, place, exclusion or fix is false at any time, that less input never makes one stronger,
 // and that unrelated changes do not affect them.

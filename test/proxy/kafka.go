@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -92,6 +93,22 @@ func decodeRequest(message []byte) (kmsg.Request, error) {
 	return req, nil
 }
 
+// decodeResponse splits a message into its header and the response to req.
+func decodeResponse(req kmsg.Request, message []byte) (head []byte, resp kmsg.Response, err error) {
+	resp = req.ResponseKind()
+	resp.SetVersion(req.GetVersion())
+	b := kbin.Reader{Src: message}
+	b.Int32() // correlation id
+	// The header of an ApiVersions response never has tags.
+	if resp.IsFlexible() && kmsg.Key(req.Key()) != kmsg.ApiVersions {
+		kmsg.SkipTags(&b)
+	}
+	if err := resp.ReadFrom(b.Src); err != nil {
+		return nil, nil, fmt.Errorf("read the response to %s: %w", kmsg.NameForKey(req.Key()), err)
+	}
+	return slices.Clip(message[:len(message)-len(b.Src)]), resp, nil
+}
+
 // rewrite changes the broker ports in a response to the proxy's ports.
 func (p *Proxy) rewrite(req kmsg.Request, message []byte) ([]byte, error) {
 	switch req.(type) {
@@ -99,16 +116,9 @@ func (p *Proxy) rewrite(req kmsg.Request, message []byte) ([]byte, error) {
 	default:
 		return message, nil
 	}
-	resp := req.ResponseKind()
-	resp.SetVersion(req.GetVersion())
-	b := kbin.Reader{Src: message}
-	b.Int32()
-	if resp.IsFlexible() {
-		kmsg.SkipTags(&b)
-	}
-	head := message[:len(message)-len(b.Src)]
-	if err := resp.ReadFrom(b.Src); err != nil {
-		return nil, fmt.Errorf("read the response to %s: %w", kmsg.NameForKey(req.Key()), err)
+	head, resp, err := decodeResponse(req, message)
+	if err != nil {
+		return nil, err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,5 +135,5 @@ func (p *Proxy) rewrite(req kmsg.Request, message []byte) ([]byte, error) {
 			r.Brokers[i].Port = p.ports[r.Brokers[i].Port]
 		}
 	}
-	return resp.AppendTo(head[:len(head):len(head)]), nil
+	return resp.AppendTo(head), nil
 }

@@ -112,7 +112,7 @@ func (b *broker) fetch(q *kmsg.FetchRequest) kmsg.Response {
 			case asked.FetchOffset < o.Start || asked.FetchOffset > end(written):
 				p.ErrorCode = kerr.OffsetOutOfRange.Code
 			default:
-				p.RecordBatches = read(written, asked.FetchOffset, int(asked.PartitionMaxBytes))
+				p.RecordBatches = read(written, asked.FetchOffset, int(min(q.MaxBytes, asked.PartitionMaxBytes)))
 			}
 			topic.Partitions = append(topic.Partitions, p)
 		}

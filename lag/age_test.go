@@ -146,7 +146,7 @@ func TestBusyBroker(t *testing.T) {
 			w.requireAge(orders, r.Committed, 5*time.Second)
 		}
 		w.Busy = false
-		w.Run(2 * time.Second)
+		w.Run(30 * time.Second) // the unfinished lookups have backed off
 		require.Less(t, w.lag().Age.Most-w.lag().Age.Least, int64(1000), "the timestamp is looked up again")
 	})
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/kraftside/kraftside/internal/backpressure"
 )
 
 // requestTimeout is the time allowed for a controller to accept a connection, or to respond once the long-poll wait has
@@ -37,6 +39,11 @@ type controller struct {
 	limit  *dialLimit
 	// connected is true if the last request got a response, in which case the next request needs no new connection.
 	connected bool
+	// hasFailed is true if the last request got no response.
+	hasFailed bool
+	// lastBytes is the size of the last response, and rest the delay that this size calls for.
+	lastBytes atomic.Int64
+	rest      time.Duration
 }
 
 // apis returns the APIs that may be sent to a controller, with the maximum version of each. kgo uses ApiVersions and
@@ -61,6 +68,7 @@ func newController(address string, dial DialFunc, limit *dialLimit, client []kgo
 		kgo.SeedBrokers(address),
 		kgo.Dialer(c.connect),
 		kgo.MaxVersions(apis()),
+		kgo.WithHooks(c),
 		kgo.RequestRetries(0),
 		kgo.RequestTimeoutOverhead(requestTimeout),
 		kgo.MetadataMinAge(time.Hour), kgo.MetadataMaxAge(time.Hour),
@@ -109,8 +117,16 @@ func (c *controller) request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 	ctx, cancel := context.WithTimeout(ctx, paceWindow+4*requestTimeout)
 	defer cancel()
 	resp, err := c.broker.Request(context.WithValue(ctx, attemptKey{}, new(attempt)), req)
-	c.connected = err == nil
+	c.connected, c.hasFailed = err == nil, err != nil
+	c.rest = backpressure.RestFor(resp, int(c.lastBytes.Swap(0)))
 	return resp, err
+}
+
+// OnBrokerE2E implements kgo.HookBrokerE2E.
+func (c *controller) OnBrokerE2E(_ kgo.BrokerMetadata, _ int16, e kgo.BrokerE2E) {
+	if e.Err() == nil {
+		c.lastBytes.Store(int64(e.BytesRead))
+	}
 }
 
 func (c *controller) close() { c.client.Close() }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/logdir"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -135,7 +136,7 @@ func (d *Dir) round(ctx context.Context) error {
 	if d.dir == "" && !d.locate() {
 		return nil
 	}
-	queryCtx, cancel := context.WithTimeout(ctx, boundTimeout)
+	queryCtx, cancel := inflight.WithTimeout(ctx, boundTimeout)
 	end, err := d.config.Bound.CommittedEnd(queryCtx)
 	cancel()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
 )
@@ -68,7 +69,7 @@ type AppliedBound struct {
 	Node      kafka.NodeID
 	ClusterID string
 
-	lastBroker *kgo.Broker // last broker that responded; its cluster ID has been checked
+	lastBroker kmsg.Requestor // last broker that responded; its cluster ID has been checked
 }
 
 // CommittedEnd implements Bound. A broker applies only the records in its own log that are below its high watermark.
@@ -101,18 +102,21 @@ func (a *AppliedBound) CommittedEnd(ctx context.Context) (end kafka.Offset, err 
 const maxBrokersPerQuery = 3
 
 // brokers returns the brokers to try, in order.
-func (a *AppliedBound) brokers() []*kgo.Broker {
+func (a *AppliedBound) brokers() (list []kmsg.Requestor) {
 	if a.Node != kafka.NoNode {
-		return []*kgo.Broker{a.Client.Broker(int(a.Node))}
+		return []kmsg.Requestor{backpressure.Broker(a.Client, a.Node)}
 	}
 	all := append(a.Client.DiscoveredBrokers(), a.Client.SeedBrokers()...)
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return all[:min(len(all), maxBrokersPerQuery)]
+	for _, b := range all[:min(len(all), maxBrokersPerQuery)] {
+		list = append(list, backpressure.Unidentified(a.Client, b))
+	}
+	return list
 }
 
 // applied returns the exclusive end offset of the records that b has applied. The FinalizedFeaturesEpoch in an
 // ApiVersions response is the offset of the broker's published image (KRaftMetadataCache.features).
-func applied(ctx context.Context, b *kgo.Broker) (kafka.Offset, error) {
+func applied(ctx context.Context, b kmsg.Requestor) (kafka.Offset, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = softwareName, softwareVersion
 	resp, err := req.RequestWith(ctx, b)
@@ -129,7 +133,7 @@ func applied(ctx context.Context, b *kgo.Broker) (kafka.Offset, error) {
 }
 
 // checkCluster verifies that b belongs to the cluster with the given ID. An empty ID matches any cluster.
-func checkCluster(ctx context.Context, b *kgo.Broker, want string) error {
+func checkCluster(ctx context.Context, b kmsg.Requestor, want string) error {
 	if want == "" {
 		return nil
 	}
@@ -164,7 +168,7 @@ type QuorumBound struct {
 // hold records from an earlier leader that the current leader does not have. The result is therefore capped at the log
 // end offset that the leader tracks for the replica, up to which the leader has verified that the two logs match.
 func (q *QuorumBound) CommittedEnd(ctx context.Context) (kafka.Offset, error) {
-	p, err := describeQuorum(ctx, q.Client)
+	p, err := describeQuorum(ctx, backpressure.AnyBroker(q.Client))
 	if err == nil && p.HighWatermark < 0 {
 		err = errNoHighWatermark
 	}
@@ -181,7 +185,7 @@ func (q *QuorumBound) CommittedEnd(ctx context.Context) (kafka.Offset, error) {
 
 // HighWatermark returns the quorum leader's high watermark, the exclusive end of the committed log.
 func (q *QuorumBound) HighWatermark(ctx context.Context) (kafka.Offset, error) {
-	p, err := describeQuorum(ctx, q.Client)
+	p, err := describeQuorum(ctx, backpressure.AnyBroker(q.Client))
 	if err == nil && p.HighWatermark < 0 {
 		err = errNoHighWatermark
 	}

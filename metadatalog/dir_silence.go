@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -98,7 +99,7 @@ func (d *Dir) checkDelay(ctx context.Context, end kafka.Offset) {
 // queryQuorum updates silence.reported.
 func (d *Dir) queryQuorum(ctx context.Context) error {
 	d.silence.queriedAt = time.Now()
-	ctx, cancel := context.WithTimeout(ctx, boundTimeout)
+	ctx, cancel := inflight.WithTimeout(ctx, boundTimeout)
 	defer cancel()
 	highWatermark, err := d.config.HighWatermark(ctx)
 	if err == nil {

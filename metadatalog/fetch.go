@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -43,7 +44,11 @@ func (q *Quorum) fetch(ctx context.Context, c *controller, target endpoint) (out
 	if verifies {
 		from.Offset--
 	}
-	response, err := c.request(ctx, q.fetchRequest(from))
+	req := q.fetchRequest(from)
+	if c.hasFailed {
+		req.MaxBytes = backpressure.ProbeBytes
+	}
+	response, err := c.request(ctx, req)
 	if err != nil {
 		return q.failed(target, err), nil
 	}

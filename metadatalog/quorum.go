@@ -159,6 +159,9 @@ func (q *Quorum) settle(target endpoint, v outcome) {
 		pause = q.view.skip()
 	}
 	q.pace.settle(v, free, pause)
+	if c := q.controllers[target.address]; c != nil {
+		q.pace.notBefore = q.pace.notBefore.Add(c.rest)
+	}
 }
 
 // readMark returns the current read position.

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -165,7 +166,7 @@ func describeBroker(
 	req.Resources = []kmsg.DescribeConfigsRequestResource{
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names},
 	}
-	resp, err := req.RequestWith(ctx, client.Broker(int(id)))
+	resp, err := req.RequestWith(ctx, backpressure.Broker(client, id))
 	if err == nil && len(resp.Resources) != 1 {
 		err = errNoConfigs
 	}

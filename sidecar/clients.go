@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -51,9 +52,10 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 		made.budget = kafkaclient.NewBudget(c.Poll.MaxRequestsPerSecond, c.Poll.MaxConnections)
 		options = append(options, kgo.Dialer(made.budget.Limit(made.brokerAccess.Dial)))
 	}
+	var pacing backpressure.Brokers
 	for _, client := range made.all() {
 		var err error
-		*client, err = made.brokerAccess.NewClient(c.Kafka.Bootstrap, options...)
+		*client, err = made.brokerAccess.NewClient(c.Kafka.Bootstrap, append(pacing.ClientOptions(), options...)...)
 		if err != nil {
 			return made, err
 		}

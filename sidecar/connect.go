@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/sidecar/internal/connectstatus"
@@ -24,7 +25,7 @@ func (s *Sidecar) readConnectStatus(ctx context.Context) {
 	for _, topic := range s.config.Connect.StatusTopics {
 		s.View().Connectors.Reset(topic)
 		readers = append(readers, &connectstatus.Reader{
-			Topic: topic, Broker: func(id kafka.NodeID) kmsg.Requestor { return s.clients.queries.Broker(int(id)) },
+			Topic: topic, Broker: func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) },
 		})
 	}
 	for failed := make(map[string]bool); ; {

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/lag"
@@ -40,7 +42,7 @@ func (s *Sidecar) queryWithTransactions(ctx context.Context, id kafka.NodeID, q 
 func (s *Sidecar) liveBrokers() (brokers []kmsg.Requestor) {
 	for b := range s.View().Image.Cluster().Brokers() {
 		if !b.Fenced {
-			brokers = append(brokers, s.clients.queries.Broker(int(b.ID)))
+			brokers = append(brokers, backpressure.Broker(s.clients.queries, b.ID))
 		}
 	}
 	return brokers
@@ -66,6 +68,29 @@ func (s *Sidecar) queryLeader(ctx context.Context, id kafka.NodeID, q *lag.Quest
 	a, err := s.leader(id).Answer(ctx, q)
 	if err != nil {
 		return nil, refusal.Also(err, peerErr)
+	}
+	return a, nil
+}
+
+// peerPatience is how long a peer's question waits for the local broker. It is below the peer's timeout.
+const peerPatience = 1500 * time.Millisecond
+
+// answerPeer is the lag.Source that serves other sidecars. They query the broker themselves if this sidecar fails or times out,
+// which would multiply the requests to a broker in trouble. It therefore responds in time, and reports the broker's failure as a
+// problem of each partition.
+func (s *Sidecar) answerPeer(ctx context.Context, id kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
+	if s.lag == nil || s.ends.disk != nil {
+		return s.queryLeader(ctx, id, q)
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerPatience)
+	defer cancel()
+	a, err := s.leader(id).Answer(ctx, q)
+	if err == nil {
+		return a, nil
+	}
+	a.Ends = nil
+	for _, p := range q.Ends {
+		a.Ends = append(a.Ends, lag.End{Partition: p, Problem: err.Error()})
 	}
 	return a, nil
 }
@@ -115,7 +140,7 @@ func (s *Sidecar) endsReader(id kafka.NodeID) logends.Reader {
 	if s.ends.disk != nil {
 		return s.ends.disk
 	}
-	broker := logends.NewBroker(id, s.clients.queries.Broker(int(id)))
+	broker := logends.NewBroker(id, backpressure.Broker(s.clients.queries, id))
 	if s.config.Lag.FetchBatchHeaders {
 		return broker.WithBatchHeaders()
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/loadorder"
@@ -102,7 +103,7 @@ func (s *Sidecar) hurry(chosen *sources) *metadatapoll.Hurry {
 // for longer must not depend on one broker.
 func (s *Sidecar) connectedBroker() kmsg.Requestor {
 	if chosen := s.sources.Load(); chosen != nil && s.config.Focus != "" {
-		return s.clients.brokers.Broker(int(chosen.report.Broker))
+		return backpressure.Broker(s.clients.brokers, chosen.report.Broker)
 	}
 	return nil
 }

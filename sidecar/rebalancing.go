@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -91,7 +92,7 @@ func classicCoordinators(v *pipeline.View) map[kafka.NodeID]bool {
 func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) (map[string]*pipeline.Rebalancing, error) {
 	ctx, cancel := inflight.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	broker := client.Broker(int(id))
+	broker := backpressure.Broker(client, id)
 	list := kmsg.NewPtrListGroupsRequest()
 	list.StatesFilter = []string{string(groups.PreparingRebalance), string(groups.CompletingRebalance)}
 	listed, err := list.RequestWith(ctx, broker)
@@ -112,7 +113,7 @@ func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) 
 	if len(now) == 0 {
 		return now, nil
 	}
-	described, err := describe.RequestWith(ctx, broker)
+	described, err := describe.RequestWith(backpressure.Optional(ctx), broker)
 	if err != nil {
 		return now, fmt.Errorf("describe groups on broker %d: %w", id, err)
 	}

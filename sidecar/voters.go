@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -18,6 +19,8 @@ const (
 	// votersInterval allows one request in any 5 s, which is what the log sources leave of the budget (invariant 8).
 	votersInterval = 5 * time.Second
 	votersTimeout  = 2 * time.Second
+	// votersMaxBackoff limits the delay, which doubles with each consecutive failure.
+	votersMaxBackoff = time.Minute
 	// votersDenied is the delay after a refusal, which brokers log.
 	votersDenied = 5 * time.Minute
 )
@@ -29,7 +32,7 @@ func (s *Sidecar) pollVoters(ctx context.Context) {
 	}
 	defer s.pipeline.SetReplication(nil) // in case of a panic
 	watchVoters(ctx, s.pipeline, s.node, func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
-		voters, err := metadatalog.DescribeReplication(ctx, s.clients.quorum.Broker(int(via)))
+		voters, err := metadatalog.DescribeReplication(ctx, backpressure.Broker(s.clients.quorum, via))
 		if err != nil {
 			s.log.Debug("cannot query the quorum's voters", "broker", via, "error", err)
 		}
@@ -45,7 +48,7 @@ func watchVoters(
 ) {
 	// A source that is searching for the leader may use the whole request budget, so a query is sent only if the source
 	// also worked at the previous check.
-	worked := true
+	worked, failures := true, 0
 	for delay := votersInterval; pause.For(ctx, delay) == nil; {
 		v := p.View()
 		works := v.MetadataKnown() && v.Metadata.Problem == nil && v.Metadata.SilentSince.IsZero()
@@ -58,10 +61,14 @@ func watchVoters(
 		}
 		p.SetReplication(voters)
 		worked, delay = works, votersInterval
-		if refusal.IsPermanent(err) {
+		switch {
+		case refusal.IsPermanent(err):
 			delay = votersDenied
-		} else if err != nil {
-			via = kafka.NoNode
+		case err != nil: // every broker forwards the query to the same controller
+			failures++
+			via, delay = kafka.NoNode, min(votersInterval<<min(failures-1, 4), votersMaxBackoff)
+		default:
+			failures = 0
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/loadorder"
@@ -110,7 +111,7 @@ type broker struct {
 // NewKafka returns a Kafka source. It sends no requests until Run is called.
 func NewKafka(c KafkaConfig) *Kafka {
 	if c.Metadata == nil {
-		c.Metadata = c.Client
+		c.Metadata = backpressure.AnyBroker(c.Client)
 	}
 	if c.Jitter == nil {
 		c.Jitter = rand.Float64

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
@@ -40,7 +41,7 @@ func (k *Kafka) list(ctx context.Context, b *broker, partitions []*kafkaPartitio
 	req.Topics = append(req.Topics, topic)
 	b.markSent()
 	k.goRequest(ctx, responseTimeout, func(ctx context.Context) func() error {
-		resp, err := req.RequestWith(ctx, k.config.Client.Broker(int(b.id)))
+		resp, err := req.RequestWith(ctx, backpressure.Broker(k.config.Client, b.id))
 		return func() error { return k.listed(b, partitions, resp, err) }
 	})
 }
@@ -115,6 +116,9 @@ func (k *Kafka) fetch(ctx context.Context, b *broker, ready []*kafkaPartition, d
 		wait = 0 // report promptly that loading is complete, even with nothing to read
 	}
 	req := k.fetchRequest(ready, wait)
+	if b.failures > 0 {
+		req.MaxBytes = backpressure.ProbeBytes
+	}
 	offsets := make([]kafka.Offset, len(ready))
 	for i, p := range ready {
 		k.turn++
@@ -122,7 +126,7 @@ func (k *Kafka) fetch(ctx context.Context, b *broker, ready []*kafkaPartition, d
 	}
 	b.markSent()
 	k.goRequest(ctx, wait+responseTimeout, func(ctx context.Context) func() error {
-		resp, err := req.RequestWith(ctx, k.config.Client.Broker(int(b.id)))
+		resp, err := req.RequestWith(ctx, backpressure.Broker(k.config.Client, b.id))
 		return func() error { return k.fetched(b, ready, offsets, wait, resp, err) }
 	})
 	return now.Add(time.Hour)

@@ -29,6 +29,7 @@ var layers = map[string]layer{
 	"internal/loopback":          {why: "decides which source addresses identify a client on the same host"},
 	"internal/pause":             {why: "sleeps for a duration or until a context is done"},
 	"internal/inflight":          {why: "keeps a slow broker or a tight request budget from delaying or failing other requests"},
+	"internal/backpressure":      {why: "slows down the requests to a broker whose responses are late, large or failed", imports: []string{"internal/inflight", "internal/refusal"}},
 	"internal/supervisor":        {why: "keeps the container running: restarts the worker, and stops it before it exhausts the memory"},
 	"internal/refusal":           {why: "classifies the Kafka request errors that the readers of both logs share", pure: true},
 	"internal/pollreport":        {why: "the results of polling that no record can express", pure: true},
@@ -88,7 +89,7 @@ var layers = map[string]layer{
 	"metadatalog/record": {why: "metadata record types and control records (generated)", imports: []string{"internal/wire"}, pure: true},
 	"metadatalog": {
 		why:     "reads the metadata log from a quorum, a log directory or a file, and yields committed batches only",
-		imports: []string{"internal/pollreport", "internal/pause", "internal/refusal", "metadatalog/record", "internal/recordbatch", "internal/logdir"}},
+		imports: []string{"internal/backpressure", "internal/inflight", "internal/pollreport", "internal/pause", "internal/refusal", "metadatalog/record", "internal/recordbatch", "internal/logdir"}},
 	"image": {
 		why:     "an immutable, compact image of the cluster metadata",
 		imports: []string{"metadatalog/record", "internal/wire"}, pure: true},
@@ -120,7 +121,7 @@ var layers = map[string]layer{
 	"internal/loadorder": {why: "says which partitions of __consumer_offsets to load first"},
 	"groups/offsetslog": {
 		why:     "reads partitions of __consumer_offsets, at a limited rate",
-		imports: []string{"internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
+		imports: []string{"internal/backpressure", "internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/refusal", "groups", "internal/recordbatch", "internal/logdir"}},
 	"rebalance/internal/turnover": {why: "tracks the members that join and leave during an episode", pure: true},
 	"rebalance/internal/episode": {
 		why:     "groups rebalances into episodes, such as the rebalances of one deployment",
@@ -148,7 +149,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/steady", "internal/incident", "internal/pollreport", "internal/inflight", "internal/lagarchive", "internal/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
 	"lag/logends": {
 		why:     "reads a broker's log end offsets from its disk or over the network, at a limited rate",
-		imports: []string{"internal/inflight", "internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
+		imports: []string{"internal/backpressure", "internal/pause", "internal/inflight", "internal/refusal", "internal/recordbatch", "internal/logdir", "internal/sharerecord", "image", "groups", "lag"}},
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
 	"findings": {
 		why:     "diagnoses a group from its state, commits, lag and metadata",
@@ -182,22 +183,22 @@ var layers = map[string]layer{
 		why: "follows a broker's application log in files or datagrams", imports: []string{"internal/pause"}},
 	"sidecar/internal/connectstatus": {
 		why:     "reads a Kafka Connect status topic",
-		imports: []string{"internal/inflight", "image", "internal/connect", "internal/recordbatch", "internal/refusal"}},
+		imports: []string{"internal/backpressure", "internal/inflight", "image", "internal/connect", "internal/recordbatch", "internal/refusal"}},
 	"sidecar/internal/access": {
 		why:     "finds out what a cluster lets kraftside read, and which ACLs are missing",
 		imports: []string{"internal/inflight", "internal/config", "internal/kafkaclient", "internal/refusal", "metadatalog"}},
 	"sidecar/internal/metadatapoll": {
 		why:     "polls brokers for the metadata, and converts the differences to metadata records",
-		imports: []string{"groups", "internal/inflight", "internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
+		imports: []string{"internal/backpressure", "groups", "internal/inflight", "internal/kafkaclient", "internal/pause", "internal/pollreport", "internal/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
-		imports: []string{"lag", "internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
+		imports: []string{"internal/backpressure", "lag", "internal/loadorder", "internal/inflight", "internal/pause", "internal/pollreport", "internal/recordbatch", "internal/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
 		imports: []string{"image", "internal/lagarchive", "internal/config", "internal/differential", "internal/incident", "internal/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/incident", "internal/manualurl", "internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/backpressure", "internal/incident", "internal/manualurl", "internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures a server for them",
 		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
@@ -278,6 +279,7 @@ var layers = map[string]layer{
 	"test/scenarios":                    {why: "the library of scenarios with real clients, and their recordings (make record-score)", imports: []string{"*"}, testing: true},
 	"test/scenarios/members":            {why: "runs a sarama or kafka-go group member; a separate module", testing: true},
 	"test/manybrokers":                  {why: "checks large and distant clusters on mock brokers", imports: []string{"*"}, testing: true},
+	"test/backpressure":                 {why: "checks that late, large and failed responses add no traffic", imports: []string{"*"}, testing: true},
 	"test/access":                       {why: "checks the three access levels against real Kafka (make access)", imports: []string{"*"}, testing: true},
 	"test/simcluster":                   {why: "serves a recorded cluster over Kafka's protocol in simulated time", imports: []string{"*"}, testing: true},
 	"test/score":                        {why: "replays recorded scenarios to real sidecars, and grades them against the truth (make score)", imports: []string{"*"}, testing: true},

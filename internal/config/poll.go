@@ -27,7 +27,8 @@ func (p *Poll) settings() []setting {
 		{"interval", duration(&p.Interval), "how often to poll, from 500ms to 5m. The effective interval for metadata " +
 			"is at least 1s per 2,500 partitions"},
 		{"max-requests-per-second", count(&p.MaxRequestsPerSecond, maxBudget),
-			"combined limit for all requests to brokers; further requests are delayed. 0 means 15 per broker, but at least 50"},
+			"combined limit for all requests to brokers; further requests are delayed. Each 64 KiB of a polled response counts " +
+				"as one more request. 0 means 15 per broker, but at least 50"},
 		{"max-connections", count(&p.MaxConnections, maxBudget), "combined limit for all connections to brokers. " +
 			"0 means 5 per broker, but at least 16. " +
 			"With fewer than 3 per broker, connections are closed and reopened in turn, which delays updates"},

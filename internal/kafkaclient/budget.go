@@ -26,15 +26,18 @@ const (
 	requestsPerBroker    = 15
 	connectionsPerBroker = 5
 
+	// bytesPerRequest is the response size that counts as one more request.
+	bytesPerRequest = 64 << 10
+
 	evictInterval = 100 * time.Millisecond
 )
 
 // Dialer opens a connection, like Access.Dial.
 type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Budget limits the combined request rate and the number of connections of several clients. A request over the limit is
-// delayed. A connection over the limit waits for its turn, and then replaces an idle one, which franz-go reopens on its next
-// use without failing the request. A Budget is safe for concurrent use.
+// Budget limits the combined request rate and the number of connections of several clients. A large response counts as
+// several requests, and a request over the limit is delayed. A connection over the limit waits for its turn, and then
+// replaces an idle one, which franz-go reopens on its next use without failing the request. A Budget is safe for concurrent use.
 type Budget struct {
 	// Delays lets timeouts exclude the time that requests wait for the budget.
 	Delays inflight.Delays

@@ -43,6 +43,7 @@ type budgetConn struct {
 	size      [4]byte
 	sizeRead  int
 	remaining int
+	uncharged int // bytes that have not been counted as a request
 }
 
 func newBudgetConn(conn net.Conn, b *Budget, address string) *budgetConn {
@@ -119,6 +120,7 @@ func (c *budgetConn) extendWriteDeadline(by time.Duration) {
 
 func (c *budgetConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	c.chargeBytes(n)
 	if ended := c.responsesIn(p[:n]); ended > 0 {
 		c.budget.mu.Lock()
 		c.pending, c.used = c.pending-ended, time.Now()
@@ -126,6 +128,27 @@ func (c *budgetConn) Read(p []byte) (int, error) {
 		c.budget.evictIdle() // a connection that long-polls is only idle for this moment
 	}
 	return n, err
+}
+
+// chargeBytes counts each bytesPerRequest of responses as one more request. Readers of logs have their own byte budgets, and
+// franz-go sends their Fetch requests on separate connections.
+func (c *budgetConn) chargeBytes(n int) {
+	if c.uncharged += n; c.uncharged < bytesPerRequest {
+		return
+	}
+	requests := c.uncharged / bytesPerRequest
+	c.uncharged %= bytesPerRequest
+	c.budget.mu.Lock()
+	fetches := c.last == kmsg.Fetch
+	c.budget.mu.Unlock()
+	if fetches {
+		return
+	}
+	own, combined := c.budget.ratesFor(c.address)
+	for range requests { // a limiter ignores a single charge that exceeds its burst size
+		own.requests.Reserve()
+		combined.requests.Reserve()
+	}
 }
 
 // responsesIn consumes the next bytes of the stream, and returns the number of responses that end in them.

@@ -89,6 +89,26 @@ func TestBudgetDelaysRequests(t *testing.T) {
 	})
 }
 
+// endless is a connection that always has data.
+type endless struct{ discard }
+
+func (endless) Read(p []byte) (int, error) { return len(p), nil }
+
+func TestBudgetCountsBytes(t *testing.T) {
+	for api, want := range map[kmsg.Key]time.Duration{kmsg.DescribeGroups: 9700 * time.Millisecond, kmsg.Fetch: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			dial := NewBudget(10, 3).Limit(func(context.Context, string, string) (net.Conn, error) { return endless{}, nil })
+			conn, err := dial(t.Context(), "tcp", "")
+			require.NoError(t, err)
+			began, request := time.Now(), []byte{4: 0, 5: byte(api)}
+			_, _ = conn.Write(request)
+			_, _ = conn.Read(make([]byte, 100*bytesPerRequest))
+			_, _ = conn.Write(request)
+			require.InDelta(t, want.Seconds(), time.Since(began).Seconds(), 0.01, api.Name())
+		})
+	}
+}
+
 func TestBudgetFindsResponseEnds(t *testing.T) {
 	stream := []byte{0, 0, 0, 2, 7, 7, 0, 0, 0, 0, 0, 0, 0, 1, 7}
 	for split := range stream {

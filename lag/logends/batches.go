@@ -81,7 +81,7 @@ func headersIn(files *logdir.Listing) headerAt {
 const (
 	// maxInspected is the number of lookups per question for which batches are fetched.
 	maxInspected = 4
-	// fetchCost is what one Fetch counts as for rate limiting, because its response holds a whole batch.
+	// fetchCost is the least that one Fetch counts as for rate limiting, because the broker may have to read its disk.
 	fetchCost = 5
 )
 
@@ -111,8 +111,9 @@ func (b *Broker) findBatches(ctx context.Context, lookups []lag.Lookup, found []
 	for i, l := range lookups {
 		if b.fetchesBatches && l.Batches && found[i].Offset < l.End && b.denied.of(kmsg.Fetch, l.Topic) == nil {
 			found[i].Batches = batchesAt(found[i].Offset, func(offset int64, inspect inspector) *recordbatch.Header {
-				cost += fetchCost
-				return b.fetchHeader(ctx, l.Partition, offset, inspect)
+				header, load := b.fetchHeader(ctx, l.Partition, offset, inspect)
+				cost += max(fetchCost, load.cost())
+				return header
 			})
 		}
 	}
@@ -125,26 +126,28 @@ type fetchByName struct{ *kmsg.FetchRequest }
 func (fetchByName) MaxVersion() int16 { return 12 }
 
 // fetchHeader requests a single byte, to which a broker responds with exactly one batch (KIP-74).
-func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64, inspect inspector) *recordbatch.Header {
+func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64, inspect inspector) (*recordbatch.Header, load) {
 	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Number, offset, 1
 	req.MaxBytes, req.Topics = 1, []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	raw, err := b.broker.Request(ctx, fetchByName{req})
-	resp, isFetch := raw.(*kmsg.FetchResponse)
-	if err != nil || !isFetch || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil
+	resp, load := askFor[*kmsg.FetchResponse](ctx, b, fetchByName{req})
+	if resp == nil && load.isLate {
+		b.denied.addFor(lateDetailPause, kmsg.Fetch, p.Topic, errTooCostly)
+	}
+	if resp == nil || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return nil, load
 	}
 	fetched := &resp.Topics[0].Partitions[0]
 	if fetched.ErrorCode == kerr.TopicAuthorizationFailed.Code {
 		_ = b.denied.add(kmsg.Fetch, p.Topic, kerr.TopicAuthorizationFailed) // the error is never shown
 	}
 	if len(fetched.RecordBatches) < recordbatch.HeaderSize {
-		return nil
+		return nil, load
 	}
 	h, err := recordbatch.ParseHeader((*[recordbatch.HeaderSize]byte)(fetched.RecordBatches))
 	if err != nil {
-		return nil
+		return nil, load
 	}
 	inspect(&h, bytes.NewReader(fetched.RecordBatches))
-	return &h
+	return &h, load
 }

@@ -1,6 +1,7 @@
 package logends
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -11,35 +12,52 @@ import (
 // denial.
 const deniedFor = 5 * time.Minute
 
-// denials caches authorization failures by API and topic or group name.
+// denials holds the requests that must not be sent for now, by API and topic or group name.
 type denials struct {
-	mu    sync.Mutex
-	why   map[denial]error
-	until time.Time // all entries expire together, which also drops those for deleted topics
+	mu       sync.Mutex
+	all      map[request]denial
+	prunedAt time.Time
 }
 
-type denial struct {
+type request struct {
 	api  kmsg.Key
 	name string
 }
 
-// add records a denial and returns its error.
+type denial struct {
+	why   error
+	until time.Time
+}
+
+// add records an authorization failure and returns its error.
 func (d *denials) add(api kmsg.Key, name string, why error) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.why == nil {
-		d.why, d.until = make(map[denial]error), time.Now().Add(deniedFor)
-	}
-	d.why[denial{api, name}] = why
+	d.addFor(deniedFor, api, name, why)
 	return why
 }
 
-// of returns the cached authorization error, or nil if the request may be sent.
+// addFor withholds a request for at least the given time.
+func (d *denials) addFor(duration time.Duration, api kmsg.Key, name string, why error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := time.Now()
+	if d.all == nil {
+		d.all = make(map[request]denial)
+	}
+	if now.Sub(d.prunedAt) > deniedFor { // this drops the entries of deleted topics
+		maps.DeleteFunc(d.all, func(_ request, old denial) bool { return now.After(old.until) })
+		d.prunedAt = now
+	}
+	if key, until := (request{api, name}), now.Add(duration); until.After(d.all[key].until) {
+		d.all[key] = denial{why, until}
+	}
+}
+
+// of returns why a request is withheld, or nil if it may be sent.
 func (d *denials) of(api kmsg.Key, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.why != nil && time.Now().After(d.until) {
-		d.why = nil
+	if found, exists := d.all[request{api, name}]; exists && !time.Now().After(found.until) {
+		return found.why
 	}
-	return d.why[denial{api, name}]
+	return nil
 }

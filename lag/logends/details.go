@@ -12,7 +12,7 @@ import (
 )
 
 // The find methods in this file add details to search results, which are in the same order as the lookups. Each method
-// returns the number of requests it sent. Details that the broker does not report are omitted.
+// returns its cost in requests. Details that the broker does not report are omitted.
 
 // maxMarkers is the maximum number of trailing offsets that may all be transaction markers. There is one marker for
 // each producer whose transaction ended after the last message.
@@ -66,18 +66,12 @@ func (b *Broker) findOpen(ctx context.Context, lookups []lag.Lookup, found []lag
 }
 
 // findMarkers detects the partitions in which a stalled consumer has, or may have, no message left to read, and updates
-// their results in found. It returns the number of requests sent. ListOffsets does not distinguish markers and aborted
+// their results in found. It returns the cost in requests. ListOffsets does not distinguish markers and aborted
 // records from messages, and Fetch would return user data that kraftside must not read, so findMarkers uses
 // DescribeProducers. That reports when each producer ended its last transaction, but not whether it was aborted.
 func (b *Broker) findMarkers(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
-	req := kmsg.NewPtrDescribeProducersRequest()
 	unexplained := func(i int) bool { return lookups[i].Stuck && found[i].Note == "" && !found[i].Unfinished }
-	for topic, partitions := range byTopic(lookups, unexplained) {
-		if b.denied.of(kmsg.DescribeProducers, topic) == nil {
-			req.Topics = append(req.Topics, kmsg.DescribeProducersRequestTopic{Topic: topic, Partitions: partitions})
-		}
-	}
-	producers := b.producers(ctx, req)
+	producers, cost := b.producers(ctx, byTopic(lookups, unexplained))
 	for i, l := range lookups {
 		list, described := producers[l.Partition]
 		switch left := l.End - l.Offset; {
@@ -91,7 +85,7 @@ func (b *Broker) findMarkers(ctx context.Context, lookups []lag.Lookup, found []
 			found[i].Note = lag.MayBeAborted
 		}
 	}
-	return min(1, len(req.Topics))
+	return cost
 }
 
 // provesMessage reports whether a partition's producers show that its last left offsets hold a message, given that they
@@ -139,30 +133,6 @@ func (b *Broker) findSpread(ctx context.Context, lookups []lag.Lookup, found []l
 	return cost
 }
 
-type producer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
-
-func (b *Broker) producers(ctx context.Context, req *kmsg.DescribeProducersRequest) map[lag.Partition][]producer {
-	if len(req.Topics) == 0 {
-		return nil
-	}
-	resp, err := req.RequestWith(ctx, b.broker)
-	if err != nil {
-		return nil
-	}
-	all := make(map[lag.Partition][]producer)
-	for _, t := range resp.Topics {
-		for _, p := range t.Partitions {
-			if p.ErrorCode == kerr.TopicAuthorizationFailed.Code {
-				_ = b.denied.add(kmsg.DescribeProducers, t.Topic, kerr.TopicAuthorizationFailed) // the error is never shown
-			}
-			if p.ErrorCode == 0 {
-				all[lag.Partition{Topic: t.Topic, Number: p.Partition}] = p.ActiveProducers
-			}
-		}
-	}
-	return all
-}
-
 // markers counts the producers whose last record is a transaction marker that is no older than the record in lookup
 // result f.
 func markers(producers []producer, f *lag.Found) (n int64) {
@@ -174,7 +144,7 @@ func markers(producers []producer, f *lag.Found) (n int64) {
 	return n
 }
 
-// findSizes fills in the partition log sizes that the lookups request, and returns the number of requests sent.
+// findSizes fills in the partition log sizes that the lookups request, and returns the cost in requests.
 func (b *Broker) findSizes(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	for topic, partitions := range byTopic(lookups, func(i int) bool { return lookups[i].Size }) {
@@ -183,9 +153,12 @@ func (b *Broker) findSizes(ctx context.Context, lookups []lag.Lookup, found []la
 	if len(req.Topics) == 0 || b.denied.of(kmsg.DescribeLogDirs, "") != nil {
 		return 0
 	}
-	resp, err := req.RequestWith(ctx, b.broker)
-	if err != nil {
-		return 1
+	resp, load := askFor[*kmsg.DescribeLogDirsResponse](ctx, b, req)
+	if load.isLate {
+		b.denied.addFor(lateDetailPause, kmsg.DescribeLogDirs, "", errTooCostly)
+	}
+	if resp == nil {
+		return load.cost()
 	}
 	if resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code {
 		_ = b.denied.add(kmsg.DescribeLogDirs, "", kerr.ClusterAuthorizationFailed) // the error is never shown
@@ -199,5 +172,5 @@ func (b *Broker) findSizes(ctx context.Context, lookups []lag.Lookup, found []la
 			}
 		}
 	}
-	return 1
+	return load.cost()
 }

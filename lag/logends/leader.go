@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -37,17 +38,8 @@ const (
 	// startsEvery is how often log start offsets are read. Retention advances them every 5 minutes.
 	startsEvery = 10 * time.Second
 	// wantedFor is how long a partition continues to be polled after it was last requested.
-	wantedFor = time.Minute
-	// The rate limit for lookups, in requests per second, and the burst size.
-	lookupRate  = 10
-	lookupBurst = 100
-	// lookupTimeout ends lookups before the peer that is waiting for them times out.
-	lookupTimeout = 1500 * time.Millisecond
-	// A search takes about lookupRoundTrips consecutive requests, so a distant broker gets up to maxLookupTimeout.
-	// Otherwise no search would ever finish.
-	lookupRoundTrips = 30
-	maxLookupTimeout = 10 * time.Second
-	readTimeout      = 5 * time.Second
+	wantedFor   = time.Minute
+	readTimeout = 5 * time.Second
 )
 
 // Leader serves queries about the partitions that one broker leads. All callers share its cached results. It is safe
@@ -61,11 +53,23 @@ type Leader struct {
 	ends, starts     map[lag.Partition]Offset
 	endsAt, startsAt time.Time
 	err              error
+	reading          *reading // nil unless a read is under way, or has yet to be applied
 
 	roundTrips atomic.Int64 // the time of lookupRoundTrips requests, going by the last one that succeeded
 
 	looking sync.Mutex
 	budget  *rate.Limiter
+	retries map[lag.Partition]retry
+}
+
+// reading is one read of the end offsets. Its results are valid once done is closed.
+type reading struct {
+	done   chan struct{}
+	panics fault.Relay
+
+	starts, ends map[lag.Partition]Offset // starts is nil if they were not read
+	at           time.Time                // from when the results count as fresh
+	err          error
 }
 
 // NewLeader returns a Leader that reads log end offsets on demand, at most about once per interval. sidecars is the
@@ -73,11 +77,15 @@ type Leader struct {
 func NewLeader(r Reader, interval time.Duration, sidecars int) *Leader {
 	budget := rate.NewLimiter(lookupRate/rate.Limit(max(sidecars, 1)), lookupBurst)
 	// A caller that polls once per interval arrives slightly early half of the time.
-	return &Leader{reader: r, fresh: interval * 9 / 10, wanted: make(map[lag.Partition]time.Time), budget: budget}
+	return &Leader{
+		reader: r, fresh: interval * 9 / 10, wanted: make(map[lag.Partition]time.Time),
+		budget: budget, retries: make(map[lag.Partition]retry),
+	}
 }
 
 // Answer responds to q, which must name only existing partitions. The response omits timestamp lookups that exceed the
 // rate limit. It also omits the end offsets of partitions that were first requested after the broker was last read.
+// If ctx ends before the broker responds, the response has the previous end offsets, and the read continues.
 func (l *Leader) Answer(ctx context.Context, q *lag.Question) (a *lag.Answer, err error) {
 	a = new(lag.Answer)
 	if len(q.Ends) > 0 {
@@ -90,18 +98,15 @@ func (l *Leader) Answer(ctx context.Context, q *lag.Question) (a *lag.Answer, er
 }
 
 func (l *Leader) endOffsets(ctx context.Context, partitions []lag.Partition) ([]lag.End, error) {
+	if r := l.want(ctx, partitions); r != nil {
+		select {
+		case <-r.done:
+		case <-ctx.Done():
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now := time.Now()
-	for _, p := range partitions {
-		if _, known := l.wanted[p]; !known {
-			l.startsAt = time.Time{}
-		}
-		l.wanted[p] = now
-	}
-	if now.Sub(l.endsAt) >= l.fresh {
-		l.read(ctx, now)
-	}
+	l.applyReading()
 	list, now := make([]lag.End, 0, len(partitions)), time.Now()
 	for _, p := range partitions {
 		switch end, read := l.ends[p]; {
@@ -116,40 +121,67 @@ func (l *Leader) endOffsets(ctx context.Context, partitions []lag.Partition) ([]
 	return list, l.err
 }
 
-func (l *Leader) read(ctx context.Context, now time.Time) {
-	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
-	defer cancel()
+// want adds partitions to those that are read, and starts a read if one is due. It returns the read that is under way, or nil.
+func (l *Leader) want(ctx context.Context, partitions []lag.Partition) *reading {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.applyReading()
+	now := time.Now()
+	for _, p := range partitions {
+		if _, known := l.wanted[p]; !known {
+			l.startsAt = time.Time{}
+		}
+		l.wanted[p] = now
+	}
+	if l.reading != nil || now.Sub(l.endsAt) < l.fresh {
+		return l.reading
+	}
 	maps.DeleteFunc(l.wanted, func(_ lag.Partition, at time.Time) bool { return now.Sub(at) > wantedFor+l.fresh })
 	wanted := slices.SortedFunc(maps.Keys(l.wanted), lag.Partition.Compare)
-	if now.Sub(l.startsAt) >= startsEvery {
+	withStarts := now.Sub(l.startsAt) >= startsEvery
+	if withStarts {
 		l.startsAt = now
-		if starts, err := l.reader.Starts(ctx, wanted); err == nil { // otherwise keep the old values; Ends reports the error
-			l.starts = starts
+	}
+	l.reading = &reading{done: make(chan struct{}), at: now}
+	// All callers share the result, and a canceled request would close its connection.
+	go l.read(context.WithoutCancel(ctx), l.reading, wanted, withStarts)
+	return l.reading
+}
+
+func (l *Leader) read(ctx context.Context, r *reading, partitions []lag.Partition, withStarts bool) {
+	defer close(r.done)
+	defer r.panics.Recover()
+	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if withStarts {
+		if starts, err := l.reader.Starts(ctx, partitions); err == nil { // otherwise keep the old values; Ends reports the error
+			r.starts = starts
 		}
 	}
-	l.endsAt = now
 	sent := time.Now()
-	if l.ends, l.err = l.reader.Ends(ctx, wanted); l.err != nil {
-		l.endsAt = time.Now() // otherwise every caller queued behind a hung broker would retry in turn
+	r.ends, r.err = l.reader.Ends(ctx, partitions)
+	if r.err != nil {
+		r.at = time.Now() // otherwise the next caller would retry a hung broker immediately
 		return
 	}
 	l.roundTrips.Store(int64(lookupRoundTrips * time.Since(sent)))
 }
 
-// look runs the timestamp lookups and returns their results. It charges the rate limiter only afterward, because
-// the length of a search is not known in advance.
-func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
-	ctx, cancel := inflight.WithTimeout(ctx, min(max(lookupTimeout, time.Duration(l.roundTrips.Load())), maxLookupTimeout))
-	defer cancel()
-	l.looking.Lock()
-	defer l.looking.Unlock()
-	if l.budget.Tokens() < 1 || ctx.Err() != nil {
-		return nil
+// applyReading takes over the results of a read that has ended. The caller must hold l.mu.
+func (l *Leader) applyReading() {
+	r := l.reading
+	if r == nil {
+		return
 	}
-	lookups = slices.Clone(lookups[:min(len(lookups), lag.MaxLookups)])
-	slices.SortFunc(lookups, func(a, b lag.Lookup) int { return a.Compare(b.Partition) })
-	lookups = slices.CompactFunc(lookups, func(a, b lag.Lookup) bool { return a.Partition == b.Partition })
-	found, cost := l.reader.look(ctx, lookups)
-	l.budget.ReserveN(time.Now(), min(cost, lookupBurst))
-	return found
+	select {
+	case <-r.done:
+	default:
+		return
+	}
+	l.reading = nil
+	r.panics.Repanic()
+	l.ends, l.endsAt, l.err = r.ends, r.at, r.err
+	if r.starts != nil {
+		l.starts = r.starts
+	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
@@ -39,8 +40,9 @@ type shareState struct {
 	wanted map[shareKey]*drops
 	denied denials
 
-	requests inflight.Set[kafka.NodeID]
-	patience time.Duration // see Shares.Patience
+	requests  inflight.Set[kafka.NodeID]
+	hasFailed map[kafka.NodeID]bool // by leader, whether its last Fetch failed
+	patience  time.Duration         // see Shares.Patience
 
 	batches recordbatch.Decoder
 	records sharerecord.Decoder
@@ -82,6 +84,7 @@ func (s *shareState) poll(
 	}
 	if s.topic != log.ID() {
 		s.topic, s.tails, s.wanted = log.ID(), make(map[int32]*shareTail), nil
+		s.hasFailed = make(map[kafka.NodeID]bool)
 	}
 	targets := s.want(topics, int32(log.NumPartitions()), of)
 	for _, t := range s.tails {
@@ -99,10 +102,15 @@ func (s *shareState) poll(
 		}
 	}
 	for leader, before := range byLeader {
+		maxBytes := int32(shareStateBytes / len(byLeader))
+		if s.hasFailed[leader] {
+			maxBytes = backpressure.ProbeBytes
+		}
 		s.requests.Start(leader, func() func() {
 			b, from := NewBroker(leader, broker(leader)), maps.Clone(before)
-			fetched := s.fetch(ctx, b, log.ID(), from, int32(shareStateBytes/len(byLeader)))
+			fetched := s.fetch(ctx, b, log.ID(), from, maxBytes)
 			return func() {
+				s.hasFailed[leader] = fetched == nil
 				if s.topic == log.ID() {
 					s.takeAll(fetched, before, from)
 				}
@@ -166,7 +174,7 @@ func (s *shareState) fetch(ctx context.Context, b *Broker, id kafka.TopicID, fro
 	for _, number := range slices.Sorted(maps.Keys(from)) {
 		if next := from[number]; next >= 0 {
 			p := kmsg.NewFetchRequestTopicPartition()
-			p.Partition, p.FetchOffset, p.PartitionMaxBytes = number, next, maxBytes/int32(len(from))
+			p.Partition, p.FetchOffset, p.PartitionMaxBytes = number, next, max(1, maxBytes/int32(len(from)))
 			topic.Partitions = append(topic.Partitions, p)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -69,7 +70,7 @@ func (s *Shares) Poll(
 ) {
 	offsets := s.describe(ctx, client, groups)
 	s.state.patience = s.Patience
-	s.state.poll(ctx, topics, func(id kafka.NodeID) kmsg.Requestor { return client.Broker(int(id)) }, offsets)
+	s.state.poll(ctx, topics, func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(client, id) }, offsets)
 	s.offsets.Store(&offsets)
 }
 
@@ -84,7 +85,7 @@ func (s *Shares) describe(
 		s.requests.Start(coordinator, func() func() {
 			own := make(map[string]shareOffsets)
 			for some := range slices.Chunk(ids, maxShareGroups) {
-				s.ask(ctx, client.Broker(int(coordinator)), some, own)
+				s.ask(ctx, backpressure.Broker(client, coordinator), some, own)
 			}
 			return func() { maps.Copy(s.latest, own) }
 		})

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -52,7 +53,7 @@ func (t *Transactions) Identify(ctx context.Context, found []lag.Found, brokers 
 
 // oldestTransactions returns the oldest open transaction in each partition. It skips brokers that fail to respond.
 func oldestTransactions(ctx context.Context, brokers []kmsg.Requestor) map[lag.Partition]*lag.Transaction {
-	ctx, cancel := inflight.WithTimeout(ctx, lookupTimeout)
+	ctx, cancel := inflight.WithTimeout(backpressure.Optional(ctx), lookupTimeout)
 	defer cancel()
 	states := make([][]kmsg.DescribeTransactionsResponseTransactionState, len(brokers))
 	var requests sync.WaitGroup

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/connect"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -31,11 +32,12 @@ type Reader struct {
 	Topic  string
 	Broker func(kafka.NodeID) kmsg.Requestor
 
-	into     *connect.Statuses
-	id       kafka.TopicID
-	next     map[int32]int64
-	rejected error // why the topic is never read again
-	decoder  recordbatch.Decoder
+	into      *connect.Statuses
+	id        kafka.TopicID
+	next      map[int32]int64
+	rejected  error                 // why the topic is never read again
+	hasFailed map[kafka.NodeID]bool // by leader, whether its last Fetch failed
+	decoder   recordbatch.Decoder
 }
 
 // Round sends one Fetch request to each leader of the topic, and reports whether records are left. It records an error in into,
@@ -60,6 +62,7 @@ func (r *Reader) read(ctx context.Context, topics *image.TopicsImage) (hasMore b
 		return false, errors.New("it does not exist, or kraftside may not describe it")
 	case r.next == nil || topic.ID() != r.id:
 		r.id, r.next, r.rejected = topic.ID(), make(map[int32]int64), nil
+		r.hasFailed = make(map[kafka.NodeID]bool)
 		r.into.Reset(r.Topic)
 	case r.rejected != nil:
 		return false, r.rejected
@@ -78,7 +81,7 @@ func (r *Reader) read(ctx context.Context, topics *image.TopicsImage) (hasMore b
 		byLeader[p.Leader] = append(byLeader[p.Leader], one)
 	}
 	for leader, partitions := range byLeader {
-		more, err := r.fetch(ctx, r.Broker(leader), partitions)
+		more, err := r.fetch(ctx, leader, partitions)
 		if hasMore = hasMore || more; err != nil {
 			return false, err
 		}
@@ -91,12 +94,17 @@ type fetchByName struct{ *kmsg.FetchRequest }
 
 func (fetchByName) MaxVersion() int16 { return 12 }
 
-func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, partitions []kmsg.FetchRequestTopicPartition) (hasMore bool, err error) {
+func (r *Reader) fetch(ctx context.Context, leader kafka.NodeID, partitions []kmsg.FetchRequestTopicPartition) (hasMore bool, err error) {
 	ctx, cancel := inflight.WithTimeout(ctx, timeout)
 	defer cancel()
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxBytes, req.Topics = maxBytes, []kmsg.FetchRequestTopic{{Topic: r.Topic, Partitions: partitions}}
+	if r.hasFailed[leader] {
+		req.MaxBytes = backpressure.ProbeBytes
+	}
+	broker := r.Broker(leader)
 	raw, err := broker.Request(ctx, fetchByName{req})
+	r.hasFailed[leader] = err != nil
 	if err != nil {
 		return false, err
 	}

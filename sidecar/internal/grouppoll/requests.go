@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
@@ -68,7 +67,7 @@ type listing struct {
 func (l listing) compare(other listing) int { return strings.Compare(l.id, other.id) }
 
 // listGroups lists a broker's groups.
-func listGroups(ctx context.Context, broker *kgo.Broker) (listed []listing, err error) {
+func listGroups(ctx context.Context, broker kmsg.Requestor) (listed []listing, err error) {
 	resp, err := send[*kmsg.ListGroupsResponse](ctx, broker, kmsg.NewPtrListGroupsRequest())
 	if err == nil {
 		err = refusal.ForCode(resp.ErrorCode)
@@ -124,7 +123,7 @@ func isMoving(err error) bool {
 func (r *result) notFound() bool { return errors.Is(r.describeErr, kerr.GroupIDNotFound) }
 
 // coordinator queries one broker.
-type coordinator struct{ broker *kgo.Broker }
+type coordinator struct{ broker kmsg.Requestor }
 
 // query describes the groups and fetches their offsets. It returns an error only if a required request fails as a
 // whole. previous returns the partitions in which a group had a committed offset.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -137,11 +138,7 @@ func (s *Source) startPolls(ctx context.Context, started int64) {
 	if s.config.Selection != nil {
 		selected, brokers = s.selection()
 	}
-	// Any broker may have become the coordinator of a group that was missed. The others respond NOT_COORDINATOR.
-	expected := make(map[kafka.NodeID][]string)
-	for id, g := range s.known {
-		expected[g.broker] = append(expected[g.broker], id)
-	}
+	expected := s.expectedGroups()
 	count := int32(len(s.partitions))
 	only, isRestricted := s.config.Order.Only(cmp.Or(count, defaultPartitions))
 	if isRestricted {
@@ -161,10 +158,26 @@ func (s *Source) startPolls(ctx context.Context, started int64) {
 	}
 }
 
+// expectedGroups returns the known groups by the broker to query. A group that was missed is expected at the leader of its
+// partition. If __consumer_offsets is hidden, it is expected at anyBroker, and all but one broker respond NOT_COORDINATOR.
+func (s *Source) expectedGroups() map[kafka.NodeID][]string {
+	m := s.config.Image()
+	_, isVisible := m.Topics().ByName(kafka.OffsetsTopic)
+	expected := make(map[kafka.NodeID][]string)
+	for id, g := range s.known {
+		broker := g.broker
+		if broker == anyBroker && isVisible {
+			broker = groups.Coordinator(m, g.partition.number)
+		}
+		expected[broker] = append(expected[broker], id)
+	}
+	return expected
+}
+
 // query describes the groups that a broker lists, and the expected groups that it does not list. count is the number of
 // partitions. query does not run on the source's goroutine.
 func (s *Source) query(ctx context.Context, b *brokerPoll, expected []string, count int32) error {
-	c := coordinator{broker: s.config.Client.Broker(int(b.broker))}
+	c := coordinator{broker: backpressure.Broker(s.config.Client, b.broker)}
 	listed, err := listGroups(ctx, c.broker)
 	if err != nil {
 		return err

@@ -32,6 +32,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/loadorder"
@@ -135,7 +136,7 @@ const defaultPartitions = 50
 // New returns a Source. It sends no requests until Run is called.
 func New(c Config) *Source {
 	if c.Metadata == nil {
-		c.Metadata = c.Client
+		c.Metadata = backpressure.AnyBroker(c.Client)
 	}
 	return &Source{
 		config: c, now: time.Now, known: make(map[string]*group), patience: c.Interval, latest: make(map[kafka.NodeID]*brokerPoll),

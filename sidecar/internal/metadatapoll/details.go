@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
@@ -59,7 +60,7 @@ func newDetails(client *kgo.Client) *details {
 // add completes c, which the given broker reported. base is the previous image, and missing holds the topics that
 // groups use but c lacks.
 func (d *details) add(ctx context.Context, c *cluster, base *image.MetadataImage, via kafka.NodeID, missing []string) {
-	broker := unlocking{d.client.Broker(int(via)), &d.mu}
+	broker := unlocking{backpressure.Broker(d.client, via), &d.mu}
 	var running inflight.Set[int]
 	for i, step := range []func(){
 		func() {
@@ -105,7 +106,7 @@ func (d *details) try(ctx context.Context, key kmsg.Key, send func(context.Conte
 	if time.Now().Before(d.blocked[key].until) {
 		return false
 	}
-	ctx, cancel := inflight.WithTimeout(ctx, detailTimeout)
+	ctx, cancel := inflight.WithTimeout(backpressure.Optional(ctx), detailTimeout)
 	defer cancel()
 	switch err := send(ctx); {
 	case err == nil:

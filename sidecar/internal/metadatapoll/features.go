@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
@@ -77,7 +78,7 @@ func (d *details) requestVersions(ctx context.Context, id kafka.NodeID) {
 func (d *details) features(
 	ctx context.Context, id kafka.NodeID,
 ) (supported []record.BrokerFeature, finalized map[string]int16, err error) {
-	resp, err := kafkaclient.APIVersions(ctx, d.client.Broker(int(id)))
+	resp, err := kafkaclient.APIVersions(ctx, backpressure.Broker(d.client, id))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
@@ -111,7 +112,7 @@ func (s *Source) Run(ctx context.Context, sink pipeline.PollSink) error {
 		case err != nil:
 			s.broker, failures = kafka.NoNode, failures+1
 			progress.Problem = s.problem(err, start, progress.Problem)
-			interval = pause.Backoff(failures, time.Second, maxBackoff, rand.Float64)
+			interval = max(interval, pause.Backoff(failures, time.Second, maxBackoff, rand.Float64))
 		default:
 			at := s.provenance(base, start, c.replaces)
 			if err := sink.Polled(c.records(base), c.replaces, at); err != nil {
@@ -220,7 +221,7 @@ func (s *Source) listWithStandIn(ctx context.Context, base *image.MetadataImage,
 // listTopics returns a function that requests a broker's listing.
 func (s *Source) listTopics(id kafka.NodeID) func(context.Context) (listing, error) {
 	return func(ctx context.Context) (listing, error) {
-		resp, err := s.metadata(ctx, s.config.Client.Broker(int(id)), nil)
+		resp, err := s.metadata(ctx, backpressure.Broker(s.config.Client, id), nil)
 		if err != nil {
 			err = fmt.Errorf("broker %d: %w", id, err)
 		}
@@ -236,7 +237,7 @@ func (s *Source) chooseBroker(ctx context.Context) (switched bool, err error) {
 	}
 	s.checked = time.Now()
 	askAny := func(ctx context.Context) (*kmsg.MetadataResponse, error) {
-		return s.metadata(ctx, s.config.Client, []kmsg.MetadataRequestTopic{})
+		return s.metadata(ctx, backpressure.AnyBroker(s.config.Client), []kmsg.MetadataRequestTopic{})
 	}
 	resp, err := inflight.Hedge(ctx, hedgeAfter, askAny, askAny)
 	if err != nil && s.broker != kafka.NoNode && !errors.Is(err, errWrongCluster) {

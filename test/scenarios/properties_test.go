@@ -17,6 +17,9 @@ import (
 
 var propertyBatches = flag.String("batches", "*", "`pattern` of the recordings on which TestProperties runs")
 
+// gradedForProperties holds the grades from TestProperties. If TestScore runs afterward, it does not repeat those replays.
+var gradedForProperties = make(score.Board)
+
 // TestProperties checks that no cause, place, exclusion or fix is false at any time, that less input never makes one stronger,
 // and that unrelated changes do not affect them.
 func TestProperties(t *testing.T) {
@@ -25,9 +28,11 @@ func TestProperties(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, recordings)
 	for _, path := range recordings { // one at a time, because the samples of all would not fit into memory
-		for _, violation := range score.ReplayInDetail(t, []string{path}, truths(), score.PropertyModes()).Violations() {
+		board := score.ReplayInDetail(t, []string{path}, truths(), score.PropertyModes())
+		for _, violation := range board.Violations() {
 			t.Error(violation)
 		}
+		gradedForProperties.Keep(board)
 	}
 }
 

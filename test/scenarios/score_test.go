@@ -44,7 +44,7 @@ func TestScore(t *testing.T) {
 	if !*rewrite {
 		modes = sampling.Pick(modes, []string{score.FullMode})
 	}
-	board := score.Replay(t, recordings, truths(), modes)
+	board := score.ReplayMissing(t, gradedForProperties, recordings, truths(), modes)
 	if *rewrite {
 		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
 	}

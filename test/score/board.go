@@ -24,15 +24,45 @@ type Board map[string]map[string]grade
 // Replay grades the scenarios in the recordings in the named modes. Each recording and mode is a parallel subtest, which
 // logs the details of its errors.
 func Replay(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
-	return replayAll(t, recordings, truths, modeNames, time.Minute)
+	return ReplayMissing(t, nil, recordings, truths, modeNames)
+}
+
+// ReplayMissing is like Replay, but reuses the grades in known, which must be based on the same truths. They may come from
+// ReplayInDetail, because reading a group's candidates does not change a sidecar's state.
+func ReplayMissing(t *testing.T, known Board, recordings []string, truths map[string]Truth, modeNames []string) Board {
+	return replayAll(t, known, recordings, truths, modeNames, time.Minute)
 }
 
 // ReplayInDetail is like Replay, but reads the candidates in every sample, which Violations needs.
 func ReplayInDetail(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
-	return replayAll(t, recordings, truths, modeNames, 0)
+	return replayAll(t, nil, recordings, truths, modeNames, 0)
 }
 
-func replayAll(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string, detailInterval time.Duration) Board {
+// Keep adds the grades of other without their samples, which take most of the memory and which only Violations needs.
+func (b Board) Keep(other Board) {
+	for id, grades := range other {
+		b[id] = make(map[string]grade)
+		for name, g := range grades {
+			g.samples = nil
+			b[id][name] = g
+		}
+	}
+}
+
+// gradesOf returns the grades of the runs in one mode, or nil if any is missing.
+func (b Board) gradesOf(runs []Run, mode string) Board {
+	selected := make(Board)
+	for _, run := range runs {
+		g, isKnown := b[run.name()][mode]
+		if !isKnown {
+			return nil
+		}
+		selected[run.name()] = map[string]grade{mode: g}
+	}
+	return selected
+}
+
+func replayAll(t *testing.T, known Board, recordings []string, truths map[string]Truth, modeNames []string, detailInterval time.Duration) Board {
 	board := make(Board)
 	var mu sync.Mutex
 	t.Run("replay", func(t *testing.T) {
@@ -44,7 +74,7 @@ func replayAll(t *testing.T, recordings []string, truths map[string]Truth, modeN
 					t.Parallel()
 					recording, err := open()
 					require.NoError(t, err)
-					grades := m.grade(t, recording, truths, detailInterval)
+					grades := m.grade(t, known, recording, truths, detailInterval)
 					mu.Lock()
 					defer mu.Unlock()
 					for id, g := range grades {
@@ -62,7 +92,7 @@ func replayAll(t *testing.T, recordings []string, truths map[string]Truth, modeN
 	return board
 }
 
-func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[string]Truth, detailInterval time.Duration) Board {
+func (m *mode) grade(t *testing.T, known Board, recording *simcluster.Recording, truths map[string]Truth, detailInterval time.Duration) Board {
 	if m.readsLogs && recording.ServerLogs == nil {
 		return nil
 	}
@@ -70,6 +100,9 @@ func (m *mode) grade(t *testing.T, recording *simcluster.Recording, truths map[s
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
 	if m.restarts && manifest.SidecarRestarts == nil {
 		return nil
+	}
+	if grades := known.gradesOf(manifest.Runs, m.name); grades != nil && manifest.SidecarRestarts == nil {
+		return grades // a recording with sidecar restarts is replayed again, because ReplayInDetail omits them
 	}
 	if isCompared := detailInterval == 0; isCompared && !m.restarts { // a restart loses input
 		manifest.SidecarRestarts = nil

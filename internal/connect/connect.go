@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/kraftside/kraftside/internal/secrets"
 )
 
 // These are the states that a diagnosis distinguishes.
@@ -23,8 +25,8 @@ const (
 // Status is the state of a connector or a task. The zero value means that it has none.
 type Status struct {
 	State, Worker string
-	// Exception is the first line of the stack trace. It may quote a message or a credential, so it must not be stored,
-	// logged or sent to a third party.
+	// Exception is the first line of the stack trace, with credentials masked. It may still quote a message or an
+	// unrecognized credential, so it must not be stored, logged or sent to a third party.
 	Exception string
 	// Since is when the state was entered. Previous is the state before that, if it is known.
 	Since    int64
@@ -127,10 +129,18 @@ func parseValue(value []byte, at int64) (Status, bool) {
 	if value == nil || json.Unmarshal(value, &v) != nil || v.State == "" {
 		return Status{}, value == nil
 	}
-	line, _, _ := strings.Cut(v.Trace, "\n")
-	return Status{
-		State: clip(v.State), Worker: clip(v.Worker), Exception: clip(strings.TrimSpace(line)), Since: at, generation: v.Generation,
-	}, true
+	return Status{State: clip(v.State), Worker: clip(v.Worker), Exception: exceptionOf(v.Trace), Since: at, generation: v.Generation}, true
+}
+
+// exceptionOf returns Status.Exception for a stack trace. It masks before it clips, because what identifies a credential may follow it,
+// as the @ in a URL does.
+func exceptionOf(trace string) string {
+	const maxMasked = 4 * maxText // masking takes about 1 µs per byte
+	if trace == "" {
+		return ""
+	}
+	line, _, _ := strings.Cut(trace[:min(len(trace), maxMasked)], "\n")
+	return clip(secrets.Mask(strings.TrimSpace(line)))
 }
 
 func clip(s string) string {

@@ -46,6 +46,18 @@ func TestStatuses(t *testing.T) {
 	require.Zero(t, s.topics["status"].count)
 }
 
+func TestCredentialsInExceptionsAreMasked(t *testing.T) {
+	padding := strings.Repeat("x ", (maxText-len("postgres://app:hunt"))/2)
+	for trace, want := range map[string]string{
+		"No suitable driver found for jdbc:mysql://db/shop?password=hunter2":  "No suitable driver found for jdbc:mysql://db/shop?password=***",
+		"Value not specified for key 'hunter2' in JAAS config\r\n\tat X.java": "Value not specified for key '***' in JAAS config",
+		padding + "postgres://app:hunter2@db":                                 padding + "postgres://app:***@d...",
+	} {
+		got, _ := parseValue(status(Failed, trace), 1)
+		require.Equal(t, want, got.Exception)
+	}
+}
+
 func TestLimits(t *testing.T) {
 	s := new(Statuses)
 	require.ErrorIs(t, s.Apply("t", []byte("connector-a"), []byte(`{"properties":{}}`), 1), ErrNoStatusTopic)

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/kraftside/kraftside/cmd/internal/secrets"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/secrets"
 )
 
 // packageName matches the package of an exception's class.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/cmd/internal/secrets"
 	facts "github.com/kraftside/kraftside/internal/clientfacts"
 	"github.com/kraftside/kraftside/internal/clients"
 	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/logline"
+	"github.com/kraftside/kraftside/internal/secrets"
 )
 
 // Result is what all files say.

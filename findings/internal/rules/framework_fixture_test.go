@@ -23,7 +23,7 @@ func (d *diagnosis) report(subject, state string, ago int64) {
 	if d.surroundings.connectors == nil {
 		d.surroundings.connectors = new(connect.Statuses)
 	}
-	value := fmt.Sprintf(`{"state":%q,"worker_id":"w:8083","trace":"SQLException: password=hunter2\u001b\n\tat X"}`, state)
+	value := fmt.Sprintf(`{"state":%q,"worker_id":"w:8083","trace":"SQLException: no customer hunter2\u001b\n\tat X"}`, state)
 	_ = d.surroundings.connectors.Apply("status", []byte("status-"+subject), []byte(value), now-ago) // the key is valid
 	d.surroundings.connectors.CaughtUp("status", now)
 }

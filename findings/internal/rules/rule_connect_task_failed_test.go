@@ -54,7 +54,7 @@ func TestExceptionStaysOutOfIncidents(t *testing.T) {
 	failAllTasks(d)
 	d.report("task-c-0", connect.Failed, minute)
 	d.run()
-	require.Equal(t, `SQLException: password=hunter2\u001B`, d.Findings[0].Exception)
+	require.Equal(t, `SQLException: no customer hunter2\u001B`, d.Findings[0].Exception)
 	require.NotContains(t, fmt.Sprintf("%+v", d.observation()), "hunter2")
 }
 

@@ -5,6 +5,7 @@ package secrets
 import (
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // secretKey matches the name of a credential, and the quotation mark that may end the name. An exception's class is no such name.
@@ -16,26 +17,41 @@ const secretKey = `(?:passw(?:or)?d|passphrase|\bpwd|\bpass|_pass|secret|token|c
 const secretSuffix = `(?:\w[_.-](?:keys?|pwd?|auth|creds|salt|pepper)\d*|(?-i:[a-z0-9](?:Keys?|Pwd|Pass|Salt)|(?:\b|_)KEY(?:_[A-Z0-9_]+)?))\\?["']?`
 
 // value matches a setting's value. A quotation mark in a password ends the string early, so the rest of the word belongs to it.
-const value = `(?:\\".*?(?:\\"|$)|(?:b?"(?:\\.|[^"\\])*"?|b?'[^']*'?)[^\s,;)}\]]*|(?:bearer|basic) \S+|\S+)`
+// JDBC and ODBC connection strings enclose a value in braces.
+const value = `(?:\\".*?(?:\\"|$)|\{[^{}]*\}\S*|(?:b?"(?:\\.|[^"\\])*"?|b?'[^']*'?)[^\s,;)}\]]*|(?:bearer|basic) \S+|\S+)`
 
 // inContext match credentials by what surrounds them. The first group of each is kept, and so is the second if there is one.
-var inContext = []*regexp.Regexp{
+var inContext = lazily(
 	// If a password contains a space or a quotation mark, Kafka's JaasConfig and the JDK's ConfigFile echo a part of it.
-	regexp.MustCompile(`(Value not specified for key '|Invalid login module control flag ').*?(' in JAAS config|$)`),
-	regexp.MustCompile(`(expected \[[^]]*], found \[).*?(]?$)`),
-	regexp.MustCompile(`(?i)(authorization\\?["']?\s*[=:,]\s*\[?b?\\?["']?(?:bearer|basic|digest|token|negotiate)\s+|\bbearer\s+)[^\s"',;]+`),
-	regexp.MustCompile(`(\bBasic )[A-Za-z0-9+/]*[A-Z0-9][A-Za-z0-9+/]{6,}=*`),
-	regexp.MustCompile(`(?i)(cookie\\?["']?\s*[=:]\s*).*`),
-	regexp.MustCompile(`(?i)((?:` + secretKey + `|` + secretSuffix + `)(?:\s*(?:=>|[=:]|%3D)\s*|["'], b?))` + value),
-	regexp.MustCompile(`(?i)(<[\w:]*` + secretKey + `>)[^<]*`),
-	regexp.MustCompile(`(?i)(--[a-z-]*(?:password|secret|token|key)\s+|password\s+(?:is|was)\s+|\s(?:-u|--user) [^\s:]+:)\S+`),
-	regexp.MustCompile(`(?i)(password\s+)(?:"[^"]*"|'[^']*')`),
-	regexp.MustCompile(`(://(?:[^/\s:@]*:)?|jdbc:oracle:\w+:\w+/)(?:[^\s/@]+|[^\s@]*@[^\s@]*)(@)`),
-	regexp.MustCompile(`(://[^/\s:@]*:)\S+(@)`),
-	regexp.MustCompile(`(\w+:)[^\s@/]+(@(?:tcp|unix)\()`),
-	regexp.MustCompile(`(-----BEGIN [A-Z ]*KEY-----).*`),
+	`(Value not specified for key '|Invalid login module control flag ').*?(' in JAAS config|$)`,
+	`(expected \[[^]]*], found \[).*?(]?$)`,
+	// Kafka's ConfigException names the setting after its value.
+	`(?i)(Invalid value ).*?( for configuration [\w.-]*(?:`+secretKey+`|`+secretSuffix+`)(?::|$))`,
+	`(?i)(authorization\\?["']?\s*[=:,]\s*\[?b?\\?["']?(?:bearer|basic|digest|token|negotiate)\s+|\bbearer\s+)[^\s"',;]+`,
+	`(\bBasic )[A-Za-z0-9+/]+[A-Z0-9][A-Za-z0-9+/]{6,}=*`,
+	`(?i)(cookie\\?["']?\s*[=:]\s*).*`,
+	`(?i)((?:`+secretKey+`|`+secretSuffix+`)(?:\s*(?:=>|[=:]|%3D)\s*|["'], b?))`+value,
+	`(?i)(<[\w:]*`+secretKey+`>)[^<]*`,
+	`(?i)(--[a-z-]*(?:password|secret|token|key)\s+|password\s+(?:is|was)\s+|\s(?:-u|--user) [^\s:]+:)\S+`,
+	`(?i)((?:password|identified by)\s+)(?:"[^"]*"|'[^']*')`,
+	`(://(?:[^/\s:@]*:)?|jdbc:oracle:\w+:\w+/)(?:[^\s/@]+|[^\s@]*@[^\s@]*)(@)`,
+	`(://[^/\s:@]*:)\S+(@)`,
+	`(\w+:)[^\s@/]+(@(?:tcp|unix)\()`,
+	`(-----BEGIN [A-Z ]*KEY-----).*`,
 	// Unlike the formats from gitleaks, these common prefixes also match a token that was truncated.
-	regexp.MustCompile(`()\b(?:eyJ[\w-]{8,}\.[\w.-]+|(?:AKIA|ASIA)[A-Z0-9]{16}|(?:gh[pousr]_|xox[abprs]-|[sr]k_(?:live|test)_|sk-|glpat-|AIza)[\w-]{16,})`),
+	`()\b(?:eyJ[\w-]{8,}\.[\w.-]+|(?:AKIA|ASIA)[A-Z0-9]{16}|(?:gh[pousr]_|xox[abprs]-|[sr]k_(?:live|test)_|sk-|glpat-|AIza)[\w-]{16,})`,
+	// gitleaks lacks the formats of Confluent Cloud's API secrets and Stripe's webhook secrets.
+	`()\b(?:cflt|whsec_)[A-Za-z0-9+/]{24,}=*`,
+)
+
+// lazily compiles patterns on first use, because most sidecars never mask anything.
+func lazily(patterns ...string) func() []*regexp.Regexp {
+	return sync.OnceValue(func() (all []*regexp.Regexp) {
+		for _, pattern := range patterns {
+			all = append(all, regexp.MustCompile(pattern))
+		}
+		return all
+	})
 }
 
 // notSecretKey matches the end of a class or a source file whose name has a word such as token.
@@ -49,7 +65,7 @@ const masked = "***"
 // Mask replaces what looks like a credential. It cannot recognize a password that nothing marks as one.
 func Mask(text string) string {
 	text = maskTokens(text)
-	for _, secret := range inContext {
+	for _, secret := range inContext() {
 		var done strings.Builder
 		for at := secret.FindStringSubmatchIndex(text); at != nil; at = secret.FindStringSubmatchIndex(text) {
 			kept, end := text[:at[3]], at[1]
@@ -66,11 +82,13 @@ func Mask(text string) string {
 		text = done.String() + text
 	}
 	return opaque.ReplaceAllStringFunc(text, func(match string) string {
-		// Paths and class names are as long, but have few digits.
-		if digits := len(match) - len(strings.Map(dropDigit, match)); 10*digits < len(match) && !strings.HasSuffix(match, "=") {
-			return match
+		// Paths and class names are as long, but have few digits. So does one in nine of Confluent Cloud's older API secrets.
+		const confluentLength = 64
+		digits := len(match) - len(strings.Map(dropDigit, match))
+		if 10*digits >= len(match) || strings.HasSuffix(match, "=") || len(match) == confluentLength && digits > 0 {
+			return masked
 		}
-		return masked
+		return match
 	})
 }
 

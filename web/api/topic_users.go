@@ -21,7 +21,9 @@ type TopicUsers struct {
 	commits findings.Commits
 	tracker *lag.Tracker
 
+	// These buffers are reused for each group.
 	offsets []groups.CommittedOffset
+	names   []string
 	lag     lag.Group
 }
 
@@ -38,10 +40,9 @@ func (u *TopicUsers) OffsetsOnly(first, last string) Subscriptions {
 		if !u.view.Answers(g) {
 			continue
 		}
-		for _, topic := range u.topicsWithOffsets(g) {
-			if first <= topic && topic <= last && !subscribes(g, topic) {
-				s[topic] = append(s[topic], g.ID)
-			}
+		isWanted := func(topic string) bool { return first <= topic && topic <= last && !subscribes(g, topic) }
+		for _, topic := range u.topicsWithOffsets(g, isWanted) {
+			s[topic] = append(s[topic], g.ID)
 		}
 	}
 	return s
@@ -57,7 +58,7 @@ func (u *TopicUsers) Deleting(changes []whatif.Change) []DeletedTopic {
 		if !u.view.Answers(g) {
 			continue
 		}
-		withOffsets, problem := u.topicsWithOffsets(g), u.offsetsProblem(g)
+		withOffsets, problem := u.topicsWithOffsets(g, func(string) bool { return true }), u.offsetsProblem(g)
 		for i := range all {
 			name := all[i].Topic
 			_, hasOffsets := slices.BinarySearch(withOffsets, name)
@@ -78,11 +79,16 @@ func subscribes(g *pipeline.Group, topic string) bool {
 	return found
 }
 
-// topicsWithOffsets returns the sorted names of the topics in which a group has committed offsets or share state. It leaves the
-// group's lag in u.lag.
-func (u *TopicUsers) topicsWithOffsets(g *pipeline.Group) (names []string) {
+// topicsWithOffsets returns the sorted names of the wanted topics in which a group has committed offsets or share state. The result
+// is valid until the next call.
+func (u *TopicUsers) topicsWithOffsets(g *pipeline.Group, isWanted func(topic string) bool) []string {
+	names, unwanted := u.names[:0], ""
 	add := func(name string, id kafka.TopicID) {
-		if len(names) > 0 && names[len(names)-1] == name {
+		if name == unwanted || len(names) > 0 && names[len(names)-1] == name {
+			return
+		}
+		if !isWanted(name) {
+			unwanted = name
 			return
 		}
 		// An offset can outlive its topic, and then says nothing about a new topic of the same name.
@@ -103,28 +109,40 @@ func (u *TopicUsers) topicsWithOffsets(g *pipeline.Group) (names []string) {
 			add(t.Topic, t.TopicID)
 		}
 	}
+	if g.Type == groups.Share { // only the tracker has the offsets of a polled share group
+		u.readLag(g)
+		for i := range u.lag.Partitions {
+			add(u.lag.Partitions[i].Topic, kafka.TopicID{})
+		}
+	}
+	slices.Sort(names)
+	u.names = slices.Compact(names)
+	return u.names
+}
+
+// readLag overwrites u.lag with a group's lag. That costs twice as much as reading the group's offsets.
+func (u *TopicUsers) readLag(g *pipeline.Group) {
 	if !u.tracker.ReadGroup(g.ID, &u.lag) {
 		u.lag = lag.Group{Partitions: u.lag.Partitions[:0]}
 	}
-	for i := range u.lag.Partitions { // only the tracker has the offsets of a polled share group
-		add(u.lag.Partitions[i].Topic, kafka.TopicID{})
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
-// offsetsProblem returns why a group may have offsets in topics that topicsWithOffsets has just omitted, or "".
+// offsetsProblem returns why a group may have offsets in topics that topicsWithOffsets omits, or "".
 func (u *TopicUsers) offsetsProblem(g *pipeline.Group) string {
-	if g.Type == groups.Share && g.Polled && len(u.lag.Partitions) == 0 {
-		return u.lag.Problem
+	if g.Type == groups.Share && g.Polled {
+		u.readLag(g)
+		if len(u.lag.Partitions) == 0 {
+			return u.lag.Problem
+		}
 	}
 	return g.OffsetsProblem()
 }
 
-// unconsumed counts the messages in a topic that the group in u.lag has not committed. problem is why its offsets are unknown, or "".
+// unconsumed counts the messages in a topic that a group has not committed. problem is why its offsets are unknown, or "".
 func (u *TopicUsers) unconsumed(g *pipeline.Group, topic image.Topic, problem string) UnconsumedMessages {
 	var messages int64
 	measured := 0
+	u.readLag(g)
 	for i := range u.lag.Partitions {
 		p := &u.lag.Partitions[i]
 		if p.Topic != topic.Name() {

@@ -37,6 +37,7 @@ func TestUnconsumedMessages(t *testing.T) {
 
 		users := NewTopicUsers(w.View(), w.AppendOffsets, w.Tracker)
 		require.Equal(t, Subscriptions{"orders": {"moved", "stopped"}, "grown": {"partial"}}, users.OffsetsOnly("e", "z"))
+		require.Zero(t, users.lag, "reading every group's lag would triple the time of /v1/topics")
 		deleting := func(topic string) []UnconsumedMessages {
 			return users.Deleting([]whatif.Change{{Kind: whatif.DeleteTopic, Topic: topic}})[0].Groups
 		}

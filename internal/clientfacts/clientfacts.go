@@ -36,6 +36,7 @@ const (
 	Corrupt                Kind = "corrupt"
 	MissingCodec           Kind = "missingCodec"
 	TooLarge               Kind = "tooLarge"
+	ReceiveOutOfMemory     Kind = "receiveOutOfMemory" // the Java client cannot allocate the size with which a response begins
 	UnknownTopic           Kind = "unknownTopic"
 	Paused                 Kind = "paused"
 	Restoring              Kind = "restoring"

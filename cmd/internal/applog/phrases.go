@@ -106,6 +106,7 @@ var wordings = []wording{
 		"KafkaConnectionError", "NoBrokersAvailable", "Unable connect to", "KafkaJSConnectionError", "KafkaJSRequestTimeoutError",
 		// A connection that ends before its first response has hit a proxy without a backend, or a listener with another security protocol.
 		"terminated during authentication. This may happen", "broker closed the connection immediately", "broker might require SASL authentication",
+		"rack: null) disconnected", "isFenced: false) disconnected", // the end of the Java client's warning about a bootstrap broker
 	}, atInfo: []string{
 		"due to request timeout", "due to socket connection setup timeout", "Cancelled in-flight API_VERSIONS", "in state APIVERSION_QUERY",
 	}},

@@ -1,6 +1,8 @@
 package applog
 
 import (
+	"bytes"
+	"cmp"
 	"regexp"
 	"strconv"
 
@@ -11,8 +13,8 @@ import (
 // a size, and reports an oversized response. This file tells the two apart.
 
 var (
-	// responseSize matches the size in the errors of librdkafka, franz-go, sarama and kafka-python.
-	responseSize = regexp.MustCompile(`(?:response size|message of length|frame length:) (-?\d{1,10})\b`)
+	// responseSize matches the size in the errors of librdkafka, franz-go, sarama, kafka-python and the JDK.
+	responseSize = regexp.MustCompile(`(?:response size|message of length|frame length:|Cannot reserve) (-?\d{1,10})\b`)
 	// firstRequest matches the ApiVersions request, which opens a connection and has a response of less than 1 KiB.
 	firstRequest = regexp.MustCompile(`APIVERSION_QUERY|request api versions`)
 )
@@ -31,6 +33,7 @@ const (
 var (
 	receivedTLSAlert      = &meaning{rank: len(wordings) + 1, kind: facts.TLSRequired}
 	receivedOtherProtocol = &meaning{rank: len(wordings) + 1, kind: facts.NotKafka}
+	receiveOutOfMemory    = &meaning{rank: len(wordings) + 1, kind: facts.ReceiveOutOfMemory}
 )
 
 // protocolMismatch returns the meaning of a line about an oversized response if no broker can have sent that response, or else nil.
@@ -47,4 +50,18 @@ func protocolMismatch(line []byte) *meaning {
 		return receivedOtherProtocol
 	}
 	return nil
+}
+
+// takeReceiveFrame recognizes the stack frame in which the Java client allocates a response. It accepts any size, so it fails with
+// an OutOfMemoryError where other clients report an oversized response (KIP-498). Only an error about direct memory states the size.
+func (e *entry) takeReceiveFrame(frame []byte) {
+	if !bytes.Contains(frame, []byte("NetworkReceive.readFrom")) {
+		return
+	}
+	for _, line := range [][]byte{e.root, e.message} {
+		if bytes.Contains(line, []byte("OutOfMemoryError")) {
+			e.take(cmp.Or(protocolMismatch(line), receiveOutOfMemory))
+			e.marks |= ofClient
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package applog
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -46,6 +47,27 @@ func TestUnreadableResponses(t *testing.T) {
 			"MaxDecompressBatchBytes": facts.TooLarge,
 		codec + `Local: Not implemented"}`:         facts.MissingCodec,
 		codec + `Local: Invalid compressed data"}`: facts.Corrupt,
+	} {
+		assert.Equal(t, want, firstEvent(t, entry).Kind, entry)
+	}
+}
+
+func TestJavaClientOnAnotherProtocol(t *testing.T) {
+	const (
+		heap      = "java.lang.OutOfMemoryError: Java heap space\n\tat java.base/java.nio.ByteBuffer.allocate(ByteBuffer.java:363)"
+		direct    = "java.lang.OutOfMemoryError: Cannot reserve %d bytes of direct buffer memory (allocated: 8192, limit: 268435456)"
+		receive   = "\n\tat org.apache.kafka.common.network.NetworkReceive.readFrom(NetworkReceive.java:102)"
+		logged    = "ERROR Stopping container due to an Error\n"
+		bootstrap = "WARN [Consumer clientId=billing-1, groupId=billing] Bootstrap broker kafka:9093 (id: -1 rack: null%s) disconnected"
+	)
+	for entry, want := range map[string]facts.Kind{
+		logged + heap + receive: facts.ReceiveOutOfMemory,
+		"INFO starting\nException in thread \"main\" " + heap + receive: facts.ReceiveOutOfMemory,
+		logged + fmt.Sprintf(direct, 352518912) + receive:               facts.TLSRequired,
+		logged + fmt.Sprintf(direct, 52428800) + receive:                facts.ReceiveOutOfMemory,
+		logged + heap + "\n\tat com.example.Cache.load(Cache.java:7)":   facts.Failed,
+		fmt.Sprintf(bootstrap, ""):                                      facts.Unreachable,
+		fmt.Sprintf(bootstrap, " isFenced: false"):                      facts.Unreachable,
 	} {
 		assert.Equal(t, want, firstEvent(t, entry).Kind, entry)
 	}

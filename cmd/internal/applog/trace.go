@@ -79,6 +79,9 @@ func (s *stream) continues(l *logline.Line) bool {
 
 func (s *stream) takeIndented(text []byte) {
 	e := &s.entry
+	if e.marks&endsProcess != 0 {
+		e.takeReceiveFrame(text)
+	}
 	switch isFrame := e.inTraceback || startsWith(text, "at ", "... ", "/", "--- End of"); {
 	case e.marks&listsSettings != 0:
 		s.takeSetting(text)

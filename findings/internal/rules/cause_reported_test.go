@@ -91,6 +91,7 @@ var reportedCases = map[string]causeCase{
 	"the thread is blocked":                {change: reporting(haltAll, facts.Blocked, lasting), leads: "application"},
 	"a working member is in a call":        {change: reporting(haltOneOfMember, facts.Blocked), suspect: "partitionPaused"},
 	"the thread is polling":                {change: reporting(haltAll, facts.Polling), suspect: "partitionPaused"},
+	"a response exhausts the heap":         {change: reporting(emptied, facts.ReceiveOutOfMemory, fatal, single, undated), leads: "crashed"},
 	"the thread is gone":                   {change: reporting(emptied, facts.Gone), leads: "crashed"},
 	"the offset cannot be decoded, and the coordinator was not observed": {
 		change: reporting(haltUnobserved, facts.Undecodable, past(0, 0)), leads: "application", place: inApplication,

@@ -151,12 +151,17 @@ var crashReported = &question{clientLog, func(q *inquiry) fact {
 	}
 	hasLeft := q.symptom == cannotJoin || q.ask(membersLeft).is == isTrue
 	gone := q.clientEvents(clientfacts.Gone)
-	for _, e := range q.clientEvents(append(slices.Clip(applicationErrors), clientfacts.ClientError)...) {
+	for _, e := range q.clientEvents(append(slices.Clip(applicationErrors), clientfacts.ClientError, clientfacts.ReceiveOutOfMemory)...) {
 		isLastWord := e.IsCrash && (e.IsFinal || e.Repeats) && !q.isChronic(e) && (e.Since == 0 || q.isSinceOnset(e))
 		// A client heartbeats on without the thread that polls it, until the poll interval ends.
 		mayStay := e.IsFinal && !e.Repeats && q.ask(ownerMayBeDown).is != isFalse && q.ask(threadPolls).text == "" && !q.pollsInTime()
 		if !isLastWord || !hasLeft && !mayStay {
 			continue
+		}
+		if e.Kind == clientfacts.ReceiveOutOfMemory { // the start of a TLS alert reads as a size of 336 MiB
+			return q.reported(e, "its client runs out of memory while it reads a response").leading().
+				fixedBy("Check security.protocol and the port first, because a plaintext client on a TLS or HTTP port fails like this. " +
+					"If both are correct, fetch less at a time.")
 		}
 		clause := map[bool]string{true: "the application keeps crashing", false: "an uncaught error has ended the consumer"}[e.Count > 1]
 		return q.reported(e, clause).leading()

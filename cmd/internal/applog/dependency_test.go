@@ -27,6 +27,15 @@ func TestFailedDependencies(t *testing.T) {
 		handler + "status 502: " + errorPage:                                                                              "dependencyFailed httpService",
 		handler + "403 Forbidden: " + errorPage:                                                                           "dependencyFailed httpService",
 		handler + `Post "https://tax.internal/v1/quote": ` + errorPage:                                                    "dependencyFailed httpService",
+		java + "x\nCaused by: org.apache.kafka.common.errors.AuthorizationException: Denied; error code: 40301":           "dependencyFailed httpService",
+		java + "x\nCaused by: io.apicurio.rest.client.auth.exception.NotAuthorizedException":                              "dependencyFailed ",
+		handler + "failed to deserialize: schema registry request failed error code: 40403":                               "dependencyFailed schemaRegistry",
+		handler + "failed to deserialize: lookup registry on 10.96.0.10:53: no such host":                                 "dependencyFailed ",
+		handler + "failed to decode: dial tcp 10.0.0.4:8081: i/o timeout":                                                 "dependencyFailed ",
+		handler + "failed to decode: Error: getaddrinfo EAI_AGAIN registry":                                               "dependencyFailed ",
+		handler + "failed to decode: rpc error: code = Unavailable desc = no children":                                    "dependencyFailed ",
+		handler + "requests.exceptions.JSONDecodeError: Expecting value: line 1 column 1":                                 "dependencyFailed ",
+		handler + `cannot unmarshal {"path":"/cart","status":503}`:                                                        "undecodable ",
 		handler + errorPage: "undecodable ",
 		handler + `cannot unmarshal {"link":"https://example.com","total":502}`: "undecodable ",
 		handler + `cannot unmarshal {"status":"new","total":404}`:               "undecodable ",
@@ -34,5 +43,15 @@ func TestFailedDependencies(t *testing.T) {
 		e := firstEvent(t, entry)
 		assert.Equal(t, want, fmt.Sprint(string(e.Kind), " ", string(e.Dependency)), entry)
 		assert.Equal(t, int64(90), e.Offset, entry)
+	}
+}
+
+func TestStatusInJSONLogs(t *testing.T) {
+	for line, want := range map[string]mark{
+		`{"level":"error","status":503,"msg":"cannot decode the response"}`:           aboutHTTP,
+		`{"http.response.status_code": "401"}`:                                        aboutHTTP,
+		`{"level":"error","msg":"cannot decode","value":"{\"id\":7,\"status\":503}"}`: 0,
+	} {
+		assert.Equal(t, want, httpMarks([]byte(line), appendFolded(nil, []byte(line))), line)
 	}
 }

@@ -96,6 +96,9 @@ func (s *stream) read(line, quoted []byte) {
 	}
 	if e.level != logline.Debug && e.level != logline.Info {
 		e.marks |= httpMarks(line, s.folded)
+		if hasAny(line, socketErrors) {
+			e.marks |= aboutCall
+		}
 	}
 	if e.level < logline.Error && !e.soundsBad {
 		e.soundsBad, e.soundsLossy = affirms(s.folded, badWords), e.soundsLossy || affirms(s.folded, lossWords)

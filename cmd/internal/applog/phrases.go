@@ -189,7 +189,9 @@ var markings = []struct {
 		"Read timed out", "Error retrieving Avro", "Connection is not available",
 		"Name or service not known", "Temporary failure in name resolution", "getaddrinfo ENOTFOUND", "dial tcp: lookup", "network is unreachable",
 		"HttpRequestException", "HttpTimeoutException", "HTTPStatusError", "SchemaRegistryError", "SchemaRegistryException",
-		"Error retrieving Protobuf", "Error retrieving JSON",
+		"Error retrieving Protobuf", "Error retrieving JSON", "schema registry request failed", "NotAuthorizedException", "FeignException",
+		"requests.exceptions.", "getaddrinfo EAI_AGAIN", "53: no such host", "53: server misbehaving", "connect ETIMEDOUT", "read ECONNRESET",
+		"code = Unavailable desc", "code = DeadlineExceeded desc", "code = Unauthenticated desc", "code = PermissionDenied desc",
 	}},
 	// Confluent's Java deserializers name the ID of the schema that they need.
 	{mark: aboutRegistry, phrases: []string{

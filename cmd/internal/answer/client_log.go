@@ -48,6 +48,7 @@ func describeOlder(clock human.Clock, log *applog.Report) string {
 // logConcerns holds a predicate for each concern about a log.
 var logConcerns = map[applog.Concern]string{
 	applog.RepeatedWarnings: "has repeated warnings",
+	applog.RepeatedDrops:    "reports dropped or skipped messages",
 	applog.SomeErrors:       "has errors",
 	applog.OngoingErrors:    "ends with errors",
 }

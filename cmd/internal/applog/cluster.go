@@ -34,6 +34,8 @@ type cluster struct {
 	level logline.Level
 	// isFailure is set if any of the entries says that something has failed or has been dropped.
 	isFailure bool
+	// isDropAtInfo is set if any of the entries has the mark dropsAtInfo.
+	isDropAtInfo bool
 	// first and root are from the entry that began the latest burst after a pause.
 	first, root string
 	bursts      bursts
@@ -78,6 +80,7 @@ func (s *stream) add(key clusterKey, e *entry) {
 	s.uses++
 	c.level, c.lastEntry, c.lastUse = max(c.level, e.level), s.entries, s.uses
 	c.isFailure = c.isFailure || e.isFailure() || e.reportsLoss()
+	c.isDropAtInfo = c.isDropAtInfo || e.marks&dropsAtInfo != 0
 	c.bursts.add(e.at.At)
 }
 

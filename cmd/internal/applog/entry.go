@@ -166,7 +166,7 @@ func (e *entry) kind() facts.Kind {
 			return facts.DependencyFailed
 		}
 	}
-	isProblem := e.level >= logline.Warn || e.level == logline.NoLevel && (e.isFailure() || e.reportsLoss())
+	isProblem := e.level >= logline.Warn || has(dropsAtInfo) || e.level == logline.NoLevel && (e.isFailure() || e.reportsLoss())
 	switch {
 	case !e.isTelling || has(isConfigNotice) || kind == "" && !isProblem:
 		return ""

@@ -1,6 +1,8 @@
 package applog
 
 import (
+	"strings"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	facts "github.com/kraftside/kraftside/internal/clientfacts"
@@ -136,6 +138,7 @@ const (
 	aboutRegistry                   // the entry names a schema registry, or a schema that comes from one
 	endsProcess                     // the error is fatal
 	skipsMessage                    // the application continues with the next message
+	dropsAtInfo                     // a routine entry says that a message was dropped
 	inKafkaContext                  // the entry is about Kafka, and not about another system with similar words
 	isConfigNotice                  // the entry mentions settings or errors without reporting one
 )
@@ -201,7 +204,23 @@ var markings = []struct {
 		"java.lang.OutOfMemoryError", "JavaScript heap out of memory", "Application run failed", "streams client is going to shut down",
 	}},
 	{mark: skipsMessage, phrases: []string{"Skipping record", "skipping message", "skipping the message", "dead letter topic", "dead letter queue"}},
+	{mark: dropsAtInfo, atInfo: dropPhrases()},
 	{mark: isConfigNotice, phrases: []string{"were supplied but are not used", "was supplied but isn't a known config", "Configuration property"}},
+}
+
+// dropPhrases returns phrases such as "dropping event" and "Message discarded". A plural as in "dropped events: 0" does not match.
+func dropPhrases() (all []string) {
+	add := func(phrase string) { all = append(all, phrase, strings.ToUpper(phrase[:1])+phrase[1:]) }
+	for _, noun := range []string{"event", "message", "record"} {
+		for _, verb := range []string{"dropping", "discarding", "skipping"} {
+			add(verb + " " + noun)
+		}
+		for _, verb := range []string{"dropped", "discarded", "skipped"} {
+			add(verb + " " + noun + " ")
+			add(noun + " " + verb)
+		}
+	}
+	return append(all, "to dead letter", "to dead-letter", "to the dead letter", "to the dead-letter")
 }
 
 // meaning is what one phrase says.

@@ -66,7 +66,10 @@ func (s *stream) beginEntry(l *logline.Line) {
 			s.version = string(l.Body[end : end+versionLength(l.Body[end:])])
 		}
 	}
-	isRoutine := l.Level == logline.Debug || l.Level == logline.Info
+	if l.Level != logline.Info || s.hasProblem { // a dropped message holds nothing up, so it explains no problem
+		e.marks &^= dropsAtInfo
+	}
+	isRoutine := l.Level == logline.Debug || l.Level == logline.Info && e.marks&dropsAtInfo == 0
 	if isRoutine && e.best == nil && e.marks == 0 && s.entries > identifyingEntries {
 		return
 	}
@@ -137,7 +140,7 @@ func (s *stream) endEntry() {
 	if kind == "" {
 		return
 	}
-	if !e.isFailure() || e.marks&skipsMessage != 0 { // the message is not holding anything up
+	if !e.isFailure() || e.marks&(skipsMessage|dropsAtInfo) != 0 { // the message is not holding anything up
 		e.position = position{offset: -1}
 	}
 	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, position: position{offset: -1}}

@@ -13,6 +13,8 @@ const (
 	NoConcern Concern = iota
 	// RepeatedWarnings is a warning that has recurred, but does not say that anything has failed.
 	RepeatedWarnings
+	// RepeatedDrops is an entry at INFO about a dropped or skipped message that has recurred. The application may do that by design.
+	RepeatedDrops
 	// SomeErrors is an error that has recurred and ended, or a single error near the end of the log.
 	SomeErrors
 	// OngoingErrors is an error that still recurs near the end of the log, or a crash there.
@@ -30,13 +32,16 @@ func (o *observation) isNearEnd() bool {
 
 // isErrorOrWarning reports whether the entries are more than a client's routine account of its work.
 func (c *cluster) isErrorOrWarning() bool {
-	return c.level >= logline.Warn || c.level == logline.NoLevel && !c.kind.IsRoutine()
+	return c.level >= logline.Warn || c.level == logline.NoLevel && !c.kind.IsRoutine() || c.isDropAtInfo
 }
 
 func (o *observation) concern() Concern {
 	c := o.cluster
 	switch recurs := c.bursts.total() > 1; {
 	case !c.isErrorOrWarning():
+	case c.level == logline.Info && recurs:
+		return RepeatedDrops
+	case c.level == logline.Info:
 	case c.isFailure && o.isNearEnd() && (recurs || o.IsCrash):
 		return OngoingErrors
 	case c.isFailure && (recurs || o.isNearEnd()):

@@ -26,6 +26,8 @@ type Broker struct {
 
 	looking     sync.Mutex
 	interrupted map[lag.Partition]*search
+	// hasAbandoned is true if the last lookups that described producers ran out of time while doing so.
+	hasAbandoned bool
 }
 
 // NewBroker returns a Reader that sends its requests to broker.

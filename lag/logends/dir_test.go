@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -108,6 +109,19 @@ func TestLongOpenTransaction(t *testing.T) {
 	require.Equal(t, 1, attempts)
 	d.commit(7)
 	d.requireFound(0, 0, "")
+}
+
+// An unfinished lookup on disk has made progress, so it does not back off.
+func TestLongWalkContinuesInEachRound(t *testing.T) {
+	d := newPartitionDir(t, 0)
+	d.write(7, recordbatch.Transactional, 1)
+	d.write(-1, 0, 18_000)
+	leader := NewLeader(d.reader, time.Second, 1)
+	for _, isUnfinished := range []bool{true, true, false} {
+		found := leader.look(t.Context(), []lag.Lookup{{Partition: orders, End: int64(d.End()), Stuck: true}})
+		require.Len(t, found, 1)
+		require.Equal(t, isUnfinished, found[0].Unfinished)
+	}
 }
 
 // A new replica of a tiered partition has only the newest segments, and no start offset checkpoint for up to a minute.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"github.com/kraftside/kraftside/internal/fault"
@@ -57,7 +58,7 @@ type Leader struct {
 
 	roundTrips atomic.Int64 // the time of lookupRoundTrips requests, going by the last one that succeeded
 
-	looking sync.Mutex
+	looking *semaphore.Weighted // guards the fields below
 	budget  *rate.Limiter
 	retries map[lag.Partition]retry
 }
@@ -79,7 +80,7 @@ func NewLeader(r Reader, interval time.Duration, sidecars int) *Leader {
 	// A caller that polls once per interval arrives slightly early half of the time.
 	return &Leader{
 		reader: r, fresh: interval * 9 / 10, wanted: make(map[lag.Partition]time.Time),
-		budget: budget, retries: make(map[lag.Partition]retry),
+		looking: semaphore.NewWeighted(1), budget: budget, retries: make(map[lag.Partition]retry),
 	}
 }
 

@@ -41,8 +41,11 @@ func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 	timeout := min(max(lookupTimeout, time.Duration(l.roundTrips.Load())), maxLookupTimeout)
 	ctx, cancel := inflight.WithTimeout(backpressure.Optional(ctx), timeout)
 	defer cancel()
-	l.looking.Lock()
-	defer l.looking.Unlock()
+	// A peer that waited for another caller's slow lookups would time out, and then query the broker itself.
+	if l.looking.Acquire(ctx, 1) != nil {
+		return nil
+	}
+	defer l.looking.Release(1)
 	now := time.Now()
 	lookups = slices.Clone(lookups[:min(len(lookups), lag.MaxLookups)])
 	lookups = slices.DeleteFunc(lookups, func(one lag.Lookup) bool { return now.Before(l.retries[one.Partition].notBefore) })
@@ -55,7 +58,9 @@ func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 	for ; cost > 0; cost -= lookupBurst { // the limiter ignores a charge that exceeds its burst size
 		l.budget.ReserveN(time.Now(), min(cost, lookupBurst))
 	}
-	l.scheduleRetries(found)
+	if _, isBroker := l.reader.(*Broker); isBroker { // a lookup on disk is unfinished only after it has made progress
+		l.scheduleRetries(found)
+	}
 	return found
 }
 

@@ -18,6 +18,8 @@ import (
 type overloaded struct {
 	delays    map[kmsg.Key]time.Duration
 	producers int // in each partition
+	// crowded is a topic whose partitions have 200,000 producers instead.
+	crowded string
 	// unstable makes the requests for the last stable offset fail.
 	unstable bool
 
@@ -65,12 +67,15 @@ func (b *overloaded) listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
 }
 
 func (b *overloaded) describeProducers(req *kmsg.DescribeProducersRequest) kmsg.Response {
-	producers := make([]producer, b.producers)
-	for i := range producers {
-		producers[i].CoordinatorEpoch = -1 // not transactional
-	}
 	resp := new(kmsg.DescribeProducersResponse)
 	for _, t := range req.Topics {
+		producers := make([]producer, b.producers)
+		if t.Topic == b.crowded {
+			producers = make([]producer, 200_000)
+		}
+		for i := range producers {
+			producers[i].CoordinatorEpoch = -1 // not transactional
+		}
 		topic := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
 		for _, number := range t.Partitions {
 			b.described++
@@ -117,6 +122,31 @@ func TestCostlyProducersAreDescribedOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCrowdedTopicDoesNotHedgeOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker := NewBroker(1, &overloaded{producers: 1, crowded: "clicks"})
+		lookups := []lag.Lookup{
+			{Partition: lag.Partition{Topic: "clicks"}, End: 100, Stuck: true},
+			{Partition: lag.Partition{Topic: "orders"}, End: 100, Stuck: true},
+		}
+		broker.look(t.Context(), lookups)
+		found, _ := broker.look(t.Context(), lookups)
+		require.Equal(t, lag.MayBeAborted, found[0].Note)
+		require.Empty(t, found[1].Note)
+	})
+}
+
+// A peer's question ends after 1.5 s. If the earlier requests use up a third of that, DescribeProducers never gets to be late.
+func TestAbandonedProducersAreNotRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker := &overloaded{delays: map[kmsg.Key]time.Duration{
+			kmsg.ListOffsets: 600 * time.Millisecond, kmsg.DescribeProducers: 1600 * time.Millisecond,
+		}}
+		require.Equal(t, lag.MayBeAborted, keepAsking(t, broker, lag.Lookup{Stuck: true})[0].Note)
+		require.LessOrEqual(t, broker.described, 2)
+	})
 }
 
 func TestFewProducersProveAMessage(t *testing.T) {
@@ -181,5 +211,20 @@ func TestSlowBrokerDoesNotHoldUpCallers(t *testing.T) {
 		require.NoError(t, err)
 		require.Less(t, a.Ends[0].Age, int64(1000))
 		require.Equal(t, 1, broker.requests[kmsg.ListOffsets])
+	})
+}
+
+func TestSlowLookupDoesNotHoldUpCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker := &overloaded{delays: map[kmsg.Key]time.Duration{kmsg.ListOffsets: time.Minute}}
+		leader := NewLeader(NewBroker(1, broker), 2*time.Second, 1)
+		q := &lag.Question{Lookups: []lag.Lookup{{Partition: lag.Partition{Topic: "orders"}, End: 100}}}
+		go leader.look(t.Context(), q.Lookups)
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		began := time.Now()
+		require.Empty(t, leader.look(ctx, q.Lookups))
+		require.Equal(t, time.Second, time.Since(began))
 	})
 }

@@ -77,7 +77,7 @@ const peerPatience = 1500 * time.Millisecond
 
 // answerPeer is the lag.Source that serves other sidecars. They query the broker themselves if this sidecar fails or times out,
 // which would multiply the requests to a broker in trouble. It therefore responds in time, and reports the broker's failure as a
-// problem of each partition.
+// problem of each partition. It fails if it cannot connect, because the other sidecars may still reach the broker.
 func (s *Sidecar) answerPeer(ctx context.Context, id kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
 	if s.lag == nil || s.ends.disk != nil {
 		return s.queryLeader(ctx, id, q)
@@ -85,8 +85,8 @@ func (s *Sidecar) answerPeer(ctx context.Context, id kafka.NodeID, q *lag.Questi
 	ctx, cancel := context.WithTimeout(ctx, peerPatience)
 	defer cancel()
 	a, err := s.leader(id).Answer(ctx, q)
-	if err == nil {
-		return a, nil
+	if err == nil || !backpressure.HasReachedBroker(err) {
+		return a, err
 	}
 	a.Ends = nil
 	for _, p := range q.Ends {

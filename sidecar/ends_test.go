@@ -1,11 +1,15 @@
 package sidecar
 
 import (
+	"context"
+	"errors"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
@@ -31,4 +35,18 @@ func TestPeersAreNotSentToAHungBroker(t *testing.T) {
 		require.Contains(t, last.Ends[0].Problem, "fetch log end offsets from broker 1")
 		<-time.After(time.Minute) // for the last request to time out
 	})
+}
+
+type unreachableBroker struct{}
+
+func (unreachableBroker) Request(context.Context, kmsg.Request) (kmsg.Response, error) {
+	return nil, &net.OpError{Op: "dial", Err: errors.New("no route to host")}
+}
+
+// The broker may be healthy, and reachable from every other sidecar.
+func TestPeersAreSentToAnUnreachableBroker(t *testing.T) {
+	s := &Sidecar{lag: new(lag.Tracker)}
+	s.ends.leaders = map[kafka.NodeID]*logends.Leader{1: logends.NewLeader(logends.NewBroker(1, unreachableBroker{}), time.Second, 1)}
+	_, err := s.answerPeer(t.Context(), 1, &lag.Question{Ends: []lag.Partition{{Topic: "orders"}}})
+	require.ErrorContains(t, err, "no route to host")
 }

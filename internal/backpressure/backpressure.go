@@ -69,6 +69,8 @@ type client struct {
 type target struct {
 	broker kafka.NodeID
 	api    int16
+	// namesTopics sets a Metadata request for some topics apart from a listing of all, which is always large in a large cluster.
+	namesTopics bool
 }
 
 type rest struct {
@@ -117,14 +119,14 @@ func (c *client) OnBrokerE2E(broker kgo.BrokerMetadata, api int16, e kgo.BrokerE
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := exchange{kafka.NodeID(broker.NodeID), e.BytesRead}
-	c.restOf(target{kafka.NoNode, api}).last = last
-	if last.broker < 0 {
-		return
-	}
-	t := target{last.broker, api}
-	c.restOf(t).last = last
 	lateness := e.TimeToRead - Late - timeFor(e.BytesRead, transferRate)
-	c.hold(t, min(restPerLateness*lateness, maxRest))
+	for _, namesTopics := range []bool{false, true} { // a hook does not see the request
+		c.restOf(target{kafka.NoNode, api, namesTopics}).last = last
+		if t := (target{last.broker, api, namesTopics}); t.broker >= 0 {
+			c.restOf(t).last = last
+			c.hold(t, min(restPerLateness*lateness, maxRest))
+		}
+	}
 }
 
 func timeFor(bytes, perSecond int) time.Duration {
@@ -203,13 +205,14 @@ func (r requestor) Request(ctx context.Context, req kmsg.Request) (kmsg.Response
 	if !isPaced {
 		return r.to.Request(ctx, req)
 	}
-	t := target{r.broker, req.Key()}
+	metadata, isMetadata := req.(*kmsg.MetadataRequest)
+	t := target{r.broker, req.Key(), isMetadata && metadata.Topics != nil}
 	if err := r.wait(ctx, c.delay(t, isOptional(ctx))); err != nil {
 		return nil, err
 	}
 	resp, err := r.to.Request(ctx, req)
 	if err != nil {
-		c.settle(t, nil, ctx.Err() == nil && hasReachedBroker(err))
+		c.settle(t, nil, ctx.Err() == nil && HasReachedBroker(err))
 		return nil, err
 	}
 	c.settle(t, resp, reportsTrouble(resp, isOptional(ctx)))

@@ -19,13 +19,16 @@ import (
 	"github.com/kraftside/kraftside/test/proxy"
 )
 
-// withFault returns two paced clients for two brokers, whose ListGroups responses have a fault while *isActive is true.
+// withFault returns two paced clients for two brokers, whose responses have a fault. By default, it affects ListGroups
+// while *isActive is true.
 func withFault(t *testing.T, fault proxy.Fault, isActive *bool) (first, second *kgo.Client) {
 	var network kfake.VirtualNetwork
 	cluster, err := kfake.NewCluster(kfake.Ports(9092, 9093), kfake.ListenFn(network.Listen))
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
-	fault.Affects = func(req kmsg.Request) bool { return kmsg.Key(req.Key()) == kmsg.ListGroups && *isActive }
+	if fault.Affects == nil {
+		fault.Affects = func(req kmsg.Request) bool { return kmsg.Key(req.Key()) == kmsg.ListGroups && *isActive }
+	}
 	faulty := &proxy.Faulty{Fault: fault, Dial: network.DialContext}
 	var brokers Brokers
 	newClient := func() *kgo.Client {
@@ -41,7 +44,7 @@ func withFault(t *testing.T, fault proxy.Fault, isActive *bool) (first, second *
 // delayOf returns how long a request would wait, to a tenth of a second.
 func delayOf(c *kgo.Client, broker kafka.NodeID, api kmsg.Key) time.Duration {
 	paced := c.Context().Value(clientKey{}).(*client)
-	return paced.delay(target{broker, api.Int16()}, false).Round(time.Second / 10)
+	return paced.delay(target{broker: broker, api: api.Int16()}, false).Round(time.Second / 10)
 }
 
 func listGroups(ctx context.Context, c *kgo.Client) error {
@@ -101,6 +104,24 @@ func TestWaitingForARest(t *testing.T) {
 		require.NoError(t, listGroups(t.Context(), client))
 		time.AfterFunc(time.Second, client.Close)
 		require.ErrorIs(t, listGroups(t.Context(), client), kgo.ErrClientClosed)
+	})
+}
+
+// Each poll of a large cluster lists all topics, and then requests a few by name.
+func TestLargeListingDoesNotStarveNamedTopics(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		listsAll := func(req kmsg.Request) bool {
+			metadata, isMetadata := req.(*kmsg.MetadataRequest)
+			return isMetadata && metadata.Topics == nil
+		}
+		client, _ := withFault(t, proxy.Fault{Padding: 8 << 20, Affects: listsAll}, nil)
+		all, named := kmsg.NewPtrMetadataRequest(), kmsg.NewPtrMetadataRequest()
+		named.Topics = []kmsg.MetadataRequestTopic{{Topic: new("orders")}}
+		_, err := all.RequestWith(t.Context(), Broker(client, 0))
+		require.NoError(t, err)
+		_, err = named.RequestWith(Optional(t.Context()), Broker(client, 0))
+		require.NoError(t, err)
+		require.Equal(t, 28*time.Second-maxPause, delayOf(client, 0, kmsg.Metadata), "the next listing still waits")
 	})
 }
 

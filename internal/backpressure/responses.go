@@ -12,9 +12,9 @@ import (
 	"github.com/kraftside/kraftside/internal/refusal"
 )
 
-// hasReachedBroker reports whether a request that failed may have cost the broker anything. A broker that is down does not
+// HasReachedBroker reports whether a request that failed may have cost the broker anything. A broker that is down does not
 // notice connection attempts, and its return should be seen promptly.
-func hasReachedBroker(err error) bool {
+func HasReachedBroker(err error) bool {
 	network, isNetwork := errors.AsType[*net.OpError](err)
 	isDown := isNetwork && network.Op == "dial"
 	return !isDown && !refusal.IsPermanent(err)

@@ -18,7 +18,7 @@ type replay struct {
 	repeated, remaining int64
 	// pending lists the partitions that have not reached their earlier offset yet.
 	pending []groups.Rewind
-	// isPartial is set if further partitions were rewound.
+	// isPartial is set if further partitions were rewound, or if the progress is not tracked.
 	isPartial bool
 	// isFarBehind is set if new messages wait behind a backlog that is much older than usual.
 	isFarBehind bool
@@ -28,7 +28,7 @@ type replay struct {
 // finding advised.
 func (d *diagnosis) replayOf(e *groups.OffsetEvent) (r replay) {
 	if e.Kind != groups.OffsetsRewound || e.Oscillates() || d.isAdvised(e) {
-		return r
+		return replay{isPartial: true}
 	}
 	rewinds, isComplete := e.Rewinds()
 	r.isPartial = !isComplete
@@ -51,6 +51,18 @@ func (d *diagnosis) replayOf(e *groups.OffsetEvent) (r replay) {
 		r.isFarBehind = r.isFarBehind || isPending && p.Age.Least >= limit
 	}
 	return r
+}
+
+// hasFinished reports whether the replay after a rewind is known to be over. Where the earlier offsets are unknown, no waiting
+// message may predate the rewind.
+func (d *diagnosis) hasFinished(e *groups.OffsetEvent, r replay) bool {
+	if r.remaining > 0 || !r.isPartial && d.knowsCommits {
+		return r.remaining == 0
+	}
+	mayReplay := func(p *lag.PartitionLag) bool {
+		return p.State != lag.KeepsUp && (p.Age.Most == lag.None || p.Age.Most > d.now-e.First)
+	}
+	return d.lag != nil && len(d.partitionsWhere(mayReplay)) == 0
 }
 
 // wasRestored reports whether a later reset returned to the offsets before a rewind. The commits then no longer show how far the
@@ -97,6 +109,25 @@ func (d *diagnosis) isAdvised(rewind *groups.OffsetEvent) bool {
 	isUndone := func(earlier groups.OffsetEvent) bool { return undoes(rewind, &earlier) || endsReplay(rewind, &earlier) }
 	return slices.ContainsFunc(d.incidents.Of(d.ID), followsAdvice) || slices.ContainsFunc(d.events, isUndone) ||
 		hasRewind(rewind, d.repairsOffset)
+}
+
+// overshoots reports whether a reset that follows a skip goes back so far that it repeats more messages than it recovers.
+func (d *diagnosis) overshoots(rewind *groups.OffsetEvent) bool {
+	return hasRewind(rewind, func(w groups.Rewind) bool {
+		exceeds := func(at, from, to int64) bool {
+			isRecent := at <= rewind.First && rewind.First-at <= eventWindow+deploymentTime
+			return isRecent && from-w.To > to-from
+		}
+		for p := range d.lagging {
+			if p.Partition == partitionOf(w) && p.Jump != nil && exceeds(p.Jump.At, p.Jump.From, p.Jump.To) {
+				return true
+			}
+		}
+		return slices.ContainsFunc(d.events, func(e groups.OffsetEvent) bool {
+			isSkip := e.Kind == groups.OffsetsAdvancedWhileEmpty && e.Topic == w.Topic && e.Partition == w.Partition
+			return isSkip && exceeds(e.Last, e.From, e.To)
+		})
+	})
 }
 
 // endsReplay reports whether a rewind is part of the reset that describeReplay prints. It rewinds the partitions that have finished

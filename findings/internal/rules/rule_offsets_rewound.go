@@ -50,7 +50,8 @@ func (d *diagnosis) checkOffsetsRewound() {
 		mayBeMember := e.HadMembers || d.mayBeLateCommit(e)
 		isSmall, afterRebalance := mayBeMember && d.isWithinOneCommit(e) || d.wasOvertaken(e), d.followsRebalance(e)
 		r, isAdvised := d.replayOf(e), d.isAdvised(e)
-		if isSmall || isAdvised || d.wasRestored(e) && r.remaining == 0 {
+		isAsAdvised, isRestored := isAdvised && !d.overshoots(e), d.wasRestored(e) && r.remaining == 0
+		if isSmall || isAsAdvised || isRestored {
 			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
 		}
 		switch {
@@ -68,7 +69,7 @@ func (d *diagnosis) checkOffsetsRewound() {
 			return describeCommitOutOfOrder(d.ID, changeOf(e))
 		}
 		text = sentence.OffsetsRewound(d.ID, changeOf(e), e.HadMembers, afterRebalance)
-		if !isAdvised && r.remaining == 0 && d.hasStopped(e) {
+		if d.hasFinished(e, r) && d.hasStopped(e) {
 			return d.asHistory(f, text)
 		}
 		return text

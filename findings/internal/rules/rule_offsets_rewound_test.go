@@ -57,6 +57,27 @@ func TestOffsetsRewound(t *testing.T) {
 			d.lag.Partitions[0].Jump = &lag.Jump{At: now - 9*minute, From: 10, To: 800, Rate: 1}
 			d.changeOrders(delta.ReplicasChanged, 9*minute)
 		}, []string{"info offsetsRewound", "info behind"}},
+		"reset far beyond the offset before a jump": {func(d *diagnosis) {
+			advisedBy("offsetsJumped")(d)
+			d.lag.Partitions[0].Jump = &lag.Jump{At: now - 9*minute, From: 700, To: 800, Rate: 1}
+		}, []string{"warning offsetsRewound", "info behind"}},
+		"reset far beyond the offset before a forward reset": {func(d *diagnosis) {
+			advisedBy("loss")(d)
+			d.events = append([]groups.OffsetEvent{{
+				Kind: groups.OffsetsAdvancedWhileEmpty, First: now - 70*minute, Last: now - 70*minute, Topic: "orders", From: 700, To: 800,
+			}}, d.events...)
+		}, []string{"warning offsetsRewound", "info behind"}},
+		"replay in partitions whose earlier offsets are unknown": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, 6*minute, 1, false)
+			d.events[0].Changes = 2
+			d.lag.Partitions[1].End = 1000
+			d.lag.Partitions[1].State, d.lag.Partitions[1].Age = lag.CatchingUp, lag.Age{Least: hour, Likely: hour, Most: hour}
+		}, []string{"warning offsetsRewound", "info behind"}},
+		"advised reset whose replay has finished": {func(d *diagnosis) {
+			advisedBy("aheadOfLog")(d)
+			d.events[0].First, d.events[0].Last = now-8*minute, now-8*minute
+			d.lag.Partitions[0].Age = lag.Age{Least: minute, Likely: minute, Most: minute}
+		}, []string{"info offsetsRewound", "info behind"}},
 		"restored before a member started": {func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, minute, 1, false)
 			d.events[0].Unconfirmed = 10

@@ -193,7 +193,7 @@ record-score: ## like scenarios, but save each batch as test/scenarios/testdata/
 soak: ## check three sidecars against real Kafka during random faults (DURATION=1h, SEED=1; logs and heap profiles go to bin/soak)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 0 -v ./test/soak -duration $(or $(DURATION),1h) -seed $(SEED)
 
-soak-short: ## run the soak test for two minutes
+soak-short: ## run the soak test for two minutes, which the gate also does
 	$(MAKE) soak DURATION=2m
 
 members-check: ## type-check the Python and JavaScript group members of test/scenarios

@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         # test/ci checks this list against .ci/run --list.
-        step: [test, race-concurrent, chart, alerts, unsampled-real-time, e2e-live, browser, lint, unsampled-simulated]
+        step: [test, race-concurrent, chart, alerts, unsampled-real-time, e2e-live, browser, soak-short, lint, unsampled-simulated]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup

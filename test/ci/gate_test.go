@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// essentialTests lists, by file, the slow checks for harm, false statements and wrong pages. The gate runs them in full,
-// whatever its time budget.
+// essentialTests lists, by file, the slow checks for harm, false statements and wrong pages. The gate runs them without
+// sampling, whatever its time budget.
 var essentialTests = map[string]string{
 	"sidecar/internal/alerts/fortnight_test.go": "TestFortnight",
 	"test/e2e/admin_access_test.go":             "TestAdminAccess",
@@ -26,6 +26,7 @@ var essentialTests = map[string]string{
 	"test/scenarios/client_log_test.go":         "TestClientLogs",
 	"test/scenarios/properties_test.go":         "TestProperties",
 	"test/scenarios/score_test.go":              "TestScore",
+	"test/soak/soak_test.go":                    "TestSoak",
 }
 
 // command is a shell command, split into words without their quotes.

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/backpressure"
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/lag"
@@ -103,11 +105,12 @@ func (b *Broker) list(
 		return nil
 	}
 	asked := time.Now()
+	ctx, clock := inflight.StartClock(ctx)
 	resp, err := req.RequestWith(ctx, b.broker)
 	if err != nil {
 		return fmt.Errorf("fetch log end offsets from broker %d: %w", b.id, err)
 	}
-	at := servedAt(asked)
+	at := servedAt(asked, clock.Elapsed())
 	for _, t := range resp.Topics {
 		for i := range t.Partitions {
 			p := &t.Partitions[i]
@@ -119,9 +122,13 @@ func (b *Broker) list(
 }
 
 // servedAt estimates when a broker served a request whose response has just arrived. Most of a long delay precedes that, because
-// it is spent connecting, or waiting for the request budget.
-func servedAt(asked time.Time) time.Time {
+// it is spent connecting, or waiting for the request budget. took excludes that wait. A late response may have been delayed after it
+// was built, so it gets the earliest possible time: an end offset that is dated too late shows newer commits as ahead of the log.
+func servedAt(asked time.Time, took time.Duration) time.Time {
 	const maxTransit = 250 * time.Millisecond
+	if took > backpressure.Late {
+		return time.Now().Add(-took)
+	}
 	return time.Now().Add(-min(time.Since(asked)/2, maxTransit))
 }
 

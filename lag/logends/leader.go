@@ -152,15 +152,18 @@ func (l *Leader) want(ctx context.Context, partitions []lag.Partition) *reading 
 func (l *Leader) read(ctx context.Context, r *reading, partitions []lag.Partition, withStarts bool) {
 	defer close(r.done)
 	defer r.panics.Recover()
-	ctx, cancel := inflight.WithTimeout(ctx, readTimeout)
+	// A response renews the timeout, because rests space out a slow broker's reads so far that each includes the start offsets.
+	limited, cancel := inflight.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if withStarts {
-		if starts, err := l.reader.Starts(ctx, partitions); err == nil { // otherwise keep the old values; Ends reports the error
+		if starts, err := l.reader.Starts(limited, partitions); err == nil { // otherwise keep the old values; Ends reports the error
 			r.starts = starts
+			limited, cancel = inflight.WithTimeout(ctx, readTimeout)
+			defer cancel()
 		}
 	}
 	sent := time.Now()
-	r.ends, r.err = l.reader.Ends(ctx, partitions)
+	r.ends, r.err = l.reader.Ends(limited, partitions)
 	if r.err != nil {
 		r.at = time.Now() // otherwise the next caller would retry a hung broker immediately
 		return

@@ -144,8 +144,8 @@ func TestAbandonedProducersAreNotRepeated(t *testing.T) {
 		broker := &overloaded{delays: map[kmsg.Key]time.Duration{
 			kmsg.ListOffsets: 600 * time.Millisecond, kmsg.DescribeProducers: 1600 * time.Millisecond,
 		}}
-		require.Equal(t, lag.MayBeAborted, keepAsking(t, broker, lag.Lookup{Stuck: true})[0].Note)
-		require.LessOrEqual(t, broker.described, 2)
+		keepAsking(t, broker, lag.Lookup{Stuck: true})
+		require.Equal(t, 2, broker.described)
 	})
 }
 
@@ -209,7 +209,7 @@ func TestSlowBrokerDoesNotHoldUpCallers(t *testing.T) {
 		}
 		a, err := leader.Answer(t.Context(), q)
 		require.NoError(t, err)
-		require.Less(t, a.Ends[0].Age, int64(1000))
+		require.EqualValues(t, 4000, a.Ends[0].Age, "the age of the late request, instead of 6 s")
 		require.Equal(t, 1, broker.requests[kmsg.ListOffsets])
 	})
 }
@@ -226,5 +226,24 @@ func TestSlowLookupDoesNotHoldUpCallers(t *testing.T) {
 		began := time.Now()
 		require.Empty(t, leader.look(ctx, q.Lookups))
 		require.Equal(t, time.Second, time.Since(began))
+	})
+}
+
+func TestLateStartOffsetsDoNotFailEndOffsets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker := &overloaded{delays: map[kmsg.Key]time.Duration{kmsg.ListOffsets: 3 * time.Second}}
+		a, err := NewLeader(NewBroker(1, broker), 2*time.Second, 1).Answer(t.Context(), &lag.Question{Ends: []lag.Partition{orders}})
+		require.NoError(t, err)
+		require.EqualValues(t, 100, a.Ends[0].End)
+	})
+}
+
+// Commits that were made while a response was delayed must not look as if they were ahead of the log.
+func TestLateEndOffsetsAreAsOldAsTheirRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker, asked := &overloaded{delays: map[kmsg.Key]time.Duration{kmsg.ListOffsets: 3 * time.Second}}, time.Now()
+		ends, err := NewBroker(1, broker).Ends(t.Context(), []lag.Partition{orders})
+		require.NoError(t, err)
+		require.Zero(t, ends[orders].At.Sub(asked))
 	})
 }

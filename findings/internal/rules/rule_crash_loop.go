@@ -96,10 +96,17 @@ func (d *diagnosis) hasStoppedLeaving(p lag.Partition, since []ownerDeparture) b
 	for i, left := range since[:crashLoopDepartures-1] {
 		longest = max(longest, left.at-max(left.joinedAt, since[i+1].at))
 	}
-	hasOutlasted := func(m *groups.Member) bool {
-		return d.now-max(d.joinedAt(m.ID), since[0].at) > max(2*longest, stormEnd)
+	// During a classic rebalance, the owners are those of the last generation, which may have left when it began.
+	ownedUntil := d.now
+	if r := d.Rebalancing; r != nil && r.Late {
+		ownedUntil = 0
+	} else if r != nil {
+		ownedUntil = r.Since
 	}
-	return d.now-since[0].at > crashLoopEnd || d.Rebalancing == nil && every(d.owners(partitions{p.Topic: {p.Number}}), hasOutlasted)
+	hasOutlasted := func(m *groups.Member) bool {
+		return ownedUntil-max(d.joinedAt(m.ID), since[0].at) > max(2*longest, stormEnd)
+	}
+	return d.now-since[0].at > crashLoopEnd || every(d.owners(partitions{p.Topic: {p.Number}}), hasOutlasted)
 }
 
 // sameClient counts the departures of the client that left last. since is ordered newest first.

@@ -3,8 +3,10 @@ package rules
 import (
 	"testing"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -24,6 +26,11 @@ func TestCrashLoop(t *testing.T) {
 		"a member outlasts its predecessors":  {restarted(minute, 3*minute), []string{"critical stuck"}},
 		"members take 5 min to fail":          {restarted(5*minute, 6*minute), []string{"critical crashLoop"}},
 		"a member outlasts them, without lag": {func(d *diagnosis) { restarted(minute, 3*minute)(d); d.withoutLag() }, nil},
+		"a member outlasts them, and then another joins": {func(d *diagnosis) {
+			restarted(minute, 3*minute)(d)
+			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - second}
+			d.withoutLag()
+		}, []string{"info rebalanceWaiting"}},
 		"the next member has only just started": {func(d *diagnosis) {
 			restarted(minute, 5*minute)(d)
 			join := &rebalance.Rebalance{StartedAt: now - second, CompletedAt: now - second, Members: []rebalance.Member{{MemberID: "a", Joined: true}}}

@@ -23,6 +23,8 @@ type Rebalancing struct {
 	// Restarts counts the times that the group was seen to return from CompletingRebalance to PreparingRebalance. Each is an
 	// attempt that did not produce a generation. Attempts between two reports are missed.
 	Restarts int
+	// SeenAt is when the coordinator last reported the rebalance, in Unix milliseconds, or 0 if that is not recorded.
+	SeenAt int64
 
 	after int32 // the last generation; the report is obsolete once the next one is read
 }
@@ -32,7 +34,7 @@ type Joining struct{ MemberID, InstanceID, ClientID, ClientHost string }
 
 func (r *Rebalancing) equal(o *Rebalancing) bool {
 	return r == o || r != nil && o != nil && r.State == o.State && r.Since == o.Since && r.after == o.after &&
-		r.Restarts == o.Restarts && slices.Equal(r.Members, o.Members)
+		r.Restarts == o.Restarts && r.SeenAt == o.SeenAt && slices.Equal(r.Members, o.Members)
 }
 
 // CurrentState returns the group's state, preferring the coordinator's report of a rebalance in progress.

@@ -105,7 +105,7 @@ func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) 
 	now, seenAt := make(map[string]*pipeline.Rebalancing), time.Now().UnixMilli()
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	for _, g := range listed.Groups {
-		now[g.Group] = &pipeline.Rebalancing{State: groups.State(g.GroupState), Since: seenAt}
+		now[g.Group] = &pipeline.Rebalancing{State: groups.State(g.GroupState), Since: seenAt, SeenAt: seenAt}
 		if len(describe.Groups) < rebalancingMembers {
 			describe.Groups = append(describe.Groups, g.Group)
 		}

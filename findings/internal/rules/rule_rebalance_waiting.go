@@ -37,10 +37,18 @@ func (d *diagnosis) checkRebalanceWaiting() {
 	}
 }
 
+// rebalanceReportAge is the age up to which a coordinator's report counts as current. A prompt coordinator is polled every 2 s.
+// The rebalance of a slow one may have ended unnoticed.
+const rebalanceReportAge = 3 * second
+
 // checkRejoin reports a classic group's rebalance in progress.
 func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
+	elapsed := measure.Exact(d.now - r.Since)
+	if r.SeenAt > 0 && d.now-r.SeenAt > rebalanceReportAge {
+		elapsed = measure.AtLeast(r.SeenAt - r.Since)
+	}
 	// The coordinator does not report which members have rejoined, so it may be waiting for any known member.
-	wait := classicWait{Elapsed: measure.Exact(d.now - r.Since), ForAssignment: r.State == groups.CompletingRebalance, Restarts: r.Restarts}
+	wait := classicWait{Elapsed: elapsed, ForAssignment: r.State == groups.CompletingRebalance, Restarts: r.Restarts}
 	silent := d.silentMembers(r)
 	var waitedFor []string
 	for _, m := range r.Members {
@@ -61,7 +69,7 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 	}
 	f, evidence := Finding{Severity: Info, Members: waitedFor, Since: r.Since, SinceIsBound: r.Late}, ""
 	if r.Late {
-		wait.Elapsed, evidence = measure.AtLeast(d.now-r.Since), describeLateStart(d.sinceProgress())
+		wait.Elapsed, evidence = measure.AtLeast(elapsed.Least()), describeLateStart(d.sinceProgress())
 	}
 	// The rebalance hides any stall, which may be as old as a late start, or have outlasted earlier attempts.
 	s, isUnusual := d.unexplainedStall(), !wait.Elapsed.IsBelow(normalRebalance)

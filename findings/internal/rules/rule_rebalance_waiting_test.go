@@ -54,6 +54,9 @@ func TestRebalanceWaiting(t *testing.T) {
 		"ordinary classic rebalance": {func(d *diagnosis) {
 			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - 3*second}
 		}, []string{"info rebalanceWaiting"}},
+		"a slow coordinator has not reported it since it was ordinary": {func(d *diagnosis) {
+			d.Rebalancing = &pipeline.Rebalancing{State: groups.PreparingRebalance, Since: now - minute, SeenAt: now - minute + second}
+		}, []string{"info rebalanceWaiting"}},
 		"slow revocation": {func(d *diagnosis) {
 			d.rebalances[0].CompletedAt, d.Members[0].State = 0, groups.MemberUnrevokedPartitions
 		}, []string{"warning rebalanceWaiting"}},

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
+	"github.com/kraftside/kraftside/internal/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/lag"
@@ -160,7 +161,7 @@ func (r *relay) send(ctx context.Context, req *kmsg.ListOffsetsRequest) []kmsg.L
 		return nil
 	}
 	// Canceling a request would close the connection, which is shared.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), relayTimeout)
+	ctx, cancel := inflight.WithTimeout(context.WithoutCancel(ctx), relayTimeout)
 	defer cancel()
 	resp, err := req.RequestWith(ctx, r.o.Broker(r.id))
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/backpressure"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag/logends"
@@ -50,7 +51,7 @@ func (s *Sidecar) newAdmin() (*adminEndpoint, error) {
 		o.Peer = s.adminPeer
 	}
 	if brokers := s.clients.queries; brokers != nil {
-		o.Broker = func(id kafka.NodeID) kmsg.Requestor { return brokers.Broker(int(id)) }
+		o.Broker = func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(brokers, id) }
 	}
 	if s.config.EndsSource() == config.LagDir {
 		o.Disk = logends.NewDir(s.offsetsDirs())

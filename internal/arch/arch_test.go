@@ -165,7 +165,7 @@ var layers = map[string]layer{
 	"admin/internal/authn": {why: "authenticates Admin API clients with SASL or certificates", imports: []string{"image", "internal/reload"}},
 	"admin": {
 		why:     "serves read-only Kafka protocol requests from the view",
-		imports: []string{"internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
+		imports: []string{"internal/inflight", "internal/loopback", "brokerconfig", "internal/wire", "internal/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
 		imports: []string{"internal/lagarchive", "internal/aclset", "internal/authority", "internal/baseline", "internal/consumerprotocol", "internal/differential", "internal/incident", "internal/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/display"}},

@@ -115,6 +115,10 @@ func TestOffsetsRewound(t *testing.T) {
 		"small rewind": {
 			func(d *diagnosis) { d.event(groups.OffsetsRewound, minute, 1, true); d.lag.ReadRate = 1 }, []string{"info offsetsRewound"},
 		},
+		"past rewind while the commits are read again": {func(d *diagnosis) {
+			d.event(groups.OffsetsRewound, 10*minute, 1, true)
+			d.events[0].From, d.lag = 900, &lag.Group{At: now, Lag: lag.Lag{Problem: sentence.LagCommitsLoading}}
+		}, []string{"info offsetsRewound"}},
 		"retried commit after a reset": {func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, 4*minute, 1, false)
 			d.event(groups.OffsetsRewound, minute, 1, true)

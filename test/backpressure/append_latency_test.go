@@ -24,7 +24,7 @@ import (
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
-var compare = flag.String("compare", "", "another kraftside `binary` to measure in TestManyProducers")
+var otherBinary = flag.String("compare", "", "another kraftside `binary` to measure in TestManyProducers")
 
 const (
 	topic       = "orders"
@@ -50,8 +50,8 @@ func TestManyProducers(t *testing.T) {
 	stallGroup(t, cluster, client)
 
 	measureAppends(t, client, "no sidecar")
-	if *compare != "" {
-		t.Run("other", func(t *testing.T) { watch(t, cluster, client, *compare) })
+	if *otherBinary != "" {
+		t.Run("other", func(t *testing.T) { watch(t, cluster, client, *otherBinary) })
 	}
 	t.Run("current", func(t *testing.T) { require.EqualValues(t, 1, watch(t, cluster, client, binary)) })
 }

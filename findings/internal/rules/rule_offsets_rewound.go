@@ -51,7 +51,7 @@ func (d *diagnosis) checkOffsetsRewound() {
 		isSmall, afterRebalance := mayBeMember && d.isWithinOneCommit(e) || d.wasOvertaken(e), d.followsRebalance(e)
 		r, isAdvised := d.replayOf(e), d.isAdvised(e)
 		isAsAdvised, isRestored := isAdvised && !d.overshoots(e), d.wasRestored(e) && r.remaining == 0
-		mayBeSmall := isSmall || mayBeMember && d.awaitsRates(e)
+		mayBeSmall := isSmall || mayBeMember && d.rereadsCommits() && d.hasStopped(e) // the traffic is unknown
 		if mayBeSmall || isAsAdvised || isRestored {
 			f.Severity = Info // at-least-once consumers read a few messages again after a rebalance
 		}
@@ -100,10 +100,10 @@ func (d *diagnosis) isWithinOneCommit(e *groups.OffsetEvent) bool {
 	return e.Distance <= e.Changes || d.isWithinTraffic(e, lateCommit)
 }
 
-// awaitsRates reports whether a past rewind cannot be compared with the group's traffic yet, because the commits are being read
-// again after a coordinator change. The lag is reported as unchecked meanwhile, so an open alert does not resolve.
-func (d *diagnosis) awaitsRates(e *groups.OffsetEvent) bool {
-	return d.lag != nil && d.lag.Problem == sentence.LagCommitsLoading && d.hasStopped(e)
+// rereadsCommits reports whether the lag is briefly unknown, because the commits are being read again after a coordinator change.
+// The lag is reported as unchecked meanwhile, so an open alert does not resolve.
+func (d *diagnosis) rereadsCommits() bool {
+	return d.lag != nil && d.lag.Problem == sentence.LagCommitsLoading
 }
 
 // isWithinTraffic reports whether an event's distance is known to be no larger than the group's traffic in the given time.

@@ -40,6 +40,9 @@ func (d *diagnosis) checkRebalanceStorm() {
 	if len(d.rebalances) < stormRebalances || d.now-d.rebalances[0].StartedAt > stormEnd {
 		return
 	}
+	if d.rereadsCommits() { // a crash loop, which would replace this finding, cannot be recognized yet
+		return
+	}
 	count, size, since := 0, 0, int64(0)
 	for _, r := range d.rebalances {
 		if d.now-r.StartedAt <= stormWindow && r.Continues == 0 && !slices.Contains(routineKinds, r.Kind()) {

@@ -3,6 +3,7 @@ package rules
 import (
 	"testing"
 
+	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -15,6 +16,10 @@ func TestRebalanceStorm(t *testing.T) {
 			d.rebalances[11].StartedAt = now - 6*minute
 		}, nil},
 		"storm": {func(d *diagnosis) { d.churn(12, 2) }, []string{"warning rebalanceStorm"}},
+		"storm while the commits are read again": {func(d *diagnosis) {
+			d.churn(12, 2)
+			d.lag.Problem = sentence.LagCommitsLoading
+		}, nil},
 		"commits get through, but messages are late": {func(d *diagnosis) {
 			d.churn(12, 2)
 			d.stall(0, 9, 30*second).Age = lag.Age{Least: 4 * minute, Likely: 4 * minute, Most: 4 * minute}

@@ -103,7 +103,7 @@ test: ## run the tests that need only Go, sampling the slow ones (PKG=./lag FLAG
 test-unsampled: unsampled-real-time unsampled-simulated ## run in full the tests that make test samples or skips
 
 # The sampled tests of these packages run entirely in simulated time, so .ci/run can run them at the lowest priority.
-SIMULATED = ./test/scenarios ./sidecar/internal/alerts ./test/manybrokers ./test/simquorum
+SIMULATED = ./test/scenarios ./sidecar/internal/alerts ./test/manybrokers ./test/simquorum ./test/backpressure
 UNSAMPLED = $(or $(shell .ci/unsampled),$(error .ci/unsampled failed))
 
 unsampled-real-time:
@@ -169,10 +169,13 @@ situations: ## check kraftside's output against Kafka's own tools in 30 operatio
 access: ## check the three access levels on real Kafka, and measure their traffic (9 minutes; REPORT=file for the output of every command)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/access $(if $(REPORT),-report $(abspath $(REPORT)))
 
+many-producers: ## measure the write latency of a partition with 200,000 producer IDs next to a sidecar (5 minutes; FLAGS='-compare BINARY')
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestManyProducers$$' ./test/backpressure $(FLAGS)
+
 notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (22 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
-scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (145 minutes; BATCH=name for one batch)
+scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (153 minutes; BATCH=name for one batch)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 3h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/scenarios $(RECORD)
 
 remedies: ## follow the printed remedies with real clients on real Kafka, and check that each problem ends (60 minutes; WARD=name for one cluster)

@@ -113,8 +113,8 @@ func (c *client) hold(t target, d time.Duration) {
 	c.pausedUntil[broker] = now.Add(max(min(d, maxPause), c.pausedUntil[broker].Sub(now)))
 }
 
-// OnBrokerE2E implements kgo.HookBrokerE2E. Only a hook learns the size of a response, and its time without that of connecting
-// and queuing. It also sees the requests that their callers gave up on.
+// OnBrokerE2E implements kgo.HookBrokerE2E. Only a hook learns a response's size, and its latency without the time spent
+// connecting and queuing. It also sees the requests that their callers gave up on.
 func (c *client) OnBrokerE2E(broker kgo.BrokerMetadata, api int16, e kgo.BrokerE2E) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -96,7 +96,7 @@ func (d *diagnosis) hasStoppedLeaving(p lag.Partition, since []ownerDeparture) b
 	for i, left := range since[:crashLoopDepartures-1] {
 		longest = max(longest, left.at-max(left.joinedAt, since[i+1].at))
 	}
-	// During a classic rebalance, the owners are those of the last generation, which may have left when it began.
+	// During a classic rebalance, the owners are the last generation's members, which may have left when it began.
 	ownedUntil := d.now
 	if r := d.Rebalancing; r != nil && r.Late {
 		ownedUntil = 0

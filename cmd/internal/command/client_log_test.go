@@ -52,14 +52,23 @@ func TestClientLogFlags(t *testing.T) {
 	}
 }
 
+// repeatedLogFlag returns a --client-log flag for a log that repeats one line 40 times.
+func repeatedLogFlag(t *testing.T, line string) string {
+	path := filepath.Join(t.TempDir(), "app.log")
+	require.NoError(t, os.WriteFile(path, []byte(strings.Repeat(line+"\n", 40)), 0o644))
+	return " --client-log " + path
+}
+
+// assertNoReassurance checks the text of an answer about payments, whose log is a repeated error.
+func assertNoReassurance(t *testing.T, text string) {
+	assert.Contains(t, text, "The brokers show no problem in payments, but its log ends with errors.")
+	assert.Contains(t, text, "40 times")
+	assert.NotRegexp(t, `is healthy|is keeping up`, text)
+}
+
 func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
-	logFlag := func(line string) string {
-		path := filepath.Join(t.TempDir(), "app.log")
-		require.NoError(t, os.WriteFile(path, []byte(strings.Repeat(line+"\n", 40)), 0o644))
-		return " --client-log " + path
-	}
 	const failure = "cannot store the event, dropping it"
-	failing, quiet := logFlag("ERROR "+failure), logFlag("INFO stored the event")
+	failing, quiet := repeatedLogFlag(t, "ERROR "+failure), repeatedLogFlag(t, "INFO stored the event")
 	server := " --server " + recorded.Serve(t, recorded.SixGroups)
 	_, files := unpackBrokerLogs(t, "4.4")
 
@@ -72,12 +81,5 @@ func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
 		assert.Equal(t, []string{failure}, got.Quote, line)
 	}
 	assert.Contains(t, runLine("explain payments --at 1m"+server+failing).stdout, failure)
-
-	wide := runLine("explain payments -o wide" + server + failing).stdout
-	withoutQuotes := startMCP(t, "mcp"+server+failing)("explain", `{"group":"payments"}`).Content[0].Text
-	for _, text := range []string{wide, withoutQuotes} {
-		assert.Contains(t, text, "The brokers show no problem in payments, but its log ends with errors.")
-		assert.Contains(t, text, "40 times")
-		assert.NotRegexp(t, `is healthy|is keeping up`, text)
-	}
+	assertNoReassurance(t, runLine("explain payments -o wide"+server+failing).stdout)
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/recorded"
 )
 
 type toolResult struct {
@@ -84,4 +86,9 @@ func TestMCPQuotesOnlyOnRequest(t *testing.T) {
 			assert.False(t, call("history", "{}").IsError)
 		})
 	}
+}
+
+func TestMCPSearchesTheClientLogWithoutProblem(t *testing.T) {
+	flags := " --server " + recorded.Serve(t, recorded.SixGroups) + repeatedLogFlag(t, "ERROR cannot store the event, dropping it")
+	assertNoReassurance(t, startMCP(t, "mcp"+flags)("explain", `{"group":"payments"}`).Content[0].Text)
 }

@@ -35,6 +35,8 @@ type Past struct {
 	changes  int
 
 	rows pastRows
+
+	beforeForget []func(from kafka.Offset)
 }
 
 // PastOptions configure a Past.
@@ -111,10 +113,17 @@ func (p *Past) addImage() {
 	}
 }
 
+// BeforeForget registers a function that Follow calls before it drops the images that precede the one at offset from. The
+// function must not call Follow.
+func (p *Past) BeforeForget(f func(from kafka.Offset)) { p.beforeForget = append(p.beforeForget, f) }
+
 // forget drops the history before the image at the given offset. It visits every topic, so callers should drop many
 // images at a time. Broker rack changes are retained longer than images, because coordinators may notice a rack change
 // hours later.
 func (p *Past) forget(from kafka.Offset) {
+	for _, f := range p.beforeForget {
+		f(from)
+	}
 	p.images = trim(p.images, func(m **image.MetadataImage) bool { return (*m).Provenance().Offset < from })
 	p.racks = slices.Delete(p.racks, 0, max(0, len(p.racks)-p.options.Images))
 	p.creations = trim(p.creations, func(b *creation) bool { return b.offset <= from })
@@ -222,6 +231,17 @@ func (p *Past) Next(name string, after kafka.Offset) *image.MetadataImage {
 		return p.images[i]
 	}
 	return nil
+}
+
+// Last returns the last image, at or before offset upTo, in which the named topic's hash may have changed. If there is none,
+// it returns the oldest image.
+func (p *Past) Last(name string, upTo kafka.Offset) *image.MetadataImage {
+	last := kafka.UnknownOffset
+	sources := p.Sources(name)
+	if i := firstAfter(sources, upTo); i > 0 {
+		last = sources[i-1].Image.Offset
+	}
+	return p.At(max(last, p.RacksSince(upTo)))
 }
 
 // Touched returns the provenance of the last image, at or before offset upTo, in which a record referred to the named

@@ -27,6 +27,7 @@ func (p *Past) Restore(rows iter.Seq2[[]byte, []byte]) error {
 		return err
 	}
 	r.past.options, r.past.rows.wanted = p.options, p.options.Stored
+	r.past.beforeForget = p.beforeForget
 	*p = *r.past
 	return nil
 }

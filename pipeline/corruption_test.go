@@ -87,7 +87,7 @@ func rowsOf(t *testing.T, fs *vfs.MemFS) map[string][]row {
 	return families
 }
 
-func openStore(t *testing.T, fs vfs.FS) (*store.Store, *store.Warning) {
+func openStore(t testing.TB, fs vfs.FS) (*store.Store, *store.Warning) {
 	st, warning, err := store.Open("dir", store.Options{FS: fs, ClusterID: "cluster-a", Now: time.UnixMilli(1)})
 	require.NoError(t, err)
 	return st, warning

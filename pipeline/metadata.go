@@ -118,14 +118,10 @@ func (s *state) OnMetadataUpdate(d *delta.Delta, m loader.Manifest) {
 	}
 	s.stats.MetadataRecords += int64(m.Records)
 	s.publishSkippedTypes(m.Snapshot)
-	s.verdicts.cache.OnMetadataUpdate(d)
+	evicted := s.verdicts.cache.OnMetadataUpdate(d)
 	s.followOffsetsTopic(d, m.Provenance)
 	s.followReleases(d)
-	for topic := range s.verdicts.cache.Changed() {
-		for _, l := range s.followed.logs {
-			s.verdicts.markSubscribers(l, topic)
-		}
-	}
+	s.markEvicted(evicted, d.RacksMoved())
 	s.notifier.followHistory(d)
 	s.checks.settleAll()
 	s.explainer.OnMetadataUpdate(d)
@@ -135,6 +131,20 @@ func (s *state) OnMetadataUpdate(d *delta.Delta, m loader.Manifest) {
 	if s.OnMetadata != nil {
 		s.OnMetadata(d, m)
 	}
+}
+
+// markEvicted marks the groups whose topic hashes were evicted for reassessment. A rack change evicts every hash.
+func (s *state) markEvicted(topics []string, racksMoved bool) {
+	for _, l := range s.followed.logs {
+		if racksMoved {
+			s.verdicts.markLog(l)
+			continue
+		}
+		for _, topic := range topics {
+			s.verdicts.markSubscribers(l, topic)
+		}
+	}
+	s.verdicts.topicsOutdated = s.verdicts.topicsOutdated || racksMoved
 }
 
 // followReleases reapplies the rules that depend on each coordinator's Kafka version if delta d changes a broker

@@ -15,7 +15,7 @@ import (
 )
 
 // outboxed returns a cluster with a store and with exports enabled.
-func outboxed(t *testing.T, e Exports, fs vfs.FS) *cluster {
+func outboxed(t testing.TB, e Exports, fs vfs.FS) *cluster {
 	st, _ := openStore(t, fs)
 	c := newCluster(t, Options{Scope: All, NodeID: kafka.NoNode, ClusterID: "cluster-a", Store: st, Exports: &e})
 	return c

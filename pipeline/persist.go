@@ -29,8 +29,8 @@ func (s *state) endOfSlice() {
 		s.verdicts.cache.Unsubscribe(topic)
 	}
 	s.verdicts.assess(s.followed.logs, s.now)
-	changed := s.verdicts.cache.TakeChanged()
-	s.verdicts.showTopics(changed)
+	changed := s.verdicts.cache.TakeUnsaved()
+	s.verdicts.showTopics(changed, s.followed.loading)
 	if s.Store != nil {
 		for _, name := range changed {
 			s.Store.Model(topicModel+name, s.verdicts.topicRow(name))

@@ -19,11 +19,13 @@ import (
 
 // cluster drives a pipeline with metadata log and __consumer_offsets records.
 type cluster struct {
-	t        *testing.T
+	t        testing.TB
 	p        *Pipeline
 	metadata kafka.Offset
 	offsets  map[int32]kafka.Offset
 	now      int64
+	// metadataTime is the CPU time that the process has spent on metadata batches.
+	metadataTime time.Duration
 	// written, if not nil, is called with each raw batch and its __consumer_offsets partition, or metadataLog.
 	written func(partition int32, batch []byte)
 }
@@ -31,7 +33,7 @@ type cluster struct {
 // metadataLog is a pseudo-partition that denotes the metadata log.
 const metadataLog = offsetslog.NoPartition
 
-func newCluster(t *testing.T, o Options) *cluster {
+func newCluster(t testing.TB, o Options) *cluster {
 	p, err := New(o)
 	require.NoError(t, err)
 	return &cluster{t: t, p: p, metadata: p.MetadataPosition().Offset, offsets: map[int32]kafka.Offset{}, now: 1000}
@@ -58,7 +60,9 @@ func (c *cluster) apply(lines ...string) {
 	require.NoError(c.t, err)
 	b, _, err := recordbatch.Split(raw)
 	require.NoError(c.t, err)
+	start := cpuTime(c.t)
 	require.NoError(c.t, c.p.MetadataSink().Append(&b))
+	c.metadataTime += cpuTime(c.t) - start
 	c.record(metadataLog, raw)
 	c.metadata += kafka.Offset(len(lines))
 }
@@ -75,7 +79,7 @@ type keyed struct {
 	value grouprecord.Value
 }
 
-func (r *keyed) encode(t *testing.T) (key, value []byte) {
+func (r *keyed) encode(t testing.TB) (key, value []byte) {
 	key, err := grouprecord.AppendKey(nil, r.key)
 	require.NoError(t, err)
 	if r.value != nil {

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/history"
@@ -130,5 +129,6 @@ func (s *state) showAll() {
 		s.verdicts.markLog(l)
 	}
 	s.verdicts.assess(s.followed.logs, s.now)
-	s.verdicts.showTopics(slices.Collect(s.verdicts.cache.Names()))
+	s.verdicts.topicsOutdated = true
+	s.verdicts.showTopics(nil, s.followed.loading)
 }

@@ -24,6 +24,9 @@ type verdicts struct {
 	// dirty groups are assessed at the end of the slice. waiting groups are reassessed on every tick, because their
 	// verdict depends on the time.
 	dirty, waiting map[groupKey]struct{}
+	// topicsOutdated is set if the view's records of any subscribed topic may be outdated. topicsUnhashed is set if the view
+	// lacks the origin of a topic's hash.
+	topicsOutdated, topicsUnhashed bool
 }
 
 type groupKey struct {

@@ -126,3 +126,25 @@ func TestVerdictsOfTwoPartitions(t *testing.T) {
 	delete(logs, 0)
 	require.Equal(t, int32(1), v.assessed(logs, old).Partition)
 }
+
+// No verdict reads the hashes of a group that is still loading, so a metadata backlog costs none.
+func TestLoadingGroupsNeedNoHashes(t *testing.T) {
+	c := newCluster(t, Options{Scope: All, NodeID: kafka.NoNode})
+	c.start()
+	c.append(0, member("g"))
+	for number := 2; number < 22; number++ {
+		c.apply(partition(1, number, "[1,2]", 1))
+	}
+	c.apply(broker(1, "rack-7"))
+	lastChange := c.metadata - 1
+	c.apply(change(1, 0, `"isr":[2],"leader":2`))
+	require.Zero(t, c.p.Stats().Cache.Misses)
+	_, known := c.p.View().TopicHashed("orders")
+	require.False(t, known)
+
+	c.reach(0, c.offsets[0])
+	require.EqualValues(t, 2, c.p.Stats().Cache.Misses, "the current hash, and the one that it replaced")
+	origin, known := c.p.View().TopicHashed("orders")
+	require.True(t, known)
+	require.Equal(t, lastChange, origin.Offset)
+}

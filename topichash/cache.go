@@ -19,14 +19,19 @@ import (
 // coordinator, a Cache also evicts a hash when a broker registration changes the topic's racks, so a cached hash is
 // never stale.
 //
+// Eviction computes nothing. A hash is computed when it is first read, from the metadata history. The history also shows
+// whether a record can have changed the hash, so a leader or ISR change never causes a computation.
+//
 // A Cache is not safe for concurrent use.
 type Cache struct {
 	scheme  Scheme
 	past    *history.Past
 	hasher  *Hasher
 	topics  map[string]*Topic
-	changed map[string]struct{} // topics whose Topic changed since TakeChanged
+	changed map[string]struct{} // topics that were evicted, read or unsubscribed since TakeUnsaved
 	stats   Stats
+
+	racksMoved bool // a broker's rack has changed since TakeUnsaved
 
 	// The following fields are computed on demand, and dropped when oldest is no longer the oldest image in past.
 	oldest *image.MetadataImage
@@ -34,9 +39,10 @@ type Cache struct {
 	racks  map[kafka.Offset]*Racks // keyed by the image from which they apply
 
 	replicas []kafka.NodeID // scratch
+	versions []Version      // scratch
 }
 
-// Stats holds the cache's cumulative counters.
+// Stats holds the cache's cumulative counters. Hits counts the reads of a cached hash, and Misses the topic hashes computed.
 type Stats struct{ Hits, Misses, Evictions int64 }
 
 // NewCache returns a cache that uses the given hash scheme and keeps its own metadata history, starting at image base.
@@ -47,13 +53,15 @@ func NewCache(scheme Scheme, base *image.MetadataImage) *Cache {
 // NewCacheOf returns a cache that uses the given hash scheme and metadata history. The history may be shared with other
 // components.
 func NewCacheOf(scheme Scheme, past *history.Past) *Cache {
-	return &Cache{
+	c := &Cache{
 		scheme:  scheme,
 		past:    past,
 		hasher:  NewHasher(),
 		topics:  make(map[string]*Topic),
 		changed: make(map[string]struct{}),
 	}
+	past.BeforeForget(c.beforeForget)
+	return c
 }
 
 // Past returns the history from which hashes are computed.
@@ -117,18 +125,12 @@ func (c *Cache) OnMetadataUpdate(d *delta.Delta) (touched []string) {
 			touched = append(touched, t.Name())
 		}
 	}
-	if d.RacksMoved() {
-		for _, t := range c.topics {
-			c.refresh(t)
-		}
-	}
+	c.racksMoved = c.racksMoved || d.RacksMoved()
 	slices.Sort(touched)
 	return slices.Compact(touched)
 }
 
-// evict invalidates the hash of a topic, and reports whether the topic is subscribed. The new hash is computed
-// immediately, because it may be needed to explain a stored group hash and cannot be computed once its metadata image
-// has been dropped.
+// evict invalidates the hash of a topic, and reports whether the topic is subscribed.
 func (c *Cache) evict(name string, at image.Provenance) bool {
 	t := c.topics[name]
 	if t == nil {
@@ -137,30 +139,19 @@ func (c *Cache) evict(name string, at image.Provenance) bool {
 	c.stats.Evictions++
 	t.Touched = at
 	c.changed[t.Name] = struct{}{}
-	c.refresh(t)
 	return true
 }
 
-// Topic returns the state of a subscribed topic, computing its hash if needed, or false if no group subscribes to it.
-// The Topic must not be modified, and is valid until the cache is next changed.
+// Topic returns the state of a subscribed topic, computing any hashes that its history lacks, or false if no group
+// subscribes to it. The Topic must not be modified, and is valid until the cache is next changed.
 func (c *Cache) Topic(name string) (*Topic, bool) {
 	t := c.topics[name]
 	if t == nil {
 		return nil, false
 	}
-	if t.fresh {
-		c.stats.Hits++
-	} else {
-		c.refresh(t)
-	}
-	return t, true
-}
-
-// refresh recomputes a subscribed topic's hash from the newest image.
-func (c *Cache) refresh(t *Topic) {
-	c.stats.Misses++
+	c.newest(t)
 	c.follow(t)
-	t.fresh = true
+	return t, true
 }
 
 // Versions returns the hash versions of a topic, subscribed or not, oldest first. They go back at least to the oldest
@@ -170,9 +161,11 @@ func (c *Cache) Versions(name string) []Version { return c.fullHistory(name).Ver
 // fullHistory returns the named topic with its hash versions for all retained images. A subscribed topic usually has
 // those versions already. Otherwise they are computed on demand.
 func (c *Cache) fullHistory(name string) *Topic {
-	if t := c.topics[name]; t != nil && t.first <= c.past.Oldest().Provenance().Offset {
+	if t := c.topics[name]; t != nil {
 		c.follow(t)
-		return t
+		if t.first <= c.past.Oldest().Provenance().Offset {
+			return t
+		}
 	}
 	c.dropOld()
 	t := c.others[name]
@@ -189,19 +182,6 @@ func (c *Cache) fullHistory(name string) *Topic {
 func (c *Cache) dropOld() {
 	if oldest := c.past.Oldest(); c.oldest != oldest {
 		c.oldest, c.others, c.racks = oldest, make(map[string]*Topic), make(map[kafka.Offset]*Racks)
-	}
-}
-
-// follow extends t with the hash versions introduced since the last call. It visits only the metadata images in which
-// the hash may have changed, so the work is proportional to the number of changes.
-func (c *Cache) follow(t *Topic) {
-	for m := c.past.Next(t.Name, t.seen); m != nil; m = c.past.Next(t.Name, t.seen) {
-		v := Version{From: m.Provenance()}
-		v.Hash, v.Exists = c.hash(c.scheme, m, t.Name)
-		t.seen = v.From.Offset
-		if t.add(v) && t.Subscribers > 0 {
-			c.changed[t.Name] = struct{}{}
-		}
 	}
 }
 
@@ -223,6 +203,7 @@ func (c *Cache) hash(scheme Scheme, m *image.MetadataImage, name string) (int64,
 		racks = RacksOf(m.Cluster())
 		c.racks[since] = racks
 	}
+	c.stats.Misses++
 	hash, err := HashTopic(c.hasher, scheme, racks, topic, &c.replicas)
 	return hash, err == nil
 }
@@ -230,19 +211,16 @@ func (c *Cache) hash(scheme Scheme, m *image.MetadataImage, name string) (int64,
 // Names yields the names of the topics in the cache.
 func (c *Cache) Names() iter.Seq[string] { return maps.Keys(c.topics) }
 
-// Changed yields the topic names that the next call to TakeChanged will return.
-func (c *Cache) Changed() iter.Seq[string] { return maps.Keys(c.changed) }
-
 // GroupHash returns the metadata hash, as of the newest image, for a group that subscribes to the given topics. Topics
 // that do not exist are omitted.
 func (c *Cache) GroupHash(topics iter.Seq[string]) int64 {
 	var named []NamedHash
 	for name := range topics {
-		t, ok := c.Topic(name)
-		if !ok {
+		t := c.topics[name]
+		if t == nil {
 			continue
 		}
-		if v := t.Newest(); v.Exists {
+		if v := c.newest(t); v.Exists {
 			named = append(named, NamedHash{name, v.Hash})
 		}
 	}

@@ -3,6 +3,7 @@ package topichash
 import (
 	"encoding/binary"
 	"errors"
+	"iter"
 	"maps"
 	"slices"
 
@@ -13,9 +14,36 @@ import (
 // ErrBadRow means that a row is not valid output of Topic.Append.
 var ErrBadRow = errors.New("invalid topic hash history row")
 
-// TakeChanged returns the topics that must be persisted: those whose history changed, or that lost their last
-// subscriber, since the last call.
+// TakeChanged is TakeUnsaved for a caller that does not persist the metadata history. It first completes the histories of
+// the evicted topics, because their rows are then the only record of their earlier hashes.
 func (c *Cache) TakeChanged() []string {
+	c.followEvicted()
+	return c.TakeUnsaved()
+}
+
+// Changed yields the topic names that the next call to TakeChanged will return, and computes the same hashes.
+func (c *Cache) Changed() iter.Seq[string] {
+	c.followEvicted()
+	return maps.Keys(c.changed)
+}
+
+func (c *Cache) followEvicted() {
+	names := maps.Keys(c.changed)
+	if c.racksMoved {
+		names = c.Names()
+	}
+	for name := range names {
+		if t := c.topics[name]; t != nil {
+			c.follow(t)
+		}
+	}
+}
+
+// TakeUnsaved returns the topics that must be persisted: those whose history changed, or that lost their last
+// subscriber, since the last call. It computes no hash. The caller must persist the metadata history with the rows,
+// because a restored cache computes the missing versions from it.
+func (c *Cache) TakeUnsaved() []string {
+	c.racksMoved = false
 	if len(c.changed) == 0 { // the common case; even sorting an empty map allocates
 		return nil
 	}

@@ -19,13 +19,13 @@ type Topic struct {
 	// Touched locates the last record that referred to the topic, which made every live coordinator evict its hash. Its
 	// Offset is kafka.UnknownOffset if there has been none since Since.
 	Touched image.Provenance
-	// Versions lists the topic's hashes, oldest first. It is non-empty once the topic has been queried. Some versions
-	// may be older than Since.
+	// Versions lists the topic's hashes, oldest first. Cache.Topic completes it, so with Cache.Peek the latest
+	// versions may be missing. Some versions may be older than Since.
 	Versions []Version
 
 	first kafka.Offset // offset of Versions[0] if older versions were dropped; otherwise unseen
-	seen  kafka.Offset // the last image examined for a hash change
-	fresh bool         // the last version reflects the newest image
+	seen  kafka.Offset // Versions is complete up to this offset
+	ahead []Version    // the hashes computed in images after seen, oldest first
 }
 
 // Version is one value of a topic's hash, together with the metadata image that introduced that value.
@@ -35,6 +35,8 @@ type Version struct {
 	Exists bool
 	Hash   int64
 }
+
+func (v Version) same(other Version) bool { return v.Exists == other.Exists && v.Hash == other.Hash }
 
 // maxVersions bounds the number of hash versions kept for a subscribed topic. The oldest version is dropped first.
 const maxVersions = 32
@@ -48,12 +50,12 @@ var never = image.Provenance{Offset: kafka.UnknownOffset, Epoch: kafka.UnknownEp
 // begin restarts the hash history of a subscribed topic at the given image.
 func (t *Topic) begin(at image.Provenance) {
 	t.Since, t.Touched, t.Versions = at.Offset, never, nil
-	t.first, t.seen, t.fresh = unseen, unseen, false
+	t.first, t.seen, t.ahead = unseen, unseen, nil
 }
 
 // add appends v to the topic's hash versions if it differs from the last version, and reports whether it did.
 func (t *Topic) add(v Version) bool {
-	if n := len(t.Versions); n > 0 && t.Versions[n-1].Exists == v.Exists && t.Versions[n-1].Hash == v.Hash {
+	if n := len(t.Versions); n > 0 && t.Versions[n-1].same(v) {
 		return false
 	}
 	if t.Subscribers > 0 && len(t.Versions) == maxVersions {

@@ -133,6 +133,7 @@ func (c *Cache) explain(q Question, a *Answer) {
 	held, topics := make(map[string]kafka.Offset, len(q.Topics)), make([]*Topic, len(q.Topics))
 	for i, name := range q.Topics {
 		topics[i] = c.topics[name]
+		c.follow(topics[i])
 		held[name] = topics[i].Since
 	}
 	s := c.search(&Search{

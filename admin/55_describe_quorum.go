@@ -86,6 +86,9 @@ func (c *call) voters() []metadatalog.Voter {
 // or, failing that, from the VotersRecord.
 func (c *call) quorumNode(v *metadatalog.Voter) kmsg.DescribeQuorumResponseNode {
 	n := kmsg.DescribeQuorumResponseNode{NodeID: int32(v.ID)}
+	if c.o.OmitControllerListeners {
+		return n
+	}
 	if registered, ok := c.view.Image.Cluster().Controller(v.ID); ok {
 		for _, e := range registered.EndPoints {
 			n.Listeners = append(n.Listeners, kmsg.DescribeQuorumResponseNodeListener{

@@ -42,6 +42,9 @@ type Options struct {
 	// FirstPort, if nonzero, gives each broker a dedicated port, FirstPort plus the broker ID. A connection to that
 	// port represents that broker. It is ignored if Peer is set.
 	FirstPort int
+	// OmitControllerListeners omits the voters' listeners from DescribeQuorum. Unlike broker addresses, they are not
+	// replaced with sidecar addresses. Set it if View shows a recorded cluster, whose addresses other processes may now own.
+	OmitControllerListeners bool
 	// MaxStaleness is how far a response may lag behind the broker.
 	MaxStaleness time.Duration
 	// BrokerApplied returns the metadata offset that the local broker, or any broker, has applied, or false if it is

@@ -201,8 +201,8 @@ var layers = map[string]layer{
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"internal/backpressure", "internal/incident", "internal/manualurl", "internal/loadorder", "internal/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/pollreport", "internal/refusal", "internal/pause", "internal/supervisor", "internal/config", "internal/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
-		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures a server for them",
-		imports: []string{"internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
+		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
+		imports: []string{"admin", "internal/recordbatch", "internal/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
 	"demo": {
 		why:     "a recorded cluster, and a player that replays it through the pipeline",
 		imports: []string{"internal/pause", "internal/recording", "demo/internal/replay", "delta", "image/loader", "topichash", "groups", "rebalance", "store", "pipeline", "internal/cli"}},

@@ -4,11 +4,13 @@ package recorded
 
 import (
 	_ "embed" // of the recording
+	"net"
 	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/demo"
 	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/web"
@@ -30,6 +32,18 @@ func Play(t testing.TB, archive []byte) *demo.Player {
 	_, err = p.Play(t.Context())
 	require.NoError(t, err)
 	return p
+}
+
+// ServeAdmin plays a recording, and serves the Admin API endpoint as the demo does until the test ends. It returns its HOST:PORT.
+func ServeAdmin(t testing.TB, archive []byte) string {
+	endpoint, err := admin.New(recording.Of(Play(t, archive)).AdminOptions())
+	require.NoError(t, err)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	served := make(chan error, 1)
+	go func() { served <- endpoint.Serve(t.Context(), l) }()
+	t.Cleanup(func() { require.NoError(t, <-served) })
+	return l.Addr().String()
 }
 
 // Serve plays a recording, and serves the web UI and the HTTP API as the demo does until the test ends. It returns the server's URL.

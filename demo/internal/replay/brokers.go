@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -18,12 +19,14 @@ import (
 const lookahead = 2 * roundInterval
 
 // brokers stands in for the recorded cluster's brokers. It never invents a result: a request that was not recorded gets
-// no response, which a lag.Source permits. Only answer may be called concurrently.
+// no response, which a lag.Source permits. Only answer and latest may be called concurrently.
 type brokers struct {
 	now int64
 	// pending holds the responses that have not arrived yet. upcoming is the suffix that is beyond the lookahead.
 	pending, upcoming []recording.Response
 
+	// mu guards the writes to ends against latest, which also runs during advance.
+	mu     sync.Mutex
 	ends   map[lag.Partition]sample
 	found  map[lookupKey]lag.Found
 	shares map[string]share
@@ -87,6 +90,8 @@ func (b *brokers) take(r *recording.Response, p *pipeline.Pipeline) error {
 	switch r.Kind {
 	case recording.Lag:
 		return decode(r, func(a lag.Answer) {
+			b.mu.Lock()
+			defer b.mu.Unlock()
 			for _, e := range a.Ends {
 				b.ends[e.Partition] = sample{e, r.At}
 			}
@@ -109,6 +114,14 @@ func decode[T any](r *recording.Response, use func(T)) error {
 		use(body)
 	}
 	return err
+}
+
+// latest returns the most recent sample of a partition's offsets.
+func (b *brokers) latest(p lag.Partition) (sample, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	s, ok := b.ends[p]
+	return s, ok
 }
 
 // answer implements lag.Source.

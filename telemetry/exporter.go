@@ -121,7 +121,11 @@ func (e *Exporter) Run(ctx context.Context) {
 		})
 		_ = pause.For(ctx, wait) // the loop condition checks ctx
 	}
-	// ctx is already done, but shutting down needs the connection a little longer.
+	e.close(ctx)
+}
+
+// close shuts down the OTLP clients. That needs the connection a little longer, even if ctx is already done.
+func (e *Exporter) close(ctx context.Context) {
 	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	if err := e.clients.close(closing); err != nil {

@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"time"
 
@@ -36,6 +37,8 @@ type Options struct {
 	// Speed is the playback speed relative to real time. At 0, the player waits for Pause after each line instead.
 	Speed float64
 	Pause time.Duration
+	// Until, if positive, stops playback that long after the start of the recording.
+	Until time.Duration
 	// StoreDir is the directory of the store, which is kept. If it is empty, the store is in a temporary directory that
 	// Close removes.
 	StoreDir string
@@ -96,6 +99,7 @@ func New(r *Recording, o Options) (*Player, error) {
 	}
 	if p.cluster, err = replay.New(r.cluster, r.ClusterID, p.now, pipeline.Options{
 		Store: p.store, OnMetadata: p.onMetadata, OnCheck: p.onCheck, OnRebalance: p.onRebalance,
+		Exports: &pipeline.Exports{SlowAfter: time.Minute},
 	}); err != nil {
 		return nil, errors.Join(fmt.Errorf("read the store: %w", err), p.Close())
 	}
@@ -129,16 +133,23 @@ func (p *Player) removeTemporary() error {
 	return os.RemoveAll(p.temporary)
 }
 
-// Play plays the recording to its end, or until ctx is canceled. It returns an error if any metadata hash that a
-// coordinator stored was never compared with a computed hash.
+// Play plays the recording to its end or to Options.Until, unless ctx is canceled. At the end of the recording, it returns
+// an error if any metadata hash that a coordinator stored was never compared with a computed hash.
 func (p *Player) Play(ctx context.Context) (Summary, error) {
-	steps := p.recording.Steps
+	steps, stop := p.recording.Steps, int64(math.MaxInt64)
+	if p.o.Until > 0 {
+		stop = p.now.Add(p.o.Until).UnixMilli()
+	}
 	for i := range p.recording.cluster.Batches {
 		b := &p.recording.cluster.Batches[i]
-		for ; len(steps) > 0 && steps[0].At <= b.At; steps = steps[1:] {
+		for ; len(steps) > 0 && steps[0].At <= min(b.At, stop); steps = steps[1:] {
 			if err := p.play(ctx, steps[0].At, func() error { return p.printStep(ctx, steps[0]) }); err != nil {
 				return p.summary, err
 			}
+		}
+		if b.At > stop {
+			err := p.play(ctx, stop, p.cluster.Confirm)
+			return p.summary, err
 		}
 		if err := p.play(ctx, b.At, func() error { return p.cluster.Append(b) }); err != nil {
 			return p.summary, err

@@ -260,6 +260,7 @@ var layers = map[string]layer{
 		imports: []string{"cmd/internal/cli", "cmd/internal/runner", "internal/display"}},
 	"cmd/kraftside": {why: "the kraftside binary", imports: []string{"cmd/internal/command"}},
 	"cmd/sidecar":   {why: "the same binary under its former name", imports: []string{"cmd/internal/command"}},
+	"examples/kadm": {why: "an example client of the Admin API endpoint, which docs/admin.md shows"},
 	"dist/image":    {why: "builds the container image as an OCI layout without Docker; a separate module"},
 
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},

@@ -120,8 +120,8 @@ func peerTemplate(s string) bool {
 	return filled != s && !strings.ContainsAny(filled, "{}") && (hostPort(filled) || hostPort(filled+":1"))
 }
 
-// otlpEndpoint reports whether s is empty, or an HTTP URL with no part that could hold a secret.
-func otlpEndpoint(s string) bool {
+// IsOTLPEndpoint reports whether s is empty, or an HTTP URL with no part that could hold a secret.
+func IsOTLPEndpoint(s string) bool {
 	u, err := url.Parse(s)
 	return s == "" ||
 		err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != "" && u.User == nil &&

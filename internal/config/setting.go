@@ -105,7 +105,7 @@ const fileForm = "FILE"
 func endpoint(target *string) value {
 	return &scalar[string]{
 		target: target, short: "URL", want: "http://HOST:PORT or https://HOST:PORT, without credentials", quiet: true,
-		parse:  func(s string) (string, bool) { return s, otlpEndpoint(s) },
+		parse:  func(s string) (string, bool) { return s, IsOTLPEndpoint(s) },
 		format: func(s string) string { return s },
 	}
 }

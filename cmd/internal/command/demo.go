@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"net"
 	"net/http"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,8 +17,10 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/demo"
 	compat "github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
 )
 
@@ -30,7 +32,23 @@ const (
 type demoFlags struct {
 	once          bool
 	speed         float64
+	until         time.Duration
 	listen, admin string
+	otlp          telemetry.OTLP
+}
+
+func (f *demoFlags) validate() error {
+	switch protocol := config.Protocol(f.otlp.Protocol); {
+	case f.speed < 0:
+		return cli.Errorf(cli.BadUsage, "demo: --speed %g is negative; use 1 for real time", f.speed)
+	case f.until < 0:
+		return cli.Errorf(cli.BadUsage, "demo: --until %s is negative; it is the time since the start of the recording", f.until)
+	case !config.IsOTLPEndpoint(f.otlp.Endpoint):
+		return cli.Errorf(cli.BadUsage, "demo: --telemetry.otlp.endpoint: expected http://HOST:PORT or https://HOST:PORT, without credentials")
+	case protocol != "" && protocol != config.GRPC && protocol != config.HTTPProtobuf:
+		return cli.Errorf(cli.BadUsage, "demo: --telemetry.otlp.protocol is %q; expected grpc or http", protocol)
+	}
+	return nil
 }
 
 func demoCommand(out *display.Output) *cobra.Command {
@@ -44,13 +62,17 @@ change. It also compares the coordinators' stored hashes with the hashes that kr
 any hash does not match. -o wide adds the recording's timeline and the evidence, and -o json prints only the totals.
 
 The demo then serves the end of the recording until you interrupt it. The web UI and the other commands connect to
---http.listen, and Kafka's own tools connect to --admin.listen. It has no metrics, and that endpoint has no log end offsets.`,
+--http.listen, and Kafka's own tools connect to --admin.listen. It has no metrics.
+
+--until 4m stops the replay while the group payments is stale. --telemetry.otlp.endpoint exports a trace of each
+rebalance, with the recorded timestamps, and prints the trace IDs.`,
 		Example: `  kraftside demo
-  kraftside demo --once --speed 10`,
+  kraftside demo --until 4m
+  kraftside demo --once --telemetry.otlp.endpoint http://127.0.0.1:4317`,
 		Args: takes(0, 0, "expected no arguments"),
 		RunE: func(*cobra.Command, []string) error {
-			if flags.speed < 0 {
-				return cli.Errorf(cli.BadUsage, "demo: --speed %g is negative; use 1 for real time", flags.speed)
+			if err := flags.validate(); err != nil {
+				return err
 			}
 			ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 			defer stop()
@@ -61,8 +83,11 @@ The demo then serves the end of the recording until you interrupt it. The web UI
 	f.SortFlags = false
 	f.BoolVar(&flags.once, "once", false, "exit when the recording ends")
 	f.Float64Var(&flags.speed, "speed", 0, "play at `N` times the recorded speed; 0 plays at a readable pace on a terminal, and without pauses elsewhere")
+	f.DurationVar(&flags.until, "until", 0, "stop the replay this `DURATION` after the start of the recording, and serve that moment")
 	f.StringVar(&flags.listen, "http.listen", defaultListen, "serve the web UI and the HTTP API on `HOST:PORT`")
 	f.StringVar(&flags.admin, "admin.listen", defaultAdminListen, "serve the Admin API endpoint on `HOST:PORT`; an empty value disables it")
+	f.StringVar(&flags.otlp.Endpoint, "telemetry.otlp.endpoint", "", "export a trace of each rebalance to the OTLP receiver at `URL`")
+	f.StringVar(&flags.otlp.Protocol, "telemetry.otlp.protocol", "", "the OTLP `PROTOCOL`: grpc (the default) or http")
 	return c
 }
 
@@ -108,7 +133,7 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 	if err != nil {
 		return demoFailed(err)
 	}
-	o := demo.Options{Speed: flags.speed}
+	o := demo.Options{Speed: flags.speed, Until: flags.until}
 	if out.Wide() || out.IsText() && flags.speed > 0 { // a slow replay must show its progress
 		o.Out = (*compat.Output)(out)
 	}
@@ -116,9 +141,9 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 	if err != nil {
 		return demoFailed(err)
 	}
-	stop, err := serveDemo(ctx, recorded, player, listeners)
+	stop, err := serveDemo(ctx, player, demoSnapshot(player, flags.until), listeners)
 	if err == nil {
-		err = errors.Join(playDemo(ctx, out, recorded.KafkaVersion, player, listeners), stop())
+		err = errors.Join(playDemo(ctx, out, flags, recorded, player, listeners), stop())
 	}
 	return errors.Join(err, demoFailed(player.Close()))
 }
@@ -131,10 +156,21 @@ func demoFailed(err error) error {
 }
 
 // playDemo plays the recording, and narrates it. If the user can connect, it then waits until ctx is canceled.
-func playDemo(ctx context.Context, out *display.Output, kafkaVersion string, player *demo.Player, l demoListeners) error {
+func playDemo(
+	ctx context.Context, out *display.Output, flags demoFlags, recorded *demo.Recording, player *demo.Player, l demoListeners,
+) error {
+	until := player.Now().Add(flags.until)
 	summary, err := player.Play(ctx)
-	if err == nil && out.IsText() {
-		err = narrateDemo(ctx, out, kafkaVersion, l.own.Addr().String())
+	isPartial := flags.until > 0 && !player.Now().Before(until)
+	switch {
+	case err != nil, !out.IsText():
+	case isPartial: // the scenarios describe the end of the recording
+		err = narrateSteps(out, recorded.Steps, player.Now())
+	default:
+		err = narrateDemo(ctx, out, recorded.KafkaVersion, l.own.Addr().String())
+	}
+	if err == nil && flags.otlp.Endpoint != "" { // unlike a sidecar, the demo must not export merely because OTEL_… variables are set
+		err = exportDemo(ctx, out, flags.otlp, player)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -146,7 +182,7 @@ func playDemo(ctx context.Context, out *display.Output, kafkaVersion string, pla
 		return err
 	}
 	if l.http != nil {
-		fmt.Fprint(out.Err, nextSteps(l))
+		fmt.Fprint(out.Err, nextSteps(l, isPartial))
 		<-ctx.Done()
 	}
 	if summary.Mismatches > 0 {
@@ -156,16 +192,12 @@ func playDemo(ctx context.Context, out *display.Output, kafkaVersion string, pla
 }
 
 // serveDemo serves the part of the recording that has been played. stop shuts the servers down and waits for them.
-func serveDemo(ctx context.Context, recorded *demo.Recording, player *demo.Player, l demoListeners) (stop func() error, err error) {
-	snapshots := recording.Of(player).Snapshots()
-	handler, err := demoHandler(player, &snapshots[len(snapshots)-1])
+func serveDemo(ctx context.Context, player *demo.Player, pods *recording.Snapshot, l demoListeners) (stop func() error, err error) {
+	handler, err := demoHandler(player, pods)
 	if err != nil {
 		return nil, demoFailed(err)
 	}
-	endpoint, err := admin.New(admin.Options{
-		View: player.View, Offsets: player.Offsets, ClusterID: func() string { return recorded.ClusterID }, Now: player.Now,
-		MaxStaleness: forever, SyntheticConfigs: true,
-	})
+	endpoint, err := admin.New(recording.Of(player).AdminOptions())
 	if err != nil {
 		return nil, demoFailed(err)
 	}
@@ -193,17 +225,32 @@ func serveDemo(ctx context.Context, recorded *demo.Recording, player *demo.Playe
 	}, nil
 }
 
-// demoHandler serves both sides of a recording: Kafka as far as it has been played, and Kubernetes as of a snapshot.
+// demoSnapshot returns the last state of Kubernetes that was recorded before the replay stops, or nil if there is none.
+// The player must not have started.
+func demoSnapshot(player *demo.Player, until time.Duration) *recording.Snapshot {
+	for _, s := range slices.Backward(recording.Of(player).Snapshots()) {
+		if until == 0 || s.At <= player.Now().Add(until).UnixMilli() {
+			return &s
+		}
+	}
+	return nil
+}
+
+// demoHandler serves both sides of a recording: Kafka as far as it has been played, and Kubernetes as of a snapshot, which
+// may be nil.
 func demoHandler(player *demo.Player, s *recording.Snapshot) (http.Handler, error) {
 	sidecar, err := web.New(recording.Of(player).WebOptions(programVersion()))
 	if err != nil {
 		return nil, err
 	}
+	var kubernetes http.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"message":"the pods were recorded only at the end; run the demo without --until"}`, http.StatusNotImplemented)
+	})
+	if s != nil {
+		kubernetes = recordedKubernetes(s)
+	}
 	mux := http.NewServeMux()
 	mux.Handle("/", sidecar)
-	mux.Handle(recordedAPI+"/", web.ForThisHost(http.StripPrefix(recordedAPI, recordedKubernetes(s))))
+	mux.Handle(recordedAPI+"/", web.ForThisHost(http.StripPrefix(recordedAPI, kubernetes)))
 	return mux, nil
 }
-
-// forever is a maximum staleness that disables the staleness limit, because a recording does not age.
-const forever = math.MaxInt64

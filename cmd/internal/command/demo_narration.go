@@ -6,7 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/demo"
 	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/internal/pause"
 )
 
@@ -71,14 +73,32 @@ func narrateDemo(ctx context.Context, out *display.Output, kafkaVersion, server 
 	return nil
 }
 
-// nextSteps suggests what to try on the recording.
-func nextSteps(l demoListeners) string {
+// narrateSteps lists the steps of the scenario up to the time at which the replay stopped.
+func narrateSteps(out *display.Output, steps []demo.Step, stopped time.Time) error {
+	text := display.NewText(out)
+	text.Sentence("", "The replay stopped early, as requested. This has happened so far:", 0)
+	text.Printf("\n")
+	for _, s := range steps {
+		if age := stopped.Sub(time.UnixMilli(s.At)); age >= 0 {
+			text.Printf("  %s ago: %s\n", human.Duration(age), s.Text)
+		}
+	}
+	_, err := out.Out.Write(text.Bytes())
+	return err
+}
+
+// nextSteps suggests what to try on the recording. isPartial means that the replay stopped before the end.
+func nextSteps(l demoListeners, isPartial bool) string {
 	address, server := l.http.Addr().String(), ""
 	if address != defaultListen {
 		server = " --server http://" + address
 	}
 	text := "\nThe demo keeps running until you press Ctrl-C. Try these in another terminal:\n\n"
-	for _, command := range []string{"status", "report mailer", "whatif --add-partitions orders=6"} {
+	commands := []string{"status", "report mailer", "whatif --add-partitions orders=6"}
+	if isPartial {
+		commands = []string{"status", "verify", "topics"}
+	}
+	for _, command := range commands {
 		text += fmt.Sprintf("  kraftside %s%s\n", command, server)
 	}
 	text += fmt.Sprintf("\nThe web UI is at http://%s/\n", address)

@@ -3,9 +3,7 @@
 package command
 
 import (
-	"bytes"
 	"flag"
-	"io"
 	"os"
 	"regexp"
 	"strings"
@@ -18,8 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/test/podfaults"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -61,27 +57,9 @@ func TestDemoOutput(t *testing.T) {
 
 // startDemo plays the demo and serves it until the test ends. It returns the narration and the suggested next steps.
 func startDemo(t *testing.T) (story, nextSteps string) {
-	read, write := io.Pipe()
-	var narration bytes.Buffer
-	ended := make(chan error, 1)
-	go func() {
-		// Times have a date unless the recording is from today, so the clock must not be the real one.
-		later := time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
-		out := &display.Output{
-			Out: &narration, Err: write, Format: display.TextFormat, Unicode: true,
-			Clock: human.Clock{Now: later}, Now: func() time.Time { return later },
-		}
-		ended <- runDemo(t.Context(), out, demoFlags{listen: "127.0.0.1:0", admin: "127.0.0.1:0"})
-		write.Close()
-	}()
-	t.Cleanup(func() { require.NoError(t, <-ended) })
-	steps := make([]byte, 2000)
-	n, err := read.Read(steps)
-	require.NoError(t, err)
-	return narration.String(), string(steps[:n])
+	d := startDemoWith(t, demoFlags{})
+	return d.story, d.nextSteps
 }
-
-var demoURL = regexp.MustCompile(`http://[0-9.]+:[0-9]+`)
 
 // checkDemoServes checks that the suggested commands work, and that the demo serves the recording like a sidecar.
 func checkDemoServes(t *testing.T, story, steps string) {
@@ -104,7 +82,7 @@ func checkDemoServes(t *testing.T, story, steps string) {
 	getJSON(t, address+"/readyz", &ready)
 	require.True(t, ready.Ready)
 
-	bootstrap := regexp.MustCompile(`([0-9.:]+) as the bootstrap server`).FindStringSubmatch(steps)
+	bootstrap := demoBootstrap.FindStringSubmatch(steps)
 	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap[1]))
 	require.NoError(t, err)
 	defer client.Close()

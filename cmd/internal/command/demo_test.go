@@ -1,18 +1,71 @@
 package command
 
 import (
+	"bytes"
 	"encoding/json"
+	"io"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/human"
 	"github.com/kraftside/kraftside/test/recorded"
 	"github.com/kraftside/kraftside/web/api"
 )
+
+// runningDemo is what a demo printed before it began to wait for queries.
+type runningDemo struct{ story, nextSteps string }
+
+// These patterns find the demo's addresses in runningDemo.nextSteps.
+var (
+	demoURL       = regexp.MustCompile(`http://[0-9.]+:[0-9]+`)
+	demoBootstrap = regexp.MustCompile(`([0-9.:]+) as the bootstrap server`)
+)
+
+// startDemoWith plays the demo, and serves it on free ports until the test ends.
+func startDemoWith(t *testing.T, flags demoFlags) runningDemo {
+	flags.listen, flags.admin = "127.0.0.1:0", "127.0.0.1:0"
+	read, write := io.Pipe()
+	var narration bytes.Buffer
+	ended := make(chan error, 1)
+	go func() {
+		// Times have a date unless the recording is from today, so the clock must not be the real one.
+		later := time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
+		out := &display.Output{
+			Out: &narration, Err: write, Format: display.TextFormat, Unicode: true,
+			Clock: human.Clock{Now: later}, Now: func() time.Time { return later },
+		}
+		ended <- runDemo(t.Context(), out, flags)
+		write.Close()
+	}()
+	t.Cleanup(func() { require.NoError(t, <-ended) })
+	steps := make([]byte, 2000)
+	n, err := read.Read(steps)
+	require.NoError(t, err)
+	return runningDemo{narration.String(), string(steps[:n])}
+}
+
+// A demo that stops early shows nothing that was recorded later.
+func TestDemoUntil(t *testing.T) {
+	d := startDemoWith(t, demoFlags{until: 4 * time.Minute})
+	server := " --server " + demoURL.FindString(d.nextSteps)
+	require.Contains(t, d.story, "Broker 3 starts in rack-4")
+	require.NotContains(t, d.story, "ACL")
+	require.Contains(t, d.nextSteps, "kraftside verify")
+	require.Equal(t, cli.Found, runLine("verify --fail-on stale"+server).code)
+	billing := runLine("explain billing --pods" + server).stdout
+	require.Contains(t, billing, "billing is keeping up")
+	require.Contains(t, billing, "Not used")
+
+	require.Contains(t, runLine("demo --once --until 1h").stdout, "$ kraftside explain payments", "the recording is shorter")
+}
 
 func TestDemoOnce(t *testing.T) {
 	o := runLine("demo --once --speed 1000000")
@@ -35,8 +88,12 @@ func TestDemoUsage(t *testing.T) {
 	require.NoError(t, err)
 	defer taken.Close()
 	for line, want := range map[string]outcome{
-		"demo --speed -1": {code: cli.BadUsage, stderr: "kraftside: demo: --speed -1 is negative; use 1 for real time\n"},
-		"demo orders":     {code: cli.BadUsage, stderr: "kraftside: demo: expected no arguments (got 1 argument); see kraftside demo --help\n"},
+		"demo --speed -1":  {code: cli.BadUsage, stderr: "kraftside: demo: --speed -1 is negative; use 1 for real time\n"},
+		"demo --until -1s": {code: cli.BadUsage, stderr: "kraftside: demo: --until -1s is negative; it is the time since the start of the recording\n"},
+		"demo --telemetry.otlp.endpoint jaeger:4317": {code: cli.BadUsage, stderr: "kraftside: demo: --telemetry.otlp.endpoint: " +
+			"expected http://HOST:PORT or https://HOST:PORT, without credentials\n"},
+		"demo --telemetry.otlp.protocol udp": {code: cli.BadUsage, stderr: "kraftside: demo: --telemetry.otlp.protocol is \"udp\"; expected grpc or http\n"},
+		"demo orders":                        {code: cli.BadUsage, stderr: "kraftside: demo: expected no arguments (got 1 argument); see kraftside demo --help\n"},
 		"demo --http.listen " + taken.Addr().String(): {code: cli.Failed, stderr: "kraftside: demo: listen tcp " + taken.Addr().String() +
 			": bind: address already in use; change --http.listen, or use --once to run without a server\n"},
 		"demo --http.listen 127.0.0.1:0 --admin.listen " + taken.Addr().String(): {code: cli.Failed, stderr: "kraftside: demo: listen tcp " +

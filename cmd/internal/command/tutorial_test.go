@@ -6,26 +6,29 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/test/recorded"
 )
 
 // TestTutorial runs each command in the tutorial against the demo, and compares its output with the tutorial's. An example
-// that ends with an ellipsis shows only the first lines. Run the test with -rewrite to update the tutorial.
+// that ends with an ellipsis shows only the first lines. Once the tutorial restarts the demo with --until, the commands run
+// against that moment. Run the test with -rewrite to update the tutorial.
 func TestTutorial(t *testing.T) {
 	const path = "../../../docs/getting-started.md"
 	page, err := os.ReadFile(path)
 	require.NoError(t, err)
-	archive, err := os.ReadFile("../../../demo/recording.zip")
-	require.NoError(t, err)
-	address := recorded.Serve(t, archive)
+	address := demoURL.FindString(startDemoWith(t, demoFlags{}).nextSteps)
 
-	block := regexp.MustCompile("(?s)```console\n\\$ kraftside ([^\n]*)\n.*?```")
+	block := regexp.MustCompile("(?s)```console\n\\$ kraftside ([^\n]*)\n.*?```|    kraftside demo --until (\\S+)")
 	require.NotEmpty(t, block.FindAll(page, -1))
 	want := block.ReplaceAllStringFunc(string(page), func(shown string) string {
+		if until, err := time.ParseDuration(block.FindStringSubmatch(shown)[2]); err == nil {
+			address = demoURL.FindString(startDemoWith(t, demoFlags{until: until}).nextSteps)
+			return shown
+		}
 		line := block.FindStringSubmatch(shown)[1]
 		got := runLine(line + " --utc --server " + address)
 		require.Contains(t, []cli.Code{cli.OK, cli.Found}, got.code, "%s: %s", line, got.stderr)
@@ -35,6 +38,7 @@ func TestTutorial(t *testing.T) {
 		}
 		return "```console\n$ kraftside " + line + "\n" + got.stdout + "```"
 	})
+	require.Regexp(t, `\$ kraftside verify\n.* 1 stale`, want)
 	if flag.Lookup("rewrite").Value.String() == "true" {
 		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 		return

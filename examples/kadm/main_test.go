@@ -1,0 +1,22 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/recorded"
+)
+
+// The manual shows the example's output for the demo.
+func TestManualShowsRealOutput(t *testing.T) {
+	archive, err := os.ReadFile("../../demo/recording.zip")
+	require.NoError(t, err)
+	var out strings.Builder
+	require.NoError(t, run(&out, recorded.ServeAdmin(t, archive)))
+	page, err := os.ReadFile("../../docs/admin.md")
+	require.NoError(t, err)
+	require.Contains(t, string(page), "$ go run ./examples/kadm\n"+out.String()+"```")
+}

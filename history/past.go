@@ -125,7 +125,8 @@ func (p *Past) forget(from kafka.Offset) {
 		f(from)
 	}
 	p.images = trim(p.images, func(m **image.MetadataImage) bool { return (*m).Provenance().Offset < from })
-	p.racks = slices.Delete(p.racks, 0, max(0, len(p.racks)-p.options.Images))
+	excess := max(0, len(p.racks)-p.options.Images)
+	p.racks = slices.Delete(p.racks, 0, min(excess, firstAfter(p.racks, from))) // Next and Last need the later ones
 	p.creations = trim(p.creations, func(b *creation) bool { return b.offset <= from })
 	for partition, list := range p.elections {
 		p.elections[partition] = trim(list, func(e *Election) bool { return e.Offset <= from })

@@ -223,3 +223,15 @@ func randomChange(random *rand.Rand, m *image.MetadataImage) []string {
 	}
 	return []string{changes[random.IntN(len(changes))]}
 }
+
+// An image may have many rack changes. The history must keep them for as long as a hash may be computed from the image.
+func TestRackChangesLastAsLongAsTheirImages(t *testing.T) {
+	const images = 8
+	l := newMetadataLog(t, 1, images)
+	l.readOrders()
+	for rack := range images {
+		name := fmt.Sprint("rack-", rack)
+		l.apply(register(1, name), register(2, name), register(3, name))
+	}
+	require.Len(t, l.caches[0].Versions("orders"), 1+images)
+}

@@ -24,9 +24,12 @@ type verdicts struct {
 	// dirty groups are assessed at the end of the slice. waiting groups are reassessed on every tick, because their
 	// verdict depends on the time.
 	dirty, waiting map[groupKey]struct{}
-	// topicsOutdated is set if the view's records of any subscribed topic may be outdated. topicsUnhashed is set if the view
-	// lacks the origin of a topic's hash.
-	topicsOutdated, topicsUnhashed bool
+	// topicsOutdated is set if the view's records of any subscribed topic may be outdated.
+	topicsOutdated bool
+	// unhashed holds the topics whose hash origin the view lacks, because they changed while partitions were loading.
+	unhashed map[string]struct{}
+	// assessedTopics holds the subscribed topics of each group that was assessed since the last call to showTopics.
+	assessedTopics [][]string
 }
 
 type groupKey struct {
@@ -43,6 +46,7 @@ func newVerdicts(past *history.Past, d *viewBuilder) *verdicts {
 		viewBuilder:  d,
 		dirty:        make(map[groupKey]struct{}),
 		waiting:      make(map[groupKey]struct{}),
+		unhashed:     make(map[string]struct{}),
 	}
 }
 
@@ -137,6 +141,7 @@ func (v *verdicts) assessGroup(key groupKey, l *groupLog, now time.Time) {
 		}
 		return
 	}
+	v.assessedTopics = append(v.assessedTopics, g.SubscribedTopics)
 	next := &Group{
 		Group:       g,
 		Partition:   key.partition,

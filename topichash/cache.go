@@ -125,9 +125,22 @@ func (c *Cache) OnMetadataUpdate(d *delta.Delta) (touched []string) {
 			touched = append(touched, t.Name())
 		}
 	}
-	c.racksMoved = c.racksMoved || d.RacksMoved()
+	if d.RacksMoved() {
+		c.evictAll()
+	}
 	slices.Sort(touched)
 	return slices.Compact(touched)
+}
+
+// evictAll handles a rack change, which may change any hash. A topic that was never read may have no row yet. It needs one
+// now, or its history would begin after the rack change in a restored cache.
+func (c *Cache) evictAll() {
+	c.racksMoved = true
+	for _, t := range c.topics {
+		if len(t.Versions) == 0 {
+			c.changed[t.Name] = struct{}{}
+		}
+	}
 }
 
 // evict invalidates the hash of a topic, and reports whether the topic is subscribed.

@@ -52,7 +52,8 @@ func (c *Cache) TakeUnsaved() []string {
 	return names
 }
 
-// Peek returns a topic's hash history without computing anything, or false if no group subscribes to the topic.
+// Peek returns a topic's hash history without computing anything, or false if no group subscribes to the topic. The
+// history may be empty or lack the latest versions, so use Topic to read the current hash.
 func (c *Cache) Peek(name string) (*Topic, bool) {
 	t, ok := c.topics[name]
 	return t, ok

@@ -67,7 +67,8 @@ func (t *Topic) add(v Version) bool {
 	return true
 }
 
-// Newest returns the topic's hash version in the newest image.
+// Newest returns the last of the topic's Versions, which must not be empty. If Cache.Topic returned the topic, that is the
+// version in the newest image.
 func (t *Topic) Newest() Version { return t.Versions[len(t.Versions)-1] }
 
 // InEffect returns the index of the version in effect at an offset, or 0 if all versions are later.

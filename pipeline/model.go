@@ -24,7 +24,7 @@ var errBadModel = errors.New("invalid hash model row")
 
 // topicRow returns the storage row for a topic's hash history, or nil if no group subscribes to the topic.
 func (v *verdicts) topicRow(name string) []byte {
-	if t, ok := v.cache.Peek(name); ok {
+	if t, ok := v.cache.Cached(name); ok {
 		return t.Append(nil)
 	}
 	return nil
@@ -101,7 +101,7 @@ func (v *verdicts) restoreTopics(model map[string][]byte) (held []string, err er
 		if !ok {
 			continue // another kind of row, possibly from a newer version
 		}
-		if _, subscribed := v.cache.Peek(name); !subscribed {
+		if _, subscribed := v.cache.Cached(name); !subscribed {
 			v.cache.Subscribe(name)
 			held = append(held, name)
 		}

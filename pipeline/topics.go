@@ -69,7 +69,7 @@ func (v *verdicts) showTopics(changed []string, isLoading func() bool) {
 // showTopic updates a topic's records in the next view. If cachedOnly is set, it omits the origin of a hash that is not cached.
 func (v *verdicts) showTopic(name string, cachedOnly bool) {
 	delete(v.unhashed, name)
-	t, subscribed := v.cache.Peek(name)
+	t, subscribed := v.cache.Cached(name)
 	if !subscribed {
 		v.viewBuilder.topics.Delete(name)
 		return

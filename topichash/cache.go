@@ -137,6 +137,7 @@ func (c *Cache) OnMetadataUpdate(d *delta.Delta) (touched []string) {
 func (c *Cache) evictAll() {
 	c.racksMoved = true
 	for _, t := range c.topics {
+		t.evicted = true
 		if len(t.Versions) == 0 {
 			c.changed[t.Name] = struct{}{}
 		}
@@ -150,7 +151,7 @@ func (c *Cache) evict(name string, at image.Provenance) bool {
 		return false
 	}
 	c.stats.Evictions++
-	t.Touched = at
+	t.Touched, t.evicted = at, true
 	c.changed[t.Name] = struct{}{}
 	return true
 }

@@ -52,9 +52,19 @@ func (c *Cache) TakeUnsaved() []string {
 	return names
 }
 
-// Peek returns a topic's hash history without computing anything, or false if no group subscribes to the topic. The
-// history may be empty or lack the latest versions, so use Topic to read the current hash.
+// Peek returns a topic's hash history, or false if no group subscribes to the topic. Unlike Topic, it leaves the history
+// empty until the topic is first read or evicted.
 func (c *Cache) Peek(name string) (*Topic, bool) {
+	t, ok := c.topics[name]
+	if ok && (t.evicted || len(t.ahead) > 0) {
+		c.follow(t)
+	}
+	return t, ok
+}
+
+// Cached returns a topic's hash history without computing anything, or false if no group subscribes to the topic. The
+// history may be empty or lack the latest versions.
+func (c *Cache) Cached(name string) (*Topic, bool) {
 	t, ok := c.topics[name]
 	return t, ok
 }

@@ -19,13 +19,15 @@ type Topic struct {
 	// Touched locates the last record that referred to the topic, which made every live coordinator evict its hash. Its
 	// Offset is kafka.UnknownOffset if there has been none since Since.
 	Touched image.Provenance
-	// Versions lists the topic's hashes, oldest first. Cache.Topic completes it, so with Cache.Peek the latest
+	// Versions lists the topic's hashes, oldest first. Cache.Topic completes it, so with Cache.Cached the latest
 	// versions may be missing. Some versions may be older than Since.
 	Versions []Version
 
 	first kafka.Offset // offset of Versions[0] if older versions were dropped; otherwise unseen
 	seen  kafka.Offset // Versions is complete up to this offset
 	ahead []Version    // the hashes computed in images after seen, oldest first
+
+	evicted bool // the hash has been evicted since the history began
 }
 
 // Version is one value of a topic's hash, together with the metadata image that introduced that value.
@@ -51,6 +53,7 @@ var never = image.Provenance{Offset: kafka.UnknownOffset, Epoch: kafka.UnknownEp
 func (t *Topic) begin(at image.Provenance) {
 	t.Since, t.Touched, t.Versions = at.Offset, never, nil
 	t.first, t.seen, t.ahead = unseen, unseen, nil
+	t.evicted = false
 }
 
 // add appends v to the topic's hash versions if it differs from the last version, and reports whether it did.
@@ -67,8 +70,8 @@ func (t *Topic) add(v Version) bool {
 	return true
 }
 
-// Newest returns the last of the topic's Versions, which must not be empty. If Cache.Topic returned the topic, that is the
-// version in the newest image.
+// Newest returns the last of the topic's Versions, which must not be empty. If Cache.Topic or Cache.Peek returned the
+// topic, that is the version in the newest image.
 func (t *Topic) Newest() Version { return t.Versions[len(t.Versions)-1] }
 
 // InEffect returns the index of the version in effect at an offset, or 0 if all versions are later.

@@ -175,6 +175,17 @@ func TestTakeChangedCompletesHistories(t *testing.T) {
 	require.Len(t, topic.Versions, 3)
 }
 
+func TestPeekShowsTheHashAfterAnEviction(t *testing.T) {
+	for _, record := range []string{reassign("orders", 2), register(1, "z"), dropLeader("orders")} {
+		l := newMetadataLog(t, 1, 100)
+		l.apply(record)
+		require.Zero(t, l.hashes(func() { l.caches[0].Cached("orders") }))
+		topic, _ := l.caches[0].Peek("orders")
+		current, _ := l.caches[0].Hash(Kafka, "orders")
+		require.Equal(t, current, topic.Newest().Hash, record)
+	}
+}
+
 // The oracle hashes every image as it arrives. The lazy cache is read rarely, in any order, and outlives many images.
 func TestLazyVersionsMatchEagerOnes(t *testing.T) {
 	for seed := range uint64(60) {

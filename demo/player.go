@@ -22,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/kafkacmd"
 	"github.com/kraftside/kraftside/internal/pause"
 	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/pipeline"
@@ -82,6 +83,10 @@ type Player struct {
 // handle lets the demo command serve the recording.
 type handle = recording.Handle[*replay.Replay]
 
+// placeholder replaces the broker address in printed Kafka commands, because other processes may now own the recorded
+// addresses. It is not $BOOTSTRAP, which the user's shell may have set to a real cluster.
+var placeholder = kafkacmd.Source{Connection: kafkacmd.Connection{Bootstrap: "HOST:PORT"}}
+
 // New returns a Player for recording r, and opens its store and pipeline.
 func New(r *Recording, o Options) (*Player, error) {
 	p := &Player{o: o, recording: r, settled: make(map[rebalance.ID]bool), now: time.UnixMilli(min(r.Steps[0].At, r.cluster.Batches[0].At))}
@@ -99,7 +104,7 @@ func New(r *Recording, o Options) (*Player, error) {
 	}
 	if p.cluster, err = replay.New(r.cluster, r.ClusterID, p.now, pipeline.Options{
 		Store: p.store, OnMetadata: p.onMetadata, OnCheck: p.onCheck, OnRebalance: p.onRebalance,
-		Exports: &pipeline.Exports{SlowAfter: time.Minute},
+		Exports: &pipeline.Exports{SlowAfter: time.Minute}, Connection: placeholder,
 	}); err != nil {
 		return nil, errors.Join(fmt.Errorf("read the store: %w", err), p.Close())
 	}

@@ -3,6 +3,7 @@ package command
 import (
 	"net"
 	"reflect"
+	"regexp"
 	"strconv"
 	"testing"
 
@@ -63,6 +64,23 @@ func TestDemoReturnsOnlyItsOwnAddress(t *testing.T) {
 	for _, c := range described.Resources[0].Configs {
 		if c.Value != nil {
 			require.NotRegexp(t, `:\d{4,5}\b`, *c.Value, c.Name)
+		}
+	}
+}
+
+// A printed command changes a cluster, so it must not reach whatever now listens on a recorded address.
+func TestDemoCommandsNameNoBroker(t *testing.T) {
+	d := startDemoWith(t, demoFlags{})
+	server := " --server " + demoURL.FindString(d.nextSteps)
+	outputs := map[string]string{"demo": d.story}
+	for _, line := range []string{"explain mailer", "explain mailer -o json", "report mailer"} {
+		outputs[line] = runLine(line + server).stdout
+	}
+	for line, output := range outputs {
+		addresses := regexp.MustCompile(`--bootstrap-server (\S+)`).FindAllStringSubmatch(output, -1)
+		require.NotEmpty(t, addresses, line)
+		for _, address := range addresses {
+			require.Equal(t, "HOST:PORT", address[1], line)
 		}
 	}
 }

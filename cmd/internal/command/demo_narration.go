@@ -76,7 +76,11 @@ func narrateDemo(ctx context.Context, out *display.Output, kafkaVersion, server 
 // narrateSteps lists the steps of the scenario up to the time at which the replay stopped.
 func narrateSteps(out *display.Output, steps []demo.Step, stopped time.Time) error {
 	text := display.NewText(out)
-	text.Sentence("", "The replay stopped early, as requested. This has happened so far:", 0)
+	happened := "This has happened so far:"
+	if len(steps) == 0 || stopped.UnixMilli() < steps[0].At {
+		happened = "Nothing has happened yet."
+	}
+	text.Sentence("", "The replay stopped early, as requested. "+happened, 0)
 	text.Printf("\n")
 	for _, s := range steps {
 		if age := stopped.Sub(time.UnixMilli(s.At)); age >= 0 {

@@ -5,7 +5,7 @@ RELEASE     := $(shell awk -F '"' '/&release/ { print $$2 }' charts/kraftside/Ch
 GO          ?= go
 FUZZTIME    ?= 20s
 KAFKA       ?= 4.4.0
-E2E         ?= ./admin/internal/acl ./internal/clientprops ./internal/kafkaclient ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorder ./test/jaeger ./test/mcp ./test/e2e
+E2E         ?= ./admin/internal/acl ./internal/connection/clientprops ./internal/connection/kafkaclient ./metadatalog ./groups/offsetslog ./cmd/internal/command ./cmd/internal/dump ./test/realkafka ./test/jvm ./test/recorder ./test/jaeger ./test/mcp ./test/e2e
 OLDER       ?= 4.0.2,4.1.2,4.2.1,4.3.1
 KAFKA3      ?= 3.3.2,3.6.2,3.7.2,3.9.1
 BENCHFLAGS  ?=
@@ -136,7 +136,7 @@ e2e-live: ## run the live tests that no recording can replace
 	KRAFTSIDE_KAFKA_VERSIONS=$(KAFKA) $(TEST) -tags $(TAGS),e2e,detectors -count 1 -p 2 -parallel 20 -run '$(call live,$(INTEGRATION))' -skip '$(REPLAYED)|$(KERBEROS)' $(INTEGRATION)
 
 e2e-auth: ## run the live tests of Kerberos and AWS IAM, which make e2e also runs
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '$(KERBEROS)|^TestIAMAgainstJava$$' ./test/e2e ./internal/kafkaclient
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -run '$(KERBEROS)|^TestIAMAgainstJava$$' ./test/e2e ./internal/connection/kafkaclient
 
 e2e-admin: ## compare the Admin API endpoint with real brokers, and run the printed commands, which the gate also does
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -parallel 20 -run '^Test(Admin|AdminAccess|AdminClients|PrintedCommands)$$' ./test/e2e -kafka $(KAFKA)
@@ -298,8 +298,8 @@ lint: ## run gofmt, go vet and staticcheck, with every build tag
 	cd test/scenarios/members && $(STATICCHECK) . ./services/...
 	cd test/scenarios/members/services/unseen/watermill && $(STATICCHECK) .
 	@echo "Checking the other build tags, for files and helpers that the tags above exclude:"
-	$(GO) vet -tags $(TAGS) ./image/loader ./internal/fault
-	$(STATICCHECK) -tags $(TAGS) ./image/loader ./internal/fault
+	$(GO) vet -tags $(TAGS) ./image/loader ./internal/process/fault
+	$(STATICCHECK) -tags $(TAGS) ./image/loader ./internal/process/fault
 	$(GO) vet -tags $(BESIDE_TAGS),detectors ./cmd/internal/command
 	$(STATICCHECK) -tags $(BESIDE_TAGS),detectors ./cmd/internal/command
 	$(STATICCHECK) -tags $(TAGS),detectors $(filter-out ./test/%,$(E2E))

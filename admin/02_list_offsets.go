@@ -8,8 +8,8 @@ import (
 
 	"github.com/kraftside/kraftside/admin/internal/acl"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/lag"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/admin/internal/authn"
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/connection/loopback"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/loopback"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // conn is a client connection. As on a broker, its requests are handled sequentially. It is not safe for concurrent

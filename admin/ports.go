@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // ports tracks the Admin API endpoint's dedicated ports, each of which represents one broker.

@@ -16,9 +16,9 @@ import (
 	"github.com/kraftside/kraftside/admin/internal/authn"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/pipeline"
 )

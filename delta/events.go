@@ -7,8 +7,8 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -103,7 +103,7 @@ func (d *Delta) restart(before, after *image.Broker) Change {
 }
 
 func endPointText(e image.EndPoint) string {
-	return sentence.EndPoint(e.SecurityProtocol, e.Host, e.Port)
+	return wording.EndPoint(e.SecurityProtocol, e.Host, e.Port)
 }
 
 // brokerEvents returns the broker events that Changes does not report. Partition events that belong to a broker event

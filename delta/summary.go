@@ -3,7 +3,7 @@ package delta
 import (
 	"strconv"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // Summary returns a human-readable description of the change. It contains text from the log, so the caller must escape
@@ -11,23 +11,23 @@ import (
 func (c *Change) Summary() string {
 	switch c.Kind {
 	case TopicCreated:
-		return sentence.ChangeTopicCreated(c.Topic, c.PartitionsAfter)
+		return wording.ChangeTopicCreated(c.Topic, c.PartitionsAfter)
 	case TopicDeleted:
-		return sentence.TopicWasDeleted(c.Topic)
+		return wording.TopicWasDeleted(c.Topic)
 	case TopicRecreated:
-		return sentence.TopicWasRecreated(c.Topic)
+		return wording.TopicWasRecreated(c.Topic)
 	case PartitionsAdded:
-		return sentence.TopicGrew(c.Topic, c.PartitionsBefore, c.PartitionsAfter)
+		return wording.TopicGrew(c.Topic, c.PartitionsBefore, c.PartitionsAfter)
 	case ReplicasChanged:
-		return sentence.ChangeReplicas(c.Topic, c.Partition, c.ReplicasBefore, c.ReplicasAfter)
+		return wording.ChangeReplicas(c.Topic, c.Partition, c.ReplicasBefore, c.ReplicasAfter)
 	case RacksChanged:
-		return sentence.ChangeReplicaRacks(c.Topic, c.Partition, c.RacksBefore, c.RacksAfter)
+		return wording.ChangeReplicaRacks(c.Topic, c.Partition, c.RacksBefore, c.RacksAfter)
 	case BrokerRegistered:
-		return sentence.ChangeBrokerRegistered(c.Broker, c.RacksAfter)
+		return wording.ChangeBrokerRegistered(c.Broker, c.RacksAfter)
 	case BrokerUnregistered:
-		return sentence.ChangeBrokerUnregistered(c.Broker, c.RacksBefore)
+		return wording.ChangeBrokerUnregistered(c.Broker, c.RacksBefore)
 	case BrokerRackChanged:
-		return sentence.ChangeBrokerRack(c.Broker, c.RacksBefore, c.RacksAfter)
+		return wording.ChangeBrokerRack(c.Broker, c.RacksBefore, c.RacksAfter)
 	}
 	return c.eventText()
 }
@@ -37,52 +37,52 @@ func (c *Change) Summary() string {
 func (c *Change) PolledSummary() string {
 	switch c.Kind {
 	case TopicCreated:
-		return sentence.PolledTopicAppeared(c.Topic, c.PartitionsAfter)
+		return wording.PolledTopicAppeared(c.Topic, c.PartitionsAfter)
 	case TopicDeleted:
-		return sentence.PolledTopicDisappeared(c.Topic)
+		return wording.PolledTopicDisappeared(c.Topic)
 	case BrokerRegistered:
-		return sentence.PolledBrokerAppeared(c.Broker, c.RacksAfter)
+		return wording.PolledBrokerAppeared(c.Broker, c.RacksAfter)
 	case BrokerUnregistered:
-		return sentence.PolledBrokerDisappeared(c.Broker)
+		return wording.PolledBrokerDisappeared(c.Broker)
 	case BrokerFenced:
-		return sentence.PolledBrokerDown(c.Broker,
-			sentence.ReplicaLoss{Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR})
+		return wording.PolledBrokerDown(c.Broker,
+			wording.ReplicaLoss{Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR})
 	case BrokerUnfenced:
-		return sentence.PolledBrokerUp(c.Broker, c.Partitions)
+		return wording.PolledBrokerUp(c.Broker, c.Partitions)
 	}
 	return c.Summary()
 }
 
 // eventText describes the change kinds that only Events yields.
 func (c *Change) eventText() string {
-	loss := sentence.ReplicaLoss{Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR}
-	partitions := sentence.ChangedPartitions{Topic: c.Topic, Partition: c.Partition, Count: c.Partitions}
+	loss := wording.ReplicaLoss{Partitions: c.Partitions, Leaderless: c.Leaderless, BelowMinISR: c.BelowMinISR}
+	partitions := wording.ChangedPartitions{Topic: c.Topic, Partition: c.Partition, Count: c.Partitions}
 	switch c.Kind {
 	case BrokerRestarted:
 		if c.Name != "" {
-			return sentence.ChangeListener(c.Broker, c.Name, c.Old, c.New)
+			return wording.ChangeListener(c.Broker, c.Name, c.Old, c.New)
 		}
-		return sentence.ChangeBrokerRestarted(c.Broker)
+		return wording.ChangeBrokerRestarted(c.Broker)
 	case BrokerFenced:
-		return sentence.ChangeBrokerFenced(c.Broker, loss)
+		return wording.ChangeBrokerFenced(c.Broker, loss)
 	case BrokerShuttingDown:
-		return sentence.ChangeBrokerShuttingDown(c.Broker, loss)
+		return wording.ChangeBrokerShuttingDown(c.Broker, loss)
 	case DirectoriesLost:
-		return sentence.ChangeDirectoriesLost(c.Broker, c.Directories, loss)
+		return wording.ChangeDirectoriesLost(c.Broker, c.Directories, loss)
 	case BrokerUnfenced:
-		return sentence.ChangeBrokerUnfenced(c.Broker, c.Partitions)
+		return wording.ChangeBrokerUnfenced(c.Broker, c.Partitions)
 	case LeaderLost:
-		return sentence.ChangeLeaderLost(partitions)
+		return wording.ChangeLeaderLost(partitions)
 	case LeaderBack:
-		return sentence.ChangeLeaderBack(partitions)
+		return wording.ChangeLeaderBack(partitions)
 	case LeaderUnclean:
-		return sentence.ChangeLeaderUnclean(partitions)
+		return wording.ChangeLeaderUnclean(partitions)
 	case LeaderEmptied:
-		return sentence.ChangeLeaderEmptied(partitions)
+		return wording.ChangeLeaderEmptied(partitions)
 	case MinISRLost:
-		return sentence.ChangeMinISRLost(partitions)
+		return wording.ChangeMinISRLost(partitions)
 	case MinISRBack:
-		return sentence.ChangeMinISRBack(partitions)
+		return wording.ChangeMinISRBack(partitions)
 	}
 	return c.settingText()
 }
@@ -91,26 +91,26 @@ func (c *Change) eventText() string {
 func (c *Change) settingText() string {
 	switch c.Kind {
 	case VotersChanged:
-		return sentence.ChangeVoters(c.Old, c.New)
+		return wording.ChangeVoters(c.Old, c.New)
 	case ControllerElected:
-		return sentence.ChangeControllerElected(c.Broker, c.New)
+		return wording.ChangeControllerElected(c.Broker, c.New)
 	case LogReplaced:
-		return sentence.ChangeLogReplaced(c.New)
+		return wording.ChangeLogReplaced(c.New)
 	case SourceChanged:
-		return sentence.ChangeSource(c.New == "poll")
+		return wording.ChangeSource(c.New == "poll")
 	case MigratedFromZooKeeper:
 		topics, _ := strconv.Atoi(c.New) // Events writes a number
-		return sentence.ChangeMigratedFromZooKeeper(topics, c.Partitions)
+		return wording.ChangeMigratedFromZooKeeper(topics, c.Partitions)
 	case AclCreated:
-		return sentence.ChangeACLCreated(c.New)
+		return wording.ChangeACLCreated(c.New)
 	case AclDeleted:
-		return sentence.ChangeACLDeleted(c.Old)
+		return wording.ChangeACLDeleted(c.Old)
 	case CredentialChanged:
-		return sentence.ChangeCredential(c.Name, c.Resource, c.Old != "", c.New != "")
+		return wording.ChangeCredential(c.Name, c.Resource, c.Old != "", c.New != "")
 	case ConfigChanged, QuotaChanged:
-		return sentence.ChangeSetting(c.Name, c.Resource, c.Old, c.New)
+		return wording.ChangeSetting(c.Name, c.Resource, c.Old, c.New)
 	case FeatureChanged:
-		return sentence.ChangeSetting(c.Name, "", c.Old, c.New)
+		return wording.ChangeSetting(c.Name, "", c.Old, c.New)
 	}
 	return string(c.Kind) // a kind written by a newer version
 }

@@ -20,11 +20,11 @@ import (
 	"github.com/kraftside/kraftside/demo/internal/replay"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image/loader"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/kafkacmd"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
@@ -174,7 +174,7 @@ func (p *Player) printStep(ctx context.Context, s Step) error {
 		return nil
 	}
 	at := time.UnixMilli(s.At).In(cmp.Or(p.o.Out.Clock.Zone, time.UTC))
-	return p.print(ctx, at.Format("15:04:05 MST")+"  "+human.Escape(s.Text))
+	return p.print(ctx, at.Format("15:04:05 MST")+"  "+humanize.Escape(s.Text))
 }
 
 // print prints a line, and pauses so that the user can read it.

@@ -7,8 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recording"
 )
 
 // ManifestFile is the name of the file that holds a recording's Manifest.

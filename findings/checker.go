@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/findings/internal/rules"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/grouprules"
+	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )

@@ -6,9 +6,9 @@
 package findings
 
 import (
-	"github.com/kraftside/kraftside/findings/internal/rules"
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/differential"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -91,14 +91,14 @@ type Finding struct {
 	// Command is the shell command with which Remedy ends, if it has one.
 	Command string
 	// Answer holds the parts of that text that a reader needs first. Outlook, if not empty, is a sentence that follows its What.
-	Answer  brief.Answer
+	Answer  shortanswer.Answer
 	Outlook string
 	// Differential holds the candidate causes. It is nil for an informational finding, and for a kind that names its own cause.
 	// If a cause is supported, Summary, Evidence and Remedy are about that cause.
-	Differential *differential.Result
+	Differential *rootcause.Result
 	// Place says where the fault lies. It is empty for an informational finding. PlaceEvidence gives the reason in complete
 	// sentences, and is empty if the finding's own text does.
-	Place         differential.Place
+	Place         rootcause.Place
 	PlaceEvidence string
 }
 

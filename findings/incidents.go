@@ -1,7 +1,7 @@
 package findings
 
 import (
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

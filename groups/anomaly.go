@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/wire"
 )
@@ -178,7 +178,7 @@ func (s *Shard) undecodable(kind AnomalyKind, group string, err error) {
 // leftoverReason describes the group state that should have been removed before a tombstone but still exists.
 func leftoverReason(m *modernGroup, assignmentEpoch int32) string {
 	return fmt.Sprintf("the group still has %s, %s and assignment epoch %d",
-		human.Count(m.size, "member"), human.Count(m.targets, "target assignment"), assignmentEpoch)
+		humanize.Count(m.size, "member"), humanize.Count(m.targets, "target assignment"), assignmentEpoch)
 }
 
 func epochReason(m *Member) string {

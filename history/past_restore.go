@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 )
 
 // Restore loads the rows that TakeRows yielded, which must be in key order. The Past must have been created from the

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // Record identifies a record in the metadata log.
@@ -204,7 +204,7 @@ func effectOf(d *delta.Delta, s *delta.Source) string {
 	for _, change := range []struct {
 		from, to []kafka.NodeID
 		describe func(kafka.NodeID, int32) string
-	}{{before.Isr, after.Isr, sentence.LeftISR}, {after.Isr, before.Isr, sentence.RejoinedISR}} {
+	}{{before.Isr, after.Isr, wording.LeftISR}, {after.Isr, before.Isr, wording.RejoinedISR}} {
 		for _, id := range change.from {
 			if !slices.Contains(change.to, id) {
 				return change.describe(id, s.Partition)
@@ -212,7 +212,7 @@ func effectOf(d *delta.Delta, s *delta.Source) string {
 		}
 	}
 	if before.Leader != after.Leader && after.Leader != kafka.NoNode {
-		return sentence.BecameLeader(after.Leader, s.Partition)
+		return wording.BecameLeader(after.Leader, s.Partition)
 	}
 	return ""
 }

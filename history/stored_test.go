@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 	"github.com/kraftside/kraftside/store/storetest"
 	"github.com/kraftside/kraftside/test/fields"
 )

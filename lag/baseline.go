@@ -1,7 +1,7 @@
 package lag
 
 import (
-	"github.com/kraftside/kraftside/internal/baseline"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -86,7 +86,7 @@ func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, no
 	}
 	home := t.offsetsPartitionOf(g)
 	if home.isUnusable {
-		return list, sentence.LagCommitsLoading
+		return list, wording.LagCommitsLoading
 	}
 	if problem := g.OffsetsProblem(); problem != "" {
 		return list, problem
@@ -115,7 +115,7 @@ func (t *Tracker) commits(list []commit, v *pipeline.View, g *pipeline.Group, no
 
 func (t *Tracker) shareCommits(list []commit, v *pipeline.View, g *groups.Group, now int64) (_ []commit, problem string) {
 	if t.ShareOffsets == nil {
-		return list, sentence.LagShareOffsetsUnavailable
+		return list, wording.LagShareOffsetsUnavailable
 	}
 	offsets, err := t.ShareOffsets(g.ID)
 	if err != nil {

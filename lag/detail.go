@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 )
 
 // This file records a group's traffic, and which of its partitions lag, for the web UI's charts.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

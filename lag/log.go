@@ -3,9 +3,9 @@ package lag
 import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pollreport"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 const (
@@ -52,7 +52,7 @@ func (l *log) place(img *image.MetadataImage, p *image.Partition) {
 	topic, ok := img.Topics().ByName(l.Topic)
 	l.gone = !ok || topic.ID() != l.id || !topic.Partition(l.Number, p)
 	if l.leader = p.Leader; l.leader == kafka.NoNode {
-		l.problem = sentence.LagNoLeader
+		l.problem = wording.LagNoLeader
 	}
 }
 

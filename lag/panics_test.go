@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/lagtest"
 	"github.com/kraftside/kraftside/store"

@@ -3,7 +3,7 @@ package lag
 import (
 	"cmp"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // tolerance is the maximum age, in milliseconds, of the oldest uncommitted message at which a group still counts as
@@ -206,13 +206,13 @@ func (r *readState) describe(g *group) PartitionLag {
 		p.Unknown = 1
 		switch {
 		case r.lacksStart():
-			p.Problem = cmp.Or(r.share.Problem, sentence.LagNoShareStart)
+			p.Problem = cmp.Or(r.share.Problem, wording.LagNoShareStart)
 		case r.committed < r.end && r.mayBeAcknowledged(g.at):
-			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, sentence.LagMayBeAcknowledged)
+			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, wording.LagMayBeAcknowledged)
 		case r.inDoubt() || r.deletedInDoubt():
-			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, sentence.LagMayBeNoMessage)
+			p.Messages, p.Lost, p.Problem = r.messages(), r.loss.count(), cmp.Or(l.problem, wording.LagMayBeNoMessage)
 		default:
-			p.Problem = cmp.Or(l.problem, sentence.LagNoRecentEnd)
+			p.Problem = cmp.Or(l.problem, wording.LagNoRecentEnd)
 		}
 		return p
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // questions holds the requests of one polling round, by partition leader.

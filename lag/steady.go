@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/kraftside/kraftside/internal/steady"
+	"github.com/kraftside/kraftside/internal/facts/steady"
 )
 
 // isSteady reports whether nothing about the group's lag needs a diagnosis.

@@ -13,10 +13,10 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -286,7 +286,7 @@ func (t *Tracker) takeGroup(
 func hiddenTopic(v *pipeline.View, commits []commit) string {
 	for i := range commits {
 		if name := commits[i].Topic; v.TopicMayBeHidden(name) {
-			return sentence.LagTopicHidden(name)
+			return wording.LagTopicHidden(name)
 		}
 	}
 	return ""

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 

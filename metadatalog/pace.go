@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // These constants limit the load on the controllers, which together receive at most 10 requests and 5 connections in

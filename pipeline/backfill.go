@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 	"github.com/kraftside/kraftside/rebalance"
 )
 

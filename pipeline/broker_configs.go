@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 )
 
 // brokerModel is the key prefix of the rows that hold the configuration reported by brokers. A sidecar that starts

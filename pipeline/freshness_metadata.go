@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -78,14 +78,14 @@ func (v *View) behindText() string {
 	switch m := &v.Metadata; {
 	case m.Snapshot != nil:
 		return fmt.Sprintf("downloading a metadata snapshot: %s of %s",
-			human.Size(m.Snapshot.Position), human.Size(m.Snapshot.Size))
+			humanize.Size(m.Snapshot.Position), humanize.Size(m.Snapshot.Size))
 	case m.HighWatermark == kafka.UnknownOffset:
 		return "the high watermark of the metadata log is not known yet"
 	case !m.SilentSince.IsZero():
 		return "the controller quorum has not confirmed that the metadata is current"
 	default:
 		return fmt.Sprintf("the metadata log has been read up to offset %d, %s behind",
-			m.Delivered.Offset-1, human.Count(m.Lag(), "record"))
+			m.Delivered.Offset-1, humanize.Count(m.Lag(), "record"))
 	}
 }
 

@@ -9,9 +9,9 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pollreport"
 )
 
 const retryAdvice = "wait; kraftside keeps retrying"
@@ -108,7 +108,7 @@ func loadingObstacle(partitions []Partition, now time.Time) (o Obstacle, found b
 	o.What = fmt.Sprintf("%d of %d partitions of %s are loading: %d%% read",
 		loading, len(partitions), kafka.OffsetsTopic, percent)
 	if left >= 0 {
-		o.What += fmt.Sprintf(", about %s left", human.Seconds(left.Milliseconds()))
+		o.What += fmt.Sprintf(", about %s left", humanize.Seconds(left.Milliseconds()))
 	}
 	o.Do = "wait; until then their groups are omitted or shown in their last known state"
 	return o, true
@@ -158,7 +158,7 @@ func (v *View) partitionObstacle(p *Partition, now time.Time) (o Obstacle, found
 		return o, true
 	case !p.ReadAt().IsZero() && now.Sub(p.ReadAt()) > pollreport.MaxAge:
 		return Obstacle{
-			Effect: Outdated, Since: p.ReadAt(), What: "the last update is more than " + human.Seconds(pollreport.MaxAge.Milliseconds()) + " old",
+			Effect: Outdated, Since: p.ReadAt(), What: "the last update is more than " + humanize.Seconds(pollreport.MaxAge.Milliseconds()) + " old",
 			Do: "raise poll.max-connections or poll.max-requests-per-second, if they are set",
 		}, true
 	case !p.Loading && !p.leaderReplaced.IsZero() && now.Sub(p.leaderReplaced) > gracePeriod:

@@ -3,7 +3,7 @@ package pipeline
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // A panic can interrupt the writer between any two updates, so nothing in the state is trusted afterwards. The

@@ -38,10 +38,10 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image/loader"
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/kafkacmd"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
 )

@@ -7,9 +7,9 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pollreport"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -41,7 +41,7 @@ func (g *Group) MembersProblem() string {
 	case g.poll != nil && g.poll.MembersProblem != "":
 		return g.poll.MembersProblem
 	case g.Undescribed():
-		return sentence.NotDescribedYet
+		return wording.NotDescribedYet
 	}
 	return g.UnsupportedRecords()
 }

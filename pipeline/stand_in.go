@@ -7,9 +7,9 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pollreport"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // A group with a record from a newer Kafka version is polled, while its partition's other groups are still read from the log. The
@@ -144,9 +144,9 @@ func (l *groupLog) expireStandIn(id string, now int64) (problem string) {
 		return ""
 	}
 	if in.poll == nil {
-		return sentence.NoCurrentPoll
+		return wording.NoCurrentPoll
 	}
-	return cmp.Or(in.poll.MembersProblem, sentence.NotDescribedYet)
+	return cmp.Or(in.poll.MembersProblem, wording.NotDescribedYet)
 }
 
 // applyStandIn sets the fields of an unreadable group that do not come from its shard.
@@ -159,10 +159,10 @@ func (l *groupLog) applyStandIn(g *Group, problem string) {
 	last := *cmp.Or(in.poll, &poll)
 	poll.Coordinator, poll.Rebalancing = last.Coordinator, last.Rebalancing
 	if s.Members && s.MembersAt == 0 {
-		poll.MembersProblem = sentence.UnreadableGroup(s.Reason, last.MembersProblem)
+		poll.MembersProblem = wording.UnreadableGroup(s.Reason, last.MembersProblem)
 	}
 	if s.Offsets && s.OffsetsAt == 0 {
-		poll.OffsetsProblem = sentence.UnreadableGroup(s.Reason, last.OffsetsProblem)
+		poll.OffsetsProblem = wording.UnreadableGroup(s.Reason, last.OffsetsProblem)
 	}
 	g.StandIn = s
 	g.applyPoll(&poll)

@@ -2,8 +2,8 @@ package rebalance
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
 // adviseReturn returns advice on which timeout to raise so that a rejoined member is not removed again, and whether
@@ -13,15 +13,15 @@ func adviseReturn(kind groups.Type, m *groups.Member, libraries clients.Set, was
 	switch {
 	case kind != groups.Consumer && kind != groups.Classic:
 	case m.InstanceID != "" && m.ClassicProtocol:
-		return sentence.AdviseLongerSession(libraries.Session(m.RebalanceTimeoutMs), int64(m.SessionTimeoutMs), awayMs), true
+		return wording.AdviseLongerSession(libraries.Session(m.RebalanceTimeoutMs), int64(m.SessionTimeoutMs), awayMs), true
 	case m.InstanceID != "" && was.Unreleased && was.Member != m.ID:
 		// After a crash, KIP-848 rejects the new consumer until the old session expires (UNRELEASED_INSTANCE_ID), so a
 		// longer session timeout would prolong the outage.
 	case m.InstanceID != "":
-		return sentence.AdviseLongerSession(sentence.Session{GroupType: "consumer"}, 0, awayMs), true
+		return wording.AdviseLongerSession(wording.Session{GroupType: "consumer"}, 0, awayMs), true
 	case kind == groups.Consumer && hasPollInterval && !was.Polled:
 		// The member left when the poll interval expired.
-		return sentence.AdviseLongerPolls(libraries.PollSettings(), int64(m.RebalanceTimeoutMs)+awayMs), true
+		return wording.AdviseLongerPolls(libraries.PollSettings(), int64(m.RebalanceTimeoutMs)+awayMs), true
 	}
 	return "", false
 }

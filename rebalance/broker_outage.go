@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // This file attributes to a broker the rebalances of classic groups that appear to originate in the clients.
@@ -31,7 +31,7 @@ func (s *settlement) fencingChanges(step *classicStep, before, after *image.Meta
 			continue
 		}
 		if c, found := racksChangedBy(b.ID, step, before, after); found {
-			c.Summary = sentence.BrokerChangedVisibleRacks(b.ID, b.Fenced, c.Topic)
+			c.Summary = wording.BrokerChangedVisibleRacks(b.ID, b.Fenced, c.Topic)
 			s.causes = append(s.causes, c)
 		}
 	}

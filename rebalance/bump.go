@@ -7,10 +7,10 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // bump is a group epoch bump whose causes are not yet final ("settled"), because they depend on the metadata log.
@@ -109,7 +109,7 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 	b := &bump{track: t, group: n.Group, id: n.ID, time: op.timestamp}
 	b.Fresh = op.before == nil || op.before.Type != after.Type
 	if n.RecordsMissing {
-		b.Broken = sentence.EarlierRecordsMissing
+		b.Broken = wording.EarlierRecordsMissing
 	}
 	if reason := after.UnsupportedRecords(); reason != "" {
 		b.Broken = reason
@@ -196,7 +196,7 @@ func (o *operation) converts() bool {
 // epoch bump.
 func (t *track) convert(op *operation, proof Evidence) {
 	t.Last, t.ClassicAt = nil, op.timestamp
-	proof.Detail = sentence.GroupConverted(op.after.Type.String())
+	proof.Detail = wording.GroupConverted(op.after.Type.String())
 	t.Converted = &proof
 }
 
@@ -242,10 +242,10 @@ func (x *extractor) extract() {
 	defer x.noteGone()
 	if t := x.track; t.Converted != nil {
 		x.recorded(Cause{
-			Kind: GroupConverted, Summary: sentence.GroupConverted(x.op.after.Type.String()),
+			Kind: GroupConverted, Summary: wording.GroupConverted(x.op.after.Type.String()),
 		}, *t.Converted)
 		if x.op.after.Type == groups.Classic {
-			x.b.Recorded[0].Confidence, x.b.Recorded[0].Reason = Likely, sentence.ClassicNotRecorded
+			x.b.Recorded[0].Confidence, x.b.Recorded[0].Reason = Likely, wording.ClassicNotRecorded
 		}
 		t.Converted = nil
 	}

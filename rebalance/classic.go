@@ -6,8 +6,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -43,7 +43,7 @@ func (x *extractor) classic() {
 	before, after, since := x.op.before, x.op.after, x.generationAt()
 	x.track.ClassicAt = x.op.timestamp
 	add := func(c Cause) {
-		c.Confidence, c.Reason, c.Partition, c.Evidence = Likely, sentence.ClassicNotRecorded, -1, []Evidence{x.proof}
+		c.Confidence, c.Reason, c.Partition, c.Evidence = Likely, wording.ClassicNotRecorded, -1, []Evidence{x.proof}
 		x.b.Recorded = append(x.b.Recorded, c)
 	}
 	for _, m := range x.diff.joined {
@@ -53,7 +53,7 @@ func (x *extractor) classic() {
 		x.noteSilent(m, since)
 		add(Cause{
 			Kind: MemberLeft, Member: m.ID,
-			Summary: sentence.ClassicMemberLeft(memberName(m), classicDeparture(m, after)),
+			Summary: wording.ClassicMemberLeft(memberName(m), classicDeparture(m, after)),
 		})
 	}
 	for _, c := range x.diff.changed {
@@ -61,14 +61,14 @@ func (x *extractor) classic() {
 			x.b.Subscribed = since
 			add(Cause{
 				Kind: SubscriptionChanged, Member: c[1].ID, Before: c[0].SubscribedTopics, After: c[1].SubscribedTopics,
-				Summary: sentence.MemberResubscribed(memberName(c[1])),
+				Summary: wording.MemberResubscribed(memberName(c[1])),
 			})
 		}
 	}
 	if before != nil && before.Type == groups.Classic && switchedAssignor(before, after) {
 		add(Cause{
 			Kind: AssignorChanged, Before: nonEmpty(before.Assignor), After: nonEmpty(after.Assignor),
-			Summary: sentence.ClassicAssignorChanged(before.Assignor, after.Assignor),
+			Summary: wording.ClassicAssignorChanged(before.Assignor, after.Assignor),
 		})
 	}
 	if before != nil && before.Classic != nil && len(after.Members) > 0 {
@@ -100,7 +100,7 @@ func (x *extractor) planned(add func(Cause)) {
 	if x.n.Continues > 0 {
 		c := Cause{Kind: FollowUp, Summary: x.n.followUpText(before, after), EndsConnectDelay: len(delayed(before, after)) > 0}
 		if c.EndsConnectDelay {
-			c.Advice = sentence.AdviseShorterDelay(sentence.DurationRoundedUp(int64(delayOf(before))))
+			c.Advice = wording.AdviseShorterDelay(wording.DurationRoundedUp(int64(delayOf(before))))
 		}
 		add(c)
 	}
@@ -109,15 +109,15 @@ func (x *extractor) planned(add func(Cause)) {
 		if was != nil && is != nil && was.Version != is.Version {
 			add(Cause{
 				Kind: StreamsMemberChanged, Member: c[1].ID,
-				Summary: sentence.StreamsUpgraded(memberName(c[1]), int(was.Version), int(is.Version)),
+				Summary: wording.StreamsUpgraded(memberName(c[1]), int(was.Version), int(is.Version)),
 			})
 		}
 	}
 	if isConnect(before) && isConnect(after) && configOffset(after) > configOffset(before) {
-		add(Cause{Kind: ConnectorsChanged, Summary: sentence.ConnectorsChanged(connectorChanges(before, after))})
+		add(Cause{Kind: ConnectorsChanged, Summary: wording.ConnectorsChanged(connectorChanges(before, after))})
 	}
 	if len(x.b.Recorded) == 0 && probing(before, x.op.timestamp) {
-		add(Cause{Kind: ProbingRebalance, Summary: sentence.ProbingRebalance(before.Epoch)})
+		add(Cause{Kind: ProbingRebalance, Summary: wording.ProbingRebalance(before.Epoch)})
 	}
 }
 
@@ -148,7 +148,7 @@ func (s *settlement) classic() {
 	}
 	for i := first; i < len(s.causes); i++ {
 		c := &s.causes[i]
-		c.Confidence, c.Reason, c.Trigger = Likely, sentence.ClassicTopicChanged, nil
+		c.Confidence, c.Reason, c.Trigger = Likely, wording.ClassicTopicChanged, nil
 		c.Evidence = append([]Evidence{step.Proof}, c.Evidence...)
 	}
 	if step.Ended {
@@ -158,14 +158,14 @@ func (s *settlement) classic() {
 	if len(s.causes) == first && len(step.Late) > 0 {
 		s.causes = append(s.causes, Cause{
 			Kind: FollowUp, Confidence: Likely, Partition: -1, Evidence: []Evidence{step.Proof},
-			Reason: sentence.ClassicNotRecorded, Summary: sentence.FollowUpLateTopics(step.Late),
+			Reason: wording.ClassicNotRecorded, Summary: wording.FollowUpLateTopics(step.Late),
 		})
 	}
 	if len(s.causes) == first && s.showsEveryTopicChange(step) {
 		s.causes = append(s.causes, Cause{
 			Kind: ClassicRebalance, Confidence: Likely, Partition: -1, Evidence: []Evidence{step.Proof},
-			Reason:  sentence.ClassicNotRecorded,
-			Summary: sentence.RebalanceRequested,
+			Reason:  wording.ClassicNotRecorded,
+			Summary: wording.RebalanceRequested,
 		})
 	}
 }
@@ -244,8 +244,8 @@ func (s *settlement) ended(first int) {
 	grown := slices.DeleteFunc(slices.Clone(s.causes[first:]), func(c Cause) bool { return c.Field != FieldPartitions })
 	for i := range grown {
 		c := &grown[i]
-		c.Summary = sentence.StreamsSourceGrew(c.Topic, numberIn(c.Before), numberIn(c.After))
-		c.Advice = sentence.AdviseStreamsReset
+		c.Summary = wording.StreamsSourceGrew(c.Topic, numberIn(c.Before), numberIn(c.After))
+		c.Advice = wording.AdviseStreamsReset
 	}
 	s.causes = append(grown, s.causes[:first]...)
 }

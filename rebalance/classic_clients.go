@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // isConnect reports whether g is a group of Kafka Connect workers. Kafka Connect, like Kafka Streams, decides on the
@@ -47,9 +47,9 @@ func tasksOnlyIn(g, other *groups.Group) []slot {
 	return slices.Compact(slices.Collect(slots(outside(assignedIn(g), assignedIn(other)))))
 }
 
-func connectTasks(list []slot) (tasks []sentence.ConnectTask) {
+func connectTasks(list []slot) (tasks []wording.ConnectTask) {
 	for _, s := range list {
-		tasks = append(tasks, sentence.ConnectTask{Connector: s.topic, Number: s.partition})
+		tasks = append(tasks, wording.ConnectTask{Connector: s.topic, Number: s.partition})
 	}
 	return tasks
 }
@@ -57,7 +57,7 @@ func connectTasks(list []slot) (tasks []sentence.ConnectTask) {
 // classicDeparture returns the consequences of a member's departure from a classic group. The group is slow to notice a
 // stopped Kafka Streams instance, because the instance's consumers do not leave the group. Kafka Connect may reserve a
 // departed worker's tasks in case the worker returns.
-func classicDeparture(m *groups.Member, after *groups.Group) (d sentence.ClassicDeparture) {
+func classicDeparture(m *groups.Member, after *groups.Group) (d wording.ClassicDeparture) {
 	if m.Classic != nil && m.Classic.Streams != nil {
 		d.StreamsSessionMs = m.SessionTimeoutMs
 	}
@@ -69,7 +69,7 @@ func classicDeparture(m *groups.Member, after *groups.Group) (d sentence.Classic
 
 // connectorChanges compares the connectors and tasks of two Kafka Connect generations. A new connector gets its tasks
 // one generation after it is assigned to a worker.
-func connectorChanges(before, after *groups.Group) (created, deleted []string, added []sentence.ConnectTask) {
+func connectorChanges(before, after *groups.Group) (created, deleted []string, added []wording.ConnectTask) {
 	was, is := connectorsOf(before), connectorsOf(after)
 	if len(without(memberIDs(before), memberIDs(after))) == 0 { // otherwise they may have left with their worker
 		deleted = without(was, is)

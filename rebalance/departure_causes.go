@@ -6,10 +6,10 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // This file collects the evidence about the members that an epoch bump removed, and turns the result of
@@ -73,8 +73,8 @@ func (x *extractor) departed(m *groups.Member, proof []Evidence) departed {
 // member has no session timeout of its own.
 func (b *bump) evidence(d *departed) departure.Evidence {
 	e := departure.Evidence{
-		Member: sentence.GroupMember{ID: d.Member}, At: b.time, RebalanceTimeout: d.RebalanceTimeout,
-		Session: sentence.SessionTimeout{Ms: cmp.Or(d.Session, brokerconfig.DefaultSessionTimeout), Known: d.Session > 0},
+		Member: wording.GroupMember{ID: d.Member}, At: b.time, RebalanceTimeout: d.RebalanceTimeout,
+		Session: wording.SessionTimeout{Ms: cmp.Or(d.Session, brokerconfig.DefaultSessionTimeout), Known: d.Session > 0},
 		Commit:  d.Committed, RevokingSince: d.Since, StaticAway: d.Epoch == staticAway, WithOthers: len(b.Departures) > 1,
 	}
 	if d.Committed == 0 {
@@ -111,7 +111,7 @@ func (s *settlement) departures() {
 		if !e.Session.Known {
 			configs := brokerconfig.Configs{Log: s.e.past.AsOf(s.waitingAt()).Configs(), Told: s.e.brokerConfigs}
 			if ms, known := configs.Group(s.coordinator(), m.Group, m.Key); known {
-				e.Session = sentence.SessionTimeout{Ms: ms, Known: true}
+				e.Session = wording.SessionTimeout{Ms: ms, Known: true}
 			}
 		}
 		d, failover := s.explainDeparture(e)
@@ -120,19 +120,19 @@ func (s *settlement) departures() {
 		}
 		c := Cause{Kind: MemberLeft, Confidence: Likely, Member: m.Member, Partition: -1, Evidence: m.Proof}
 		clue, elapsed := clueOf(&d)
-		c.Reason = sentence.DepartureReason(sentence.Departure{
+		c.Reason = wording.DepartureReason(wording.Departure{
 			MemberID: m.Member, Clue: clue, Removed: len(s.b.Departures), ElapsedMs: elapsed,
 			RebalanceTimeoutMs: d.RebalanceTimeout, Session: d.Session,
 		})
 		switch {
 		case failover != nil:
-			c.Kind, c.Trigger, c.Summary = MemberTimedOut, failover, sentence.MemberTimedOutAfter(m.Name, failover.Summary)
+			c.Kind, c.Trigger, c.Summary = MemberTimedOut, failover, wording.MemberTimedOutAfter(m.Name, failover.Summary)
 		case wasRemoved(&d):
-			c.Kind, c.Summary = MemberTimedOut, sentence.MemberTimedOut(m.Name)
+			c.Kind, c.Summary = MemberTimedOut, wording.MemberTimedOut(m.Name)
 		case d.Possible.Has(departure.SessionTimeout):
-			c.Summary = sentence.MemberLeftOrTimedOut(m.Name)
+			c.Summary = wording.MemberLeftOrTimedOut(m.Name)
 		default:
-			c.Summary = sentence.MemberLeft(m.Name)
+			c.Summary = wording.MemberLeft(m.Name)
 		}
 		s.causes = append(s.causes, c)
 	}
@@ -144,25 +144,25 @@ func wasRemoved(d *departure.Departure) bool {
 }
 
 // clueOf returns the evidence that decided a departure's cause, and the duration in milliseconds that it refers to.
-func clueOf(d *departure.Departure) (sentence.DepartureClue, int64) {
+func clueOf(d *departure.Departure) (wording.DepartureClue, int64) {
 	silent := d.At - d.LastSeen()
 	switch {
 	case d.WithOthers:
-		return sentence.ClueRemovedTogether, 0
+		return wording.ClueRemovedTogether, 0
 	case d.Likely.Has(departure.RevokeTimeout):
-		return sentence.ClueNotRevoked, d.At - d.RevokingSince
+		return wording.ClueNotRevoked, d.At - d.RevokingSince
 	case d.StaticAway:
-		return sentence.ClueStaticAway, 0
+		return wording.ClueStaticAway, 0
 	case d.LastSeen() == 0:
-		return sentence.ClueNone, 0
+		return wording.ClueNone, 0
 	case d.Likely.Has(departure.Failover):
-		return sentence.ClueCoordinatorMoved, d.At - d.CoordinatorMoved
+		return wording.ClueCoordinatorMoved, d.At - d.CoordinatorMoved
 	case d.Likely.Has(departure.SessionTimeout), d.Tied:
-		return sentence.ClueSilentForSession, silent
+		return wording.ClueSilentForSession, silent
 	case silent < d.Session.Ms:
-		return sentence.ClueRecentlyAlive, silent
+		return wording.ClueRecentlyAlive, silent
 	}
-	return sentence.ClueSilentForLonger, silent
+	return wording.ClueSilentForLonger, silent
 }
 
 // noteSilent remembers a member that left a classic group if its session may have expired. since is the start of the
@@ -192,7 +192,7 @@ func (s *settlement) silentMembers() {
 		at := slices.IndexFunc(s.causes, func(c Cause) bool { return c.Kind == MemberLeft && c.Member == m.Member })
 		if _, failover := s.explainDeparture(e); failover != nil && at >= 0 {
 			c := &s.causes[at]
-			c.Kind, c.Trigger, c.Summary = MemberTimedOut, failover, sentence.MemberTimedOutAfter(m.Name, failover.Summary)
+			c.Kind, c.Trigger, c.Summary = MemberTimedOut, failover, wording.MemberTimedOutAfter(m.Name, failover.Summary)
 		}
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // Departures yields each member that a group's rebalances removed, with the possible reasons. Both list and the result
@@ -69,7 +69,7 @@ func (t *timeline) evidence(i int, m *Member) departure.Evidence {
 	poll := t.librariesOf(r, m).PollLimit(m.RebalanceTimeoutMs)
 	e := departure.Evidence{
 		Member: m.Identity(), At: r.StartedAt, Classic: r.Type == groups.Classic, RebalancingSince: r.SeenAt,
-		Session:          sentence.SessionTimeout{Ms: int64(m.SessionTimeoutMs), Known: m.SessionTimeoutMs > 0},
+		Session:          wording.SessionTimeout{Ms: int64(m.SessionTimeoutMs), Known: m.SessionTimeoutMs > 0},
 		RebalanceTimeout: int64(m.RebalanceTimeoutMs), HiddenPollInterval: poll.IsHidden(), NoPollInterval: !poll.IsPollInterval,
 		Logged: loggedReasons[m.departed],
 	}

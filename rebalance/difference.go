@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -72,15 +72,15 @@ func (d *difference) addCauses(existed, exists bool) {
 	switch {
 	case !existed:
 		c.Field, c.TopicID, c.After = FieldTopic, b.ID(), []string{d.topic}
-		c.Summary = sentence.TopicWasCreated(d.topic)
+		c.Summary = wording.TopicWasCreated(d.topic)
 		d.add(c, (*history.Source).Creates)
 	case !exists:
 		c.Field, c.TopicID, c.Before = FieldTopic, a.ID(), []string{d.topic}
-		c.Summary = sentence.TopicWasDeleted(d.topic)
+		c.Summary = wording.TopicWasDeleted(d.topic)
 		d.add(c, (*history.Source).Removes)
 	case a.ID() != b.ID():
 		c.Field, c.TopicID, c.Before, c.After = FieldID, b.ID(), []string{a.ID().String()}, []string{b.ID().String()}
-		c.Summary = sentence.TopicWasRecreated(d.topic)
+		c.Summary = wording.TopicWasRecreated(d.topic)
 		d.add(c, func(r *history.Source) bool { return r.Creates() || r.Removes() })
 	default:
 		c.TopicID = b.ID()
@@ -94,7 +94,7 @@ func (d *difference) partitions(c Cause) {
 	if before != after {
 		c := c
 		c.Field, c.Before, c.After = FieldPartitions, number(before), number(after)
-		c.Summary = sentence.TopicGrew(c.Topic, before, after)
+		c.Summary = wording.TopicGrew(c.Topic, before, after)
 		d.add(c, func(r *history.Source) bool { return int(r.Partition) >= before })
 	}
 	var was, is []kafka.NodeID
@@ -145,11 +145,11 @@ func (d *difference) add(c Cause, relevant func(*history.Source) bool) {
 	}
 	touching := len(c.Evidence)
 	if c.Field == FieldRacks {
-		c.Summary = sentence.ReplicaRacksChanged(c.Topic, touching > 0, d.rackMoves(&c))
+		c.Summary = wording.ReplicaRacksChanged(c.Topic, touching > 0, d.rackMoves(&c))
 	}
 	switch {
 	case len(c.Evidence) == 0:
-		c.Confidence, c.Reason = Likely, sentence.OriginNotRetained
+		c.Confidence, c.Reason = Likely, wording.OriginNotRetained
 	case touching == 0:
 		c.Trigger = d.trigger(c.Topic, &c.Evidence[len(c.Evidence)-1])
 	}
@@ -165,16 +165,16 @@ func (d *difference) madeBy(r *history.Record) bool {
 
 // rackMoves returns the broker rack changes that affected the replica racks of c's partition, and adds the
 // corresponding registration records to c as evidence.
-func (d *difference) rackMoves(c *Cause) (found []sentence.RackMove) {
+func (d *difference) rackMoves(c *Cause) (found []wording.RackMove) {
 	replicas, _ := d.before.topic.AppendReplicas(nil, c.Partition)
 	replicas, _ = d.after.topic.AppendReplicas(replicas, c.Partition)
 	moves := d.e.past.RackMoves()
 	for i := range moves {
 		if r := &moves[i]; slices.Contains(replicas, r.Broker) && d.madeBy(&r.Record) {
-			move := sentence.RackMove{
+			move := wording.RackMove{
 				Broker: r.Broker, Before: r.Before, After: r.After, Unregistered: r.Type == "UnregisterBrokerRecord",
 			}
-			c.Evidence = append(c.Evidence, metadataEvidence(&r.Record, sentence.BrokerRackMoved(move)))
+			c.Evidence = append(c.Evidence, metadataEvidence(&r.Record, wording.BrokerRackMoved(move)))
 			found = append(found, move)
 		}
 	}

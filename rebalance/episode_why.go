@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // firstCause returns a description of the primary cause of the episode's first rebalance, and of its most important
@@ -15,15 +15,15 @@ func (e *Episode) firstCause(all []*Rebalance) string {
 	c := &r.Causes[0]
 	subject := r.member(c.Member)
 	holder, revocationMs := r.slowestRevoker()
-	names := sentence.MembersInBrief(subject.Identity(), holder.Identity())
+	names := wording.MembersInBrief(subject.Identity(), holder.Identity())
 	cause := r.briefCause(c, names[0], all)
 	switch shutDown := r.breaksTopology() && e.Rebalances[len(e.Rebalances)-1].emptiesGroup(); {
 	case shutDown && c.Kind == TopologyValidated:
-		return sentence.TopologyBroken("")
+		return wording.TopologyBroken("")
 	case shutDown:
-		return sentence.TopologyBroken(cause)
+		return wording.TopologyBroken(cause)
 	case revocationMs > 0:
-		return sentence.SlowToRevoke(cause, names[1], revocationMs)
+		return wording.SlowToRevoke(cause, names[1], revocationMs)
 	}
 	return cause
 }
@@ -35,43 +35,43 @@ func (r *Rebalance) briefCause(c *Cause, member string, all []*Rebalance) string
 	switch {
 	case c.Kind == MemberJoined:
 		if away, known := r.timeAway(r.member(c.Member), all); known {
-			return sentence.MemberRejoined(member, sentence.Rejoin{AwayMs: away})
+			return wording.MemberRejoined(member, wording.Rejoin{AwayMs: away})
 		}
-		return sentence.MemberJoined(member)
-	case c.Kind == MemberLeft && r.member(c.Member).departed == sentence.ClosedConsumer:
-		return sentence.MemberWasStopped(member)
+		return wording.MemberJoined(member)
+	case c.Kind == MemberLeft && r.member(c.Member).departed == wording.ClosedConsumer:
+		return wording.MemberWasStopped(member)
 	case r.member(c.Member).departed != 0 && c.Kind != ClassicRebalance && !c.followsFailover():
-		return sentence.MemberDeparted(member, r.member(c.Member).departed)
+		return wording.MemberDeparted(member, r.member(c.Member).departed)
 	case c.Kind == ClassicRebalance && c.Confidence == Certain:
-		return sentence.MemberRequestedRebalance(member, "")
+		return wording.MemberRequestedRebalance(member, "")
 	case c.Kind == MemberLeft && r.holdsTasksOf(r.member(c.Member)):
-		return sentence.BriefWorkerLeft(member)
+		return wording.BriefWorkerLeft(member)
 	case c.Kind == MemberLeft && classic: // for other group types, only the summary says if a timeout is ruled out
-		return sentence.MemberLeftOrTimedOut(member)
+		return wording.MemberLeftOrTimedOut(member)
 	case c.followsFailover():
-		return sentence.MemberTimedOutAfter(member, c.CoordinatorChange())
+		return wording.MemberTimedOutAfter(member, c.CoordinatorChange())
 	case c.Kind == memberRackChanged:
-		return sentence.MemberChangedRack(member)
+		return wording.MemberChangedRack(member)
 	case c.Kind == MemberTimedOut:
-		return sentence.MemberTimedOut(member)
+		return wording.MemberTimedOut(member)
 	case c.Kind == SubscriptionChanged && c.citesMetadata(): // see settlement.patterns
-		return sentence.PatternMatched(member, added(c))
+		return wording.PatternMatched(member, added(c))
 	case c.Kind == SubscriptionChanged:
-		return sentence.MemberResubscribed(member)
+		return wording.MemberResubscribed(member)
 	case c.Kind == RegexChanged:
-		return sentence.MemberChangedRegex(member)
+		return wording.MemberChangedRegex(member)
 	case c.Kind == StreamsMemberChanged && classic:
-		return sentence.BriefStreamsUpgraded(member)
+		return wording.BriefStreamsUpgraded(member)
 	case c.Kind == StreamsMemberChanged:
-		return sentence.StreamsMemberUpdated(member, nil)
+		return wording.StreamsMemberUpdated(member, nil)
 	case c.Kind == ClassicRebalance:
-		return sentence.BriefRebalanceRequested
+		return wording.BriefRebalanceRequested
 	case c.EndsConnectDelay:
-		return sentence.BriefDelayedTasks
+		return wording.BriefDelayedTasks
 	case c.Kind == FollowUp && (r.Continues > 0 || r.Polled != nil):
-		return sentence.BriefHandover
+		return wording.BriefHandover
 	case c.Kind == FollowUp:
-		return sentence.BriefLateTopics
+		return wording.BriefLateTopics
 	}
 	return c.Summary
 }
@@ -89,8 +89,8 @@ func (r *Rebalance) member(id string) *Member {
 }
 
 // Identity returns the IDs and the host by which sentences name the member.
-func (m *Member) Identity() sentence.GroupMember {
-	return sentence.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+func (m *Member) Identity() wording.GroupMember {
+	return wording.GroupMember{ID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
 }
 
 // timeAway returns how long joining member m was out of the group before rebalance r, in milliseconds. It looks for m's

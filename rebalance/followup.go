@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // With cooperative rebalancing (KIP-429, KIP-415), a classic group takes two generations to move a partition: one
@@ -107,7 +107,7 @@ func (r *Rebalance) handedOver() (n int) {
 // followUpText returns a description of the work that the previous generation left for this follow-up rebalance.
 func (r *Rebalance) followUpText(before, after *groups.Group) string {
 	if tasks := delayed(before, after); len(tasks) > 0 {
-		return sentence.FollowUpDelayed(r.Continues, connectTasks(tasks))
+		return wording.FollowUpDelayed(r.Continues, connectTasks(tasks))
 	}
 	givers, takers := make(map[string]bool), make(map[string]bool)
 	for i := range r.Members {
@@ -115,14 +115,14 @@ func (r *Rebalance) followUpText(before, after *groups.Group) string {
 			givers[w.MemberID], takers[r.Members[i].MemberID] = true, true
 		}
 	}
-	return sentence.FollowUpHandover(sentence.Handover{
+	return wording.FollowUpHandover(wording.Handover{
 		Generation: r.Continues, Count: r.handedOver(), Tasks: isConnect(before),
 		From: identitiesIn(before, givers), To: identitiesIn(after, takers),
 	})
 }
 
 // identitiesIn returns the members of g that have one of the given IDs.
-func identitiesIn(g *groups.Group, ids map[string]bool) (members []sentence.GroupMember) {
+func identitiesIn(g *groups.Group, ids map[string]bool) (members []wording.GroupMember) {
 	for _, m := range g.Members {
 		if ids[m.ID] {
 			members = append(members, identityOf(m))

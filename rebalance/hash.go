@@ -3,8 +3,8 @@ package rebalance
 import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -56,7 +56,7 @@ func (x *extractor) hash() {
 		if r := x.op.find(record.TypeConsumerGroupPartitionMetadata, true, ""); r != nil {
 			proof = append(proof, evidence(x.partition, r, x.op.timestamp))
 		}
-		x.recorded(Cause{Kind: FirstHash, Summary: sentence.UpgradedToHash}, proof...)
+		x.recorded(Cause{Kind: FirstHash, Summary: wording.UpgradedToHash}, proof...)
 	}
 }
 
@@ -168,35 +168,35 @@ func (s *settlement) judgeHash(step *hashStep) {
 
 // unknown returns a Cause of kind Unknown that states why no other cause was found.
 func (s *settlement) unknown() Cause {
-	c := Cause{Kind: Unknown, Confidence: Likely, Partition: -1, Summary: sentence.CauseUnknown}
+	c := Cause{Kind: Unknown, Confidence: Likely, Partition: -1, Summary: wording.CauseUnknown}
 	step := s.b.Hash
 	switch {
 	case s.b.Broken != "":
 		c.Reason = s.b.Broken
 	case kafka.IsPolled(s.b.id.Offset):
-		c.Reason = sentence.PolledNoDifference
+		c.Reason = wording.PolledNoDifference
 	case s.b.Classic != nil && s.endsEarly():
-		c.Reason = sentence.MetadataNotReadYet
+		c.Reason = wording.MetadataNotReadYet
 	case s.b.Classic != nil && s.changedAroundGeneration(s.b.Classic):
-		c.Reason = sentence.ChangedAroundGeneration
+		c.Reason = wording.ChangedAroundGeneration
 	case s.b.Classic != nil:
-		c.Reason = sentence.BeforeRetainedHistory
+		c.Reason = wording.BeforeRetainedHistory
 	case step == nil || step.HadBefore && step.Before == step.Q.Hash:
-		c.Reason = sentence.NoRecognizedCause
+		c.Reason = wording.NoRecognizedCause
 	case step.got == undecided:
-		c.Reason = sentence.MetadataNotReadYet
+		c.Reason = wording.MetadataNotReadYet
 	case step.got == recordsMissing:
-		c.Reason = sentence.EarlierRecordsMissing
+		c.Reason = wording.EarlierRecordsMissing
 	case step.got == unexplained && kafka.IsPolled(s.e.offset()):
-		c.Reason = sentence.HashMatchesNoPoll
+		c.Reason = wording.HashMatchesNoPoll
 	case step.got == unexplained:
-		c.Reason = sentence.HashMatchesNothing
+		c.Reason = wording.HashMatchesNothing
 	case step.got == tooMany:
-		c.Reason = sentence.TooManyRackChanges
+		c.Reason = wording.TooManyRackChanges
 	case step.Unknown:
-		c.Reason = sentence.PreviousHashWasZero
+		c.Reason = wording.PreviousHashWasZero
 	default:
-		c.Reason = sentence.BeforeRetainedHistory
+		c.Reason = wording.BeforeRetainedHistory
 	}
 	return c
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // assignor detects a change of the preferred server-side assignor. Since Kafka 4.4, such a change bumps the epoch. In
@@ -22,7 +22,7 @@ func (x *extractor) assignor() {
 		}
 		x.residual(Cause{
 			Kind: AssignorChanged, Member: c[1].ID, Before: nonEmpty(before.Assignor), After: nonEmpty(after.Assignor),
-			Summary: sentence.PreferredAssignorChanged(before.Assignor, after.Assignor),
+			Summary: wording.PreferredAssignorChanged(before.Assignor, after.Assignor),
 		}, x.proofOf(record.TypeConsumerGroupMemberMetadata, false, c[1].ID)...)
 		return
 	}
@@ -35,8 +35,8 @@ func (x *extractor) memberRacks() {
 		if was, is := c[0], c[1]; was.RackID != is.RackID {
 			x.b.Residual = append(x.b.Residual, Cause{
 				Kind: memberRackChanged, Member: is.ID, Before: nonEmpty(was.RackID), After: nonEmpty(is.RackID),
-				Summary: sentence.MemberChangedRack(memberName(is)), Partition: -1,
-				Confidence: Likely, Reason: sentence.MemberRackAssumed,
+				Summary: wording.MemberChangedRack(memberName(is)), Partition: -1,
+				Confidence: Likely, Reason: wording.MemberRackAssumed,
 				Evidence: x.proofOf(record.TypeConsumerGroupMemberMetadata, false, is.ID),
 			})
 		}
@@ -65,20 +65,20 @@ func (x *extractor) shareState() {
 	switch twice, unassigned := initializedTwice(x.op.before), unassignedTopic(x.op.before); {
 	case unassigned != "" && gained && x.shareStateIsNew():
 		x.residual(Cause{
-			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateInitialized,
+			Kind: SharePartitionsInitialized, Summary: wording.ShareStateInitialized,
 		}, t.ShareAt, x.proof)
 	case twice != "":
 		x.residual(Cause{
-			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateOutdated(twice), Topic: twice,
+			Kind: SharePartitionsInitialized, Summary: wording.ShareStateOutdated(twice), Topic: twice,
 		}, x.proof)
 	case len(left) > 0 && unassigned != "":
 		x.residual(Cause{
-			Kind: SharePartitionsInitialized, Summary: sentence.SharesReassigned,
+			Kind: SharePartitionsInitialized, Summary: wording.SharesReassigned,
 		}, append(slices.Clone(left), x.proof)...)
 	case unassigned != "" && !gained && x.op.before.AssignmentEpoch == x.op.after.Epoch-1:
 		// The coordinator removes a deleted topic from the share state in a separate operation, which heartbeats can precede.
 		x.residual(Cause{
-			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateUnassigned(unassigned), Topic: unassigned,
+			Kind: SharePartitionsInitialized, Summary: wording.ShareStateUnassigned(unassigned), Topic: unassigned,
 		}, x.proof)
 	}
 }
@@ -99,8 +99,8 @@ func (x *extractor) shareOffsetsReset() {
 	isBare := !writesState && x.log.gap == nil
 	if initializes || isBare {
 		x.b.Residual = append(x.b.Residual, Cause{
-			Kind: ShareOffsetsReset, Summary: sentence.ShareOffsetsReset, Partition: -1,
-			Confidence: Likely, Reason: sentence.ShareResetAssumed,
+			Kind: ShareOffsetsReset, Summary: wording.ShareOffsetsReset, Partition: -1,
+			Confidence: Likely, Reason: wording.ShareResetAssumed,
 			Evidence: x.proofOf(record.TypeShareGroupStatePartitionMetadata, false, ""),
 		})
 	}
@@ -172,7 +172,7 @@ func (x *extractor) streams() {
 			x.op.find(record.TypeStreamsGroupMemberMetadata, false, c[1].ID) != nil {
 			x.recorded(Cause{
 				Kind: StreamsMemberChanged, Member: c[1].ID,
-				Summary: sentence.StreamsMemberUpdated(memberName(c[1]), fields),
+				Summary: wording.StreamsMemberUpdated(memberName(c[1]), fields),
 			}, x.proofOf(record.TypeStreamsGroupMemberMetadata, false, c[1].ID)...)
 		}
 	}
@@ -181,9 +181,9 @@ func (x *extractor) streams() {
 	}
 	was, is := before.Streams, after.Streams
 	if was.ValidatedTopologyEpoch != is.ValidatedTopologyEpoch {
-		summary := sentence.TopologyChecked(is.ValidatedTopologyEpoch)
+		summary := wording.TopologyChecked(is.ValidatedTopologyEpoch)
 		if is.ValidatedTopologyEpoch >= 0 && len(was.AssignmentConfigs) == 0 && len(is.AssignmentConfigs) > 0 {
-			summary = sentence.UpgradedToValidation
+			summary = wording.UpgradedToValidation
 			x.b.OtherRelease = before.Hash.Timestamp
 		}
 		x.b.Found = append(x.b.Found, x.certain(Cause{
@@ -193,7 +193,7 @@ func (x *extractor) streams() {
 	}
 	if !slices.Equal(was.AssignmentConfigs, is.AssignmentConfigs) {
 		c := x.certain(Cause{
-			Kind: AssignmentConfigsChanged, Summary: sentence.AssignmentConfigured,
+			Kind: AssignmentConfigsChanged, Summary: wording.AssignmentConfigured,
 			Before: keyValues(was.AssignmentConfigs), After: keyValues(is.AssignmentConfigs),
 		}, x.proof)
 		if len(was.AssignmentConfigs) > 0 {
@@ -212,7 +212,7 @@ func (x *extractor) warmup() {
 	advancesOnlyEpoch := x.op.has(record.TypeStreamsGroupTargetAssignmentMetadata, false) &&
 		!x.op.has(record.TypeStreamsGroupTargetAssignmentMember, false) && after.AssignmentEpoch == after.Epoch
 	if advancesOnlyEpoch && after.AssignmentTimestamp != 0 && after.AssignmentTimestamp == before.AssignmentTimestamp {
-		x.residual(Cause{Kind: WarmupRefined, Summary: sentence.WarmupCaughtUp},
+		x.residual(Cause{Kind: WarmupRefined, Summary: wording.WarmupCaughtUp},
 			x.proofOf(record.TypeStreamsGroupTargetAssignmentMetadata, false, "")...)
 	}
 }

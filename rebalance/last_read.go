@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // No record says when a member stopped consuming before it left or rejoined a classic group. Its last commit is usually
@@ -94,7 +94,7 @@ func (t *track) resumedAt(list []groups.TopicPartitions) (at int64) {
 func (x *extractor) activity(m *groups.Member, last lastRead) departure.Evidence {
 	return departure.Evidence{
 		Member: identityOf(m), At: x.op.timestamp, Heartbeat: last.since, Commit: last.commit,
-		Session:          sentence.SessionTimeout{Ms: int64(m.SessionTimeoutMs), Known: m.SessionTimeoutMs > 0},
+		Session:          wording.SessionTimeout{Ms: int64(m.SessionTimeoutMs), Known: m.SessionTimeoutMs > 0},
 		RebalanceTimeout: int64(m.RebalanceTimeoutMs),
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // legacyStep is a topic change detected by a Kafka 4.0 coordinator. Kafka 4.0 records per-topic metadata instead of a
@@ -49,7 +49,7 @@ func (x *extractor) legacy() {
 		// the hash, which Kafka 4.0 does not understand.
 		x.b.OtherRelease = before.Hash.Timestamp
 		x.recorded(Cause{
-			Kind: NoHash, Summary: sentence.DowngradedFromHash,
+			Kind: NoHash, Summary: wording.DowngradedFromHash,
 		}, evidence(x.partition, r, x.op.timestamp), x.proof)
 		return
 	}
@@ -80,25 +80,25 @@ func (x *extractor) compareLegacy(name string, a, b *groups.SubscribedTopic, pro
 		return
 	case a == nil:
 		c.Field, c.TopicID, c.After = FieldTopic, b.TopicID, []string{name}
-		c.Summary = sentence.TopicWasCreated(name)
+		c.Summary = wording.TopicWasCreated(name)
 		step.Created = b.TopicID
 	case b == nil:
 		c.Field, c.TopicID, c.Before = FieldTopic, a.TopicID, []string{name}
-		c.Summary = sentence.TopicWasDeleted(name)
+		c.Summary = wording.TopicWasDeleted(name)
 		step.Removed = a.TopicID
 	case a.TopicID != b.TopicID:
 		c.Field, c.TopicID = FieldID, b.TopicID
 		c.Before, c.After = []string{a.TopicID.String()}, []string{b.TopicID.String()}
-		c.Summary = sentence.TopicWasRecreated(name)
+		c.Summary = wording.TopicWasRecreated(name)
 		step.Removed, step.Created = a.TopicID, b.TopicID
 	case a.Partitions == b.Partitions && b.RacksDigest == 0:
 		return // after an upgrade from Kafka 3.x, racks are no longer recorded
 	case a.Partitions == b.Partitions:
-		c.Field, c.TopicID, c.Summary = FieldRacks, b.TopicID, sentence.ReplicaRacksChanged(name, false, nil)
+		c.Field, c.TopicID, c.Summary = FieldRacks, b.TopicID, wording.ReplicaRacksChanged(name, false, nil)
 	default:
 		c.Field, c.TopicID = FieldPartitions, b.TopicID
 		c.Before, c.After = number(int(a.Partitions)), number(int(b.Partitions))
-		c.Summary = sentence.TopicGrew(name, int(a.Partitions), int(b.Partitions))
+		c.Summary = wording.TopicGrew(name, int(a.Partitions), int(b.Partitions))
 		step.First, step.End = a.Partitions, b.Partitions
 	}
 	step.Cause = x.certain(c, proof, x.proof)

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // BrokerLog is the value of Evidence.Log for a line of a broker's application log. Evidence.Detail quotes the line.
@@ -147,7 +147,7 @@ func (r *Rebalance) confirmStarts(lines []brokerlog.Event) {
 	}
 	for _, c := range others {
 		if c.Confidence == Likely && c.Kind != Metadata && started[0].Confidence == Certain {
-			c.Reason = sentence.AfterLoggedStart
+			c.Reason = wording.AfterLoggedStart
 		}
 		if c.Kind != Unknown && c.Kind != ClassicRebalance {
 			started = append(started, c)
@@ -186,7 +186,7 @@ func (r *Rebalance) confirmStart(causes []Cause, e *brokerlog.Event) int {
 		case r.provesRejoin(&causes[i], causes, e.Reason):
 			return confirmed(i)
 		default:
-			causes[i].Reason = sentence.LoggedRejoin
+			causes[i].Reason = wording.LoggedRejoin
 			causes[i].cite(e)
 			return i
 		}
@@ -212,15 +212,15 @@ func (r *Rebalance) provesRejoin(c *Cause, all []Cause, reason string) bool {
 
 // causeOfStart returns the cause for a line that started a rebalance, if the records show no matching change.
 func (r *Rebalance) causeOfStart(e *brokerlog.Event) (c Cause, found bool) {
-	c = Cause{Confidence: Likely, Reason: sentence.LoggedOnly, Member: e.Member, Partition: -1, Evidence: []Evidence{lineEvidence(e)}}
+	c = Cause{Confidence: Likely, Reason: wording.LoggedOnly, Member: e.Member, Partition: -1, Evidence: []Evidence{lineEvidence(e)}}
 	_, isMember := r.findMember(e.Member)
-	name := sentence.MemberInFull(r.member(e.Member).Identity())
+	name := wording.MemberInFull(r.member(e.Member).Identity())
 	switch {
 	case e.Trigger == brokerlog.MemberRejoined && isMember:
-		c.Kind, c.Summary = ClassicRebalance, sentence.MemberRequestedRebalance(name, e.Reason)
+		c.Kind, c.Summary = ClassicRebalance, wording.MemberRequestedRebalance(name, e.Reason)
 		c.confirm(e)
 	case e.Trigger == brokerlog.MemberJoined && !isMember:
-		c.Kind, c.Summary = MemberJoined, sentence.MemberJoined(name)
+		c.Kind, c.Summary = MemberJoined, wording.MemberJoined(name)
 	default:
 		return c, false
 	}

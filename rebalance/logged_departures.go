@@ -4,21 +4,21 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // loggedReasons holds the reasons that each way of departing allows. Only some clients say why they leave (KIP-800), and none
 // does so with KIP-848.
-var loggedReasons = map[sentence.LoggedDeparture]departure.Reasons{
-	sentence.SentLeave:            departure.Left | departure.PollTimeout,
-	sentence.ClosedConsumer:       departure.Left,
-	sentence.ExceededPollInterval: departure.PollTimeout,
-	sentence.SessionExpired:       departure.SessionTimeout | departure.Failover,
-	sentence.MissedJoin:           departure.JoinTimeout,
-	sentence.MissedSync:           departure.JoinTimeout,
-	sentence.MissedRevocation:     departure.RevokeTimeout,
+var loggedReasons = map[wording.LoggedDeparture]departure.Reasons{
+	wording.SentLeave:            departure.Left | departure.PollTimeout,
+	wording.ClosedConsumer:       departure.Left,
+	wording.ExceededPollInterval: departure.PollTimeout,
+	wording.SessionExpired:       departure.SessionTimeout | departure.Failover,
+	wording.MissedJoin:           departure.JoinTimeout,
+	wording.MissedSync:           departure.JoinTimeout,
+	wording.MissedRevocation:     departure.RevokeTimeout,
 }
 
 // normalLeaves lists the reasons with which the Java client and franz-go leave when the application ends its subscription.
@@ -27,24 +27,24 @@ var normalLeaves = []string{
 }
 
 // departureIn returns the way of departing that an event describes, or 0.
-func departureIn(e *brokerlog.Event) sentence.LoggedDeparture {
+func departureIn(e *brokerlog.Event) wording.LoggedDeparture {
 	kind := e.Kind
 	if kind == brokerlog.RebalanceStarted {
 		kind = e.Trigger
 	}
 	switch {
 	case kind == brokerlog.MemberLeft && strings.HasSuffix(e.Reason, " poll timeout has expired"):
-		return sentence.ExceededPollInterval
+		return wording.ExceededPollInterval
 	case kind == brokerlog.MemberLeft && slices.Contains(normalLeaves, e.Reason):
-		return sentence.ClosedConsumer
+		return wording.ClosedConsumer
 	}
 	return departureKinds[kind]
 }
 
-var departureKinds = map[brokerlog.Kind]sentence.LoggedDeparture{
-	brokerlog.MemberLeft: sentence.SentLeave, brokerlog.SessionExpired: sentence.SessionExpired,
-	brokerlog.JoinTimedOut: sentence.MissedJoin, brokerlog.SyncTimedOut: sentence.MissedSync,
-	brokerlog.RevokeTimedOut: sentence.MissedRevocation,
+var departureKinds = map[brokerlog.Kind]wording.LoggedDeparture{
+	brokerlog.MemberLeft: wording.SentLeave, brokerlog.SessionExpired: wording.SessionExpired,
+	brokerlog.JoinTimedOut: wording.MissedJoin, brokerlog.SyncTimedOut: wording.MissedSync,
+	brokerlog.RevokeTimedOut: wording.MissedRevocation,
 }
 
 // departureLines returns the most specific line about each member's departure. It is nil if the lines contradict each other.
@@ -59,7 +59,7 @@ func departureLines(lines []brokerlog.Event) map[string]*brokerlog.Event {
 			found[e.Member] = e
 		case !loggedReasons[how].Has(loggedReasons[departureIn(earlier)]):
 			found[e.Member] = nil
-		case departureIn(earlier) == sentence.SentLeave && how != sentence.SentLeave:
+		case departureIn(earlier) == wording.SentLeave && how != wording.SentLeave:
 			found[e.Member] = e
 		}
 	}
@@ -105,7 +105,7 @@ func (c *Cause) confirmDeparture(m *Member, d *departure.Departure, e *brokerlog
 	if c.confirm(e); c.followsFailover() && d.Likely.Has(departure.Failover) {
 		return
 	}
-	c.Kind, c.Trigger, c.Summary = MemberTimedOut, nil, sentence.MemberDeparted(sentence.MemberInFull(m.Identity()), m.departed)
+	c.Kind, c.Trigger, c.Summary = MemberTimedOut, nil, wording.MemberDeparted(wording.MemberInFull(m.Identity()), m.departed)
 	if e.Kind == brokerlog.MemberLeft || e.Trigger == brokerlog.MemberLeft {
 		c.Kind = MemberLeft
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 func compare(a, b string) int { return strings.Compare(a, b) }
@@ -36,14 +36,14 @@ func (x *extractor) members() {
 			}
 			x.recorded(Cause{
 				Kind: SubscriptionChanged, Member: is.ID, Before: was.SubscribedTopics, After: is.SubscribedTopics,
-				Summary: sentence.MemberResubscribed(memberName(is)),
+				Summary: wording.MemberResubscribed(memberName(is)),
 			}, x.proofOf(kind, false, is.ID)...)
 		}
 		if was.SubscribedRegex != is.SubscribedRegex {
 			x.recorded(Cause{
 				Kind: RegexChanged, Member: is.ID, Before: nonEmpty(was.SubscribedRegex),
 				After:   nonEmpty(is.SubscribedRegex),
-				Summary: sentence.MemberChangedRegex(memberName(is)),
+				Summary: wording.MemberChangedRegex(memberName(is)),
 			}, x.proofOf(kind, false, is.ID)...)
 		}
 	}
@@ -53,7 +53,7 @@ func (x *extractor) members() {
 // gets a new member ID, so a member that rejoins with its old ID must have kept running and been removed by the
 // coordinator. A static member is recognized by its instance ID.
 func (x *extractor) joined(m *groups.Member) Cause {
-	c := Cause{Kind: MemberJoined, Member: m.ID, Summary: sentence.MemberJoined(memberName(m))}
+	c := Cause{Kind: MemberJoined, Member: m.ID, Summary: wording.MemberJoined(memberName(m))}
 	was := x.removal(m)
 	if was.At == 0 || was.At > x.op.timestamp {
 		return c
@@ -63,7 +63,7 @@ func (x *extractor) joined(m *groups.Member) Cause {
 	if !x.polledTooLate(was.Member) { // a longer session timeout is no fix for that
 		c.Advice, c.LongerTimeoutHelps = adviseReturn(x.op.after.Type, m, libraries, was, away)
 	}
-	c.Summary = sentence.MemberRejoined(memberName(m), sentence.Rejoin{
+	c.Summary = wording.MemberRejoined(memberName(m), wording.Rejoin{
 		AwayMs: away, Held: was.Held, SameID: m.InstanceID == "", Polled: was.Polled,
 		Limit: libraries.PollLimit(m.RebalanceTimeoutMs),
 	})
@@ -117,7 +117,7 @@ func (x *extractor) noteGone() {
 // removal returns the member's most recent departure, or the zero value if none is known.
 func (x *extractor) removal(m *groups.Member) gone {
 	for _, g := range slices.Backward(x.track.Gone) {
-		if departure.Compare(sentence.GroupMember{ID: g.Member, InstanceID: g.Instance}, identityOf(m)) >= departure.SameInstance {
+		if departure.Compare(wording.GroupMember{ID: g.Member, InstanceID: g.Instance}, identityOf(m)) >= departure.SameInstance {
 			return g
 		}
 	}
@@ -132,10 +132,10 @@ func nonEmpty(s string) []string {
 }
 
 // memberName returns a member's name as it appears in cause summaries.
-func memberName(m *groups.Member) string { return sentence.MemberInFull(identityOf(m)) }
+func memberName(m *groups.Member) string { return wording.MemberInFull(identityOf(m)) }
 
-func identityOf(m *groups.Member) sentence.GroupMember {
-	return sentence.GroupMember{ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
+func identityOf(m *groups.Member) wording.GroupMember {
+	return wording.GroupMember{ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, Host: m.ClientHost}
 }
 
 // briefName returns the short name of a removed member, with part of its ID if another member had the same name.
@@ -144,9 +144,9 @@ func (x *extractor) briefName(m *groups.Member) string {
 	if x.op.before != nil {
 		for _, other := range x.op.before.Members {
 			if other.ID != m.ID && identityOf(other).Key() == removed.Key() {
-				return sentence.MembersInBrief(removed, identityOf(other))[0]
+				return wording.MembersInBrief(removed, identityOf(other))[0]
 			}
 		}
 	}
-	return sentence.MemberInBrief(removed)
+	return wording.MemberInBrief(removed)
 }

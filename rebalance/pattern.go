@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // patterns determines whether a topic entered a subscription by matching a client-side pattern, or because the
@@ -37,8 +37,8 @@ func (s *settlement) patterns() {
 		if len(created) == 0 {
 			continue
 		}
-		c.Summary = sentence.PatternMatched(s.memberName(c.Member), created)
-		c.Confidence, c.Reason, c.Evidence = Likely, sentence.PatternAssumed, evidence
+		c.Summary = wording.PatternMatched(s.memberName(c.Member), created)
+		c.Confidence, c.Reason, c.Evidence = Likely, wording.PatternAssumed, evidence
 	}
 }
 
@@ -48,7 +48,7 @@ func (s *settlement) memberName(id string) string {
 	if t := s.b.track; t.index(s.b.id) >= 0 {
 		m = t.rebalances[t.index(s.b.id)].member(id)
 	}
-	return sentence.MemberInFull(m.Identity())
+	return wording.MemberInFull(m.Identity())
 }
 
 // added returns the topics that a subscription change added.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/departure"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // Pause is a period during which some partitions were not consumed, or some tasks did not run. A pause is attributed to

@@ -3,7 +3,7 @@ package rebalance
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // pollRecord is the value of Evidence.Record for a polled change, whose real record is unknown.
@@ -16,7 +16,7 @@ func (e *Evidence) isPolled() bool { return e.PolledUntil > 0 }
 func (c *Cause) qualifyPolled() {
 	logged := slices.ContainsFunc(c.Evidence, func(e Evidence) bool { return !e.isPolled() })
 	if c.Confidence == Certain && len(c.Evidence) > 0 && !logged {
-		c.Confidence, c.Reason = Likely, sentence.SeenByPolling
+		c.Confidence, c.Reason = Likely, wording.SeenByPolling
 	}
 	c.Evidence = withPollRecords(c.Evidence)
 	if c.Trigger != nil {

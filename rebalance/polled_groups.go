@@ -6,9 +6,9 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/departure"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // The records of a polled group hold the net difference between two polls, which may span several rebalances. They have
@@ -118,17 +118,17 @@ func (x *extractor) polledCauses() {
 	add := func(c Cause) {
 		c.Confidence, c.Partition, c.Evidence = Likely, -1, []Evidence{x.proof}
 		if c.Reason == "" {
-			c.Reason = sentence.SeenByPolling
+			c.Reason = wording.SeenByPolling
 		}
 		x.b.Recorded = append(x.b.Recorded, c)
 	}
 	for _, m := range x.diff.joined {
-		add(Cause{Kind: MemberJoined, Member: m.ID, Summary: sentence.MemberJoined(memberName(m))})
+		add(Cause{Kind: MemberJoined, Member: m.ID, Summary: wording.MemberJoined(memberName(m))})
 	}
 	for _, m := range x.diff.left {
 		add(Cause{
-			Kind: MemberLeft, Member: m.ID, Summary: sentence.MemberLeftOrTimedOut(x.briefName(m)),
-			Reason: sentence.PolledDeparture,
+			Kind: MemberLeft, Member: m.ID, Summary: wording.MemberLeftOrTimedOut(x.briefName(m)),
+			Reason: wording.PolledDeparture,
 		})
 	}
 	for _, c := range x.diff.changed {
@@ -136,19 +136,19 @@ func (x *extractor) polledCauses() {
 		if !slices.Equal(was.SubscribedTopics, is.SubscribedTopics) {
 			add(Cause{
 				Kind: SubscriptionChanged, Member: is.ID, Before: was.SubscribedTopics, After: is.SubscribedTopics,
-				Summary: sentence.MemberResubscribed(memberName(is)),
+				Summary: wording.MemberResubscribed(memberName(is)),
 			})
 		}
 		if was.SubscribedRegex != is.SubscribedRegex {
 			add(Cause{
 				Kind: RegexChanged, Member: is.ID, Before: nonEmpty(was.SubscribedRegex), After: nonEmpty(is.SubscribedRegex),
-				Summary: sentence.MemberChangedRegex(memberName(is)),
+				Summary: wording.MemberChangedRegex(memberName(is)),
 			})
 		}
 		if was.Streams != nil && is.Streams != nil && len(streamsFields(was, is)) > 0 {
 			add(Cause{
 				Kind: StreamsMemberChanged, Member: is.ID,
-				Summary: sentence.StreamsMemberUpdated(memberName(is), streamsFields(was, is)),
+				Summary: wording.StreamsMemberUpdated(memberName(is), streamsFields(was, is)),
 			})
 		}
 	}
@@ -156,21 +156,21 @@ func (x *extractor) polledCauses() {
 	staysEmpty := before != nil && len(before.Members)+len(after.Members) == 0
 	switch {
 	case staysEmpty && after.Type == groups.Share && x.n.Polled.Epochs == 1:
-		add(Cause{Kind: ShareOffsetsReset, Summary: sentence.ShareOffsetsReset, Reason: sentence.ShareResetAssumed})
+		add(Cause{Kind: ShareOffsetsReset, Summary: wording.ShareOffsetsReset, Reason: wording.ShareResetAssumed})
 	case before == nil || len(before.Members) == 0 || len(after.Members) == 0:
 	case before.Type != after.Type:
-		add(Cause{Kind: GroupConverted, Summary: sentence.GroupConverted(after.Type.String())})
+		add(Cause{Kind: GroupConverted, Summary: wording.GroupConverted(after.Type.String())})
 	case switchedAssignor(before, after):
-		summary := sentence.PreferredAssignorChanged(before.Assignor, after.Assignor)
+		summary := wording.PreferredAssignorChanged(before.Assignor, after.Assignor)
 		if after.Type == groups.Classic {
-			summary = sentence.ClassicAssignorChanged(before.Assignor, after.Assignor)
+			summary = wording.ClassicAssignorChanged(before.Assignor, after.Assignor)
 		}
 		add(Cause{Kind: AssignorChanged, Before: nonEmpty(before.Assignor), After: nonEmpty(after.Assignor), Summary: summary})
 	case after.Type != groups.Classic:
 	case isConnect(before) && isConnect(after) && configOffset(after) > configOffset(before):
-		add(Cause{Kind: ConnectorsChanged, Summary: sentence.ConnectorsChanged(connectorChanges(before, after))})
+		add(Cause{Kind: ConnectorsChanged, Summary: wording.ConnectorsChanged(connectorChanges(before, after))})
 	case len(x.b.Recorded) == 0 && (len(released(before)) > 0 || joinsAgain(before)):
-		add(Cause{Kind: FollowUp, Summary: sentence.BriefHandover})
+		add(Cause{Kind: FollowUp, Summary: wording.BriefHandover})
 	}
 }
 
@@ -196,8 +196,8 @@ func (x *extractor) polledTopics() {
 	}
 	if after.Type == groups.Share && assignedCount(before) < assignedCount(after) {
 		x.b.Residual = append(x.b.Residual, Cause{
-			Kind: SharePartitionsInitialized, Summary: sentence.ShareStateInitialized, Partition: -1,
-			Confidence: Likely, Reason: sentence.SeenByPolling, Evidence: []Evidence{x.proof},
+			Kind: SharePartitionsInitialized, Summary: wording.ShareStateInitialized, Partition: -1,
+			Confidence: Likely, Reason: wording.SeenByPolling, Evidence: []Evidence{x.proof},
 		})
 	}
 }
@@ -235,7 +235,7 @@ func (s *settlement) polled() {
 	}
 	for i := first; i < len(s.causes); i++ {
 		c := &s.causes[i]
-		c.Confidence, c.Reason, c.Trigger = Likely, sentence.PolledTopicChange, nil
+		c.Confidence, c.Reason, c.Trigger = Likely, wording.PolledTopicChange, nil
 		c.Evidence = append([]Evidence{step.Proof}, c.Evidence...)
 	}
 }
@@ -314,7 +314,7 @@ func (c *Cause) addedAny(assignment []groups.TopicPartitions) bool {
 // summarizePolled sets the description and the member counts of an episode that starts with a polled rebalance. Polls
 // do not show when members left and joined, so nothing is said about restarts or absences.
 func (e *Episode) summarizePolled() {
-	var joined, left []sentence.GroupMember
+	var joined, left []wording.GroupMember
 	for _, r := range e.Rebalances {
 		for i := range r.Members {
 			if m := &r.Members[i]; m.Joined {
@@ -325,7 +325,7 @@ func (e *Episode) summarizePolled() {
 		}
 	}
 	if e.Joined, e.Left = len(joined), len(left); e.Joined+e.Left > 0 && e.Rebalances[0].Settled {
-		e.Why = sentence.JoinedAndLeft(joined, left)
+		e.Why = wording.JoinedAndLeft(joined, left)
 	}
 }
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -246,7 +246,7 @@ type Member struct {
 	// until then.
 	ReconciledAt int64 `cbor:"ReconciledAt"`
 
-	departed sentence.LoggedDeparture // set only by WithLog
+	departed wording.LoggedDeparture // set only by WithLog
 }
 
 // Wait identifies a member that has yet to revoke partitions that another member is waiting for.

@@ -6,8 +6,8 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // regexStep is a change in the set of topics that a subscription regex resolves to. The group's record holds the offset
@@ -94,14 +94,14 @@ func (s *settlement) regexes() {
 func (s *settlement) regex(r *regexStep) Cause {
 	c := Cause{Kind: RegexResolved, Confidence: Certain, Topic: r.Topic, Partition: -1, Evidence: slices.Clone(r.Proof)}
 	if r.First {
-		c.Summary = sentence.RegexFirstResolved(r.Expression)
+		c.Summary = wording.RegexFirstResolved(r.Expression)
 		return c
 	}
 	b := s.creationOrDeletion(r)
 	if r.Added {
-		c.Summary, c.After = sentence.RegexMatches(r.Expression, r.Topic, b != nil), []string{r.Topic}
+		c.Summary, c.After = wording.RegexMatches(r.Expression, r.Topic, b != nil), []string{r.Topic}
 	} else {
-		c.Summary, c.Before = sentence.RegexStoppedMatching(r.Expression, r.Topic, b != nil), []string{r.Topic}
+		c.Summary, c.Before = wording.RegexStoppedMatching(r.Expression, r.Topic, b != nil), []string{r.Topic}
 	}
 	if b == nil {
 		return c
@@ -145,9 +145,9 @@ func (s *settlement) resolution(r *regexStep, after kafka.Offset) *Trigger {
 			return movedTrigger(e)
 		}
 	}
-	t := &Trigger{Kind: RegexRefresh, Summary: sentence.RegexRefreshed}
+	t := &Trigger{Kind: RegexRefresh, Summary: wording.RegexRefreshed}
 	if made != nil {
-		t.Summary = sentence.RegexRefreshedByTopic(topic)
+		t.Summary = wording.RegexRefreshedByTopic(topic)
 		t.Evidence = []Evidence{metadataEvidence(&made.Record, "")}
 	}
 	return t

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/rebalance/internal/advice"
 )
 
@@ -47,7 +47,7 @@ func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy
 	for _, a := range h.Remedies() {
 		r := Remedy{
 			Kind: a.Kind, Setting: a.Setting, Do: a.Text.Do, Price: a.Text.TradeOff, Confidence: Likely,
-			Evidence:   sentence.RemedyEvidence(g.ID, len(a.Rebalances), len(list), a.Text.Finding),
+			Evidence:   wording.RemedyEvidence(g.ID, len(a.Rebalances), len(list), a.Text.Finding),
 			Rebalances: pick(past, a.Rebalances), Cost: CostOf(pick(pauses.byID, a.Pauses)),
 		}
 		if a.Certain && !g.Polled {
@@ -78,7 +78,7 @@ func currentSettings(g *groups.Group, past []*Rebalance, defaultSessionMs int64)
 		sessionMs = max(sessionMs, cmp.Or(int64(m.SessionTimeoutMs), defaultSessionMs))
 		h.PollMs, h.Static = max(h.PollMs, m.RebalanceTimeoutMs), h.Static && m.InstanceID != ""
 	}
-	h.Session = sentence.SessionTimeout{Ms: cmp.Or(sessionMs, brokerconfig.DefaultSessionTimeout), Known: sessionMs > 0}
+	h.Session = wording.SessionTimeout{Ms: cmp.Or(sessionMs, brokerconfig.DefaultSessionTimeout), Known: sessionMs > 0}
 	return h
 }
 

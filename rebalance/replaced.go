@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 )
 
 // archive holds the rebalances read from __consumer_offsets partition logs that have since been replaced, because the

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 )
 
 // HistoryPartition is the Row.Partition of rows that hold metadata history.

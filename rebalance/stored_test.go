@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 	"github.com/kraftside/kraftside/store/storetest"
 	"github.com/kraftside/kraftside/test/fields"
 )

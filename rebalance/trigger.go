@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // eviction is a metadata record that made the coordinator drop its cached hash of a topic, either by changing the
@@ -120,12 +120,12 @@ func (s *settlement) releases() {
 }
 
 func touchedTrigger(topic string, t *history.Touch) *Trigger {
-	summary := sentence.TopicMetadataChanged(topic, t.Effect)
+	summary := wording.TopicMetadataChanged(topic, t.Effect)
 	return &Trigger{Kind: TopicTouched, Summary: summary, Evidence: []Evidence{metadataEvidence(&t.Record, t.Effect)}}
 }
 
 func movedTrigger(e *history.Election) *Trigger {
-	summary := sentence.CoordinatorElected(e.From, e.Leader)
+	summary := wording.CoordinatorElected(e.From, e.Leader)
 	return &Trigger{
 		Kind: CoordinatorMoved, Summary: summary, Evidence: []Evidence{metadataEvidence(&e.Record, summary)},
 	}

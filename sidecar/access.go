@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/connection/refusal"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/refusal"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/sidecar/internal/access"
 	"github.com/kraftside/kraftside/web/api"
@@ -238,7 +238,7 @@ func (u *sources) describe(c *config.Config, denied []string) *api.Access {
 		a.Hidden = append(a.Hidden, "groups")
 	}
 	if u.pollsMetadata || u.pollsGroups {
-		a.Notes = append(a.Notes, sentence.ListingsMayBeIncomplete(u.pollsMetadata, u.pollsGroups))
+		a.Notes = append(a.Notes, wording.ListingsMayBeIncomplete(u.pollsMetadata, u.pollsGroups))
 	}
 	for _, check := range failed {
 		do, addsACL := check.Do(c)

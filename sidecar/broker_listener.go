@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // awaitBrokerListener waits until another process is listening on a port, if the sidecar shares its network namespace

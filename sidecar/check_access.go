@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/sidecar/internal/access"
 	"github.com/kraftside/kraftside/web/api"
 )

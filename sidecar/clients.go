@@ -8,11 +8,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftside/kraftside/internal/backpressure"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/telemetry"
 )

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/grouprules"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/web/api"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/internal/manualurl"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/manualurl"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/web/api"
 )

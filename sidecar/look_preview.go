@@ -10,10 +10,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/sidecar/internal/grouppoll"
@@ -85,9 +85,9 @@ func (v *preview) measure(ctx context.Context, client *kgo.Client, brokers []kaf
 const unknownLag = -1
 
 func (v *preview) describe(state string, members int, messages int64) {
-	line := fmt.Sprintf("%s: %s, %s", human.Name(v.group), state, human.Count(members, "member"))
+	line := fmt.Sprintf("%s: %s, %s", humanize.Name(v.group), state, humanize.Count(members, "member"))
 	if messages != unknownLag {
-		line += ", a lag of " + human.Count(messages, "message")
+		line += ", a lag of " + humanize.Count(messages, "message")
 	}
 	v.line.Store(&line)
 }

@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/notify"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/sidecar/internal/alerts"
 	"github.com/kraftside/kraftside/web/api"

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/supervisor"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/process/supervisor"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
@@ -63,7 +63,7 @@ func workerDown(s *supervisor.State, now time.Time) api.Reason {
 	wait := max(s.RetryAt.Sub(now).Round(time.Second), time.Second)
 	return api.Reason{
 		What: state + " because " + failureText(s),
-		Do:   failureRemedy(s.Last.Cause) + "; the next attempt is in " + human.Duration(wait),
+		Do:   failureRemedy(s.Last.Cause) + "; the next attempt is in " + humanize.Duration(wait),
 	}
 }
 
@@ -78,7 +78,7 @@ func restartWarnings() []api.Reason {
 		return nil
 	}
 	return []api.Reason{{
-		What: fmt.Sprintf("the sidecar stopped %s ago and was restarted: %s", human.Duration(age), failureText(&s)),
+		What: fmt.Sprintf("the sidecar stopped %s ago and was restarted: %s", humanize.Duration(age), failureText(&s)),
 		Do:   "if this recurs, " + failureRemedy(s.Last.Cause),
 	}}
 }

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // errReadable stops a sidecar whose store was unreadable at startup, because the disk was full or read-only, once the

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 )
 
 // A store that was unreadable at startup is reopened when its directory becomes writable. It is reopened at most once.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/connection/refusal"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 const resolveTimeout = 3 * time.Second

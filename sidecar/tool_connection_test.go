@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 )
 
 func TestPrintedCommandsNeedPropertiesOnlyOnSecuredListeners(t *testing.T) {

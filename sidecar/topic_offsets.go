@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/pollreport"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/pollreport"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/sidecar/internal/grouppoll"
 )
 

@@ -12,7 +12,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -89,7 +89,7 @@ const (
 )
 
 // sanitize escapes and truncates s for export. Names can contain arbitrary bytes.
-func sanitize(s string) string { return truncate(human.Escape(truncate(s))) }
+func sanitize(s string) string { return truncate(humanize.Escape(truncate(s))) }
 
 // truncate limits s to maxText bytes, and appends an ellipsis if it removed anything.
 func truncate(s string) string {

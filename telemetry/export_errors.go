@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // These are the possible results of a request to an OTLP receiver.
@@ -129,5 +129,5 @@ func clean(text string) string {
 	if len(text) > maxErrorText {
 		text = text[:maxErrorText] + "…"
 	}
-	return human.Escape(text)
+	return humanize.Escape(text)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/supervisor"
+	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/process/supervisor"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -37,7 +37,7 @@ func (r *reading) groupLabel(id string) string {
 	if r.groupLabels == nil {
 		r.groupLabels = make(map[string]string)
 	}
-	r.groupLabels[id] = human.Escape(id)
+	r.groupLabels[id] = humanize.Escape(id)
 	return r.groupLabels[id]
 }
 

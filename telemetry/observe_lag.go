@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -134,7 +134,7 @@ func (r *reading) selectSeries(g *lag.Group, all *lagTally) {
 	for topic, l := range g.Topics {
 		if hasMessageLag(&l) && all.topics < maxSelected && series.Topics.MatchString(topic) {
 			all.topics++
-			labels := []string{"group", human.Escape(g.ID), "topic", human.Escape(topic)}
+			labels := []string{"group", humanize.Escape(g.ID), "topic", humanize.Escape(topic)}
 			if l.State != lag.Unknown {
 				r.set("kraftside.group.topic.lag", inSeconds(l.Age.Likely), labels...)
 			}

@@ -9,7 +9,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -116,9 +116,9 @@ func (t *Rebalances) settled(r *rebalance.Rebalance) {
 	if len(r.Causes) > 0 {
 		first := &r.Causes[0]
 		kind = first.Kind
-		args = append(args, "why", human.Escape(first.Summary), "confidence", string(first.Confidence))
+		args = append(args, "why", humanize.Escape(first.Summary), "confidence", string(first.Confidence))
 		if first.Trigger != nil {
-			args = append(args, "set.off", human.Escape(first.Trigger.Summary))
+			args = append(args, "set.off", humanize.Escape(first.Trigger.Summary))
 		}
 		if n := len(sentences(r)) - 1 + r.MoreCauses; n > 0 {
 			args = append(args, "more.causes", n)
@@ -138,7 +138,7 @@ func (t *Rebalances) logEnd(r *rebalance.Rebalance) {
 }
 
 func (t *Rebalances) names(r *rebalance.Rebalance) []any {
-	all := []any{"group", human.Escape(r.Group), "type", r.Type.String(), "epoch", r.Epoch}
+	all := []any{"group", humanize.Escape(r.Group), "type", r.Type.String(), "epoch", r.Epoch}
 	if r.Polled != nil {
 		return append(all, "polled.from", timestamp(r.Polled.From), "polled.until", timestamp(r.StartedAt))
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // streamer serves the registry's metrics, followed by the group labels and the per-partition series. The registry would
@@ -251,7 +251,7 @@ func (w *seriesWriter) flush() {
 // are escaped and invalid UTF-8 is replaced.
 func appendLabel(b []byte, name, value string) []byte {
 	b = append(append(b, name...), '=', '"')
-	value = human.Escape(value)
+	value = humanize.Escape(value)
 	for i := range len(value) {
 		if value[i] == '\\' || value[i] == '"' {
 			b = append(b, '\\')

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -115,7 +115,7 @@ func (s *groupSeries) read(tracker *lag.Tracker, g *pipeline.Group) []lag.Partit
 // collides reports whether escaping a group ID yields the label of another group, which would duplicate its series.
 // escaped holds the labels that earlier calls have assigned to IDs that need escaping.
 func collides(v *pipeline.View, id string, escaped map[string]bool) bool {
-	label := human.Escape(id)
+	label := humanize.Escape(id)
 	if label == id {
 		return false
 	}

@@ -11,8 +11,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/loopback"
-	"github.com/kraftside/kraftside/internal/reload"
+	"github.com/kraftside/kraftside/internal/connection/loopback"
+	"github.com/kraftside/kraftside/internal/process/reload"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -8,7 +8,7 @@ import (
 	"net/http"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -27,7 +27,7 @@ func (s *Server) ends(w http.ResponseWriter, r *http.Request) error {
 	if err := json.Unmarshal(body, &q); err != nil {
 		return fail(http.StatusBadRequest, codeBadRequest,
 			"the body is not a valid request for log end offsets: %s",
-			human.JSONProblem(err, "a JSON object"))
+			humanize.JSONProblem(err, "a JSON object"))
 	}
 	// Only names that are in the image may reach the broker or its disk.
 	var state image.Partition

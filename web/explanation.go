@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -53,7 +53,7 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusNotFound, codeNotFound,
 			"this rebalance of group %.300q was not found on any sidecar that responded", got.Group)
 	}
-	clock := human.Clock{Now: s.o.Now(), Zone: zone}
+	clock := humanize.Clock{Now: s.o.Now(), Zone: zone}
 	out := s.explain(r, got, clock, selected)
 	out.Incidents, out.Words.Sentence = incidents.Incidents, api.WithRecentIncident(out.Words.Sentence, clock, incidents.Incidents)
 	if !selected {
@@ -72,7 +72,7 @@ func isUnanswered(g *api.Group, got *api.Rebalances) bool {
 }
 
 // explain describes a rebalance and its group. selected is set if the request names the rebalance.
-func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock, selected bool) *api.Explanation {
+func (s *Server) explain(r *http.Request, got *api.Rebalances, clock humanize.Clock, selected bool) *api.Explanation {
 	out := &api.Explanation{
 		Rebalance: first(got.Rebalances), Episode: first(got.Episodes), Now: api.Time(clock.Now.UnixMilli()),
 		UnobservedEpoch: got.UnobservedEpoch, BrokerLog: got.BrokerLog, Completeness: got.Completeness,
@@ -103,8 +103,8 @@ func (s *Server) explain(r *http.Request, got *api.Rebalances, clock human.Clock
 // describe returns the lines that the explain and groups commands print about rebalance r and group g, without colors
 // or indentation. r and g may be nil.
 func describe(t *display.Text, r *api.Rebalance, g *api.Group) api.Words {
-	var rebalance sentence.RebalanceLines
-	var group sentence.GroupLines
+	var rebalance wording.RebalanceLines
+	var group wording.GroupLines
 	if r != nil {
 		rebalance = r.Describe(t)
 	}

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"

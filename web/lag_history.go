@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )

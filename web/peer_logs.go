@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -29,7 +29,7 @@ func (s *Server) brokerLog(w http.ResponseWriter, r *http.Request) error {
 	var q api.BrokerLogQuery
 	if err := json.Unmarshal(body, &q); err != nil {
 		return fail(http.StatusBadRequest, codeBadRequest,
-			"the body is not a valid query for broker log events: %s", human.JSONProblem(err, "a JSON object"))
+			"the body is not a valid query for broker log events: %s", humanize.JSONProblem(err, "a JSON object"))
 	}
 	log := api.BrokerLogOf(q.Select(s.o.View().BrokerLog))
 	// Refusals and failures have no record, so they take precedence over the lines about rebalances.

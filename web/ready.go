@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -122,7 +122,7 @@ func unreadableGroupWarnings(v *pipeline.View) (all []api.Reason) {
 			first := &list[0].StandIn
 			why := strings.TrimSuffix(first.Reason+"; "+first.Problem, "; ")
 			all = append(all, api.Reason{
-				What: fmt.Sprintf(format+" (%s: %s)", human.Count(len(list), "group"), human.Name(list[0].ID), why), Do: "upgrade kraftside",
+				What: fmt.Sprintf(format+" (%s: %s)", humanize.Count(len(list), "group"), humanize.Name(list[0].ID), why), Do: "upgrade kraftside",
 			})
 		}
 	}

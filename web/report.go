@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/output/report"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/web/api"
-	"github.com/kraftside/kraftside/web/internal/report"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/web/internal/timeline"
 )
@@ -55,7 +55,7 @@ func parseTimeline(q url.Values, now time.Time) (which timeline.Question, bytes 
 	if which.Until, err = parseTime(q, "until", now.Add(time.Minute).UnixMilli()); err != nil {
 		return which, 0, err
 	}
-	last, err := human.ParseDuration(cmp.Or(q.Get("last"), "1h"))
+	last, err := humanize.ParseDuration(cmp.Or(q.Get("last"), "1h"))
 	if err != nil {
 		return which, 0, fail(http.StatusBadRequest, codeBadRequest, "last: %v", err)
 	}

@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 
-	"github.com/kraftside/kraftside/internal/reload"
+	"github.com/kraftside/kraftside/internal/process/reload"
 )
 
 var errTLSFiles = errors.New("http.tls: set both the certificate and its key; a client CA also requires both")

@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
-	"github.com/kraftside/kraftside/internal/textfile"
+	"github.com/kraftside/kraftside/internal/process/textfile"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -120,7 +120,7 @@ func (s *Server) hiddenByACLs(v *pipeline.View) []api.Missing {
 	}
 	return []api.Missing{{
 		Broker: kafka.NoNode, Hidden: true,
-		Error: "ACLs may hide " + human.And(hidden) + " that the plan affects; grant kraftside DESCRIBE on all of them",
+		Error: "ACLs may hide " + humanize.And(hidden) + " that the plan affects; grant kraftside DESCRIBE on all of them",
 	}}
 }
 
@@ -136,11 +136,11 @@ func summarizeOutages(outages []api.Outage, examined []api.Examined, complete bo
 	}
 	for i := range outages {
 		o := &outages[i]
-		facts := sentence.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until, Groups: groups}
+		facts := wording.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until, Groups: groups}
 		for _, p := range o.Partitions.First {
 			facts.Listed = append(facts.Listed, p.Partition)
 		}
-		o.Summary = sentence.OutageSummary(facts)
+		o.Summary = wording.OutageSummary(facts)
 	}
 }
 
@@ -164,7 +164,7 @@ func decodeChanges(body []byte) ([]whatif.Change, error) {
 	in.DisallowUnknownFields()
 	if err := in.Decode(&changes); err != nil {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "the body is not a list of changes: %s",
-			human.JSONProblem(err, "a JSON array of objects"))
+			humanize.JSONProblem(err, "a JSON array of objects"))
 	}
 	if in.More() {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "unexpected data after the list of changes")

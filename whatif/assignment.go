@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/assignor"
-	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -27,7 +27,7 @@ func (b *builder) noBroker(id kafka.NodeID) error {
 	for broker := range b.image().Cluster().Brokers() {
 		ids = append(ids, strconv.Itoa(int(broker.ID)))
 	}
-	return notFound("broker %d is not registered (registered brokers: %s)", id, human.And(human.Limit(ids, maxListed)))
+	return notFound("broker %d is not registered (registered brokers: %s)", id, humanize.And(humanize.Limit(ids, maxListed)))
 }
 
 // maxListed bounds the number of items listed in an error message.
@@ -63,10 +63,10 @@ func (b *builder) restartInRack(broker *image.Broker, rack *string) error {
 	if err := b.stop(broker); err != nil {
 		return err
 	}
-	registers := step{after: sentence.PlanBrokerRegisters(broker.ID)}
+	registers := step{after: wording.PlanBrokerRegisters(broker.ID)}
 	if !sameRack(broker.Rack, rack) {
-		registers.after = sentence.PlanBrokerRegistersIn(broker.ID, rack)
-		registers.cause = sentence.PlanRackChanges(broker.ID, broker.Rack, rack)
+		registers.after = wording.PlanBrokerRegistersIn(broker.ID, rack)
+		registers.cause = wording.PlanRackChanges(broker.ID, broker.Rack, rack)
 	}
 	registration := image.BrokerRecord(broker)
 	// A broker registers as fenced and serves no clients until it has caught up (KIP-631).
@@ -75,7 +75,7 @@ func (b *builder) restartInRack(broker *image.Broker, rack *string) error {
 	if err := b.step(registers, func(r *recorder) { r.add(registration) }); err != nil {
 		return err
 	}
-	unfenced := step{after: sentence.PlanBrokerUnfenced(broker.ID), cause: registers.cause, unfences: true}
+	unfenced := step{after: wording.PlanBrokerUnfenced(broker.ID), cause: registers.cause, unfences: true}
 	if err := b.step(unfenced, func(r *recorder) {
 		r.add(&record.BrokerRegistrationChangeRecord{
 			BrokerID: int32(broker.ID), BrokerEpoch: registration.BrokerEpoch, Fenced: -1,
@@ -88,7 +88,7 @@ func (b *builder) restartInRack(broker *image.Broker, rack *string) error {
 	}); err != nil {
 		return err
 	}
-	back := step{after: sentence.PlanBrokerRejoinsISR(broker.ID), spread: true}
+	back := step{after: wording.PlanBrokerRejoinsISR(broker.ID), spread: true}
 	if err := b.step(back, func(r *recorder) {
 		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
 			if p.Leader != kafka.NoNode && slices.Contains(p.Replicas, broker.ID) &&
@@ -118,7 +118,7 @@ func (b *builder) stop(broker *image.Broker) error {
 	if broker.Fenced {
 		return nil
 	}
-	leaves := step{after: sentence.PlanBrokerLeavesISR(broker.ID)}
+	leaves := step{after: wording.PlanBrokerLeavesISR(broker.ID)}
 	return b.step(leaves, func(r *recorder) {
 		r.add(&record.BrokerRegistrationChangeRecord{
 			BrokerID: int32(broker.ID), BrokerEpoch: broker.Epoch, InControlledShutdown: 1,
@@ -189,9 +189,9 @@ func (b *builder) unregister(c *Change) error {
 	if err != nil {
 		return err
 	}
-	s := step{after: sentence.PlanBrokerUnregistered(broker.ID)}
+	s := step{after: wording.PlanBrokerUnregistered(broker.ID)}
 	if broker.Rack != nil {
-		s.cause = sentence.PlanRackUnregistered(broker.ID, *broker.Rack)
+		s.cause = wording.PlanRackUnregistered(broker.ID, *broker.Rack)
 	}
 	return b.step(s, func(r *recorder) {
 		r.add(&record.UnregisterBrokerRecord{BrokerID: int32(broker.ID), BrokerEpoch: broker.Epoch})
@@ -226,6 +226,6 @@ func (b *builder) moveCoordinator(c *Change) error {
 		return invalid("broker %d is already the leader of partition %d of %s",
 			broker.ID, *c.Partition, kafka.OffsetsTopic)
 	}
-	s := step{after: sentence.PlanCoordinatorMoves(*c.Partition, broker.ID)}
+	s := step{after: wording.PlanCoordinatorMoves(*c.Partition, broker.ID)}
 	return b.step(s, func(r *recorder) { r.add(lead(t, *c.Partition, &p, broker.ID)) })
 }

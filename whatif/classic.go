@@ -2,8 +2,8 @@ package whatif
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
 // A classic group has no hash, and its coordinator does not watch topics. The group leader does: it compares the topic
@@ -15,9 +15,9 @@ import (
 // final state.
 func (w *walk) classic() (*Prediction, bool) {
 	if len(w.g.Members) == 0 {
-		return w.noBump(sentence.PlanNoMembersToRejoin, w.p.resizes)
+		return w.noBump(wording.PlanNoMembersToRejoin, w.p.resizes)
 	}
-	out := &Prediction{Bump: IfHeartbeatFallsInside, Reason: sentence.PlanHashClassic}
+	out := &Prediction{Bump: IfHeartbeatFallsInside, Reason: wording.PlanHashClassic}
 	leader := w.watcher()
 	for number := range w.p.steps {
 		if n := w.seenBy(out, number, leader) + w.matchedBy(out, number) +
@@ -50,26 +50,26 @@ func (w *walk) concludeClassic(out *Prediction, leader *watcher) {
 		}
 	}
 	if needed != 0 && most != changedForAll {
-		out.Why = add(out.Why, sentence.PlanClientMayNotRejoin(libraries.Without(needed), !libraries.Any(needed)))
+		out.Why = add(out.Why, wording.PlanClientMayNotRejoin(libraries.Without(needed), !libraries.Any(needed)))
 		if needed == clients.RejoinsOnGrowth {
 			out.Why = add(out.Why, libraries.PartitionDiscovery())
 		}
 	}
 	if name := w.overlooked(); name != "" {
-		out.Why = add(out.Why, sentence.PlanTopicRecreated(name))
+		out.Why = add(out.Why, wording.PlanTopicRecreated(name))
 	}
 	switch most {
 	case changedForAll:
 		out.Bump, out.Min = Certain, 1
-		out.Why = add(out.Why, sentence.PlanClientRejoins(
+		out.Why = add(out.Why, wording.PlanClientRejoins(
 			libraries.Describe(clients.MetadataRefresh), libraries.Having(clients.ChecksCachedMetadata)))
 		if !libraries.IsConfirmed() && libraries != clients.Unknown {
-			out.Why = add(out.Why, sentence.PlanLibraryUnconfirmed)
+			out.Why = add(out.Why, wording.PlanLibraryUnconfirmed)
 		}
 	case changedForSome:
-		out.Why = add(out.Why, sentence.PlanLeaderMayRejoin)
+		out.Why = add(out.Why, wording.PlanLeaderMayRejoin)
 	case changedBack:
-		out.Why = add(out.Why, sentence.PlanLeaderRejoinsOnRefresh)
+		out.Why = add(out.Why, wording.PlanLeaderRejoinsOnRefresh)
 	}
 }
 
@@ -78,12 +78,12 @@ func (w *walk) joinMore(out *Prediction) {
 	members := len(w.g.Members)
 	if w.everyMemberWatches() && members > 1 {
 		out.Max *= members
-		out.Why = add(out.Why, sentence.PlanEachClientRejoins)
+		out.Why = add(out.Why, wording.PlanEachClientRejoins)
 	}
 	// With cooperative rebalancing, a member rejoins again after it loses a partition.
 	if name := w.losesTopic(); name != "" {
 		out.Max += 2 * members
-		out.Why = add(out.Why, sentence.PlanAutoCommitBlocks(name, w.pollInterval()))
+		out.Why = add(out.Why, wording.PlanAutoCommitBlocks(name, w.pollInterval()))
 	}
 }
 
@@ -136,9 +136,9 @@ func (w *walk) seenBy(out *Prediction, stepIndex int, leader *watcher) (moments 
 		switch {
 		case len(why) > 0:
 		case step.touches(name) && w.p.images[stepIndex].Cluster() == w.p.images[stepIndex+1].Cluster():
-			why = []string{sentence.PlanReplicasChangeRacks(name)}
+			why = []string{wording.PlanReplicasChangeRacks(name)}
 		default:
-			why = []string{sentence.PlanDownBrokerHasNoRack}
+			why = []string{wording.PlanDownBrokerHasNoRack}
 		}
 		out.Why = addAll(out.Why, why)
 	}

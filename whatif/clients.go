@@ -1,7 +1,7 @@
 package whatif
 
 import (
-	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
 // libraries returns the client libraries that the members of a classic group may use.

@@ -1,6 +1,6 @@
 package whatif
 
-import "github.com/kraftside/kraftside/internal/sentence"
+import "github.com/kraftside/kraftside/internal/answer/wording"
 
 // lostBy returns how many times Kafka Connect workers may rejoin because the given plan step moves their coordinator,
 // and adds the reason to out. A consumer simply switches to the new coordinator. A worker that does not find the new
@@ -10,7 +10,7 @@ func (w *walk) lostBy(out *Prediction, stepIndex int) int {
 	if w.g.Classic == nil || w.g.Classic.ProtocolType != "connect" || !step.moves(w.g.Partition) {
 		return 0
 	}
-	out.Why = add(out.Why, sentence.PlanConnectLosesCoordinator)
+	out.Why = add(out.Why, wording.PlanConnectLosesCoordinator)
 	if step.rolls {
 		return 2 * w.p.numRestarts() * len(w.g.Members)
 	}

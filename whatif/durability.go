@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // DurabilityKind describes how a plan makes partitions less durable.
@@ -38,7 +38,7 @@ type DurabilityLoss struct {
 // durabilityKey holds everything that a DurabilityLoss says about its partitions.
 type durabilityKey struct {
 	kind DurabilityKind
-	sentence.Redundancy
+	wording.Redundancy
 }
 
 // supports37 is 3.7-IV0. Since Kafka 3.7, a leader caps min.insync.replicas at the partition's replica count
@@ -59,7 +59,7 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 		if slices.Equal(was.Replicas, is.Replicas) { // only a broker changes, and a reassignment in progress is not the plan's
 			before = after
 		}
-		key := durabilityKey{FewerReplicas, sentence.Redundancy{Before: len(before), After: len(after)}}
+		key := durabilityKey{FewerReplicas, wording.Redundancy{Before: len(before), After: len(after)}}
 		if slices.ContainsFunc(after, isUnregistered) {
 			key.Stranded = len(after) - countRegistered(p.End(), after)
 		}
@@ -76,7 +76,7 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 		case key.Stranded > 0:
 			key.Before = key.After // a higher replication factor is no loss
 		default:
-			key = durabilityKey{FewerRacks, sentence.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}}
+			key = durabilityKey{FewerRacks, wording.Redundancy{Before: countRacks(p.Start(), before), After: countRacks(p.End(), after)}}
 			if key.After == 0 || key.After >= key.Before {
 				return
 			}
@@ -162,7 +162,7 @@ func countRacks(m *image.MetadataImage, brokers []nodeID) int {
 
 // enforcement returns how the given brokers, any of which may become the leader, treat a min.insync.replicas that exceeds
 // the replica count.
-func enforcement(m *image.MetadataImage, brokers []nodeID) sentence.MinISREnforcement {
+func enforcement(m *image.MetadataImage, brokers []nodeID) wording.MinISREnforcement {
 	var capped, strict int
 	for _, id := range brokers {
 		broker, registered := m.Cluster().Broker(id)
@@ -176,11 +176,11 @@ func enforcement(m *image.MetadataImage, brokers []nodeID) sentence.MinISREnforc
 	}
 	switch len(brokers) {
 	case capped:
-		return sentence.MinISRCapped
+		return wording.MinISRCapped
 	case strict:
-		return sentence.MinISRStrict
+		return wording.MinISRStrict
 	}
-	return sentence.MinISRDependsOnVersion
+	return wording.MinISRDependsOnVersion
 }
 
 func (k durabilityKey) compare(o durabilityKey) int {
@@ -192,9 +192,9 @@ func (k durabilityKey) compare(o durabilityKey) int {
 func (k durabilityKey) summary(partitions int) string {
 	switch {
 	case k.kind == FewerRacks:
-		return sentence.PlanFewerRacks(partitions, k.Redundancy)
+		return wording.PlanFewerRacks(partitions, k.Redundancy)
 	case k.Stranded > 0:
-		return sentence.PlanStrandedReplicas(partitions, k.Redundancy)
+		return wording.PlanStrandedReplicas(partitions, k.Redundancy)
 	}
-	return sentence.PlanFewerReplicas(partitions, k.Redundancy)
+	return wording.PlanFewerReplicas(partitions, k.Redundancy)
 }

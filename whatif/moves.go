@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -45,9 +45,9 @@ func (b *builder) reassign(c *Change) error {
 	if err != nil {
 		return err
 	}
-	begin := step{after: sentence.PlanReassignmentBegins, why: make(map[string][]string)}
+	begin := step{after: wording.PlanReassignmentBegins, why: make(map[string][]string)}
 	end := step{
-		after: sentence.PlanReplicasInSync, spread: true,
+		after: wording.PlanReplicasInSync, spread: true,
 		why: make(map[string][]string), parts: make(map[string]int),
 	}
 	for i := range moves {
@@ -162,7 +162,7 @@ func (b *builder) explainMove(m *move, begin, end *step) {
 	before, during, after := b.racksOf(m.before.Replicas), b.racksOf(m.merged()), b.racksOf(m.target)
 	if m.immediate() {
 		if !slices.Equal(before, after) {
-			begin.addReason(name, sentence.PlanReplicaRacks(name, m.partition, subtract(before, after), nil))
+			begin.addReason(name, wording.PlanReplicaRacks(name, m.partition, subtract(before, after), nil))
 		}
 		return
 	}
@@ -172,16 +172,16 @@ func (b *builder) explainMove(m *move, begin, end *step) {
 	gained, lost := subtract(after, before), subtract(before, after)
 	switch {
 	case m.stalled != kafka.NoNode:
-		begin.addReason(name, sentence.PlanMoveStalls(name, m.partition, m.stalled))
+		begin.addReason(name, wording.PlanMoveStalls(name, m.partition, m.stalled))
 	case slices.Equal(before, after) && !slices.Equal(before, during):
-		begin.addReason(name, sentence.PlanMoveWithinRacks(name, m.partition))
+		begin.addReason(name, wording.PlanMoveWithinRacks(name, m.partition))
 	case slices.Equal(before, after): // the new brokers have no rack
 	case len(lost) == 0:
-		begin.addReason(name, sentence.PlanReplicaRacks(name, m.partition, nil, gained))
+		begin.addReason(name, wording.PlanReplicaRacks(name, m.partition, nil, gained))
 	case len(gained) == 0:
-		end.addReason(name, sentence.PlanReplicaRacks(name, m.partition, lost, nil))
+		end.addReason(name, wording.PlanReplicaRacks(name, m.partition, lost, nil))
 	default:
-		end.addReason(name, sentence.PlanReplicaRacks(name, m.partition, lost, gained))
+		end.addReason(name, wording.PlanReplicaRacks(name, m.partition, lost, gained))
 	}
 }
 
@@ -194,7 +194,7 @@ func (s *step) addReason(topic, reason string) {
 	case n < maxPerTopic:
 		s.why[topic] = append(s.why[topic], reason)
 	case n == maxPerTopic:
-		s.why[topic] = append(s.why[topic], sentence.PlanMorePartitions(topic))
+		s.why[topic] = append(s.why[topic], wording.PlanMorePartitions(topic))
 	}
 }
 
@@ -232,7 +232,7 @@ func (b *builder) preferLeaders(include func(image.Topic, int32, *image.Partitio
 	if !b.plan.leadersReturn {
 		return nil
 	}
-	return b.step(step{after: sentence.PlanPreferredLeadersElected, spread: true}, func(r *recorder) {
+	return b.step(step{after: wording.PlanPreferredLeadersElected, spread: true}, func(r *recorder) {
 		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
 			if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.Isr, p.Replicas[0]) &&
 				b.isUp(p.Replicas[0]) && include(t, number, p) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -118,21 +118,21 @@ func (w *walk) conclude(out *Prediction, last state, same bool) {
 	fresh := w.fresh(end, last.set)
 	switch {
 	case w.plain:
-		out.Reason = sentence.PlanHashNotStored
+		out.Reason = wording.PlanHashNotStored
 	case out.Bump == AtNextEvent:
-		out.After, out.Reason = w.knownHash(fresh), sentence.PlanHashDeferred
+		out.After, out.Reason = w.knownHash(fresh), wording.PlanHashDeferred
 	case w.unclear() != "":
-		out.Reason = sentence.PlanHashNeedsRegexes
+		out.Reason = wording.PlanHashNeedsRegexes
 	case fresh.open:
 		out.Reason = w.opens(end)
 	case w.end != "":
-		out.Reason = sentence.PlanHashApplicationFails
+		out.Reason = wording.PlanHashApplicationFails
 	case w.internal() > 0 && w.resized():
-		out.Reason = sentence.PlanHashNeedsInternalTopics
+		out.Reason = wording.PlanHashNeedsInternalTopics
 	case same:
 		out.After = &last.stored
 	default:
-		out.Reason = sentence.PlanHashNeedsTiming
+		out.Reason = wording.PlanHashNeedsTiming
 	}
 	if out.After == nil && out.Reason == "" {
 		out.Reason = w.opens(end)
@@ -179,13 +179,13 @@ func (w *walk) explain(out *Prediction, later bool) {
 	}
 	switch {
 	case out.Bump == IfHeartbeatFallsInside && w.lazy():
-		out.Why = add(out.Why, sentence.PlanOnlyClassicMembers)
+		out.Why = add(out.Why, wording.PlanOnlyClassicMembers)
 	case out.Bump == IfHeartbeatFallsInside && out.After != nil && out.Before != nil && *out.After == *out.Before:
-		out.Why = add(out.Why, sentence.PlanTransientChange)
+		out.Why = add(out.Why, wording.PlanTransientChange)
 	case out.Bump == IfHeartbeatFallsInside && later:
-		out.Why = add(out.Why, sentence.PlanMayBeDeferred(w.staleTopics()))
+		out.Why = add(out.Why, wording.PlanMayBeDeferred(w.staleTopics()))
 	case out.Bump == AtNextEvent:
-		out.Why = add(out.Why, sentence.PlanUnnoticed(w.staleTopics()))
+		out.Why = add(out.Why, wording.PlanUnnoticed(w.staleTopics()))
 	}
 }
 
@@ -195,7 +195,7 @@ func (w *walk) explainMatch(out *Prediction, stepIndex int, name string) {
 	for _, created := range w.p.steps[stepIndex].created {
 		for _, r := range w.g.Regexes {
 			if created == name && w.p.matches(r.Expression, name) {
-				out.Why = add(out.Why, sentence.PlanRegexMatches(r.Expression, name))
+				out.Why = add(out.Why, wording.PlanRegexMatches(r.Expression, name))
 			}
 		}
 	}
@@ -209,9 +209,9 @@ func (w *walk) explainRegexes(out *Prediction) {
 	}
 	switch end := w.setAt(len(w.p.images) - 1); {
 	case w.setAt(0) != 0:
-		out.Why = add(out.Why, sentence.PlanRegexesOutdated)
+		out.Why = add(out.Why, wording.PlanRegexesOutdated)
 	case slices.ContainsFunc(w.names, w.isResolved) && !slices.Equal(w.sets[0], w.sets[end]) && !w.createsMatch():
-		out.Why = add(out.Why, sentence.PlanRegexesRefreshed)
+		out.Why = add(out.Why, wording.PlanRegexesRefreshed)
 	}
 }
 
@@ -234,14 +234,14 @@ func (w *walk) explainHeld(out *Prediction) {
 	a := &w.g.Answer
 	switch {
 	case a.Verdict == topichash.Stale:
-		out.Why = add(out.Why, sentence.PlanAlreadyStale(a.Outdated))
+		out.Why = add(out.Why, wording.PlanAlreadyStale(a.Outdated))
 	case a.Verdict == topichash.Pending:
-		out.Why = add(out.Why, sentence.PlanAlreadyPending(a.Outdated))
+		out.Why = add(out.Why, wording.PlanAlreadyPending(a.Outdated))
 	case a.Verdict != topichash.Match && a.Verdict != topichash.None:
-		out.Why = add(out.Why, sentence.PlanCacheUnknown(fmt.Sprint(a.Verdict), a.Reason))
+		out.Why = add(out.Why, wording.PlanCacheUnknown(fmt.Sprint(a.Verdict), a.Reason))
 	}
 	if r := w.unclear(); r != "" {
-		out.Why = add(out.Why, sentence.PlanRegexUnsupported(r))
+		out.Why = add(out.Why, wording.PlanRegexUnsupported(r))
 	}
 }
 
@@ -250,15 +250,15 @@ func (w *walk) explainGroup(out *Prediction) {
 	for i := range w.p.steps {
 		for _, name := range w.names {
 			if _, grown := w.p.steps[i].grown[name]; grown && w.g.Type == groups.Share {
-				out.Why = add(out.Why, sentence.PlanShareStateInitialized)
+				out.Why = add(out.Why, wording.PlanShareStateInitialized)
 			}
 			if w.p.steps[i].deleted == name && w.g.Type == groups.Share {
-				out.Why = add(out.Why, sentence.PlanShareStateRemoved)
+				out.Why = add(out.Why, wording.PlanShareStateRemoved)
 			}
 		}
 	}
 	if w.internal() > 0 && w.resized() && w.end == "" {
-		out.Why = add(out.Why, sentence.PlanInternalTopicsMissing)
+		out.Why = add(out.Why, wording.PlanInternalTopicsMissing)
 	}
 }
 

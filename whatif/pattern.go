@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // A classic consumer resolves its subscription pattern itself and sends only topic names, so no record shows whether a
@@ -50,7 +50,7 @@ func (w *walk) matchedBy(out *Prediction, stepIndex int) (moments int) {
 	for _, name := range w.p.steps[stepIndex].created {
 		if why := w.mayWant(name); why != "" {
 			moments++
-			out.Why = addAll(out.Why, []string{sentence.PlanTopicCreated(name), why})
+			out.Why = addAll(out.Why, []string{wording.PlanTopicCreated(name), why})
 		}
 	}
 	if w.everyMemberWatches() {
@@ -65,9 +65,9 @@ func (w *walk) mayWant(name string) string {
 	switch {
 	case w.g.Classic == nil || w.g.Classic.ProtocolType != "consumer" || slices.Contains(w.g.SubscribedTopics, name):
 	case w.mayMatch(name):
-		return sentence.PlanPatternSuspected
+		return wording.PlanPatternSuspected
 	case w.everyMemberWatches():
-		return sentence.PlanSubscriptionHidden
+		return wording.PlanSubscriptionHidden
 	}
 	return ""
 }

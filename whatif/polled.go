@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -40,7 +40,7 @@ func (p *Plan) ignoringRacks(g Group) (_ Group, why string) {
 		for broker := range p.Start().Cluster().Brokers() {
 			if supported(broker) < supports41 {
 				g.Answer = topichash.Answer{Verdict: topichash.None}
-				return g, sentence.PlanReleaseUnknown
+				return g, wording.PlanReleaseUnknown
 			}
 		}
 	}
@@ -49,7 +49,7 @@ func (p *Plan) ignoringRacks(g Group) (_ Group, why string) {
 	}
 	leaderless := *g.Group
 	leaderless.Polled, g.Group = false, &leaderless
-	return g, sentence.PlanLeaderUnknown
+	return g, wording.PlanLeaderUnknown
 }
 
 // lacksCoordinator reports whether the group has no coordinator in the given image of the plan. If __consumer_offsets is

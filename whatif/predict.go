@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -74,8 +74,8 @@ type Step struct {
 func (p *Plan) Predict(g Group) (*Prediction, bool) {
 	if g.Undescribed() || g.Unreadable.Members {
 		return &Prediction{
-			Bump: IfHeartbeatFallsInside, Max: len(p.steps), Reason: sentence.PlanMembersUnknown,
-			Why: []string{sentence.PlanMembersUnknown},
+			Bump: IfHeartbeatFallsInside, Max: len(p.steps), Reason: wording.PlanMembersUnknown,
+			Why: []string{wording.PlanMembersUnknown},
 		}, true
 	}
 	if g.Polled {
@@ -102,9 +102,9 @@ func (p *Plan) predictKnown(g Group) (*Prediction, bool) {
 	out.Advice = instead
 	switch out.Bump {
 	case No:
-		out.Why = slices.Insert(out.Why, 0, sentence.PlanApplicationFails(w.end, false))
+		out.Why = slices.Insert(out.Why, 0, wording.PlanApplicationFails(w.end, false))
 	default:
-		out.Ends, out.Why = true, slices.Insert(out.Why, 0, sentence.PlanApplicationFails(w.end, true))
+		out.Ends, out.Why = true, slices.Insert(out.Why, 0, wording.PlanApplicationFails(w.end, true))
 	}
 	return out, concerned
 }
@@ -115,11 +115,11 @@ func (w *walk) outcome() (*Prediction, bool) {
 	case g.Type == groups.Classic:
 		return w.classic()
 	case g.Answer.Verdict == topichash.None && g.Type == groups.Share:
-		return w.noBump(sentence.PlanShareGroupHasNoHash, p.resizes)
+		return w.noBump(wording.PlanShareGroupHasNoHash, p.resizes)
 	case !w.concerned():
 		return nil, false
 	case !w.hasMembers():
-		return w.noBump(sentence.PlanNoMembersToCompare, p.changes)
+		return w.noBump(wording.PlanNoMembersToCompare, p.changes)
 	}
 	return w.predict()
 }

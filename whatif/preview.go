@@ -2,7 +2,7 @@ package whatif
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // Kafka 3.7 to 3.9 have a preview of the consumer protocol (KIP-848), which is disabled by default. Its coordinator
@@ -20,11 +20,11 @@ func (w *walk) inPreview(out *Prediction, concerned bool) (*Prediction, bool) {
 	}
 	if levels[len(levels)-1] > newest39 {
 		return &Prediction{
-			Bump: Certain, Min: 1, Max: len(w.g.Members) + 1, Reason: sentence.PlanHashNotStored,
-			Why: []string{sentence.PlanPreviewNotUpgradable, sentence.PlanLeavePreview},
+			Bump: Certain, Min: 1, Max: len(w.g.Members) + 1, Reason: wording.PlanHashNotStored,
+			Why: []string{wording.PlanPreviewNotUpgradable, wording.PlanLeavePreview},
 		}, true
 	}
-	own := &Prediction{Bump: IfHeartbeatFallsInside, Reason: sentence.PlanHashNotStored}
+	own := &Prediction{Bump: IfHeartbeatFallsInside, Reason: wording.PlanHashNotStored}
 	for i := range w.p.steps {
 		changed := false
 		for _, name := range w.topics() {
@@ -40,7 +40,7 @@ func (w *walk) inPreview(out *Prediction, concerned bool) (*Prediction, bool) {
 	if own.Max == 0 {
 		return out, concerned
 	}
-	own.Why = add(own.Why, sentence.PlanPreviewComparesRacks)
+	own.Why = add(own.Why, wording.PlanPreviewComparesRacks)
 	if concerned && out.Bump != No {
 		out.Max, out.Why = out.Max+own.Max, addAll(out.Why, own.Why)
 		return out, true

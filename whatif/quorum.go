@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 )
 
 // metadataPartition is the partition that the controller quorum replicates.
@@ -43,10 +43,10 @@ func (p *Plan) QuorumOutages(q health.Quorum) (list []Outage, assumedUp []nodeID
 // quorumAdvice says how to make q tolerate the loss of one more voter.
 func quorumAdvice(q health.Quorum) string {
 	if len(q.Voters)-1 < q.Majority() {
-		return sentence.OutageAddVoters
+		return wording.OutageAddVoters
 	}
 	if lagging := slices.Concat(q.In(health.VoterNotFetching), q.In(health.VoterBehind)); len(lagging) > 0 {
-		return sentence.OutageAwaitVoters(lagging)
+		return wording.OutageAwaitVoters(lagging)
 	}
-	return sentence.OutageStartVoters(q.In(health.VoterBrokerDown))
+	return wording.OutageStartVoters(q.In(health.VoterBrokerDown))
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
 // The Java client caches each partition's leader epoch by topic name. When a topic is re-created, the client resets the
@@ -64,7 +64,7 @@ func (w *walk) revealedBy(out *Prediction, stepIndex int) (n int) {
 		}
 		if hidden := w.p.partitions(name, 0) - w.numAssigned(name); hidden > 0 {
 			n += hidden
-			out.Why = add(out.Why, sentence.PlanOverlookedPartitions(name))
+			out.Why = add(out.Why, wording.PlanOverlookedPartitions(name))
 		}
 	}
 	return n

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -41,7 +41,7 @@ func (w *walk) acrossReleases(out *Prediction, concerned bool) (*Prediction, boo
 	crossedAfter := w.crossings(own)
 	if w.g.Type == groups.Consumer && w.p.mayReturn(w.g.Partition) && w.computed(0).exists {
 		own.Max += 2
-		own.Why = add(own.Why, sentence.PlanCoordinatorMayReturn)
+		own.Why = add(own.Why, wording.PlanCoordinatorMayReturn)
 	}
 	if own.Max == 0 {
 		return out, concerned
@@ -102,13 +102,13 @@ func (w *walk) missed(oldLevel, newLevel int16) string {
 		return ""
 	case w.g.Type == groups.Streams:
 		if oldLevel <= newest41 && newLevel > newest41 && len(w.g.Streams.AssignmentConfigs) == 0 {
-			return sentence.PlanTopologyValidated
+			return wording.PlanTopologyValidated
 		}
 		return ""
 	case oldLevel >= supports41 && newLevel < supports41:
-		return sentence.PlanHashUnsupported
+		return wording.PlanHashUnsupported
 	case oldLevel < supports41 && newLevel >= supports41:
-		return sentence.PlanFirstHash
+		return wording.PlanFirstHash
 	}
 	return ""
 }
@@ -118,7 +118,7 @@ func (w *walk) missed(oldLevel, newLevel int16) string {
 func (w *walk) concludeRelease(out *Prediction) {
 	if w.lazy() {
 		out.Min = 0
-		out.Why = add(out.Why, sentence.PlanOnlyClassicMembers)
+		out.Why = add(out.Why, wording.PlanOnlyClassicMembers)
 	}
 	out.Bump = IfHeartbeatFallsInside
 	if out.Min > 0 {
@@ -135,7 +135,7 @@ func (w *walk) concludeRelease(out *Prediction) {
 	case end.open != "":
 		out.Reason = end.open
 	default:
-		out.Reason = sentence.PlanHashNotStored
+		out.Reason = wording.PlanHashNotStored
 	}
 }
 

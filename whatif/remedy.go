@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // remedy is an action that prevents an outage if it is taken before the plan.
@@ -62,15 +62,15 @@ func (r *remedy) advice(kind OutageKind, ends bool) string {
 	minISR := max(r.isr, 1)
 	switch {
 	case r.means == catchUp:
-		return sentence.OutageCatchUp(r.brokers)
+		return wording.OutageCatchUp(r.brokers)
 	case r.means == startBroker:
-		return sentence.OutageStartBrokers(r.brokers)
+		return wording.OutageStartBrokers(r.brokers)
 	case r.means == lowerMinISR:
-		return sentence.OutageLowerMinISR(minISR, ends)
+		return wording.OutageLowerMinISR(minISR, ends)
 	case kind == UnderMinISR, kind == CoordinatorUnderMinISR:
-		return sentence.OutageAddReplicaOrLowerMinISR(minISR)
+		return wording.OutageAddReplicaOrLowerMinISR(minISR)
 	}
-	return sentence.OutageAddReplica
+	return wording.OutageAddReplica
 }
 
 // instead returns advice on how to keep a Kafka Streams application running despite topic mismatch m, which occurs in
@@ -78,9 +78,9 @@ func (r *remedy) advice(kind OutageKind, ends bool) string {
 func (w *walk) instead(m *mismatch, image int) string {
 	switch {
 	case m.gone:
-		return sentence.PlanKeepSource(m.topic)
+		return wording.PlanKeepSource(m.topic)
 	case w.p.partitions(m.topic, image) != w.p.partitions(m.topic, 0):
-		return sentence.PlanKeepInternalTopic(m.topic)
+		return wording.PlanKeepInternalTopic(m.topic)
 	}
-	return sentence.PlanResetApplication(w.topology() != nil)
+	return wording.PlanResetApplication(w.topology() != nil)
 }

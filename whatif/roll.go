@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -48,13 +48,13 @@ func (b *builder) upgrade(c *Change) error {
 		if err := b.allows4(); err != nil {
 			return err
 		}
-		return b.roll("Kafka "+c.From, levels[0], levels[1], newest40, sentence.PlanCoordinatorRuns("4.0", true))
+		return b.roll("Kafka "+c.From, levels[0], levels[1], newest40, wording.PlanCoordinatorRuns("4.0", true))
 	}
 	switch c.From {
 	case "4.0":
-		return b.roll("Kafka 4.0", newest39+1, newest40, supports41, sentence.PlanCoordinatorRuns("4.1", true))
+		return b.roll("Kafka 4.0", newest39+1, newest40, supports41, wording.PlanCoordinatorRuns("4.1", true))
 	case "4.1":
-		return b.roll("Kafka 4.1", supports41, newest41, newest41+1, sentence.PlanCoordinatorRuns("4.2", true))
+		return b.roll("Kafka 4.1", supports41, newest41, newest41+1, wording.PlanCoordinatorRuns("4.2", true))
 	}
 	return invalid("cannot predict an upgrade from %.20q: "+
 		"specify 3.3 to 3.9, 4.0 or 4.1; upgrades from later versions do not bump group epochs",
@@ -66,15 +66,15 @@ func (b *builder) allows4() error {
 	kraft := false
 	for broker := range b.image().Cluster().Brokers() {
 		if broker.IsMigratingZkBroker {
-			return invalid("%s", sentence.PlanUpgradeDuringMigration(broker.ID))
+			return invalid("%s", wording.PlanUpgradeDuringMigration(broker.ID))
 		}
 		kraft = kraft || supported(broker) > 0
 	}
 	if !kraft {
-		return invalid("%s", sentence.PlanUpgradeUnknownVersion)
+		return invalid("%s", wording.PlanUpgradeUnknownVersion)
 	}
 	if level := b.image().Features().MetadataVersion(); level > 0 && level < oldestIn4 {
-		return invalid("%s", sentence.PlanUpgradeNeedsMetadataVersion)
+		return invalid("%s", wording.PlanUpgradeNeedsMetadataVersion)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (b *builder) downgrade(c *Change) error {
 		return err
 	}
 	return b.roll("a Kafka version later than 4.0", supports41, 1<<15-1, newest40,
-		sentence.PlanCoordinatorRuns("4.0", false))
+		wording.PlanCoordinatorRuns("4.0", false))
 }
 
 // roll adds a rolling restart of the brokers whose highest supported metadata.version level is in [first, last]. The
@@ -153,20 +153,20 @@ const lastLowered = 29
 // allows40 returns an error unless the cluster's brokers and group coordinators would be able to start on Kafka 4.0.
 func (b *builder) allows40() error {
 	if level := b.image().Features().MetadataVersion(); level > lastLowered {
-		return invalid("%s", sentence.PlanDowngradeImpossible(image.MetadataVersionText(level)))
+		return invalid("%s", wording.PlanDowngradeImpossible(image.MetadataVersionText(level)))
 	}
 	var first []string
 	if _, used := b.image().Topics().ByName(kafka.ShareStateTopic); used {
-		first = append(first, sentence.PlanDowngradeShareGroups(kafka.ShareStateTopic))
+		first = append(first, wording.PlanDowngradeShareGroups(kafka.ShareStateTopic))
 	}
 	if above, options := b.above40(); len(above) > 0 {
-		first = append(first, sentence.PlanDowngradeFeatures(above, options))
+		first = append(first, wording.PlanDowngradeFeatures(above, options))
 	}
 	if features := b.image().Features(); features.Level("share.version") > 0 || features.Level("streams.version") > 0 {
-		first = append(first, sentence.PlanDowngradeStopsClients)
+		first = append(first, wording.PlanDowngradeStopsClients)
 	}
 	if b.image().Features().MetadataVersion() > newest40 {
-		first = append(first, sentence.PlanDowngradeNeedsSnapshot)
+		first = append(first, wording.PlanDowngradeNeedsSnapshot)
 	}
 	if len(first) > 0 {
 		return invalid("%s", strings.Join(first, "; "))

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // A Kafka Streams application shuts down if its topics become inconsistent: a source topic is missing, or the partition
@@ -84,14 +84,14 @@ func (w *walk) mismatches(image int) (list []mismatch) {
 	}
 	for _, name := range internal {
 		if have := w.p.partitions(name, image); have > 0 && tasks[name] > 0 && have != tasks[name] {
-			list = append(list, mismatch{name, sentence.PlanInternalTopicMismatch(name, have, tasks[name]), false})
+			list = append(list, mismatch{name, wording.PlanInternalTopicMismatch(name, have, tasks[name]), false})
 		}
 	}
 	return list
 }
 
 func missing(source string) mismatch {
-	return mismatch{source, sentence.PlanSourceMissing(source), true}
+	return mismatch{source, wording.PlanSourceMissing(source), true}
 }
 
 // partitions returns a topic's partition count in the plan image with the given index, or 0 if the topic does not
@@ -120,7 +120,7 @@ func (w *walk) classicMismatches(image int) (list []mismatch) {
 		}
 		for _, name := range internal {
 			if w.p.partitions(name, image) == had {
-				list = append(list, mismatch{name, sentence.PlanSourceOutgrows(name, had, source, has), false})
+				list = append(list, mismatch{name, wording.PlanSourceOutgrows(name, had, source, has), false})
 			}
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/nearest"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/nearest"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -46,7 +46,7 @@ func didYouMean(name string, choices []string) string {
 	if like := nearest.Of(name, slices.Values(choices)); like != "" {
 		return meant(like)
 	}
-	return "; expected " + human.Or(choices)
+	return "; expected " + humanize.Or(choices)
 }
 
 // addPartitions appends partitions to a topic, using the replication factor of its first partition.
@@ -71,16 +71,16 @@ func (b *builder) addPartitions(c *Change) error {
 		return invalid("topic %s has no partition 0", c.Topic)
 	}
 	s := step{
-		after: sentence.PlanTopicGrown(c.Topic, c.Partitions),
+		after: wording.PlanTopicGrown(c.Topic, c.Partitions),
 		grown: map[string]struct{}{c.Topic: {}},
-		why:   map[string][]string{c.Topic: {sentence.PlanTopicGrows(c.Topic, count, c.Partitions)}},
+		why:   map[string][]string{c.Topic: {wording.PlanTopicGrows(c.Topic, count, c.Partitions)}},
 	}
 	placed, err := b.place(len(first.Replicas))
 	if err != nil {
 		return fmt.Errorf("cannot add partitions to topic %s: %w", c.Topic, err)
 	}
 	if !placed.known {
-		b.leaveOpen(c.Topic, sentence.PlanHashNeedsRacks(c.Topic))
+		b.leaveOpen(c.Topic, wording.PlanHashNeedsRacks(c.Topic))
 	}
 	return b.step(s, func(r *recorder) {
 		for number := count; number < c.Partitions; number++ {
@@ -109,11 +109,11 @@ func (b *builder) createTopic(c *Change) error {
 		return fmt.Errorf("cannot create topic %s: %w", c.Topic, err)
 	}
 	s := step{
-		after:   sentence.PlanTopicCreated(c.Topic),
+		after:   wording.PlanTopicCreated(c.Topic),
 		created: []string{c.Topic}, grown: map[string]struct{}{c.Topic: {}},
-		why: map[string][]string{c.Topic: {sentence.PlanTopicCreated(c.Topic)}},
+		why: map[string][]string{c.Topic: {wording.PlanTopicCreated(c.Topic)}},
 	}
-	b.leaveOpen(c.Topic, sentence.PlanHashNeedsTopicID(c.Topic))
+	b.leaveOpen(c.Topic, wording.PlanHashNeedsTopicID(c.Topic))
 	id := b.unusedID()
 	return b.step(s, func(r *recorder) {
 		r.add(&record.TopicRecord{Name: c.Topic, TopicID: id})
@@ -132,8 +132,8 @@ func (b *builder) deleteTopic(c *Change) error {
 		return invalid("cannot predict the effect of deleting %s, because it stores all groups", c.Topic)
 	}
 	s := step{
-		after:   sentence.PlanTopicDeleted(c.Topic),
-		why:     map[string][]string{c.Topic: {sentence.PlanTopicDeleted(c.Topic)}},
+		after:   wording.PlanTopicDeleted(c.Topic),
+		why:     map[string][]string{c.Topic: {wording.PlanTopicDeleted(c.Topic)}},
 		deleted: c.Topic,
 	}
 	return b.step(s, func(r *recorder) { r.add(&record.RemoveTopicRecord{TopicID: t.ID()}) })

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/topichash"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/delta"
-	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
 // watcher models the leader of a classic group. The leader detects topic changes by comparing its current metadata with

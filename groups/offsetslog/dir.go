@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/connection/refusal"
+	"github.com/kraftside/kraftside/internal/evidence/loadorder"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/loadorder"
-	"github.com/kraftside/kraftside/internal/logdir"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/refusal"
 )
 
 // DirConfig configures a Dir.

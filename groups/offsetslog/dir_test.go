@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
+	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
-	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 

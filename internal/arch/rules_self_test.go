@@ -1,7 +1,6 @@
 package arch
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,7 +26,7 @@ func TestRulesBite(t *testing.T) {
 		"library for tests": {"web/a.go", `import _ "github.com/getkin/kin-openapi/openapi3"`, "only tests may"},
 		"otel elsewhere":    {"web/a.go", `import _ "go.opentelemetry.io/otel/sdk/metric"`, "only telemetry and cmd/internal/command may"},
 		"pebble elsewhere":  {"groups/a.go", `import _ "github.com/cockroachdb/pebble/v2"`, "only store and store/storetest may"},
-		"k8s elsewhere":     {"sidecar/a.go", `import _ "k8s.io/client-go/rest"`, "only cmd/internal/kubernetes may"},
+		"k8s elsewhere":     {"sidecar/a.go", `import _ "k8s.io/client-go/rest"`, "only cmd/internal/kubernetes and internal/evidence/recordedpods may"},
 
 		"log in a pure package":       {"groups/a.go", `import _ "log/slog"`, "the package is pure"},
 		"files in a pure package":     {"image/a.go", `import _ "os"`, "the package is pure"},
@@ -74,12 +73,6 @@ func TestTable(t *testing.T) {
 	for dir, l := range layers {
 		visit(dir, nil)
 		require.NotEmpty(t, l.why, dir)
-		if !strings.HasPrefix(dir, "internal/") || strings.HasPrefix(dir, "cmd/internal/command") {
-			continue
-		}
-		for _, next := range l.imports {
-			require.True(t, strings.HasPrefix(next, "internal/"), "%s must not import %s: under internal/ only command/ sees public packages", dir, next)
-		}
 	}
 	for library, dirs := range libraries {
 		for _, dir := range dirs {

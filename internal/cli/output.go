@@ -2,7 +2,7 @@
 // command line is in cmd/internal.
 package cli
 
-import "github.com/kraftside/kraftside/internal/display"
+import "github.com/kraftside/kraftside/internal/output/display"
 
 // Output is display.Output, kept under the name that earlier kraftside releases used.
 type Output display.Output

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // blockSize is the size of one file read, in bytes. A block holds whole batches, and grows if a single batch is larger.

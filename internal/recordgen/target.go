@@ -18,8 +18,8 @@ type target struct {
 var targets = []target{
 	{dir: "metadatalog/record", tables: []string{"metadata", "control"}},
 	{dir: "groups/record", tables: []string{"group", "consumer_protocol"}},
-	{dir: "internal/transactionrecord", tables: []string{"transaction"}},
-	{dir: "internal/sharerecord", tables: []string{"share"}},
+	{dir: "internal/evidence/transactionrecord", tables: []string{"transaction"}},
+	{dir: "internal/evidence/sharerecord", tables: []string{"share"}},
 }
 
 // generate returns the contents of every generated file, keyed by its path relative to the module root.

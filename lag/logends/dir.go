@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/connection/refusal"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/refusal"
 	"github.com/kraftside/kraftside/lag"
 )
 

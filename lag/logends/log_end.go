@@ -3,7 +3,7 @@ package logends
 import (
 	"time"
 
-	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/lag"
 )
 

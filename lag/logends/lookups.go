@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/backpressure"
-	"github.com/kraftside/kraftside/internal/inflight"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/lag"
 )
 

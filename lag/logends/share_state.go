@@ -13,11 +13,11 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/backpressure"
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
+	"github.com/kraftside/kraftside/internal/evidence/sharerecord"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/sharerecord"
 	"github.com/kraftside/kraftside/lag"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/kraftside/kraftside/internal/backpressure"
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/lag"
 )
 

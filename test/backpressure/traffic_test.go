@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/sidecar"
 	"github.com/kraftside/kraftside/test/proxy"
 	"github.com/kraftside/kraftside/test/simcluster"

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/test/groupmember"
 )
 
@@ -47,7 +47,7 @@ func (s *commandStage) testGroup(t *testing.T, kind groups.Type, id string) {
 		} else { // no command is printed, so the tool must be unable to do it
 			require.Equal(t, groups.Share, kind)
 			output, err := s.try(t, fmt.Sprintf("kafka-share-groups.sh --bootstrap-server %s --delete-offsets --group=%s --topic=-retired",
-				s.Bootstrap()[0], human.ShellWord(id)))
+				s.Bootstrap()[0], humanize.ShellWord(id)))
 			require.Regexp(t, `(?i)not empty`, fmt.Sprint(output, err))
 		}
 		require.Equal(t, want, s.offsetsOf(t, g))

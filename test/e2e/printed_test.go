@@ -19,10 +19,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/aclset"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/kafkacmd"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
@@ -336,7 +336,7 @@ func (s *commandStage) testFeatureDowngrade(t *testing.T) {
 		return fmt.Sprint(level["share.version"] > 0, level["streams.version"] > 0)
 	}
 	require.Equal(t, "true true", levels())
-	advice := sentence.PlanDowngradeFeatures([]string{"share.version 1", "streams.version 1"},
+	advice := wording.PlanDowngradeFeatures([]string{"share.version 1", "streams.version 1"},
 		[]string{"--feature share.version=0", "--feature streams.version=0"})
 	s.run(t, strings.Replace(advice[strings.Index(advice, "kafka-features.sh"):], "HOST:PORT", s.Bootstrap()[0], 1))
 	awaitEqual(t, "false false", levels)

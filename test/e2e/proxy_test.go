@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/metadatalog"
 	forward "github.com/kraftside/kraftside/test/proxy"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/process/config"
 )
 
 // misconfig is a client configuration that does not match a listener, with the start of the expected advice.

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/kafkaclient"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/realkafka"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // network delays, counts and drops what kraftside sends to brokers.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 )
 
 // apiClient sends requests as the cluster's administrator. kubectl would take too much CPU time for hundreds of them.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/admin"
 	"github.com/kraftside/kraftside/demo"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/web"
 )
 

@@ -13,8 +13,8 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/demo"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 

@@ -1,7 +1,7 @@
 //go:build unix
 
 // Package recorder records a real Kafka cluster. A Watcher records the brokers' whole state for test/simcluster. A
-// Recorder records only what the demo needs, for internal/recording: it runs a sidecar in the calling process, notes
+// Recorder records only what the demo needs, for internal/evidence/recording: it runs a sidecar in the calling process, notes
 // every response that the sidecar gets from the brokers, and archives the responses with both logs.
 package recorder
 
@@ -16,10 +16,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/sidecar"

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -166,7 +166,7 @@ func offsetTrials() []trial {
 			p.grow(in, 4)
 			await.Until(p.t, "kraftside advises a reset", func() error {
 				var e json.RawMessage
-				if err := p.get("/v1/explanation?group="+p.group, &e); err != nil || !bytes.Contains(e, []byte(sentence.AdviseStreamsReset)) {
+				if err := p.get("/v1/explanation?group="+p.group, &e); err != nil || !bytes.Contains(e, []byte(wording.AdviseStreamsReset)) {
 					return errors.Join(err, errors.New("it does not"))
 				}
 				return nil

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/test/score"
 	"github.com/kraftside/kraftside/test/simcluster"

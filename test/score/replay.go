@@ -20,9 +20,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/notify"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/sidecar"
 	"github.com/kraftside/kraftside/test/simcluster"
 	"github.com/kraftside/kraftside/web/api"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 )
 
 // sessionExpiredAt reports whether any broker has logged that a member of a group timed out, within a second of the given time.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/proxy"
 	"github.com/kraftside/kraftside/test/realkafka"

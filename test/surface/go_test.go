@@ -31,6 +31,31 @@ const (
 // fields. Only the parts that public packages refer to are checked.
 var exposedInternal = []string{module + "/internal/kafka", module + "/internal/recordbatch", module + "/internal/wire"}
 
+// movedInternal maps the released paths of internal packages whose types appear in public APIs to their current paths. Other
+// modules cannot import them, so no program depends on a path.
+var movedInternal = map[string]string{
+	"internal/baseline":     "internal/facts/baseline",
+	"internal/brief":        "internal/answer/shortanswer",
+	"internal/brokerlog":    "internal/evidence/brokerlog",
+	"internal/clientfacts":  "internal/facts/clientfacts",
+	"internal/clients":      "internal/facts/clients",
+	"internal/config":       "internal/process/config",
+	"internal/connect":      "internal/evidence/connect",
+	"internal/differential": "internal/rules/rootcause",
+	"internal/display":      "internal/output/display",
+	"internal/fault":        "internal/process/fault",
+	"internal/grouprules":   "internal/rules/grouprules",
+	"internal/human":        "internal/answer/humanize",
+	"internal/incident":     "internal/answer/incident",
+	"internal/kafkacmd":     "internal/answer/kafkacmd",
+	"internal/lagarchive":   "internal/facts/lagarchive",
+	"internal/loadorder":    "internal/evidence/loadorder",
+	"internal/pollreport":   "internal/evidence/pollreport",
+	"internal/sentence":     "internal/answer/wording",
+	"internal/steady":       "internal/facts/steady",
+	"internal/supervisor":   "internal/process/supervisor",
+}
+
 // isPublic reports whether other modules can import p.
 func isPublic(p *packages.Package) bool {
 	return p.Name != "main" && !strings.Contains(p.PkgPath, "/internal/") && !strings.HasPrefix(p.PkgPath, module+"/test/")
@@ -122,6 +147,11 @@ func read(t *testing.T, compressed string) []*types.Package {
 	imports := make(map[string]*types.Package)
 	all, err := gcexportdata.ReadBundle(z, token.NewFileSet(), imports)
 	require.NoError(t, err)
+	for released, current := range movedInternal {
+		if p := imports[module+"/"+released]; p != nil {
+			*p = *types.NewPackage(module+"/"+current, p.Name()) // its types point to p
+		}
+	}
 	for _, path := range exposedInternal {
 		if p := imports[path]; p != nil {
 			all = append(all, p)

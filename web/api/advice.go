@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/brokerconfig"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -82,12 +82,12 @@ func NewGroupAdvice(v *pipeline.View, g *pipeline.Group, since int64) *GroupAdvi
 func sessionBounds(configs brokerconfig.Configs, g *pipeline.Group, setting string) string {
 	for _, groupType := range []string{"classic", g.Type.String()} {
 		bound := func(which string) int64 {
-			value, _ := configs.Broker(g.Coordinator, sentence.SessionBoundSetting(groupType, which))
+			value, _ := configs.Broker(g.Coordinator, wording.SessionBoundSetting(groupType, which))
 			ms, _ := strconv.ParseInt(value, 10, 64) // 0 if unknown
 			return ms
 		}
-		if least, most := bound("min"), bound("max"); setting == sentence.SessionSetting(groupType) && least > 0 && most > 0 {
-			return sentence.SessionBounds(least, most)
+		if least, most := bound("min"), bound("max"); setting == wording.SessionSetting(groupType) && least > 0 && most > 0 {
+			return wording.SessionBounds(least, most)
 		}
 	}
 	return ""

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -32,7 +32,7 @@ type FindingAnswer struct {
 	Command string `json:"command,omitempty"`
 }
 
-func newFindingAnswer(a brief.Answer) *FindingAnswer {
+func newFindingAnswer(a shortanswer.Answer) *FindingAnswer {
 	if a.What == "" {
 		return nil
 	}
@@ -41,7 +41,7 @@ func newFindingAnswer(a brief.Answer) *FindingAnswer {
 
 // short returns the finding's answer. For a finding from an earlier release, it uses the full text.
 func (f *Finding) short() FindingAnswer {
-	return *cmp.Or(f.Answer, &FindingAnswer{What: f.Summary, Where: differential.Place(f.Place).Sentence(), Why: f.Evidence, Next: f.Remedy})
+	return *cmp.Or(f.Answer, &FindingAnswer{What: f.Summary, Where: rootcause.Place(f.Place).Sentence(), Why: f.Evidence, Next: f.Remedy})
 }
 
 // Answer is what a reader needs to know about a group, most important first. Its text is escaped, and its wording may change.
@@ -114,8 +114,8 @@ type AnswerFacts struct {
 const maxAlso = 2
 
 // NewAnswer selects the answer for a group. Several symptoms of one problem are one answer.
-func NewAnswer(clock human.Clock, facts *AnswerFacts) *Answer {
-	a, g, name := &Answer{State: "unknown"}, facts.Now, human.Name(facts.Group)
+func NewAnswer(clock humanize.Clock, facts *AnswerFacts) *Answer {
+	a, g, name := &Answer{State: "unknown"}, facts.Now, humanize.Name(facts.Group)
 	var lead *Finding
 	switch {
 	case g == nil && !facts.Unanswered:
@@ -142,22 +142,22 @@ func NewAnswer(clock human.Clock, facts *AnswerFacts) *Answer {
 
 func (a *Answer) describeFinding(g *Group, f *Finding) {
 	s := f.short()
-	a.State, a.Kind, a.What = f.Severity, f.Kind, human.Escape(s.What)+didYouMean(g, f)+"."
+	a.State, a.Kind, a.What = f.Severity, f.Kind, humanize.Escape(s.What)+didYouMean(g, f)+"."
 	if f.Outlook != "" {
-		a.What += " " + human.Escape(f.Outlook) + "."
+		a.What += " " + humanize.Escape(f.Outlook) + "."
 	}
 	saysDuration := s.Impact != "" && g.Lag != nil && g.Lag.State == lag.Stalled.String() && f.Kind != "crashLoop"
 	saysLag := s.Impact == "" && f.Messages != nil && findings.Kind(f.Kind).Problem() == incident.Progress
 	if a.Impact, a.Owners = "", describeOwners(g, f); !saysLag {
 		a.Impact = describeImpact(g, !saysDuration)
 	}
-	a.Where, a.Why, a.Exception = human.Escape(s.Where), human.Escape(s.Why), human.Escape(f.Exception)
-	a.Next, a.Command, a.NotSent = human.Escape(s.Next), human.Escape(s.Command), f.WhyNotSent()
+	a.Where, a.Why, a.Exception = humanize.Escape(s.Where), humanize.Escape(s.Why), humanize.Escape(f.Exception)
+	a.Next, a.Command, a.NotSent = humanize.Escape(s.Next), humanize.Escape(s.Command), f.WhyNotSent()
 }
 
 // describeCalm describes a diagnosed group that has no problem.
 func (a *Answer) describeCalm(g *Group) {
-	d, name := g.Diagnosis, human.Name(g.Group)
+	d, name := g.Diagnosis, humanize.Name(g.Group)
 	remark := slices.IndexFunc(d.Findings, func(f Finding) bool { return !f.Background })
 	a.Impact = describeImpact(g, true)
 	mayBeLoss := func(f Finding) bool { return !f.Background && incident.IsLoss(findings.Kind(f.Kind).Problem()) }
@@ -177,22 +177,22 @@ func (a *Answer) describeCalm(g *Group) {
 		a.State, a.What = "idle", "No problem was found in "+name+", but no recent progress shows that its consumers work."
 	case g.Lag != nil && g.Lag.State == lag.KeepsUp.String() && g.Lag.AgeMs != nil && len(g.Members) > 0:
 		a.State, a.Impact = "ok", ""
-		a.What = fmt.Sprintf("%s is keeping up: %s, %s, %s of lag.", name, human.Count(len(g.Members), "member"),
-			human.Count(len(g.Lag.Partitions), "partition"), human.Seconds(*g.Lag.AgeMs))
+		a.What = fmt.Sprintf("%s is keeping up: %s, %s, %s of lag.", name, humanize.Count(len(g.Members), "member"),
+			humanize.Count(len(g.Lag.Partitions), "partition"), humanize.Seconds(*g.Lag.AgeMs))
 	default:
 		a.State, a.What = "ok", name+" is healthy."
 	}
 	if remark < 0 && a.Kind == "" && len(d.Findings) > 0 { // where the group began to consume
-		a.Also = []string{human.Escape(d.Findings[0].short().What) + "."}
+		a.Also = []string{humanize.Escape(d.Findings[0].short().What) + "."}
 	}
 	if remark >= 0 {
 		f := &d.Findings[remark]
-		a.Also = []string{human.Escape(f.short().What) + didYouMean(g, f) + "."}
+		a.Also = []string{humanize.Escape(f.short().What) + didYouMean(g, f) + "."}
 		if !g.Ignored {
-			a.Next = human.Escape(brief.FirstSentence(f.short().Next))
+			a.Next = humanize.Escape(shortanswer.FirstSentence(f.short().Next))
 		}
 	}
-	a.NotChecked = human.Escape(strings.Join(d.Unchecked, "; "))
+	a.NotChecked = humanize.Escape(strings.Join(d.Unchecked, "; "))
 }
 
 // otherProblems describes the findings that are not symptoms of the leading one: a loss, and anything with a cause of its own.
@@ -208,16 +208,16 @@ func otherProblems(lead *Finding, others []Finding) (all []string) {
 		}
 		s := f.short()
 		if s.What += "."; hasOwnCause && f.Answer != nil {
-			s.What += " " + brief.FirstSentence(s.Why)
+			s.What += " " + shortanswer.FirstSentence(s.Why)
 		}
-		all = append(all, human.Escape(s.What))
+		all = append(all, humanize.Escape(s.What))
 	}
 	return all
 }
 
 // Supports reports whether a cause is among the supported causes of the finding.
 func (f *Finding) Supports(cause string) bool {
-	isSupported := func(c Candidate) bool { return c.Cause == cause && c.Verdict == string(differential.Supported) }
+	isSupported := func(c Candidate) bool { return c.Cause == cause && c.Verdict == string(rootcause.Supported) }
 	return f.cause() == cause || f.Differential != nil && slices.ContainsFunc(f.Differential.Candidates, isSupported)
 }
 
@@ -250,18 +250,18 @@ func describeImpact(g *Group, withAge bool) string {
 	case *l.Messages == 0 && l.Problem == "":
 		return "none"
 	}
-	text, age := human.Count(*l.Messages, "message"), human.Seconds(*l.AgeMs)
+	text, age := humanize.Count(*l.Messages, "message"), humanize.Seconds(*l.AgeMs)
 	if l.Problem != "" || l.UncommittedPartitions > 0 {
 		text = "at least " + text
 	}
 	if l.Problem == "" && l.MaxAgeMs == nil {
-		age = "at least " + human.Seconds(*l.MinAgeMs)
+		age = "at least " + humanize.Seconds(*l.MinAgeMs)
 	}
 	if withAge {
 		text += ", " + age
 	}
 	if l.CatchUpInMs != nil && l.State != lag.KeepsUp.String() {
-		text += "; about " + human.Seconds(*l.CatchUpInMs) + " to catch up"
+		text += "; about " + humanize.Seconds(*l.CatchUpInMs) + " to catch up"
 	}
 	return text
 }
@@ -284,14 +284,14 @@ func describeOwners(g *Group, f *Finding) (all []string) {
 			}
 		}
 		if len(owned) > 0 {
-			all, only = append(all, m.inBrief()+" has "+human.PartitionsInBrief(owned)), m
+			all, only = append(all, m.inBrief()+" has "+humanize.PartitionsInBrief(owned)), m
 		}
 	}
 	if len(all) == 1 { // What names the partitions
 		return []string{only.inBrief()}
 	}
 	if more := len(all) - maxOwners; more > 0 {
-		all = append(all[:maxOwners], "and "+human.Count(more, "other member"))
+		all = append(all[:maxOwners], "and "+humanize.Count(more, "other member"))
 	}
 	return all
 }

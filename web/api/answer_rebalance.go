@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // RebalanceAnswer is the short form of a group's last episode of rebalances. Its wording may change.
@@ -34,7 +34,7 @@ const shortAdvice = 30
 // memberSuffix matches the UUID that Kafka appends to a client ID to form a classic member's ID.
 var memberSuffix = regexp.MustCompile(`(member \S+)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b`)
 
-func newRebalanceAnswer(clock human.Clock, facts *AnswerFacts) *RebalanceAnswer {
+func newRebalanceAnswer(clock humanize.Clock, facts *AnswerFacts) *RebalanceAnswer {
 	h := headline{clock: clock, Episode: &facts.Episodes[0]}
 	a := &RebalanceAnswer{When: h.when(facts.Rebalances), Why: memberSuffix.ReplaceAllString(h.why(), "$1"), Cost: h.cost(facts.Now)}
 	advice := h.Advice
@@ -42,10 +42,10 @@ func newRebalanceAnswer(clock human.Clock, facts *AnswerFacts) *RebalanceAnswer 
 		advice = cmp.Or(advice, facts.Rebalances[0].Causes[i].Advice)
 	}
 	if a.At = h.Steps[len(h.Steps)-1].StartedAt; advice != nil {
-		a.Advice = human.Escape(*advice)
+		a.Advice = humanize.Escape(*advice)
 	}
-	if brief.Words(a.Advice) > shortAdvice { // an excerpt could omit a caveat
-		a.Advice = "A setting would have helped: kraftside advise " + human.ShellWord(facts.Group)
+	if shortanswer.Words(a.Advice) > shortAdvice { // an excerpt could omit a caveat
+		a.Advice = "A setting would have helped: kraftside advise " + humanize.ShellWord(facts.Group)
 	}
 	last := h.Steps[len(h.Steps)-1].Epoch
 	if slices.ContainsFunc(facts.Gaps, func(g Gap) bool { return g.FromEpoch > last }) {
@@ -54,7 +54,7 @@ func newRebalanceAnswer(clock human.Clock, facts *AnswerFacts) *RebalanceAnswer 
 	if len(h.Steps) == 1 && len(facts.Rebalances) > 0 {
 		causes := facts.Rebalances[0].Causes
 		if len(causes) > 0 && causes[0].Trigger != nil {
-			a.Trigger = "Kafka noticed it when " + human.Escape(causes[0].Trigger.Summary) + "."
+			a.Trigger = "Kafka noticed it when " + humanize.Escape(causes[0].Trigger.Summary) + "."
 		}
 	}
 	return a
@@ -84,16 +84,16 @@ func (h *headline) why() string {
 	case h.Why == nil:
 		return "Not known yet."
 	case h.Confidence != nil && *h.Confidence == "likely":
-		return "Probably because " + human.Escape(*h.Why) + "."
+		return "Probably because " + humanize.Escape(*h.Why) + "."
 	}
-	return "Because " + human.Escape(*h.Why) + "."
+	return "Because " + humanize.Escape(*h.Why) + "."
 }
 
 func (h *headline) cost(now *Group) string {
 	cost := h.impact()
 	hasSameMembers := h.Joined+h.Left+h.Restarted == 0 // the first member's arrival and the last one's departure move nothing
 	if cost == "" && h.CompletedAt != nil && h.Polled == nil && (h.Moved > 0 || hasSameMembers) {
-		cost = "It moved " + sentence.Movable(h.Moved, h.ProtocolType)
+		cost = "It moved " + wording.Movable(h.Moved, h.ProtocolType)
 	}
 	if h.CompletedAt == nil && now != nil {
 		return joinSentences(h.progress(now), cost)
@@ -103,9 +103,9 @@ func (h *headline) cost(now *Group) string {
 
 // inBrief names a member by its instance ID or client ID, and its host.
 func (m *Member) inBrief() string {
-	member := sentence.GroupMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
+	member := wording.GroupMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
 	if m.InstanceID != nil {
 		member.InstanceID = *m.InstanceID
 	}
-	return sentence.MemberInBrief(member)
+	return wording.MemberInBrief(member)
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // stalledGroup has two members, of which a owns the stalled partition orders-0.
@@ -28,7 +28,7 @@ func stalledGroup(all ...Finding) *Group {
 
 func answerFor(g *Group) *Answer {
 	episode := Episode{Steps: []Step{{Epoch: 3}}, CompletedAt: new(Time), Why: new("a joined")}
-	return NewAnswer(human.Clock{}, &AnswerFacts{Group: "g", Now: g, Episodes: []Episode{episode}})
+	return NewAnswer(humanize.Clock{}, &AnswerFacts{Group: "g", Now: g, Episodes: []Episode{episode}})
 }
 
 func TestSymptomsOfOneProblemAreOneAnswer(t *testing.T) {
@@ -77,6 +77,6 @@ func TestALaggingGroupIsNotHealthyAtTheStartOfARebalance(t *testing.T) {
 		g := &Group{Group: "g", Lag: &GroupLag{Lag: Lag{State: state}}, Diagnosis: &Diagnosis{
 			Findings: []Finding{{Kind: "rebalanceWaiting", Severity: "info", Summary: "g has been rebalancing for 8 s"}},
 		}}
-		assert.Equal(t, want, NewAnswer(human.Clock{}, &AnswerFacts{Group: "g", Now: g}).State)
+		assert.Equal(t, want, NewAnswer(humanize.Clock{}, &AnswerFacts{Group: "g", Now: g}).State)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/baseline"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -78,24 +78,24 @@ func (b *Baseline) describe() string {
 	case "continuous":
 		habits = append(habits, "runs continuously")
 	case "scheduled":
-		habits = append(habits, "runs every "+human.Seconds(b.PeriodMs))
+		habits = append(habits, "runs every "+humanize.Seconds(b.PeriodMs))
 	case "onDemand":
-		habits = append(habits, "starts within "+human.Seconds(b.WaitMs)+" after messages arrive")
+		habits = append(habits, "starts within "+humanize.Seconds(b.WaitMs)+" after messages arrive")
 	}
 	if b.Members > 0 && habits != nil {
-		habits = append(habits, "has "+human.Count(b.Members, "member"))
+		habits = append(habits, "has "+humanize.Count(b.Members, "member"))
 	}
 	if len(b.Topics) > 0 {
 		byInterval := func(a, b TopicBaseline) int { return cmp.Compare(a.CommitIntervalMs, b.CommitIntervalMs) }
 		shortest, longest := slices.MinFunc(b.Topics, byInterval).CommitIntervalMs, slices.MaxFunc(b.Topics, byInterval).CommitIntervalMs
-		text := human.Seconds(max(longest, 1000))
+		text := humanize.Seconds(max(longest, 1000))
 		if longest > 2*max(shortest, 1000) {
-			text = human.Seconds(max(shortest, 1000)) + " to " + text + ", depending on the topic"
+			text = humanize.Seconds(max(shortest, 1000)) + " to " + text + ", depending on the topic"
 		}
 		habits = append(habits, "commits every "+text)
 	}
 	if b.TimeLagMs != nil && *b.TimeLagMs >= 60_000 {
-		habits = append(habits, "is up to "+human.Seconds(*b.TimeLagMs)+" behind")
+		habits = append(habits, "is up to "+humanize.Seconds(*b.TimeLagMs)+" behind")
 	}
-	return human.And(habits)
+	return humanize.And(habits)
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -114,8 +114,8 @@ func (e *LogEvent) IsRefusal() bool { return e.Since != nil }
 // Refusals returns a sentence for each of the latest refusals. l may be nil.
 func (l *BrokerLog) Refusals() (sentences []string) {
 	for _, e := range cmp.Or(l, new(BrokerLog)).Events {
-		if e.IsRefusal() && e.namesGroup() && len(sentences) < human.MaxListed {
-			sentences = append(sentences, "At "+time.UnixMilli(int64(e.At)).UTC().Format(time.RFC3339)+", the broker logged: "+human.Name(e.Line))
+		if e.IsRefusal() && e.namesGroup() && len(sentences) < humanize.MaxListed {
+			sentences = append(sentences, "At "+time.UnixMilli(int64(e.At)).UTC().Format(time.RFC3339)+", the broker logged: "+humanize.Name(e.Line))
 		}
 	}
 	return sentences

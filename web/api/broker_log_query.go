@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -74,7 +74,7 @@ func (q *BrokerLogQuery) Select(l *brokerlog.Log) []brokerlog.Event {
 	isTopic := func(name string) bool { _, found := slices.BinarySearch(topics, name); return found }
 	isPartition := func(name string) bool {
 		return isTopic(name[:max(0, strings.LastIndexByte(name, '-'))]) ||
-			q.OffsetsPartition != nil && name == human.Partition(kafka.OffsetsTopic, *q.OffsetsPartition)
+			q.OffsetsPartition != nil && name == humanize.Partition(kafka.OffsetsTopic, *q.OffsetsPartition)
 	}
 	names := slices.DeleteFunc(l.Topics(), func(name string) bool { return !isTopic(name) && !isPartition(name) })
 	// A name such as orders-0 can be both a topic and a partition of another topic.

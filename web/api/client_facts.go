@@ -3,8 +3,8 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/clientfacts"
-	"github.com/kraftside/kraftside/internal/clients"
+	"github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

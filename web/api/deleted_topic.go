@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/whatif"
 )
 
@@ -54,7 +54,7 @@ func JoinDeletedTopics(a, b []DeletedTopic) []DeletedTopic {
 	}
 	out := slices.Clone(a)
 	for i := range out {
-		other := DeletedTopic{Problem: sentence.PlanSidecarTooOld}
+		other := DeletedTopic{Problem: wording.PlanSidecarTooOld}
 		if at := slices.IndexFunc(b, func(t DeletedTopic) bool { return t.Topic == out[i].Topic }); at >= 0 {
 			other = b[at]
 		}

@@ -7,9 +7,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Describe summarizes the cost in one line, whose wording may change. It returns "" if c is nil, or if nothing was
@@ -18,10 +18,10 @@ func (c *Cost) Describe() string {
 	if c == nil || c.Partitions == 0 {
 		return c.redelivery()
 	}
-	text := sentence.PausedFor(c.paused())
+	text := wording.PausedFor(c.paused())
 	if c.LongestMs > 0 && c.Recovery != nil {
 		if n := c.Recovery.MinMessages; n > 0 {
-			text += ", fell at least " + human.Count(n, "message") + " behind,"
+			text += ", fell at least " + humanize.Count(n, "message") + " behind,"
 		}
 		text += " and " + c.recovery()
 	}
@@ -36,11 +36,11 @@ func (c *Cost) redelivery() string {
 	if c == nil {
 		return ""
 	}
-	return sentence.Redelivery(c.RereadMessages, c.SkippedMessages)
+	return wording.Redelivery(c.RereadMessages, c.SkippedMessages)
 }
 
-func (c *Cost) paused() sentence.Paused {
-	return sentence.Paused{
+func (c *Cost) paused() wording.Paused {
+	return wording.Paused{
 		Count: c.Partitions, Of: c.Assigned, Tasks: c.Tasks, LongestMs: c.LongestMs, AtMostMs: c.AtMostMs,
 		Unequal: c.TotalMs < int64(c.Partitions)*c.LongestMs,
 	}
@@ -59,9 +59,9 @@ func (c *Cost) recovery() string {
 	case r.State == "caughtUp" && *r.AfterMs == 0:
 		return "caught up immediately"
 	case r.State == "caughtUp":
-		return "caught up " + human.Millis(*r.AfterMs) + " later"
+		return "caught up " + humanize.Millis(*r.AfterMs) + " later"
 	default:
-		return were + " still behind at the last check, " + human.Millis(*r.AfterMs) + " later"
+		return were + " still behind at the last check, " + humanize.Millis(*r.AfterMs) + " later"
 	}
 }
 
@@ -82,7 +82,7 @@ func costLines(t *display.Text, r *Rebalance) (lines []string) {
 	})
 	for i := range longest {
 		if i == maxPauses && !t.Wide {
-			return append(lines, indent+"and "+human.Count(len(longest)-i, "shorter pause"))
+			return append(lines, indent+"and "+humanize.Count(len(longest)-i, "shorter pause"))
 		}
 		lines = append(lines, indent+pauseText(t, r, &longest[i]))
 	}
@@ -122,13 +122,13 @@ var pauseReasons = map[string]string{
 }
 
 func pauseText(t *display.Text, r *Rebalance, p *Pause) string {
-	why := cmp.Or(pauseReasons[p.Reason], human.Name(p.Reason))
+	why := cmp.Or(pauseReasons[p.Reason], humanize.Name(p.Reason))
 	if p.Until == nil {
 		return fmt.Sprintf("%s paused around %s (not resumed in this rebalance): %s", r.assignmentText(p.Partitions), t.Format(int64(p.From)), why)
 	}
-	lasted := human.Millis(p.length())
-	if p.From-p.Earliest > sentence.PauseToleranceMs {
-		lasted += " to " + human.Millis(*p.Until-p.Earliest)
+	lasted := humanize.Millis(p.length())
+	if p.From-p.Earliest > wording.PauseToleranceMs {
+		lasted += " to " + humanize.Millis(*p.Until-p.Earliest)
 	}
 	return fmt.Sprintf("%s for %s until %s: %s", r.assignmentText(p.Partitions), lasted, t.Format(int64(*p.Until)), why)
 }

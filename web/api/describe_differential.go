@@ -4,16 +4,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
 // result is the inverse of newDifferential.
-func (d *Differential) result() *differential.Result {
-	r := &differential.Result{Symptom: differential.Symptom(d.Symptom)}
+func (d *Differential) result() *rootcause.Result {
+	r := &rootcause.Result{Symptom: rootcause.Symptom(d.Symptom)}
 	for _, c := range d.Candidates {
-		r.Candidates = append(r.Candidates, differential.Candidate{
-			Cause: c.Cause, Title: c.Title, Verdict: differential.Verdict(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
+		r.Candidates = append(r.Candidates, rootcause.Candidate{
+			Cause: c.Cause, Title: c.Title, Verdict: rootcause.Verdict(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
 			IsSuspect: slices.Contains(d.Suspects, c.Cause),
 		})
 	}
@@ -22,13 +22,13 @@ func (d *Differential) result() *differential.Result {
 
 // describeCause passes the lines between a finding's evidence and its next step to add.
 func (f *Finding) describeCause(add func(label, line string)) {
-	add("  where", human.Escape(strings.TrimSpace(differential.Place(f.Place).Sentence()+" "+f.PlaceEvidence)))
+	add("  where", humanize.Escape(strings.TrimSpace(rootcause.Place(f.Place).Sentence()+" "+f.PlaceEvidence)))
 	switch d := f.Differential; {
 	case d == nil || len(d.Candidates) == 0:
 	case d.Cause == nil:
-		add("  why", human.Escape(d.result().Prose()))
+		add("  why", humanize.Escape(d.result().Prose()))
 	default:
-		add("  also", human.Escape(d.result().Prose()))
+		add("  also", humanize.Escape(d.result().Prose()))
 	}
 }
 
@@ -40,13 +40,13 @@ func (d *Differential) describeVerdicts(add func(label, line string)) {
 	}
 	var facts []string
 	for _, c := range d.Candidates {
-		switch differential.Verdict(c.Verdict) {
-		case differential.CannotTell:
-			add("  cannot tell", human.Escape(strings.TrimSpace(c.Title+". "+c.Evidence+" "+c.Confirm)))
-		case differential.RuledOut:
+		switch rootcause.Verdict(c.Verdict) {
+		case rootcause.CannotTell:
+			add("  cannot tell", humanize.Escape(strings.TrimSpace(c.Title+". "+c.Evidence+" "+c.Confirm)))
+		case rootcause.RuledOut:
 			if !slices.Contains(facts, c.Evidence) {
 				facts = append(facts, c.Evidence)
-				add("  checked", human.Escape(c.Evidence))
+				add("  checked", humanize.Escape(c.Evidence))
 			}
 		}
 	}

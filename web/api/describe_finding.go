@@ -5,21 +5,21 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // findingLines returns the labeled lines for a group's findings, followed by its health or the unchecked conditions.
-func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
+func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 	d := g.Diagnosis
 	if d == nil {
-		return []sentence.LabeledLine{{Label: "not checked", Line: "the sidecar is too old to diagnose groups"}}
+		return []wording.LabeledLine{{Label: "not checked", Line: "the sidecar is too old to diagnose groups"}}
 	}
 	add := func(label, line string) {
 		if line != "" {
-			all = append(all, sentence.LabeledLine{Label: label, Line: line})
+			all = append(all, wording.LabeledLine{Label: label, Line: line})
 		}
 	}
 	for i := range d.Findings {
@@ -31,29 +31,29 @@ func findingLines(t *display.Text, g *Group) (all []sentence.LabeledLine) {
 		} else if f.Since != nil {
 			summary += " (since " + t.Format(int64(*f.Since)) + ")"
 		}
-		add(human.Name(f.Severity), summary)
-		add("  evidence", human.Escape(f.Evidence))
-		add("  exception", human.Escape(f.Exception))
+		add(humanize.Name(f.Severity), summary)
+		add("  evidence", humanize.Escape(f.Evidence))
+		add("  exception", humanize.Escape(f.Exception))
 		f.describeCause(add)
-		if add("  next", human.Escape(strings.TrimSuffix(f.Remedy, " "+f.Command))); f.Command != "" {
-			add("  command", display.Prompt+human.Escape(f.Command))
+		if add("  next", humanize.Escape(strings.TrimSuffix(f.Remedy, " "+f.Command))); f.Command != "" {
+			add("  command", display.Prompt+humanize.Escape(f.Command))
 		}
 		if t.Wide {
 			f.Differential.describeVerdicts(add)
 		}
 		add("  not sent", f.WhyNotSent())
 		if severity != findings.Info {
-			add("  manual", brief.Help(f.Kind))
+			add("  manual", shortanswer.Help(f.Kind))
 		}
 	}
 	switch {
 	case len(d.Unchecked) > 0:
-		add("not checked", human.Escape(strings.Join(d.Unchecked, "; ")))
+		add("not checked", humanize.Escape(strings.Join(d.Unchecked, "; ")))
 	case g.isHealthy():
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
-		add("healthy", sentence.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
+		add("healthy", wording.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
 		if g.Lag != nil && g.Type != "share" {
-			add("not visible", sentence.ProcessingIsInvisible)
+			add("not visible", wording.ProcessingIsInvisible)
 		}
 	case d.Idle && g.hasNoProblem():
 		add("idle", "no problem was found, but no recent progress shows that the consumers work")
@@ -97,12 +97,12 @@ func (g *Group) hidesProblem() bool {
 // summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses
 // about a single group contain.
 func summaryOf(g *Group, f *Finding) string {
-	return human.Escape(f.Summary) + didYouMean(g, f)
+	return humanize.Escape(f.Summary) + didYouMean(g, f)
 }
 
 func didYouMean(g *Group, f *Finding) string {
 	if f.Kind == "topicMissing" && len(g.MissingTopics) > 0 && g.MissingTopics[0].Nearest != nil {
-		return " (did you mean " + human.Name(*g.MissingTopics[0].Nearest) + "?)"
+		return " (did you mean " + humanize.Name(*g.MissingTopics[0].Nearest) + "?)"
 	}
 	return ""
 }

@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 )
 
 // Describe returns the lines that the commands and the web UI show about the group. Their wording may change.
-func (g *Group) Describe(t *display.Text) sentence.GroupLines {
-	return sentence.GroupLines{
+func (g *Group) Describe(t *display.Text) wording.GroupLines {
+	return wording.GroupLines{
 		Findings: findingLines(t, g),
 		Lag:      append(lagLines(t, g.Lag, g.Polled != nil || g.Type == "share"), uncommittedLines(g)...),
 		Verdict:  verdictLines(t, g),
@@ -26,13 +26,13 @@ func verdictLines(t *display.Text, g *Group) []string {
 		label += " since " + t.Format(int64(*h.Since))
 	}
 	if h.Verdict == topichash.None {
-		return []string{label + ": " + sentence.NoHash(g.Type == "classic", h.Stored != nil)}
+		return []string{label + ": " + wording.NoHash(g.Type == "classic", h.Stored != nil)}
 	}
 	topics := g.SubscribedTopics
 	if len(g.OutdatedTopics) > 0 { // earlier releases do not report them
 		topics = g.OutdatedTopics
 	}
-	v := sentence.ExplainVerdict(string(h.Verdict), *cmp.Or(h.Reason, new("")),
-		human.Or(human.Limit(human.Names(topics), human.MaxListed)))
+	v := wording.ExplainVerdict(string(h.Verdict), *cmp.Or(h.Reason, new("")),
+		humanize.Or(humanize.Limit(humanize.Names(topics), humanize.MaxListed)))
 	return slices.DeleteFunc([]string{label + ": " + v.Meaning, v.Next, v.Remedy}, func(line string) bool { return line == "" })
 }

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
 // headlineLength is the length in characters beyond which a headline drops its optional sentences.
@@ -19,8 +19,8 @@ const headlineLength = 250
 // EpisodeHeadline is like Headline, but is for a reader who asked about the episode. It describes the episode however old
 // or harmless it is, in up to three sentences: what happened and why, the impact, and the current state. A current
 // problem still comes first.
-func EpisodeHeadline(clock human.Clock, group string, episode *Episode, now *Group, unknown bool) string {
-	return headline{clock: clock, group: human.Name(group), Episode: episode, asked: true}.problemAndEpisode(now, unknown)
+func EpisodeHeadline(clock humanize.Clock, group string, episode *Episode, now *Group, unknown bool) string {
+	return headline{clock: clock, group: humanize.Name(group), Episode: episode, asked: true}.problemAndEpisode(now, unknown)
 }
 
 func (h headline) problemAndEpisode(now *Group, unknown bool) string {
@@ -89,7 +89,7 @@ func joinSentences(sentences ...string) string {
 // headline builds the sentences that summarize an Episode of related rebalances. The sentences have no final period.
 type headline struct {
 	*Episode
-	clock human.Clock
+	clock humanize.Clock
 	group string // quoted
 	asked bool   // the reader selected the episode, so it is never dropped to save space
 }
@@ -114,7 +114,7 @@ func (h *headline) event() string {
 		return fmt.Sprintf("%s rebalanced %s%s", h.group, between(h.clock, h.Polled.From, h.Polled.Until), h.cause())
 	case h.isDeployment() && h.MayHaveRun && h.Why != nil:
 		return fmt.Sprintf("%s rebalanced %d times %s as %s, probably because %s", h.group, len(h.Steps), when,
-			h.turnover(), human.Escape(*h.Why))
+			h.turnover(), humanize.Escape(*h.Why))
 	case h.isDeployment():
 		return fmt.Sprintf("%s rebalanced %d times %s because %s", h.group, len(h.Steps), when, h.turnover())
 	case len(h.Steps) > 1 && !h.isCooperative():
@@ -130,9 +130,9 @@ func (h *headline) cause() string {
 	case h.Why == nil:
 		return " for a reason that is not known yet"
 	case h.Confidence != nil && *h.Confidence == "likely":
-		return ", probably because " + human.Escape(*h.Why)
+		return ", probably because " + humanize.Escape(*h.Why)
 	}
-	return " because " + human.Escape(*h.Why)
+	return " because " + humanize.Escape(*h.Why)
 }
 
 // isDeployment reports whether several members restarted, joined or left over several rebalances.
@@ -162,10 +162,10 @@ func (h *headline) turnover() string {
 		case n.members > 0 && len(parts) > 0:
 			parts = append(parts, strconv.Itoa(n.members)+n.verb)
 		case n.members > 0:
-			parts = append(parts, human.Count(n.members, "member")+n.verb)
+			parts = append(parts, humanize.Count(n.members, "member")+n.verb)
 		}
 	}
-	return human.And(parts)
+	return humanize.And(parts)
 }
 
 // impact returns the sentence on the episode's cost, or "".
@@ -185,7 +185,7 @@ func (h *headline) impact() string {
 func (h *headline) delay() string {
 	switch c := h.Cost; {
 	case c != nil && c.LongestMs > 0:
-		text := sentence.PausedFor(c.paused())
+		text := wording.PausedFor(c.paused())
 		if c.BeganEarlier {
 			text += " (starting in an earlier rebalance)"
 		}
@@ -194,15 +194,15 @@ func (h *headline) delay() string {
 		}
 		return text
 	case h.IdleMs > 0:
-		return "The group had no members for " + human.Millis(h.IdleMs)
+		return "The group had no members for " + humanize.Millis(h.IdleMs)
 	case h.DurationMs == nil || *h.DurationMs <= 0:
 		return ""
 	case h.isCooperative() && h.Moved > 0:
-		return "Moving " + sentence.Movable(h.Moved, h.ProtocolType) + " " + sentence.Took(*h.DurationMs, h.DurationPartial)
+		return "Moving " + wording.Movable(h.Moved, h.ProtocolType) + " " + wording.Took(*h.DurationMs, h.DurationPartial)
 	case len(h.Steps) > 1 && !h.isCooperative():
 		return ""
 	}
-	return "The rebalance " + sentence.Took(*h.DurationMs, h.DurationPartial)
+	return "The rebalance " + wording.Took(*h.DurationMs, h.DurationPartial)
 }
 
 // state returns the sentence that describes group g after the episode's rebalances. It returns "" if the sentence from
@@ -231,7 +231,7 @@ func (h *headline) state(g *Group, unknown bool) string {
 func (g *Group) awaitsRejoin() bool { return g.Classic != nil && g.Classic.Rebalancing != nil }
 
 // between formats a time range to the minute, as "at T" or "between T1 and T2".
-func between(clock human.Clock, from, to Time) string {
+func between(clock humanize.Clock, from, to Time) string {
 	first, last := clock.Minute(int64(from)), clock.Minute(int64(to))
 	if first == last {
 		return "at " + first

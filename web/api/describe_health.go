@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 const (
@@ -25,8 +25,8 @@ const (
 // episode is the newest episode, and now the current state; either may be nil. unknown means that now is nil because no
 // sidecar reported the group, and not because the group no longer exists. Without a diagnosis of the group, the result
 // is the same as for EpisodeHeadline.
-func Headline(clock human.Clock, group string, episode *Episode, now *Group, unknown bool) string {
-	h := headline{clock: clock, group: human.Name(group), Episode: episode}
+func Headline(clock humanize.Clock, group string, episode *Episode, now *Group, unknown bool) string {
+	h := headline{clock: clock, group: humanize.Name(group), Episode: episode}
 	if unknown || !h.isSettled(now) {
 		return h.problemAndEpisode(now, unknown)
 	}
@@ -95,12 +95,12 @@ func (h *headline) verdict(g *Group) string {
 	var conditions []string
 	for _, text := range d.Unchecked {
 		// The reasons are long, and are listed below the headline.
-		if condition, _, _ := strings.Cut(human.Escape(text), " ("); !slices.Contains(conditions, condition) {
+		if condition, _, _ := strings.Cut(humanize.Escape(text), " ("); !slices.Contains(conditions, condition) {
 			conditions = append(conditions, condition)
 		}
 	}
 	if len(conditions) > 2 {
-		conditions = []string{conditions[0], human.Count(len(conditions)-1, "other condition")}
+		conditions = []string{conditions[0], humanize.Count(len(conditions)-1, "other condition")}
 	}
-	return "No problem was found in " + h.group + ", but " + human.And(conditions) + " could not be checked"
+	return "No problem was found in " + h.group + ", but " + humanize.And(conditions) + " could not be checked"
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 func TestHeadlineOfAGroupWithoutProblems(t *testing.T) {
@@ -45,7 +45,7 @@ func TestHeadlineOfAGroupWithoutProblems(t *testing.T) {
 		if c.change != nil {
 			c.change(g)
 		}
-		clock := human.Clock{Now: time.UnixMilli(0), End: time.UnixMilli(0).Add(c.age)}
+		clock := humanize.Clock{Now: time.UnixMilli(0), End: time.UnixMilli(0).Add(c.age)}
 		require.Equal(t, c.want, Headline(clock, "g", episode, g, false), name)
 		require.Contains(t, EpisodeHeadline(clock, "g", episode, g, false), event, name)
 	}

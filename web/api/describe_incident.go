@@ -7,19 +7,19 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 )
 
 // WithRecentIncident appends a sentence to a group's headline if one of its critical incidents ended in the last hour,
 // because the group's current state no longer shows that problem. The wording may change.
-func WithRecentIncident(headline string, clock human.Clock, incidents []Incident) string {
+func WithRecentIncident(headline string, clock humanize.Clock, incidents []Incident) string {
 	return strings.TrimSpace(headline + " " + recentIncident(clock, incidents))
 }
 
 // recentIncident returns a sentence about the last critical incident that ended in the last hour, or "".
-func recentIncident(clock human.Clock, incidents []Incident) string {
+func recentIncident(clock humanize.Clock, incidents []Incident) string {
 	since := Time(cmp.Or(clock.End, clock.Now).Add(-time.Hour).UnixMilli())
 	var latest *Incident
 	others := -1
@@ -42,7 +42,7 @@ func recentIncident(clock human.Clock, incidents []Incident) string {
 		text += endReasons[incident.Outcome(*latest.Outcome)]
 	}
 	if others > 0 {
-		text += fmt.Sprintf("; %s ended within the hour", human.Count(others, "more critical incident"))
+		text += fmt.Sprintf("; %s ended within the hour", humanize.Count(others, "more critical incident"))
 	}
 	return text + "."
 }
@@ -50,9 +50,9 @@ func recentIncident(clock human.Clock, incidents []Incident) string {
 // Story returns a sentence, without a final period, that says what happened. It is in the past tense unless the incident is ongoing.
 func (i *Incident) Story() string {
 	if i.Ongoing {
-		return human.Escape(i.Finding.short().What)
+		return humanize.Escape(i.Finding.short().What)
 	}
-	return human.Name(i.Group) + " " + i.predicate()
+	return humanize.Name(i.Group) + " " + i.predicate()
 }
 
 // predicate says what the group did during the incident. The duration covers the whole incident, so it describes the
@@ -85,7 +85,7 @@ const repairTime = 60_000
 // Answer returns the short form of the incident's finding, for a reader at any later time.
 func (i *Incident) Answer() FindingAnswer {
 	a := i.Finding.short()
-	a.Where, a.Why = brief.Timeless(a.Where), brief.Timeless(a.Why)
+	a.Where, a.Why = shortanswer.Timeless(a.Where), shortanswer.Timeless(a.Why)
 	return a
 }
 
@@ -107,9 +107,9 @@ func (i *Incident) Lasted() string {
 	case until <= i.Start:
 		return ""
 	case isBound:
-		return "at least " + human.Millis(int64(until-i.Start))
+		return "at least " + humanize.Millis(int64(until-i.Start))
 	}
-	return human.Millis(int64(until - i.Start))
+	return humanize.Millis(int64(until - i.Start))
 }
 
 // Describe lists the known parts of an impact, worst first. It returns "" if none is known.
@@ -120,15 +120,15 @@ func (i *IncidentImpact) Describe() string {
 			parts = append(parts, text)
 		}
 	}
-	add(i.LostMessages, human.Count(i.LostMessages, "message")+" lost or skipped")
-	add(i.RepeatedMessages, human.Count(i.RepeatedMessages, "message")+" consumed again")
-	add(i.WaitingMessages, human.Count(i.WaitingMessages, "message")+" waiting")
-	add(i.TimeLagMs, human.Seconds(i.TimeLagMs)+" of time lag")
-	add(int64(i.Partitions), human.Count(i.Partitions, "partition")+" affected")
+	add(i.LostMessages, humanize.Count(i.LostMessages, "message")+" lost or skipped")
+	add(i.RepeatedMessages, humanize.Count(i.RepeatedMessages, "message")+" consumed again")
+	add(i.WaitingMessages, humanize.Count(i.WaitingMessages, "message")+" waiting")
+	add(i.TimeLagMs, humanize.Seconds(i.TimeLagMs)+" of time lag")
+	add(int64(i.Partitions), humanize.Count(i.Partitions, "partition")+" affected")
 	if len(parts) == 0 {
 		return ""
 	}
-	return "at least " + human.And(parts)
+	return "at least " + humanize.And(parts)
 }
 
 // OutcomeText returns the end of a sentence that says why an incident ended, or "".
@@ -140,7 +140,7 @@ func (i *Incident) OutcomeText() string {
 		"deleted": "the group was deleted",
 		"retired": "the consumers are no longer expected to return",
 		"ignored": "a group rule now ignores the group",
-	}[*i.Outcome], human.Name(*i.Outcome))
+	}[*i.Outcome], humanize.Name(*i.Outcome))
 }
 
 // Ending returns the duration and the outcome of an ended incident, as the end of a sentence.

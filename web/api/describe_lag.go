@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -29,38 +29,38 @@ func lagLines(t *display.Text, l *GroupLag, polled bool) (lines []string) {
 	case l == nil:
 		return nil
 	case l.AgeMs == nil || l.MinAgeMs == nil || l.Messages == nil:
-		return []string{t.Yellow("not known: " + human.Escape(cmp.Or(l.Problem, "the group has no committed offsets for its topics")))}
+		return []string{t.Yellow("not known: " + humanize.Escape(cmp.Or(l.Problem, "the group has no committed offsets for its topics")))}
 	case l.Lost > 0:
-		lines = append(lines, t.Red("LOST: Kafka deleted "+human.Count(l.Lost, "message")+" that the group had not committed"))
+		lines = append(lines, t.Red("LOST: Kafka deleted "+humanize.Count(l.Lost, "message")+" that the group had not committed"))
 	}
 	lines = append(lines, lagAmount(&l.Lag),
 		t.Severity(lagTrend(l, polled), l.Lost > 0, l.State != lag.KeepsUp.String() || l.Ahead != 0))
 	if l.LossInMs != nil {
-		lines = append(lines, t.Yellow("retention may delete unconsumed messages "+sentence.FromNow(*l.LossInMs)))
+		lines = append(lines, t.Yellow("retention may delete unconsumed messages "+wording.FromNow(*l.LossInMs)))
 	}
 	if l.Ahead > 0 {
 		lines = append(lines, t.Yellow(fmt.Sprintf(
 			"committed offsets exceed the log end offsets by %d, for example after a log truncation or a copy from another cluster", l.Ahead)))
 	}
 	if l.UnknownPartitions > 0 {
-		lines = append(lines, t.Yellow("not known for "+human.Count(l.UnknownPartitions, "partition")+": "+human.Escape(l.Problem)))
+		lines = append(lines, t.Yellow("not known for "+humanize.Count(l.UnknownPartitions, "partition")+": "+humanize.Escape(l.Problem)))
 	} else if l.Problem != "" {
-		lines = append(lines, t.Yellow("may be higher: "+human.Escape(l.Problem)))
+		lines = append(lines, t.Yellow("may be higher: "+humanize.Escape(l.Problem)))
 	}
 	return append(lines, noteLines(l.Partitions)...)
 }
 
 // lagAmount formats the lag in messages and in time, with its accuracy.
 func lagAmount(l *Lag) string {
-	text := human.Count(*l.Messages, "message")
+	text := humanize.Count(*l.Messages, "message")
 	switch {
 	case l.MaxAgeMs == nil:
-		return text + ", the oldest waiting for at least " + human.Seconds(*l.MinAgeMs) + " (its exact age is not known yet)"
+		return text + ", the oldest waiting for at least " + humanize.Seconds(*l.MinAgeMs) + " (its exact age is not known yet)"
 	case *l.AgeMs == 0:
 		return text
 	}
 	margin := max(*l.AgeMs-*l.MinAgeMs, *l.MaxAgeMs-*l.AgeMs, time.Second.Milliseconds())
-	text += ", the oldest waiting for " + human.Seconds(*l.AgeMs) + " (give or take " + human.Seconds(margin)
+	text += ", the oldest waiting for " + humanize.Seconds(*l.AgeMs) + " (give or take " + humanize.Seconds(margin)
 	if l.ByTimestamp {
 		text += ", based on its timestamp"
 	}
@@ -81,22 +81,22 @@ func lagTrend(l *GroupLag, polled bool) string {
 			atCommit = max(atCommit, *cmp.Or(p.AgeAtCommitMs, new(int64)))
 		}
 	}
-	text, keepsUp := sentence.LagState(l.State), l.State == lag.KeepsUp.String()
+	text, keepsUp := wording.LagState(l.State), l.State == lag.KeepsUp.String()
 	if n < len(l.Partitions) && !keepsUp {
 		text += fmt.Sprintf(" on %d of %d partitions", n, len(l.Partitions))
 	}
 	switch {
 	case keepsUp && *l.AgeMs > atCommit:
-		return text + ": " + human.Seconds(atCommit) + " behind at the last commit"
+		return text + ": " + humanize.Seconds(atCommit) + " behind at the last commit"
 	case l.State == lag.Stalled.String() && polled:
-		return text + ": no new offset committed for at least " + human.Seconds(int64(l.AsOf-committed))
+		return text + ": no new offset committed for at least " + humanize.Seconds(int64(l.AsOf-committed))
 	case l.State == lag.Stalled.String():
-		return text + ": no new offset committed for " + human.Seconds(int64(l.AsOf-committed))
+		return text + ": no new offset committed for " + humanize.Seconds(int64(l.AsOf-committed))
 	case consumed > 0 && !keepsUp:
-		text += ": consuming " + sentence.Rate(consumed) + " messages per second while producers write " + sentence.Rate(produced)
+		text += ": consuming " + wording.Rate(consumed) + " messages per second while producers write " + wording.Rate(produced)
 	}
 	if l.CatchUpInMs != nil {
-		text += "; expected to catch up " + sentence.FromNow(*l.CatchUpInMs)
+		text += "; expected to catch up " + wording.FromNow(*l.CatchUpInMs)
 	}
 	return text
 }
@@ -113,7 +113,7 @@ func noteLines(all []PartitionLag) (lines []string) {
 		}
 	}
 	for _, note := range slices.Sorted(maps.Keys(noted)) {
-		lines = append(lines, human.Partitions(noted[note])+": "+cmp.Or(lagNotes[lag.Note(note)], human.Name(note)))
+		lines = append(lines, humanize.Partitions(noted[note])+": "+cmp.Or(lagNotes[lag.Note(note)], humanize.Name(note)))
 	}
 	return lines
 }
@@ -140,9 +140,9 @@ func uncommittedLines(g *Group) []string {
 	const why = ": not counted, because no offset is committed"
 	switch {
 	case len(uncommitted) > 0:
-		return []string{human.Partitions(uncommitted) + why}
+		return []string{humanize.Partitions(uncommitted) + why}
 	case g.Lag.UncommittedPartitions > 0:
-		return []string{human.Count(g.Lag.UncommittedPartitions, "other partition") + why}
+		return []string{humanize.Count(g.Lag.UncommittedPartitions, "other partition") + why}
 	}
 	return nil
 }

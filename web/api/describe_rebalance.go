@@ -5,19 +5,19 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Describe returns the lines that the commands and the web UI show about the rebalance. Their wording may change.
-func (r *Rebalance) Describe(t *display.Text) sentence.RebalanceLines {
-	lines := sentence.RebalanceLines{Cost: costLines(t, r)}
+func (r *Rebalance) Describe(t *display.Text) wording.RebalanceLines {
+	lines := wording.RebalanceLines{Cost: costLines(t, r)}
 	if text := membersText(r); text != "" {
 		lines.Members = []string{text}
 	}
 	if r.PolledEpochs > 1 {
-		lines.Members = append(lines.Members, sentence.PolledEpochs(r.PolledEpochs, r.Type == "classic"))
+		lines.Members = append(lines.Members, wording.PolledEpochs(r.PolledEpochs, r.Type == "classic"))
 	}
 	if r.CompletedAt == nil && r.SupersededBy == nil {
 		lines.Waiting = waitingLines(r)
@@ -39,7 +39,7 @@ func membersText(r *Rebalance) string {
 			continue
 		}
 		staying++
-		if m.Before != nil && human.Partitions(*m.Before) == human.Partitions(*m.After) {
+		if m.Before != nil && humanize.Partitions(*m.Before) == humanize.Partitions(*m.After) {
 			kept++
 		}
 		if m.DurationMs != nil && (slowest == nil || *m.DurationMs > *slowest.DurationMs) {
@@ -62,7 +62,7 @@ func membersText(r *Rebalance) string {
 		text = fmt.Sprintf("the assignment changed for %d of %d members", staying-kept, staying)
 	}
 	if slowest != nil && *slowest.DurationMs > 0 {
-		text += fmt.Sprintf("; %s was the slowest, at %s", human.Name(slowest.MemberID), human.Millis(*slowest.DurationMs))
+		text += fmt.Sprintf("; %s was the slowest, at %s", humanize.Name(slowest.MemberID), humanize.Millis(*slowest.DurationMs))
 		if len(slowest.WaitedFor) > 0 {
 			w := &slowest.WaitedFor[0]
 			text += fmt.Sprintf(", which includes waiting for %s to revoke %s", memberText(r, w.MemberID),
@@ -80,7 +80,7 @@ func waitingLines(r *Rebalance) []string {
 	done, staying, total := 0, 0, 0
 	var lines []string
 	add := func(line func() string) { // memberText searches all members, so only the listed lines are built
-		if total++; total <= human.MaxListed {
+		if total++; total <= humanize.MaxListed {
 			lines = append(lines, line())
 		}
 	}
@@ -95,7 +95,7 @@ func waitingLines(r *Rebalance) []string {
 			for _, w := range m.WaitedFor {
 				add(func() string {
 					return fmt.Sprintf("for %s to revoke %s, which will go to %s",
-						memberText(r, w.MemberID), r.assignmentText(w.Partitions), human.Name(m.MemberID))
+						memberText(r, w.MemberID), r.assignmentText(w.Partitions), humanize.Name(m.MemberID))
 				})
 			}
 		}
@@ -108,8 +108,8 @@ func waitingLines(r *Rebalance) []string {
 			}
 		}
 	}
-	if more := total - human.MaxListed; more > 0 {
-		lines = append(lines, "for "+human.Count(more, "other"))
+	if more := total - humanize.MaxListed; more > 0 {
+		lines = append(lines, "for "+humanize.Count(more, "other"))
 	}
 	if len(lines) > 0 {
 		lines[len(lines)-1] += fmt.Sprintf("; %d of %d members have finished", done, staying)
@@ -126,27 +126,27 @@ func memberText(r *Rebalance, id string) string {
 		}
 		var known []string
 		if m.ClientID != "" && !strings.HasPrefix(id, m.ClientID) { // a classic member id starts with the client id
-			known = append(known, "client "+human.Name(m.ClientID))
+			known = append(known, "client "+humanize.Name(m.ClientID))
 		}
 		if strings.Trim(m.ClientHost, "/") != "" {
-			known = append(known, "host "+human.Host(m.ClientHost))
+			known = append(known, "host "+humanize.Host(m.ClientHost))
 		}
 		if len(known) > 0 {
-			return fmt.Sprintf("%s (%s)", human.Name(id), strings.Join(known, ", "))
+			return fmt.Sprintf("%s (%s)", humanize.Name(id), strings.Join(known, ", "))
 		}
 	}
-	return human.Name(id)
+	return humanize.Name(id)
 }
 
 // assignmentText lists partitions, or the tasks of a streams group.
 func (r *Rebalance) assignmentText(a Assignment) string {
 	if r.Type == "streams" {
-		return human.Tasks(a)
+		return humanize.Tasks(a)
 	}
 	named := make(Assignment, len(a))
 	for topic, partitions := range a {
 		name := cmp.Or(r.FormerTopics[topic], topic)
 		named[name] = append(named[name], partitions...)
 	}
-	return human.Partitions(named)
+	return humanize.Partitions(named)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
@@ -25,7 +25,7 @@ func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
 			Why: new("b left"), CompletedAt: new(Time(1)), Steps: make([]Step, 1),
 			Cost: &Cost{Unread: Unread{Partitions: 12, LongestMs: 48_000}, Assigned: 24, Recovery: r},
 		}
-		clock := human.Clock{Now: time.UnixMilli(0)}
+		clock := humanize.Clock{Now: time.UnixMilli(0)}
 		require.Equal(t, first+rest, Headline(clock, "payments", episode, &Group{Members: make([]Member, 1)}, false))
 	}
 }
@@ -39,7 +39,7 @@ func TestCostStatesOnlyProvenLagGrowth(t *testing.T) {
 }
 
 func TestFirstStartFitsIntoTheHeadline(t *testing.T) {
-	golden, err := os.ReadFile("../../findings/internal/rules/testdata/offsetResetApplied.txt")
+	golden, err := os.ReadFile("../../internal/rules/testdata/offsetResetApplied.txt")
 	require.NoError(t, err)
 	sample := regexp.MustCompile(`g (had no committed offset in )[^,]+(, so auto.offset.reset decided .*)`).FindSubmatch(golden)
 	summary := "older-messages " + string(sample[1]) + "older-messages-in 0" + string(sample[2])
@@ -50,7 +50,7 @@ func TestFirstStartFitsIntoTheHeadline(t *testing.T) {
 		Members:   make([]Member, 1),
 		Diagnosis: &Diagnosis{Findings: []Finding{{Severity: "info", Background: true, Summary: summary}}},
 	}
-	clock := human.Clock{Now: time.UnixMilli(0)}
+	clock := humanize.Clock{Now: time.UnixMilli(0)}
 	require.Contains(t, Headline(clock, "older-messages", episode, group, false), summary)
 }
 
@@ -60,12 +60,12 @@ func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {
 		Cost: &Cost{Unread: Unread{Partitions: 2, LongestMs: 1000}, Recovery: &Recovery{State: "catchingUp"}},
 	}
 	group := &Group{Group: "g", Members: make([]Member, 1)}
-	require.Contains(t, Headline(human.Clock{}, "g", episode, group, false), "have not caught up yet")
+	require.Contains(t, Headline(humanize.Clock{}, "g", episode, group, false), "have not caught up yet")
 
 	episode.CompletedAt = nil
 	group.Diagnosis = &Diagnosis{Findings: []Finding{{Severity: "warning", Summary: "No member of g is assigned orders 0"}}}
 	require.Equal(t, "No member of g is assigned orders 0. The rebalance is still in progress.",
-		Headline(human.Clock{}, "g", episode, group, false))
+		Headline(humanize.Clock{}, "g", episode, group, false))
 }
 
 // A classic rebalance has no record until it completes, so the newest episode is the previous rebalance.
@@ -81,6 +81,6 @@ func TestHeadlineReportsAnOpenClassicRebalance(t *testing.T) {
 			Group: "g", Type: "classic", Members: make([]Member, 1), Classic: &Classic{Rebalancing: &Rebalancing{}},
 			Diagnosis: &Diagnosis{Findings: []Finding{{Kind: c.kind, Severity: "info", Summary: c.summary}}},
 		}
-		require.Equal(t, event+c.want, Headline(human.Clock{Now: time.UnixMilli(0)}, "g", episode, group, false))
+		require.Equal(t, event+c.want, Headline(humanize.Clock{Now: time.UnixMilli(0)}, "g", episode, group, false))
 	}
 }

@@ -1,6 +1,6 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/differential"
+import "github.com/kraftside/kraftside/internal/rules/rootcause"
 
 // Differential is the result of testing the candidate causes of a finding against the evidence.
 type Differential struct {
@@ -35,7 +35,7 @@ type Candidate struct {
 	Confirm string `json:"confirm,omitempty"`
 }
 
-func newDifferential(r *differential.Result) *Differential {
+func newDifferential(r *rootcause.Result) *Differential {
 	if r == nil {
 		return nil
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -133,7 +133,7 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 		out.Assumed = assumedMinISR(v)
 	}
 	if v.Image.Provenance().Polled() {
-		out.Partial = sentence.PartitionCountsPartial(v.Metadata.TopicsHidden)
+		out.Partial = wording.PartitionCountsPartial(v.Metadata.TopicsHidden)
 	}
 	since := downSince(v, h.Down)
 	for _, id := range h.Down {
@@ -184,7 +184,7 @@ func countOf(p *health.Partitions) PartitionCount {
 	for _, f := range p.First {
 		c.First = append(c.First, NamedPartition{
 			Topic: f.Topic, Partition: f.Number, MendedBy: f.Mends, NeededAfterCrash: f.AfterCrash,
-			Recovery: sentence.PartitionRecovery(f.Topic, f.Number, f.Mends, f.AfterCrash),
+			Recovery: wording.PartitionRecovery(f.Topic, f.Number, f.Mends, f.AfterCrash),
 		})
 	}
 	return c

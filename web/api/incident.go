@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 )
 
 // IncidentList is the response of /v1/incidents.
@@ -183,7 +183,7 @@ func (i *Incident) record() *incident.Incident {
 		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
 	}
 	if f.Answer != nil {
-		out.Peak.Answer = brief.Answer(*f.Answer)
+		out.Peak.Answer = shortanswer.Answer(*f.Answer)
 	}
 	if i.End != nil {
 		out.End = int64(*i.End)

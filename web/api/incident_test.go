@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 )
 
 // Sidecars merge incidents in their JSON form, so a field that the conversion drops would be lost in a cluster.
@@ -55,9 +55,9 @@ func TestWithRecentIncident(t *testing.T) {
 			ended("critical", 100, 110), ended("critical", 10, 115),
 		},
 	} {
-		require.Equal(t, want, WithRecentIncident("Fine.", human.Clock{Now: time.UnixMilli(120 * minute)}, incidents))
+		require.Equal(t, want, WithRecentIncident("Fine.", humanize.Clock{Now: time.UnixMilli(120 * minute)}, incidents))
 	}
-	offline := human.Clock{Now: time.UnixMilli(1000 * minute), End: time.UnixMilli(120 * minute)}
+	offline := humanize.Clock{Now: time.UnixMilli(1000 * minute), End: time.UnixMilli(120 * minute)}
 	require.Equal(t, "Earlier, it was stalled for 10 min. That ended at 01:50 UTC.",
 		WithRecentIncident("", offline, []Incident{ended("critical", 100, 110)}))
 }

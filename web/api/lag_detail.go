@@ -3,7 +3,7 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 )
 
 // LagDetail holds a group's traffic and the lag of its partitions during about the last hour. It is kept only in memory.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 )
 
 // LagHistory is the response of /v1/lag.
@@ -66,7 +66,7 @@ func DescribeLag(spans []LagSpan, since, until Time, format func(ms int64) strin
 		return cmp.Or(cmp.Compare(a.Messages, b.Messages), cmp.Compare(a.AgeMs, b.AgeMs))
 	})
 	oldest := slices.MaxFunc(spans, func(a, b LagSpan) int { return cmp.Compare(a.AgeMs, b.AgeMs) })
-	messages, age := "up to "+human.Count(most.Messages, "message"), human.Seconds(oldest.AgeMs)+" of time lag"
+	messages, age := "up to "+humanize.Count(most.Messages, "message"), humanize.Seconds(oldest.AgeMs)+" of time lag"
 	phrases := []string{messages + " and " + age + ", " + between(most.From, most.Until)}
 	if most.Messages == 0 {
 		phrases = []string{"none"}
@@ -82,8 +82,8 @@ func DescribeLag(spans []LagSpan, since, until Time, format func(ms int64) strin
 		}
 		since = s.Until
 	}
-	if more := len(gaps) - human.MaxListed; more > 0 {
-		gaps = append(gaps[:human.MaxListed], human.Count(more, "more gap"))
+	if more := len(gaps) - humanize.MaxListed; more > 0 {
+		gaps = append(gaps[:humanize.MaxListed], humanize.Count(more, "more gap"))
 	}
 	return append(phrases, gaps...)
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/consumerprotocol"
+	"github.com/kraftside/kraftside/internal/evidence/consumerprotocol"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 

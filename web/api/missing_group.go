@@ -6,10 +6,10 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/aclset"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -33,7 +33,7 @@ func wouldBeCoordinator(v *pipeline.View, configs brokerconfig.Configs, id strin
 	if !exists || !topic.Partition(number, &p) {
 		return kafka.NoNode, withoutOffsetsTopic(v, configs)
 	}
-	name := human.Partition(kafka.OffsetsTopic, number)
+	name := humanize.Partition(kafka.OffsetsTopic, number)
 	b, isRegistered := v.Image.Cluster().Broker(p.Leader)
 	if !isRegistered {
 		return kafka.NoNode, "No consumer can join it now, because its partition " + name + " has no leader."
@@ -42,13 +42,13 @@ func wouldBeCoordinator(v *pipeline.View, configs brokerconfig.Configs, id strin
 	var listeners []string
 	for _, e := range b.EndPoints {
 		if v.Image.Provenance().Polled() { // polls show neither the name nor the protocol
-			listeners = append(listeners, human.Escape(fmt.Sprintf("%s:%d to kraftside", e.Host, e.Port)))
+			listeners = append(listeners, humanize.Escape(fmt.Sprintf("%s:%d to kraftside", e.Host, e.Port)))
 		} else {
-			listeners = append(listeners, human.Escape(e.Name+" as "+sentence.EndPoint(e.SecurityProtocol, e.Host, e.Port)))
+			listeners = append(listeners, humanize.Escape(e.Name+" as "+wording.EndPoint(e.SecurityProtocol, e.Host, e.Port)))
 		}
 	}
 	if listeners != nil {
-		text += " It advertises " + human.And(listeners) + "."
+		text += " It advertises " + humanize.And(listeners) + "."
 	}
 	if needed, known := configs.MinISR().Needed(kafka.OffsetsTopic, &p); known && len(p.Isr) < needed {
 		text += " No consumer can join now, because that partition is below min.insync.replicas."
@@ -74,7 +74,7 @@ func withoutOffsetsTopic(v *pipeline.View, configs brokerconfig.Configs) string 
 	}
 	if running < needed {
 		text += fmt.Sprintf(" Kafka cannot create it, because offsets.topic.replication.factor is %d, and only %s running.",
-			needed, human.Plural(running, "broker is", "brokers are"))
+			needed, humanize.Plural(running, "broker is", "brokers are"))
 	}
 	return text
 }
@@ -98,7 +98,7 @@ func groupAccess(m *image.MetadataImage, id string) []string {
 		return isDenied
 	})
 	list := func(principals []string) string {
-		return human.And(human.Limit(human.Names(principals), human.MaxListed))
+		return humanize.And(humanize.Limit(humanize.Names(principals), humanize.MaxListed))
 	}
 	text := "ACLs allow READ on this group ID only to " + list(readers) + ", and to super users."
 	switch {
@@ -121,13 +121,13 @@ func groupAccess(m *image.MetadataImage, id string) []string {
 func joinLimits(m *image.MetadataImage, configs brokerconfig.Configs, coordinator kafka.NodeID) (limits []string) {
 	least, hasLeast := configs.Broker(coordinator, "group.min.session.timeout.ms")
 	if most, hasMost := configs.Broker(coordinator, "group.max.session.timeout.ms"); hasLeast && hasMost {
-		limits = append(limits, "The coordinator refuses classic members whose session.timeout.ms is not between "+human.Name(least)+" and "+human.Name(most)+".")
+		limits = append(limits, "The coordinator refuses classic members whose session.timeout.ms is not between "+humanize.Name(least)+" and "+humanize.Name(most)+".")
 	}
 	if m.Features().Level("group.version") == 0 && !m.Provenance().Polled() {
 		limits = append(limits, "The feature group.version is 0, so Kafka 4 refuses group.protocol=consumer (KIP-848).")
 	}
 	if overrides, _ := configs.Broker(coordinator, "max.connections.per.ip.overrides"); overrides != "" {
-		limits = append(limits, "The coordinator limits the connections of some hosts: max.connections.per.ip.overrides is "+human.Name(overrides)+".")
+		limits = append(limits, "The coordinator limits the connections of some hosts: max.connections.per.ip.overrides is "+humanize.Name(overrides)+".")
 	}
 	return limits
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -39,7 +39,7 @@ func (f *Finding) WhyNotSent() string {
 	if f.Notification == nil {
 		return ""
 	}
-	return human.Escape(f.Notification.Summary)
+	return humanize.Escape(f.Notification.Summary)
 }
 
 // ignoredByRule returns the notification of a finding that would be critical without a group rule, or nil.

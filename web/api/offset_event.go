@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -102,35 +102,35 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 	if r := chargedRebalance(v.Rebalances(group), e); r != nil {
 		out.RebalanceID = new(r.ID.String())
 	}
-	change := sentence.OffsetChange{
-		From: sentence.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
+	change := wording.OffsetChange{
+		From: wording.Position{Topic: e.Topic, Partition: e.Partition, Offset: e.From}, To: e.To,
 		Changes: e.Changes, Distance: e.Distance, Unconfirmed: e.Unconfirmed, RecordOffset: int64(e.RecordOffset),
 		Polled: kafka.IsPolled(e.RecordOffset),
 	}
 	if change.Polled {
 		out.Confidence, out.Polled = string(rebalance.Likely), &Polled{Time(e.PolledFrom), Time(e.First)}
 	}
-	var words sentence.Diagnosis
+	var words wording.Diagnosis
 	switch {
 	case e.Oscillates():
 		out.Kind, out.Confidence = eventOscillating, string(rebalance.Likely)
-		words = sentence.OffsetsOscillate(group, change, e.Repeats)
+		words = wording.OffsetsOscillate(group, change, e.Repeats)
 	case e.Kind == groups.OffsetsRewound:
 		out.Kind, out.Messages = eventRewound, new(e.Distance)
-		words = sentence.OffsetsRewound(group, change, e.HadMembers, out.RebalanceID != nil)
+		words = wording.OffsetsRewound(group, change, e.HadMembers, out.RebalanceID != nil)
 	case e.Kind == groups.OffsetsAdvancedWhileEmpty:
 		out.Kind, out.Confidence, out.Messages = eventSkipped, string(rebalance.Likely), new(e.Distance)
-		words = sentence.OffsetsSkipped(group, change)
+		words = wording.OffsetsSkipped(group, change)
 	case e.Kind == groups.OffsetsInvalidated:
 		if out.Kind, out.Confidence = eventInvalidated, string(rebalance.Likely); e.To < 0 {
 			out.To = nil
 		}
-		words = sentence.OffsetsInvalidated(group, change)
+		words = wording.OffsetsInvalidated(group, change)
 	default:
 		out.Kind, out.To = eventRemoved, nil
-		if words = sentence.OffsetsGone(group, change); v.WasRemovedWithTopic(e) {
+		if words = wording.OffsetsGone(group, change); v.WasRemovedWithTopic(e) {
 			// The order of the two logs rests on two clocks. Only an empty group can have been deleted instead.
-			if words = sentence.OffsetsGoneWithTopic(group, change); !e.HadMembers {
+			if words = wording.OffsetsGoneWithTopic(group, change); !e.HadMembers {
 				out.Confidence = string(rebalance.Likely)
 			}
 		}

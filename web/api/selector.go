@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/grouprules"
-	"github.com/kraftside/kraftside/internal/nearest"
+	"github.com/kraftside/kraftside/internal/answer/nearest"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 )
 
 // FindingKinds returns the kinds of findings that a Selector accepts.

@@ -7,8 +7,8 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/whatif"
@@ -151,9 +151,9 @@ func (u *TopicUsers) unconsumed(g *pipeline.Group, topic image.Topic, problem st
 		measured++
 		switch {
 		case p.State == lag.Unknown:
-			problem = cmp.Or(problem, p.Problem, sentence.LagNoRecentEnd)
+			problem = cmp.Or(problem, p.Problem, wording.LagNoRecentEnd)
 		case p.OutOfRangeSince != 0 || p.Ahead > 0: // the difference between the offsets is then no count of messages
-			problem = cmp.Or(problem, sentence.PlanOffsetOutOfRange)
+			problem = cmp.Or(problem, wording.PlanOffsetOutOfRange)
 		case p.Note != lag.Markers:
 			messages += p.Messages
 			problem = cmp.Or(problem, p.Problem)
@@ -161,11 +161,11 @@ func (u *TopicUsers) unconsumed(g *pipeline.Group, topic image.Topic, problem st
 	}
 	switch {
 	case u.tracker == nil:
-		problem = cmp.Or(problem, sentence.PlanLagNotMeasured)
+		problem = cmp.Or(problem, wording.PlanLagNotMeasured)
 	case len(u.lag.Partitions) == 0:
-		problem = cmp.Or(problem, u.lag.Problem, sentence.PlanNoLagYet)
+		problem = cmp.Or(problem, u.lag.Problem, wording.PlanNoLagYet)
 	case measured < topic.NumPartitions():
-		problem = cmp.Or(problem, sentence.PlanUncommittedPartitions(topic.NumPartitions()-measured))
+		problem = cmp.Or(problem, wording.PlanUncommittedPartitions(topic.NumPartitions()-measured))
 	}
 	out := UnconsumedMessages{Group: g.ID, Subscribes: subscribes(g, topic.Name()), Problem: problem}
 	if messages > 0 || problem == "" {

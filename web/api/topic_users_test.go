@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/lag/lagtest"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -44,7 +44,7 @@ func TestUnconsumedMessages(t *testing.T) {
 		require.Equal(t, []UnconsumedMessages{
 			{Group: "stopped", Messages: new(int64(100))},
 			{Group: "moved", Messages: new(int64(40))},
-			{Group: "mirrored", Subscribes: true, Problem: sentence.PlanOffsetOutOfRange},
+			{Group: "mirrored", Subscribes: true, Problem: wording.PlanOffsetOutOfRange},
 			{Group: "running", Subscribes: true, Messages: new(int64(0))},
 		}, deleting("orders"))
 		require.Equal(t, []UnconsumedMessages{

@@ -3,13 +3,13 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/differential"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
 // RulesOutTuning reports whether the finding says that members keep failing or being removed, or that the cluster is at fault. Their rebalances are then a symptom,
 // and settings that make rebalances cheaper do not fix anything.
 func (f *Finding) RulesOutTuning() bool {
-	return f.Kind == "crashLoop" || f.Place == string(differential.InCluster) || f.blames("shortRebalanceTimeout")
+	return f.Kind == "crashLoop" || f.Place == string(rootcause.InCluster) || f.blames("shortRebalanceTimeout")
 }
 
 // OmitTuningAdvice removes the advice about a group's rebalances while they are not restarts that tuning would

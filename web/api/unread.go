@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/nearest"
+	"github.com/kraftside/kraftside/internal/answer/nearest"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

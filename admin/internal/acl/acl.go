@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/aclset"
+	"github.com/kraftside/kraftside/internal/facts/aclset"
 )
 
 // These are the ACL resource types (org.apache.kafka.common.resource.ResourceType).

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/aclset"
+	"github.com/kraftside/kraftside/internal/facts/aclset"
 )
 
 // aclSet is a line written by test/jvm/AclDecisions.java: random ACLs and StandardAuthorizer's decisions.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/reload"
+	"github.com/kraftside/kraftside/internal/process/reload"
 )
 
 // These are the supported SASL mechanisms.

@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"github.com/kraftside/kraftside/internal/reload"
+	"github.com/kraftside/kraftside/internal/process/reload"
 )
 
 // TokenConfig configures OAUTHBEARER token validation. admin.Tokens documents the fields.

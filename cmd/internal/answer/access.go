@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -17,15 +17,15 @@ var levelTexts = map[string]string{
 
 // accessText prints the access level, what it lacks, and how to get it. A fix is never wrapped, so that it can be pasted.
 func accessText(t *display.Text, a *api.Access) {
-	t.Printf("access level: %s\n", cmp.Or(levelTexts[a.Level], human.Escape(a.Level)))
+	t.Printf("access level: %s\n", cmp.Or(levelTexts[a.Level], humanize.Escape(a.Level)))
 	for _, m := range a.Missing {
-		t.Printf("  %s\n", t.Yellow(human.Escape(m.What)))
+		t.Printf("  %s\n", t.Yellow(humanize.Escape(m.What)))
 		if m.Do != "" {
-			t.Printf("    %s\n", human.Escape(m.Do))
+			t.Printf("    %s\n", humanize.Escape(m.Do))
 		}
 	}
 	for _, note := range a.Notes {
-		t.Sentence("  note: ", human.Escape(note), 8)
+		t.Sentence("  note: ", humanize.Escape(note), 8)
 	}
 }
 
@@ -41,7 +41,7 @@ func CheckedAccess(t *display.Text, a *api.Access, allowed []string) {
 		for _, data := range allowed {
 			names = append(names, strings.TrimPrefix(data, "all "))
 		}
-		connected += "; can read " + human.And(names)
+		connected += "; can read " + humanize.And(names)
 	}
 	t.Printf("%s\n\n", connected)
 	accessText(t, a)

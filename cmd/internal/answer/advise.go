@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -44,7 +44,7 @@ func (a *Advice) SetFindings(problems []api.GroupFinding) {
 	a.Findings = problems
 	a.Remedies = slices.DeleteFunc(a.Remedies, func(r api.Remedy) bool {
 		return slices.ContainsFunc(problems, func(p api.GroupFinding) bool {
-			mayBeCause := r.Kind == "slowMembers" && p.Place != string(differential.InCluster)
+			mayBeCause := r.Kind == "slowMembers" && p.Place != string(rootcause.InCluster)
 			return p.Group == r.Group && p.RulesOutTuning() && !mayBeCause
 		})
 	})
@@ -65,11 +65,11 @@ func (a *Advice) Text(t *display.Text) {
 	}
 	found := "the logs show no setting that would have helped"
 	if n := len(a.Remedies); n > 0 {
-		found = human.Count(n, "setting") + " would have helped"
+		found = humanize.Count(n, "setting") + " would have helped"
 	} else if a.Polled {
 		found = "polling does not show whether a setting would have helped"
 	}
-	t.Printf("%s in %s %s: %s\n", human.Count(a.Rebalances, "rebalance"), human.Count(a.Groups, "group"), a.Period, found)
+	t.Printf("%s in %s %s: %s\n", humanize.Count(a.Rebalances, "rebalance"), humanize.Count(a.Groups, "group"), a.Period, found)
 	for i := range a.Remedies {
 		if i == maxRemedies && !t.Wide {
 			t.Printf("\n%s\n", t.Dim(fmt.Sprintf("and %d more (use -o wide to show all)", len(a.Remedies)-i)))
@@ -80,7 +80,7 @@ func (a *Advice) Text(t *display.Text) {
 }
 
 func remedyText(t *display.Text, r *api.Remedy) {
-	evidence := t.Bold(human.Escape(r.Evidence))
+	evidence := t.Bold(humanize.Escape(r.Evidence))
 	if r.Confidence == "likely" {
 		evidence += t.Yellow(" (likely)")
 	}
@@ -88,10 +88,10 @@ func remedyText(t *display.Text, r *api.Remedy) {
 	t.Sentence("", evidence, 0)
 	var out rows
 	if c := &r.Cost; c.TotalMs > 0 {
-		out.add("cost", (&api.Cost{Unread: *c}).Describe()+", "+human.Millis(c.TotalMs)+" in total across partitions")
+		out.add("cost", (&api.Cost{Unread: *c}).Describe()+", "+humanize.Millis(c.TotalMs)+" in total across partitions")
 	}
-	out.add("fix", human.Escape(r.Do))
-	out.add("trade-off", human.Escape(r.Price))
-	out.add("epochs", human.Ranges(r.Epochs)+", most recently at "+t.Format(int64(r.LastAt)))
+	out.add("fix", humanize.Escape(r.Do))
+	out.add("trade-off", humanize.Escape(r.Price))
+	out.add("epochs", humanize.Ranges(r.Epochs)+", most recently at "+t.Format(int64(r.LastAt)))
 	t.Table("  ", out)
 }

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -108,13 +108,13 @@ func loadingText(loading []api.Loading) string {
 			longest = l.RemainingMs
 		}
 	}
-	which, verb := human.Count(len(loading), "partition"), "are"
+	which, verb := humanize.Count(len(loading), "partition"), "are"
 	if len(loading) == 1 {
 		verb = "is"
 	}
 	text := fmt.Sprintf("%s of %s %s loading, %d%% read", which, kafka.OffsetsTopic, verb, percent/len(loading))
 	if longest != nil {
-		text += ", about " + human.Millis(*longest) + " left"
+		text += ", about " + humanize.Millis(*longest) + " left"
 	}
 	return text
 }

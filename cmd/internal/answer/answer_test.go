@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
@@ -24,7 +24,7 @@ import (
 func TestMeanings(t *testing.T) {
 	seen := make(map[string]bool)
 	check := func(v topichash.Verdict, reason *string) {
-		means := sentence.ExplainVerdict(string(v), *cmp.Or(reason, new("")), "orders").Meaning
+		means := wording.ExplainVerdict(string(v), *cmp.Or(reason, new("")), "orders").Meaning
 		require.NotEmpty(t, means)
 		if reason != nil && *reason != "aLaterOne" {
 			require.NotContains(t, means, *reason, "package sentence has no text for this reason")

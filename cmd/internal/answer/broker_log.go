@@ -3,9 +3,9 @@ package answer
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -16,7 +16,7 @@ const maxLogLines = 5
 func (e *Explanation) brokerLog(t *display.Text) {
 	if e.BrokerLog == nil {
 		if api.NeedsBrokerLog(e.Rebalances, e.Diagnosis) {
-			t.Printf("\n%s\n", t.Dim(sentence.SuggestBrokerLog))
+			t.Printf("\n%s\n", t.Dim(wording.SuggestBrokerLog))
 		}
 		return
 	}
@@ -36,6 +36,6 @@ func (e *Explanation) brokerLog(t *display.Text) {
 		if line.Since != nil && t.Format(int64(*line.Since)) != at {
 			at = t.Format(int64(*line.Since)) + " to " + at
 		}
-		t.Printf("  %s   %s\n", at, human.Name(line.Line))
+		t.Printf("  %s   %s\n", at, humanize.Name(line.Line))
 	}
 }

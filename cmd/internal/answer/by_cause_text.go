@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -38,7 +38,7 @@ func (b *ByCause) Text(t *display.Text) {
 		shown[i].text(t)
 	}
 	if more := len(b.Changes) - len(shown); more > 0 {
-		t.Printf("\n%s\n", t.Dim(fmt.Sprintf("and %s (use -o wide to show all)", human.Count(more, "older change"))))
+		t.Printf("\n%s\n", t.Dim(fmt.Sprintf("and %s (use -o wide to show all)", humanize.Count(more, "older change"))))
 	}
 	if len(b.Others) > 0 {
 		t.Printf("\n")
@@ -48,13 +48,13 @@ func (b *ByCause) Text(t *display.Text) {
 
 // countsText returns a phrase that counts the rebalances in list and the groups that they belong to.
 func countsText(list []api.Rebalance) string {
-	return human.Count(len(list), "rebalance") + " in " + human.Count(len(groupsOf(list)), "group")
+	return humanize.Count(len(list), "rebalance") + " in " + humanize.Count(len(groupsOf(list)), "group")
 }
 
 func (c *Change) text(t *display.Text) {
-	t.Printf("\n%s\n", t.Bold(human.Escape(c.Cause.Summary)))
+	t.Printf("\n%s\n", t.Bold(humanize.Escape(c.Cause.Summary)))
 	if others := c.otherTopics(); len(others) == 1 {
-		t.Printf("  also topic %s\n", human.Name(others[0]))
+		t.Printf("  also topic %s\n", humanize.Name(others[0]))
 	} else if len(others) > 1 {
 		t.Printf("  also topics %s\n", shownNames(t, others))
 	}
@@ -91,7 +91,7 @@ func shownNames(t *display.Text, list []string) string {
 // causedRow returns the table row for rebalance r. The row does not repeat the rebalance's cause.
 func causedRow(t *display.Text, r *api.Rebalance) []string {
 	first := &r.Causes[0]
-	row := []string{human.Name(r.Group), epochText(epochWord(r), r.Epoch), t.Format(int64(r.StartedAt)), outcome(t, r)}
+	row := []string{humanize.Name(r.Group), epochText(epochWord(r), r.Epoch), t.Format(int64(r.StartedAt)), outcome(t, r)}
 	note := ""
 	if first.Confidence == "likely" {
 		note = t.Yellow("(likely)")
@@ -100,7 +100,7 @@ func causedRow(t *display.Text, r *api.Rebalance) []string {
 		if note != "" {
 			note += " "
 		}
-		note += "trigger: " + human.Escape(first.Trigger.Summary)
+		note += "trigger: " + humanize.Escape(first.Trigger.Summary)
 	}
 	return append(row, note)
 }
@@ -109,7 +109,7 @@ func causedRow(t *display.Text, r *api.Rebalance) []string {
 func (b *ByCause) otherRows(t *display.Text) (rows [][]string) {
 	for i := range b.Others {
 		o := &b.Others[i]
-		kind := human.Name(o.Kind)
+		kind := humanize.Name(o.Kind)
 		if o.Kind == Unsettled {
 			kind = t.Yellow("not known yet")
 		}

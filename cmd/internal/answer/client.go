@@ -3,8 +3,8 @@ package answer
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -12,33 +12,33 @@ import (
 func unparsable(g *api.Group) (lines []string) {
 	for i := range g.Members {
 		if m := &g.Members[i]; len(m.Unparsable) > 0 {
-			lines = append(lines, "the "+human.And(m.Unparsable)+" of member "+human.Name(m.MemberID))
+			lines = append(lines, "the "+humanize.And(m.Unparsable)+" of member "+humanize.Name(m.MemberID))
 		}
 	}
-	return human.Limit(lines, human.MaxListed)
+	return humanize.Limit(lines, humanize.MaxListed)
 }
 
 // library returns the line that names the group's framework or client library, if its records reveal anything about it.
 func library(g *api.Group) []string {
 	switch f := g.Framework; {
 	case f != nil && f.Confidence == "certain":
-		return []string{human.Escape(f.Name)}
+		return []string{humanize.Escape(f.Name)}
 	case f != nil:
-		return []string{human.Escape(f.Name + " (" + f.Confidence + ")")}
+		return []string{humanize.Escape(f.Name + " (" + f.Confidence + ")")}
 	case len(g.ClientLibraries) == 0:
 		return nil
 	case g.ClientLibraryUnconfirmed:
-		return []string{human.Escape(human.Or(append(slices.Clone(g.ClientLibraries), "a library that kraftside does not know")))}
+		return []string{humanize.Escape(humanize.Or(append(slices.Clone(g.ClientLibraries), "a library that kraftside does not know")))}
 	}
-	return []string{human.Escape(sentence.ClientLibrary(g.ClientLibraries))}
+	return []string{humanize.Escape(wording.ClientLibrary(g.ClientLibraries))}
 }
 
 // migration returns the lines that describe the group's migration to the consumer protocol (KIP-848).
 func migration(g *api.Group) (lines []string) {
-	var classic []sentence.GroupMember
+	var classic []wording.GroupMember
 	for i := range g.Members {
 		if m := &g.Members[i]; m.ClassicProtocol {
-			member := sentence.GroupMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
+			member := wording.GroupMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
 			if m.InstanceID != nil {
 				member.InstanceID = *m.InstanceID
 			}
@@ -46,10 +46,10 @@ func migration(g *api.Group) (lines []string) {
 		}
 	}
 	if len(classic) > 0 {
-		lines = append(lines, sentence.StillClassic(classic, len(g.Members)))
+		lines = append(lines, wording.StillClassic(classic, len(g.Members)))
 	}
 	for _, reason := range g.MigrationBlockers {
-		lines = append(lines, sentence.MigrationBlocked(reason))
+		lines = append(lines, wording.MigrationBlocked(reason))
 	}
 	return lines
 }

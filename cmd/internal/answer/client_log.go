@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftside/kraftside/cmd/internal/applog"
-	"github.com/kraftside/kraftside/internal/clientfacts"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // addClientLog adds the most telling quote and thread to the answer.
-func (e *Explanation) addClientLog(clock human.Clock) {
+func (e *Explanation) addClientLog(clock humanize.Clock) {
 	a, log := e.Answer, e.ClientLog
 	if log == nil {
 		return
@@ -41,7 +41,7 @@ func describeNoErrors(log *applog.Report) string {
 	return "No error or warning was found."
 }
 
-func describeOlder(clock human.Clock, log *applog.Report) string {
+func describeOlder(clock humanize.Clock, log *applog.Report) string {
 	return "No repeating error began with the problem. An older error was logged " + describeQuote(clock, log.Older, log)
 }
 
@@ -70,7 +70,7 @@ func (e *Explanation) qualifyByLog() {
 		return
 	}
 	if a.State == "ok" {
-		a.State, a.What = "info", "The brokers show no problem in "+human.Name(e.Group)+", but its "+concern+"."
+		a.State, a.What = "info", "The brokers show no problem in "+humanize.Name(e.Group)+", but its "+concern+"."
 	} else {
 		a.What += " The application's " + concern + "."
 	}
@@ -83,10 +83,10 @@ func (e *Explanation) qualifyByLog() {
 	a.Next = cmp.Or(a.Next, "Check whether those entries concern messages. The brokers cannot tell a dropped message from a processed one.")
 }
 
-func describeQuote(clock human.Clock, q *applog.Quote, log *applog.Report) string {
+func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) string {
 	text := "Once"
 	if q.Count > 1 {
-		text = human.Count(q.Count, "time")
+		text = humanize.Count(q.Count, "time")
 	}
 	switch {
 	case q.Since == 0:
@@ -100,7 +100,7 @@ func describeQuote(clock human.Clock, q *applog.Quote, log *applog.Report) strin
 	if log.HasSeveralSources {
 		text += ", in " + q.Source
 		if len(q.AlsoIn) > 0 {
-			text += " (also logged in " + human.And(human.Limit(q.AlsoIn, 1)) + ")"
+			text += " (also logged in " + humanize.And(humanize.Limit(q.AlsoIn, 1)) + ")"
 		}
 	}
 	if len(q.Lines) == 0 {
@@ -142,7 +142,7 @@ func describeThread(t *applog.Thread, namesSource bool) string {
 		text = name + " is in " + frame + "."
 	}
 	if t.Similar > 0 {
-		text += fmt.Sprintf(" The same goes for %s.", human.Count(t.Similar, "other thread"))
+		text += fmt.Sprintf(" The same goes for %s.", humanize.Count(t.Similar, "other thread"))
 	}
 	if t.IsUncertain && t.State != clientfacts.Polling {
 		text += " The dump does not show whether the consumer is polling."

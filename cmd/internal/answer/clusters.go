@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Cluster is one line of the overview of several targets. web/ui/src/views/clusters.tsx reads it too.
@@ -34,7 +34,7 @@ func (a *Status) Overview(target string) Cluster {
 	problems, lacking := make(map[string][]string), a.Lacking()
 	add := func(health string, count int, singular, plural string) {
 		if count > 0 {
-			problems[health] = append(problems[health], human.Plural(count, singular, plural))
+			problems[health] = append(problems[health], humanize.Plural(count, singular, plural))
 		}
 	}
 	if h := a.Health; h != nil {
@@ -52,7 +52,7 @@ func (a *Status) Overview(target string) Cluster {
 	if all := a.Attention; all != nil {
 		named := all.Groups[:min(len(all.Groups), maxNamedGroups)]
 		for _, g := range named {
-			problems[g.Severity] = append(problems[g.Severity], "group "+human.Name(g.Group)+": "+kindText(g.Kind))
+			problems[g.Severity] = append(problems[g.Severity], "group "+humanize.Name(g.Group)+": "+kindText(g.Kind))
 		}
 		add("warning", all.Count-len(named), "more group needs attention", "more groups need attention")
 	}
@@ -76,7 +76,7 @@ func (a *Status) Overview(target string) Cluster {
 // Line prints the cluster, with its name padded to a width.
 func (c *Cluster) Line(t *display.Text, width int) {
 	health := t.Severity(fmt.Sprintf("%-11s", c.Health), c.Health == "critical" || c.Health == "unreachable", c.Health != "ok")
-	t.Printf("%s  %s  %s\n", t.Bold(fmt.Sprintf("%-*s", width, c.Target)), health, human.Escape(c.Summary))
+	t.Printf("%s  %s  %s\n", t.Bold(fmt.Sprintf("%-*s", width, c.Target)), health, humanize.Escape(c.Summary))
 }
 
 // Clusters is the output of `status` for several targets.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -30,20 +30,20 @@ func (w *Whatif) deletedTopics(t *display.Text) {
 		t.Sentence("", w.deletionText(t, d), 0)
 		shown := d.Groups
 		if !t.Wide {
-			shown = shown[:min(len(shown), human.MaxListed)]
+			shown = shown[:min(len(shown), humanize.MaxListed)]
 		}
 		var rows [][]string
 		for _, u := range shown {
-			rows = append(rows, []string{human.Name(u.Group), unconsumedText(u)})
+			rows = append(rows, []string{humanize.Name(u.Group), unconsumedText(u)})
 		}
 		t.Fit("  ", rows)
 		if more := len(d.Groups) - len(shown); d.Truncated {
-			t.Printf("  and more groups; to list them, run kraftside topics %s\n", human.ShellWord(d.Topic))
+			t.Printf("  and more groups; to list them, run kraftside topics %s\n", humanize.ShellWord(d.Topic))
 		} else if more > 0 {
-			t.Printf("  and %s (use -o wide to show all)\n", human.Count(more, "more group"))
+			t.Printf("  and %s (use -o wide to show all)\n", humanize.Count(more, "more group"))
 		}
 		if d.Problem != "" {
-			t.Sentence("  ", "groups may be missing, because "+human.Escape(d.Problem), 2)
+			t.Sentence("  ", "groups may be missing, because "+humanize.Escape(d.Problem), 2)
 		}
 		if hasUnconsumed(d) {
 			t.Sentence("  ", "first let the groups catch up, or confirm with their owners that the messages are not needed", 2)
@@ -52,7 +52,7 @@ func (w *Whatif) deletedTopics(t *display.Text) {
 }
 
 func (w *Whatif) deletionText(t *display.Text, d *api.DeletedTopic) string {
-	topic := "topic " + human.Name(d.Topic)
+	topic := "topic " + humanize.Name(d.Topic)
 	switch {
 	case hasUnconsumed(d):
 		return t.Red("deleting " + topic + " destroys unconsumed messages:")
@@ -70,13 +70,13 @@ func unconsumedText(u api.UnconsumedMessages) string {
 	var text string
 	switch {
 	case u.Messages == nil:
-		text = "not known: " + human.Escape(u.Problem)
+		text = "not known: " + humanize.Escape(u.Problem)
 	case u.Problem != "":
-		text = fmt.Sprintf("at least %s: %s", human.Count(*u.Messages, "message"), human.Escape(u.Problem))
+		text = fmt.Sprintf("at least %s: %s", humanize.Count(*u.Messages, "message"), humanize.Escape(u.Problem))
 	case *u.Messages == 0:
 		text = "no lag"
 	default:
-		text = human.Count(*u.Messages, "message")
+		text = humanize.Count(*u.Messages, "message")
 	}
 	if !u.Subscribes {
 		text += " (no member subscribes to the topic)"

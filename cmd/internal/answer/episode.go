@@ -3,9 +3,9 @@ package answer
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -31,17 +31,17 @@ func episode(t *display.Text, e *api.Episode, word string) {
 	line := fmt.Sprintf("%s   %s", t.Bold(fmt.Sprintf("%ss %d to %d", word, first.Epoch, last.Epoch)),
 		t.Format(int64(e.StartedAt)))
 	if e.Polled != nil {
-		line = t.Bold(human.Count(len(e.Steps), "step")) + "   " + polledText(t, e.Polled)
+		line = t.Bold(humanize.Count(len(e.Steps), "step")) + "   " + polledText(t, e.Polled)
 	}
 	if e.DurationMs != nil {
-		line += "   " + sentence.Took(*e.DurationMs, e.DurationPartial)
+		line += "   " + wording.Took(*e.DurationMs, e.DurationPartial)
 	}
 	t.Printf("\n%s   %s\n", line, movedText(e.Moved, e.ProtocolType))
 	var rows [][]string
 	shown := e.Steps
 	if omitted := len(shown) - maxSteps; omitted > 1 && !t.Wide {
 		shown = shown[omitted:]
-		t.Printf("  %s; -o wide lists them\n", human.Count(omitted, "earlier rebalance"))
+		t.Printf("  %s; -o wide lists them\n", humanize.Count(omitted, "earlier rebalance"))
 	}
 	for i := range shown {
 		s := &shown[i]
@@ -52,7 +52,7 @@ func episode(t *display.Text, e *api.Episode, word string) {
 		t.Printf("  cost   %s\n", text)
 	}
 	if e.Advice != nil {
-		t.Printf("  fix    %s\n", human.Escape(*e.Advice))
+		t.Printf("  fix    %s\n", humanize.Escape(*e.Advice))
 	}
 }
 
@@ -61,7 +61,7 @@ func stepText(t *display.Text, s *api.Step) string {
 	case s.Cause == nil:
 		return t.Yellow("cause not known yet")
 	case s.Confidence != nil && *s.Confidence == "likely":
-		return human.Escape(*s.Cause) + t.Yellow(" (likely)")
+		return humanize.Escape(*s.Cause) + t.Yellow(" (likely)")
 	}
-	return human.Escape(*s.Cause)
+	return humanize.Escape(*s.Cause)
 }

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/cmd/internal/applog"
-	"github.com/kraftside/kraftside/cmd/internal/workload"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/evidence/workload"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -140,9 +140,9 @@ func (e *Explanation) present(t *display.Text) {
 			t.Fit("  ", found)
 		}
 	} else if e.Unanswered {
-		t.Printf("%s   current state not known\n", t.Bold(human.Name(e.Group)))
+		t.Printf("%s   current state not known\n", t.Bold(humanize.Name(e.Group)))
 	} else {
-		t.Printf("%s   the group no longer exists\n", t.Bold(human.Name(e.Group)))
+		t.Printf("%s   the group no longer exists\n", t.Bold(humanize.Name(e.Group)))
 	}
 }
 
@@ -154,7 +154,7 @@ func gapText(t *display.Text, g *api.Gap) string {
 		text, verb = fmt.Sprintf("%s %d", word, g.FromEpoch), "was"
 	}
 	if g.Group != "" {
-		text += " of " + human.Name(g.Group)
+		text += " of " + humanize.Name(g.Group)
 	}
 	return t.Yellow(text + " " + verb + " not observed")
 }
@@ -173,7 +173,7 @@ func head(t *display.Text, g *api.Group) {
 		polledHead(t, g, coordinator)
 		return
 	}
-	t.Printf("%s   %s group   %s   epoch %d   %s, %s%s\n", t.Bold(human.Name(g.Group)), human.Name(g.Type), coordinator, g.Epoch,
+	t.Printf("%s   %s group   %s   epoch %d   %s, %s%s\n", t.Bold(humanize.Name(g.Group)), humanize.Name(g.Type), coordinator, g.Epoch,
 		state(t, g.State), membersText(g), generationText(t, g))
 }
 
@@ -211,7 +211,7 @@ func rebalanceHead(t *display.Text, r *api.Rebalance) string {
 }
 
 func movedText(n int, protocolType string) string {
-	return sentence.Movable(n, protocolType) + " moved"
+	return wording.Movable(n, protocolType) + " moved"
 }
 
 // outcome returns a phrase with a rebalance's duration, or stating that it was superseded or is still in progress. It
@@ -227,7 +227,7 @@ func outcome(t *display.Text, r *api.Rebalance) string {
 	case r.DurationMs == nil:
 		return ""
 	}
-	return sentence.Took(*r.DurationMs, r.DurationPartial)
+	return wording.Took(*r.DurationMs, r.DurationPartial)
 }
 
 func openText(t *display.Text, startedAt api.Time) string {
@@ -264,7 +264,7 @@ func rebalanceFacts(t *display.Text, r *api.Rebalance) [][]string {
 		}
 		out.add(label, causeLines(t, alike)...)
 		if advice := alike[0].Advice; advice != nil {
-			out.add("fix", human.Escape(*advice))
+			out.add("fix", humanize.Escape(*advice))
 		}
 		if trigger := alike[0].Trigger; trigger != nil {
 			out.add("trigger", triggerLines(t, trigger)...)
@@ -272,7 +272,7 @@ func rebalanceFacts(t *display.Text, r *api.Rebalance) [][]string {
 		i += len(alike)
 	}
 	if r.MoreCauses > 0 {
-		out.add("and", human.Count(r.MoreCauses, "more cause"))
+		out.add("and", humanize.Count(r.MoreCauses, "more cause"))
 	}
 	if h := r.Hash; h != nil {
 		out.add("hash", hashText(h))
@@ -280,7 +280,7 @@ func rebalanceFacts(t *display.Text, r *api.Rebalance) [][]string {
 	out.add("members", lines.Members...)
 	out.add("cost", lines.Cost...)
 	if r.TraceID != nil {
-		out.add("trace", human.Name(*r.TraceID))
+		out.add("trace", humanize.Name(*r.TraceID))
 	}
 	return out
 }
@@ -319,21 +319,21 @@ func sameChange(a, b *api.Cause) bool {
 // causeLines returns the output lines for a cause: its summary, what changed, and the evidence.
 func causeLines(t *display.Text, causes []api.Cause) []string {
 	first := &causes[0]
-	summary := human.Escape(first.Summary)
+	summary := humanize.Escape(first.Summary)
 	if first.Confidence == "likely" {
 		summary += " " + t.Yellow("(likely)")
 	}
 	lines := []string{summary}
 	if first.Reason != nil {
-		lines = append(lines, "  "+human.Escape(*first.Reason))
+		lines = append(lines, "  "+humanize.Escape(*first.Reason))
 	}
-	for i := range causes[:min(len(causes), human.MaxListed)] {
+	for i := range causes[:min(len(causes), humanize.MaxListed)] {
 		if change := changeText(&causes[i]); change != "" {
 			lines = append(lines, "  "+change)
 		}
 	}
-	if more := len(causes) - human.MaxListed; more > 0 {
-		lines = append(lines, fmt.Sprintf("  and %s", human.Count(more, "more partition")))
+	if more := len(causes) - humanize.MaxListed; more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %s", humanize.Count(more, "more partition")))
 	}
 	return append(lines, evidenceLines(t, first.Evidence)...)
 }
@@ -367,7 +367,7 @@ func evidenceLines(t *display.Text, all []api.Evidence) (lines []string) {
 	})
 	for i := range shown {
 		if i == maxRecords && !t.Wide {
-			lines = append(lines, t.Dim(fmt.Sprintf("and %s", human.Count(len(shown)-i, "more record"))))
+			lines = append(lines, t.Dim(fmt.Sprintf("and %s", humanize.Count(len(shown)-i, "more record"))))
 			break
 		}
 		lines = append(lines, t.Dim(evidenceText(t, &shown[i])))
@@ -387,7 +387,7 @@ func evidenceText(t *display.Text, e *api.Evidence) string {
 	if e.Log == "broker" && e.Timestamp != nil {
 		return "broker log, " + t.Format(int64(*e.Timestamp)) + ": " + optional(e.Detail)
 	}
-	s := fmt.Sprintf("%s, %s offset %d", human.Name(e.Record), human.Name(e.Log), e.Offset)
+	s := fmt.Sprintf("%s, %s offset %d", humanize.Name(e.Record), humanize.Name(e.Log), e.Offset)
 	if e.Timestamp != nil {
 		s += ", " + t.Format(int64(*e.Timestamp))
 	}
@@ -395,7 +395,7 @@ func evidenceText(t *display.Text, e *api.Evidence) string {
 }
 
 func triggerLines(t *display.Text, trigger *api.Trigger) []string {
-	return append([]string{human.Escape(trigger.Summary)}, evidenceLines(t, trigger.Evidence)...)
+	return append([]string{humanize.Escape(trigger.Summary)}, evidenceLines(t, trigger.Evidence)...)
 }
 
 func hashText(h *api.HashChange) string {
@@ -415,9 +415,9 @@ func hashText(h *api.HashChange) string {
 	case *h.Computed == 0 && h.Verdict == topichash.Unknown: // the metadata has none of the topics
 		return text + " (not verified)"
 	}
-	text += fmt.Sprintf(" (kraftside computes %s: %s", number(h.Computed), human.Name(string(h.Verdict)))
+	text += fmt.Sprintf(" (kraftside computes %s: %s", number(h.Computed), humanize.Name(string(h.Verdict)))
 	if h.Reason != nil {
-		text += ", " + human.Name(*h.Reason)
+		text += ", " + humanize.Name(*h.Reason)
 	}
 	return text + ")"
 }

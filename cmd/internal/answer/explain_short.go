@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -17,7 +17,7 @@ const screenLines = 24
 const maxWaiting = 2
 
 // SetAnswer selects the short answer from the rest of the explanation.
-func (e *Explanation) SetAnswer(clock human.Clock) {
+func (e *Explanation) SetAnswer(clock humanize.Clock) {
 	e.Answer = api.NewAnswer(clock, &api.AnswerFacts{
 		Group: e.Group, Now: e.Now, Unanswered: e.Unanswered, Rebalances: e.Rebalances, Episodes: e.Episodes, Incidents: e.Incidents,
 		Gaps: e.Gaps,
@@ -30,9 +30,9 @@ func (e *Explanation) SetAnswer(clock human.Clock) {
 var shortenings = []func(*api.Answer){
 	func(a *api.Answer) { a.Owners = a.Owners[:min(len(a.Owners), 1)] },
 	func(a *api.Answer) { a.Also = a.Also[:min(len(a.Also), 1)] },
-	func(a *api.Answer) { a.Where = brief.FirstSentence(a.Where) },
+	func(a *api.Answer) { a.Where = shortanswer.FirstSentence(a.Where) },
 	func(a *api.Answer) { a.Rebalance = nil },
-	func(a *api.Answer) { a.Why, a.Owners = brief.WithoutLastSentence(a.Why), nil },
+	func(a *api.Answer) { a.Why, a.Owners = shortanswer.WithoutLastSentence(a.Why), nil },
 	func(a *api.Answer) { a.LogNotes = a.LogNotes[max(0, len(a.LogNotes)-1):] },
 	func(a *api.Answer) { a.Quote = a.Quote[:min(len(a.Quote), 1)] },
 	func(a *api.Answer) { a.NotChecked, _, _ = strings.Cut(a.NotChecked, " (") },
@@ -110,7 +110,7 @@ func (e *Explanation) footer(a *api.Answer) string {
 		text += "; --pods; --client-log"
 	}
 	if a.Kind != "" {
-		text += "; " + brief.Help(a.Kind)
+		text += "; " + shortanswer.Help(a.Kind)
 	}
 	if e.PolledMetadata != nil || e.Now != nil && e.Now.Polled != nil {
 		text += ". Polling can miss brief changes."

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // findingRows returns the table rows for a group's diagnosis.
-func findingRows(lines []sentence.LabeledLine) (out rows) {
+func findingRows(lines []wording.LabeledLine) (out rows) {
 	for _, l := range lines {
 		out.add(l.Label, l.Line)
 	}
@@ -31,24 +31,24 @@ func kindText(kind string) string {
 	if kind == "stuck" {
 		return "stalled"
 	}
-	return human.Name(kind)
+	return humanize.Name(kind)
 }
 
 // findingText prints a finding as a paragraph.
 func findingText(t *display.Text, f *api.Finding) {
-	t.Sentence("", bySeverity(t, human.Name(f.Severity), f)+": "+t.Bold(human.Escape(f.Summary)), 0)
+	t.Sentence("", bySeverity(t, humanize.Name(f.Severity), f)+": "+t.Bold(humanize.Escape(f.Summary)), 0)
 	var out rows
 	if f.Evidence != "" {
-		out.add("evidence", human.Escape(f.Evidence))
+		out.add("evidence", humanize.Escape(f.Evidence))
 	}
-	if where := differential.Place(f.Place).Sentence(); where != "" {
+	if where := rootcause.Place(f.Place).Sentence(); where != "" {
 		out.add("where", where)
 	}
 	if f.Remedy != "" {
-		out.add("next", human.Escape(f.Remedy))
+		out.add("next", humanize.Escape(f.Remedy))
 	}
 	if f.ManualURL != "" {
-		out.add("manual", brief.Help(f.Kind))
+		out.add("manual", shortanswer.Help(f.Kind))
 	}
 	t.Table("  ", out)
 	t.Printf("\n")
@@ -59,10 +59,10 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 	if a.Attention == nil {
 		return nil
 	}
-	t.Printf("%s\n", t.Yellow(human.Plural(a.Attention.Count, "group needs attention", "groups need attention")))
+	t.Printf("%s\n", t.Yellow(humanize.Plural(a.Attention.Count, "group needs attention", "groups need attention")))
 	// Critical groups and groups whose lag is growing come first, and are all shown.
 	shown := a.Attention.Groups
-	for !t.Wide && len(shown) > human.MaxListed {
+	for !t.Wide && len(shown) > humanize.MaxListed {
 		if last := &shown[len(shown)-1]; last.Severity == "critical" || last.LagIsGrowing {
 			break
 		}
@@ -77,22 +77,22 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		if slices.ContainsFunc(shown[:i], sharesCause) {
 			continue
 		}
-		text := human.Escape(f.Summary)
+		text := humanize.Escape(f.Summary)
 		if len(shown[i].Labels) > 0 {
 			text += " " + t.Dim("["+labelsText(shown[i].Labels)+"]")
 		}
-		rows = append(rows, []string{bySeverity(t, human.Name(f.Severity), f), text})
+		rows = append(rows, []string{bySeverity(t, humanize.Name(f.Severity), f), text})
 		if why := f.WhyNotSent(); why != "" {
 			rows = append(rows, []string{"", "not sent: " + why})
 		}
 		var others []string
 		for _, g := range shown[i+1:] {
 			if sharesCause(g) {
-				others = append(others, human.Name(g.Group))
+				others = append(others, humanize.Name(g.Group))
 			}
 		}
 		if others != nil {
-			rows = append(rows, []string{"", "the same cause affects " + human.And(others)})
+			rows = append(rows, []string{"", "the same cause affects " + humanize.And(others)})
 		}
 	}
 	t.Fit("  ", rows)
@@ -106,7 +106,7 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 func (a *Status) ignored(t *display.Text) {
 	if len(a.IgnoredGroups) > 0 {
 		paragraph(t)
-		t.Sentence("", t.Dim("ignored by group rules, but otherwise critical: "+strings.Join(human.Names(a.IgnoredGroups), ", ")), 2)
+		t.Sentence("", t.Dim("ignored by group rules, but otherwise critical: "+strings.Join(humanize.Names(a.IgnoredGroups), ", ")), 2)
 	}
 }
 
@@ -119,7 +119,7 @@ func unlistedText(a *api.Attention, listed int) string {
 		counts = append(counts, fmt.Sprintf("%d critical", critical))
 	}
 	if warning > 0 {
-		counts = append(counts, human.Count(warning, "warning"))
+		counts = append(counts, humanize.Count(warning, "warning"))
 	}
 	unknown := more - critical - warning // from sidecars of an earlier release
 	if unknown > 0 {

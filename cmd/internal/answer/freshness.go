@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,11 +40,11 @@ func (s *Scope) Warn(t *display.Text) {
 	all := distinctReasons(s.NotCurrent)
 	shown := shownReasons(t, all)
 	for _, r := range shown {
-		t.Printf("%s%s\n", t.Yellow(human.Escape(r.What)), sidecarsText(s.NotCurrent, r))
-		t.Sentence("  ", human.Escape(r.Do), 2)
+		t.Printf("%s%s\n", t.Yellow(humanize.Escape(r.What)), sidecarsText(s.NotCurrent, r))
+		t.Sentence("  ", humanize.Escape(r.Do), 2)
 	}
 	if more := len(all) - len(shown); more > 0 {
-		t.Printf("and %s (use -o wide to show all)\n", human.Count(more, "more reason"))
+		t.Printf("and %s (use -o wide to show all)\n", humanize.Count(more, "more reason"))
 	}
 	t.Sentence("", t.Bold(consequence(t, s.NotCurrent)), 2)
 	t.Printf("\n")

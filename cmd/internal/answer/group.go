@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -45,10 +45,10 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 	for i := range g.Regexes {
 		r := &g.Regexes[i]
 		if g.Polled != nil {
-			add("regex", fmt.Sprintf("%s  ->  at least %s", human.Name(r.Expression), names(r.Topics)))
+			add("regex", fmt.Sprintf("%s  ->  at least %s", humanize.Name(r.Expression), names(r.Topics)))
 			continue
 		}
-		add("regex", fmt.Sprintf("%s  ->  %s   resolved at metadata offset %s", human.Name(r.Expression),
+		add("regex", fmt.Sprintf("%s  ->  %s   resolved at metadata offset %s", humanize.Name(r.Expression),
 			orDash(names(r.Topics)), number(r.MetadataOffset)))
 	}
 	if g.AssignmentEpoch != g.Epoch && g.AssignmentEpoch >= 0 {
@@ -63,7 +63,7 @@ func (a *Groups) facts(t *display.Text, g *api.Group) rows {
 	}
 	if a := g.Anomalies; a != nil {
 		add("anomalies", t.Yellow(fmt.Sprintf("%d, most recently at offset %s: %s", a.Count, number(a.Last.Offset),
-			human.Escape(a.Last.Reason))))
+			humanize.Escape(a.Last.Reason))))
 	}
 	if g.Polled != nil {
 		add("polled", pollLines(t, g.Polled)...)
@@ -108,25 +108,25 @@ func assignor(g *api.Group) []string {
 	if g.Assignor == nil {
 		return nil
 	}
-	return []string{human.Name(*g.Assignor)}
+	return []string{humanize.Name(*g.Assignor)}
 }
 
 // ofType returns the label and the text of the table row that is specific to g's group type.
 func ofType(g *api.Group) (label, line string) {
 	switch {
 	case g.Classic != nil:
-		line = "type " + human.Name(g.Classic.ProtocolType)
+		line = "type " + humanize.Name(g.Classic.ProtocolType)
 		if g.Classic.Leader != nil {
-			line += ", leader " + human.Name(*g.Classic.Leader)
+			line += ", leader " + humanize.Name(*g.Classic.Leader)
 		}
 		if versions := streamsVersions(g); len(versions) > 1 {
-			line += "; members use Kafka Streams protocol versions " + human.And(versions) + ", so an upgrade is in progress"
+			line += "; members use Kafka Streams protocol versions " + humanize.And(versions) + ", so an upgrade is in progress"
 		}
 		return "protocol", line
 	case g.Share != nil:
-		line = "initialized " + orDash(human.Partitions(g.Share.Initialized))
+		line = "initialized " + orDash(humanize.Partitions(g.Share.Initialized))
 		if len(g.Share.Initializing) > 0 {
-			line += "; initializing " + human.Partitions(g.Share.Initializing)
+			line += "; initializing " + humanize.Partitions(g.Share.Initializing)
 		}
 		if len(g.Share.Deleting) > 0 {
 			line += "; deleting " + names(g.Share.Deleting)
@@ -135,7 +135,7 @@ func ofType(g *api.Group) (label, line string) {
 	case g.Streams != nil:
 		return "topology", fmt.Sprintf("epoch %s, validated %s, %s", number(g.Streams.TopologyEpoch),
 			number(g.Streams.ValidatedTopologyEpoch),
-			human.Plural(len(g.Streams.Subtopologies), "subtopology", "subtopologies"))
+			humanize.Plural(len(g.Streams.Subtopologies), "subtopology", "subtopologies"))
 	}
 	return "", ""
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -13,7 +13,7 @@ import (
 func labelsText(labels map[string]string) string {
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		pairs = append(pairs, human.Escape(name+"="+labels[name]))
+		pairs = append(pairs, humanize.Escape(name+"="+labels[name]))
 	}
 	return strings.Join(pairs, ",")
 }
@@ -24,7 +24,7 @@ func ruleRows(g *api.Group) (out rows) {
 		out.add("labels", labelsText(g.Labels))
 	}
 	if g.MaxLagMs > 0 {
-		out.add("objective", "time lag of at most "+human.Millis(g.MaxLagMs))
+		out.add("objective", "time lag of at most "+humanize.Millis(g.MaxLagMs))
 	}
 	if g.Ignored {
 		out.add("ignored", "a group rule makes all findings informational")

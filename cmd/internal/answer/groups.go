@@ -3,8 +3,8 @@ package answer
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -48,18 +48,18 @@ func (a *Groups) columns(t *display.Text) []groupColumn {
 	hasProblem := slices.ContainsFunc(a.Groups, func(g api.Group) bool { return g.Diagnosis.Problem() != nil })
 	hasLabels := slices.ContainsFunc(a.Groups, func(g api.Group) bool { return len(g.Labels) > 0 })
 	return []groupColumn{
-		{"GROUP", true, func(g *api.Group) string { return human.Name(g.Group) }},
+		{"GROUP", true, func(g *api.Group) string { return humanize.Name(g.Group) }},
 		{"HEALTH", true, func(g *api.Group) string { return healthCell(t, g) }},
 		{"LAG", hasLag, func(g *api.Group) string { return lagCells(g.Lag)[0] }},
 		{"MESSAGES", hasLag && t.Wide, func(g *api.Group) string { return lagCells(g.Lag)[1] }},
 		{"PROBLEM", hasProblem, problemCell},
-		{"TYPE", true, func(g *api.Group) string { return human.Name(g.Type) }},
-		{"STATE", true, func(g *api.Group) string { return t.Dim(human.Name(g.State)) }},
+		{"TYPE", true, func(g *api.Group) string { return humanize.Name(g.Type) }},
+		{"STATE", true, func(g *api.Group) string { return t.Dim(humanize.Name(g.State)) }},
 		{"MEMBERS", true, memberCount},
 		{"EPOCH", t.Wide, func(g *api.Group) string { return knownNumber(g, g.Epoch) }},
 		{"COORDINATOR", t.Wide, func(g *api.Group) string { return broker(g.Coordinator) }},
 		{"VERDICT", t.Wide, func(g *api.Group) string { return verdictCell(t, &g.MetadataHash) }},
-		{"VERDICT", !t.Wide && a.ShowsVerdict, func(g *api.Group) string { return human.Name(string(g.MetadataHash.Verdict)) }},
+		{"VERDICT", !t.Wide && a.ShowsVerdict, func(g *api.Group) string { return humanize.Name(string(g.MetadataHash.Verdict)) }},
 		{"STORED", t.Wide, func(g *api.Group) string { return number(g.MetadataHash.Stored) }},
 		{"COMPUTED", t.Wide, func(g *api.Group) string { return number(g.MetadataHash.Computed) }},
 		{"PARTITION", t.Wide, func(g *api.Group) string { return knownNumber(g, g.OffsetsPartition) }},
@@ -70,7 +70,7 @@ func (a *Groups) columns(t *display.Text) []groupColumn {
 
 // healthCell returns the only cell that is colored without -o wide, so that a stalled group does not look green.
 func healthCell(t *display.Text, g *api.Group) string {
-	health := human.Name(g.Health())
+	health := humanize.Name(g.Health())
 	if health == "healthy" {
 		return t.Green(health)
 	}
@@ -126,7 +126,7 @@ func state(t *display.Text, s string) string {
 	case "Empty":
 		return t.Dim(s)
 	}
-	return t.Yellow(human.Name(s))
+	return t.Yellow(humanize.Name(s))
 }
 
 // verdictCell returns the table cell for a hash verdict, with the verdict's reason or the time since which it has
@@ -135,7 +135,7 @@ func verdictCell(t *display.Text, h *api.MetadataHash) string {
 	text := t.Verdict(string(h.Verdict))
 	switch {
 	case h.Reason != nil:
-		return text + " (" + human.Escape(*h.Reason) + ")"
+		return text + " (" + humanize.Escape(*h.Reason) + ")"
 	case h.Since != nil:
 		return text + " since " + t.Format(int64(*h.Since))
 	}

@@ -3,9 +3,9 @@ package answer
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -29,7 +29,7 @@ func (w *Whatif) stopped(t *display.Text) bool {
 		return false
 	}
 	blankLine(t)
-	t.Printf("%s\n", t.Red(human.Plural(n, "Kafka Streams application will shut down:",
+	t.Printf("%s\n", t.Red(humanize.Plural(n, "Kafka Streams application will shut down:",
 		"Kafka Streams applications will shut down:")))
 	t.Table("  ", rows)
 	for _, advice := range sortedKeys(advised) {
@@ -37,7 +37,7 @@ func (w *Whatif) stopped(t *display.Text) bool {
 		if len(advised) > 1 {
 			whom = ", for " + firstNames(advised[advice])
 		}
-		t.Sentence("  ", "instead"+whom+": "+human.Escape(advice), 2)
+		t.Sentence("  ", "instead"+whom+": "+humanize.Escape(advice), 2)
 	}
 	return true
 }
@@ -45,10 +45,10 @@ func (w *Whatif) stopped(t *display.Text) bool {
 // shutdownRows returns the table rows for a Kafka Streams application that is predicted to shut down. They give the
 // reason for the shutdown and, with -o wide, the prediction's other reasons.
 func shutdownRows(t *display.Text, p *api.Prediction) (rows [][]string) {
-	row := []string{human.Name(p.Group), p.Type}
+	row := []string{humanize.Name(p.Group), p.Type}
 	for i, why := range p.Why {
 		if i == 0 || t.Wide {
-			rows, row = append(rows, append(row, human.Escape(why))), []string{"", ""}
+			rows, row = append(rows, append(row, humanize.Escape(why))), []string{"", ""}
 		}
 	}
 	return rows
@@ -68,17 +68,17 @@ func (w *Whatif) outages(t *display.Text, hasShutdown bool) {
 	}
 	shown := w.Outages
 	if !t.Wide {
-		shown = shown[:min(len(shown), human.MaxListed)]
+		shown = shown[:min(len(shown), humanize.MaxListed)]
 	}
 	for i := range shown {
 		o := &shown[i]
 		blankLine(t)
 		t.Sentence("", t.Red(w.outageText(o)), 0)
 		t.Sentence("  ", partitionsByTopicText(t, &o.Partitions), 2)
-		t.Sentence("  ", human.Escape(o.Advice), 2)
+		t.Sentence("  ", humanize.Escape(o.Advice), 2)
 	}
 	if more := len(w.Outages) - len(shown); more > 0 {
-		t.Printf("\nand %s (use -o wide to show all)\n", human.Count(more, "more outage"))
+		t.Printf("\nand %s (use -o wide to show all)\n", humanize.Count(more, "more outage"))
 	}
 }
 
@@ -87,7 +87,7 @@ func (w *Whatif) durabilityLosses(t *display.Text) {
 	for i := range w.DurabilityLosses {
 		l := &w.DurabilityLosses[i]
 		blankLine(t)
-		t.Sentence("", t.Yellow(human.Escape(l.Summary)), 0)
+		t.Sentence("", t.Yellow(humanize.Escape(l.Summary)), 0)
 		t.Sentence("  ", partitionsByTopicText(t, &l.Partitions), 2)
 	}
 }
@@ -102,7 +102,7 @@ func blankLine(t *display.Text) {
 // outageText builds the summary of an outage instead of using the summary from the server. Older sidecars do not send a
 // summary, and one server's summary does not count the groups that other servers reported.
 func (w *Whatif) outageText(o *api.Outage) string {
-	facts := sentence.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until}
+	facts := wording.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until}
 	for _, p := range o.Partitions.First {
 		facts.Listed = append(facts.Listed, p.Partition)
 	}
@@ -112,20 +112,20 @@ func (w *Whatif) outageText(o *api.Outage) string {
 			facts.Groups[e.OffsetsPartition] = e.Groups
 		}
 	}
-	return sentence.OutageSummary(facts)
+	return wording.OutageSummary(facts)
 }
 
 // partitionsByTopicText returns the partitions in p as text, grouped by topic.
 func partitionsByTopicText(t *display.Text, p *api.PartitionCount) string {
 	named, shown := make(api.Assignment), 0
 	for _, one := range p.First {
-		if _, known := named[one.Topic]; !known && !t.Wide && len(named) == human.MaxListed {
+		if _, known := named[one.Topic]; !known && !t.Wide && len(named) == humanize.MaxListed {
 			break
 		}
 		named[one.Topic] = append(named[one.Topic], one.Partition)
 		shown++
 	}
-	text := human.Partitions(named)
+	text := humanize.Partitions(named)
 	if more := p.Count - shown; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -36,7 +36,7 @@ func (a *Groups) topicHashes(t *display.Text, g *api.Group) {
 	t.Printf("\n")
 	t.Fit("", rows)
 	if more := len(g.TopicHashes) - len(shown); more > 0 {
-		t.Printf("and %s (use -o wide to show all)\n", human.Count(more, "more topic"))
+		t.Printf("and %s (use -o wide to show all)\n", humanize.Count(more, "more topic"))
 	}
 }
 
@@ -48,7 +48,7 @@ func outdated(g *api.Group, h *api.GroupTopicHash) int {
 }
 
 func (a *Groups) topicHash(h *api.GroupTopicHash) []string {
-	row := []string{human.Name(h.Topic), number(h.Stored), number(h.Computed)}
+	row := []string{humanize.Name(h.Topic), number(h.Stored), number(h.Computed)}
 	if h.Stored != nil && h.Computed != nil && *h.Stored == *h.Computed {
 		row[2] = "same"
 	}
@@ -67,7 +67,7 @@ func hashSinceText(t *display.Text, s *api.HashSince) string {
 	if isPolled(s.Offset) {
 		return at
 	}
-	return fmt.Sprintf("%s, %s", at, human.Escape(*s.Record))
+	return fmt.Sprintf("%s, %s", at, humanize.Escape(*s.Record))
 }
 
 // isPolled reports whether an optional offset field belongs to polled data. An unknown offset is null instead.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -51,13 +51,13 @@ func (a *Status) faults(t *display.Text) (found bool) {
 		if off < 0 {
 			off, way = -off, "ahead of"
 		}
-		bad(fmt.Sprintf("broker %d's clock is %s %s the controllers' clocks; the timestamps of its groups are adjusted accordingly", c.Broker, human.Duration(off), way))
+		bad(fmt.Sprintf("broker %d's clock is %s %s the controllers' clocks; the timestamps of its groups are adjusted accordingly", c.Broker, humanize.Duration(off), way))
 	}
 	if rows == nil {
 		return false
 	}
 	paragraph(t)
-	t.Printf("%s\n", t.Yellow(human.Count(len(rows), "cluster problem")))
+	t.Printf("%s\n", t.Yellow(humanize.Count(len(rows), "cluster problem")))
 	t.Fit("  ", rows)
 	return true
 }
@@ -73,17 +73,17 @@ func (a *Status) cautions(t *display.Text, hasFaults bool) {
 		lines = append(lines, t.Yellow(restartText(&h.CannotRestart[i])))
 	}
 	if q := h.Quorum; q != nil && len(q.RestartUnknown) > 0 {
-		lines = append(lines, fmt.Sprintf("before restarting broker %s, %s", human.Or(idTexts(q.RestartUnknown)),
+		lines = append(lines, fmt.Sprintf("before restarting broker %s, %s", humanize.Or(idTexts(q.RestartUnknown)),
 			checkVotersText(votersIn(q, health.VoterUnknown))))
 	}
 	if v := &h.MetadataVersion; len(v.HeldBackBy) > 0 && v.Supported != nil {
 		lines = append(lines, fmt.Sprintf("metadata.version cannot be raised above %s, which is the highest version that %s", *v.Supported, supportText(v.HeldBackBy)))
 	}
 	if h.Partial != "" && (hasFaults || lines != nil) {
-		lines = append(lines, human.Escape(h.Partial))
+		lines = append(lines, humanize.Escape(h.Partial))
 	}
 	if h.Assumed != "" {
-		lines = append(lines, human.Escape(h.Assumed))
+		lines = append(lines, humanize.Escape(h.Assumed))
 	}
 	if lines != nil {
 		paragraph(t)
@@ -105,13 +105,13 @@ func supportText(nodes []string) string {
 	if len(nodes) == 1 {
 		return nodes[0] + " supports"
 	}
-	return human.And(human.Limit(nodes, human.MaxListed)) + " support"
+	return humanize.And(humanize.Limit(nodes, humanize.MaxListed)) + " support"
 }
 
 // countText returns a sentence about the partitions in n, using the singular or plural predicate as appropriate. The
 // sentence names the partition if there is only one. Otherwise it gives the count and names the first partition.
 func countText(n *api.PartitionCount, singular, plural string) string {
-	s := sentence.PartitionSample{Count: n.Count}
+	s := wording.PartitionSample{Count: n.Count}
 	if len(n.First) > 0 {
 		s.Topic, s.Number = n.First[0].Topic, n.First[0].Partition
 	}
@@ -119,7 +119,7 @@ func countText(n *api.PartitionCount, singular, plural string) string {
 }
 
 func partitionName(p *api.NamedPartition) string {
-	return fmt.Sprintf("%s-%d", human.Name(p.Topic), p.Partition)
+	return fmt.Sprintf("%s-%d", humanize.Name(p.Topic), p.Partition)
 }
 
 // recoveryText returns a message suffix that says which brokers to start to recover the partitions named in n.First. It
@@ -128,7 +128,7 @@ func recoveryText(n *api.PartitionCount) string {
 	var parts []string
 	for i := range n.First {
 		p := &n.First[i] // older sidecars do not send p.Recovery
-		if text := sentence.PartitionRecovery(p.Topic, p.Partition, p.MendedBy, p.NeededAfterCrash); text != "" {
+		if text := wording.PartitionRecovery(p.Topic, p.Partition, p.MendedBy, p.NeededAfterCrash); text != "" {
 			parts = append(parts, text)
 		}
 	}

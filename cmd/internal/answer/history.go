@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -99,7 +99,7 @@ func (h *History) Text(t *display.Text) {
 	shown := h.interleaved()
 	if earlier := len(shown) - maxEvents; !t.Wide && earlier > 0 {
 		shown = shown[earlier:]
-		t.Printf("%s\n", t.Dim(fmt.Sprintf("%s (use -o wide to show all)", human.Count(earlier, "earlier event"))))
+		t.Printf("%s\n", t.Dim(fmt.Sprintf("%s (use -o wide to show all)", humanize.Count(earlier, "earlier event"))))
 	}
 	if slices.ContainsFunc(shown, func(e Event) bool {
 		return e.Change != nil && e.Change.ReplacedLog > 0 && e.Change.Polled == nil ||
@@ -133,8 +133,8 @@ func (h *History) lines(t *display.Text, events []Event) {
 		case e.incident != nil:
 			incidentLines(t, e)
 		case e.offsets != nil:
-			line(t, e.At, offsetEventWhere(e.offsets), t.Yellow(human.Escape(e.offsets.Summary)))
-			beneath(t, e.At, human.Escape(e.offsets.Detail))
+			line(t, e.At, offsetEventWhere(e.offsets), t.Yellow(humanize.Escape(e.offsets.Summary)))
+			beneath(t, e.At, humanize.Escape(e.offsets.Detail))
 		default:
 			rebalanceLine(t, e.Rebalance)
 		}
@@ -168,7 +168,7 @@ func changeLines(t *display.Text, c *api.Change) {
 		shown = shown[:min(len(shown), maxThings)]
 	}
 	for i := range shown {
-		text := human.Escape(shown[i].Summary)
+		text := humanize.Escape(shown[i].Summary)
 		if i > 0 {
 			beneath(t, c.Timestamp, text)
 			continue
@@ -178,7 +178,7 @@ func changeLines(t *display.Text, c *api.Change) {
 		case c.Polled != nil && c.Snapshot:
 			text = fmt.Sprintf("at some point after %s: %s", t.Format(int64(c.Polled.From)), text)
 		case c.Polled != nil:
-			text += t.Dim(" (within " + human.Millis(int64(c.Polled.Until-c.Polled.From)) + ")")
+			text += t.Dim(" (within " + humanize.Millis(int64(c.Polled.Until-c.Polled.From)) + ")")
 		case c.Snapshot:
 			text = fmt.Sprintf("at some point after offset %d: %s", c.FromOffset, text)
 		}
@@ -203,11 +203,11 @@ func triggeredText(t *display.Text, list []api.SetOff) string {
 	if len(groups) == 0 {
 		return ""
 	}
-	return human.Count(len(groups), "group") + ": " + shownNames(t, groups)
+	return humanize.Count(len(groups), "group") + ": " + shownNames(t, groups)
 }
 
 func rebalanceLine(t *display.Text, r *api.Rebalance) {
-	what := fmt.Sprintf("%s  %s", t.Bold(human.Name(r.Group)), epochText(epochWord(r), r.Epoch))
+	what := fmt.Sprintf("%s  %s", t.Bold(humanize.Name(r.Group)), epochText(epochWord(r), r.Epoch))
 	if r.Polled != nil {
 		what += "  " + t.Dim("after "+t.Format(int64(r.Polled.From)))
 	}
@@ -226,13 +226,13 @@ func rebalanceLine(t *display.Text, r *api.Rebalance) {
 			continue // already printed for another partition, or over the limit
 		}
 		shown = append(shown, c)
-		text := human.Escape(c.Summary)
+		text := humanize.Escape(c.Summary)
 		if c.Confidence == "likely" {
 			text += t.Yellow(" (likely)")
 		}
 		beneath(t, r.StartedAt, text)
 		if c.Trigger != nil {
-			beneath(t, r.StartedAt, "  triggered when "+human.Escape(c.Trigger.Summary))
+			beneath(t, r.StartedAt, "  triggered when "+humanize.Escape(c.Trigger.Summary))
 		}
 	}
 	if text := r.Cost.Describe(); text != "" {
@@ -258,7 +258,7 @@ func recordText(id string) string {
 	if len(parts) < 2 {
 		return ""
 	}
-	return human.Escape("offsets-" + strings.Join(parts[len(parts)-2:], " "))
+	return humanize.Escape("offsets-" + strings.Join(parts[len(parts)-2:], " "))
 }
 
 // Followed remembers which history events have been reported, so that --follow prints only the new events from each

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -53,15 +53,15 @@ func (a *IncidentList) Text(t *display.Text) {
 			began = "by " + began
 		}
 		row := []string{
-			human.Name(i.Group), t.Severity(human.Name(i.Severity), i.Severity == "critical", true), began,
+			humanize.Name(i.Group), t.Severity(humanize.Name(i.Severity), i.Severity == "critical", true), began,
 			durationCell(i), kindText(i.Finding.Kind),
 		}
 		if t.Wide {
-			summary := human.Escape(i.Finding.Summary)
+			summary := humanize.Escape(i.Finding.Summary)
 			if impact := i.Impact.Describe(); impact != "" {
 				summary += " (impact: " + impact + ")"
 			}
-			row = append(row, human.Name(i.ID), summary)
+			row = append(row, humanize.Name(i.ID), summary)
 		}
 		rows = append(rows, row)
 	}
@@ -74,7 +74,7 @@ func durationCell(i *api.Incident) string {
 	if d > time.Minute {
 		d = d.Truncate(time.Minute)
 	}
-	text := human.Seconds(d.Milliseconds())
+	text := humanize.Seconds(d.Milliseconds())
 	if i.StartIsBound || i.EndIsBound || !i.Ongoing && !i.HasEnded() {
 		text = ">=" + text
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -21,7 +21,7 @@ func TestIncidentListStartsWithOngoingAndCritical(t *testing.T) {
 		{Group: "dead", Severity: "critical", Start: 20 * minute, StartIsBound: true, LastSeen: 60 * minute, Ongoing: true,
 			Finding: api.Finding{Kind: "noConsumers"}},
 	}, "", Scope{})
-	text := display.NewText(&display.Output{Clock: human.Clock{Now: time.UnixMilli(61 * minute)}})
+	text := display.NewText(&display.Output{Clock: humanize.Clock{Now: time.UnixMilli(61 * minute)}})
 	list.Text(text)
 	require.Equal(t, `GROUP    SEVERITY   BEGAN          DURATION            WHAT
 dead     critical   by 00:20 UTC   >=40 min, ongoing   noConsumers

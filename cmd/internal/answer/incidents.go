@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/brief"
-	"github.com/kraftside/kraftside/internal/differential"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -30,7 +30,7 @@ func (e *Explanation) incidents(t *display.Text) {
 		t.Fit("  ", e.incidentFacts(t, i))
 	}
 	if more := len(e.Incidents) - len(shown); more > 0 {
-		t.Printf("\n%s\n", t.Dim(human.Count(more, "more incident")+" (use -o wide to show all)"))
+		t.Printf("\n%s\n", t.Dim(humanize.Count(more, "more incident")+" (use -o wide to show all)"))
 	}
 }
 
@@ -46,7 +46,7 @@ func importance(i *api.Incident) int {
 
 // incidentTitle returns "critical incident" or "warning incident".
 func incidentTitle(t *display.Text, i *api.Incident) string {
-	return bySeverity(t, human.Name(i.Severity)+" incident", &i.Finding)
+	return bySeverity(t, humanize.Name(i.Severity)+" incident", &i.Finding)
 }
 
 // incidentPeriod returns an incident's start and its duration.
@@ -82,12 +82,12 @@ func withAge(t *display.Text, text string, at api.Time) string {
 func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows) {
 	f, peak := &i.Finding, peakOf(i)
 	if e.isCurrent(i, peak) {
-		out.add("what", human.Name(f.Kind)+" (see above)")
+		out.add("what", humanize.Name(f.Kind)+" (see above)")
 	} else {
-		out.add("what", human.Escape(f.Summary))
-		for _, row := range [][]string{{"  evidence", f.Evidence}, {"  where", differential.Place(f.Place).Sentence()}, {"  next", f.Remedy}, {"  manual", brief.Help(f.Kind)}} {
+		out.add("what", humanize.Escape(f.Summary))
+		for _, row := range [][]string{{"  evidence", f.Evidence}, {"  where", rootcause.Place(f.Place).Sentence()}, {"  next", f.Remedy}, {"  manual", shortanswer.Help(f.Kind)}} {
 			if (t.Wide || e.Past != nil) && row[1] != "" {
-				out.add(row[0], human.Escape(row[1]))
+				out.add(row[0], humanize.Escape(row[1]))
 			}
 		}
 	}
@@ -101,9 +101,9 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 	if len(i.Phases) > 1 {
 		var lines []string
 		for _, p := range i.Phases {
-			line := fmt.Sprintf("%s  %s %s", t.Format(int64(p.At)), human.Name(p.Severity), human.Name(p.Kind))
+			line := fmt.Sprintf("%s  %s %s", t.Format(int64(p.At)), humanize.Name(p.Severity), humanize.Name(p.Kind))
 			if !resembles(i, &p, peak) && !e.isCurrent(i, &p) {
-				line += ": " + human.Escape(p.Summary)
+				line += ": " + humanize.Escape(p.Summary)
 			}
 			lines = append(lines, line)
 		}
@@ -190,9 +190,9 @@ func incidentLines(t *display.Text, e *Event) {
 	what, detail := "", i.Impact.Describe()
 	switch {
 	case i.HasEnded() && *i.End <= i.Start:
-		what, detail = tense(i.StartIsBound, "occurred", "had occurred"), human.Escape(i.Finding.Summary)
+		what, detail = tense(i.StartIsBound, "occurred", "had occurred"), humanize.Escape(i.Finding.Summary)
 	case !e.isEnd:
-		what, detail = tense(i.StartIsBound, "began", "had begun"), human.Escape(i.Finding.Summary)
+		what, detail = tense(i.StartIsBound, "began", "had begun"), humanize.Escape(i.Finding.Summary)
 		if i.Ongoing {
 			what += ", and is ongoing"
 		}
@@ -201,7 +201,7 @@ func incidentLines(t *display.Text, e *Event) {
 	default:
 		what = tense(i.EndIsBound, "ended", "had ended") + i.Ending()
 	}
-	line(t, e.At, "incident", fmt.Sprintf("%s  %s %s", t.Bold(human.Name(i.Group)), incidentTitle(t, i), what))
+	line(t, e.At, "incident", fmt.Sprintf("%s  %s %s", t.Bold(humanize.Name(i.Group)), incidentTitle(t, i), what))
 	if detail != "" {
 		beneath(t, e.At, detail)
 	}

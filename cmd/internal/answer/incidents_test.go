@@ -8,13 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // incidentClock is one hour after the epoch, so that times are printed without a date.
-var incidentClock = human.Clock{Now: time.Unix(3600, 0)}
+var incidentClock = humanize.Clock{Now: time.Unix(3600, 0)}
 
 // stall returns an incident that was observed between two times, given in minutes. It is open if outcome is empty.
 func stall(severity string, from, until api.Time, outcome string) api.Incident {

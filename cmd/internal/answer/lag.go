@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -28,9 +28,9 @@ func age(l *api.Lag, more bool) string {
 	case !isKnown(l):
 		return "?"
 	case more || l.MaxAgeMs == nil:
-		return ">=" + human.Seconds(*l.AgeMs)
+		return ">=" + humanize.Seconds(*l.AgeMs)
 	}
-	return human.Seconds(*l.AgeMs)
+	return humanize.Seconds(*l.AgeMs)
 }
 
 var oneWord = strings.NewReplacer(" ", "", "min", "m")
@@ -64,12 +64,12 @@ func alarms(l *api.Lag) (all []string) {
 // outlook returns a short, colored description of consumer lag l: its state, when the consumer is expected to catch up
 // or lose messages, and any alarms.
 func outlook(t *display.Text, l *api.Lag) string {
-	parts := []string{sentence.LagState(l.State)}
+	parts := []string{wording.LagState(l.State)}
 	if l.CatchUpInMs != nil {
-		parts[0] += " in " + human.Seconds(*l.CatchUpInMs)
+		parts[0] += " in " + humanize.Seconds(*l.CatchUpInMs)
 	}
 	if l.LossInMs != nil && l.Lost == 0 && *l.LossInMs < (24*time.Hour).Milliseconds() {
-		parts = append(parts, "may lose messages "+sentence.FromNow(*l.LossInMs))
+		parts = append(parts, "may lose messages "+wording.FromNow(*l.LossInMs))
 	}
 	return colorLag(t, l, strings.Join(append(parts, alarms(l)...), ", "))
 }
@@ -82,7 +82,7 @@ func partitionLags(t *display.Text, g *api.Group) {
 	readers := make(map[string]string)
 	for i := range g.Members {
 		m := &g.Members[i]
-		readers[m.MemberID] = human.Name(cmp.Or(m.ClientID, m.MemberID)) + " (" + human.Host(m.ClientHost) + ")"
+		readers[m.MemberID] = humanize.Name(cmp.Or(m.ClientID, m.MemberID)) + " (" + humanize.Host(m.ClientHost) + ")"
 	}
 	rows := [][]string{bold(t, []string{"PARTITION", "COMMITTED", "END", "LAG", "AGE", "MEMBER", "STATE"})}
 	for i := range g.Lag.Partitions {
@@ -90,10 +90,10 @@ func partitionLags(t *display.Text, g *api.Group) {
 		if n := len(p.Members); n == 1 {
 			reader = readers[p.Members[0]]
 		} else if n > 1 {
-			reader = human.Count(n, "member")
+			reader = humanize.Count(n, "member")
 		}
 		rows = append(rows, []string{
-			human.Name(p.Topic) + " " + strconv.Itoa(int(p.Partition)), number(&p.CommittedOffset), number(p.EndOffset),
+			humanize.Name(p.Topic) + " " + strconv.Itoa(int(p.Partition)), number(&p.CommittedOffset), number(p.EndOffset),
 			number(p.Messages),
 			age(&p.Lag, false), reader, outlook(t, &p.Lag),
 		})
@@ -122,10 +122,10 @@ func (a *Status) lagging(t *display.Text, reported []api.GroupFinding) {
 	paragraph(t)
 	t.Printf("%s\n", title)
 	var rows [][]string
-	for i := range worst[:min(len(worst), human.MaxListed)] {
+	for i := range worst[:min(len(worst), humanize.MaxListed)] {
 		g := &worst[i]
-		rows = append(rows, []string{t.Bold(human.Name(g.Group)), age(&g.Lag, g.UnknownPartitions > 0),
-			human.Count(*cmp.Or(g.Messages, new(int64)), "message"), outlook(t, &g.Lag)})
+		rows = append(rows, []string{t.Bold(humanize.Name(g.Group)), age(&g.Lag, g.UnknownPartitions > 0),
+			humanize.Count(*cmp.Or(g.Messages, new(int64)), "message"), outlook(t, &g.Lag)})
 	}
 	t.Fit("  ", rows)
 }
@@ -138,7 +138,7 @@ func (a *Status) lagRows(t *display.Text) [][]string {
 	var parts []string
 	for _, state := range slices.Backward(lag.States) {
 		if n := a.Lag.States[state.String()]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, sentence.LagState(state.String())))
+			parts = append(parts, fmt.Sprintf("%d %s", n, wording.LagState(state.String())))
 		}
 	}
 	rows := [][]string{{"lag", strings.Join(parts, ", ")}}
@@ -146,8 +146,8 @@ func (a *Status) lagRows(t *display.Text) [][]string {
 		rows[0][1] += lastKnown
 	}
 	if a.Lag.Incomplete > 0 {
-		rows = append(rows, []string{"", t.Yellow("lag is incomplete for " + human.Count(a.Lag.Incomplete, "group") +
-			": " + human.Escape(a.Lag.Problem))})
+		rows = append(rows, []string{"", t.Yellow("lag is incomplete for " + humanize.Count(a.Lag.Incomplete, "group") +
+			": " + humanize.Escape(a.Lag.Problem))})
 	}
 	return rows
 }

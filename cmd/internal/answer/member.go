@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,10 +40,10 @@ func memberRow(t *display.Text, g *api.Group, m *api.Member) []string {
 	if m.MemberEpoch != g.Epoch {
 		epoch = t.Yellow(epoch)
 	}
-	row := []string{human.Name(m.MemberID), human.Name(m.ClientID), human.Host(m.ClientHost), epoch}
+	row := []string{humanize.Name(m.MemberID), humanize.Name(m.ClientID), humanize.Host(m.ClientHost), epoch}
 	if t.Wide {
 		row = append(row, optional(m.InstanceID), optional(m.RackID),
-			sentence.Subscription(m.SubscribedTopics, m.SubscribedRegex))
+			wording.Subscription(m.SubscribedTopics, m.SubscribedRegex))
 	}
 	return append(row, memberState(t, m), assignmentText(m))
 }
@@ -52,7 +52,7 @@ func optional(s *string) string {
 	if s == nil {
 		return "-"
 	}
-	return human.Name(*s)
+	return humanize.Name(*s)
 }
 
 func memberState(t *display.Text, m *api.Member) string {
@@ -62,7 +62,7 @@ func memberState(t *display.Text, m *api.Member) string {
 	case *m.State == "STABLE":
 		return *m.State
 	}
-	return t.Yellow(human.Name(*m.State))
+	return t.Yellow(humanize.Name(*m.State))
 }
 
 // assignmentText describes a member's assignment and, if it differs, its target assignment.
@@ -71,10 +71,10 @@ func assignmentText(m *api.Member) string {
 	if m.Streams != nil {
 		has, target = tasks(&m.Streams.Assigned), tasks(&m.Streams.Target)
 	} else {
-		has = human.Partitions(m.Assigned)
+		has = humanize.Partitions(m.Assigned)
 		target = has
 		if m.Target != nil {
-			target = human.Partitions(*m.Target)
+			target = humanize.Partitions(*m.Target)
 		}
 	}
 	if c := m.Classic; c != nil {
@@ -97,7 +97,7 @@ func clientAssignments(has string, c *api.ClassicClient) (parts []string) {
 		parts = append(parts, "runs connector "+names(c.Connectors))
 	}
 	if len(c.StandbyTasks) > 0 {
-		parts = append(parts, "standby or warm-up "+human.Tasks(c.StandbyTasks))
+		parts = append(parts, "standby or warm-up "+humanize.Tasks(c.StandbyTasks))
 	}
 	return parts
 }
@@ -109,7 +109,7 @@ func tasks(t *api.Tasks) string {
 		tasks api.Assignment
 	}{{"active", t.Active}, {"standby", t.Standby}, {"warmup", t.Warmup}} {
 		if len(kind.tasks) > 0 {
-			parts = append(parts, kind.name+" "+human.Tasks(kind.tasks))
+			parts = append(parts, kind.name+" "+humanize.Tasks(kind.tasks))
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -18,7 +18,7 @@ type Past struct {
 
 // past prints the worst incident of the period, and the lag.
 func (e *Explanation) past(t *display.Text) {
-	p, group := e.Past, human.Name(e.Group)
+	p, group := e.Past, humanize.Name(e.Group)
 	when := e.Selection
 	if p.Since == p.Until {
 		when = "at " + t.Second(int64(p.Until))
@@ -33,7 +33,7 @@ func (e *Explanation) past(t *display.Text) {
 		if isAfterData || !i.Ongoing && i.KnownUntil() < p.Since {
 			had = "may still have had"
 		}
-		title, story := "a "+incidentTitle(t, i), "At its peak: "+human.Escape(i.Finding.Summary)
+		title, story := "a "+incidentTitle(t, i), "At its peak: "+humanize.Escape(i.Finding.Summary)
 		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
 			phase, until := i.PhaseAt(p.Until)
 			// A phase that only repeats the peak would add figures from a third time.
@@ -44,7 +44,7 @@ func (e *Explanation) past(t *display.Text) {
 			case p.Until < phase.At:
 				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), story)
 			case phase.Severity != i.Severity:
-				title, story = "an incident", fmt.Sprintf("Its severity then was %s. %s", human.Name(phase.Severity), story)
+				title, story = "an incident", fmt.Sprintf("Its severity then was %s. %s", humanize.Name(phase.Severity), story)
 			}
 		}
 		t.Printf("%s %s %s %s. %s.\n", group, had, title, when, story)
@@ -66,7 +66,7 @@ func datedSummary(t *display.Text, i *api.Incident, phase *api.IncidentPhase, un
 	if isLast := phase == &i.Phases[len(i.Phases)-1]; isLast {
 		dated = "As of " + t.Second(int64(min(until, i.LastSeen)))
 	}
-	return dated + ": " + human.Escape(phase.Summary)
+	return dated + ": " + humanize.Escape(phase.Summary)
 }
 
 // relationOf returns a prefix for an incident that is only near the time of --at, so that it is not taken for the state at

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -42,7 +42,7 @@ func memberCount(g *api.Group) string {
 
 // polledHead prints the first line of a polled group's description.
 func polledHead(t *display.Text, g *api.Group, coordinator string) {
-	t.Printf("%s   %s group   %s   ", t.Bold(human.Name(g.Group)), human.Name(g.Type), coordinator)
+	t.Printf("%s   %s group   %s   ", t.Bold(humanize.Name(g.Group)), humanize.Name(g.Type), coordinator)
 	if g.Epoch >= 0 {
 		t.Printf("epoch %d   ", g.Epoch)
 	}
@@ -54,9 +54,9 @@ func membersText(g *api.Group) string {
 		return "members not known"
 	}
 	if g.Classic != nil && g.Classic.Rebalancing != nil { // Members is the last generation
-		return human.Count(len(g.Classic.Rebalancing.WaitedFor)+len(g.Classic.Rebalancing.Joining), "member")
+		return humanize.Count(len(g.Classic.Rebalancing.WaitedFor)+len(g.Classic.Rebalancing.Joining), "member")
 	}
-	return human.Count(len(g.Members), "member")
+	return humanize.Count(len(g.Members), "member")
 }
 
 // pollLines states when a group was last polled, and which requests failed.
@@ -67,7 +67,7 @@ func pollLines(t *display.Text, p *api.GroupPoll) []string {
 	}
 	for _, problem := range []string{p.MembersProblem, p.OffsetsProblem} {
 		if problem != "" {
-			lines = append(lines, t.Yellow(human.Escape(problem)))
+			lines = append(lines, t.Yellow(humanize.Escape(problem)))
 		}
 	}
 	return lines

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -31,7 +31,7 @@ func quorumText(q *api.Quorum) string {
 		return ""
 	}
 	text := fmt.Sprintf("the controller quorum needs %d of %s and has %d known to be up: %s", q.Majority,
-		human.Count(len(q.Voters), "voter"), len(votersIn(q, health.VoterUp)), strings.Join(problems, "; "))
+		humanize.Count(len(q.Voters), "voter"), len(votersIn(q, health.VoterUp)), strings.Join(problems, "; "))
 	if unknown := votersIn(q, health.VoterUnknown); len(unknown) > 0 {
 		text += "; the state of " + nodeList("controller", unknown) + " is not known"
 	}
@@ -56,9 +56,9 @@ func voterLagRows(h *api.Health, wide bool) [][]string {
 			text = fmt.Sprint("lag ", *v.Lag)
 		}
 		if v.SinceFetchMs != nil && v.State != health.VoterUp {
-			text += fmt.Sprintf(" (last fetch %s ago)", human.Millis(*v.SinceFetchMs))
+			text += fmt.Sprintf(" (last fetch %s ago)", humanize.Millis(*v.SinceFetchMs))
 		}
-		state := cmp.Or(voterStates[v.State], human.Escape(string(v.State)))
+		state := cmp.Or(voterStates[v.State], humanize.Escape(string(v.State)))
 		parts = append(parts, fmt.Sprintf("node %d %s, %s", v.Node, state, text))
 	}
 	return [][]string{{"quorum", strings.Join(parts, "; ")}}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -44,7 +44,7 @@ func (a *Status) Lacking() error {
 	err := a.scope().Lacking()
 	if len(a.Quarantined) > 0 {
 		err = errors.Join(err, cli.Errorf(cli.Incomplete, "incomplete: quarantined after an internal error: %s",
-			human.Escape(strings.Join(a.Quarantined, ", "))))
+			humanize.Escape(strings.Join(a.Quarantined, ", "))))
 	}
 	return err
 }
@@ -126,16 +126,16 @@ func (a *Status) calm(t *display.Text) {
 func (a *Status) doubt() string {
 	switch {
 	case a.Access != nil && len(a.Access.Hidden) > 0:
-		return "ACLs may hide " + human.Escape(human.And(a.Access.Hidden))
+		return "ACLs may hide " + humanize.Escape(humanize.And(a.Access.Hidden))
 	case a.TotalCounts().Groups == 0:
 		return ""
 	case a.Lag == nil: // a stall shows only in the lag
 		return "consumer lag is not known"
 	case a.Lag.Incomplete > 0:
-		return "the consumer lag of " + human.Count(a.Lag.Incomplete, "group") + " is not known"
+		return "the consumer lag of " + humanize.Count(a.Lag.Incomplete, "group") + " is not known"
 	}
 	if at := slices.IndexFunc(a.Lag.Worst, mayBeStalled); at >= 0 {
-		return "it is not known yet whether " + human.Name(a.Lag.Worst[at].Group) + " is making progress"
+		return "it is not known yet whether " + humanize.Name(a.Lag.Worst[at].Group) + " is making progress"
 	}
 	return ""
 }
@@ -150,7 +150,7 @@ func mayBeStalled(g api.LaggingGroup) bool {
 
 // calmText summarizes a complete status that shows no problem.
 func (a *Status) calmText() string {
-	text := "no problem found in " + human.Count(a.TotalCounts().Groups, "group")
+	text := "no problem found in " + humanize.Count(a.TotalCounts().Groups, "group")
 	if doubt := a.doubt(); doubt != "" {
 		text += ", but " + doubt
 	}
@@ -186,7 +186,7 @@ func (a *Status) background(t *display.Text) {
 func (a *Status) cluster(t *display.Text) {
 	name := "cluster " + optional(a.ClusterID)
 	if a.Cluster != nil {
-		name = t.Bold(human.Name(*a.Cluster)) + "   " + name
+		name = t.Bold(humanize.Name(*a.Cluster)) + "   " + name
 	}
 	if a.unread() {
 		state := "metadata not known yet"
@@ -200,7 +200,7 @@ func (a *Status) cluster(t *display.Text) {
 	if a.Access != nil && a.Access.ZooKeeper {
 		mode = "ZooKeeper mode"
 	}
-	t.Fit("", [][]string{{name, mode + "   " + human.Count(a.Kafka.Brokers, "broker")}})
+	t.Fit("", [][]string{{name, mode + "   " + humanize.Count(a.Kafka.Brokers, "broker")}})
 }
 
 // metadataVersion formats the cluster's finalized metadata.version and, after a Kafka upgrade, the version to which it
@@ -220,11 +220,11 @@ func (a *Status) open(t *display.Text) {
 		return
 	}
 	paragraph(t)
-	t.Printf("%s\n", t.Yellow(human.Plural(len(a.OpenRebalances), "rebalance in progress", "rebalances in progress")))
+	t.Printf("%s\n", t.Yellow(humanize.Plural(len(a.OpenRebalances), "rebalance in progress", "rebalances in progress")))
 	var rows [][]string
-	for i := range a.OpenRebalances[:min(len(a.OpenRebalances), human.MaxListed)] {
+	for i := range a.OpenRebalances[:min(len(a.OpenRebalances), humanize.MaxListed)] {
 		r := &a.OpenRebalances[i]
-		row := []string{t.Bold(human.Name(r.Group)), "-", waitedText(r)}
+		row := []string{t.Bold(humanize.Name(r.Group)), "-", waitedText(r)}
 		if elapsed := t.Elapsed(int64(r.StartedAt)); elapsed != "" {
 			row[1] = "for " + elapsed
 		}
@@ -234,7 +234,7 @@ func (a *Status) open(t *display.Text) {
 		rows = append(rows, row)
 	}
 	t.Fit("  ", rows)
-	if more := len(a.OpenRebalances) - human.MaxListed; more > 0 {
+	if more := len(a.OpenRebalances) - humanize.MaxListed; more > 0 {
 		t.Printf("  and %d more\n", more)
 	}
 }
@@ -245,15 +245,15 @@ func waitedText(r *api.OpenRebalance) string {
 		return "waiting for a target assignment"
 	}
 	w := &r.WaitedFor[0]
-	text := "waiting for " + human.Name(w.MemberID)
+	text := "waiting for " + humanize.Name(w.MemberID)
 	if strings.Trim(w.ClientHost, "/") != "" {
-		text += " (host " + human.Host(w.ClientHost) + ")"
+		text += " (host " + humanize.Host(w.ClientHost) + ")"
 	}
 	if w.Partitions != nil {
-		text += " to revoke " + human.Partitions(*w.Partitions)
+		text += " to revoke " + humanize.Partitions(*w.Partitions)
 	}
 	if more := len(r.WaitedFor) - 1; more > 0 {
-		text += fmt.Sprintf(" and for %s", human.Count(more, "other"))
+		text += fmt.Sprintf(" and for %s", humanize.Count(more, "other"))
 	}
 	return text + fmt.Sprintf("; %d of %d members have finished", r.Done, r.Members)
 }
@@ -266,8 +266,8 @@ func (a *Status) busiest(t *display.Text) {
 	paragraph(t)
 	t.Printf("most rebalances %s\n", t.InTheLast("15 minutes"))
 	var rows [][]string
-	for _, g := range a.Busiest[:min(len(a.Busiest), human.MaxListed)] {
-		rows = append(rows, []string{t.Bold(human.Name(g.Group)), g.Type, fmt.Sprint(g.Bumps)})
+	for _, g := range a.Busiest[:min(len(a.Busiest), humanize.MaxListed)] {
+		rows = append(rows, []string{t.Bold(humanize.Name(g.Group)), g.Type, fmt.Sprint(g.Bumps)})
 	}
 	t.Fit("  ", rows)
 }
@@ -279,7 +279,7 @@ func (a *Status) recentlyEnded(t *display.Text) {
 		return
 	}
 	paragraph(t)
-	t.Printf("%s ended %s\n", human.Count(len(a.EndedIncidents), "critical incident"), t.InTheLast("hour"))
+	t.Printf("%s ended %s\n", humanize.Count(len(a.EndedIncidents), "critical incident"), t.InTheLast("hour"))
 	var rows [][]string
 	for at := range min(len(a.EndedIncidents), maxEnded) {
 		i := &a.EndedIncidents[at]
@@ -287,7 +287,7 @@ func (a *Status) recentlyEnded(t *display.Text) {
 		if i.EndIsBound {
 			ended += " or earlier"
 		}
-		rows = append(rows, []string{t.Bold(human.Name(i.Group)), kindText(i.Finding.Kind), ended + i.Ending()})
+		rows = append(rows, []string{t.Bold(humanize.Name(i.Group)), kindText(i.Finding.Kind), ended + i.Ending()})
 	}
 	t.Fit("  ", rows)
 	if more := len(a.EndedIncidents) - maxEnded; more > 0 {
@@ -305,12 +305,12 @@ func (a *Status) recent(t *display.Text) {
 		if c.Timestamp < hourAgo && !t.Wide {
 			continue
 		}
-		text := human.Escape(c.Summary)
+		text := humanize.Escape(c.Summary)
 		if c.More > 0 {
-			text += ", and " + human.Count(c.More, "more change")
+			text += ", and " + humanize.Count(c.More, "more change")
 		}
 		if c.Groups > 0 {
-			text += "; " + t.Yellow("triggered rebalances in "+human.Count(c.Groups, "group"))
+			text += "; " + t.Yellow("triggered rebalances in "+humanize.Count(c.Groups, "group"))
 		}
 		row := []string{t.Second(int64(c.Timestamp)), text}
 		if t.Wide && c.Polled != nil {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )

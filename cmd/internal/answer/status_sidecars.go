@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -29,7 +29,7 @@ func (a *Status) all() bool { return a.Groups.Scope == pipeline.All }
 func (a *Status) answering(t *display.Text) string {
 	version := ""
 	if a.oneVersion() {
-		version = ", version " + human.Name(a.Version)
+		version = ", version " + humanize.Name(a.Version)
 	}
 	if a.all() {
 		return "one sidecar serves all groups" + version
@@ -60,7 +60,7 @@ func (a *Status) logRows(t *display.Text) [][]string {
 			line += ", written at " + t.Second(int64(*m.WrittenAt))
 		}
 		line += "; the last records may not be committed"
-		return [][]string{{"metadata log", line}, {"offsets topic", human.Count(len(a.Groups.Partitions), "partition")}}
+		return [][]string{{"metadata log", line}, {"offsets topic", humanize.Count(len(a.Groups.Partitions), "partition")}}
 	}
 	line := "offset " + number(m.Offset)
 	if m.HighWatermark != nil {
@@ -72,7 +72,7 @@ func (a *Status) logRows(t *display.Text) [][]string {
 		line += ", " + lagText(m.LagMs)
 	}
 	if m.Source != nil {
-		line += ", from " + human.Name(*m.Source)
+		line += ", from " + humanize.Name(*m.Source)
 	}
 	if m.Leader != nil {
 		line += fmt.Sprintf(", active controller %d", *m.Leader)
@@ -91,8 +91,8 @@ func (a *Status) logRows(t *display.Text) [][]string {
 		rows = rows[:1]
 	}
 	if s := m.Snapshot; s != nil {
-		rows = append(rows, []string{"", t.Yellow(fmt.Sprintf("snapshot %s: %s of %s downloaded", human.Name(s.ID),
-			human.Size(s.Bytes), human.Size(s.Size)))})
+		rows = append(rows, []string{"", t.Yellow(fmt.Sprintf("snapshot %s: %s of %s downloaded", humanize.Name(s.ID),
+			humanize.Size(s.Bytes), humanize.Size(s.Size)))})
 	}
 	if a.OneShot {
 		return rows
@@ -107,7 +107,7 @@ func lagText(ms *int64) string {
 	case *ms == 0:
 		return "no lag"
 	}
-	return human.Millis(*ms) + " behind"
+	return humanize.Millis(*ms) + " behind"
 }
 
 func (a *Status) groupsTail(t *display.Text) string {
@@ -130,7 +130,7 @@ func (a *Status) groupsTail(t *display.Text) string {
 	if len(a.Groups.Partitions) == 0 && slices.ContainsFunc(a.NotCurrent, a.aboutOwnOffsets) {
 		return "not known"
 	}
-	text := human.Count(len(a.Groups.Partitions), "partition")
+	text := humanize.Count(len(a.Groups.Partitions), "partition")
 	if answers < len(a.Groups.Partitions) {
 		text += fmt.Sprintf(" followed, %d served", answers)
 	}
@@ -140,7 +140,7 @@ func (a *Status) groupsTail(t *display.Text) string {
 	case unknown || a.borrowed() || slices.ContainsFunc(a.NotCurrent, a.aboutOwnOffsets):
 		text += ", lag unknown"
 	case behind > 0:
-		text += ", " + human.Plural(int(behind), "record behind", "records behind")
+		text += ", " + humanize.Plural(int(behind), "record behind", "records behind")
 	case len(a.Groups.Partitions) > 0:
 		text += ", no lag"
 	}
@@ -167,9 +167,9 @@ func storeText(t *display.Text, s *api.StoreStatus) string {
 	case s == nil:
 		return "none: history is lost on restart"
 	case !s.Persisting:
-		return t.Red("not persisting: " + human.Escape(deref(s.Reason)))
+		return t.Red("not persisting: " + humanize.Escape(deref(s.Reason)))
 	}
-	return fmt.Sprintf("%s, format %d", human.Size(s.Bytes), s.Format)
+	return fmt.Sprintf("%s, format %d", humanize.Size(s.Bytes), s.Format)
 }
 
 func deref(s *string) string {
@@ -239,11 +239,11 @@ func peerRow(t *display.Text, name string, p *api.PeerStatus, domain string) []s
 	}
 	lag := "-"
 	if p.LagMs != nil {
-		lag = human.Millis(*p.LagMs)
+		lag = humanize.Millis(*p.LagMs)
 	}
 	host := "-"
 	if p.Host != "" {
-		host = human.Name(strings.TrimSuffix(p.Host, domain))
+		host = humanize.Name(strings.TrimSuffix(p.Host, domain))
 	}
 	groups := strconv.Itoa(p.Counts.Groups)
 	if !p.Ready && len(p.Answers) == 0 && p.Counts.Groups == 0 {
@@ -253,7 +253,7 @@ func peerRow(t *display.Text, name string, p *api.PeerStatus, domain string) []s
 	if isPolled(p.MetadataOffset) {
 		metadata = "polled"
 	}
-	return []string{name, host, ready, metadata, lag, answers, groups, human.Name(p.Version)}
+	return []string{name, host, ready, metadata, lag, answers, groups, humanize.Name(p.Version)}
 }
 
 // reasons prints why any sidecars are not ready, and how to fix that.
@@ -263,7 +263,7 @@ func (a *Status) reasons(t *display.Text) {
 		p := &a.Peers[i]
 		who := broker(&p.Broker)
 		if p.Broker == kafka.NoNode {
-			who = human.Name(p.Host)
+			who = humanize.Name(p.Host)
 		}
 		a.reasonsOf(t, who+": ", slices.Concat(p.Reasons, p.Warnings))
 	}
@@ -283,7 +283,7 @@ func (a *Status) reasonsOf(t *display.Text, who string, reasons []api.Reason) {
 			continue
 		}
 		paragraph(t)
-		t.Sentence("", who+t.Yellow(human.Escape(r.What)), 0)
-		t.Sentence("  ", human.Escape(r.Do), 2)
+		t.Sentence("", who+t.Yellow(humanize.Escape(r.What)), 0)
+		t.Sentence("  ", humanize.Escape(r.Do), 2)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -53,7 +53,7 @@ func (a *Topics) hashes(h *api.TopicHash) []string {
 }
 
 func (a *Topics) row(t *display.Text, topic *api.Topic) []string {
-	row := append([]string{human.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}, a.hashes(&topic.Hash)...)
+	row := append([]string{humanize.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}, a.hashes(&topic.Hash)...)
 	if !t.Wide {
 		return append(row, strconv.Itoa(len(topic.Groups)+len(topic.OffsetsOnlyGroups)))
 	}
@@ -92,7 +92,7 @@ func (a *Topics) Details(t *display.Text) {
 }
 
 func (a *Topics) details(t *display.Text, topic *api.Topic) {
-	t.Printf("%s   %s   id %s\n\n", t.Bold(human.Name(topic.Name)), human.Count(len(topic.Partitions), "partition"),
+	t.Printf("%s   %s   id %s\n\n", t.Bold(humanize.Name(topic.Name)), humanize.Count(len(topic.Partitions), "partition"),
 		topic.TopicID)
 	rows := [][]string{{"hash", a.hashes(&topic.Hash)[0]}}
 	if a.Scheme == topichash.KIP {

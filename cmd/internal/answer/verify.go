@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -81,7 +81,7 @@ func reason(g *api.Group) string {
 // section prints one section of the verify output, for groups that share a hash verdict and reason.
 func section(t *display.Text, groups []*api.Group) {
 	h := &groups[0].MetadataHash
-	words := sentence.ExplainVerdict(string(h.Verdict), *cmp.Or(h.Reason, new("")), "one of the group's topics")
+	words := wording.ExplainVerdict(string(h.Verdict), *cmp.Or(h.Reason, new("")), "one of the group's topics")
 	t.Printf("\n%s: %s\n", t.Verdict(string(h.Verdict)), words.Meaning)
 	for _, line := range []string{words.Next, words.Remedy} {
 		if line != "" {
@@ -96,7 +96,7 @@ func section(t *display.Text, groups []*api.Group) {
 	for _, g := range groups {
 		own := &g.MetadataHash
 		row := []string{
-			human.Name(g.Group), human.Name(g.Type), broker(g.Coordinator), knownNumber(g, g.Epoch),
+			humanize.Name(g.Group), humanize.Name(g.Type), broker(g.Coordinator), knownNumber(g, g.Epoch),
 			number(own.Stored), number(own.Computed),
 		}
 		if h.Since != nil {
@@ -118,7 +118,7 @@ func (v *Verify) conclusion(t *display.Text) string {
 	agree, all := v.Verdicts[topichash.Match], v.Verdicts[topichash.Match]+len(v.Groups)
 	without := ""
 	if n := v.Verdicts[topichash.None]; n > 0 {
-		without = "; " + human.Plural(n, "group has no hash", "groups have no hash")
+		without = "; " + humanize.Plural(n, "group has no hash", "groups have no hash")
 	}
 	partial := ""
 	if v.Partial() {
@@ -144,6 +144,6 @@ func (v *Verify) conclusion(t *display.Text) string {
 	if agree == 1 || all == 1 {
 		verb = "matches"
 	}
-	return fmt.Sprintf("%d of %s%s %s: %s%s", agree, human.Plural(all, "hash", "hashes"), partial, verb,
+	return fmt.Sprintf("%d of %s%s %s: %s%s", agree, humanize.Plural(all, "hash", "hashes"), partial, verb,
 		strings.Join(found, ", "), without)
 }

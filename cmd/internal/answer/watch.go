@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Answer is a command result that Watch can poll for and print repeatedly.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -83,7 +83,7 @@ func (w *Whatif) Text(t *display.Text) {
 	if w.Partial() {
 		noun = "known group"
 	}
-	total := human.Count(len(w.Groups)+w.Unaffected, noun)
+	total := humanize.Count(len(w.Groups)+w.Unaffected, noun)
 	none := "none of " + total
 	if len(w.Groups)+w.Unaffected < 2 {
 		none = "no " + noun
@@ -113,12 +113,12 @@ func (w *Whatif) Text(t *display.Text) {
 	w.possibleClassic(t)
 	if later := w.of(whatif.AtNextEvent); len(later) > 0 {
 		t.Printf("\n%s\n", t.Yellow(fmt.Sprintf("%s later, when their topics next change or their coordinator moves:",
-			human.Plural(len(later), "group will rebalance", "groups will rebalance"))))
+			humanize.Plural(len(later), "group will rebalance", "groups will rebalance"))))
 		t.Table("  ", predictionRows(t, later))
 	}
 	if not := w.of(whatif.No); len(not) > 0 {
 		t.Printf("\n%s, although the plan changes their topics:\n",
-			human.Plural(len(not), "group will not rebalance", "groups will not rebalance"))
+			humanize.Plural(len(not), "group will not rebalance", "groups will not rebalance"))
 		t.Table("  ", predictionRows(t, not))
 	}
 	if len(w.AssumedVoters) > 0 {
@@ -127,7 +127,7 @@ func (w *Whatif) Text(t *display.Text) {
 	}
 	if w.Assumed != "" {
 		t.Printf("\n")
-		t.Sentence("", human.Escape(w.Assumed), 0)
+		t.Sentence("", humanize.Escape(w.Assumed), 0)
 	}
 	if p := w.PolledMetadata; p != nil {
 		t.Printf("\n")
@@ -144,13 +144,13 @@ func (w *Whatif) possible(t *display.Text) {
 	if !t.Wide {
 		back = slices.DeleteFunc(slices.Clone(groups), func(p *api.Prediction) bool { return !endsAsItBegan(p) })
 	}
-	if len(back) > human.MaxListed {
+	if len(back) > humanize.MaxListed {
 		groups = slices.DeleteFunc(groups, endsAsItBegan)
 	} else {
 		back = nil
 	}
 	if len(groups) > 0 {
-		t.Printf("\n%s may rebalance, depending on the timing of heartbeats:\n", human.Count(len(groups), "group"))
+		t.Printf("\n%s may rebalance, depending on the timing of heartbeats:\n", humanize.Count(len(groups), "group"))
 		t.Table("  ", predictionRows(t, groups))
 	}
 	if len(back) == 0 {
@@ -169,7 +169,7 @@ func (w *Whatif) possible(t *display.Text) {
 func (w *Whatif) possibleClassic(t *display.Text) {
 	groups := slices.DeleteFunc(w.of(whatif.IfHeartbeatFallsInside), func(p *api.Prediction) bool { return !isClassic(p) })
 	if len(groups) > 0 {
-		t.Printf("\n%s may rebalance, depending on the clients:\n", human.Count(len(groups), "classic group"))
+		t.Printf("\n%s may rebalance, depending on the clients:\n", humanize.Count(len(groups), "classic group"))
 		t.Table("  ", predictionRows(t, groups))
 	}
 }
@@ -185,14 +185,14 @@ func predictionRows(t *display.Text, groups []*api.Prediction) (rows [][]string)
 	for _, p := range groups {
 		why := p.Why
 		if !t.Wide && len(why) > maxReasons {
-			why = append(slices.Clone(why[:maxReasons]), fmt.Sprintf("and %s", human.Count(len(p.Why)-maxReasons, "more reason")))
+			why = append(slices.Clone(why[:maxReasons]), fmt.Sprintf("and %s", humanize.Count(len(p.Why)-maxReasons, "more reason")))
 		}
-		row := []string{human.Name(p.Group), p.Type, times(p.Bumps), outcomeText(p), ""}
+		row := []string{humanize.Name(p.Group), p.Type, times(p.Bumps), outcomeText(p), ""}
 		for i, line := range why {
 			if i > 0 {
 				row = []string{"", "", "", "", ""}
 			}
-			row[4] = human.Escape(line)
+			row[4] = humanize.Escape(line)
 			rows = append(rows, row)
 		}
 		if len(why) == 0 {
@@ -211,15 +211,15 @@ const maxReasons = 3
 // stepRows returns table rows for a group's predicted intermediate hashes and the partitions that move.
 func stepRows(p *api.Prediction) (rows [][]string) {
 	if p.Final.Reason != nil {
-		rows = append(rows, []string{"", "", "", "", human.Escape(*p.Final.Reason)})
+		rows = append(rows, []string{"", "", "", "", humanize.Escape(*p.Final.Reason)})
 	}
 	for _, s := range p.Steps {
-		rows = append(rows, []string{"", "", "", number(s.Hash), "after " + human.Escape(s.After)})
+		rows = append(rows, []string{"", "", "", number(s.Hash), "after " + humanize.Escape(s.After)})
 	}
 	if p.Moves != nil {
 		for _, m := range p.Moves.List {
-			rows = append(rows, []string{"", "", "", "", fmt.Sprintf("%s moves from %s to %s", human.Partition(m.Topic, m.Partition),
-				human.Name(m.From), human.Name(m.To))})
+			rows = append(rows, []string{"", "", "", "", fmt.Sprintf("%s moves from %s to %s", humanize.Partition(m.Topic, m.Partition),
+				humanize.Name(m.From), humanize.Name(m.To))})
 		}
 	}
 	return rows
@@ -256,10 +256,10 @@ func movesText(p *api.Prediction) string {
 	if p.Type == "classic" {
 		likely = " (likely)"
 	}
-	stop := fmt.Sprintf("%d of %s", m.StoppedMembers, human.Plural(p.Members, "member pauses", "members pause"))
+	stop := fmt.Sprintf("%d of %s", m.StoppedMembers, humanize.Plural(p.Members, "member pauses", "members pause"))
 	switch {
 	case m.Moved > 0:
-		return fmt.Sprintf("%d of %s, %s%s", m.Moved, human.Plural(m.Partitions, one+" moves", one+"s move"), stop, likely)
+		return fmt.Sprintf("%d of %s, %s%s", m.Moved, humanize.Plural(m.Partitions, one+" moves", one+"s move"), stop, likely)
 	case m.StoppedMembers > 0:
 		return "no " + one + " moves, " + stop + likely
 	case m.Gone > 0:

@@ -5,17 +5,17 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // firstNames formats the first few names in list, followed by a count of the rest.
 func firstNames(list []string) string {
-	return strings.Join(human.Limit(human.Names(list), human.MaxListed), " ")
+	return strings.Join(humanize.Limit(humanize.Names(list), humanize.MaxListed), " ")
 }
 
 // names formats all names in list, separated by spaces.
-func names(list []string) string { return strings.Join(human.Names(list), " ") }
+func names(list []string) string { return strings.Join(humanize.Names(list), " ") }
 
 // nodes formats a list of broker IDs.
 func nodes(ids []kafka.NodeID) string { return strings.Join(idTexts(ids), ",") }
@@ -25,7 +25,7 @@ func nodeList(role string, ids []kafka.NodeID) string {
 	if len(ids) > 1 {
 		role += "s"
 	}
-	return role + " " + human.And(idTexts(ids))
+	return role + " " + humanize.And(idTexts(ids))
 }
 
 func idTexts(ids []kafka.NodeID) []string {

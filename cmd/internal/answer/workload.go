@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/cmd/internal/applog"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -63,7 +63,7 @@ func (e *Explanation) workload(t *display.Text) {
 	p.add("Note", r.Notes...)
 	var pods, events [][]string
 	for _, pod := range r.Pods {
-		row := []string{human.Name(pod.Name), human.Name(pod.Status), human.Count(pod.Restarts, "restart"), human.Count(len(pod.Members), "member")}
+		row := []string{humanize.Name(pod.Name), humanize.Name(pod.Status), humanize.Count(pod.Restarts, "restart"), humanize.Count(len(pod.Members), "member")}
 		if pod.Revision > 0 {
 			row = append(row, fmt.Sprint("revision ", pod.Revision))
 		}
@@ -85,7 +85,7 @@ func (e *Explanation) AddToReport(markdown string, isOneIncident bool) string {
 	var b strings.Builder
 	item := func(label, text string) {
 		if text != "" {
-			fmt.Fprintf(&b, "- **%s:** %s\n", label, human.Markdown(text))
+			fmt.Fprintf(&b, "- **%s:** %s\n", label, humanize.Markdown(text))
 		}
 	}
 	block := func(lines ...string) {
@@ -116,7 +116,7 @@ func (e *Explanation) AddToReport(markdown string, isOneIncident bool) string {
 	}
 	for i := 0; e.ClientLog != nil && i < len(e.ClientLog.Quotes); i++ {
 		q := &e.ClientLog.Quotes[i]
-		item("Log", describeQuote(human.Clock{Zone: time.UTC}, q, e.ClientLog))
+		item("Log", describeQuote(humanize.Clock{Zone: time.UTC}, q, e.ClientLog))
 		block(q.Lines...)
 	}
 	for _, event := range r.Events {

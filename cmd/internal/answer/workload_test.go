@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/cmd/internal/applog"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
 )
 
 // A quote that follows a sentence about one pod must not come from another pod without saying so.

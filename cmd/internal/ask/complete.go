@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -103,7 +103,7 @@ func (c *Client) uncovered(ctx context.Context, answers *api.Completeness) (miss
 	for leader, partitions := range lacking {
 		missing = append(missing, api.Missing{
 			Broker: leader, Error: fmt.Sprintf("none of the queried sidecars returned data for %s of %s (%s)",
-				human.Count(len(partitions), "partition"), kafka.OffsetsTopic, human.Ranges(partitions)),
+				humanize.Count(len(partitions), "partition"), kafka.OffsetsTopic, humanize.Ranges(partitions)),
 		})
 	}
 	slices.SortFunc(missing, func(a, b api.Missing) int { return int(a.Broker - b.Broker) })

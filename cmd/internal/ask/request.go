@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/textfile"
+	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/process/textfile"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -145,7 +145,7 @@ func (c *Client) post(
 		if err := json.Unmarshal(body, into); err != nil {
 			return 0, cli.Errorf(cli.Failed,
 				"query %s: invalid response: %s; check that --server points to a sidecar of a compatible version", s,
-				human.JSONProblem(err, "a JSON object"))
+				humanize.JSONProblem(err, "a JSON object"))
 		}
 		return int64(len(body)), nil
 	}
@@ -185,7 +185,7 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 	case err != nil:
 		return nil, c.unreachable(s, err)
 	case int64(len(body)) > c.maxResponse:
-		return nil, cli.Errorf(cli.Failed, "query %s: the response is larger than %s", s, human.Size(c.maxResponse))
+		return nil, cli.Errorf(cli.Failed, "query %s: the response is larger than %s", s, humanize.Size(c.maxResponse))
 	case response.StatusCode != http.StatusOK:
 		return nil, c.refused(s, response.StatusCode, body)
 	}
@@ -234,7 +234,7 @@ func (c *Client) unreachable(s *server, err error) error {
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		err = fmt.Errorf("no response within %s", human.Duration(c.config.Timeout))
+		err = fmt.Errorf("no response within %s", humanize.Duration(c.config.Timeout))
 	case errors.As(err, &certificate):
 		advice = "pass the signing CA with --ca-file, or the name in the certificate with --server-name"
 	case strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/textfile"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/textfile"
 )
 
 // server is a sidecar that the client is configured to query.
@@ -29,16 +29,16 @@ func parseServer(text string) (*server, error) {
 	switch {
 	case err != nil || u.Host == "" || u.Hostname() == "":
 		return nil, cli.Errorf(cli.BadUsage, "--server: invalid URL %s; expected a sidecar URL such as %s",
-			human.Name(text), DefaultServer)
+			humanize.Name(text), DefaultServer)
 	case u.Scheme != "http" && u.Scheme != "https":
-		return nil, cli.Errorf(cli.BadUsage, "--server: %s must start with http:// or https://", human.Name(text))
+		return nil, cli.Errorf(cli.BadUsage, "--server: %s must start with http:// or https://", humanize.Name(text))
 	case u.User != nil:
 		// Do not print the URL, which may contain a password.
 		return nil, cli.Errorf(cli.BadUsage, "--server: the URL for %s contains a username; "+
-			"sidecars use token authentication, so pass --token-file instead", human.Name(u.Host))
+			"sidecars use token authentication, so pass --token-file instead", humanize.Name(u.Host))
 	case u.RawQuery != "" || u.Fragment != "":
 		return nil, cli.Errorf(cli.BadUsage,
-			"--server: %s must not have a query or fragment; remove the part starting at ? or #", human.Name(text))
+			"--server: %s must not have a query or fragment; remove the part starting at ? or #", humanize.Name(text))
 	}
 	return &server{base: u}, nil
 }

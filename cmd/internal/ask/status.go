@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/authority"
+	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )

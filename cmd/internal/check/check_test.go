@@ -13,9 +13,9 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
 	"github.com/kraftside/kraftside/delta"
 	groups "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )

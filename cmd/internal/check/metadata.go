@@ -12,9 +12,9 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/image/loader"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
@@ -208,7 +208,7 @@ func (m *metadata) compare(f *logfile.File, fromLog *image.MetadataImage) {
 	}
 	if left > 0 {
 		m.log.report.note(Note, f.Path, "the snapshot and the log differ in %s present in only one of them; "+
-			"this is allowed, because Kafka 4.2 and later omit unknown config names", human.Count(left, "config"))
+			"this is allowed, because Kafka 4.2 and later omit unknown config names", humanize.Count(left, "config"))
 	}
 	if len(serious) == 0 {
 		m.log.report.SnapshotsEqual++
@@ -220,7 +220,7 @@ func (m *metadata) compare(f *logfile.File, fromLog *image.MetadataImage) {
 	}
 	m.log.report.note(Damage, f.Path,
 		"the snapshot does not match the log at offset %d; %s (log -> snapshot), starting with: %s",
-		f.EndOffset-1, human.Count(len(serious), "difference"), strings.Join(first, "; "))
+		f.EndOffset-1, humanize.Count(len(serious), "difference"), strings.Join(first, "; "))
 }
 
 // roundTrip returns m after a round trip through a snapshot, which loses whatever an older metadata.version cannot
@@ -261,7 +261,7 @@ func (m *metadata) end() {
 			"a transaction is still open at the end of the log, so its records have not taken effect")
 	}
 	if n := m.loader.UnknownTags(); n > 0 {
-		m.log.report.note(Note, "", "skipped %s", human.Count(n, "unknown tagged field"))
+		m.log.report.note(Note, "", "skipped %s", humanize.Count(n, "unknown tagged field"))
 	}
 	if m.log.broken || m.failed {
 		return

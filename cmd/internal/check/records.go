@@ -4,9 +4,9 @@ import (
 	"errors"
 
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
+	shares "github.com/kraftside/kraftside/internal/evidence/sharerecord"
+	transactions "github.com/kraftside/kraftside/internal/evidence/transactionrecord"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	shares "github.com/kraftside/kraftside/internal/sharerecord"
-	transactions "github.com/kraftside/kraftside/internal/transactionrecord"
 	metadatarecord "github.com/kraftside/kraftside/metadatalog/record"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -150,10 +150,10 @@ func (r *Report) Err() error {
 	switch r.Result {
 	case Damaged:
 		return cli.Errorf(cli.Corrupt, "check: found corruption in %d of %s; see the report", count,
-			human.Count(len(r.Logs), "log"))
+			humanize.Count(len(r.Logs), "log"))
 	case PartlyUnverified:
 		return cli.Errorf(cli.Failed, "check: could not fully verify %d of %s; see the report", count,
-			human.Count(len(r.Logs), "log"))
+			humanize.Count(len(r.Logs), "log"))
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Text renders the report: a summary, one line per log, then the findings. Logs without records are only counted,
@@ -24,7 +24,7 @@ func (r *Report) Text(t *display.Text) {
 		rows = append(rows, l.row(t))
 	}
 	if empty > 0 {
-		rows = append(rows, []string{OK.text(t), "and " + human.Count(empty, "log") + " without records"})
+		rows = append(rows, []string{OK.text(t), "and " + humanize.Count(empty, "log") + " without records"})
 	}
 	t.Table("  ", rows)
 	for _, l := range r.Logs {
@@ -44,14 +44,14 @@ func (r *Report) answer() string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, result))
 		}
 	}
-	return human.Count(len(r.Logs), "log") + ": " + strings.Join(parts, ", ")
+	return humanize.Count(len(r.Logs), "log") + ": " + strings.Join(parts, ", ")
 }
 
 func (l *LogReport) row(t *display.Text) []string {
-	row := []string{l.Result.text(t), human.Name(l.Path), string(l.Log), l.extent(), l.files()}
+	row := []string{l.Result.text(t), humanize.Name(l.Path), string(l.Log), l.extent(), l.files()}
 	if t.Wide {
-		row = append(row, human.Plural(l.Batches, "batch", "batches"), human.Count(l.Records, "record"),
-			human.Size(l.Bytes))
+		row = append(row, humanize.Plural(l.Batches, "batch", "batches"), humanize.Count(l.Records, "record"),
+			humanize.Size(l.Bytes))
 	}
 	return append(row, l.contents())
 }
@@ -77,10 +77,10 @@ func (l *LogReport) extent() string {
 func (l *LogReport) files() string {
 	var parts []string
 	if l.Segments > 0 {
-		parts = append(parts, human.Count(l.Segments, "segment"))
+		parts = append(parts, humanize.Count(l.Segments, "segment"))
 	}
 	if l.Snapshots > 0 {
-		parts = append(parts, human.Count(l.Snapshots, "snapshot"))
+		parts = append(parts, humanize.Count(l.Snapshots, "snapshot"))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -90,15 +90,15 @@ func (l *LogReport) contents() string {
 	var parts []string
 	for _, kind := range []string{"classic", "consumer", "share", "streams"} {
 		if n := l.Groups[kind]; n > 0 {
-			parts = append(parts, human.Count(n, kind+" group"))
+			parts = append(parts, humanize.Count(n, kind+" group"))
 		}
 	}
 	if i := l.Image; i != nil {
-		parts = append(parts, human.Count(i.Brokers, "broker"), human.Count(i.Topics, "topic"),
-			human.Count(i.Partitions, "partition"))
+		parts = append(parts, humanize.Count(i.Brokers, "broker"), humanize.Count(i.Topics, "topic"),
+			humanize.Count(i.Partitions, "partition"))
 	}
 	if l.SnapshotsEqual > 0 {
-		parts = append(parts, human.Count(l.SnapshotsEqual, "snapshot")+" matching the log")
+		parts = append(parts, humanize.Count(l.SnapshotsEqual, "snapshot")+" matching the log")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -108,7 +108,7 @@ func (l *LogReport) details(t *display.Text) {
 	if len(l.Findings)+len(l.Anomalies) == 0 {
 		return
 	}
-	t.Printf("\n%s\n", t.Bold(human.Name(l.Path)))
+	t.Printf("\n%s\n", t.Bold(humanize.Name(l.Path)))
 	var rows [][]string
 	for _, kind := range []Kind{Damage, Unchecked, Note} {
 		for _, f := range l.Findings {
@@ -122,9 +122,9 @@ func (l *LogReport) details(t *display.Text) {
 		t.Printf("  and %d more\n", l.MoreFindings)
 	}
 	for _, a := range l.Anomalies {
-		t.Printf("  %s  %s: %s\n", t.Yellow("anomaly"), human.Count(int(a.Count), "record"), anomalies[a.Kind])
+		t.Printf("  %s  %s: %s\n", t.Yellow("anomaly"), humanize.Count(int(a.Count), "record"), anomalies[a.Kind])
 		for _, one := range a.First {
-			t.Printf("    offset %d, group %s: %s\n", one.Offset, human.Name(one.Group), human.Escape(one.Reason))
+			t.Printf("    offset %d, group %s: %s\n", one.Offset, humanize.Name(one.Group), humanize.Escape(one.Reason))
 		}
 		if more := a.Count - int64(len(a.First)); more > 0 {
 			t.Printf("    and %d more\n", more)
@@ -157,7 +157,7 @@ func (k Kind) text(t *display.Text) string {
 func (f *Finding) text(dir string) string {
 	var where []string
 	if f.File != "" {
-		where = append(where, human.Escape(strings.TrimPrefix(f.File, dir+"/")))
+		where = append(where, humanize.Escape(strings.TrimPrefix(f.File, dir+"/")))
 	}
 	if f.Position != nil {
 		where = append(where, fmt.Sprintf("byte %d", *f.Position))
@@ -167,7 +167,7 @@ func (f *Finding) text(dir string) string {
 	}
 	where = slices.DeleteFunc(where, func(s string) bool { return s == "" })
 	if len(where) == 0 {
-		return human.Escape(f.Summary)
+		return humanize.Escape(f.Summary)
 	}
-	return strings.Join(where, ", ") + ": " + human.Escape(f.Summary)
+	return strings.Join(where, ", ") + ": " + humanize.Escape(f.Summary)
 }

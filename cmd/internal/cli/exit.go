@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // Code is the exit code of a command.
@@ -152,5 +152,5 @@ func oneLine(text string) string {
 	for i, line := range lines {
 		lines[i] = strings.TrimSpace(line)
 	}
-	return human.Escape(strings.Join(lines, "; "))
+	return humanize.Escape(strings.Join(lines, "; "))
 }

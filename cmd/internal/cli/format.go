@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // ParseFormat parses the value of -o.
@@ -16,5 +16,5 @@ func ParseFormat(s string) (display.Format, error) {
 		return display.Format(lower), nil
 	}
 	return "",
-		fmt.Errorf("unknown output format %s; expected %s%s", human.Name(s), human.Or(formats), DidYouMean(s, formats))
+		fmt.Errorf("unknown output format %s; expected %s%s", humanize.Name(s), humanize.Or(formats), DidYouMean(s, formats))
 }

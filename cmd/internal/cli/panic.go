@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // Catch runs a command, and turns its panic into a one-line error. The stack trace is printed to stderr only if the user

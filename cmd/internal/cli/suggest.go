@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/nearest"
+	"github.com/kraftside/kraftside/internal/answer/nearest"
 )
 
 // Nearest returns the choice that s is most likely a misspelling of, or "" if none is similar.

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // acrossTargets lets a command that queries one cluster accept several targets. It then runs once for each target.
@@ -106,7 +106,7 @@ func targetsError(results []targetResult) error {
 		return &cli.Error{Code: cli.NotFound, Err: errors.New("not found in any target"), Details: reasons}
 	case lacking != nil && !slices.ContainsFunc(results, func(r targetResult) bool { return r.Result != nil }):
 		failures = append(failures, cli.Errorf(cli.Incomplete, "incomplete: not found in %s, but the other targets could not be checked",
-			human.And(lacking)))
+			humanize.And(lacking)))
 	}
 	return errors.Join(failures...)
 }

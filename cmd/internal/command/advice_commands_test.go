@@ -12,7 +12,7 @@ import (
 // The packages that word advice cannot import the commands that they recommend.
 func TestAdviceNamesRealCommands(t *testing.T) {
 	help, recommended := runLine("--help").stdout, regexp.MustCompile("(?:Run |`)kraftside ([a-z]+)")
-	for _, pattern := range []string{"findings/internal/rules/*.go", "internal/sentence/*.go", "docs/*.md", "docs/runbooks/*.md"} {
+	for _, pattern := range []string{"internal/rules/*.go", "internal/answer/wording/*.go", "docs/*.md", "docs/runbooks/*.md"} {
 		files, err := filepath.Glob("../../../" + pattern)
 		require.NoError(t, err)
 		require.NotEmpty(t, files, pattern)

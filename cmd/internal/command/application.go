@@ -9,11 +9,11 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
-	"github.com/kraftside/kraftside/cmd/internal/applog"
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/cmd/internal/workload"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/evidence/workload"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 

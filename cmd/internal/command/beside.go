@@ -11,9 +11,9 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/target"
-	"github.com/kraftside/kraftside/cmd/internal/workload"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
+	"github.com/kraftside/kraftside/internal/evidence/workload"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // kubernetesCommands returns stub commands that refer the user to the full binary. The sidecar build omits the

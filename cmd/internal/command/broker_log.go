@@ -10,8 +10,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/cmd/internal/serverlog"
-	"github.com/kraftside/kraftside/cmd/internal/textlog"
+	"github.com/kraftside/kraftside/internal/evidence/serverlog"
+	"github.com/kraftside/kraftside/internal/evidence/textlog"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/test/sampling"
 )
 
@@ -103,7 +103,7 @@ func TestRecordedBrokerLogs(t *testing.T) {
 				checkLoggedCauses(t, release, with+"/json.log")
 				checkVictimIsUnharmed(t, with+"/json.log")
 			}
-			assert.Contains(t, strings.Join(strings.Fields(runLine("explain closed -o wide "+flags).stdout), " "), sentence.SuggestBrokerLog)
+			assert.Contains(t, strings.Join(strings.Fields(runLine("explain closed -o wide "+flags).stdout), " "), wording.SuggestBrokerLog)
 
 			log, err := os.ReadFile(dir + "/server.log")
 			require.NoError(t, err)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/check"
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 func checkCommand(out *display.Output) *cobra.Command {

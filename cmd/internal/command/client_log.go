@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftside/kraftside/cmd/internal/applog"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/cmd/internal/textlog"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/evidence/textlog"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // clientLogFlags holds the flags that add the application's logs and thread dumps to an explanation.
@@ -101,7 +101,7 @@ func (p *progressReader) Read(b []byte) (int, error) {
 	if p.done += int64(n); p.knowsSize {
 		p.progress.Add(int64(n), p.name)
 	} else if p.progress != nil {
-		p.progress.Show(human.Size(p.done) + " of " + p.name)
+		p.progress.Show(humanize.Size(p.done) + " of " + p.name)
 	}
 	return n, err
 }

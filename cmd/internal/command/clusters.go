@@ -15,9 +15,9 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/target"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/fault"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 // targetList is the value of --target, which can be repeated or hold a comma-separated list.
@@ -154,7 +154,7 @@ func printClusters(out *display.Output, all []*savedCluster) (err error) {
 	}
 	err = errors.Join(err, out.Print(answer.Clusters{Clusters: lines}, func(*display.Text) {}))
 	if slices.Sort(incomplete); err == nil && incomplete != nil {
-		return cli.Errorf(cli.Incomplete, "incomplete: the status of %s is missing or not current", human.And(incomplete))
+		return cli.Errorf(cli.Incomplete, "incomplete: the status of %s is missing or not current", humanize.And(incomplete))
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Main runs the command given by os.Args and exits the process.

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/fault"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/kafkaclient"
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/sidecar"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -90,7 +90,7 @@ Exit code 2 means that run would reject the configuration. Each error is printed
 		}
 		if err := out.Print(&checkedConfig{Settings: explained.Settings()}, func(t *display.Text) {
 			for line := range strings.Lines(text) {
-				t.Printf("%s\n", human.Escape(strings.TrimSuffix(line, "\n")))
+				t.Printf("%s\n", humanize.Escape(strings.TrimSuffix(line, "\n")))
 			}
 		}); err != nil {
 			return err
@@ -128,7 +128,7 @@ func noteFiles(out *display.Output, c *config.Config) {
 		notes = append(notes, notify.CheckFiles(&c.Notify)...)
 	}
 	if ignored := c.Kafka.IgnoredProperties; len(ignored) > 0 {
-		notes = append(notes, c.Kafka.CommandConfig+": ignored "+human.And(ignored))
+		notes = append(notes, c.Kafka.CommandConfig+": ignored "+humanize.And(ignored))
 	}
 	for i, rule := range c.Groups.Rules {
 		if hint := rule.Hint(); hint != "" {
@@ -136,6 +136,6 @@ func noteFiles(out *display.Output, c *config.Config) {
 		}
 	}
 	for _, note := range notes {
-		fmt.Fprintf(out.Err, "kraftside: note: %s\n", human.Escape(note))
+		fmt.Fprintf(out.Err, "kraftside: note: %s\n", humanize.Escape(note))
 	}
 }

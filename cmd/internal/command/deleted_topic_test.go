@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/demo"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 )
 
 // At the end of the demo, the consumers of billing are down, and 178 messages are waiting in invoices.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/demo"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // demoScenarios describes what test/node did to the recorded cluster. The answers are computed from the recording.
@@ -84,7 +84,7 @@ func narrateSteps(out *display.Output, steps []demo.Step, stopped time.Time) err
 	text.Printf("\n")
 	for _, s := range steps {
 		if age := stopped.Sub(time.UnixMilli(s.At)); age >= 0 {
-			text.Printf("  %s ago: %s\n", human.Duration(age), s.Text)
+			text.Printf("  %s ago: %s\n", humanize.Duration(age), s.Text)
 		}
 	}
 	_, err := out.Out.Write(text.Bytes())

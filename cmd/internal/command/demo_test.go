@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/test/recorded"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -40,7 +40,7 @@ func startDemoWith(t *testing.T, flags demoFlags) runningDemo {
 		later := time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
 		out := &display.Output{
 			Out: &narration, Err: write, Format: display.TextFormat, Unicode: true,
-			Clock: human.Clock{Now: later}, Now: func() time.Time { return later },
+			Clock: humanize.Clock{Now: later}, Now: func() time.Time { return later },
 		}
 		ended <- runDemo(t.Context(), out, flags)
 		write.Close()

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/demo"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/telemetry"
 )
 
@@ -45,7 +45,7 @@ func exportDemo(ctx context.Context, out *display.Output, to telemetry.OTLP, pla
 		fmt.Fprint(out.Err, "\nNo rebalance has ended yet, so no trace was exported.\n")
 		return nil
 	}
-	fmt.Fprintf(out.Err, "\nExported %s to %s:\n\n%s\n", human.Count(count, "trace"), to.Endpoint, list)
+	fmt.Fprintf(out.Err, "\nExported %s to %s:\n\n%s\n", humanize.Count(count, "trace"), to.Endpoint, list)
 	fmt.Fprintf(out.Err, "The traces have the recording's timestamps, so look them up by ID. In Jaeger,\nthe last one is at http://%s/trace/%s\n",
 		net.JoinHostPort(receiver.Hostname(), jaegerPort), last)
 	return nil

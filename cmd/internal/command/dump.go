@@ -8,8 +8,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/dump"
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 const filesHelp = `FILE is a log segment (*.log) or a metadata snapshot (*.checkpoint). DIR is a partition directory such as

@@ -14,8 +14,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -223,7 +223,7 @@ func (f *explainFlags) explain(
 	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch &&
 		(e.Now.Polled == nil || e.Now.Epoch >= 0) {
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",
-			human.Name(group), f.epoch, e.Now.Epoch)
+			humanize.Name(group), f.epoch, e.Now.Epoch)
 	}
 	if len(e.Rebalances) >= max(which.Last, 1) && f.since.text == "" {
 		return e, nil // older history would not change the result

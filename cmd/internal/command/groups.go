@@ -9,8 +9,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -67,7 +67,7 @@ Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE
 			sort, known := groupOrders[strings.ToLower(cmp.Or(order, "name"))]
 			if !known {
 				return cli.Errorf(cli.BadUsage, "groups: --sort: unknown sort order %s; expected name, lag or severity",
-					human.Name(order))
+					humanize.Name(order))
 			}
 			form, err := parseScheme(c, *scheme)
 			if err == nil && form == topichash.KIP && len(args) == 0 {

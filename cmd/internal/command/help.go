@@ -8,8 +8,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/manual"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // topicList is the argument of help that lists the topics of the manual.
@@ -52,7 +52,7 @@ name of a command, append .md to get the page.`,
 				if hint == "" {
 					hint = "; kraftside help lists the commands, and kraftside help " + topicList + " lists the topics"
 				}
-				return cli.Errorf(cli.BadUsage, "unknown command or topic %s%s", human.Name(name), hint)
+				return cli.Errorf(cli.BadUsage, "unknown command or topic %s%s", humanize.Name(name), hint)
 			}
 			_, err := out.Out.Write(text.Bytes())
 			return err

@@ -13,11 +13,11 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/lagarchive"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
@@ -63,7 +63,7 @@ func TestIncidents(t *testing.T) {
 			args = append(args, "--server", s.URL)
 		}
 		code := run(args, &display.Output{
-			Out: &stdout, Err: &stderr, Format: display.TextFormat, Clock: human.Clock{Now: c.Now()}, Now: c.Now,
+			Out: &stdout, Err: &stderr, Format: display.TextFormat, Clock: humanize.Clock{Now: c.Now()}, Now: c.Now,
 		})
 		return outcome{stdout.String(), stderr.String(), code}
 	}

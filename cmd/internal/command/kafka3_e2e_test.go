@@ -23,9 +23,9 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/realkafka"
@@ -356,7 +356,7 @@ func settledKafka3(flags string) error {
 	err := errors.Join(
 		json.Unmarshal([]byte(runLine("status -o json "+flags).stdout), &status),
 		json.Unmarshal([]byte(runLine("explain billing -o json "+flags).stdout), &list))
-	lacksMetadata := func(c api.Cause) bool { return c.Reason != nil && *c.Reason == sentence.MetadataNotReadYet }
+	lacksMetadata := func(c api.Cause) bool { return c.Reason != nil && *c.Reason == wording.MetadataNotReadYet }
 	switch {
 	case err != nil:
 		return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 )
 
 // This file accepts what users of Kafka's command-line tools type out of habit. Package config has the aliases of

@@ -17,9 +17,10 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	kube "github.com/kraftside/kraftside/cmd/internal/kubernetes"
 	"github.com/kraftside/kraftside/cmd/internal/target"
-	"github.com/kraftside/kraftside/cmd/internal/workload"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recordedpods"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
+	"github.com/kraftside/kraftside/internal/evidence/workload"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // kubernetesCommands returns the commands that use the Kubernetes API.
@@ -44,7 +45,7 @@ func pinContext(k *target.Kubernetes) error {
 // hasKubernetes is false in the sidecar build.
 const hasKubernetes = true
 
-func recordedKubernetes(s *recording.Snapshot) http.Handler { return kube.Recorded(s) }
+func recordedKubernetes(s *recording.Snapshot) http.Handler { return recordedpods.Server(s) }
 
 // connectToPods returns a client for the consumers' cluster, without contacting it.
 func connectToPods(place target.Pods) (*workload.Cluster, error) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/mcpserver"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 func mcpCommand(out *display.Output) *cobra.Command {
@@ -63,7 +63,7 @@ workload or a file, and gets no text from a log unless you add --client-log-quot
 				var printed bytes.Buffer
 				now := out.Now()
 				value, err := executeNested(ctx, args, input, display.Output{
-					Out: &printed, Err: &printed, Now: out.Now, Clock: human.Clock{Now: now, Zone: out.Clock.Zone},
+					Out: &printed, Err: &printed, Now: out.Now, Clock: humanize.Clock{Now: now, Zone: out.Clock.Zone},
 				})
 				cli.Report(&printed, err)
 				return mcpserver.Result{Text: printed.String(), Value: value, Code: cli.ExitCode(err), At: now.In(cmp.Or(out.Clock.Zone, time.UTC))}

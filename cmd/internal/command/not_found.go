@@ -9,8 +9,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/nearest"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/nearest"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -43,7 +43,7 @@ func (a *openSource) suggest(ctx context.Context, err error, kind names, name st
 	if similar == nil {
 		return err
 	}
-	hinted := &cli.Error{Code: cli.NotFound, Err: fmt.Errorf("%w; did you mean %s?", err, human.Or(human.Names(similar)))}
+	hinted := &cli.Error{Code: cli.NotFound, Err: fmt.Errorf("%w; did you mean %s?", err, humanize.Or(humanize.Names(similar)))}
 	if original, ok := errors.AsType[*cli.Error](err); ok {
 		hinted.Details = original.Details
 	}
@@ -66,7 +66,7 @@ func (a *openSource) checkTopic(ctx context.Context, name string) error {
 // groupID returns the ID of the group that the user typed, possibly with the escape sequences of kraftside's output. A
 // group that literally has the typed name takes precedence.
 func (a *openSource) groupID(ctx context.Context, typed string) string {
-	others := human.Unescape(typed)
+	others := humanize.Unescape(typed)
 	if len(others) == 0 {
 		return typed
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/config"
 )
 
 func notifyCommand(out *display.Output) *cobra.Command {
@@ -62,7 +62,7 @@ Exit code 1 means that the sample could not be sent to a receiver, or was reject
 		results := notify.SendSample(c.Context(), loaded, programVersion())
 		err = out.Print(&sentSamples{results}, func(t *display.Text) {
 			for _, r := range results {
-				t.Printf("%s: %s\n", r.Output, cmp.Or(human.Escape(r.Error), "accepted the sample"))
+				t.Printf("%s: %s\n", r.Output, cmp.Or(humanize.Escape(r.Error), "accepted the sample"))
 			}
 		})
 		if err == nil && slices.ContainsFunc(results, func(r notify.Result) bool { return r.Error != "" }) {

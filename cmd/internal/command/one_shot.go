@@ -11,9 +11,9 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/target"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/sidecar"
 )
 
@@ -64,7 +64,7 @@ func (o *oneShotFlags) connect(ctx context.Context, command, group string, out *
 	if err != nil {
 		return nil, nil, cli.ForEach(cli.BadUsage, command, err)
 	}
-	if len(human.Unescape(group)) == 0 { // otherwise the group's ID is not certain yet
+	if len(humanize.Unescape(group)) == 0 { // otherwise the group's ID is not certain yet
 		cfg.Focus = group
 	}
 	progress := out.NewProgress(0)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/fault"
+	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
 func TestOfflinePanicIsAShortError(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/target"
-	"github.com/kraftside/kraftside/cmd/internal/workload"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/workload"
 )
 
 // podsFlags holds the flags that add what Kubernetes knows about a group's consumers.
@@ -100,7 +100,7 @@ func (p *podsFlags) find(ctx context.Context, a *openSource, s *workload.Subject
 		w, err = workload.Find(ctx, cluster, s, p.choice)
 	}
 	if err != nil {
-		return nil, &workload.Report{NotUsed: human.Escape(err.Error())}
+		return nil, &workload.Report{NotUsed: humanize.Escape(err.Error())}
 	}
 	return w, nil
 }

@@ -19,9 +19,9 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	kube "github.com/kraftside/kraftside/cmd/internal/kubernetes"
 	"github.com/kraftside/kraftside/demo"
-	"github.com/kraftside/kraftside/internal/recording"
+	"github.com/kraftside/kraftside/internal/evidence/recordedpods"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/test/podfaults"
 	"github.com/kraftside/kraftside/test/sampling"
 )
@@ -37,7 +37,7 @@ func serveShop(t *testing.T, p *demo.Player, s *recording.Snapshot) *recordedSho
 	require.NoError(t, recording.Of(p).PlayTo(t.Context(), s.At))
 	handler, err := demoHandler(p, s)
 	require.NoError(t, err)
-	sidecar, recorded := httptest.NewServer(handler), kube.Recorded(s)
+	sidecar, recorded := httptest.NewServer(handler), recordedpods.Server(s)
 	t.Cleanup(sidecar.Close)
 	api := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, http.MethodGet, r.Method)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/snippet"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/textfile"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/textfile"
 )
 
 func renderCommand(out *display.Output) *cobra.Command {
@@ -79,20 +79,20 @@ func loadValues(file string, set []string) (map[string]any, error) {
 			return nil, cli.Errorf(cli.NotFound, "--values: %w", err)
 		}
 		if err := yaml.Unmarshal(textfile.Plain(raw), &values); err != nil {
-			return nil, cli.Errorf(cli.BadUsage, "--values: %s: %w", human.Name(file), textfile.YAMLError(raw, err))
+			return nil, cli.Errorf(cli.BadUsage, "--values: %s: %w", humanize.Name(file), textfile.YAMLError(raw, err))
 		}
 	}
 	for _, one := range set {
 		path, text, found := strings.Cut(one, "=")
 		if !found || path == "" {
-			return nil, cli.Errorf(cli.BadUsage, "--set: expected PATH=VALUE, got %s", human.Name(one))
+			return nil, cli.Errorf(cli.BadUsage, "--set: expected PATH=VALUE, got %s", humanize.Name(one))
 		}
 		var value any
 		if err := yaml.Unmarshal([]byte(text), &value); err != nil {
-			return nil, cli.Errorf(cli.BadUsage, "--set: invalid value for %s: %w", human.Name(path), err)
+			return nil, cli.Errorf(cli.BadUsage, "--set: invalid value for %s: %w", humanize.Name(path), err)
 		}
 		if err := put(values, strings.Split(path, "."), value); err != nil {
-			return nil, cli.Errorf(cli.BadUsage, "--set: %s: %w", human.Name(one), err)
+			return nil, cli.Errorf(cli.BadUsage, "--set: %s: %w", humanize.Name(one), err)
 		}
 	}
 	return values, nil

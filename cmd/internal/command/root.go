@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 const about = `kraftside diagnoses Apache Kafka consumer groups: it shows why a group is stalled, behind or rebalancing,
@@ -109,7 +109,7 @@ func strictCompletion(root *cobra.Command) {
 	c.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			return cli.Errorf(cli.BadUsage, "completion: unknown shell %s; expected %s%s",
-				human.Name(args[0]), human.Or(shells), cli.DidYouMean(args[0], shells))
+				humanize.Name(args[0]), humanize.Or(shells), cli.DidYouMean(args[0], shells))
 		}
 		return nil
 	}
@@ -124,14 +124,14 @@ func takes(min, max int, what string) cobra.PositionalArgs {
 			if strings.HasPrefix(arg, "–") || strings.HasPrefix(arg, "—") {
 				return cli.Errorf(cli.BadUsage,
 					"%s: %s starts with a typographic dash, probably pasted from a document; type -- instead", c.Name(),
-					human.Name(arg))
+					humanize.Name(arg))
 			}
 		}
 		if len(args) >= min && (max < 0 || len(args) <= max) {
 			return nil
 		}
 		return cli.Errorf(cli.BadUsage, "%s: %s (got %s); see %s --help", c.Name(), what,
-			human.Count(len(args), "argument"), c.CommandPath())
+			humanize.Count(len(args), "argument"), c.CommandPath())
 	}
 }
 
@@ -149,7 +149,7 @@ func unknownCommand(root *cobra.Command, name string) error {
 	if hint == "" {
 		hint = "; run kraftside help for a list"
 	}
-	return cli.Errorf(cli.BadUsage, "unknown command %s%s", human.Name(name), hint)
+	return cli.Errorf(cli.BadUsage, "unknown command %s%s", humanize.Name(name), hint)
 }
 
 // flagError turns a flag parsing error into a usage error.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/runner"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 func runCommand(out *display.Output) *cobra.Command {

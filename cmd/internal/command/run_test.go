@@ -16,10 +16,10 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/delta"
 	groups "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
@@ -41,7 +41,7 @@ func runArgsAt(now time.Time, args []string) outcome {
 	var stdout, stderr bytes.Buffer
 	code := run(args, &display.Output{
 		Out: &stdout, Err: &stderr, Format: display.TextFormat,
-		Clock: human.Clock{Now: now, Zone: time.FixedZone("CET", 3600)},
+		Clock: humanize.Clock{Now: now, Zone: time.FixedZone("CET", 3600)},
 		Now:   func() time.Time { return now },
 	})
 	return outcome{stdout.String(), stderr.String(), code}

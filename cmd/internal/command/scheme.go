@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -28,5 +28,5 @@ func parseScheme(c *cobra.Command, text string) (topichash.Scheme, error) {
 		return topichash.KIP, nil
 	}
 	return 0,
-		cli.Errorf(cli.BadUsage, "%s: --scheme: unknown scheme %s; expected kafka or kip", c.Name(), human.Name(text))
+		cli.Errorf(cli.BadUsage, "%s: --scheme: unknown scheme %s; expected kafka or kip", c.Name(), humanize.Name(text))
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
@@ -192,7 +192,7 @@ func (c *simChecker) command(line, format, dir string, now time.Time) []byte {
 	defer c.failOnPanic(line)
 	var stdout, stderr bytes.Buffer
 	code := run(args,
-		&display.Output{Out: &stdout, Err: &stderr, Clock: human.Clock{Now: now}, Now: func() time.Time { return now }})
+		&display.Output{Out: &stdout, Err: &stderr, Clock: humanize.Clock{Now: now}, Now: func() time.Time { return now }})
 	// A random change may not fit the cluster.
 	refused := code == cli.BadUsage && args[0] == "whatif"
 	if !refused && !slices.Contains([]cli.Code{cli.OK, cli.Found, cli.NotFound, cli.Incomplete}, code) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // moment is the value of a flag that takes a time.
@@ -89,7 +89,7 @@ func (p *period) anchor(a *openSource, out *display.Output) error {
 	return p.parse(out.Clock)
 }
 
-func (p *period) parse(clock human.Clock) (err error) {
+func (p *period) parse(clock humanize.Clock) (err error) {
 	command := p.command
 	for i, m := range []*moment{&p.instant, &p.until, &p.since} {
 		flag := []string{"at", "until", "since"}[i]
@@ -97,11 +97,11 @@ func (p *period) parse(clock human.Clock) (err error) {
 			continue
 		}
 		if m.at, m.ago, err = clock.Parse(m.text); err != nil {
-			return cli.Errorf(cli.BadUsage, "%s: --%s %s: %w", command, flag, human.Name(m.text), err)
+			return cli.Errorf(cli.BadUsage, "%s: --%s %s: %w", command, flag, humanize.Name(m.text), err)
 		}
 	}
 	// At 23:00, "22:00 until 06:00" means last night, although each time alone is its latest occurrence.
-	if human.IsTimeOfDay(p.since.text) && human.IsTimeOfDay(p.until.text) && p.since.at.After(p.until.at) {
+	if humanize.IsTimeOfDay(p.since.text) && humanize.IsTimeOfDay(p.until.text) && p.since.at.After(p.until.at) {
 		if later := p.until.at.AddDate(0, 0, 1); later.Day() == p.since.at.Day() {
 			p.until.at = later
 		} else {
@@ -113,7 +113,7 @@ func (p *period) parse(clock human.Clock) (err error) {
 	switch {
 	case p.readsFiles: // anchor checks them
 	case p.instant.at.After(clock.Now):
-		return cli.Errorf(cli.BadUsage, "%s: --at %s is in the future", command, human.Name(p.instant.text))
+		return cli.Errorf(cli.BadUsage, "%s: --at %s is in the future", command, humanize.Name(p.instant.text))
 	case isComparable && p.from(clock.Now).After(p.until.time(clock.Now)):
 		return cli.Errorf(cli.BadUsage, "%s: --since must not be later than --until", command)
 	}
@@ -173,12 +173,12 @@ func (p *period) text(out *display.Output) string {
 		length := map[string]string{lastHour: "hour", lastDay: "24 hours"}[p.since.text]
 		return out.Clock.InTheLast(length) + "; use --since to look further back"
 	case p.since.isRelative():
-		return out.Clock.InTheLast(human.Escape(human.Length(p.since.text)))
+		return out.Clock.InTheLast(humanize.Escape(humanize.Length(p.since.text)))
 	}
 	return "since " + out.Clock.Format(p.since.at.UnixMilli())
 }
 
-// duration is a flag value parsed by human.ParseDuration.
+// duration is a flag value parsed by humanize.ParseDuration.
 type duration struct{ target *time.Duration }
 
 func addDuration(c *cobra.Command, target *time.Duration, name string, standard time.Duration, usage string) {
@@ -188,7 +188,7 @@ func addDuration(c *cobra.Command, target *time.Duration, name string, standard 
 
 // Set implements pflag.Value.
 func (d duration) Set(text string) (err error) {
-	*d.target, err = human.ParseDuration(text)
+	*d.target, err = humanize.ParseDuration(text)
 	return err
 }
 

@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 func TestPeriodWithAnEnd(t *testing.T) {
-	out := &display.Output{Clock: human.Clock{Now: time.Date(2026, 3, 2, 23, 0, 0, 0, time.UTC)}}
+	out := &display.Output{Clock: humanize.Clock{Now: time.Date(2026, 3, 2, 23, 0, 0, 0, time.UTC)}}
 	for flags, want := range map[[2]string]string{
 		{"22:00", "06:00"}: "between 2026-03-01 22:00:00 UTC and 06:00:00 UTC",
 		{"22:00", "23:30"}: "between 22:00:00 UTC and 23:00:00 UTC",

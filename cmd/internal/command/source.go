@@ -14,10 +14,10 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	files "github.com/kraftside/kraftside/cmd/internal/offline"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/grouprules"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -156,7 +156,7 @@ func (a *openSource) print(
 
 func (a *openSource) printNotes(out *display.Output, beside ...error) error {
 	for _, note := range a.notes {
-		fmt.Fprintf(out.Err, "kraftside: note: %s\n", human.Escape(note))
+		fmt.Fprintf(out.Err, "kraftside: note: %s\n", humanize.Escape(note))
 	}
 	return a.failed(beside...)
 }
@@ -200,7 +200,7 @@ func (a *openSource) failed(errs ...error) error {
 }
 
 // clock returns the clock with which an answer formats its times.
-func (a *openSource) clock(out *display.Output) human.Clock {
+func (a *openSource) clock(out *display.Output) humanize.Clock {
 	clock := out.Clock
 	clock.Now, clock.End = out.Now(), a.end()
 	return clock

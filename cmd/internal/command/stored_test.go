@@ -21,9 +21,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/wire"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -314,7 +314,7 @@ func (s *storedSidecar) request(method, line string) []byte {
 func (s *storedSidecar) run(line string) []byte {
 	var out, failed bytes.Buffer
 	run(append(strings.Fields(line), "--server", s.url, "-o", "json"), &display.Output{
-		Out: &out, Err: &failed, Clock: human.Clock{Now: s.now}, Now: func() time.Time { return s.now },
+		Out: &out, Err: &failed, Clock: humanize.Clock{Now: s.now}, Now: func() time.Time { return s.now },
 	})
 	require.NotEmpty(s.t, out.Bytes(), "%s: %s", line, failed.String())
 	return out.Bytes()

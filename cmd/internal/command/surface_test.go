@@ -21,8 +21,8 @@ import (
 	kube "github.com/kraftside/kraftside/cmd/internal/kubernetes"
 	"github.com/kraftside/kraftside/cmd/internal/snippet"
 	"github.com/kraftside/kraftside/demo"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/test/surface"
 	"github.com/kraftside/kraftside/web/api"
 )

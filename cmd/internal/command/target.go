@@ -12,8 +12,8 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/target"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 func targetCommand(out *display.Output) *cobra.Command {
@@ -112,9 +112,9 @@ func editTargets(out *display.Output, edit func(*target.File) error) error {
 	return out.Print(f, func(t *display.Text) {
 		var rows [][]string
 		for _, name := range f.Names() {
-			rows = append(rows, []string{t.Bold(human.Name(name)), human.Escape(describeTarget(f.Targets[name]) + describePods(f.Targets[name].Pods))})
+			rows = append(rows, []string{t.Bold(humanize.Name(name)), humanize.Escape(describeTarget(f.Targets[name]) + describePods(f.Targets[name].Pods))})
 		}
-		t.Printf("%s in %s\n", human.Count(len(rows), "target"), human.Escape(f.Path))
+		t.Printf("%s in %s\n", humanize.Count(len(rows), "target"), humanize.Escape(f.Path))
 		t.Table("  ", rows)
 	})
 }

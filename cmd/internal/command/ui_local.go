@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -111,7 +111,7 @@ func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
 	}
 	var result any
 	err := execute(r.Context(), append(line, "--", q.Get("group")), r.Body, &display.Output{
-		Out: io.Discard, Err: io.Discard, Now: l.now, Clock: human.Clock{Now: l.now(), Zone: zone}, OnPrint: func(v any) { result = v },
+		Out: io.Discard, Err: io.Discard, Now: l.now, Clock: humanize.Clock{Now: l.now(), Zone: zone}, OnPrint: func(v any) { result = v },
 	})
 	if e, isExplanation := result.(*answer.Explanation); isExplanation {
 		respond(w, http.StatusOK, e.Answer)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/runner"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // version is the build information that the go command embedded in the binary.

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web"
 )
 
@@ -46,7 +46,7 @@ func TestWatching(t *testing.T) {
 		var stderr bytes.Buffer
 		now := func() time.Time { return time.Date(2023, 11, 14, 22, 30, 0, 0, time.UTC) }
 		code := run(strings.Fields(c.expand(line+" --server $0")), &display.Output{Out: &stdout, Err: &stderr,
-			Format: display.TextFormat, Clock: human.Clock{Now: now()}, Now: now})
+			Format: display.TextFormat, Clock: humanize.Clock{Now: now()}, Now: now})
 		require.Equal(t, cli.OK, code, stderr.String())
 		require.Contains(t, stdout.String(), want)
 		require.Empty(t, stderr.String())

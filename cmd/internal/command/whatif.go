@@ -13,9 +13,9 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/textfile"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/textfile"
 	"github.com/kraftside/kraftside/whatif"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
 	groups "github.com/kraftside/kraftside/groups/record"
+	shares "github.com/kraftside/kraftside/internal/evidence/sharerecord"
+	transactions "github.com/kraftside/kraftside/internal/evidence/transactionrecord"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	shares "github.com/kraftside/kraftside/internal/sharerecord"
-	transactions "github.com/kraftside/kraftside/internal/transactionrecord"
 	"github.com/kraftside/kraftside/internal/wire"
 	metadata "github.com/kraftside/kraftside/metadatalog/record"
 )

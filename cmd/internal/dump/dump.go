@@ -14,10 +14,10 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/wire"
 )
@@ -234,7 +234,7 @@ func (d *dumper) heading(s *source) error {
 	if d.files++; d.files > 1 {
 		t.Printf("\n")
 	}
-	t.Printf("%s   %s\n", t.Bold(human.Escape(s.file.Path)), describe(s))
+	t.Printf("%s   %s\n", t.Bold(humanize.Escape(s.file.Path)), describe(s))
 	_, err := d.w.Write(t.Bytes())
 	return err
 }
@@ -258,7 +258,7 @@ func (d *dumper) note(err error) {
 		d.progress.Clear()
 		fmt.Fprintf(d.out.Err,
 			"kraftside: note: %s; this is normal for the active segment while Kafka is writing to it\n",
-			human.Escape(err.Error()))
+			humanize.Escape(err.Error()))
 	}
 }
 
@@ -267,12 +267,12 @@ func (d *dumper) finish() error {
 	if d.unknown.count > 0 {
 		fmt.Fprintf(d.out.Err, "kraftside: note: %s a type or version unknown to Kafka 4.0 to 4.4, starting at %s; "+
 			"try a newer kraftside version\n",
-			human.Plural(d.unknown.count, "record has", "records have"), human.Escape(d.unknown.first))
+			humanize.Plural(d.unknown.count, "record has", "records have"), humanize.Escape(d.unknown.first))
 	}
 	if d.failed.count > 0 {
 		d.damage = append(d.damage, fmt.Errorf(
 			"%s could not be decoded, starting at %s; all other records were printed",
-			human.Count(d.failed.count, "record"), d.failed.first))
+			humanize.Count(d.failed.count, "record"), d.failed.first))
 	}
 	if len(d.damage) == 0 {
 		return nil

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/display"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordgen/vectors"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )

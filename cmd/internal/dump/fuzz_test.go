@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/recordgen/vectors"
 	"github.com/kraftside/kraftside/internal/wire"
@@ -53,7 +53,7 @@ func FuzzRecord(f *testing.F) {
 			}
 			require.Equal(t, 1, lines(text), text)
 			text = text[:len(text)-1]
-			require.Equal(t, text, human.Escape(text))
+			require.Equal(t, text, humanize.Escape(text))
 		}
 	})
 }

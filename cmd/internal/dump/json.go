@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	groups "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/internal/recordgen/vectors"
 	"github.com/kraftside/kraftside/test/await"

@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
@@ -74,7 +74,7 @@ func (t textForm) fields(json []byte) {
 }
 
 func (t textForm) failure(e *entry) {
-	t.Printf(" %s", t.Red(human.Escape(e.err.Error())))
+	t.Printf(" %s", t.Red(humanize.Escape(e.err.Error())))
 	if e.rawKey != nil {
 		t.Printf("  key %s", hex.EncodeToString(e.rawKey))
 	}

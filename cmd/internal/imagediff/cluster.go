@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -56,7 +56,7 @@ func optional(name string, value *string) field {
 	if value == nil {
 		return field{name: name, text: "none"}
 	}
-	return field{name: name, value: *value, shown: *value, text: human.Name(*value)}
+	return field{name: name, value: *value, shown: *value, text: humanize.Name(*value)}
 }
 
 // securityProtocols lists the names of Kafka's SecurityProtocol values, indexed by ID.
@@ -78,7 +78,7 @@ func endPoints(list []image.EndPoint) field {
 		if n := int(e.SecurityProtocol); n >= 0 && n < len(securityProtocols) {
 			protocol = securityProtocols[n]
 		}
-		texts[i] = fmt.Sprintf("%s://%s:%d (%s)", human.Name(e.Name), human.Name(e.Host), e.Port, protocol)
+		texts[i] = fmt.Sprintf("%s://%s:%d (%s)", humanize.Name(e.Name), humanize.Name(e.Host), e.Port, protocol)
 	}
 	return field{name: "endPoints", value: shown, shown: shown, text: "[" + strings.Join(texts, ", ") + "]"}
 }
@@ -88,7 +88,7 @@ func supported(list []image.SupportedFeature) field {
 	texts := make([]string, len(list))
 	for i, f := range list {
 		shown[f.Name] = [2]int16{f.Min, f.Max}
-		texts[i] = fmt.Sprintf("%s %d-%d", human.Name(f.Name), f.Min, f.Max)
+		texts[i] = fmt.Sprintf("%s %d-%d", humanize.Name(f.Name), f.Min, f.Max)
 	}
 	return field{name: "features", value: append([]image.SupportedFeature{}, list...), shown: shown,
 		text: "[" + strings.Join(texts, ", ") + "]"}

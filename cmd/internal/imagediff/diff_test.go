@@ -13,7 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -50,7 +50,7 @@ func TestImages(t *testing.T) {
 			require.Equal(t, from.Equal(to), len(Images(from, to)) == 0)
 			var b strings.Builder
 			for _, change := range Images(from, to) {
-				require.Equal(t, change.Summary, human.Escape(change.Summary))
+				require.Equal(t, change.Summary, humanize.Escape(change.Summary))
 				line, err := json.Marshal(change)
 				require.NoError(t, err)
 				if c.HasArg("json") {

@@ -13,10 +13,10 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/image/loader"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -86,7 +86,7 @@ func parse(argument string) (path string, offset kafka.Offset, err error) {
 	n, err := strconv.ParseUint(argument[at+1:], 10, 63)
 	if err != nil {
 		return "", 0, cli.Errorf(cli.BadUsage, "%s: invalid offset %s; expected DIR@OFFSET", argument,
-			human.Name(argument[at+1:]))
+			humanize.Name(argument[at+1:]))
 	}
 	return argument[:at], kafka.Offset(n), nil
 }

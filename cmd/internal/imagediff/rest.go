@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/wire"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
@@ -23,7 +23,7 @@ func features(m *image.MetadataImage) (all []object) {
 		all = append(all, object{
 			key:      l.Name,
 			identity: Change{Part: Features, Name: l.Name},
-			name:     human.Name(l.Name),
+			name:     humanize.Name(l.Name),
 			added:    "set to", removed: "removed, was",
 			fields: []field{f},
 		})
@@ -35,16 +35,16 @@ func configs(m *image.MetadataImage) (all []object) {
 	for c := range m.Configs().All() {
 		name := c.Kind()
 		if c.Name != "" {
-			name += " " + human.Name(c.Name)
+			name += " " + humanize.Name(c.Name)
 		}
-		f := field{value: c.Value, shown: c.Value, text: human.Name(c.Value)}
+		f := field{value: c.Value, shown: c.Value, text: humanize.Name(c.Value)}
 		if record.SensitiveConfig(c.Key) {
 			f = secret("", c.Value)
 		}
 		all = append(all, object{
 			key:      image.Config{ConfigResource: c.ConfigResource, Key: c.Key},
 			identity: Change{Part: Configs, Resource: c.ConfigResource.String(), Name: c.Key},
-			name:     name + ": " + human.Name(c.Key),
+			name:     name + ": " + humanize.Name(c.Key),
 			added:    "set to", removed: "removed, was",
 			fields: []field{f},
 		})
@@ -59,7 +59,7 @@ func quotas(m *image.MetadataImage) (all []object) {
 		all = append(all, object{
 			key:      string(quotaKey(&q)),
 			identity: Change{Part: Quotas, Resource: entity, Name: q.Key},
-			name:     entity + ": " + human.Name(q.Key),
+			name:     entity + ": " + humanize.Name(q.Key),
 			added:    "set to", removed: "removed, was",
 			fields: []field{{value: q.Value, shown: number, text: strings.Trim(string(number), `"`)}},
 		})
@@ -85,11 +85,11 @@ func entityName(entity []image.QuotaEntity) string {
 	for _, e := range entity {
 		switch {
 		case e.Name == nil:
-			parts = append(parts, human.Name(e.Type)+" default")
+			parts = append(parts, humanize.Name(e.Type)+" default")
 		case *e.Name == "default": // a literal name, not the default entity
-			parts = append(parts, human.Name(e.Type)+` "default"`)
+			parts = append(parts, humanize.Name(e.Type)+` "default"`)
 		default:
-			parts = append(parts, human.Name(e.Type)+" "+human.Name(*e.Name))
+			parts = append(parts, humanize.Name(e.Type)+" "+humanize.Name(*e.Name))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -98,8 +98,8 @@ func entityName(entity []image.QuotaEntity) string {
 func acls(m *image.MetadataImage) (all []object) {
 	for a := range m.Acls().All() {
 		safe := a
-		safe.Principal, safe.ResourceName, safe.Host = human.Name(a.Principal), human.Name(a.ResourceName),
-			human.Name(a.Host)
+		safe.Principal, safe.ResourceName, safe.Host = humanize.Name(a.Principal), humanize.Name(a.ResourceName),
+			humanize.Name(a.Host)
 		rule := safe.String()
 		all = append(all, object{
 			key:      a.ID,
@@ -118,7 +118,7 @@ func credentials(m *image.MetadataImage) (all []object) {
 		all = append(all, object{
 			key:      [2]any{c.Mechanism, c.User},
 			identity: Change{Part: Scram, Resource: c.User, Name: mechanism},
-			name:     "user " + human.Name(c.User) + ": " + mechanism + " credential",
+			name:     "user " + humanize.Name(c.User) + ": " + mechanism + " credential",
 			added:    "added", removed: "removed",
 			fields: []field{
 				plain("iterations", c.Iterations),
@@ -135,11 +135,11 @@ func tokens(m *image.MetadataImage) (all []object) {
 		all = append(all, object{
 			key:      t.ID,
 			identity: Change{Part: Tokens, Name: t.ID},
-			name:     "token " + human.Name(t.ID),
+			name:     "token " + humanize.Name(t.ID),
 			added:    "issued", removed: "removed",
 			fields: []field{
-				{name: "owner", value: t.Owner, shown: t.Owner, text: human.Name(t.Owner)},
-				{name: "requester", value: t.Requester, shown: t.Requester, text: human.Name(t.Requester)},
+				{name: "owner", value: t.Owner, shown: t.Owner, text: humanize.Name(t.Owner)},
+				{name: "requester", value: t.Requester, shown: t.Requester, text: humanize.Name(t.Requester)},
 				{name: "renewers", value: renewers, shown: renewers, text: rackList(renewers)},
 				timestamp("issuedAt", t.IssuedAt), timestamp("expiresAt", t.ExpiresAt), timestamp("maxAt", t.MaxAt),
 			},
@@ -151,8 +151,8 @@ func tokens(m *image.MetadataImage) (all []object) {
 // timestamp returns a field for a time in Unix milliseconds. Its text uses the JSON time format, in UTC, because
 // summaries are built without knowing the user's time zone.
 func timestamp(name string, ms int64) field {
-	text, _ := human.Time(ms).MarshalJSON() // cannot fail
-	return field{name: name, value: ms, shown: human.Time(ms), text: strings.Trim(string(text), `"`)}
+	text, _ := humanize.Time(ms).MarshalJSON() // cannot fail
+	return field{name: name, value: ms, shown: humanize.Time(ms), text: strings.Trim(string(text), `"`)}
 }
 
 func producerIDs(m *image.MetadataImage) []object {

@@ -3,9 +3,9 @@ package imagediff
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Report is the output of `diff`.
@@ -17,10 +17,10 @@ type Report struct {
 
 // Side identifies one of the two metadata states that are being compared.
 type Side struct {
-	Path      string       `json:"path"`
-	Offset    kafka.Offset `json:"offset"`
-	Epoch     kafka.Epoch  `json:"epoch"`
-	Timestamp human.Time   `json:"timestamp"`
+	Path      string        `json:"path"`
+	Offset    kafka.Offset  `json:"offset"`
+	Epoch     kafka.Epoch   `json:"epoch"`
+	Timestamp humanize.Time `json:"timestamp"`
 	// Committed and InTransaction are as in State.
 	Committed     bool `json:"committed"`
 	InTransaction bool `json:"inTransaction"`
@@ -37,7 +37,7 @@ func Compare(from, to *State) *Report {
 
 func (s *State) side() Side {
 	p := s.Image.Provenance()
-	at := human.Time(p.AppendTime)
+	at := humanize.Time(p.AppendTime)
 	if at == 0 {
 		at = -1 // unknown
 	}
@@ -57,7 +57,7 @@ var headings = map[Part]string{
 func (r *Report) Text(t *display.Text) {
 	title := "no differences"
 	if n := len(r.Changes); n > 0 {
-		title = human.Count(n, "change")
+		title = humanize.Count(n, "change")
 	}
 	t.Printf("%s\n", t.Bold(title))
 	t.Table("  ", [][]string{r.From.row(t, "from"), r.To.row(t, "to")})
@@ -72,7 +72,7 @@ func (r *Report) Text(t *display.Text) {
 }
 
 func (s *Side) row(t *display.Text, what string) []string {
-	row := []string{what, human.Name(s.Path), fmt.Sprintf("offset %d, epoch %d", s.Offset, s.Epoch),
+	row := []string{what, humanize.Name(s.Path), fmt.Sprintf("offset %d, epoch %d", s.Offset, s.Epoch),
 		t.Format(int64(s.Timestamp))}
 	if s.InTransaction {
 		return append(row, "before a transaction that is open at this offset")
@@ -111,7 +111,7 @@ func (r *Report) lines(all bool) (lines []line) {
 			lines = append(lines, line{c.Part, c.Summary})
 		case n > maxListedPartitions:
 			lines = append(lines, line{c.Part,
-				fmt.Sprintf("%s: %s changed for %d partitions (-o wide lists them)", human.Name(c.Topic), c.Field, n)})
+				fmt.Sprintf("%s: %s changed for %d partitions (-o wide lists them)", humanize.Name(c.Topic), c.Field, n)})
 			counts[w] = 0 // already reported
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -22,12 +22,12 @@ func (d *differ) topics(a, b *image.MetadataImage) {
 		c := Change{Part: Topics, Topic: was.Name(), TopicID: was.ID(), Action: Removed, Before: was.NumPartitions()}
 		now, again := b.Topics().ByName(was.Name())
 		if !again {
-			d.add(c, fmt.Sprintf("%s deleted, %s", human.Name(was.Name()), partitions(was)))
+			d.add(c, fmt.Sprintf("%s deleted, %s", humanize.Name(was.Name()), partitions(was)))
 			continue
 		}
 		recreated[now.ID()] = true
 		c.Action, c.TopicID, c.Field, c.Before, c.After = Recreated, now.ID(), "id", was.ID(), now.ID()
-		d.add(c, fmt.Sprintf("%s deleted and re-created: id %s -> %s, now %s", human.Name(was.Name()), was.ID(),
+		d.add(c, fmt.Sprintf("%s deleted and re-created: id %s -> %s, now %s", humanize.Name(was.Name()), was.ID(),
 			now.ID(), partitions(now)))
 	}
 	for _, now := range b.Topics().Sorted() {
@@ -36,19 +36,19 @@ func (d *differ) topics(a, b *image.MetadataImage) {
 			d.topic(a, b, was, now)
 		} else if !recreated[now.ID()] {
 			c := Change{Part: Topics, Topic: now.Name(), TopicID: now.ID(), Action: Added, After: now.NumPartitions()}
-			d.add(c, fmt.Sprintf("%s created, %s, id %s", human.Name(now.Name()), partitions(now), now.ID()))
+			d.add(c, fmt.Sprintf("%s created, %s, id %s", humanize.Name(now.Name()), partitions(now), now.ID()))
 		}
 	}
 }
 
-func partitions(t image.Topic) string { return human.Count(t.NumPartitions(), "partition") }
+func partitions(t image.Topic) string { return humanize.Count(t.NumPartitions(), "partition") }
 
 // topic compares two states of a topic.
 func (d *differ) topic(a, b *image.MetadataImage, was, now image.Topic) {
 	if was.Name() != now.Name() { // possible only when comparing different clusters
 		c := Change{Part: Topics, Action: Changed, Topic: now.Name(), TopicID: now.ID(), Field: "name",
 			Before: was.Name(), After: now.Name()}
-		d.add(c, fmt.Sprintf("id %s: name %s -> %s", now.ID(), human.Name(was.Name()), human.Name(now.Name())))
+		d.add(c, fmt.Sprintf("id %s: name %s -> %s", now.ID(), humanize.Name(was.Name()), humanize.Name(now.Name())))
 	}
 	for _, c := range delta.CompareTopic(a, b, was, now) {
 		d.hashed(&c)
@@ -82,7 +82,7 @@ func (d *differ) hashed(from *delta.Change) {
 	case delta.PartitionsAdded:
 		c.Part, c.Field, c.Before, c.After = Topics, "partitions", from.PartitionsBefore, from.PartitionsAfter
 		d.add(c,
-			fmt.Sprintf("%s: partitions %d -> %d", human.Name(from.Topic), from.PartitionsBefore, from.PartitionsAfter))
+			fmt.Sprintf("%s: partitions %d -> %d", humanize.Name(from.Topic), from.PartitionsBefore, from.PartitionsAfter))
 		return
 	case delta.ReplicasChanged:
 		c.Field, c.Before, c.After = "replicas", from.ReplicasBefore, from.ReplicasAfter
@@ -100,13 +100,13 @@ func notNil(list []string) []string { return append([]string{}, list...) }
 func rackList(racks []string) string {
 	names := make([]string, len(racks))
 	for i, r := range racks {
-		names[i] = human.Name(r)
+		names[i] = humanize.Name(r)
 	}
 	return "[" + strings.Join(names, ",") + "]"
 }
 
 func partitionName(topic string, number int32) string {
-	return fmt.Sprintf("%s partition %d", human.Name(topic), number)
+	return fmt.Sprintf("%s partition %d", humanize.Name(topic), number)
 }
 
 // numbered records that a partition of t was added or removed although the topic's partition count stayed the same.

@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // errReplaced means that the patched pod was deleted or replaced.
@@ -47,7 +47,7 @@ func (c *Cluster) await(ctx context.Context, before *pod, w *wait, timeout time.
 			}
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("timed out after %s: %s", human.Duration(timeout), w.lacks)
+			return fmt.Errorf("timed out after %s: %s", humanize.Duration(timeout), w.lacks)
 		}
 		progress(w.lacks)
 		if err := pause.For(ctx, c.poll); err != nil {
@@ -97,7 +97,7 @@ func (w *wait) look(p *pod, now time.Time, settle time.Duration) (done bool, err
 			return false, nil
 		}
 		if w.stopped = cmp.Or(w.stopped, now); now.Sub(w.stopped) > w.startLimit {
-			return false, fmt.Errorf("gave up after %s: %s", human.Duration(w.startLimit), w.lacks)
+			return false, fmt.Errorf("gave up after %s: %s", humanize.Duration(w.startLimit), w.lacks)
 		}
 		return false, nil
 	}

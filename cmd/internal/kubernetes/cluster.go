@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // Access specifies how to reach an API server, with the same defaults as kubectl.
@@ -182,4 +182,4 @@ func failed(doing string, err error) error {
 }
 
 // abbreviate joins names into a phrase, and shortens the list if it is long.
-func abbreviate(names []string) string { return human.And(human.Limit(names, 4)) }
+func abbreviate(names []string) string { return humanize.And(humanize.Limit(names, 4)) }

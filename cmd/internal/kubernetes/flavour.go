@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // Flavour describes the broker pods of one operator or chart. The chart's templates contain the same table, and a test
@@ -52,7 +52,7 @@ func Flavours() []string {
 func FlavourNamed(name string) (Flavour, error) {
 	at := slices.IndexFunc(flavours, func(f Flavour) bool { return f.Name == name })
 	if at < 0 {
-		return Flavour{}, fmt.Errorf("unknown flavor %s; expected %s%s", human.Name(name), human.Or(Flavours()),
+		return Flavour{}, fmt.Errorf("unknown flavor %s; expected %s%s", humanize.Name(name), humanize.Or(Flavours()),
 			cli.DidYouMean(name, Flavours()))
 	}
 	return flavours[at], nil
@@ -100,7 +100,7 @@ func (b *Brokers) selector() (string, error) {
 	set := labels.Set(b.Flavour.Labels(b.Cluster))
 	if _, err := set.AsValidatedSelector(); err != nil {
 		return "", fmt.Errorf("--cluster: %s is not a valid label value, so it cannot select the broker pods",
-			human.Name(b.Cluster))
+			humanize.Name(b.Cluster))
 	}
 	return set.String(), nil
 }
@@ -109,7 +109,7 @@ func (b *Brokers) selector() (string, error) {
 // selector.
 func (b *Brokers) title() string {
 	if b.Cluster == "" {
-		return human.Escape(b.Selector)
+		return humanize.Escape(b.Selector)
 	}
-	return human.Name(b.Cluster)
+	return humanize.Name(b.Cluster)
 }

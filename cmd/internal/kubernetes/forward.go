@@ -18,7 +18,7 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 const (
@@ -91,7 +91,7 @@ func (f *Forwarder) start() error {
 		}
 		err = cli.Errorf(cli.Failed,
 			"forward a port to pod %s: %w; port forwarding requires permission to create pods/portforward",
-			human.Name(e.pod), err)
+			humanize.Name(e.pod), err)
 	}
 	return err
 }
@@ -99,7 +99,7 @@ func (f *Forwarder) start() error {
 func (f *Forwarder) startTo(e endpoint) error {
 	ctx, end := context.WithCancelCause(f.life)
 	late := time.AfterFunc(forwardTimeout, func() {
-		end(fmt.Errorf("no response within %s", human.Duration(forwardTimeout)))
+		end(fmt.Errorf("no response within %s", humanize.Duration(forwardTimeout)))
 	})
 	defer late.Stop()
 	forwarder, err := f.c.forwarder(e, ctx.Done())

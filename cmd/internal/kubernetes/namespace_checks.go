@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // configuration checks that the sidecar's configuration file and mounted Secrets exist. The chart mounts both as
@@ -207,7 +207,7 @@ func (c *Cluster) quota(ctx context.Context, trials []*trial) finding {
 			}
 		}
 	}
-	return passing("the namespace has %s, with enough headroom for the sidecars", human.Count(len(all), "quota"))
+	return passing("the namespace has %s, with enough headroom for the sidecars", humanize.Count(len(all), "quota"))
 }
 
 // needed returns the total resource requests and limits of the sidecars that have yet to be added to the broker pods.

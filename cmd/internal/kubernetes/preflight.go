@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // These are the names of the preflight checks, in report order.
@@ -105,11 +105,11 @@ func (c *Cluster) lacking(ctx context.Context) (lacking []string, err error) {
 
 func permissions(lacking []string, namespace string) finding {
 	if len(lacking) == 0 {
-		return passing("can %s pods", human.And(verbs))
+		return passing("can %s pods", humanize.And(verbs))
 	}
 	return failing("preflight needs get, list and create, and upgrade-in-place also needs patch: "+
 		"use an account with these permissions in the namespace",
-		"cannot %s pods in namespace %s", human.Or(lacking), namespace)
+		"cannot %s pods in namespace %s", humanize.Or(lacking), namespace)
 }
 
 func noBrokers(err error, selector, namespace string) finding {
@@ -174,7 +174,7 @@ func (e *preflightRun) run(ctx context.Context, all []*pod, mayNotCreate bool) e
 }
 
 func (e *preflightRun) found(brokers, others int) finding {
-	seen := human.Count(brokers, "pod") + " with the labels " + e.selector
+	seen := humanize.Count(brokers, "pod") + " with the labels " + e.selector
 	if others > 0 {
 		seen += fmt.Sprintf("; %d more skipped for opting out with the %s annotation or having no %s container", others,
 			optOut, e.b.Flavour.Container)

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 // PullTimeout is the time limit for all nodes to pull the image.
@@ -106,7 +106,7 @@ func (c *Cluster) awaitPull(ctx context.Context, node, name string, end time.Tim
 		}
 		if time.Now().After(end) {
 			return pulled{finding: failing(pullTodo, "node %s did not pull the image within %s", node,
-				human.Duration(timeout))}
+				humanize.Duration(timeout))}
 		}
 		if err := pause.For(ctx, c.poll); err != nil {
 			return pulled{finding: unknown("", "the check was interrupted")}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Result is the outcome of a check.
@@ -118,8 +118,8 @@ func (p *Preflight) Text(t *display.Text) {
 			counts = append(counts, fmt.Sprintf("%d %s", n, r.text(t)))
 		}
 	}
-	t.Printf("%s   %s in namespace %s   flavor %s   %s\n\n", p.title, human.Count(len(p.Brokers), "broker"),
-		human.Name(p.Namespace), p.Flavour, strings.Join(counts, ", "))
+	t.Printf("%s   %s in namespace %s   flavor %s   %s\n\n", p.title, humanize.Count(len(p.Brokers), "broker"),
+		humanize.Name(p.Namespace), p.Flavour, strings.Join(counts, ", "))
 	var rows [][]string
 	for i := 0; i < len(p.Checks); i++ {
 		c := p.Checks[i]
@@ -129,15 +129,15 @@ func (p *Preflight) Text(t *display.Text) {
 			for _, other := range p.Checks[i : i+n] {
 				names = append(names, other.Check)
 			}
-			c.Check, seen = human.Count(n, "check"), seen+": "+strings.Join(names, ", ")
+			c.Check, seen = humanize.Count(n, "check"), seen+": "+strings.Join(names, ", ")
 			i += n - 1
 		}
 		if n := len(c.Pods); n > 0 && n < len(p.Brokers) {
 			seen = abbreviate(c.Pods) + ": " + seen
 		}
-		rows = append(rows, []string{c.Result.text(t), c.Check, human.Escape(seen)})
+		rows = append(rows, []string{c.Result.text(t), c.Check, humanize.Escape(seen)})
 		if c.Todo != "" {
-			rows = append(rows, []string{"", "", t.Dim("-> ") + human.Escape(c.Todo)})
+			rows = append(rows, []string{"", "", t.Dim("-> ") + humanize.Escape(c.Todo)})
 		}
 	}
 	t.Table("  ", rows)

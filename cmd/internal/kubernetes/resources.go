@@ -5,7 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kraftside/kraftside/internal/supervisor"
+	"github.com/kraftside/kraftside/internal/process/supervisor"
 )
 
 // qosClasses lists the QoS classes in the order in which a node evicts pods that use more resources than they

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // These are the names that the Helm chart gives to the sidecar's HTTP port and configuration volume.
@@ -112,24 +112,24 @@ func (c *Cluster) clusterName(ctx context.Context, configMap string) (string, er
 func (c *Cluster) readySidecars(ctx context.Context, cluster string) ([]endpoint, error) {
 	byCluster, err := c.sidecars(ctx)
 	if err != nil {
-		return nil, failed("find the sidecars in namespace "+human.Name(c.namespace), err)
+		return nil, failed("find the sidecars in namespace "+humanize.Name(c.namespace), err)
 	}
 	names := slices.Sorted(maps.Keys(byCluster))
 	switch {
 	case len(names) == 0:
 		return nil, cli.Errorf(cli.Failed,
-			"no pod in namespace %s has a sidecar; check the target's context and namespace", human.Name(c.namespace))
+			"no pod in namespace %s has a sidecar; check the target's context and namespace", humanize.Name(c.namespace))
 	case cluster == "" && len(names) == 1:
 		cluster = names[0]
 	case cluster == "" || byCluster[cluster] == nil:
 		return nil, cli.Errorf(cli.BadUsage,
 			"the sidecars in namespace %s belong to %s; add the target again with one of these names as --cluster",
-			human.Name(c.namespace), abbreviate(names))
+			humanize.Name(c.namespace), abbreviate(names))
 	}
 	example := byCluster[cluster][0].pod
 	if ready := slices.DeleteFunc(byCluster[cluster], func(e endpoint) bool { return !e.ready }); len(ready) > 0 {
 		return ready, nil
 	}
 	return nil, cli.Errorf(cli.Failed, "cluster %s has no ready sidecar; see kubectl logs -n %s %s -c %s",
-		human.Name(cluster), human.Name(c.namespace), human.Name(example), containerName)
+		humanize.Name(cluster), humanize.Name(c.namespace), humanize.Name(example), containerName)
 }

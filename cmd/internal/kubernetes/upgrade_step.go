@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // upgradeStep holds the state for upgrading one pod.
@@ -203,7 +203,7 @@ func (s *upgradeStep) patch(ctx context.Context, p *pod, image string) error {
 	changed, err := newPod(got)
 	if err == nil && imageOf(changed) != image {
 		err = fmt.Errorf("the API server set the image to %s instead: a webhook or policy is modifying the patch",
-			human.Name(imageOf(changed)))
+			humanize.Name(imageOf(changed)))
 	}
 	return err
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Text renders a summary line, one row per pod, and the next step.
@@ -16,7 +16,7 @@ func (u *Upgrade) Text(t *display.Text) {
 			counts = append(counts, fmt.Sprintf("%d %s", n, o.text(t, u.DryRun)))
 		}
 	}
-	t.Printf("%s   %s in namespace %s   %s\n\n", u.title, human.Count(len(u.Pods), "broker"), human.Name(u.Namespace),
+	t.Printf("%s   %s in namespace %s   %s\n\n", u.title, humanize.Count(len(u.Pods), "broker"), humanize.Name(u.Namespace),
 		strings.Join(counts, ", "))
 	var rows [][]string
 	for _, p := range u.Pods {
@@ -25,7 +25,7 @@ func (u *Upgrade) Text(t *display.Text) {
 			image = "-"
 		}
 		rows = append(rows,
-			[]string{p.Outcome.text(t, u.DryRun), human.Name(p.Pod), human.Escape(image), human.Escape(p.Why)})
+			[]string{p.Outcome.text(t, u.DryRun), humanize.Name(p.Pod), humanize.Escape(image), humanize.Escape(p.Why)})
 	}
 	t.Table("  ", rows)
 	t.Printf("\n%s\n", u.rest())
@@ -46,7 +46,7 @@ func (u *Upgrade) rest() string {
 		return "No pod is confirmed to run this image. Check it with kraftside preflight --pull after you set it in " +
 			"the chart, and before you roll a broker."
 	}
-	return "Also set the image in the chart to " + human.Name(u.Image) + ", because re-created pods always get the " +
+	return "Also set the image in the chart to " + humanize.Name(u.Image) + ", because re-created pods always get the " +
 		"chart's image."
 }
 

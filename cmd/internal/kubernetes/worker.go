@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
-	"github.com/kraftside/kraftside/internal/supervisor"
+	"github.com/kraftside/kraftside/internal/process/supervisor"
 )
 
 // workerFailure returns an error if the worker in a pod's current sidecar container has failed. The supervisor hides that

@@ -17,10 +17,10 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // Log identifies one of Kafka's internal logs. Its value appears in output.
@@ -57,7 +57,7 @@ func Logs() []string {
 func ParseLog(s string) (Log, error) {
 	s = strings.ToLower(s)
 	if s != "" && !slices.Contains(Logs(), s) {
-		return "", cli.Errorf(cli.BadUsage, "unknown log %s; expected %s%s", human.Name(s), human.Or(Logs()),
+		return "", cli.Errorf(cli.BadUsage, "unknown log %s; expected %s%s", humanize.Name(s), humanize.Or(Logs()),
 			cli.DidYouMean(s, Logs()))
 	}
 	return Log(s), nil
@@ -236,7 +236,7 @@ func wanted(log Log) string {
 			names = append(names, t.name)
 		}
 	}
-	return human.Or(names)
+	return humanize.Or(names)
 }
 
 func sortedKeys(m map[int32]string) []int32 {

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/logdir"
-	"github.com/kraftside/kraftside/internal/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
+	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/kraftside/kraftside/docs"
-	"github.com/kraftside/kraftside/internal/display"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // category is a kind of topic.

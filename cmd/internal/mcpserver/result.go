@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // Result is the outcome of a command line.
@@ -107,7 +107,7 @@ func (p *pruner) copy(tree any) any {
 		if len(v) > maxText {
 			v, p.hasCut = strings.ToValidUTF8(v[:maxText], "")+"[…]", true
 		}
-		return human.Escape(v) // a JSON escape would not do, because the client decodes it
+		return humanize.Escape(v) // a JSON escape would not do, because the client decodes it
 	case []any:
 		kept := v[:min(len(v), p.entries)]
 		if p.keepsLast {
@@ -144,7 +144,7 @@ func (p *pruner) object(fields map[string]any) map[string]any {
 		case i >= max(p.entries, minFields), p.entries == 0 && fields["answer"] != nil:
 			p.hasCut = true
 		default:
-			object[human.Escape(key)] = p.copy(fields[key])
+			object[humanize.Escape(key)] = p.copy(fields[key])
 		}
 	}
 	return object

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -123,7 +123,7 @@ func (f *Files) notFoundError(id string, err error) error {
 	}
 	if _, read := f.view.Partition(number); !read {
 		return cli.Errorf(cli.Incomplete, "group %s maps to partition %d of %s, which is not in any --offsets-dir",
-			human.Name(id), number, kafka.OffsetsTopic)
+			humanize.Name(id), number, kafka.OffsetsTopic)
 	}
 	return err
 }
@@ -236,7 +236,7 @@ func unreadPartitions(v *pipeline.View) []api.Missing {
 	for leader, numbers := range partitions {
 		missing = append(missing, api.Missing{
 			Broker: leader, Error: fmt.Sprintf("%s of %s (%s) not found in any --offsets-dir",
-				human.Count(len(numbers), "partition"), kafka.OffsetsTopic, human.Ranges(numbers)),
+				humanize.Count(len(numbers), "partition"), kafka.OffsetsTopic, humanize.Ranges(numbers)),
 		})
 	}
 	slices.SortFunc(missing, func(a, b api.Missing) int { return cmp.Compare(a.Broker, b.Broker) })

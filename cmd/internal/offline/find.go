@@ -12,9 +12,9 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/logfile"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/logdir"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
@@ -164,7 +164,7 @@ func (f *found) checkCluster(logDir string) error {
 	case f.clusterID != meta.ClusterID:
 		return cli.Errorf(cli.BadUsage, "%s belongs to cluster %s, but the other directories belong to cluster %s; "+
 			"use directories from a single cluster",
-			logDir, human.Name(meta.ClusterID), human.Name(f.clusterID))
+			logDir, humanize.Name(meta.ClusterID), humanize.Name(f.clusterID))
 	}
 	return nil
 }

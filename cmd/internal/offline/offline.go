@@ -13,10 +13,10 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/display"
-	"github.com/kraftside/kraftside/internal/grouprules"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
@@ -94,7 +94,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		f.noMetadata = cli.Errorf(cli.BadUsage, "this query needs the metadata log, but %s", why)
 		f.Notes = append(f.Notes, fmt.Sprintf("the metadata log was not read, because %s. Topics, brokers and hashes are "+
 			"unknown, and the results cover only the %s of %s in --offsets-dir",
-			why, human.Count(len(found.offsets), "partition"), kafka.OffsetsTopic))
+			why, humanize.Count(len(found.offsets), "partition"), kafka.OffsetsTopic))
 	default:
 		f.missing = unreadPartitions(f.view)
 	}

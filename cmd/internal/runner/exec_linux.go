@@ -11,7 +11,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/kraftside/kraftside/internal/supervisor"
+	"github.com/kraftside/kraftside/internal/process/supervisor"
 )
 
 // Exec replaces this process with the kraftside-run in this binary's directory, and passes it args. It returns nil if

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/nearest"
+	"github.com/kraftside/kraftside/internal/answer/nearest"
 )
 
 // mergeValues merges values into the map named over, which holds the chart's defaults. Every key must exist in the

@@ -16,8 +16,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/textfile"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/textfile"
 )
 
 // File is a user's targets file.
@@ -92,7 +92,7 @@ func (f *File) Has(name string) error {
 		return nil
 	}
 	return cli.Errorf(cli.BadUsage, "target %s not found in %s; create it with kraftside target add%s",
-		human.Name(name), f.Path, cli.DidYouMean(name, f.Names()))
+		humanize.Name(name), f.Path, cli.DidYouMean(name, f.Names()))
 }
 
 // Find loads and validates the named target, and resolves its file paths.

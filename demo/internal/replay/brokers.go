@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recording"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
@@ -24,7 +24,7 @@ type History struct {
 	Classic bool
 	// Session and PollMs are the longest session timeout and rebalance timeout of any member. Static is set if all
 	// members are static.
-	Session sentence.SessionTimeout
+	Session wording.SessionTimeout
 	PollMs  int32
 	Static  bool
 	// Rebalances and Episodes are ordered oldest first. The episodes refer to the rebalances by index.
@@ -60,7 +60,7 @@ type Pause struct {
 	// ID is chosen by the caller, and identifies the pause in Remedy.Pauses.
 	ID int
 	// Owner is the member whose departure started the pause, or the zero value if that member is unknown.
-	Owner sentence.GroupMember
+	Owner wording.GroupMember
 	// OwnerIsClassic is set if the owner used the classic protocol.
 	OwnerIsClassic bool
 	// ExpiredSessionMs is the session timeout that removed the owner, or 0 if none did.
@@ -70,7 +70,7 @@ type Pause struct {
 // Remedy is a setting that would have avoided some rebalances or made them cheaper.
 type Remedy struct {
 	Kind, Setting string
-	Text          sentence.Remedy
+	Text          wording.Remedy
 	// Certain is set if records prove that the remedy would have helped.
 	Certain bool
 	// Rebalances holds the indexes of the rebalances that the remedy addresses, in ascending order. Pauses holds the IDs
@@ -90,11 +90,11 @@ func (h *History) Remedies() []Remedy {
 }
 
 // session says where the session timeout of a member is configured. classic is set if it uses the classic protocol.
-func (h *History) session(classic bool) sentence.Session {
+func (h *History) session(classic bool) wording.Session {
 	if classic || h.Group.Type == groups.Classic {
 		return h.Libraries.Session(h.PollMs)
 	}
-	return sentence.Session{GroupType: h.Group.Type.String()}
+	return wording.Session{GroupType: h.Group.Type.String()}
 }
 
 // add records that the remedy would have avoided the given pauses of a rebalance.
@@ -133,11 +133,11 @@ func (h *History) addMembers(r *Remedy, helps func(*episode.Episode, *turnover.H
 // had several member IDs is listed once.
 type affectedMembers struct {
 	listed  map[departure.Key]bool
-	members []sentence.GroupMember
+	members []wording.GroupMember
 	longest int64
 }
 
-func (c *affectedMembers) add(m sentence.GroupMember, ms int64) {
+func (c *affectedMembers) add(m wording.GroupMember, ms int64) {
 	if c.listed == nil {
 		c.listed = make(map[departure.Key]bool)
 	}

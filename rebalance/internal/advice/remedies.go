@@ -3,9 +3,9 @@ package advice
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
@@ -26,7 +26,7 @@ func (h *History) restarts() Remedy {
 			took = max(took, h.Rebalances[e.End-1].StartedAt-h.Rebalances[e.First].StartedAt)
 		}
 	}
-	r.Text = sentence.RemedyForRestarts(sentence.Restarts{
+	r.Text = wording.RemedyForRestarts(wording.Restarts{
 		Members: members, WithinMs: took, LongestMs: away, InstanceSetting: h.Libraries.Describe(clients.InstanceID), Session: h.Session,
 	})
 	return r
@@ -47,7 +47,7 @@ func (h *History) slowMembers() Remedy {
 		}
 		slow.add(m.Member.GroupMember, stalledMs)
 	}
-	r.Text = sentence.RemedyForSlowMembers(
+	r.Text = wording.RemedyForSlowMembers(
 		slow.members, h.Libraries.PollLimit(h.PollMs), h.Libraries.PollSettings(), slow.longest)
 	return r
 }
@@ -60,7 +60,7 @@ func (h *History) exceededPollInterval(_ *episode.Episode, m *turnover.History) 
 
 // slowHandlers is the counterpart of slowMembers for libraries that have no background heartbeat.
 func (h *History) slowHandlers() Remedy {
-	r := Remedy{Kind: "slowMembers", Setting: sentence.SessionSetting("classic"), raisesSession: true}
+	r := Remedy{Kind: "slowMembers", Setting: wording.SessionSetting("classic"), raisesSession: true}
 	if !h.Libraries.All(clients.HeartbeatsBetweenMessages) {
 		return r
 	}
@@ -68,7 +68,7 @@ func (h *History) slowHandlers() Remedy {
 	for _, m := range h.addMembers(&r, h.stalledForSession) {
 		slow.add(m.Member.GroupMember, h.Session.Ms+m.LongestAway)
 	}
-	r.Text = sentence.RemedyForSlowHandlers(slow.members, h.session(true), h.Session, slow.longest)
+	r.Text = wording.RemedyForSlowHandlers(slow.members, h.session(true), h.Session, slow.longest)
 	return r
 }
 
@@ -85,8 +85,8 @@ func (h *History) lateStaticMembers() Remedy {
 		where = h.session(m.Member.SessionMs > 0)
 		late.add(m.Member.GroupMember, m.LongestAway)
 	}
-	r.Setting = sentence.SessionSetting(where.GroupType)
-	r.Text = sentence.RemedyForLateStaticMembers(late.members, late.longest, where, h.Session)
+	r.Setting = wording.SessionSetting(where.GroupType)
+	r.Text = wording.RemedyForLateStaticMembers(late.members, late.longest, where, h.Session)
 	return r
 }
 
@@ -121,7 +121,7 @@ func (h *History) changingInstanceIDs() Remedy {
 			r.add(i, pauses)
 		}
 	}
-	r.Text = sentence.RemedyForChangingInstanceIDs(replaced.members, replaced.longest, h.Libraries.Describe(clients.InstanceID))
+	r.Text = wording.RemedyForChangingInstanceIDs(replaced.members, replaced.longest, h.Libraries.Describe(clients.InstanceID))
 	return r
 }
 
@@ -176,8 +176,8 @@ func (h *History) deadMembers(raised bool) Remedy {
 		}
 	}
 	shorten := !raised && !h.Libraries.All(clients.HeartbeatsBetweenMessages)
-	r.Setting = sentence.SessionSetting(where.GroupType)
-	r.Text = sentence.RemedyForDeadMembers(dead.members, h.Libraries.LeaveOnShutdown(where.GroupType == "classic"), where, h.Session, shorten)
+	r.Setting = wording.SessionSetting(where.GroupType)
+	r.Text = wording.RemedyForDeadMembers(dead.members, h.Libraries.LeaveOnShutdown(where.GroupType == "classic"), where, h.Session, shorten)
 	return r
 }
 
@@ -203,7 +203,7 @@ func (h *History) eagerAssignor() Remedy {
 	}
 	r := Remedy{
 		Kind: "eagerAssignor", Setting: "partition.assignment.strategy", Certain: true,
-		Text: sentence.RemedyForEagerAssignor(
+		Text: wording.RemedyForEagerAssignor(
 			h.Group.Assignor, h.Libraries.Describe(clients.CooperativeAssignor), h.Libraries.AssignorMigration()),
 	}
 	for n := range h.Episodes {
@@ -222,7 +222,7 @@ func (h *History) racks() Remedy {
 	if !h.Group.WatchesRacks() || !h.Libraries.Any(clients.RejoinsOnRacks) {
 		return Remedy{}
 	}
-	r := Remedy{Kind: "racks", Setting: "client.rack", Text: sentence.RemedyForRacks()}
+	r := Remedy{Kind: "racks", Setting: "client.rack", Text: wording.RemedyForRacks()}
 	for i := range h.Episodes {
 		if e := &h.Episodes[i]; h.Rebalances[e.First].RacksOnly {
 			h.addEpisode(&r, e)
@@ -244,6 +244,6 @@ func (h *History) connectDelay() Remedy {
 			r.add(i, one.Pauses)
 		}
 	}
-	r.Text = sentence.RemedyForConnectDelay(latest)
+	r.Text = wording.RemedyForConnectDelay(latest)
 	return r
 }

@@ -10,9 +10,9 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )
 
@@ -148,25 +148,25 @@ func (e *Episode) summarize() {
 }
 
 // describe returns Episode.Why. outages holds the possible reasons why members were absent.
-func (e *Episode) describe(outages sentence.AbsenceReasons) string {
+func (e *Episode) describe(outages wording.AbsenceReasons) string {
 	first := &e.steps[0]
 	singleChange := len(e.steps) == 1 && first.MembershipOnly
 	hasFailover := slices.ContainsFunc(first.Left, func(l turnover.Leaver) bool { return l.Likely.Has(departure.Failover) })
 	switch {
 	case e.NewThreads > 0:
-		return sentence.ThreadsReplaced(e.NewThreads)
+		return wording.ThreadsReplaced(e.NewThreads)
 	case e.MayHaveRun && slices.ContainsFunc(e.steps, func(s Step) bool { return s.WritesFailed && len(s.Left) > 0 }):
-		return sentence.BriefWritesFailed
+		return wording.BriefWritesFailed
 	case len(e.Members) == 1 && e.Members[0].Returns > 0:
-		return sentence.MemberWasAbsent(sentence.MemberInBrief(e.Members[0].Member.GroupMember), e.Members[0].Absence())
+		return wording.MemberWasAbsent(wording.MemberInBrief(e.Members[0].Member.GroupMember), e.Members[0].Absence())
 	case e.MayHaveRun && outages.MayHaveRun():
-		return sentence.MembersWereAbsent(outages)
+		return wording.MembersWereAbsent(outages)
 	case singleChange && len(first.Left) == 1 && first.Left[0].Likely.Has(departure.JoinTimeout):
 		joined, _ := e.Members.JoinedAndLeft()
 		blocker := &first.Left[0].Member
-		return sentence.BlockedJoin(joined, blocker.GroupMember, blocker.Poll.Ms)
+		return wording.BlockedJoin(joined, blocker.GroupMember, blocker.Poll.Ms)
 	case singleChange && e.Joined+e.Left > 1 && !hasFailover:
-		return sentence.JoinedAndLeft(e.Members.JoinedAndLeft())
+		return wording.JoinedAndLeft(e.Members.JoinedAndLeft())
 	}
 	return ""
 }
@@ -182,10 +182,10 @@ func (e *Episode) advise() {
 	}
 	switch {
 	case e.LongestRestart > 0 && !slices.ContainsFunc(e.Members, isTooShort):
-		e.Advice = sentence.AdviseStaticMembership(e.Members.Libraries().Describe(clients.InstanceID), e.LongestRestart)
+		e.Advice = wording.AdviseStaticMembership(e.Members.Libraries().Describe(clients.InstanceID), e.LongestRestart)
 	case len(e.Members) == 1 && e.Members[0].Returns > 0:
 		if h := &e.Members[0]; h.Absence().WaitedForPredecessor() && h.Member.InstanceID == "" {
-			e.Advice = cmp.Or(h.Member.Libraries.LeaveOnShutdown(e.steps[0].Type == groups.Classic), sentence.AdviseLeavingOnShutdown)
+			e.Advice = cmp.Or(h.Member.Libraries.LeaveOnShutdown(e.steps[0].Type == groups.Classic), wording.AdviseLeavingOnShutdown)
 		}
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/clients"
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 // Member is a group member with its timeouts.
 type Member struct {
-	sentence.GroupMember
+	wording.GroupMember
 	Libraries clients.Set // the client libraries that the member may use
-	Poll      sentence.PollLimit
+	Poll      wording.PollLimit
 	SessionMs int32  // set only for members that use the classic protocol
 	ProcessID string // set only for Kafka Streams threads
 }
@@ -285,7 +285,7 @@ func (t Members) Count() (c Counts) {
 }
 
 // JoinedAndLeft returns the members that joined and left, for an episode of a single rebalance.
-func (t Members) JoinedAndLeft() (joined, left []sentence.GroupMember) {
+func (t Members) JoinedAndLeft() (joined, left []wording.GroupMember) {
 	for i := range t {
 		if h := &t[i]; h.present {
 			joined = append(joined, h.Member.GroupMember)
@@ -347,7 +347,7 @@ func (h *History) Held() bool { return h.always.Has(departure.RevokeTimeout) }
 // Outages returns the possible reasons why the rejoined members were absent, and whether those members may have kept
 // running. If one member must have restarted, and nothing suggests that another kept running or timed out, the episode is
 // treated as a deployment that restarted all of them.
-func (t Members) Outages() (r sentence.AbsenceReasons, mayHaveRun bool) {
+func (t Members) Outages() (r wording.AbsenceReasons, mayHaveRun bool) {
 	first, anyRestarted, anyFailed := true, false, false
 	for i := range t {
 		h := &t[i]
@@ -364,14 +364,14 @@ func (t Members) Outages() (r sentence.AbsenceReasons, mayHaveRun bool) {
 		r = r.Or(own)
 	}
 	if anyRestarted && !anyFailed {
-		return sentence.AbsenceReasons{}, false
+		return wording.AbsenceReasons{}, false
 	}
 	return r, anyFailed || r.MayHaveRun()
 }
 
 // Absence summarizes the member's absences from the group.
-func (h *History) Absence() sentence.Absence {
-	absence := sentence.Absence{
+func (h *History) Absence() wording.Absence {
+	absence := wording.Absence{
 		Returns: h.Returns, LongestMs: h.LongestAway, Gone: !h.present, ExpiredSessionMs: h.last.expiredSession(),
 		Replaced: h.moves >= h.Returns, MayHaveStalled: h.MayHaveStalled(),
 	}
@@ -383,9 +383,9 @@ func (h *History) Absence() sentence.Absence {
 
 // reasons returns the possible reasons for the member's absence. With the classic protocol, a member gets a new ID both when
 // it restarts and when it rejoins after being removed.
-func (h *History) reasons() sentence.AbsenceReasons {
+func (h *History) reasons() wording.AbsenceReasons {
 	m := &h.Member
-	r := sentence.AbsenceReasons{
+	r := wording.AbsenceReasons{
 		Held: h.Held(), Limit: m.Poll, SessionMs: m.SessionMs, AnyClient: !m.Libraries.All(clients.SendsPollInterval),
 	}
 	if r.Held {

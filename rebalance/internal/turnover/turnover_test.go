@@ -6,14 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/departure"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/departure"
 )
 
 func member(id, client, host string) Member {
 	return Member{
-		GroupMember: sentence.GroupMember{ID: id, ClientID: client, Host: host},
-		Poll:        sentence.PollLimit{Ms: 300_000, IsPollInterval: true},
+		GroupMember: wording.GroupMember{ID: id, ClientID: client, Host: host},
+		Poll:        wording.PollLimit{Ms: 300_000, IsPollInterval: true},
 	}
 }
 
@@ -65,7 +65,7 @@ func TestOutagesWithDifferentTimeouts(t *testing.T) {
 		}
 		reasons, mayHaveRun := all.Members.Outages()
 		require.True(t, mayHaveRun)
-		return sentence.MembersWereAbsent(reasons)
+		return wording.MembersWereAbsent(reasons)
 	}
 	require.Contains(t, describe(10_000, 10_000), "the session timeout (10 s)")
 	require.Equal(t, "they timed out", describe(10_000, 45_000))

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/human"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/kafkacmd"
+	"github.com/kraftside/kraftside/internal/process/config"
 )
 
 // FirstACLWarning must accompany every kafka-acls.sh command.
@@ -54,7 +54,7 @@ func (c *Check) Do(settings *config.Config) (do string, addsACL bool) {
 	if !k.IsPlaintext() {
 		to.ConfigFile = kafkacmd.AdminProperties
 	}
-	return kafkacmd.AddACL("--allow-principal " + human.ShellWord("User:"+user) + " " + c.ACL).Line(to), true
+	return kafkacmd.AddACL("--allow-principal " + humanize.ShellWord("User:"+user) + " " + c.ACL).Line(to), true
 }
 
 // usesIAM reports whether Amazon MSK authorizes the client by an IAM policy. With OAUTHBEARER, MSK accepts only
@@ -71,11 +71,11 @@ func DeniedTopics(names []string) Check {
 	const maxInCommand = 20
 	acl := "--operation Describe"
 	for _, name := range names[:min(len(names), maxInCommand)] {
-		acl += " --topic " + human.ShellWord(name)
+		acl += " --topic " + humanize.ShellWord(name)
 	}
 	return Check{
 		Data: UsedTopics, ACL: acl,
-		Problem: "not authorized to describe " + human.And(human.Limit(human.Names(names), human.MaxListed)),
+		Problem: "not authorized to describe " + humanize.And(humanize.Limit(humanize.Names(names), humanize.MaxListed)),
 	}
 }
 

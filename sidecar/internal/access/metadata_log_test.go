@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/metadatalog"
 )
 

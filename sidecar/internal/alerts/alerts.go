@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/grouprules"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -69,7 +69,7 @@ type Observation struct {
 	checker          *findings.Checker
 	outages          outages
 	firingKinds      map[groupProblem]string // the kind of each firing alert about a finding
-	sharedCauses     map[notify.Key]string   // see differential.Candidate.SharedID
+	sharedCauses     map[notify.Key]string   // see rootcause.Candidate.SharedID
 	notices          map[groupProblem]notice
 	mergedInto       map[notify.Key]string // the group whose alert stands for a withheld alert
 	hosts            map[string]bool       // see isInUse

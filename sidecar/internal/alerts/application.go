@@ -3,7 +3,7 @@ package alerts
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/rebalance"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/differential"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/notify"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
@@ -33,7 +33,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			return nil // still loading
 		}
 		obstacle := o.freshness[0]
-		a := o.clusterAlert(metadataUnavailable, findings.Warning, sentence.MetadataUnavailable(obstacle.What, obstacle.Do))
+		a := o.clusterAlert(metadataUnavailable, findings.Warning, wording.MetadataUnavailable(obstacle.What, obstacle.Do))
 		a.URL = o.link("sidecars", nil)
 		return []notify.Alert{a}
 	}
@@ -59,13 +59,13 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 		kind        string
 		severity    findings.Severity
 		partitions  *api.PartitionCount
-		describe    func(sentence.ClusterImpact) sentence.Diagnosis
+		describe    func(wording.ClusterImpact) wording.Diagnosis
 		minDuration time.Duration
 	}{
-		{"logDirectoryOffline", severityOf(impact), &h.OfflineDirectory, sentence.LogDirectoryOffline, 0},
-		{"partitionsOffline", findings.Critical, &h.Leaderless, sentence.ClusterPartitionsOffline, 0},
-		{"underMinIsr", findings.Critical, &h.UnderMinISR, sentence.ReplicasOutOfSync, 0},
-		{"underReplicated", findings.Warning, &h.UnderReplicated, sentence.ReplicasOutOfSync, catchUpTime},
+		{"logDirectoryOffline", severityOf(impact), &h.OfflineDirectory, wording.LogDirectoryOffline, 0},
+		{"partitionsOffline", findings.Critical, &h.Leaderless, wording.ClusterPartitionsOffline, 0},
+		{"underMinIsr", findings.Critical, &h.UnderMinISR, wording.ReplicasOutOfSync, 0},
+		{"underReplicated", findings.Warning, &h.UnderReplicated, wording.ReplicasOutOfSync, catchUpTime},
 	} {
 		if p.partitions.Count > 0 {
 			a := o.clusterAlert(p.kind, p.severity, p.describe(impact))
@@ -74,7 +74,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 		}
 	}
 	if missing := missingVoters(h.Quorum); len(missing) > 0 {
-		a := o.clusterAlert(quorumDegraded, findings.Warning, sentence.QuorumDegraded(missing, h.Quorum.Majority, len(h.Quorum.Voters)))
+		a := o.clusterAlert(quorumDegraded, findings.Warning, wording.QuorumDegraded(missing, h.Quorum.Majority, len(h.Quorum.Voters)))
 		add(a, !slices.ContainsFunc(missing, func(id kafka.NodeID) bool {
 			return !slices.ContainsFunc(h.BrokersDown, func(b api.BrokerDown) bool { return b.Broker == id })
 		}))
@@ -82,11 +82,11 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	return all
 }
 
-func (o *Observation) clusterAlert(kind string, severity findings.Severity, text sentence.Diagnosis) notify.Alert {
+func (o *Observation) clusterAlert(kind string, severity findings.Severity, text wording.Diagnosis) notify.Alert {
 	a := notify.Alert{
 		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: kind}, Severity: string(severity),
 		Confidence: string(rebalance.Certain), Summary: text.Summary + ".", Evidence: text.Evidence, Remedy: text.Remedy,
-		Place: string(differential.InCluster),
+		Place: string(rootcause.InCluster),
 		URL:   o.link("cluster", nil),
 	}
 	if o.view.Image.Provenance().Polled() {
@@ -95,29 +95,29 @@ func (o *Observation) clusterAlert(kind string, severity findings.Severity, text
 	return a
 }
 
-func (o *Observation) brokerAlert(b api.BrokerDown, impact sentence.ClusterImpact) notify.Alert {
-	a := o.clusterAlert("brokerDown", severityOf(impact), sentence.BrokerDown(b.Broker, impact))
+func (o *Observation) brokerAlert(b api.BrokerDown, impact wording.ClusterImpact) notify.Alert {
+	a := o.clusterAlert("brokerDown", severityOf(impact), wording.BrokerDown(b.Broker, impact))
 	if a.Broker = fmt.Sprint(b.Broker); b.Since != nil {
 		a.Since = timeOf(int64(*b.Since))
 	}
 	return a
 }
 
-func severityOf(impact sentence.ClusterImpact) findings.Severity {
+func severityOf(impact wording.ClusterImpact) findings.Severity {
 	if impact.Offline.Count+impact.UnderMinISR.Count > 0 {
 		return findings.Critical
 	}
 	return findings.Warning
 }
 
-func impactOf(h *api.Health) sentence.ClusterImpact {
-	sample := func(n *api.PartitionCount) (s sentence.PartitionSample) {
+func impactOf(h *api.Health) wording.ClusterImpact {
+	sample := func(n *api.PartitionCount) (s wording.PartitionSample) {
 		if s.Count = n.Count; len(n.First) > 0 {
 			s.Topic, s.Number = n.First[0].Topic, n.First[0].Partition
 		}
 		return s
 	}
-	impact := sentence.ClusterImpact{
+	impact := wording.ClusterImpact{
 		Offline: sample(&h.Leaderless), UnderMinISR: sample(&h.UnderMinISR), UnderReplicated: sample(&h.UnderReplicated),
 		InFailedDirectory: sample(&h.OfflineDirectory), OffsetsAffected: h.OffsetsUnderMinISR != nil,
 	}

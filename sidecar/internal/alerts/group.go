@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/internal/lagarchive"
-	"github.com/kraftside/kraftside/internal/notify"
-	"github.com/kraftside/kraftside/internal/sentence"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -101,7 +101,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 		Key:         notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group},
 		CurrentKind: s.Kind, Severity: s.Severity, Confidence: s.Confidence, Labels: o.GroupRules().For(d.Group).Labels,
 		Summary: strings.TrimSpace(s.Answer.Sentence() + " " + s.Outlook), Evidence: s.Answer.Why, Place: s.Place,
-		Remedy: cmp.Or(s.Step, s.Answer.Next, sentence.RunExplain(d.Group)), Command: cmp.Or(s.StepCommand, s.Answer.Command),
+		Remedy: cmp.Or(s.Step, s.Answer.Next, wording.RunExplain(d.Group)), Command: cmp.Or(s.StepCommand, s.Answer.Command),
 		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: findings.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
 		// notify.for counts from when the condition became a problem.
 		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,
@@ -158,8 +158,8 @@ func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert
 	a := notify.Alert{
 		Key:     notify.Key{Class: notify.Pause, Cluster: o.cluster, Kind: pauseKind, Group: g.ID},
 		Episode: e.Steps[0].ID, Severity: string(findings.Warning), Since: timeOf(int64(e.StartedAt)),
-		Summary: api.EpisodeHeadline(human.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false),
-		Remedy:  sentence.RunExplain(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
+		Summary: api.EpisodeHeadline(humanize.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false),
+		Remedy:  wording.RunExplain(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}
 	a.Labels = o.GroupRules().For(g.ID).Labels
 	if e.Advice != nil {
@@ -240,7 +240,7 @@ func tell(a *notify.Alert, i *incident.Incident) {
 	a.Incident, a.Outcome, a.CurrentKind, a.Confidence, a.Place = i.ID, string(i.Outcome), f.Kind, f.Confidence, f.Place
 	ended := api.NewIncident(i, time.Time{})
 	a.Summary, a.ManualURL = ended.Story()+describePeak(&i.Impact)+"."+describeOutcome(&ended)+a.Others, findings.Kind(f.Kind).ManualURL()
-	a.Evidence, a.Remedy, a.Command = ended.Answer().Why, "For a report, run:", "kraftside report "+human.ShellWord(a.Group)+" --incident "+i.ID
+	a.Evidence, a.Remedy, a.Command = ended.Answer().Why, "For a report, run:", "kraftside report "+humanize.ShellWord(a.Group)+" --incident "+i.ID
 	a.Shorten()
 }
 
@@ -259,11 +259,11 @@ func describeOutcome(i *api.Incident) string {
 func describePeak(i *incident.Impact) string {
 	switch {
 	case i.Lost > 0:
-		return ": at least " + human.Count(i.Lost, "message")
+		return ": at least " + humanize.Count(i.Lost, "message")
 	case i.Repeated > 0:
-		return ", and repeated at least " + human.Count(i.Repeated, "message")
+		return ", and repeated at least " + humanize.Count(i.Repeated, "message")
 	case i.Waiting > 0:
-		return ", with a peak lag of at least " + human.Count(i.Waiting, "message") + " and " + human.Seconds(i.TimeLag)
+		return ", with a peak lag of at least " + humanize.Count(i.Waiting, "message") + " and " + humanize.Seconds(i.TimeLag)
 	}
 	return ""
 }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/output/notify"
 )
 
 // quietExchange is the time between two exchanges of records while no alert is firing or about to.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/output/notify"
 )
 
 const (
@@ -30,7 +30,7 @@ type claim struct {
 	Group, Kind, Severity string
 	// Audience identifies the cluster and the labels. Alerts with other labels may be routed to another team.
 	Audience string
-	// Cause is a differential.Candidate.SharedID, and Exit the last departure of members. At least one is set.
+	// Cause is a rootcause.Candidate.SharedID, and Exit the last departure of members. At least one is set.
 	Cause string `json:",omitempty"`
 	Exit  *exit  `json:",omitempty"`
 	// Due is set if the alert fires within claimNotice, unless it is merged.
@@ -204,7 +204,7 @@ func nameOthers(set []*claim) {
 	if slices.Sort(others); lead.alert == nil || others == nil {
 		return
 	}
-	names := human.And(human.Limit(human.Names(slices.Compact(others)), human.MaxListed))
+	names := humanize.And(humanize.Limit(humanize.Names(slices.Compact(others)), humanize.MaxListed))
 	if lead.Cause != "" {
 		lead.alert.Others = " The same cause affects " + names + "."
 	} else {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/human"
-	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/internal/notify"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -63,14 +63,14 @@ func (o *Observation) Publish(to *Notices) {
 
 func (o *Observation) describe(a *notify.Alert) *api.Notification {
 	if lead, isMerged := o.mergedInto[a.Key]; isMerged {
-		return &api.Notification{State: api.NotificationMerged, Summary: "it is part of the alert for " + human.Name(lead)}
+		return &api.Notification{State: api.NotificationMerged, Summary: "it is part of the alert for " + humanize.Name(lead)}
 	}
 	switch p := o.Sender.ProgressOf(a); {
 	case !p.DueAt.IsZero():
 		return &api.Notification{
 			State: api.NotificationWaiting,
 			Summary: fmt.Sprintf("it is due in about %s if the problem lasts (notify.for is %s)",
-				human.Seconds(max(p.DueAt.Sub(o.now), time.Second).Milliseconds()), human.Seconds(o.Config.For.Milliseconds())),
+				humanize.Seconds(max(p.DueAt.Sub(o.now), time.Second).Milliseconds()), humanize.Seconds(o.Config.For.Milliseconds())),
 		}
 	case p.Failing != "":
 		return &api.Notification{State: api.NotificationFailing, Summary: "delivery to the " + p.Failing + " output is failing; the sidecar's log has the error"}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 

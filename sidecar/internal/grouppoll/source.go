@@ -32,14 +32,14 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/backpressure"
-	"github.com/kraftside/kraftside/internal/inflight"
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
+	"github.com/kraftside/kraftside/internal/connection/refusal"
+	"github.com/kraftside/kraftside/internal/evidence/loadorder"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/loadorder"
-	"github.com/kraftside/kraftside/internal/pause"
-	"github.com/kraftside/kraftside/internal/pollreport"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/refusal"
 )
 
 // Config configures a Source.

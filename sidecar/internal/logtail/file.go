@@ -9,9 +9,9 @@ import (
 	"os"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/logline"
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/evidence/logline"
+	"github.com/kraftside/kraftside/internal/process/pause"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/brokerlog"
-	"github.com/kraftside/kraftside/internal/logline"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/evidence/logline"
 )
 
 // Tail adds the events of several inputs to one log. It is safe for concurrent use.

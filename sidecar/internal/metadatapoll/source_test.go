@@ -17,10 +17,10 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/sentence"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -272,9 +272,9 @@ func TestUnlistedTopic(t *testing.T) {
 					[]any{report.Findings[0].Kind, report.Findings[0].Confidence}, name)
 				return
 			}
-			require.Equal(w.t, sentence.LagTopicHidden("orders"), tracker.Group("g").Problem, name)
+			require.Equal(w.t, wording.LagTopicHidden("orders"), tracker.Group("g").Problem, name)
 			require.Empty(w.t, report.Findings, name)
-			require.Contains(w.t, report.Unchecked, sentence.UncheckedHiddenTopics([]string{"orders"}), name)
+			require.Contains(w.t, report.Unchecked, wording.UncheckedHiddenTopics([]string{"orders"}), name)
 		}, c.options...)
 	}
 }
@@ -331,7 +331,7 @@ func (w *world) generation(number int) {
 
 // A change that may precede a classic group's previous generation is not blamed for the next one, and not ruled out.
 func TestClassicGenerationWithinPoll(t *testing.T) {
-	for grows, want := range map[bool]string{false: sentence.CauseUnknown, true: "topic orders grew from 2 to 3 partitions"} {
+	for grows, want := range map[bool]string{false: wording.CauseUnknown, true: "topic orders grew from 2 to 3 partitions"} {
 		run(t, func(w *world) {
 			w.topics = w.topics[:1]
 			w.start()

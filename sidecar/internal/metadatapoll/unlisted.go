@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/kafkaclient"
-	"github.com/kraftside/kraftside/internal/pollreport"
-	"github.com/kraftside/kraftside/internal/refusal"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/connection/refusal"
+	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 )
 
 // maxLookups limits the topics that one poll requests by name.

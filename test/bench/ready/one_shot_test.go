@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/kraftside/kraftside/internal/pause"
+	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/test/bench/traffic"
 	"github.com/kraftside/kraftside/test/groupmember"
 	"github.com/kraftside/kraftside/test/jvm"

@@ -1,0 +1,143 @@
+// Package applog reads a consumer application's logs and thread dumps, in one pass and with bounded memory. It yields typed facts
+// for a sidecar's diagnosis, and quotes that stay on the user's machine. docs/client-log.md describes what it recognizes.
+//
+// A file holds streams, one per process. A stream's lines are folded into entries, and similar entries into clusters. Times are
+// kept as they are written until all input is read, because the zone is only known then. They are Unix milliseconds.
+package applog
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"github.com/kraftside/kraftside/internal/evidence/logline"
+)
+
+const (
+	second = 1000
+	minute = 60 * second
+)
+
+// These limits bound the memory. A longer line is cut, and further sources share one stream.
+const (
+	maxLine    = 64 << 10
+	maxStreams = 1000
+)
+
+// Logs collects what some files say about a Subject.
+type Logs struct {
+	*Subject
+	files   []*file
+	streams []*stream
+	clusterSet
+	threadCount int
+	// consumerThreads holds the names of the threads that have logged as a consumer of the group.
+	consumerThreads []string
+
+	parser, nested        logline.Parser
+	folded, lower, fields []byte
+}
+
+// file is one input.
+type file struct {
+	name string
+	// savedAt is the latest time that the file can cover.
+	savedAt int64
+	streams map[string]*stream
+	latest  *stream
+	// votes counts the joins that match their record in each time zone, by its offset.
+	votes map[int64]int
+	zone  *time.Location
+	// isZoneCertain is set if the zone is from joins or from the user.
+	isZoneCertain, isBinary bool
+	// isOfPod is set for a container's log. isOfConsumer says that the container runs the group's consumer, and members holds the
+	// current members in its pod.
+	isOfPod, isOfConsumer bool
+	members               []*member
+}
+
+var indexOnce sync.Once
+
+// New returns an empty collection.
+func New(s *Subject) *Logs {
+	indexOnce.Do(indexPhrases)
+	return &Logs{Subject: s}
+}
+
+// Read adds a text. savedAt is when it was last written, or the zero time if that is not known. After an error, the part that was read
+// still counts.
+func (l *Logs) Read(name string, r io.Reader, savedAt time.Time) error {
+	f := l.newFile(name)
+	if !savedAt.IsZero() {
+		f.savedAt = min(f.savedAt, savedAt.UnixMilli())
+	}
+	return l.read(f, r)
+}
+
+// ReadOfPod adds the log of a container in one of the group's pods, which holds the members with the given IDs. r must not fail.
+func (l *Logs) ReadOfPod(name string, r io.Reader, isConsumer bool, memberIDs []string) {
+	f := l.newFile(name)
+	f.isOfPod, f.isOfConsumer = true, isConsumer
+	for _, id := range memberIDs {
+		if m := l.members[id]; m != nil {
+			f.members = append(f.members, m)
+		}
+	}
+	_ = l.read(f, r)
+}
+
+func (l *Logs) newFile(name string) *file {
+	return &file{name: name, savedAt: l.now, streams: make(map[string]*stream), votes: make(map[int64]int)}
+}
+
+func (l *Logs) read(f *file, r io.Reader) error {
+	l.files = append(l.files, f)
+	defer func() {
+		for _, s := range f.streams {
+			s.endThread()
+			s.endEntry()
+		}
+	}()
+	lines := bufio.NewReaderSize(r, maxLine)
+	// A log that was truncated while it was open starts with zeros, so those alone prove nothing.
+	start, _ := lines.Peek(512) // the next read returns the error
+	start = bytes.TrimLeft(start, "\x00")
+	if zeros := bytes.Count(start, []byte{0}); zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2])) {
+		f.isBinary = true
+		return nil
+	}
+	for isCut := false; ; {
+		line, err := lines.ReadSlice('\n')
+		if !isCut && len(line) > 0 {
+			parsed := l.parser.Parse(line)
+			l.streamOf(f, parsed.Source).take(parsed)
+		}
+		if isCut = errors.Is(err, bufio.ErrBufferFull); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil && !isCut {
+			return err
+		}
+	}
+}
+
+func (l *Logs) streamOf(f *file, source []byte) *stream {
+	if f.latest != nil && f.latest.source == string(source) {
+		return f.latest
+	}
+	s := f.streams[string(source)]
+	if s == nil && (len(l.streams) >= maxStreams || len(source) > maxName) {
+		source, s = nil, f.streams[""]
+	}
+	if s == nil {
+		s = &stream{Logs: l, file: f, source: string(source)}
+		s.mentionsGroup, s.joined = f.isOfConsumer, slices.Clone(f.members)
+		f.streams[s.source], l.streams = s, append(l.streams, s)
+	}
+	f.latest = s
+	return s
+}

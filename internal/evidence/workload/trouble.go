@@ -1,0 +1,224 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/applog"
+)
+
+// This file determines why a pod's consumer is not running now.
+
+// These are the causes that Kubernetes shows. The values are API.
+const (
+	oomKilled     = "oomKilled"
+	crashed       = "crashed"
+	probeFailed   = "probeFailed"
+	hung          = "hung"
+	imagePull     = "imagePull"
+	cannotStart   = "cannotStart"
+	unschedulable = "unschedulable"
+	nodeDown      = "nodeDown"
+	scaledDown    = "scaledDown"
+	suspended     = "suspended"
+	evicted       = "evicted"
+	podDeleted    = "podDeleted"
+	rolledOut     = "rollout"
+)
+
+// trouble is what keeps one pod from consuming.
+type trouble struct {
+	pod   *pod
+	cause string
+	// status is nil if the trouble precedes the containers. last is the container's latest end, or nil.
+	status *containerStatus
+	last   *termination
+	// detail is the reason that Kubernetes gives, the image, the kind of probe, or when the node was lost.
+	detail         string
+	isLoop, isInit bool
+}
+
+// These are the exit codes after a signal.
+const sigkill, sigterm = 128 + 9, 128 + 15
+
+// stableRun is how long a container must run for the kubelet to reset its back-off.
+const stableRun = 10 * minute
+
+// troubleOf returns nil if the consumer may be running normally.
+func (w *Workload) troubleOf(p *pod) *trouble {
+	if c := conditionOf(p.Status.Conditions, "PodScheduled"); c.Status == "False" {
+		reason, _, _ := strings.Cut(c.Message, ". ") // the rest is about preemption
+		return &trouble{pod: p, cause: unschedulable, detail: cmp.Or(reason, c.Reason)}
+	}
+	// The containers' status stays as the kubelet has last reported it.
+	if ready := conditionOf(p.Status.Conditions, "Ready"); ready.Status == "False" && w.lastEvent(func(e *event) bool {
+		return e.Reason == "NodeNotReady" && e.InvolvedObject.UID == p.Metadata.UID && e.last() >= int64(ready.LastTransitionTime)-skew
+	}) != nil {
+		return &trouble{pod: p, cause: nodeDown, detail: w.at(int64(ready.LastTransitionTime))}
+	}
+	for i := 0; p.Status.Phase == "Pending" && i < len(p.Status.InitContainerStatuses); i++ {
+		if s := &p.Status.InitContainerStatuses[i]; s.State.Terminated == nil || s.State.Terminated.ExitCode != 0 {
+			if t := w.containerTrouble(p, s); t != nil {
+				t.isInit = true
+				return t
+			}
+		}
+	}
+	var found []*trouble
+	consumers := p.consumers(w.ID)
+	for i := range p.Status.ContainerStatuses {
+		if s := &p.Status.ContainerStatuses[i]; slices.Contains(consumers, s.Name) {
+			if t := w.containerTrouble(p, s); t != nil {
+				found = append(found, t)
+			}
+		}
+	}
+	// Of several containers, one that fails is the consumer's only if a member ended with it, or if no container has joined.
+	isEmpty := w.Group != nil && len(w.Group.Members) == 0
+	for _, t := range found {
+		endedMember := func(m *member) bool {
+			return m.exit != nil && m.exit.pod == p.name() && m.exit.container == t.status.Name
+		}
+		if len(found) == len(consumers) || isEmpty || slices.ContainsFunc(w.members, endedMember) {
+			return t
+		}
+	}
+	return nil
+}
+
+func (w *Workload) containerTrouble(p *pod, s *containerStatus) *trouble {
+	t, reason := &trouble{pod: p, status: s}, ""
+	if s.State.Waiting != nil {
+		reason = s.State.Waiting.Reason
+	}
+	switch reason {
+	case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull":
+		t.cause, t.detail = imagePull, s.Image
+		return t
+	case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
+		t.cause, t.detail = cannotStart, cmp.Or(s.State.Waiting.Message, reason)
+		return t
+	case "ContainerCreating":
+		if e := w.lastEvent(func(e *event) bool {
+			return e.InvolvedObject.UID == p.Metadata.UID && strings.HasPrefix(e.Reason, "Failed")
+		}); e != nil {
+			t.cause, t.detail = cannotStart, e.Message
+			return t
+		}
+	}
+	ends := s.terminations()
+	if len(ends) == 0 || s.State.Running != nil && w.Now-int64(ends[0].FinishedAt) > stableRun {
+		return nil
+	}
+	t.last = ends[0]
+	wasShort := t.last.FinishedAt-t.last.StartedAt < stableRun
+	t.isLoop = wasShort && (s.RestartCount > 1 || len(ends) > 1 || reason == "CrashLoopBackOff" && s.RestartCount > 0)
+	recoveredAfter := int64(2 * longestSession)
+	if t.isLoop {
+		recoveredAfter += int64(t.last.FinishedAt - t.last.StartedAt)
+	}
+	if s.State.Running != nil && w.Now-int64(s.State.Running.StartedAt) > recoveredAfter {
+		return nil
+	}
+	t.cause, t.detail = w.classify(p, s.Name, t.last)
+	return t
+}
+
+// classify returns why a container's run ended, and the kind of probe if one has ended it. Only events name the probe, and the kubelet
+// throttles them, so an earlier event also counts if a signal ended the run.
+func (w *Workload) classify(p *pod, container string, t *termination) (cause, probe string) {
+	if t.Reason == "OOMKilled" {
+		return oomKilled, ""
+	}
+	kill := w.lastEvent(func(e *event) bool { return e.isProbeKill(p, container) && e.first() <= int64(t.FinishedAt)+skew })
+	if kill == nil {
+		return crashed, ""
+	}
+	bySignal := t.ExitCode == 0 || t.ExitCode == sigkill || t.ExitCode == sigterm
+	if kill.last() >= int64(t.StartedAt) || bySignal && kill.last() >= int64(t.StartedAt)-stableRun {
+		return probeFailed, kill.probe()
+	}
+	return crashed, ""
+}
+
+// memoryLimit returns a container's limit, or "".
+func (p *pod) memoryLimit(name string) string {
+	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
+		if c.Name == name {
+			return c.Resources.Limits["memory"]
+		}
+	}
+	return ""
+}
+
+// describeEnd returns a predicate in the past tense for the end of a run.
+func describeEnd(p *pod, container, cause, probe string, t *termination) string {
+	switch limit := p.memoryLimit(container); {
+	case cause == oomKilled && limit != "":
+		return "was OOM-killed with a memory limit of " + humanize.Name(limit)
+	case cause == oomKilled:
+		return "was OOM-killed without a memory limit"
+	case cause == probeFailed:
+		return "was restarted after failing its " + probe + " probe"
+	case t.Reason == "StartError":
+		return "could not run its command"
+	}
+	return fmt.Sprintf("ended with exit code %d", t.ExitCode)
+}
+
+// alike returns the largest group of troubles with one cause.
+func alike(all []*trouble) (most []*trouble) {
+	byCause := make(map[string][]*trouble)
+	for _, t := range all {
+		if byCause[t.cause] = append(byCause[t.cause], t); len(byCause[t.cause]) > len(most) {
+			most = byCause[t.cause]
+		}
+	}
+	return most
+}
+
+// describeTroubles returns a clause for troubles with one cause, and a sentence with its details.
+func (w *Workload) describeTroubles(all []*trouble) (clause, details string) {
+	t, total := all[0], len(w.activePods())
+	subject, is, keeps := fmt.Sprintf("%d of %d pods", len(all), total), "are", "keep"
+	switch {
+	case len(all) == 1:
+		subject, is, keeps = "Pod "+humanize.Name(t.pod.name()), "is", "keeps"
+	case len(all) == total && total == 2:
+		subject = "Both pods"
+	case len(all) == total:
+		subject = fmt.Sprintf("All %d pods", total)
+	}
+	switch t.cause {
+	case unschedulable:
+		return subject + " cannot be scheduled", "The scheduler reports: " + quoteSentence(t.detail)
+	case nodeDown:
+		return subject + " " + is + " on a node that has not been ready since " + t.detail, ""
+	case imagePull:
+		return subject + " cannot pull the image " + shortImage(t.detail), ""
+	case cannotStart:
+		return subject + " cannot start", "The kubelet reports: " + quoteSentence(t.detail)
+	}
+	end, at := describeEnd(t.pod, t.status.Name, t.cause, t.detail, t.last), w.at(int64(t.last.FinishedAt))
+	actor := map[bool]string{true: "Its last run", false: "The last run of " + humanize.Name(t.pod.name())}[len(all) == 1]
+	if t.isInit || len(t.pod.Spec.Containers) > 1 {
+		actor = map[bool]string{true: "The init container ", false: "The container "}[t.isInit] + humanize.Name(t.status.Name)
+	}
+	switch {
+	case !t.isLoop && len(all) == 1 && len(t.pod.Spec.Containers) == 1 && !t.isInit:
+		return subject + " " + end + " at " + at, ""
+	case !t.isLoop:
+		return subject + " " + map[bool]string{true: "has", false: "have"}[len(all) == 1] + " failed", actor + " " + end + " at " + at + "."
+	case t.cause == probeFailed:
+		return subject + " " + keeps + " being restarted by a failing " + t.detail + " probe", ""
+	}
+	return subject + " " + is + " in a crash loop", actor + " " + end + "."
+}
+
+// quoteSentence returns a message from Kubernetes as the end of a sentence.
+func quoteSentence(message string) string {
+	return strings.TrimSuffix(applog.Quoted(message), ".") + "."
+}

@@ -1,3 +1,0 @@
-// Package human formats values for people: names, counts, lists, sizes, durations and times. It also parses the
-// durations and times that people type.
-package human

@@ -1,0 +1,73 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const (
+	// A cause precedes an incident, and a fix precedes its end, by at most lead. Clocks and commit intervals blur both by slack.
+	lead, slack = 2 * 60_000, 30_000
+	// maxOwnEvents limits a group's events in a story. The first and the last ones show the onset and the repair.
+	maxOwnEvents = 6
+)
+
+// storyOf selects the events that belong to an incident: its group's own events around the onset and the repair, and the changes of the
+// cluster that its cause names.
+func storyOf(i *api.Incident, all []event) []event {
+	var own, changes []event
+	for _, e := range all {
+		switch {
+		case e.at < i.Start-lead || e.at > i.KnownUntil()+slack && !i.Ongoing:
+		case e.group == nil:
+			changes = append(changes, e)
+		case *e.group == i.Group && e.at >= i.Start-slack && (e.at <= i.Start+lead || i.HasEnded() && e.at >= i.KnownUntil()-lead):
+			own = append(own, e)
+		}
+	}
+	if len(own) > maxOwnEvents {
+		own = slices.Delete(own, maxOwnEvents/2, len(own)-maxOwnEvents/2)
+	}
+	place := rootcause.Place(i.Finding.Place)
+	if place == rootcause.InApplication || place == rootcause.InApplicationOrNetwork || place == rootcause.InTraffic {
+		return own
+	}
+	answer := i.Answer()
+	cause := bestMatch(changes, i.Start-lead, i.Start+slack, strings.Join([]string{answer.What, answer.Where, answer.Why}, " "))
+	if cause == nil {
+		return own
+	}
+	own = append(own, *cause)
+	if repair := bestMatch(changes, max(cause.at+1, i.KnownUntil()-lead), i.KnownUntil()+slack, cause.what); repair != nil && i.HasEnded() {
+		own = append(own, *repair)
+	}
+	return own
+}
+
+// bestMatch returns the change in a period that shares the most terms with text, or nil if none shares two. An incident keeps its cause
+// only as text, and a change has no identity that the cause could refer to.
+func bestMatch(changes []event, from, until api.Time, text string) (best *event) {
+	wanted, most := termsOf(text), 1
+	for n := range changes {
+		shared := slices.DeleteFunc(termsOf(changes[n].what), func(term string) bool { return !slices.Contains(wanted, term) })
+		if at := changes[n].at; from <= at && at <= until && len(shared) > most {
+			best, most = &changes[n], len(shared)
+		}
+	}
+	return best
+}
+
+var commonWords = strings.Fields("a an and are as at because by cluster for from has have in is it its no not of on that the to was were with")
+
+// termsOf returns the distinct words of text that can identify a change.
+func termsOf(text string) []string {
+	terms := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(` ,;:()="`, r) })
+	for n := range terms {
+		terms[n] = strings.TrimSuffix(terms[n], ".")
+	}
+	slices.Sort(terms)
+	return slices.DeleteFunc(slices.Compact(terms), func(term string) bool { return slices.Contains(commonWords, term) })
+}

@@ -1,0 +1,204 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// This file turns judgments into the text of a finding.
+
+// conclude attaches the place and the candidates to the finding, and makes its text lead with the cause.
+func (q *inquiry) conclude() {
+	f, all := q.finding, q.judgeAll()
+	if place, evidence := q.place(all); f.Place == "" || place == inCluster {
+		f.Place, f.PlaceEvidence = place, evidence
+	}
+	lead, named := leader(all), suspects(all, f.Place)
+	if lead != nil {
+		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isAfterRepair
+	}
+	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
+		return
+	}
+	f.isConsequence = f.isConsequence || lead != nil && lead.Name == "retention"
+	f.Differential = &rootcause.Result{Symptom: q.symptom}
+	for i := range all {
+		isSuspect := slices.ContainsFunc(named, func(j judgment) bool { return j.hypothesis == all[i].hypothesis })
+		f.Differential.Candidates = append(f.Differential.Candidates, q.candidate(&all[i], isSuspect))
+	}
+	if lead == nil {
+		f.Answer.What, f.Answer.Why = cmp.Or(f.Text.Headline, f.Text.Summary), describeSuspects(f.Kind, named)
+	}
+	switch {
+	case lead == nil && len(named) > 0 && named[0].condition != "":
+		q.suggest(&named[0])
+	case lead == nil && len(named) > 0:
+		if first := &named[0]; first.isHint && first.clause != "" {
+			f.Answer.Why += " It began when " + first.clause + "."
+			f.Text.Summary += ". That began when " + first.clause
+			f.PlaceEvidence = strings.TrimPrefix(f.PlaceEvidence, first.text)
+		} else if first.fit > neutral && first.text != f.PlaceEvidence {
+			f.Text.Evidence = joinSentences(first.text, f.Text.Evidence)
+			// The answer shows a stall's scope by its partitions and their owners, and quotes the client.
+			if (first.isHint || q.symptom != stalled) && first.source != clientLog {
+				f.Answer.Why = joinSentences(f.Answer.Why, shortanswer.FirstSentence(first.text))
+			}
+		}
+		f.Answer.Next, f.command = q.firstStep(named), q.checkCommand(&named[0])
+		f.Text.Remedy = joinSentences(q.nextStep(named), f.Text.Remedy)
+	case lead != nil && lead.clause != "":
+		q.leadWith(lead, all)
+	}
+}
+
+// suggest states a cause that the client has reported, with the condition that keeps it from being supported.
+func (q *inquiry) suggest(j *judgment) {
+	f := q.finding
+	f.ClientEvent, f.Answer.Why = j.clientEvent, j.conditional()
+	fix := q.fill(cmp.Or(j.fix, j.Fix, j.Check))
+	f.Answer.Next = "In that case: " + fix
+	f.Text.Evidence, f.Text.Remedy, f.Text.Command = joinSentences(f.Answer.Why, f.Text.Evidence), f.Answer.Next, kafkacmd.Command{}
+}
+
+func (j *judgment) conditional() string {
+	return "If " + j.condition + ", a likely cause is that " + j.clause + "."
+}
+
+func (q *inquiry) candidate(j *judgment, isSuspect bool) rootcause.Candidate {
+	c := rootcause.Candidate{
+		Cause: j.Name, Title: j.Title, Verdict: j.verdict, IsProven: j.isProven, IsSuspect: isSuspect,
+		Evidence: cmp.Or(j.text, "The brokers do not show this."),
+	}
+	if j.verdict != rootcause.RuledOut {
+		c.Confirm = joinSentences(q.nextStep([]judgment{*j}), q.commandLine(q.checkCommand(j)))
+	}
+	if j.condition != "" {
+		c.Evidence = j.conditional()
+	}
+	if j.verdict == rootcause.Supported && j.clause != "" {
+		c.Evidence = joinSentences(map[bool]string{false: "A likely cause is that ", true: "One cause is that "}[j.isProven]+j.clause+".", j.text)
+	}
+	if j.verdict == rootcause.Supported && j.sharedID != "" {
+		c.SharedID = j.Name + "/" + j.sharedID
+	}
+	return c
+}
+
+// leadWith rewrites the finding's text, so that every output has the same answer.
+func (q *inquiry) leadWith(lead *judgment, all []judgment) {
+	f, because := q.finding, " because "
+	if !lead.isProven {
+		f.Confidence, because = rebalance.Likely, ", probably because "
+	}
+	f.Answer.What, f.Answer.Why = cmp.Or(f.Text.Headline, f.Text.Summary), q.describeCause(lead)
+	if f.rule.Subject == OpenRebalance { // its summary guesses what the rebalance waits for
+		f.Answer.What = humanize.Name(q.ID) + " has been rebalancing for at least " + humanize.Seconds(q.now-f.Since)
+		f.Text = findingText{Summary: "The rebalance has lasted at least " + humanize.Seconds(q.now-f.Since)}
+	} else if f.rule.NamesCause && f.Text.Headline == "" {
+		f.Answer.What = humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions)
+	}
+	remedy, command := q.fill(cmp.Or(lead.fix, lead.Fix)), lead.command
+	if remedy == "" || !isHarmless(all) {
+		remedy, command = q.nextStep(all[:1]), q.checkCommand(lead)
+	}
+	f.Answer.Next = ""
+	f.Text = findingText{
+		Headline: f.Text.Headline, Command: command,
+		Summary:  humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions) + because + lead.clause,
+		Evidence: joinSentences(lead.text, f.Text.Summary+".", f.Text.Evidence), Remedy: remedy,
+	}
+}
+
+// nextStep returns the checks that tell some hypotheses apart. One search of the client's log serves all that it would show.
+func (q *inquiry) nextStep(named []judgment) string { return strings.Join(q.steps(named), " ") }
+
+// firstStep returns the check for the most probable of some hypotheses.
+// It does not send the user to a log that they have supplied.
+func (q *inquiry) firstStep(named []judgment) string {
+	hasCheck := func(j judgment) bool { return j.Check != "" || j.check != "" }
+	if supplied := q.clientFacts(); supplied == nil || !supplied.HasLog || hasCheck(named[0]) {
+		return q.steps(named)[0]
+	}
+	mayBeBlocked := q.symptom == stalled && q.ask(ownerMayBeDown).is != isFalse && q.ask(threadPolls).text == ""
+	if mayBeBlocked {
+		return q.fill("Take a thread dump of {members}, and pass it with --client-log.")
+	}
+	return q.steps(named[max(0, slices.IndexFunc(named, hasCheck)):])[0]
+}
+
+func (q *inquiry) steps(named []judgment) []string {
+	var steps, logs []string
+	for _, j := range named {
+		if step := cmp.Or(j.check, j.Check, "Search the log of {members} for {logs}."); !slices.Contains(steps, step) {
+			steps = append(steps, step)
+		}
+		if j.Logs != "" && !slices.Contains(logs, j.Logs) {
+			logs = append(logs, j.Logs)
+		}
+	}
+	for i := range steps {
+		steps[i] = q.fill(strings.Replace(steps[i], "{logs}", strings.Join(logs, ", or for "), 1))
+	}
+	return steps
+}
+
+// fill replaces the placeholders in a check or a fix.
+func (q *inquiry) fill(text string) string {
+	if !strings.Contains(text, "{") {
+		return text
+	}
+	if q.placeholders == nil {
+		members := "the application"
+		if owners := q.suspectedMembers(); len(owners) == 1 {
+			members = someMembers(owners)
+		} else if len(owners) > 1 {
+			members = "a member such as " + someMembers(owners[:1])
+		}
+		q.placeholders = strings.NewReplacer("{members}", members, "{offsets}", offsetsOf(q.affected), "{coordinator}", fmt.Sprint(q.Coordinator),
+			"{scaling}", q.scalingAdvice(), "{status}", restCall("GET", q.connector(), "status"))
+	}
+	return q.placeholders.Replace(text)
+}
+
+func offsetsOf(list []partition) string {
+	if len(list) != 1 {
+		return "the committed offsets"
+	}
+	return fmt.Sprintf("offset %d of %s", max(list[0].Committed, 0), humanize.Partition(list[0].Topic, list[0].Number))
+}
+
+// describeSymptom returns the predicate of a summary, for the partitions that its cause covers.
+func (q *inquiry) describeSymptom(covers []partition) string {
+	in, where := "", q.finding.Partitions
+	if covers != nil {
+		where = partitionsOf(covers)
+	}
+	if where != nil {
+		in = " in " + somePartitions(where)
+	}
+	switch {
+	case q.symptom == slow:
+		return "is lagging" + in
+	case q.symptom == cannotJoin && len(q.Members) == 0 && !q.isSimple():
+		return "has no members"
+	case q.symptom == rebalancing && q.finding.rule.Subject == OpenRebalance:
+		return "cannot finish rebalancing"
+	case q.symptom == rebalancing:
+		return "keeps rebalancing"
+	case q.symptom == repeating && (q.finding.event.Oscillates() || q.finding.event.Reread() == 0):
+		return "has committed offsets out of order" + in
+	case q.symptom == repeating:
+		return "is repeating messages" + in
+	case q.symptom == skipping:
+		return "has missed messages" + in
+	}
+	return "is stalled" + in
+}

@@ -1,0 +1,124 @@
+package rules
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// schedule returns all rules in an order in which each follows the rules that it depends on.
+var schedule = sync.OnceValue(func() []*rule { return inDependencyOrder(slices.Collect(maps.Values(defined))) })
+
+// inDependencyOrder sorts rules by rank, except that each follows its dependencies. It panics if they form a cycle.
+func inDependencyOrder(waiting []*rule) (ordered []*rule) {
+	slices.SortFunc(waiting, byRank)
+	for len(waiting) > 0 {
+		next := slices.IndexFunc(waiting, func(r *rule) bool { return !slices.ContainsFunc(waiting, r.dependsOn) })
+		if next < 0 {
+			panic("rule " + waiting[0].Kind + " depends on rules that explain or replace each other")
+		}
+		ordered, waiting = append(ordered, waiting[next]), slices.Delete(waiting, next, next+1)
+	}
+	return ordered
+}
+
+func byRank(a, b *rule) int { return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.Kind, b.Kind)) }
+
+// dependsOn reports whether the findings of another rule affect what r reports.
+func (r *rule) dependsOn(other *rule) bool {
+	affectsInput := (r.Needs|r.Uses)&Backlog != 0 && slices.Contains(other.Explains, anyStall)
+	return affectsInput || slices.Contains(other.Explains, r.Kind) || slices.Contains(other.Replaces, r.Kind)
+}
+
+// run checks every rule whose inputs are available, and that no finding replaces.
+func (d *diagnosis) run() {
+	d.setAsidePending()
+	d.applyBaseline()
+	d.rule = nil
+	available, knowsStarved := d.takeStock(), false
+	for _, r := range schedule() {
+		hasInputs := r.Needs&^available == 0 || r.SurvivesUnknownMembers && available&stalledCommits != 0
+		if !hasInputs || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
+			continue
+		}
+		if (r.Needs|r.Uses)&available&Backlog != 0 && !knowsStarved {
+			d.findStarved()
+			knowsStarved = true
+		}
+		d.rule = r
+		r.Check(d)
+	}
+	d.reviseForFrameworks()
+	d.escalateByOutcome()
+	d.findCauses()
+	for i := range d.Findings {
+		d.finishText(&d.Findings[i])
+	}
+	d.Idle = d.isIdle()
+	slices.SortStableFunc(d.Findings, func(a, b Finding) int {
+		return cmp.Or(a.Severity.Compare(b.Severity), byRank(a.rule, b.rule))
+	})
+}
+
+// addLazily is like add, but builds the text only if the caller needs it. It is for findings that most groups can have at
+// once, whose text would dominate a scrape. testRule compares the findings with and without text.
+func (d *diagnosis) addLazily(f Finding, describe func() findingText) {
+	var text findingText
+	if !d.brief {
+		text = describe()
+	}
+	d.add(f, text)
+}
+
+// add reports a finding of the running rule. Polled data proves nothing, because it may have changed between polls.
+func (d *diagnosis) add(f Finding, text findingText) {
+	f.Kind, f.rule, f.Text = d.rule.Kind, d.rule, text
+	f.Confidence, f.Place = cmp.Or(f.Confidence, rebalance.Certain), cmp.Or(f.Place, d.rule.Place)
+	if d.Polled || d.StandIn.Reason != "" || d.polledMetadata && d.rule.Needs&Metadata != 0 {
+		f.Confidence = rebalance.Likely
+	}
+	f.SinceIsBound = f.Since != 0 && (f.SinceIsBound || d.Polled) // a poll sees a change only afterward
+	if f.Severity == Warning && !f.Persists && !f.IsRoutine && slices.Contains(d.rule.Explains, anyStall) {
+		d.inheritStall(&f)
+	}
+	if d.settings.Ignore {
+		f.Severity, f.Ignored = Info, f.Severity == Critical
+	}
+	d.Findings = append(d.Findings, f)
+}
+
+// notChecked reports a condition that could not be checked. The text names the condition, and then the reason in
+// parentheses.
+func (d *diagnosis) notChecked(text string) {
+	problem := ""
+	if d.rule != nil {
+		problem = d.rule.Kind.Problem()
+	}
+	d.notCheckedFor(problem, text)
+}
+
+// notCheckedFor is like notChecked, for a condition that can hide only the given problem, or any problem if that is "".
+func (d *diagnosis) notCheckedFor(problem, text string) {
+	d.Unchecked, d.uncheckedBy = append(d.Unchecked, text), append(d.uncheckedBy, problem)
+}
+
+func (d *diagnosis) isReplaced(kind Kind) bool {
+	return slices.ContainsFunc(d.Findings, func(f Finding) bool { return slices.Contains(f.rule.Replaces, kind) })
+}
+
+// isExplained reports whether a finding accounts for a symptom in partition p. The running rule must have that kind,
+// or need an input that depends on it.
+func (d *diagnosis) isExplained(symptom Kind, p lag.Partition) bool {
+	return slices.ContainsFunc(d.Findings, func(f Finding) bool {
+		return slices.Contains(f.rule.Explains, symptom) && partitions(f.Partitions).contains(p.Topic, p.Number)
+	})
+}
+
+// isExplainedAnywhere reports whether a rule that explains the running rule has a finding, in whichever partitions.
+func (d *diagnosis) isExplainedAnywhere() bool {
+	return slices.ContainsFunc(d.Findings, func(f Finding) bool { return slices.Contains(f.rule.Explains, d.rule.Kind) })
+}

@@ -1,0 +1,183 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// This file answers whether a growing lag comes from demand or from capacity.
+
+// rates holds the rates in a group's lagging partitions, in messages per second.
+type rates struct {
+	consumed, produced float64
+	// before is the produce rate just before the lag began to grow. The group then kept up, so it consumed as fast. seconds is
+	// the time over which before was measured, or 0 if before is unknown.
+	before, seconds float64
+}
+
+// accountsForGrowth tests whether the change from the earlier rate to a current one makes up most of the difference between
+// producing and consuming. The rise of the traffic and the fall of the consumption add up to that difference, so they cannot
+// both be false. The change is an interval of two standard deviations of random arrivals.
+func (r rates) accountsForGrowth(change, current float64, ifTrue fact, ifFalse string) fact {
+	if r.seconds == 0 {
+		return unknown("kraftside observed too little traffic before the lag began to grow to compare the rates.")
+	}
+	half, margin := (r.produced-r.consumed)/2, 2*math.Sqrt(r.before/r.seconds+current/(growthWindow/second))
+	switch {
+	case change > margin && change >= half:
+		return ifTrue
+	case change+margin < half:
+		return refuted(fmt.Sprintf("%s: the rate was %s messages per second, and is now %s", ifFalse, wording.Rate(r.before), wording.Rate(current)))
+	}
+	return unknown("The rates have changed too little to compare them.")
+}
+
+var trafficRose = &question{groupHistory, func(q *inquiry) fact {
+	r := q.rates
+	rose := event(fmt.Sprintf("its traffic grew from %s to %s messages per second", wording.Rate(r.before), wording.Rate(r.produced)), "")
+	return r.accountsForGrowth(r.produced-r.before, r.produced, rose, "Traffic has not grown enough to account for the lag")
+}}
+
+var consumptionFell = &question{groupHistory, func(q *inquiry) fact {
+	r := q.rates
+	fell := observed("Before the lag grew, it kept up with " + wording.Rate(r.before) + " messages per second.")
+	return r.accountsForGrowth(r.before-r.consumed, r.consumed, fell, "Consumption has not slowed enough to account for the lag")
+}}
+
+var neverKeptUp = &question{currentState, func(q *inquiry) fact {
+	switch created, samples := q.createdAt(), q.surroundings.lagHistory(q.ID); {
+	case q.rates.seconds > 0 || q.baseline.TimeLag.IsSteady:
+		return refuted("The group kept up before")
+	case created > 0 && q.onset.from > 0 && created >= q.onset.from && len(samples) > 0 && samples[0].At <= created+lateCommitLimit:
+		return observed("Its lag has grown since the group was created.")
+	}
+	return unknown("kraftside has not seen the group keep up.")
+}}
+
+// hottest returns the lagging partition with the most traffic, if it has twice the traffic of the others in its topic.
+func (q *inquiry) hottest() []partition {
+	if q.Type == groups.Share || len(ownersOf(q.affected)) != 1 {
+		return nil
+	}
+	busiest := slices.MaxFunc(q.affected, func(a, b partition) int { return cmp.Compare(a.WriteRate, b.WriteRate) })
+	return where([]partition{busiest}, func(p partition) bool { return p.WriteRate > 0 && q.isHot(partitionsOf([]partition{p}), p.WriteRate) })
+}
+
+var hasHotPartition = &question{currentState, func(q *inquiry) fact {
+	hot := q.hottest()
+	return hintedIf(len(hot) > 0, somePartitions(partitionsOf(hot))+" has at least twice the traffic of any other partition of its topic.")
+}}
+
+var hotPartitionOverloads = &question{currentState, func(q *inquiry) fact {
+	hot := q.hottest()
+	if len(hot) == 0 || q.ask(trafficRose).is != isTrue && q.ask(neverKeptUp).is != isTrue { // its owner may have slowed
+		return fact{}
+	}
+	return event("the partition "+somePartitions(partitionsOf(hot))+" receives more traffic than its owner can process",
+		"It receives "+wording.Rate(hot[0].WriteRate)+" messages per second, at least twice as many as any other partition.")
+}}
+
+var hasShrunk = &question{groupHistory, func(q *inquiry) fact {
+	before := max(q.sizeBefore(), int(q.baseline.Activity.UsualSize(q.now)))
+	switch {
+	case before <= 0 || len(q.Members) == 0:
+		return unknown("The group's earlier size is not known.")
+	case len(q.Members) >= before:
+		return refuted("The group has not shrunk")
+	}
+	change := fmt.Sprintf("from %d members to %d", before, len(q.Members))
+	if q.ask(consumptionFell).is != isTrue {
+		return hinted("It has shrunk " + change + ".")
+	}
+	return event("it shrank "+change, "")
+}}
+
+// sizeBefore returns the number of members that the group had before the problem began, or 0 if that is unknown. It skips the sizes
+// that a group passes through while it starts or is deployed.
+func (q *inquiry) sizeBefore() (size int) {
+	for i, r := range q.rebalances {
+		members := len(slices.DeleteFunc(slices.Clone(r.Members), func(m rebalance.Member) bool { return m.Left }))
+		hasLasted := i == 0 || q.rebalances[i-1].StartedAt-r.StartedAt >= deploymentGap
+		if r.StartedAt >= q.onset.until || !hasLasted || members == 0 {
+			continue
+		}
+		if size = members; r.StartedAt < q.onset.from-q.longestSession() {
+			break
+		}
+	}
+	return size
+}
+
+// compareRates sets q.rates, and dates the symptom by how long the backlog takes to build up at the current rates.
+func (q *inquiry) compareRates() {
+	var waiting, oldest int64
+	r := &q.rates
+	for _, p := range q.affected {
+		r.consumed, r.produced, waiting, oldest = r.consumed+p.ReadRate, r.produced+p.WriteRate, waiting+p.Messages, max(oldest, p.Age.Least)
+	}
+	if slices.ContainsFunc(q.affected, func(p partition) bool { return p.ReadRate == 0 }) && q.lag.State != lag.Stalled && q.lagGrowth() > 0 {
+		r.consumed = r.produced - q.lagGrowth()
+	}
+	if r.consumed <= 0 || r.produced <= r.consumed {
+		return
+	}
+	// The rates are averages over growthWindow, so the estimate is uncertain by a part of that. The oldest message is a firm limit.
+	growing := max(oldest, int64(float64(waiting)/(r.produced-r.consumed)*second))
+	q.onset = period{q.now - growing - max(growing, growthWindow)/4, q.now - oldest + minGrace}
+	samples := q.surroundings.lagHistory(q.ID)
+	if q.isOnsetRough = len(samples) > 0 && samples[0].At > max(q.onset.from+minGrace, q.createdAt()+lateCommitLimit); q.isOnsetRough {
+		q.onset.from -= growing // the rates may have changed since the lag began to grow
+	}
+	for _, s := range samples {
+		if hasKeptUp := s.Known && s.Age < minGrace && s.At > q.createdAt()+lateCommitLimit; hasKeptUp && s.At < q.onset.until {
+			q.onset.from = max(q.onset.from, s.At-lateCommitLimit)
+		}
+	}
+	// A longer period has less random error, but kraftside or the group may be too young for it.
+	for _, length := range []int64{5 * growthWindow, growthWindow, growthWindow / 2} {
+		if written, isKnown := q.written(period{q.onset.from - length, q.onset.from}); isKnown && q.createdAt() <= q.onset.from-length {
+			r.seconds = float64(length) / second
+			r.before = float64(written) / r.seconds
+			return
+		}
+	}
+}
+
+// written returns the number of offsets that were written to the affected partitions in a period.
+func (q *inquiry) written(in period) (total int64, isKnown bool) {
+	isKnown = every(q.affected, func(p partition) bool {
+		count, isKnown := q.surroundings.written(p.Partition, in.from, in.until)
+		total += count
+		return isKnown
+	})
+	return total, isKnown
+}
+
+// scalingAdvice says whether more members would let the group keep up, and how many it needs.
+func (q *inquiry) scalingAdvice() string {
+	owners, limit := len(ownersOf(q.affected)), len(q.progress())
+	if q.Type == groups.Share {
+		owners, limit = len(q.Members), math.MaxInt
+	}
+	needed := len(q.Members) + 1
+	if q.rates.consumed > 0 {
+		needed = max(needed, len(q.Members)-owners+int(math.Ceil(float64(owners)*q.rates.produced/q.rates.consumed)))
+	}
+	switch maxSize, setting := q.maxSize(); {
+	case len(q.Members) >= limit:
+		return "speed up processing or add partitions. More members alone do not help, because every partition already has one."
+	case needed > limit:
+		return fmt.Sprintf("scale up to %d members, one per partition. That is not enough, so also speed up processing or add partitions.", limit)
+	case maxSize > 0 && needed > maxSize:
+		return fmt.Sprintf("scale up to at least %d members. First raise %s, which is %d, and restart the brokers.", needed, setting, maxSize)
+	}
+	return "scale up to at least " + humanize.Count(needed, "member") + ", or speed up processing."
+}

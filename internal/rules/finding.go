@@ -1,0 +1,123 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// Severity says how urgent a finding is.
+type Severity string
+
+// These are the severities, most urgent first.
+const (
+	Critical Severity = "critical"
+	Warning  Severity = "warning"
+	Info     Severity = "info"
+)
+
+// Compare orders severities from the most urgent to the least.
+func (s Severity) Compare(other Severity) int {
+	order := []Severity{Info, Warning, Critical}
+	return cmp.Compare(slices.Index(order, other), slices.Index(order, s))
+}
+
+// Finding is one problem with a group, or one notable fact about it. findings.Finding documents the fields. A rule
+// leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain. Messages stays unknown unless the
+// rule proves a count.
+type Finding struct {
+	Kind          Kind
+	Severity      Severity
+	Confidence    rebalance.Confidence
+	Partitions    map[string][]int32
+	Members       []string
+	Since         int64
+	SinceIsBound  bool
+	Messages      measure.Value
+	Background    bool
+	Text          wording.Diagnosis
+	Answer        shortanswer.Answer
+	Differential  *rootcause.Result
+	Place         rootcause.Place
+	PlaceEvidence string
+	Exception     string
+	Command       string
+	Ignored       bool
+	ClientEvent   int
+	// These are documented on incident.Symptom.
+	Grace, Until                      int64
+	Persists, IsRoutine, IsRecovering bool
+
+	rule *rule
+	// addendum holds a sentence that follows the summary, and optionally the remedy, whichever cause rewrites the text.
+	addendum findingText
+	// command belongs to Answer.Next, if an inquiry has set that.
+	command kafkacmd.Command
+	// sharedID is like rootcause.Candidate.SharedID, for a finding that names its own cause.
+	sharedID string
+	// event is the offset event that the finding reports, if any.
+	event *groups.OffsetEvent
+	// lacksPlaceEvidence is set if PlaceEvidence only names a fact that is not known.
+	lacksPlaceEvidence bool
+	// isConsequence is set if the finding can result from messages being held up: see placeConsequences.
+	isConsequence bool
+	// isAfterRepair is set if the leading cause has been removed, but its effect lasts.
+	isAfterRepair bool
+}
+
+// Outlook returns the sentence, without a final period, that says how much harm can still be prevented, or "".
+func (f *Finding) Outlook() string { return f.addendum.Summary }
+
+// Report is the diagnosis of one group.
+type Report struct {
+	Findings  []Finding // most severe first
+	Unchecked []string  // each condition that could not be checked, with the reason
+	Idle      bool      // see findings.Report
+}
+
+// byDuration returns the severity of a condition that has lasted for the given time. If the time is only a bound that
+// does not prove a problem, it also reports the subject, such as "the stall", as not checked.
+func (d *diagnosis) byDuration(subject string, lasted measure.Value, warningAfter, criticalAfter int64) Severity {
+	severity := severityOf(lasted, warningAfter, criticalAfter)
+	if severity == Info && !lasted.IsBelow(warningAfter) {
+		d.notChecked(uncheckedAge(subject))
+	}
+	return severity
+}
+
+func severityOf(lasted measure.Value, warningAfter, criticalAfter int64) Severity {
+	switch {
+	case lasted.Reaches(criticalAfter):
+		return Critical
+	case lasted.Reaches(warningAfter):
+		return Warning
+	}
+	return Info
+}
+
+func uncheckedAge(subject string) string {
+	return "the age of " + subject + " (it may be older than kraftside has observed)"
+}
+
+// ifActive returns the given severity for a group with members, and Info for a group without.
+func (d *diagnosis) ifActive(severity Severity) Severity {
+	if len(d.Members) == 0 {
+		return Info
+	}
+	return severity
+}
+
+// unlessDormant returns the given severity, or Info for a group that appears to be abandoned.
+func (d *diagnosis) unlessDormant(severity Severity) Severity {
+	if d.lag != nil && d.lag.Dormant {
+		return Info
+	}
+	return severity
+}

@@ -1,0 +1,219 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+)
+
+// These are the symptoms that rules report.
+const (
+	stalled     = rootcause.Stalled
+	slow        = rootcause.Slow
+	cannotJoin  = rootcause.CannotJoin
+	rebalancing = rootcause.Rebalancing
+	repeating   = rootcause.Repeating
+	skipping    = rootcause.Skipping
+)
+
+// These are the places.
+const (
+	inCluster              = rootcause.InCluster
+	inApplication          = rootcause.InApplication
+	inApplicationOrNetwork = rootcause.InApplicationOrNetwork
+	inTraffic              = rootcause.InTraffic
+)
+
+type (
+	symptoms  = []rootcause.Symptom
+	questions = []*question
+)
+
+// hypothesis is one candidate cause. It has no code, so its verdict cannot depend on another hypothesis.
+type hypothesis struct {
+	// Name identifies the cause. Released names are API. Title is a noun phrase for it.
+	Name, Title string
+	Symptoms    symptoms
+	// Place is where the cause lies, or empty if it can lie in several places.
+	Place     rootcause.Place
+	Frequency frequency
+
+	// Only, if not nil, lists the hypothesis only if the answer is true or a hint.
+	Only *question
+	// Requires lists the facts without which the hypothesis is impossible. All of them must be true for it to be supported.
+	Requires questions
+	// Scope says whether the affected partitions and members are those that the cause would affect. It only orders hypotheses.
+	Scope *question
+	// Event makes the hypothesis probable, and Proof makes it certain. With neither, it is never more than a suspect.
+	Event, Proof *question
+	// Reported is the client's own account. It is like Event, or like Proof if its fact says so, and also overrides Only.
+	Reported *question
+
+	// Logs is what the client's log would show, as a noun phrase. Check is any other way to confirm the cause, as sentences.
+	// One of them is set. See inquiry.fill for the placeholders.
+	Logs, Check string
+	// Fix is the remedy for a supported cause, and Action what it does. HarmedBy holds the actions that would make this cause worse.
+	Fix              string
+	Action, HarmedBy actions
+}
+
+// frequency says how often public problem reports have a cause. findings/README.md gives the method.
+type frequency int8
+
+const (
+	rare frequency = iota
+	occasional
+	common
+)
+
+// actions is a set of things that a fix can do.
+type actions uint8
+
+const (
+	restartsMembers actions = 1 << iota
+	addsMembers
+	tunesTimeouts
+)
+
+// catalog holds all hypotheses. Its order breaks ties.
+var catalog = slices.Concat(clusterHypotheses, trafficHypotheses, inApplicationCatalog)
+
+var inApplicationCatalog = slices.Concat(frameworkHypotheses, applicationHypotheses)
+
+// judgment is the verdict on a hypothesis, with the fact that best explains it.
+type judgment struct {
+	*hypothesis
+	fact
+	verdict  rootcause.Verdict
+	isProven bool
+	// fit says how well an undecided hypothesis matches the evidence: contrary, neutral, inScope, pointedTo or
+	// reportedWithDoubt.
+	fit int
+}
+
+const (
+	contrary = iota - 1
+	neutral
+	inScope
+	pointedTo
+	reportedWithDoubt
+)
+
+// judgeAll returns the judgments of the hypotheses that can lead to the symptom, most probable first. Among supported
+// causes, the catalog's order puts the cluster first, because its faults make healthy applications misbehave.
+func (q *inquiry) judgeAll() (all []judgment) {
+	for i := range catalog {
+		h := &catalog[i]
+		if slices.Contains(h.Symptoms, q.symptom) && (h.Only == nil || q.ask(h.Only).is == isTrue || q.ask(h.Only).isHint || q.reportOf(h).clause != "") {
+			all = append(all, q.judgeHypothesis(h))
+		}
+	}
+	verdicts := []rootcause.Verdict{rootcause.Supported, rootcause.CannotTell, rootcause.RuledOut}
+	slices.SortStableFunc(all, func(a, b judgment) int {
+		if a.verdict != b.verdict || a.verdict != rootcause.CannotTell {
+			return cmp.Or(slices.Index(verdicts, a.verdict)-slices.Index(verdicts, b.verdict), a.depth()-b.depth())
+		}
+		if a.fit == reportedWithDoubt && b.fit == reportedWithDoubt {
+			return a.depth() - b.depth()
+		}
+		return cmp.Or(b.fit-a.fit, int(b.Frequency-a.Frequency))
+	})
+	return all
+}
+
+// depth orders causes that can result from each other: faults outside the application, then the errors that it names, then the rest.
+func (j *judgment) depth() int {
+	switch {
+	case j.verdict == rootcause.RuledOut:
+		return 0
+	case !slices.ContainsFunc(inApplicationCatalog, func(h hypothesis) bool { return h.Name == j.Name }):
+		return 0
+	case j.isRoot:
+		return 1
+	}
+	return 2
+}
+
+// reportOf returns what the client has reported about a hypothesis.
+func (q *inquiry) reportOf(h *hypothesis) fact {
+	if h.Reported == nil {
+		return fact{}
+	}
+	return q.ask(h.Reported)
+}
+
+// judgeHypothesis is the only function that makes a verdict. Both a supported and an excluded verdict need known facts, so
+// turning a fact into an unknown one can only weaken a verdict.
+func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
+	isPossible, report := true, q.reportOf(h)
+	for _, required := range h.Requires {
+		f := q.ask(required)
+		if isPossible = isPossible && f.is == isTrue; f.is == isFalse {
+			return judgment{hypothesis: h, fact: f, verdict: rootcause.RuledOut}
+		}
+	}
+	for _, support := range (questions{h.Proof, h.Event, h.Reported}) {
+		if isPossible && support != nil && q.ask(support).is == isTrue {
+			j := judgment{hypothesis: h, fact: q.ask(support), verdict: rootcause.Supported, isProven: support == h.Proof || report.isProof}
+			if j.clientEvent = report.clientEvent; report.is == isTrue { // the records have the details, and the client knows its settings
+				j.fix, j.isRoot = cmp.Or(report.fix, j.fix), report.isRoot
+			}
+			return j
+		}
+	}
+	j := judgment{hypothesis: h, verdict: rootcause.CannotTell}
+	if report.condition != "" {
+		j.fact, j.fit = report, reportedWithDoubt
+	} else if report.isHint || report.is == isTrue {
+		j.fact, j.fit = fact{isHint: true, source: clientLog, text: report.text, check: report.check}, pointedTo
+	}
+	if j.fit > neutral {
+		return j
+	}
+	for _, asked := range slices.Concat(questions{h.Scope, h.Event, h.Only}, h.Requires) {
+		if asked == nil {
+			continue
+		}
+		switch f := q.ask(asked); {
+		case f.isHint && j.fit < pointedTo:
+			j.fact, j.fit = f, pointedTo
+		case asked == h.Scope && f.is != isUnknown:
+			j.fact, j.fit = f, map[truth]int{isTrue: inScope, isFalse: contrary}[f.is]
+		case j.text == "" && f.is != isFalse:
+			j.fact = f
+		}
+	}
+	return j
+}
+
+// leader returns the cause that the answer leads with, or nil.
+func leader(all []judgment) *judgment {
+	if len(all) == 0 || all[0].verdict != rootcause.Supported {
+		return nil
+	}
+	return &all[0]
+}
+
+// maxSuspects is the number of undecided causes that a reader can keep in mind.
+const maxSuspects = 3
+
+// suspects returns the undecided causes that an answer without a supported cause names. A rare cause needs some evidence.
+func suspects(all []judgment, place rootcause.Place) (named []judgment) {
+	for _, j := range all {
+		isPlausible := j.fit > neutral || j.fit == neutral && j.Frequency > rare
+		isElsewhere := (j.Place == inCluster || j.Place == inTraffic) && (place == inApplication || place == inApplicationOrNetwork)
+		if leader(all) == nil && j.verdict == rootcause.CannotTell && isPlausible && !isElsewhere && len(named) < maxSuspects {
+			named = append(named, j)
+		}
+	}
+	return named
+}
+
+// isHarmless reports whether the leading cause's fix does no harm under any cause that remains possible.
+func isHarmless(all []judgment) bool {
+	return !slices.ContainsFunc(all, func(other judgment) bool {
+		remains := other.verdict == rootcause.Supported || other.verdict == rootcause.CannotTell && !all[0].isProven
+		return remains && other.HarmedBy&all[0].Action != 0
+	})
+}

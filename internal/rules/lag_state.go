@@ -1,0 +1,63 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/steady"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// Lag returns the lag of group g with the states that its findings are based on, or nil if it has no committed offsets.
+func (c *Checker) Lag(g *pipeline.Group) *lag.Group {
+	l := c.lag.Group(g.ID)
+	if l != nil && mayBeRevised(l) {
+		c.revise(g, l)
+	}
+	return l
+}
+
+// Lags is like Lag, for the groups that lag.Tracker.Groups yields. Each value is valid only until the next iteration.
+func (c *Checker) Lags(yield func(*lag.Group) bool) { c.lags(yield, false) }
+
+// BriefLags is like Lags, but of a group that keeps up, it may yield only the state, the messages and the likely age.
+func (c *Checker) BriefLags(yield func(*lag.Group) bool) { c.lags(yield, true) }
+
+func (c *Checker) lags(yield func(*lag.Group) bool, brief bool) {
+	var l lag.Group
+	for g := range c.view.GroupsFrom("") {
+		if !c.view.Answers(g) {
+			continue
+		}
+		var s steady.Group
+		isSteady := false
+		if brief {
+			s, isSteady = c.lag.Steady(g.ID)
+		}
+		if isSteady {
+			total := lag.Lag{State: lag.KeepsUp, Messages: s.Messages, Age: lag.Age{Likely: s.Age, Most: lag.None}, CatchUpIn: lag.None, LossIn: lag.None}
+			l = lag.Group{ID: g.ID, At: s.At, Lag: total, Partitions: l.Partitions[:0]}
+		} else if !c.lag.ReadGroup(g.ID, &l) {
+			continue
+		} else if mayBeRevised(&l) {
+			c.revise(g, &l)
+		}
+		if !yield(&l) {
+			return
+		}
+	}
+}
+
+// mayBeRevised reports whether a diagnosis can change l, so that other groups need none.
+func mayBeRevised(l *lag.Group) bool {
+	return slices.ContainsFunc(l.Partitions, func(p lag.PartitionLag) bool { return p.State == lag.Stalled })
+}
+
+// revise replaces l with the lag that the rules saw, if they revised it.
+func (c *Checker) revise(g *pipeline.Group, l *lag.Group) {
+	if c.CheckBriefly(g); c.current.isRevised {
+		own := l.Partitions[:0]
+		*l = c.groupLag
+		l.Partitions = append(own, l.Partitions...)
+	}
+}

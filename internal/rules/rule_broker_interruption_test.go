@@ -1,0 +1,28 @@
+package rules
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+)
+
+func TestBrokerInterruption(t *testing.T) {
+	const at = now - 5*minute
+	crash, restart := brokerStop{1, at, at + 10*second, true}, brokerStop{1, at, at + 10*second, false}
+	after := func(timeLag int64, stops ...brokerStop) func(*diagnosis) {
+		return func(d *diagnosis) {
+			d.brokerStops = stops
+			d.surroundings.lagSpans = func(string) []lagarchive.Span {
+				return []lagarchive.Span{{From: at + minute, Until: at + 2*minute, Age: timeLag}}
+			}
+		}
+	}
+	reported := []string{"info brokerInterruption"}
+	testRule(t, "brokerInterruption", cases{
+		"a leader crashed twice":    {after(0, crash, crash), reported},
+		"another broker crashed":    {after(0, brokerStop{2, at, 0, true}), nil},
+		"a smooth restart":          {after(8*second, restart), nil},
+		"a restart with a backlog":  {after(90*second, restart), reported},
+		"the backlog is much older": {after(hour, restart), nil},
+	})
+}

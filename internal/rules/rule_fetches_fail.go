@@ -1,0 +1,71 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "fetchesFail", Stage: Availability, Rank: 225,
+	Needs: Members,
+	Check: (*diagnosis).checkFetchesFail,
+	Manual: manual{
+		Meaning: "The leader of an assigned partition logs errors for consumers' fetches.",
+		Evidence: "The [broker's log](broker-log.md) has `Error processing fetch` for the partition, and the group has not advanced " +
+			"there since. It is always informational, because a line can be forged. A stall has it as the cause `fetchErrors`.",
+		Confirm:     "`kafka-console-consumer.sh` fails at the same offset and isolation level.",
+		Fix:         "Read the exception in the leader's log. If another replica is in sync, make it the leader.",
+		FalseAlarms: "The line names no client, so it may concern another consumer at another offset.",
+	},
+})
+
+func (d *diagnosis) checkFetchesFail() {
+	if d.surroundings.brokerLog == nil || len(d.surroundings.loggedSubjects()) == 0 {
+		return
+	}
+	var failing partitions
+	var last brokerlog.Event
+	for _, m := range d.Members {
+		d.eachAssigned(m, func(p lag.Partition, state *lag.PartitionLag) {
+			isIdle := state != nil && state.State == lag.KeepsUp
+			if e, fails := d.failedFetch(p, d.commitOf(p).UnchangedSince); fails && !isIdle && !d.isInProblem(p) {
+				failing.add(p.Topic, p.Number)
+				last = e
+			}
+		})
+	}
+	if failing != nil {
+		d.add(Finding{Severity: Info, Confidence: rebalance.Likely, Partitions: failing.sorted(), Since: last.Since, SinceIsBound: true}, findingText{
+			Summary:  humanize.Name(d.ID) + " may be unable to consume " + somePartitions(failing) + ", because the leader fails fetches there",
+			Evidence: d.quoteFailedFetch(last), Remedy: "Read the exception in that broker's log.",
+		})
+	}
+}
+
+// isInProblem reports whether a warning or a critical finding concerns a partition.
+func (d *diagnosis) isInProblem(p lag.Partition) bool {
+	return slices.ContainsFunc(d.Findings, func(f Finding) bool {
+		return f.Severity != Info && partitions(f.Partitions).contains(p.Topic, p.Number)
+	})
+}
+
+// failedFetch returns the last failed fetch of a partition, if fetches have kept failing since the group last advanced there.
+func (d *diagnosis) failedFetch(p lag.Partition, advancedAt int64) (last brokerlog.Event, fails bool) {
+	for _, e := range d.surroundings.brokerLog.Of("", humanize.Partition(p.Topic, p.Number)) {
+		if e.Kind == brokerlog.FetchFailed && e.At > advancedAt+minGrace && d.now-e.At < activeCommits {
+			last, fails = e, true
+		}
+	}
+	return last, fails
+}
+
+func (d *diagnosis) quoteFailedFetch(e brokerlog.Event) string {
+	if e.Reason == "" {
+		return d.quote(e)
+	}
+	return "The exception is " + humanize.Name(e.Reason) + ". " + d.quote(e)
+}

@@ -1,0 +1,155 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "noConsumers", Stage: Progress, Rank: 240, Problem: progress, Symptom: cannotJoin,
+	Needs: Backlog,
+	Check: (*diagnosis).checkNoConsumers,
+	Manual: manual{
+		Meaning: "No consumer is running.",
+		Evidence: "Messages are waiting, and the group has no members or, if it never joins, commits nothing. Its " +
+			"[baseline](baselines.md#groups-without-members) sets the limits. A job between its runs is no finding. A group " +
+			"that ran too briefly to show a habit is a warning if a [cause](root-causes.md) is supported.",
+		Confirm: "`kafka-consumer-groups.sh --describe` shows lag, and no active members.",
+		Fix:     "Start the application. If it has been retired, delete the group, or [ignore](baselines.md#retirement) it.",
+		FalseAlarms: "An application that was retired looks the same, until the finding fades. So does a job that stays at " +
+			"the log end for more than 5 min, until it has shown a schedule.",
+	},
+})
+
+func (d *diagnosis) checkNoConsumers() {
+	if len(d.Members) > 0 {
+		return
+	}
+	s := d.stallToReport()
+	if s.partitions == nil {
+		return
+	}
+	f, e := d.judge(&s, false), &s.expected
+	if s.overdueBy >= baseline.FadeAfter { // a topic that was retired long ago must not hide an outage of the others
+		recent := d.stalled(func(p *lag.PartitionLag) bool {
+			return s.partitions.contains(p.Topic, p.Number) && max(d.stalledFor(p).Least(), d.overtakenFor(p)) < baseline.FadeAfter
+		})
+		if recent.partitions != nil {
+			if outage := d.judge(&recent, false); outage.Severity == Critical {
+				f, s = outage, recent
+			}
+		}
+	}
+	isExpected := !d.lag.Dormant || d.objective() > 0 && s.overdueBy < baseline.RetiredAfter && !d.isDisposable()
+	hasMissedCommits := f.isOnlyAbout(func(topic string) bool {
+		usual := int64(d.baseline.Rhythm(topic).Usual)
+		return usual > 0 && s.lasted.Reaches(3*usual)
+	})
+	mayBeBetweenCommits := d.commitsWithoutMembers() && e.Usual == 0 && d.objective() == 0 && !hasMissedCommits
+	switch {
+	case !isExpected:
+		f.Severity, f.Persists = Info, false
+	case mayBeBetweenCommits && f.Severity == Warning:
+		f.Severity = Info
+	case s.overdueBy >= baseline.FadeAfter:
+		f.Severity = Warning
+	}
+	if mayBeOneOff := e.Habit == baseline.OneOff && !d.lag.Dormant && d.objective() == 0; mayBeOneOff {
+		// A job that has finished has no cause for stopping.
+		if s.lasted.Reaches(stallWarning) && d.probeCause(f, d.lastMemberTimedOut()) != "" {
+			f.Severity, f.Grace, e.Habit = Warning, stallWarning, baseline.Unknown
+		} else {
+			d.notChecked("whether the group should be running (it ran too briefly to show a habit)")
+		}
+	}
+	if mayBeBetweenCommits && f.Severity == Info {
+		d.add(f, describeBetweenCommits(d.ID, s.messages, s.lasted))
+		return
+	}
+	if d.omitsPartitions() {
+		s.messages = measure.AtLeast(s.messages.Least())
+	}
+	text := describeNoConsumers(d.commandGroup(), s.messages, s.lasted, d.isSimple())
+	if 0 < e.Due && e.Due < d.lag.At {
+		text.Summary, text.Headline = describeMissedRun(d.ID, d.lag.At-e.Due, s.messages), ""
+	}
+	text.Evidence = joinSentences(d.describeExpectation(e), text.Evidence)
+	if e.Habit == baseline.Commits {
+		text.Evidence = joinSentences(d.describeSize(), text.Evidence)
+	} else if d.isDisposable() {
+		text.Remedy, text.Command = "", kafkacmd.Command{}
+	}
+	if f.Severity == Critical { // during an outage, a pasted deletion would lose the offsets that recovery needs
+		text.Command = kafkacmd.Command{}
+	}
+	if text.Remedy != "" { // a cause may have a better step, but the deletion never is one
+		f.Answer.Next = "If the application should be running, check that it is."
+	}
+	if f.Severity == Info { // a pause that is no problem is not called a stall
+		text.Headline = ""
+	} else {
+		text.Evidence = joinSentences(d.describeLastMembers(), text.Evidence)
+	}
+	d.add(f, text)
+}
+
+// describeMissedRun returns the summary for a scheduled job whose run was due lateMs ago.
+func describeMissedRun(group string, lateMs int64, messages measure.Value) string {
+	return fmt.Sprintf("%s was due to run %s ago, but has not committed a new offset, and %s waiting", humanize.Name(group),
+		humanize.Seconds(lateMs), messages.Plural("message is", "messages are"))
+}
+
+// describeLastMembers names the members whose departure emptied the group, or returns "" if they are unknown.
+func (d *diagnosis) describeLastMembers() string {
+	var last []wording.GroupMember
+	for i := 0; len(d.rebalances) > 0 && i < len(d.rebalances[0].Members); i++ {
+		if m := &d.rebalances[0].Members[i]; m.Left {
+			last = append(last, m.Identity())
+		}
+	}
+	switch len(last) {
+	case 0:
+		return ""
+	case 1:
+		return "The last to leave was " + someMembers(last) + "."
+	}
+	return "The last to leave were " + someMembers(last) + "."
+}
+
+func (d *diagnosis) lastMemberTimedOut() bool {
+	return len(d.rebalances) > 0 && slices.ContainsFunc(d.rebalances[0].Pauses, func(p rebalance.Pause) bool {
+		return p.Timeout > 0 && p.Epoch == d.rebalances[0].Epoch
+	})
+}
+
+// describeNoConsumers describes a group without members in which messages have waited for the given time. neverHadMembers is set if
+// its consumers commit without joining.
+func describeNoConsumers(group kafkacmd.Group, messages, lasted measure.Value, neverHadMembers bool) findingText {
+	state, headline := " has no members", " has no consumers, and has been stalled for "
+	if neverHadMembers {
+		state, headline = " has not committed a new offset", " has been stalled for "
+	}
+	return findingText{
+		Headline: humanize.Name(group.ID) + headline + roughly(lasted), Command: group.Delete(),
+		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", humanize.Name(group.ID), state,
+			messages.Plural("message is", "messages are"), humanize.Seconds(lasted.Least())),
+		Remedy: "Only if the application has been retired, add a group rule with ignore: true to keep its offsets, or delete the group.",
+	}
+}
+
+// describeBetweenCommits describes a job that commits without joining the group, and has not committed a new offset for the given time.
+func describeBetweenCommits(group string, messages, lasted measure.Value) findingText {
+	return findingText{
+		Summary: fmt.Sprintf("%s has not committed a new offset for %s, and has a lag of %s",
+			humanize.Name(group), lasted.Seconds(), messages.Count("message")),
+		Evidence: mayCommitRarely,
+	}
+}

@@ -1,0 +1,37 @@
+package rules
+
+import (
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "offsetsOscillate", Stage: Continuity, Rank: 160, LooksBack: true, Symptom: repeating,
+	Needs: OffsetEvents,
+	Check: (*diagnosis).checkOffsetsOscillate,
+	Manual: manual{
+		Meaning:  "A partition's committed offset keeps going back, as when two consumers commit to it.",
+		Evidence: "One partition's offset went backward at least 3 times in one epoch. Only `info` if that took a few seconds, or stopped 5 min ago.",
+		Confirm: "Run `kafka-consumer-groups.sh --describe` repeatedly. The current offset alternates between two " +
+			"positions.",
+		Fix:         "Look for a second job that uses the `group.id`.",
+		FalseAlarms: "One application that commits out of order looks the same.",
+	},
+})
+
+func (d *diagnosis) checkOffsetsOscillate() {
+	d.addEvent(groups.OffsetsRewound, func(e *groups.OffsetEvent, f *Finding) (text findingText) {
+		if !e.Oscillates() {
+			return text
+		}
+		f.Confidence, text = rebalance.Likely, wording.OffsetsOscillate(d.ID, changeOf(e), e.Repeats)
+		if e.Last-e.First < commitBurst {
+			f.Severity = Info
+		}
+		if d.hasStopped(e) {
+			return d.asHistory(f, text)
+		}
+		return text
+	})
+}

@@ -1,0 +1,90 @@
+package rules
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+var _ = define(rule{
+	Kind: "openTransaction", Stage: Availability, Place: inTraffic, Rank: 40, Problem: progress,
+	Needs: Lag, Explains: stalls,
+	Check: (*diagnosis).checkOpenTransaction,
+	Manual: manual{
+		Meaning: "A producer's open transaction blocks consumers that use `isolation.level=read_committed`.",
+		Evidence: "The group has stalled at the last stable offset. The finding names the `transactional.id` if the " +
+			"[ACLs](permissions.md#optional-acls) allow.",
+		Confirm: "`kafka-transactions.sh describe-producers` shows a transaction that starts at the stalled offset.",
+		Fix:     "Make the producer commit or abort. If its transaction is hanging, abort it with `kafka-transactions.sh`.",
+		FalseAlarms: "No record holds the isolation level, so the finding is only `likely`. A `read_uncommitted` " +
+			"consumer that is stalled at that offset looks the same.",
+		// With lag.source: kafka, the finding needs a committed offset at most one before the last stable offset. A blocked consumer
+		// that stays in front of several markers or aborted records is not checked or stuck instead.
+		Limits: "With `lag.source: kafka`, a blocked consumer can be reported as `stuck` or `not checked` instead.",
+	},
+})
+
+// clockTolerance is the assumed maximum difference between a broker's clock and the local clock.
+const clockTolerance = 10 * second
+
+func (d *diagnosis) checkOpenTransaction() {
+	// No record holds a consumer's isolation level, so a transaction is blamed only if the group has also stopped.
+	if s := d.stalled(func(p *lag.PartitionLag) bool { return p.Note == lag.OpenTransaction }); s.partitions != nil {
+		f := d.judge(&s, true)
+		f.Severity = d.ifActive(f.Severity)
+		f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the transaction may abort its records
+		d.add(f, describeBlockedByTransaction(d.ID, s.partitions, s.lasted, d.blockingTransaction(&s)))
+	}
+}
+
+// blockingTransaction returns the oldest known transaction in the stalled partitions, or nil. A transaction that began
+// after the stall is not its cause, which may then be a hanging transaction that no coordinator knows.
+func (d *diagnosis) blockingTransaction(s *stall) (oldest *transaction) {
+	for p := range d.lagging {
+		t := p.Transaction
+		if t == nil || !s.partitions.contains(p.Topic, p.Number) || t.StartedAt > d.lag.At-p.Age.Least+clockTolerance {
+			continue
+		}
+		if age := max(0, d.lag.At-t.StartedAt); oldest == nil || age > oldest.AgeMs {
+			oldest = &transaction{ID: t.ID, AgeMs: age, TimeoutMs: t.TimeoutMs}
+		}
+	}
+	return oldest
+}
+
+// transaction is an open transaction.
+type transaction struct {
+	ID        string // the producer's transactional.id
+	AgeMs     int64
+	TimeoutMs int32
+}
+
+// describeBlockedByTransaction describes partitions that have been stalled for the given time at an open transaction, which is nil if
+// it has not been identified.
+func describeBlockedByTransaction(group string, partitions map[string][]int32, lasted measure.Value, open *transaction) findingText {
+	d := findingText{
+		Summary: humanize.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
+		Evidence: "The group has waited at the last stable offset for " + lasted.Seconds() +
+			", as consumers with isolation.level=read_committed do.",
+		Remedy: "Find the producer. If its transaction is hanging, abort it, which discards its messages.",
+	}
+	if open == nil {
+		topic := slices.Min(slices.Collect(maps.Keys(partitions)))
+		d.Command = kafkacmd.DescribeProducers(topic, partitions[topic][0])
+	} else {
+		d.Summary += " (transactional.id " + humanize.Name(open.ID) + ", open for " + humanize.Seconds(open.AgeMs) + ")"
+		d.Remedy = "Make that producer commit or abort, or restart it. Otherwise the coordinator aborts the transaction " +
+			"when it is " + humanize.Millis(open.TimeoutMs) + " old (transaction.timeout.ms)."
+		if open.TimeoutMs == math.MaxInt32 { // see TransactionMetadata.isDistributedTwoPhaseCommitTxn
+			d.Remedy = "Make that producer's application commit or abort. The transaction uses two-phase commit " +
+				"(KIP-939), so it never times out."
+		}
+	}
+	return d
+}

@@ -29,8 +29,10 @@ func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.T
 // Check diagnoses group g, which must belong to the Checker's view.
 func (c *Checker) Check(g *pipeline.Group) Report {
 	found := c.rules.Check(g)
-	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Unchecked: append([]string(nil), found.Unchecked...)}
-	r.Idle = found.Idle
+	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Idle: found.Idle}
+	for _, u := range found.Unchecked {
+		r.Unchecked, r.UncheckedConditions = append(r.Unchecked, u.String()), append(r.UncheckedConditions, u)
+	}
 	for i := range found.Findings {
 		f := &found.Findings[i]
 		r.Findings = append(r.Findings, Finding{
@@ -39,7 +41,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 			Messages: f.Messages.Least(), MessagesIsBound: f.Messages.Least() > 0 && !f.Messages.IsExact(),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Differential: f.Differential,
 			Exception: f.Exception, Place: f.Place, PlaceEvidence: f.PlaceEvidence, Ignored: f.Ignored, Command: f.Command, Answer: f.Answer, Outlook: f.Outlook(),
-			ClientEvent: f.ClientEvent,
+			ClientEvent: f.ClientEvent, Parts: f.Parts, Instruction: f.Instruction,
 		})
 	}
 	return r

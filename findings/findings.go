@@ -88,9 +88,10 @@ type Finding struct {
 	// Summary is a sentence, without a final period, that names the group. Evidence and Remedy are complete sentences,
 	// and either may be empty. Names in them are escaped, and their wording may change.
 	Summary, Evidence, Remedy string
-	// Command is the shell command with which Remedy ends, if it has one.
-	Command string
-	// Answer holds the parts of that text that a reader needs first. Outlook, if not empty, is a sentence that follows its What.
+	// Command is the shell command with which Remedy ends, if it has one. Instruction is the rest of Remedy.
+	Instruction, Command string
+	// Parts holds what a reader needs first, and Answer words it. Outlook, if not empty, is a sentence that follows its What.
+	Parts   shortanswer.Parts
 	Answer  shortanswer.Answer
 	Outlook string
 	// Differential holds the candidate causes. It is nil for an informational finding, and for a kind that names its own cause.
@@ -109,6 +110,8 @@ type Report struct {
 	Findings []Finding
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string
+	// UncheckedConditions holds the parts of each entry of Unchecked.
+	UncheckedConditions []shortanswer.Unchecked
 	// Idle is set if the group has not been seen to make progress recently, usually because its topics have no traffic.
 	Idle bool
 }

@@ -31,7 +31,7 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis) (any, api.ReadAt) {
 			one, settings := api.NewSummary(v, g, l), s.o.GroupRules().For(g.ID)
 			one.Labels, one.Ignored, one.Problem = settings.Labels, settings.Ignore, d.Problem()
-			one.Health = (&api.Group{Diagnosis: d, Ignored: one.Ignored}).Health()
+			one.Health = (&api.Group{Diagnosis: d, Ignored: one.Ignored, Lag: one.Lag}).Health()
 			if q.Get("keywords") == "true" {
 				one.Keywords = keywordsOf(g)
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
@@ -13,56 +12,82 @@ import (
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
-// This file selects the short answer from a finding's text. An inquiry has already set the parts that depend on the causes.
+// This file turns a finding's text into the parts of its short answer. An inquiry has already set those that depend on the causes.
 
-// shortEvidence is the number of words up to which all of a finding's evidence serves as its reason.
+// shortEvidence is the number of words up to which a finding's reason includes the detail of its evidence.
 const shortEvidence = 25
 
-// finishText sets a finding's answer, and completes its summary and remedy.
+// finishText sets a finding's parts, and turns the drafts of its text into the sentences for a reader at this time.
 func (d *diagnosis) finishText(f *Finding) {
-	a, text := &f.Answer, &f.Text
-	a.What = cmp.Or(a.What, text.Headline, text.Summary)
-	command := f.command
-	if a.Next == "" {
-		a.Next, command = text.Remedy, text.Command
+	text, now := &f.Text, shortanswer.Ago(d.now)
+	f.what = cmp.Or(f.what, text.Headline, text.Summary)
+	if f.addendum.Remedy != "" {
+		text.Remedy, text.Command, f.next = f.addendum.Remedy, f.addendum.Command, ""
 	}
+	if f.next == "" {
+		f.next, f.command = text.Remedy, text.Command
+	}
+	if !d.brief {
+		f.Parts = d.partsOf(f)
+		f.Answer = f.Parts.Answer(now)
+		f.Instruction, f.Command = now.Finish(d.withPlatformNote(text.Remedy, text.Command)), d.commandLine(text.Command)
+	}
+	f.draft = *text
 	if f.addendum.Summary != "" {
 		text.Summary += ". " + f.addendum.Summary
 	}
-	if f.addendum.Remedy != "" {
-		text.Remedy, text.Command = f.addendum.Remedy, f.addendum.Command
-		a.Next, command = text.Remedy, text.Command
-	}
-	if d.brief {
-		return
-	}
-	if a.Why == "" && shortanswer.Words(text.Evidence) <= shortEvidence {
-		a.Why = text.Evidence
-	}
-	a.Why = cmp.Or(a.Why, shortanswer.FirstSentence(text.Evidence))
-	a.Where, a.Scope = describePlace(f), somePartitions(f.Partitions)
-	if a.Next == "" && f.Severity != Info {
-		a.Next = "Search the application's log for errors since the problem began."
-	}
-	if text.Headline != "" {
-		a.Impact = d.describeImpact(f)
-	}
-	a.Next, a.Command = d.withPlatformNote(a.Next, command), d.commandLine(command)
-	f.Command = d.commandLine(text.Command)
-	text.Remedy = joinSentences(d.withPlatformNote(text.Remedy, text.Command), f.Command)
+	text.Summary, text.Headline = now.Finish(text.Summary), now.Finish(text.Headline)
+	text.Evidence, text.Detail = now.Finish(joinSentences(text.Impact, text.Evidence, text.Detail)), ""
+	text.Remedy = joinSentences(f.Instruction, f.Command)
+	f.PlaceEvidence = now.Finish(joinSentences(f.PlaceEvidence, f.placeDetail))
 }
 
-// describePlace returns the place with its strongest evidence. An unknown place is worth saying only after an inquiry.
-func describePlace(f *Finding) string {
-	if f.Place == rootcause.UnknownPlace && f.Differential == nil {
-		return ""
+func (d *diagnosis) partsOf(f *Finding) (all shortanswer.Parts) {
+	text := &f.Text
+	all.Add(shortanswer.What, shortanswer.Essential, f.what)
+	if text.Headline != "" {
+		all.Add(shortanswer.Lag, shortanswer.Essential, d.describeImpact(f))
 	}
-	evidence := shortanswer.FirstSentence(f.PlaceEvidence)
-	if f.lacksPlaceEvidence || strings.Contains(f.Answer.Why, evidence) {
-		evidence = ""
+	if f.addendum.Summary != "" {
+		all.AddMomentary(shortanswer.Remark, shortanswer.Essential, f.addendum.Summary+".")
 	}
-	return joinSentences(f.Place.Sentence(), evidence)
+	all.Add(shortanswer.Impact, shortanswer.Essential, text.Impact)
+	all.Add(shortanswer.Scope, shortanswer.Essential, somePartitions(f.Partitions))
+	why := f.why
+	if why == nil {
+		why.Add(shortanswer.Why, shortanswer.Essential, text.Evidence)
+		if shortanswer.Words(text.Evidence, text.Detail) <= shortEvidence {
+			why.Add(shortanswer.Why, shortanswer.Detail, text.Detail)
+		}
+	}
+	all = slices.Concat(all, placeParts(f, why), why)
+	next, add := f.next, all.Add
+	if next == "" && f.Severity != Info {
+		next = "Search the application's log for errors since the problem began."
+	}
+	if f.isReplay() { // running its command afterward would start another replay
+		add = all.AddMomentary
+	}
+	add(shortanswer.Next, shortanswer.Essential, d.withPlatformNote(next, f.command))
+	add(shortanswer.Command, shortanswer.Essential, d.commandLine(f.command))
+	return all
 }
+
+// placeParts returns the place with its strongest evidence, unless that is also a part of the reason. An unknown place is worth saying
+// only after an inquiry.
+func placeParts(f *Finding, why shortanswer.Parts) (all shortanswer.Parts) {
+	if f.Place == rootcause.UnknownPlace && f.Differential == nil {
+		return nil
+	}
+	all.Add(shortanswer.Where, shortanswer.Essential, f.Place.Sentence())
+	if !f.lacksPlaceEvidence && !why.Has(f.PlaceEvidence) {
+		all.Add(shortanswer.Where, shortanswer.Evidence, f.PlaceEvidence)
+	}
+	return all
+}
+
+// ago returns a placeholder for a time in a finding's text. Outputs word it as "7 min ago", or as a date if they are read later.
+func ago(at int64) string { return shortanswer.At(at) }
 
 // roughly formats a duration for a headline, in which seconds stop mattering after a few minutes.
 func roughly(lasted measure.Value) string {
@@ -102,37 +127,49 @@ func (d *diagnosis) backlogOf(f *Finding) (messages, age int64) {
 }
 
 // describeSuspects returns the reason for a finding without a supported cause.
-func describeSuspects(kind Kind, named []judgment) string {
-	var titles []string
+func describeSuspects(kind Kind, named []judgment) (why shortanswer.Parts) {
+	priority := shortanswer.BestGuess
 	for _, j := range named {
 		if j.Name != string(kind) {
-			titles = append(titles, j.Title)
+			why.Add(shortanswer.Suspect, priority, j.Title)
+			priority = shortanswer.OtherGuess
 		}
 	}
-	switch last := len(titles) - 1; {
-	case last < 0:
-		return shortanswer.Unknown
-	case last > 0 && slices.ContainsFunc(titles, func(title string) bool { return strings.Contains(title, " or ") }):
-		return shortanswer.Possibly + strings.Join(titles[:last], "; ") + "; or " + titles[last] + "."
+	if why == nil {
+		why.Add(shortanswer.Why, priority, "Unknown.")
 	}
-	return shortanswer.Possibly + humanize.Or(titles) + "."
+	return why
 }
 
 // describeCause returns the reason for a finding whose leading cause has a clause.
-func (q *inquiry) describeCause(lead *judgment) string {
+func (q *inquiry) describeCause(lead *judgment, all []judgment) (why shortanswer.Parts) {
 	because := map[bool]string{true: "Because ", false: "Probably because "}[lead.isProven] + lead.clause
 	if len(lead.partitions) > 0 && len(lead.partitions) < len(q.affected) {
 		because += ", which explains only " + somePartitions(partitionsOf(lead.partitions))
 	}
-	others := q.finding.Differential.Prose()
-	if lead.Place == inCluster { // its faults make healthy applications misbehave, so a further cause is probably an effect
-		others = ""
-	}
-	evidence := shortanswer.FirstSentence(lead.text)
+	why.Add(shortanswer.Why, shortanswer.Essential, because+".")
 	if e := q.finding.event; e != nil && lead.Name == "offsetReset" { // the remedy needs the previous offset
-		evidence = fmt.Sprintf("In %s, the offset went from %d to %d.", humanize.Partition(e.Topic, e.Partition), e.From, e.To)
+		why.Add(shortanswer.Why, shortanswer.Evidence,
+			fmt.Sprintf("In %s, the offset went from %d to %d.", humanize.Partition(e.Topic, e.Partition), e.From, e.To))
+	} else {
+		lead.addTo(&why)
 	}
-	return joinSentences(because+".", evidence, others)
+	if lead.Place == inCluster { // its faults make healthy applications misbehave, so a further cause is probably an effect
+		return why
+	}
+	for i := 1; i < len(all) && all[i].verdict == rootcause.Supported; i++ {
+		why.Add(shortanswer.Why, shortanswer.Detail, all[i].describe())
+	}
+	return why
+}
+
+// addTo adds a fact to a reason, as its evidence.
+func (f *fact) addTo(why *shortanswer.Parts) {
+	if f.isMomentary {
+		why.AddMomentary(shortanswer.Why, shortanswer.Evidence, f.text)
+	} else {
+		why.Add(shortanswer.Why, shortanswer.Evidence, f.text)
+	}
 }
 
 func (d *diagnosis) withPlatformNote(step string, command kafkacmd.Command) string {

@@ -19,7 +19,7 @@ import (
 func (q *inquiry) conclude() {
 	f, all := q.finding, q.judgeAll()
 	if place, evidence := q.place(all); f.Place == "" || place == inCluster {
-		f.Place, f.PlaceEvidence = place, evidence
+		f.Place, f.PlaceEvidence, f.placeDetail = place, evidence.Evidence, evidence.Detail
 	}
 	lead, named := leader(all), suspects(all, f.Place)
 	if lead != nil {
@@ -35,24 +35,26 @@ func (q *inquiry) conclude() {
 		f.Differential.Candidates = append(f.Differential.Candidates, q.candidate(&all[i], isSuspect))
 	}
 	if lead == nil {
-		f.Answer.What, f.Answer.Why = cmp.Or(f.Text.Headline, f.Text.Summary), describeSuspects(f.Kind, named)
+		f.what, f.why = cmp.Or(f.Text.Headline, f.Text.Summary), describeSuspects(f.Kind, named)
 	}
 	switch {
 	case lead == nil && len(named) > 0 && named[0].condition != "":
 		q.suggest(&named[0])
 	case lead == nil && len(named) > 0:
 		if first := &named[0]; first.isHint && first.clause != "" {
-			f.Answer.Why += " It began when " + first.clause + "."
+			f.why.Add(shortanswer.Why, shortanswer.Evidence, "It began when "+first.clause+".")
 			f.Text.Summary += ". That began when " + first.clause
-			f.PlaceEvidence = strings.TrimPrefix(f.PlaceEvidence, first.text)
+			if f.PlaceEvidence == first.text {
+				f.PlaceEvidence, f.placeDetail = f.placeDetail, ""
+			}
 		} else if first.fit > neutral && first.text != f.PlaceEvidence {
-			f.Text.Evidence = joinSentences(first.text, f.Text.Evidence)
+			f.Text.LeadWith(first.fullText())
 			// The answer shows a stall's scope by its partitions and their owners, and quotes the client.
 			if (first.isHint || q.symptom != stalled) && first.source != clientLog {
-				f.Answer.Why = joinSentences(f.Answer.Why, shortanswer.FirstSentence(first.text))
+				first.addTo(&f.why)
 			}
 		}
-		f.Answer.Next, f.command = q.firstStep(named), q.checkCommand(&named[0])
+		f.next, f.command = q.firstStep(named), q.checkCommand(&named[0])
 		f.Text.Remedy = joinSentences(q.nextStep(named), f.Text.Remedy)
 	case lead != nil && lead.clause != "":
 		q.leadWith(lead, all)
@@ -62,29 +64,38 @@ func (q *inquiry) conclude() {
 // suggest states a cause that the client has reported, with the condition that keeps it from being supported.
 func (q *inquiry) suggest(j *judgment) {
 	f := q.finding
-	f.ClientEvent, f.Answer.Why = j.clientEvent, j.conditional()
+	f.ClientEvent, f.why = j.clientEvent, nil
+	f.why.Add(shortanswer.Why, shortanswer.Essential, j.conditional())
+	f.Text.LeadWith(j.conditional())
 	fix := q.fill(cmp.Or(j.fix, j.Fix, j.Check))
-	f.Answer.Next = "In that case: " + fix
-	f.Text.Evidence, f.Text.Remedy, f.Text.Command = joinSentences(f.Answer.Why, f.Text.Evidence), f.Answer.Next, kafkacmd.Command{}
+	f.next = "In that case: " + fix
+	f.Text.Remedy, f.Text.Command = f.next, kafkacmd.Command{}
 }
 
 func (j *judgment) conditional() string {
 	return "If " + j.condition + ", a likely cause is that " + j.clause + "."
 }
 
+// describe returns the reason for the verdict, in complete sentences.
+func (j *judgment) describe() string {
+	switch {
+	case j.verdict == rootcause.Supported && j.clause != "" && j.isProven:
+		return joinSentences("One cause is that "+j.clause+".", j.fullText())
+	case j.verdict == rootcause.Supported && j.clause != "":
+		return joinSentences("A likely cause is that "+j.clause+".", j.fullText())
+	case j.condition != "":
+		return j.conditional()
+	}
+	return cmp.Or(j.fullText(), "The brokers do not show this.")
+}
+
 func (q *inquiry) candidate(j *judgment, isSuspect bool) rootcause.Candidate {
 	c := rootcause.Candidate{
 		Cause: j.Name, Title: j.Title, Verdict: j.verdict, IsProven: j.isProven, IsSuspect: isSuspect,
-		Evidence: cmp.Or(j.text, "The brokers do not show this."),
+		Evidence: shortanswer.Ago(q.now).Finish(j.describe()),
 	}
 	if j.verdict != rootcause.RuledOut {
 		c.Confirm = joinSentences(q.nextStep([]judgment{*j}), q.commandLine(q.checkCommand(j)))
-	}
-	if j.condition != "" {
-		c.Evidence = j.conditional()
-	}
-	if j.verdict == rootcause.Supported && j.clause != "" {
-		c.Evidence = joinSentences(map[bool]string{false: "A likely cause is that ", true: "One cause is that "}[j.isProven]+j.clause+".", j.text)
 	}
 	if j.verdict == rootcause.Supported && j.sharedID != "" {
 		c.SharedID = j.Name + "/" + j.sharedID
@@ -98,22 +109,22 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 	if !lead.isProven {
 		f.Confidence, because = rebalance.Likely, ", probably because "
 	}
-	f.Answer.What, f.Answer.Why = cmp.Or(f.Text.Headline, f.Text.Summary), q.describeCause(lead)
+	f.what, f.why = cmp.Or(f.Text.Headline, f.Text.Summary), q.describeCause(lead, all)
 	if f.rule.Subject == OpenRebalance { // its summary guesses what the rebalance waits for
-		f.Answer.What = humanize.Name(q.ID) + " has been rebalancing for at least " + humanize.Seconds(q.now-f.Since)
+		f.what = humanize.Name(q.ID) + " has been rebalancing for at least " + humanize.Seconds(q.now-f.Since)
 		f.Text = findingText{Summary: "The rebalance has lasted at least " + humanize.Seconds(q.now-f.Since)}
 	} else if f.rule.NamesCause && f.Text.Headline == "" {
-		f.Answer.What = humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions)
+		f.what = humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions)
 	}
 	remedy, command := q.fill(cmp.Or(lead.fix, lead.Fix)), lead.command
 	if remedy == "" || !isHarmless(all) {
 		remedy, command = q.nextStep(all[:1]), q.checkCommand(lead)
 	}
-	f.Answer.Next = ""
+	f.next = ""
 	f.Text = findingText{
-		Headline: f.Text.Headline, Command: command,
+		Headline: f.Text.Headline, Impact: f.Text.Impact, Command: command,
 		Summary:  humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions) + because + lead.clause,
-		Evidence: joinSentences(lead.text, f.Text.Summary+".", f.Text.Evidence), Remedy: remedy,
+		Evidence: joinSentences(lead.fullText(), f.Text.Summary+".", f.Text.FullEvidence()), Remedy: remedy,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -91,19 +92,22 @@ func (d *diagnosis) add(f Finding, text findingText) {
 	d.Findings = append(d.Findings, f)
 }
 
-// notChecked reports a condition that could not be checked. The text names the condition, and then the reason in
-// parentheses.
-func (d *diagnosis) notChecked(text string) {
+// notChecked reports a condition that could not be checked. shortanswer.Unchecked describes the arguments.
+func (d *diagnosis) notChecked(condition, reason string) { d.notCheckedIn(condition, "", reason) }
+
+// notCheckedIn is like notChecked, for some of a group's topics or partitions.
+func (d *diagnosis) notCheckedIn(condition, scope, reason string) {
 	problem := ""
 	if d.rule != nil {
 		problem = d.rule.Kind.Problem()
 	}
-	d.notCheckedFor(problem, text)
+	d.notCheckedFor(problem, condition, scope, reason)
 }
 
-// notCheckedFor is like notChecked, for a condition that can hide only the given problem, or any problem if that is "".
-func (d *diagnosis) notCheckedFor(problem, text string) {
-	d.Unchecked, d.uncheckedBy = append(d.Unchecked, text), append(d.uncheckedBy, problem)
+// notCheckedFor is like notCheckedIn, for a condition that can hide only the given problem, or any problem if that is "".
+func (d *diagnosis) notCheckedFor(problem, condition, scope, reason string) {
+	d.Unchecked = append(d.Unchecked, shortanswer.Unchecked{Condition: condition, Scope: scope, Reason: reason})
+	d.uncheckedBy = append(d.uncheckedBy, problem)
 }
 
 func (d *diagnosis) isReplaced(kind Kind) bool {

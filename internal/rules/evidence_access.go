@@ -174,7 +174,7 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 	case stillWorks && !isRestored && p.operation != aclset.Write, isRestored && c.at < q.onset.from:
 		return fact{}
 	case !isAtOnset || slices.ContainsFunc(had, keepsIt) || p.operation == aclset.Write && !isOwnTopic:
-		return hinted(q.ago(c.at) + ", " + clause + ".")
+		return hinted(ago(c.at) + ", " + clause + ".")
 	case isRestored && (hasConsumers || c.at < q.createdAt()):
 		return q.trigger(c.at, p.String()+" was temporarily revoked")
 	case isRestored: // Java's consumer throws on an authorization error, and most frameworks then close it
@@ -211,7 +211,7 @@ var denialLogged = &question{brokerLog, func(q *inquiry) fact {
 		mayBeMember := isOfGroup && (len(q.Members) == 0 || q.symptom == rebalancing && isFromMember) || !isOfGroup && isFromMember && q.mayUse(e.Principal)
 		if mayBeMember && !hasAdvanced {
 			resource := map[bool]string{true: "group " + humanize.Name(q.ID), false: "topic " + humanize.Name(e.Topic)}[isOfGroup]
-			return event("the broker denies "+humanize.Name(e.Principal)+" "+humanize.Name(strings.ToUpper(e.Operation))+" on "+resource, q.quote(e)).
+			return event("the broker denies "+humanize.Name(e.Principal)+" "+humanize.Name(strings.ToUpper(e.Operation))+" on "+resource, quote(e)).
 				fixedBy("If the group's members use that principal, allow it to read " + resource + ", or remove the " +
 					"ACL that denies it. Then restart the members that have stopped.").in(covers)
 		}
@@ -224,9 +224,9 @@ var newGroupDenied = &question{brokerLog, func(q *inquiry) fact {
 		switch {
 		case !slices.Contains(q.principals(), e.Principal) || q.surroundings.hasGroup(e.Group):
 		case !q.surroundings.seesGroup(e.Group):
-			return hinted("The group's principal was denied group " + humanize.Name(e.Group) + ", which may be new. " + q.quote(e))
+			return hinted("The group's principal was denied group " + humanize.Name(e.Group) + ", which may be new.").noting(quote(e))
 		default:
-			return event("the application now uses the group ID "+humanize.Name(e.Group)+", which it may not read", q.quote(e))
+			return event("the application now uses the group ID "+humanize.Name(e.Group)+", which it may not read", quote(e))
 		}
 	}
 	return fact{}
@@ -254,7 +254,7 @@ var credentialChanged = &question{metadataLog, func(q *inquiry) fact {
 		return fact{is: isFalse, covers: searched, text: "No SCRAM credential that the members may use has changed"}
 	}
 	// Operators rewrite an unchanged password with a new salt, which looks the same as a new password.
-	f := observed(q.ago(c.at) + ", " + describeCredential(c) + ". Open connections keep working.")
+	f := observed(ago(c.at) + ", " + describeCredential(c) + ".").noting("Open connections keep working.")
 	f.isHint = q.onset.has(c.at) || c.New == ""
 	return f
 }}
@@ -266,9 +266,10 @@ var credentialInvalid = &question{metadataLog, func(q *inquiry) fact {
 	}
 	_, hasSHA256 := q.surroundings.image.Scram().Get(1, c.Resource)
 	_, hasSHA512 := q.surroundings.image.Scram().Get(2, c.Resource)
-	evidence := "That was " + q.ago(c.at) + ", and no member has joined since. An ACL allows that user to read the group."
+	evidence := "That was " + ago(c.at) + ", and no member has joined since."
 	if failure := q.ask(authenticationFailureLogged); !hasSHA256 && !hasSHA512 || failure.is == isTrue {
-		return event(describeCredential(c), joinSentences(evidence, failure.text)).sharedAs(c.Resource)
+		return event(describeCredential(c), evidence).forNow().noting("An ACL allows that user to read the group.").noting(failure.text).
+			sharedAs(c.Resource)
 	}
 	return fact{}
 }}
@@ -277,7 +278,7 @@ var authenticationFailureLogged = &question{brokerLog, func(q *inquiry) fact {
 	for _, e := range slices.Backward(q.surroundings.brokerLog.OfHosts(q.hosts()...)) {
 		// The line names only an address, which proves nothing if other clients have it too.
 		if e.Since >= q.onset.from && e.At > q.lastJoin() && len(q.others(q.surroundings.neighbors().hosts[e.Host])) == 0 {
-			return event("the brokers cannot authenticate connections from its host "+humanize.Name(e.Host), q.quote(e))
+			return event("the brokers cannot authenticate connections from its host "+humanize.Name(e.Host), quote(e))
 		}
 	}
 	return fact{}
@@ -288,7 +289,7 @@ var refusalLogged = &question{brokerLog, func(q *inquiry) fact {
 	if len(all) == 0 || all[0].At <= q.lastJoin() {
 		return fact{}
 	}
-	f := event("the coordinator refuses a member ("+humanize.Escape(all[0].Reason)+")", q.quote(all[0]))
+	f := event("the coordinator refuses a member ("+humanize.Escape(all[0].Reason)+")", quote(all[0]))
 	if all[0].Instance != "" {
 		return f.fixedBy("Check whether two consumers have the same group.instance.id. A dead member holds its ID until its session expires.")
 	}
@@ -304,16 +305,14 @@ func (q *inquiry) linesSinceOnset(kind brokerlog.Kind, subjects ...string) []bro
 	return all
 }
 
-func (d *diagnosis) quote(e brokerlog.Event) string {
-	return "The broker logged " + humanize.Seconds(max(0, d.now-e.At)) + " ago: " + humanize.Name(e.Line) + "."
+func quote(e brokerlog.Event) string {
+	return "The broker logged " + ago(e.At) + ": " + humanize.Name(e.Line) + "."
 }
-
-func (q *inquiry) ago(at int64) string { return humanize.Seconds(q.now-at) + " ago" }
 
 // describeTiming returns the evidence that a change coincides with the symptom.
 func (q *inquiry) describeTiming(c change) string {
 	if c.at < q.createdAt() {
-		return "That was " + q.ago(c.at) + ", shortly before the group was created."
+		return "That was " + ago(c.at) + ", shortly before the group was created."
 	}
-	return "That was " + q.ago(c.at) + ", when the problem began."
+	return "That was " + ago(c.at) + ", when the problem began."
 }

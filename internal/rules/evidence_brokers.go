@@ -77,7 +77,7 @@ var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
 		case slices.ContainsFunc(q.restartsAtOnset(brokerStopping...), func(stop change) bool { return stop.Broker == c.Broker }):
 			return event(humanize.Escape(c.Summary()), "The group has not advanced on that broker since it stopped.").in(led).sharedAs(fmt.Sprint(c.Broker))
 		default:
-			result = hinted(q.ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
+			result = hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
 		}
 	}
 	return result
@@ -102,11 +102,11 @@ var othersCutOff = &question{currentState, func(q *inquiry) fact {
 	if len(others) < minCompanions {
 		return fact{}
 	}
-	f := event("its members cannot fetch from "+brokerNames(brokers), fmt.Sprintf("The group is stalled in all of that broker's "+
-		"partitions, and advances on other brokers. The same holds for %s.", humanize.Count(len(others), "other group"))).in(set).sharedAs(fmt.Sprint(brokers))
+	f := event("its members cannot fetch from "+brokerNames(brokers),
+		"The group is stalled in all of that broker's partitions, and advances on other brokers.").
+		noting("The same holds for " + humanize.Count(len(others), "other group") + ".").in(set).sharedAs(fmt.Sprint(brokers))
 	if f.fix = "Check the network path, DNS and TLS from the members to the address that broker advertises."; q.leaderServes(set[0]) {
-		f.text += " The broker serves other groups."
-		return f.at(inApplicationOrNetwork)
+		return f.noting("The broker serves other groups.").at(inApplicationOrNetwork)
 	}
 	return f
 }}
@@ -182,7 +182,7 @@ const adviseOnCorruption = "Check the leader's log segment with kafka-dump-log.s
 var fetchErrorsLogged = &question{brokerLog, func(q *inquiry) fact {
 	var last brokerlog.Event
 	failing := where(q.affected, func(p partition) bool {
-		e, fails := q.failedFetch(p.Partition, p.CommittedAt)
+		e, fails := q.fetchFailure(p.Partition, p.CommittedAt)
 		if fails {
 			last = e
 		}
@@ -192,11 +192,11 @@ var fetchErrorsLogged = &question{brokerLog, func(q *inquiry) fact {
 		return fact{}
 	}
 	if mayUseFollower(failing[0]) {
-		return event("a replica fails fetches of "+somePartitions(partitionsOf(failing[:1])), q.quoteFailedFetch(last)).in(failing).
+		return fetchFailure("a replica fails fetches of "+somePartitions(partitionsOf(failing[:1])), last).in(failing).
 			sharedAs(last.Topic).fixedBy("Read the exception in that broker's log. Members without client.rack fetch from the leader instead.")
 	}
-	return event(fmt.Sprintf("its leader, broker %d, fails fetches of %s", failing[0].leader, somePartitions(partitionsOf(failing[:1]))),
-		q.quoteFailedFetch(last)).in(failing).sharedAs(last.Topic)
+	return fetchFailure(fmt.Sprintf("its leader, broker %d, fails fetches of %s", failing[0].leader, somePartitions(partitionsOf(failing[:1]))),
+		last).in(failing).sharedAs(last.Topic)
 }}
 
 var mayAwaitTransaction = &question{currentState, func(q *inquiry) fact {

@@ -26,7 +26,7 @@ const replicaLagLimit = 45 * second
 // writeStall is a period in which the coordinator's writes did not complete.
 type writeStall struct {
 	period
-	text string
+	text, detail string // as in fact
 	// isCertain is false if a slow connection to kraftside would look the same.
 	isCertain bool
 }
@@ -38,15 +38,16 @@ func (q *inquiry) offsetsPartition() string {
 // writeStalls returns the stalls that overlap the problem. An uncertain one counts only while it is recent.
 func (q *inquiry) writeStalls() (all []writeStall) {
 	for _, s := range slices.Backward(q.replication.Stalls) {
-		stall := writeStall{period{s.From, s.Until}, "Records of " + q.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.", false}
+		stall := writeStall{period{s.From, s.Until}, "Records of " + q.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.", "", false}
 		if s.Follower != kafka.NoNode {
 			stall = writeStall{period{s.Until - replicaLagLimit, s.Until},
-				fmt.Sprintf("Broker %d fell out of the ISR of %s %s. Until then, writes waited for it.", s.Follower, q.offsetsPartition(), q.ago(s.Until)), true}
+				fmt.Sprintf("Broker %d fell out of the ISR of %s %s.", s.Follower, q.offsetsPartition(), ago(s.Until)),
+				"Until then, writes waited for it.", true}
 		}
 		all = append(all, stall)
 	}
 	for _, e := range q.linesSinceOnset(brokerlog.WriteFailed, q.offsetsPartition()) {
-		all = append(all, writeStall{period{e.Since - minGrace, e.At}, q.quote(e), e.Topic != ""}) // a group's own write fails for many reasons
+		all = append(all, writeStall{period{e.Since - minGrace, e.At}, quote(e), "", e.Topic != ""}) // a group's own write fails for many reasons
 	}
 	return slices.DeleteFunc(all, func(s writeStall) bool {
 		return s.until < q.onset.from || !s.isCertain && q.now-s.until > replicaLagLimit
@@ -80,6 +81,7 @@ var coordinatorFails = &question{metadataLog, func(q *inquiry) fact {
 	if 2*len(explained) > len(moments) && isInScope {
 		certain := slices.DeleteFunc(slices.Clone(stalls), func(s writeStall) bool { return !s.isCertain })
 		return event(fmt.Sprintf("its coordinator, broker %d, cannot replicate %s in time", q.Coordinator, q.offsetsPartition()), certain[0].text).
+			noting(certain[0].detail).
 			fixedBy("Check the disk, CPU and network of the partition's replicas. Do not tune or restart the applications.").
 			sharedAs(fmt.Sprint(q.Coordinator))
 	}
@@ -90,13 +92,13 @@ var coordinatorFails = &question{metadataLog, func(q *inquiry) fact {
 	case shared.is == isTrue:
 		return shared
 	case len(explained) > 0 || slices.ContainsFunc(stalls, func(s writeStall) bool { return !s.isCertain }):
-		return hinted(stalls[0].text)
+		return hinted(stalls[0].text).noting(stalls[0].detail)
 	case q.mayBeUnloaded():
 		return hinted("The coordinator has stored nothing for the group since it was elected.")
 	case shared.isHint:
 		return shared
 	case len(stalls) > 0:
-		return unknown(stalls[0].text)
+		return unknown(stalls[0].text).noting(stalls[0].detail)
 	case !q.tracksLag:
 		return unknown("Without lag monitoring, the coordinator's other groups cannot be compared.")
 	case q.replication.Since > q.onset.from || q.Polled:
@@ -174,7 +176,7 @@ var loadFailureLogged = &question{brokerLog, func(q *inquiry) fact {
 	if len(all) == 0 || !q.mayBeUnloaded() || all[0].At < q.elections[len(q.elections)-1].Image.AppendTime-second { // the clocks differ
 		return fact{}
 	}
-	return event(fmt.Sprintf("its coordinator, broker %d, failed to load %s", q.Coordinator, q.offsetsPartition()), q.quote(all[0])).
+	return event(fmt.Sprintf("its coordinator, broker %d, failed to load %s", q.Coordinator, q.offsetsPartition()), quote(all[0])).
 		fixedBy("Read that broker's log, and make another in-sync replica the partition's leader. Do not restart the applications.").
 		sharedAs(q.offsetsPartition())
 }}
@@ -219,7 +221,7 @@ var largeRecordLogged = &question{brokerLog, func(q *inquiry) fact {
 	if len(all) == 0 || len(q.rebalances) > 0 && all[0].At <= q.rebalances[0].StartedAt {
 		return fact{}
 	}
-	return event(tooLarge, q.quote(all[0]))
+	return event(tooLarge, quote(all[0]))
 }}
 
 // memberOverhead is the size of a member in a group's record in bytes, apart from its names, subscription and assignment
@@ -245,7 +247,7 @@ var recordTooLarge = &question{currentState, func(q *inquiry) fact {
 	case q.Type != groups.Classic || q.Rebalancing == nil && q.finding.rule.Subject != OpenRebalance:
 		return refuted("The coordinator has stored the group's last rebalance")
 	case err == nil && size > limit:
-		return event(tooLarge, estimate+". The topic's max.message.bytes is "+humanize.Size(int64(limit))+".")
+		return event(tooLarge, estimate+".").noting("The topic's max.message.bytes is " + humanize.Size(int64(limit)) + ".")
 	case (err != nil || limit >= defaultFetchBytes) && 2*size < defaultFetchBytes: // the estimate is too rough for a lowered limit
 		return refuted(estimate)
 	}

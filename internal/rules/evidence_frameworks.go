@@ -11,11 +11,15 @@ import (
 // This file answers questions about Kafka Connect, Kafka Streams, Spring Kafka, and jobs such as Flink's.
 
 var neverJoins = &question{currentState, func(q *inquiry) fact {
-	text := "The group commits without joining, as Flink does after each checkpoint. If only checkpoints fail, messages may still be processed."
-	if len(q.healthy) > 0 { // a checkpoint commits all partitions of its job together
-		text += " Other partitions still advance, so two jobs may share the group ID."
+	if !q.isSimple() {
+		return fact{}
 	}
-	return hintedIf(q.isSimple(), text)
+	f := hinted("The group commits without joining, as Flink does after each checkpoint.").
+		noting("If only checkpoints fail, messages may still be processed.")
+	if len(q.healthy) > 0 { // a checkpoint commits all partitions of its job together
+		return f.noting("Other partitions still advance, so two jobs may share the group ID.")
+	}
+	return f
 }}
 
 var isRetryTier = &question{currentState, func(q *inquiry) fact {
@@ -25,7 +29,10 @@ var isRetryTier = &question{currentState, func(q *inquiry) fact {
 
 var lacksConnectorStatus = &question{currentState, func(q *inquiry) fact {
 	name := q.connector()
-	return hintedIf(name != "" && q.statusOf(name) == nil, "The group belongs to connector "+humanize.Name(name)+". "+q.describeMissingStatus(name))
+	if name == "" || q.statusOf(name) != nil {
+		return fact{}
+	}
+	return hinted("The group belongs to connector " + humanize.Name(name) + ".").noting(q.describeMissingStatus(name))
 }}
 
 var isStalledSink = &question{currentState, func(q *inquiry) fact {
@@ -55,7 +62,10 @@ var connectorReconfigured = &question{currentState, func(q *inquiry) fact {
 	})
 	matched := len(slices.DeleteFunc(slices.Clone(restarts), func(r *rebalance.Rebalance) bool { return !followsChange(r.StartedAt) }))
 	if 2*matched <= len(restarts) {
-		return hintedIf(deployed == nil && q.ask(rebalancesRecur).is == isTrue, "Each change of a connector's config restarts its tasks. This sidecar does not follow the worker group.")
+		if deployed != nil || q.ask(rebalancesRecur).is != isTrue {
+			return fact{}
+		}
+		return hinted("Each change of a connector's config restarts its tasks.").noting("This sidecar does not follow the worker group.")
 	}
 	return event("connector "+humanize.Name(name)+" keeps being reconfigured, which restarts its tasks",
 		fmt.Sprintf("Its workers in group %s rebalanced for a config change in %d of %d restarts.", humanize.Name(deployed.workers.ID), matched, len(restarts))).
@@ -84,7 +94,7 @@ var tasksMoved = &question{currentState, func(q *inquiry) fact {
 		return q.finding.Kind != "crashLoop" && q.now-since < size*second/slowestRestore
 	}
 	if r.partitions != nil && r.isPrompt && isPlausible(r.movedAt) {
-		return event("it is still restoring state", r.evidence(q.now))
+		return event("it is still restoring state", r.describeMove()).noting(r.describeSize())
 	}
 	return hintedIf(isPlausible(q.lastJoin()), "The changelogs hold up to "+humanize.Count(size, "record")+", which the instance may be restoring.")
 }}

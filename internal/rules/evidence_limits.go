@@ -143,7 +143,7 @@ var quotaTightened = &question{metadataLog, func(q *inquiry) fact {
 			}
 			if i := slices.IndexFunc(possible, isLowered); i >= 0 {
 				lowered := after.quotaOf(possible[i], m, c.Name)
-				result = fact{isHint: result.isHint || q.canCauseSymptom(lowered), text: q.ago(c.at) + ", " + describeQuota(lowered) + " began to apply."}
+				result = fact{isHint: result.isHint || q.canCauseSymptom(lowered), text: ago(c.at) + ", " + describeQuota(lowered) + " began to apply."}
 			}
 			isOfGroup := every(likely, isLowered) && (likely[0] != "" || every(possible, isLowered))
 			if effective := after.quotaOf(likely[0], m, c.Name); isOfGroup && q.canCauseSymptom(effective) {
@@ -197,20 +197,20 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 		case isInitial || host == "" && (c.Name == hostOverrides || c.at < q.createdAt() && !limitsConnections(c.Name)):
 		case host != "" && q.symptom == cannotJoin:
 			return event("max.connections.per.ip.overrides allows no connection from its host "+humanize.Name(host),
-				"The setting changed "+q.ago(c.at)+", and no member has joined since. It affects only new connections.").
+				"The setting changed "+ago(c.at)+", and no member has joined since.").forNow().noting("It affects only new connections.").
 				fixedBy("If that was unintended, restore the setting.").with(q.restoreConfig(c)).sharedAs(c.Name + "/" + host)
 		case q.onset.has(c.at) && q.isTighter(c):
 			fix := "If that was unintended, restore the setting."
 			if q.symptom == skipping {
 				fix += " Recover the missed messages from their source."
 			}
-			return event(humanize.Escape(c.Summary()), "That was "+q.ago(c.at)+".").fixedBy(fix).with(q.restoreConfig(c)).
+			return event(humanize.Escape(c.Summary()), "That was "+ago(c.at)+".").fixedBy(fix).with(q.restoreConfig(c)).
 				sharedAs(c.Resource + "/" + c.Name)
 		case result.isHint:
 		case host != "" || isOfBroker && q.onset.has(c.at) && limitsConnections(c.Name) && q.ask(mayBeDisconnected).is == isTrue:
-			result = hinted("New connections may be refused, because " + humanize.Escape(c.Summary()) + " " + q.ago(c.at) + ".")
+			result = hinted("New connections may be refused, because " + humanize.Escape(c.Summary()) + " " + ago(c.at) + ".")
 		case c.at >= q.onset.from || isOfBroker && limitsConnections(c.Name):
-			result = unknown(q.ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
+			result = unknown(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
 		}
 	}
 	return result

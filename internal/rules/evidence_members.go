@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
@@ -106,8 +105,8 @@ var instanceReplaced = &question{currentState, func(q *inquiry) fact {
 		}
 		if successor := q.newInstanceAround(q.lastCommitOf(old), q.joinedAt(old.ID)); successor != "" {
 			return event("static member "+humanize.Name(old.InstanceID)+" was replaced by a member with another instance ID",
-				fmt.Sprintf("%s arrived at about the time of its last commit. A static member does not leave when it stops, so it keeps "+
-					"its partitions until its session expires.", humanize.Name(successor))).
+				humanize.Name(successor)+" arrived at about the time of its last commit.").
+				noting("A static member does not leave when it stops, so it keeps its partitions until its session expires.").
 				in(where(q.affected, func(p partition) bool { return p.owner == old && q.symptom == stalled }))
 		}
 	}

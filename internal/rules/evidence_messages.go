@@ -32,8 +32,6 @@ func isNewCodec(next, previous *lag.Batch) bool {
 	return next.Codec != previous.Codec && next.Codec != "none"
 }
 
-const noHeaders = "The batch headers were not read. They need the log directory, or lag.fetch-batch-headers."
-
 var atCodecChange = &question{currentState, func(q *inquiry) fact {
 	switch found := q.atBatch(isNewCodec); {
 	case len(found) == 0 && q.ask(missingCodecReported).clause != "": // a new version of the application may have lost a codec
@@ -46,7 +44,7 @@ var atCodecChange = &question{currentState, func(q *inquiry) fact {
 	case every(q.affected, hasBatches):
 		return refuted("The batch at each stalled offset has the same codec as the batch before it, or none")
 	}
-	return unknown(noHeaders)
+	return unknown("The batch headers were not read.").noting("They need the log directory, or lag.fetch-batch-headers.")
 }}
 
 // librdkafka and franz-go send a batch uncompressed if compression does not shrink it, so one change of the codec is routine.
@@ -61,7 +59,7 @@ var codecStopsAll = &question{currentState, func(q *inquiry) fact {
 		return fact{}
 	}
 	codec := found[0].Batches.Next.Codec
-	return event("its client cannot decompress "+humanize.Name(codec), joinSentences(q.ask(atCodecChange).text, origin)).sharedAs(found[0].Topic + "/" + codec)
+	return event("its client cannot decompress "+humanize.Name(codec), q.ask(atCodecChange).text).noting(origin).sharedAs(found[0].Topic + "/" + codec)
 }}
 
 // defaultFetchBytes is the default of max.partition.fetch.bytes in Java and librdkafka.
@@ -89,7 +87,7 @@ var atOffsetGap = &question{currentState, func(q *inquiry) fact {
 	// Every transactional consumer rests on a marker, so only compaction is unusual.
 	p := q.affected[i]
 	return fact{is: isTrue, isHint: p.Note == lag.Compacted, text: fmt.Sprintf("There is no message in %s, only a transaction marker or a "+
-		"compacted offset. The next message is at offset %d.", positionOf(p), p.Batches.Next.Offset)}
+		"compacted offset.", positionOf(p)), detail: fmt.Sprintf("The next message is at offset %d.", p.Batches.Next.Offset)}
 }}
 
 var stopsAtMessage = &question{currentState, func(q *inquiry) fact {
@@ -143,7 +141,7 @@ var commitIsPending = &question{currentState, func(q *inquiry) fact {
 		// The offset takes effect only when the transaction ends, and no new owner can start until then (KIP-447).
 		age := q.now - q.clockBehind - o.CommitTimestamp
 		if age >= stallWarning && partitionsOf(q.affected).contains(o.Topic, o.Partition) {
-			return event("its offsets are held in a transaction that has not ended", fmt.Sprintf("Producer %d sent them %s ago.", o.ProducerID, humanize.Seconds(age))).at(place)
+			return event("its offsets are held in a transaction that has not ended", fmt.Sprintf("Producer %d sent them %s.", o.ProducerID, ago(q.now-age))).at(place)
 		}
 	}
 	return fact{}

@@ -51,6 +51,10 @@ type fact struct {
 	covers period
 	// text says what was found. It has no final period if the fact is false, because ask adds the period that it covers.
 	text string
+	// detail follows text in complete sentences, except in the short answer.
+	detail string
+	// isMomentary is set if text would be false for a later reader.
+	isMomentary bool
 
 	// clause states an event, so that it can follow "because" or, for a hint, "That began when". It is empty if the finding's
 	// own text says it.
@@ -108,6 +112,11 @@ func (q *inquiry) trigger(at int64, clause string) fact {
 	return fact{isHint: true, clause: clause, text: "The problem began when " + clause + "."}
 }
 
+func (f fact) fullText() string        { return joinSentences(f.text, f.detail) }
+func (f fact) asEvidence() findingText { return findingText{Evidence: f.text, Detail: f.detail} }
+
+func (f fact) noting(detail string) fact      { f.detail = joinSentences(f.detail, detail); return f }
+func (f fact) forNow() fact                   { f.isMomentary = true; return f }
 func (f fact) in(partitions []partition) fact { f.partitions = partitions; return f }
 func (f fact) sharedAs(id string) fact        { f.sharedID = id; return f }
 func (f fact) fixedBy(fix string) fact        { f.fix = fix; return f }
@@ -129,7 +138,7 @@ func (q *inquiry) ask(about *question) fact {
 	switch gap := q.gapIn(f.source, f.covers); {
 	case f.is != isFalse:
 	case gap != "":
-		f.is, f.text = isUnknown, gap
+		f.is, f.text, f.detail = isUnknown, gap, ""
 	case f.source == currentState:
 		f.text += "."
 	default:

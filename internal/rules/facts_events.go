@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
@@ -67,7 +66,7 @@ func (d *diagnosis) hasStopped(e *groups.OffsetEvent) bool {
 // asHistory makes a finding about an event informational, and returns its text without the remedy.
 func (d *diagnosis) asHistory(f *Finding, text findingText) findingText {
 	f.Severity, f.Partitions = Info, nil // an answer leads with a finding that has partitions
-	return findingText{Summary: text.Summary + ". That was " + humanize.Seconds(d.now-f.event.Last) + " ago", Evidence: text.Evidence}
+	return findingText{Summary: text.Summary + ". That was " + ago(f.event.Last), Evidence: text.Evidence, Detail: text.Detail}
 }
 
 // wasResetAfter reports whether a partition's offset was reset to at most the given offset, after a time.

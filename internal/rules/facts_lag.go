@@ -3,7 +3,6 @@ package rules
 import (
 	"cmp"
 	"sort"
-	"strings"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -176,7 +175,7 @@ func (d *diagnosis) withUsualLag(text findingText) findingText {
 	case t.IsSteady:
 		usual = "It usually keeps up."
 	}
-	text.Evidence = joinSentences(text.Evidence, usual, d.describeSize())
+	text.Note(usual, d.describeSize())
 	return text
 }
 
@@ -190,23 +189,21 @@ type combinedRates struct {
 	Starved map[string][]int32
 }
 
-func (r combinedRates) evidence() string {
-	var sentences []string
+func (r combinedRates) noteIn(text findingText) findingText {
 	if consumed, unit := wording.Rate(r.Consumed), " messages"; r.Consumed > 0 {
 		if consumed == "1" {
 			unit = " message"
 		}
-		sentences = append(sentences,
-			"It consumes "+consumed+unit+" per second there, while producers write "+wording.Rate(r.Produced)+".")
+		text.Note("It consumes " + consumed + unit + " per second there, while producers write " + wording.Rate(r.Produced) + ".")
 	}
 	if r.IsRough {
-		sentences = append(sentences, "These rates cover only the last few seconds, and may be far from the average.")
+		text.Note("These rates cover only the last few seconds, and may be far from the average.")
 	}
 	if r.Starved != nil {
-		sentences = append(sentences, "It is not advancing in "+somePartitions(r.Starved)+
+		text.Note("It is not advancing in " + somePartitions(r.Starved) +
 			", while the same member is working through another partition's backlog.")
 	}
-	return strings.Join(sentences, " ")
+	return text
 }
 
 // isIdle reports whether a group that should consume has not been seen to make progress recently. The absence of findings then

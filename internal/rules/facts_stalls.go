@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/measure"
@@ -107,7 +108,7 @@ func (d *diagnosis) judge(s *stall, hasCause bool) Finding {
 		}
 	}
 	if f.Severity == Info && isUndecided {
-		d.notChecked(uncheckedAge("the stall"))
+		d.notChecked("the age of the stall", mayBeOlder)
 	}
 	switch {
 	case s.expected.Due > 0:
@@ -147,12 +148,12 @@ func (d *diagnosis) stallToReport() stall {
 	s := d.unexplainedStall()
 	if d.Rebalancing != nil && !d.hasOnlyCommits() {
 		if len(d.Members) == 0 && s.partitions != nil { // rebalanceWaiting needs a previous generation
-			d.notChecked("progress (messages are waiting while the first members join)")
+			d.notChecked("progress", "messages are waiting while the first members join")
 		}
 		return stall{}
 	}
 	if d.lag.Problem == "" && d.stalled(mayBeEmpty).partitions != nil {
-		d.notChecked(uncheckedLag(wording.LagMayBeNoMessage))
+		d.notChecked(shortanswer.ConsumerLag, wording.LagMayBeNoMessage)
 	}
 	return s
 }

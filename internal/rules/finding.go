@@ -43,11 +43,13 @@ type Finding struct {
 	Messages      measure.Value
 	Background    bool
 	Text          wording.Diagnosis
+	Parts         shortanswer.Parts
 	Answer        shortanswer.Answer
 	Differential  *rootcause.Result
 	Place         rootcause.Place
 	PlaceEvidence string
 	Exception     string
+	Instruction   string
 	Command       string
 	Ignored       bool
 	ClientEvent   int
@@ -58,8 +60,14 @@ type Finding struct {
 	rule *rule
 	// addendum holds a sentence that follows the summary, and optionally the remedy, whichever cause rewrites the text.
 	addendum findingText
-	// command belongs to Answer.Next, if an inquiry has set that.
-	command kafkacmd.Command
+	// what, why and next, if set, replace the headline, the evidence and the remedy in the short answer. command belongs to next.
+	what, next string
+	why        shortanswer.Parts
+	command    kafkacmd.Command
+	// placeDetail follows PlaceEvidence, except in the short answer.
+	placeDetail string
+	// draft is Text before finishText has worded its times and added the addendum's summary.
+	draft findingText
 	// sharedID is like rootcause.Candidate.SharedID, for a finding that names its own cause.
 	sharedID string
 	// event is the offset event that the finding reports, if any.
@@ -75,11 +83,14 @@ type Finding struct {
 // Outlook returns the sentence, without a final period, that says how much harm can still be prevented, or "".
 func (f *Finding) Outlook() string { return f.addendum.Summary }
 
+// isReplay reports whether the finding is about an unfinished replay.
+func (f *Finding) isReplay() bool { return f.event != nil && f.addendum.Summary != "" }
+
 // Report is the diagnosis of one group.
 type Report struct {
 	Findings  []Finding // most severe first
-	Unchecked []string  // each condition that could not be checked, with the reason
-	Idle      bool      // see findings.Report
+	Unchecked []shortanswer.Unchecked
+	Idle      bool // see findings.Report
 }
 
 // byDuration returns the severity of a condition that has lasted for the given time. If the time is only a bound that
@@ -87,7 +98,7 @@ type Report struct {
 func (d *diagnosis) byDuration(subject string, lasted measure.Value, warningAfter, criticalAfter int64) Severity {
 	severity := severityOf(lasted, warningAfter, criticalAfter)
 	if severity == Info && !lasted.IsBelow(warningAfter) {
-		d.notChecked(uncheckedAge(subject))
+		d.notCheckedIn("the age of "+subject, "", mayBeOlder)
 	}
 	return severity
 }
@@ -102,9 +113,8 @@ func severityOf(lasted measure.Value, warningAfter, criticalAfter int64) Severit
 	return Info
 }
 
-func uncheckedAge(subject string) string {
-	return "the age of " + subject + " (it may be older than kraftside has observed)"
-}
+// mayBeOlder is why the age of a condition went unchecked.
+const mayBeOlder = "it may be older than kraftside has observed"
 
 // ifActive returns the given severity for a group with members, and Info for a group without.
 func (d *diagnosis) ifActive(severity Severity) Severity {

@@ -25,11 +25,11 @@ func (d *diagnosis) reviseForSpring(f *Finding) {
 	lacksConsumer := f.Kind == "noConsumers" || f.Kind == "topicUnsubscribed"
 	if lacksConsumer && d.objective() == 0 && f.isOnlyAbout(clients.IsDeadLetterTopic) {
 		f.Severity, f.Persists = Info, false
-		f.Text.Evidence = joinSentences("A dead letter topic need not have a consumer.", f.Text.Evidence)
+		f.Text.LeadWith("A dead letter topic need not have a consumer.")
 	}
 	for topic := range f.Partitions {
 		if delay := retryDelay(topic); delay > 0 && len(f.Partitions) == 1 && f.rule.Problem == progress {
-			f.Text.Evidence = joinSentences("The topic's name suggests a retry delay of "+humanize.Millis(delay)+".", f.Text.Evidence)
+			f.Text.LeadWith("The topic's name suggests a retry delay of " + humanize.Millis(delay) + ".")
 		}
 	}
 }

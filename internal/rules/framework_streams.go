@@ -38,10 +38,10 @@ func (d *diagnosis) mayAwaitClosedInstance(since int64) bool {
 func (d *diagnosis) reviseForStreams(f *Finding) {
 	if f.Kind == "rebalanceWaiting" && d.mayAwaitClosedInstance(f.Since) {
 		f.Severity, f.Persists = Info, false
-		f.Text.Evidence = joinSentences("That is normal in a deployment, because a closed Kafka Streams instance stays in the group "+
-			"until its session expires.", f.Text.Evidence)
+		f.Text.LeadWith("That is normal in a deployment, because a closed Kafka Streams instance stays in the group " +
+			"until its session expires.")
 	}
 	if id := d.downstreamOf(f); id != "" && f.rule.Problem == progress {
-		f.Text.Evidence = joinSentences(f.Text.Evidence, "That repartition topic is the input of subtopology "+humanize.Name(id)+".")
+		f.Text.Note("That repartition topic is the input of subtopology " + humanize.Name(id) + ".")
 	}
 }

@@ -166,7 +166,7 @@ func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
 	if report.condition != "" {
 		j.fact, j.fit = report, reportedWithDoubt
 	} else if report.isHint || report.is == isTrue {
-		j.fact, j.fit = fact{isHint: true, source: clientLog, text: report.text, check: report.check}, pointedTo
+		j.fact, j.fit = fact{isHint: true, source: clientLog, text: report.text, detail: report.detail, check: report.check}, pointedTo
 	}
 	if j.fit > neutral {
 		return j

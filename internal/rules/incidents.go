@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -84,10 +84,8 @@ func (d *diagnosis) observe(o *incident.Observation) {
 			o.Unchecked = make(map[string]int)
 		}
 		for i, problem := range d.uncheckedBy {
-			condition, _, _ := strings.Cut(d.Unchecked[i], " (")
-			condition, _, _ = strings.Cut(condition, " in ") // the list of partitions varies
 			o.Unchecked[problem]++
-			o.UncheckedNames = append(o.UncheckedNames, incident.Condition{Problem: problem, Name: condition})
+			o.UncheckedNames = append(o.UncheckedNames, incident.Condition{Problem: problem, Name: d.Unchecked[i].Condition})
 		}
 		o.Unchecked[""] += d.unmeasuredLag()
 		// Another finding may explain a missing commit, which does not make up for it.
@@ -154,19 +152,22 @@ func (d *diagnosis) unmeasuredLag() int {
 }
 
 func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
+	lasting, later := f.Parts.Lasting(), shortanswer.Absolute
 	s := incident.Symptom{
 		Finding: incident.Finding{
 			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
-			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(),
-			Place: string(f.Place), Answer: f.Answer, IsAfterRepair: f.isAfterRepair,
+			Summary: later.Finish(f.draft.Summary), Evidence: later.Finish(joinSentences(f.draft.Impact, f.draft.FullEvidence())),
+			Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(), Place: string(f.Place), IsAfterRepair: f.isAfterRepair,
+			Parts: lasting, Answer: lasting.Answer(later),
 		},
+		Current: f.Parts,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.rule.Subject == Cluster) && !d.settings.Ignore, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
 	}
-	if isReplay := f.event != nil && f.addendum.Summary != ""; isReplay { // running its command afterward would start another replay
-		s.Summary, s.Outlook = strings.TrimSuffix(s.Summary, ". "+f.addendum.Summary), f.addendum.Summary+"."
-		s.Remedy, s.Step, s.StepCommand = "", s.Answer.Next, s.Answer.Command
-		s.Answer.Next, s.Answer.Command = "", ""
+	if f.isReplay() { // its remedy is momentary
+		s.Remedy = ""
+	} else if f.addendum.Summary != "" {
+		s.Summary += ". " + f.addendum.Summary
 	}
 	if s.IsProblem() {
 		s.OpensAfter = d.opensAfter(f)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -41,14 +41,14 @@ func (d *diagnosis) takeStock() (available input) {
 	}
 	// Almost every finding compares the two logs, so outdated data would produce false findings.
 	if d.outdated {
-		d.notChecked("most conditions (the sidecar's data is not current)")
+		d.notChecked("most conditions", "the sidecar's data is not current")
 		return available
 	}
 	if d.noMetadata {
-		d.notChecked("topics, partitions and the coordinator (the metadata log was not read)")
+		d.notChecked("topics, partitions and the coordinator", "the metadata log was not read")
 	}
 	if problem := d.MembersProblem(); problem != "" {
-		if d.notChecked(wording.UncheckedMembers(problem)); d.hasOnlyCommits() && d.lagInputs()&Backlog != 0 {
+		if d.notChecked("most conditions", problem); d.hasOnlyCommits() && d.lagInputs()&Backlog != 0 {
 			available |= stalledCommits
 		}
 		return available
@@ -57,9 +57,9 @@ func (d *diagnosis) takeStock() (available input) {
 		available |= Members
 		// Only the difference between two polls shows a rebalance, or a static member that replaces another.
 		if d.StandIn.Reason != "" {
-			d.notCheckedFor(string(stability), "the group's stability (it has a record from a newer Kafka version)")
+			d.notCheckedFor(string(stability), "the group's stability", "", "it has a record from a newer Kafka version")
 		} else if d.Polled && d.now-d.completeSince < minute {
-			d.notCheckedFor(string(stability), "the group's stability (it has been polled for less than a minute)")
+			d.notCheckedFor(string(stability), "the group's stability", "", "it has been polled for less than a minute")
 		}
 	}
 	if len(d.events) > 0 {
@@ -73,9 +73,9 @@ func (d *diagnosis) commitInputs() input {
 	case d.knowsCommits:
 		return Commits
 	case d.OffsetsProblem() != "":
-		d.notChecked(wording.UncheckedOffsets(d.OffsetsProblem()))
+		d.notChecked("offset commits", d.OffsetsProblem())
 	default:
-		d.notChecked("offset commits (not available to this server)")
+		d.notChecked("offset commits", "not available to this server")
 	}
 	return 0
 }
@@ -84,17 +84,17 @@ func (d *diagnosis) lagInputs() (available input) {
 	switch {
 	case d.distributesWork():
 		if slices.ContainsFunc(d.Members, awaitsDepartedWorker) {
-			d.notChecked("the tasks of a departed worker (Kafka Connect delays their reassignment)")
+			d.notChecked("the tasks of a departed worker", "Kafka Connect delays their reassignment")
 		}
 	case !d.tracksLag:
-		d.notChecked(uncheckedLag("log end offsets are not available"))
+		d.notChecked(shortanswer.ConsumerLag, "log end offsets are not available")
 	case d.lag == nil && (len(d.uncommitted) == 0 || len(d.Members) == 0):
-		d.notChecked(uncheckedLag("the group has no committed offsets"))
+		d.notChecked(shortanswer.ConsumerLag, "the group has no committed offsets")
 	case d.lag != nil && (d.lag.Incomplete() || d.lag.Problem != ""):
-		d.notChecked(d.lagProblem())
+		d.notCheckedIn(shortanswer.ConsumerLag, d.scopeOfLagProblem(), humanize.Escape(d.lag.Problem))
 	default:
 		if unmeasured := d.unmeasured(); unmeasured != nil {
-			d.notCheckedFor(string(neverCommitted), uncheckedLagIn(unmeasured, "no committed offset"))
+			d.notCheckedFor(string(neverCommitted), shortanswer.ConsumerLag, somePartitions(unmeasured), "no committed offset")
 		}
 	}
 	if d.lag == nil {
@@ -108,13 +108,13 @@ func (d *diagnosis) lagInputs() (available input) {
 	return Lag
 }
 
-// lagProblem says why lag is unknown or outdated, and names the partitions unless that applies to all of them.
-func (d *diagnosis) lagProblem() string {
+// scopeOfLagProblem names the partitions whose lag is unknown or outdated, or returns "" if that applies to all of them.
+func (d *diagnosis) scopeOfLagProblem() string {
 	affected := d.partitionsWhere(func(p *lag.PartitionLag) bool { return p.Problem != "" })
 	if affected != nil && d.partitionsWhere(func(p *lag.PartitionLag) bool { return p.Problem == "" }) != nil {
-		return uncheckedLagIn(affected, d.lag.Problem)
+		return somePartitions(affected)
 	}
-	return uncheckedLag(d.lag.Problem)
+	return ""
 }
 
 // unmeasured returns the assigned partitions whose lag is unknown because they have no committed offset. An empty
@@ -131,12 +131,4 @@ func (d *diagnosis) unmeasured() (found partitions) {
 		})
 	}
 	return found.sorted()
-}
-
-// uncheckedLag describes the conditions that depend on consumer lag, given the reason why the lag is unknown.
-func uncheckedLag(reason string) string { return "consumer lag (" + humanize.Escape(reason) + ")" }
-
-// uncheckedLagIn is like uncheckedLag, for some of a group's partitions.
-func uncheckedLagIn(partitions map[string][]int32, reason string) string {
-	return "consumer lag in " + somePartitions(partitions) + " (" + humanize.Escape(reason) + ")"
 }

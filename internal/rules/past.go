@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/rebalance"
@@ -16,15 +17,29 @@ import (
 func (d *diagnosis) past() (found []incident.Observation) {
 	for _, at := range d.eventTimes() {
 		if then := d.asOf(at); then.runLookingBack() {
-			found = append(found, then.observation())
+			found = append(found, then.pastObservation())
 		}
 	}
 	for _, p := range d.baseline.Pauses {
 		if then := d.asOf(p.Until); then.addPause(&p) {
-			found = append(found, then.observation())
+			found = append(found, then.pastObservation())
 		}
 	}
 	return found
+}
+
+// pastObservation is like observation, for findings that have had no inquiry, and whose commands are no longer safe to run.
+func (d *diagnosis) pastObservation() incident.Observation {
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		f.draft = f.Text
+		f.Parts.Add(shortanswer.What, shortanswer.Essential, f.Text.Summary)
+		f.Parts.Add(shortanswer.Where, shortanswer.Essential, f.Place.Sentence())
+		f.Parts.Add(shortanswer.Why, shortanswer.Essential, f.Text.Evidence)
+		f.Parts.Add(shortanswer.Why, shortanswer.Detail, f.Text.Detail)
+		f.Parts.Add(shortanswer.Next, shortanswer.Essential, f.Text.Remedy)
+	}
+	return d.observation()
 }
 
 // eventTimes returns the times at which a rule that looks back may have had a new finding, oldest first.

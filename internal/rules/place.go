@@ -41,7 +41,7 @@ var alibis = []alibi{
 
 // place returns where the fault lies, and the evidence for that if it is not the leading cause. For an unknown place, it says
 // what is missing.
-func (q *inquiry) place(all []judgment) (_ rootcause.Place, evidence string) {
+func (q *inquiry) place(all []judgment) (_ rootcause.Place, evidence findingText) {
 	var place rootcause.Place
 	mayFollowCoordinator := q.symptom != skipping // a sick coordinator makes members misbehave
 	if j := leader(all); j != nil {
@@ -55,11 +55,11 @@ func (q *inquiry) place(all []judgment) (_ rootcause.Place, evidence string) {
 	suspectsCluster := slices.ContainsFunc(all, func(j judgment) bool { return j.Place == inCluster && j.fit >= pointedTo })
 	switch {
 	case place == inCluster || place == inTraffic && !suspectsCluster:
-		return place, ""
+		return place, evidence
 	case elsewhere >= 0:
-		return rootcause.UnknownPlace, all[elsewhere].text
+		return rootcause.UnknownPlace, all[elsewhere].asEvidence()
 	case place != "" && (!mayFollowCoordinator || q.ask(coordinatorFails).is == isFalse):
-		return place, ""
+		return place, evidence
 	}
 	isGap := false
 	for _, a := range alibis {
@@ -67,14 +67,15 @@ func (q *inquiry) place(all []judgment) (_ rootcause.Place, evidence string) {
 			continue
 		}
 		if doubt := cmp.Or(q.firstNot(isFalse, a.False), q.firstNot(isTrue, a.True)); doubt != nil {
-			evidence, isGap = q.ask(doubt).text, q.ask(doubt).is == isUnknown && !q.ask(doubt).isHint
+			evidence, isGap = q.ask(doubt).asEvidence(), q.ask(doubt).is == isUnknown && !q.ask(doubt).isHint
 			continue
 		}
-		evidence = ""
+		evidence = findingText{}
 		for _, shown := range a.True {
-			evidence = joinSentences(evidence, q.ask(shown).text)
+			evidence.Note(q.ask(shown).text, q.ask(shown).detail)
 		}
-		return a.Place, joinSentences(evidence, a.Summary)
+		evidence.Note(a.Summary)
+		return a.Place, evidence
 	}
 	q.finding.lacksPlaceEvidence = isGap && q.finding.Place == ""
 	return rootcause.UnknownPlace, evidence
@@ -100,7 +101,7 @@ func (d *diagnosis) placeConsequences() {
 				q.conclude()
 			}
 			if root.Place == inCluster || q.ask(limitLowered).is == isFalse { // a lower limit would have the consequence by itself
-				f.Place, f.PlaceEvidence = root.Place, root.PlaceEvidence
+				f.Place, f.PlaceEvidence, f.placeDetail = root.Place, root.PlaceEvidence, root.placeDetail
 			}
 		}
 	}

@@ -35,7 +35,8 @@ func (d *diagnosis) checkAheadOfLog() {
 			f.Severity = Critical
 		}
 		text.Summary += ", probably because " + humanize.Escape(c.Summary())
-		text.Evidence = fmt.Sprintf("The leader is broker %d. New messages reuse offsets that the group has already committed.", leader)
+		text.Evidence = fmt.Sprintf("The leader is broker %d.", leader)
+		text.Detail = "New messages reuse offsets that the group has already committed."
 		text.Remedy += " To prevent this, use several replicas, and keep unclean.leader.election.enable off."
 	}
 	d.add(f, text)

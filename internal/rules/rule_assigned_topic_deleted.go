@@ -96,7 +96,8 @@ func describeTopicRecreated(group, topic string) findingText {
 	return findingText{
 		Summary: "Topic " + humanize.Name(topic) + " was deleted and re-created, but " + humanize.Name(group) +
 			" has not rebalanced since",
-		Evidence: "Kafka removed the group's offsets with the topic. A member that keeps its old position misses messages.",
+		Evidence: "Kafka removed the group's offsets with the topic.",
+		Detail:   "A member that keeps its old position misses messages.",
 		Remedy:   "Restart the members.",
 	}
 }

@@ -36,7 +36,7 @@ func (d *diagnosis) checkBehind() {
 	if unrated := d.partitionsWhere(func(p *lag.PartitionLag) bool {
 		return isUnrated(p) && !timeLag(p).IsBelow(behindWarning)
 	}); unrated != nil && !d.brief {
-		d.notChecked("progress in " + somePartitions(unrated) + " (the consumption rate is not known yet)")
+		d.notCheckedIn("progress", somePartitions(unrated), "the consumption rate is not known yet")
 	}
 	if steady, rates, _ := d.inState(lag.Behind); steady != nil {
 		severity := Info
@@ -80,7 +80,8 @@ func (d *diagnosis) isFarBehind(age measure.Value) bool {
 // describeBehind describes a group whose lag is constant or, if catchingUp is set, shrinking.
 func describeBehind(group string, partitions map[string][]int32, r combinedRates, catchingUp bool) findingText {
 	d := findingText{Summary: humanize.Name(group) + " is " + r.Age.Seconds() + " behind in " + somePartitions(partitions)}
-	d.Headline, d.Evidence = humanize.Name(group)+" is lagging in "+somePartitions(partitions), r.evidence()
+	d.Headline = humanize.Name(group) + " is lagging in " + somePartitions(partitions)
+	d = r.noteIn(d)
 	if catchingUp {
 		d.Summary, d.Headline = d.Summary+", and is catching up", d.Headline+", but is catching up"
 	}

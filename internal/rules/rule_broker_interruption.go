@@ -105,25 +105,25 @@ func (d *diagnosis) unusualLagDuring(s brokerStop) (peak int64) {
 }
 
 func (d *diagnosis) describeInterruption(s brokerStop, led partitions, peak int64) findingText {
-	role, ago := fmt.Sprintf("Broker %d usually leads %s.", s.broker, somePartitions(led)), humanize.Seconds(d.now-s.at)+" ago"
+	role, when := fmt.Sprintf("Broker %d usually leads %s.", s.broker, somePartitions(led)), ago(s.at)
 	if !s.isCrash {
 		text := findingText{
-			Summary:  fmt.Sprintf("%s fell %s behind after broker %d stopped %s", humanize.Name(d.ID), humanize.Seconds(peak), s.broker, ago),
+			Summary:  fmt.Sprintf("%s fell %s behind after broker %d stopped %s", humanize.Name(d.ID), humanize.Seconds(peak), s.broker, when),
 			Evidence: role, Remedy: "Search the client's log for connection errors at that time.",
 		}
 		if s.back > 0 && s.back-s.at+failoverTime <= peak {
-			text.Evidence += " It was back after " + humanize.Seconds(s.back-s.at) + ", so the clients may have been unable to reach it."
+			text.Detail = "It was back after " + humanize.Seconds(s.back-s.at) + ", so the clients may have been unable to reach it."
 			text.Remedy += " Check how soon DNS and load balancers route to a restarted broker, and the client's reconnect backoff."
 		}
 		return text
 	}
 	crashes := slices.DeleteFunc(slices.Clone(d.brokerStops), func(o brokerStop) bool { return o.broker != s.broker || !o.isCrash })
 	if len(crashes) > 1 {
-		ago = fmt.Sprintf("%d times, most recently %s", len(crashes), ago)
+		when = fmt.Sprintf("%d times, most recently %s", len(crashes), when)
 	}
 	return findingText{
-		Summary:  fmt.Sprintf("%s was probably interrupted when broker %d failed without a controlled shutdown %s", humanize.Name(d.ID), s.broker, ago),
-		Evidence: role + " A failed broker keeps its partitions until the controller fences it.",
-		Remedy:   "Check that broker's log, disk, memory and network. The consumers need no change.",
+		Summary:  fmt.Sprintf("%s was probably interrupted when broker %d failed without a controlled shutdown %s", humanize.Name(d.ID), s.broker, when),
+		Evidence: role, Detail: "A failed broker keeps its partitions until the controller fences it.",
+		Remedy: "Check that broker's log, disk, memory and network. The consumers need no change.",
 	}
 }

@@ -21,16 +21,16 @@ func (d *diagnosis) checkCommitsWithoutMembers() {
 		d.addLazily(Finding{Severity: Info}, func() findingText {
 			return describeCommitsWithoutMembers(d.ID, max(0, d.now-d.lastCommit()))
 		})
-		d.notChecked("whether two consumers read the same partition (they are not members)")
+		d.notChecked("whether two consumers read the same partition", "they are not members")
 	}
 }
 
 // describeCommitsWithoutMembers describes a group that has never had members, and whose last commit is ageMs old.
 func describeCommitsWithoutMembers(group string, ageMs int64) findingText {
 	return findingText{
-		Summary: humanize.Name(group) + " has no members, but is in use: its last offset commit is " + humanize.Seconds(ageMs) + " old",
-		Evidence: "This is normal for Flink and for consumers that call assign(), which commit without joining the " +
-			"group. Kafka does not divide partitions among such consumers, so two that assign themselves the same " +
+		Summary:  humanize.Name(group) + " has no members, but is in use: its last offset commit is " + humanize.Seconds(ageMs) + " old",
+		Evidence: "This is normal for Flink and for consumers that call assign(), which commit without joining the group.",
+		Detail: "Kafka does not divide partitions among such consumers, so two that assign themselves the same " +
 			"partition both receive every message. A one-time offset reset looks the same.",
 	}
 }

@@ -49,7 +49,7 @@ func (d *diagnosis) checkConnectTaskFailed() {
 	s := d.stalled(func(*lag.PartitionLag) bool { return len(d.Members) == 0 })
 	if s.partitions != nil {
 		f.Partitions, f.Messages = s.partitions, s.messages
-		text.Evidence = joinSentences(text.Evidence, s.messages.Plural("message is", "messages are")+" waiting.")
+		text.Note(s.messages.Plural("message is", "messages are") + " waiting.")
 		// The outage began when the last task stopped, which may be long after the first failed.
 		if f.Since = max(f.Since, d.lastLeave()); d.now-f.Since < baseline.FadeAfter {
 			f.Severity = Critical
@@ -118,8 +118,8 @@ func (d *diagnosis) inferredFailure(name string) (f Finding, text findingText) {
 		Summary: describeTasks(missing) + " of connector " + humanize.Name(name) + " should be running, but " +
 			map[bool]string{true: "has", false: "have"}[len(missing) == 1] + " no consumer",
 		Evidence: "The workers in group " + humanize.Name(deployed.workers.ID) + " have assigned " + humanize.Count(len(deployed.tasks), "task") +
-			", but the connector's group has " + humanize.Count(len(d.Members), "member") + ". A task that has failed, is " +
-			"blocked or started paused looks like that. " + d.describeMissingStatus(name),
+			", but the connector's group has " + humanize.Count(len(d.Members), "member") + ".",
+		Detail: "A task that has failed, is blocked or started paused looks like that. " + d.describeMissingStatus(name),
 		Remedy: adviseTaskRestart(name),
 	}
 }

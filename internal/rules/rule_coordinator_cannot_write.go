@@ -37,7 +37,7 @@ func (d *diagnosis) checkCoordinatorCannotWrite() {
 	for _, s := range slices.Backward(d.replication.Stalls) {
 		hasRebalanced := len(d.rebalances) > 0 && d.rebalances[0].StartedAt > s.Until-replicaLagLimit
 		if s.Follower != kafka.NoNode && d.now-s.Until < 2*replicaLagLimit && hasRebalanced {
-			d.notChecked(fmt.Sprintf("whether the coordinator keeps up (broker %d has just fallen out of the ISR of %s, and the group has rebalanced)",
+			d.notChecked("whether the coordinator keeps up", fmt.Sprintf("broker %d has just fallen out of the ISR of %s, and the group has rebalanced",
 				s.Follower, humanize.Partition(kafka.OffsetsTopic, d.Partition)))
 			return
 		}
@@ -49,8 +49,8 @@ func describeCoordinatorCannotWrite(group string, partition int32) findingText {
 	return findingText{
 		Summary: fmt.Sprintf("%s cannot commit or rebalance, because __consumer_offsets-%d is below min.insync.replicas",
 			humanize.Name(group), partition),
-		Evidence: "The coordinator rejects every write until enough replicas are in sync. Members that keep consuming repeat " +
-			"those messages after their next rebalance.",
+		Evidence: "The coordinator rejects every write until enough replicas are in sync.",
+		Detail:   "Members that keep consuming repeat those messages after their next rebalance.",
 		Remedy: "Bring the missing replicas back into the ISR. kraftside status names the brokers that are down. Do not restart " +
 			"the application, because it could not rejoin.",
 	}

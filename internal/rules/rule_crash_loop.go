@@ -184,13 +184,14 @@ func describeCrashLoop(group string, l crashLoop) findingText {
 			humanize.Name(group), l.Departures, positions(l.At)),
 		Headline: fmt.Sprintf("%s keeps losing members: they left %d times without progress on %s", humanize.Name(group), l.Departures,
 			stalledPositions(l.At)),
-		Evidence: "Other partitions advanced in the meantime. The log end offset is not known, so the partition may instead be idle.",
+		Evidence: "Other partitions advanced in the meantime.",
+		Detail:   "The log end offset is not known, so the partition may instead be idle.",
 	}
 	if l.HasBacklog {
-		d.Evidence = "Messages are waiting there, and no new offset has been committed since the first departure."
+		d.Evidence, d.Detail = "Messages are waiting there, and no new offset has been committed since the first departure.", ""
 	} else if l.HasMessages {
-		d.Evidence = "The log holds messages, but they may predate the group. If it starts at the latest offset, it may " +
-			"have had nothing to commit."
+		d.Evidence = "The log holds messages, but they may predate the group."
+		d.Detail = "If it starts at the latest offset, it may have had nothing to commit."
 	}
 	return d
 }

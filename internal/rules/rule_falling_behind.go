@@ -109,9 +109,8 @@ func describeRunsFallBehind(group string, partitions map[string][]int32, leftove
 
 // describeFallingBehind describes a group that consumes more slowly than producers write.
 func describeFallingBehind(group string, partitions map[string][]int32, r combinedRates) findingText {
-	return findingText{
+	return r.noteIn(findingText{
 		Summary:  humanize.Name(group) + " is falling behind in " + somePartitions(partitions) + ", with a lag of " + r.Age.Seconds(),
 		Headline: humanize.Name(group) + " is falling behind in " + somePartitions(partitions),
-		Evidence: r.evidence(),
-	}
+	})
 }

@@ -32,16 +32,17 @@ func (d *diagnosis) checkFetchesFail() {
 	for _, m := range d.Members {
 		d.eachAssigned(m, func(p lag.Partition, state *lag.PartitionLag) {
 			isIdle := state != nil && state.State == lag.KeepsUp
-			if e, fails := d.failedFetch(p, d.commitOf(p).UnchangedSince); fails && !isIdle && !d.isInProblem(p) {
+			if e, fails := d.fetchFailure(p, d.commitOf(p).UnchangedSince); fails && !isIdle && !d.isInProblem(p) {
 				failing.add(p.Topic, p.Number)
 				last = e
 			}
 		})
 	}
 	if failing != nil {
+		failure := fetchFailure("", last)
 		d.add(Finding{Severity: Info, Confidence: rebalance.Likely, Partitions: failing.sorted(), Since: last.Since, SinceIsBound: true}, findingText{
 			Summary:  humanize.Name(d.ID) + " may be unable to consume " + somePartitions(failing) + ", because the leader fails fetches there",
-			Evidence: d.quoteFailedFetch(last), Remedy: "Read the exception in that broker's log.",
+			Evidence: failure.text, Detail: failure.detail, Remedy: "Read the exception in that broker's log.",
 		})
 	}
 }
@@ -53,8 +54,8 @@ func (d *diagnosis) isInProblem(p lag.Partition) bool {
 	})
 }
 
-// failedFetch returns the last failed fetch of a partition, if fetches have kept failing since the group last advanced there.
-func (d *diagnosis) failedFetch(p lag.Partition, advancedAt int64) (last brokerlog.Event, fails bool) {
+// fetchFailure returns the last failed fetch of a partition, if fetches have kept failing since the group last advanced there.
+func (d *diagnosis) fetchFailure(p lag.Partition, advancedAt int64) (last brokerlog.Event, fails bool) {
 	for _, e := range d.surroundings.brokerLog.Of("", humanize.Partition(p.Topic, p.Number)) {
 		if e.Kind == brokerlog.FetchFailed && e.At > advancedAt+minGrace && d.now-e.At < activeCommits {
 			last, fails = e, true
@@ -63,9 +64,10 @@ func (d *diagnosis) failedFetch(p lag.Partition, advancedAt int64) (last brokerl
 	return last, fails
 }
 
-func (d *diagnosis) quoteFailedFetch(e brokerlog.Event) string {
+// fetchFailure returns the event for a line about a failed fetch.
+func fetchFailure(clause string, e brokerlog.Event) fact {
 	if e.Reason == "" {
-		return d.quote(e)
+		return event(clause, quote(e))
 	}
-	return "The exception is " + humanize.Name(e.Reason) + ". " + d.quote(e)
+	return event(clause, "The exception is "+humanize.Name(e.Reason)+".").noting(quote(e))
 }

@@ -45,10 +45,9 @@ func (d *diagnosis) isHot(partition partitions, writeRate float64) bool {
 
 // describeHotPartition describes a group that falls behind only in one partition, which has much more traffic than the others.
 func describeHotPartition(group string, partition map[string][]int32, r combinedRates) findingText {
-	return findingText{
+	return r.noteIn(findingText{
 		Summary: humanize.Name(group) + " is falling behind only in the hot partition " + somePartitions(partition) +
 			", with a lag of " + r.Age.Seconds(),
 		Headline: humanize.Name(group) + " is falling behind only in the hot partition " + somePartitions(partition),
-		Evidence: r.evidence(),
-	}
+	})
 }

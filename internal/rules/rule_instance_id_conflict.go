@@ -43,8 +43,8 @@ func describeInstanceIDConflict(instanceID string, count, withinMs int64, first 
 		Remedy: wording.SeparateInstanceIDs,
 	}
 	if len(first) > 0 {
-		d.Evidence = "The first consumer was client " + humanize.Name(first[0].ClientID) + " on " + humanize.Host(first[0].Host) +
-			". Kafka does not record the others."
+		d.Evidence = "The first consumer was client " + humanize.Name(first[0].ClientID) + " on " + humanize.Host(first[0].Host) + "."
+		d.Detail = "Kafka does not record the others."
 	}
 	return d
 }

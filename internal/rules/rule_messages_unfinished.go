@@ -53,7 +53,8 @@ func (d *diagnosis) checkMessagesUnfinished() {
 		Summary: fmt.Sprintf("%s has left %s unfinished for %s, starting with %s", humanize.Name(d.ID), humanize.Count(unfinished, "message"),
 			s.lasted.Seconds(), positions(s.at)),
 		Evidence: "Its commit metadata, in the format of Confluent's Parallel Consumer, marks " + humanize.Count(finished, "later message") +
-			" as processed. They still count as lag.",
+			" as processed.",
+		Detail: "They still count as lag.",
 		Remedy: "Search the application's log for that offset. Make the handler succeed for the message, or give up on it after some " +
 			"attempts. Do not reset the group's offsets, which discards the metadata and repeats the later messages.",
 	})

@@ -118,10 +118,10 @@ func (d *diagnosis) stableSince() int64 {
 // describeNeverCommitted describes a group whose members have owned partitions for ownedMs without any committed offset.
 func describeNeverCommitted(group string, ownedMs int64) findingText {
 	return findingText{
-		Summary: humanize.Name(group) + " has not committed any offsets in the " + humanize.Seconds(ownedMs) + " since its last rebalance",
-		Evidence: "Without a committed offset, auto.offset.reset decides where each restart begins. Some clients commit " +
-			"nothing until they receive a message.",
-		Remedy: "If the topic has traffic, commit after processing, unless the application stores its offsets elsewhere.",
+		Summary:  humanize.Name(group) + " has not committed any offsets in the " + humanize.Seconds(ownedMs) + " since its last rebalance",
+		Evidence: "Without a committed offset, auto.offset.reset decides where each restart begins.",
+		Detail:   "Some clients commit nothing until they receive a message.",
+		Remedy:   "If the topic has traffic, commit after processing, unless the application stores its offsets elsewhere.",
 	}
 }
 
@@ -139,8 +139,8 @@ func describeBacklogWithoutCommit(group string, partitions map[string][]int32, m
 	return findingText{
 		Summary: fmt.Sprintf("%s has no committed offset in %s after %s, although the log holds %s",
 			humanize.Name(group), somePartitions(partitions), humanize.Seconds(ownedMs), humanize.Count(messages, "message")),
-		Evidence: "Without a committed offset, a consumer starts where auto.offset.reset says. With latest, the default " +
-			"of most clients, it skips the existing messages.",
+		Evidence: "Without a committed offset, a consumer starts where auto.offset.reset says.",
+		Detail:   "With latest, the default of most clients, it skips the existing messages.",
 		Remedy: "To consume the existing messages, start at the earliest offset. If the consumer already does, check " +
 			"that it gets through its first batch and commits.",
 	}
@@ -152,7 +152,8 @@ func describeReceivedWithoutCommit(group string, partitions map[string][]int32, 
 	return findingText{
 		Summary: humanize.Name(group) + " has no committed offset in " + somePartitions(partitions) +
 			", although messages have been arriving for at least " + humanize.Seconds(agoMs),
-		Evidence: "Assigned to " + someMembers(owners) + ". Every restart or rebalance falls back to auto.offset.reset, " +
+		Evidence: "Assigned to " + someMembers(owners) + ".",
+		Detail: "Every restart or rebalance falls back to auto.offset.reset, " +
 			"which repeats or skips messages, unless the application stores its offsets elsewhere.",
 		Remedy: "Check that the application commits.",
 	}

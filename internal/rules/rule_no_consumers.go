@@ -67,7 +67,7 @@ func (d *diagnosis) checkNoConsumers() {
 		if s.lasted.Reaches(stallWarning) && d.probeCause(f, d.lastMemberTimedOut()) != "" {
 			f.Severity, f.Grace, e.Habit = Warning, stallWarning, baseline.Unknown
 		} else {
-			d.notChecked("whether the group should be running (it ran too briefly to show a habit)")
+			d.notChecked("whether the group should be running", "it ran too briefly to show a habit")
 		}
 	}
 	if mayBeBetweenCommits && f.Severity == Info {
@@ -79,11 +79,11 @@ func (d *diagnosis) checkNoConsumers() {
 	}
 	text := describeNoConsumers(d.commandGroup(), s.messages, s.lasted, d.isSimple())
 	if 0 < e.Due && e.Due < d.lag.At {
-		text.Summary, text.Headline = describeMissedRun(d.ID, d.lag.At-e.Due, s.messages), ""
+		text.Summary, text.Headline = describeMissedRun(d.ID, e.Due, s.messages), ""
 	}
-	text.Evidence = joinSentences(d.describeExpectation(e), text.Evidence)
+	text.LeadWith(d.describeExpectation(e))
 	if e.Habit == baseline.Commits {
-		text.Evidence = joinSentences(d.describeSize(), text.Evidence)
+		text.LeadWith(d.describeSize())
 	} else if d.isDisposable() {
 		text.Remedy, text.Command = "", kafkacmd.Command{}
 	}
@@ -91,20 +91,20 @@ func (d *diagnosis) checkNoConsumers() {
 		text.Command = kafkacmd.Command{}
 	}
 	if text.Remedy != "" { // a cause may have a better step, but the deletion never is one
-		f.Answer.Next = "If the application should be running, check that it is."
+		f.next = "If the application should be running, check that it is."
 	}
 	if f.Severity == Info { // a pause that is no problem is not called a stall
 		text.Headline = ""
 	} else {
-		text.Evidence = joinSentences(d.describeLastMembers(), text.Evidence)
+		text.LeadWith(d.describeLastMembers())
 	}
 	d.add(f, text)
 }
 
-// describeMissedRun returns the summary for a scheduled job whose run was due lateMs ago.
-func describeMissedRun(group string, lateMs int64, messages measure.Value) string {
-	return fmt.Sprintf("%s was due to run %s ago, but has not committed a new offset, and %s waiting", humanize.Name(group),
-		humanize.Seconds(lateMs), messages.Plural("message is", "messages are"))
+// describeMissedRun returns the summary for a scheduled job whose run is overdue.
+func describeMissedRun(group string, dueAt int64, messages measure.Value) string {
+	return fmt.Sprintf("%s was due to run %s, but has not committed a new offset, and %s waiting", humanize.Name(group),
+		ago(dueAt), messages.Plural("message is", "messages are"))
 }
 
 // describeLastMembers names the members whose departure emptied the group, or returns "" if they are unknown.

@@ -72,8 +72,8 @@ func describeOffsetResetApplied(group string, partitions map[string][]int32, cou
 			Summary: fmt.Sprintf("%s had no committed offset in %s, so auto.offset.reset decided whether it "+
 				"read or skipped a backlog of up to %s",
 				humanize.Name(group), somePartitions(partitions), humanize.Count(messages, "message")),
-			Evidence: "With earliest, nothing was skipped. With latest, the default of most clients, the group " +
-				"started at the log end. No record holds that setting.",
+			Evidence: "With earliest, nothing was skipped. With latest, the default of most clients, the group started at the log end.",
+			Detail:   "No record holds that setting.",
 			Remedy: "If messages were skipped, stop the group and reset its offsets. Start at the earliest offset to " +
 				"prevent this.",
 		}
@@ -85,8 +85,8 @@ func describeOffsetResetApplied(group string, partitions map[string][]int32, cou
 	return findingText{
 		Summary: fmt.Sprintf("%s had no committed offset in %s when ownership changed%s, so auto.offset.reset applied",
 			humanize.Name(group), somePartitions(partitions), times),
-		Evidence: "The log held up to " + humanize.Count(messages, "message") + ". With latest, the new owner skipped " +
-			"any that were unprocessed. With earliest, it started over.",
+		Evidence: "The log held up to " + humanize.Count(messages, "message") + ".",
+		Detail:   "With latest, the new owner skipped any that were unprocessed. With earliest, it started over.",
 		Remedy: "If the previous owner received messages there, check why it did not commit. If messages were skipped, " +
 			"configure the client to start at the earliest offset.",
 	}

@@ -25,7 +25,7 @@ func (d *diagnosis) checkOffsetsExpiring() {
 		return
 	}
 	if d.Polled && len(d.Members) == 0 {
-		d.notChecked(wording.UncheckedPolledExpiry)
+		d.notChecked("offset expiry", "polling does not show when the group became empty or last committed")
 	}
 	e := d.expiring()
 	if e.count == 0 {

@@ -65,7 +65,7 @@ func (d *diagnosis) checkOffsetsJumped() {
 		f.Severity, f.Partitions, f.Place = Critical, partitions{largest.Topic: {largest.Number}}, inApplication
 		text.Summary = fmt.Sprintf("%s probably skipped up to %s in %s when it rebalanced", humanize.Name(d.ID),
 			humanize.Count(j.To-j.From, "message"), humanize.Partition(largest.Topic, largest.Number))
-		text.Evidence += " It has been slow again since, at " + wording.Rate(largest.ReadRate) + " per second."
+		text.Detail = "It has been slow again since, at " + wording.Rate(largest.ReadRate) + " per second."
 	}
 	if e, found := d.inquire(&f).movedOffset(largest.Topic, largest.Number, j.At); found {
 		f.ClientEvent, f.Place = e.number, inApplication

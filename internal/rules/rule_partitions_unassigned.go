@@ -34,12 +34,12 @@ func (d *diagnosis) checkPartitionsUnassigned() {
 	}
 	// A share group's partitions are assigned in a later epoch, once their state has been initialized.
 	if d.Type == groups.Share && d.changedWithin(slowRebalance) {
-		d.notChecked("the assignment (the coordinator may still be initializing share partitions)")
+		d.notChecked("the assignment", "the coordinator may still be initializing share partitions")
 		return
 	}
 	// A coordinator that had not seen a new topic yet assigns it with the next heartbeat.
 	if d.Type == groups.Consumer && d.changedWithin(normalRebalance) && d.hasChanged(unassigned, delta.TopicCreated, normalRebalance) {
-		d.notChecked("the assignment (the topic has just been created)")
+		d.notChecked("the assignment", "the topic has just been created")
 		return
 	}
 	text := describePartitionsUnassigned(d.ID, unassigned)

@@ -67,7 +67,7 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 		waitedFor, wait.WaitedFor = append(waitedFor, m.MemberID), slices.Insert(wait.WaitedFor, at, member)
 		wait.TimeoutMs = max(wait.TimeoutMs, d.Members[i].RebalanceTimeoutMs)
 	}
-	f, evidence := Finding{Severity: Info, Members: waitedFor, Since: r.Since, SinceIsBound: r.Late}, ""
+	f, evidence := Finding{Severity: Info, Members: waitedFor, Since: r.Since, SinceIsBound: r.Late}, findingText{}
 	if r.Late {
 		wait.Elapsed, evidence = measure.AtLeast(elapsed.Least()), describeLateStart(d.sinceProgress())
 	}
@@ -76,7 +76,7 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 	if isUnusual && s.lasted.Reaches(min(stallWarning, cmp.Or(d.objective(), never))) {
 		stalled := d.judge(&s, true)
 		f.Severity, f.Messages, f.Grace = stalled.Severity, s.messages, max(0, stalled.Since+stalled.Grace-f.Since)
-		evidence = joinSentences(evidence, "Messages have been waiting for "+s.lasted.Seconds()+".")
+		evidence.Note("Messages have been waiting for " + s.lasted.Seconds() + ".")
 	}
 	if f.Severity == Info {
 		criticalAfter := int64(never)
@@ -86,7 +86,7 @@ func (d *diagnosis) checkRejoin(r *pipeline.Rebalancing) {
 		f.Severity, f.IsRoutine = d.byDuration("the rebalance", wait.Elapsed, normalRebalance, criticalAfter), wait.Elapsed.IsBelow(d.expulsionTime())
 	}
 	text := describeClassicRebalanceWaiting(d.ID, wait)
-	text.Evidence = evidence
+	text.Evidence, text.Detail = evidence.Evidence, evidence.Detail
 	d.add(f, text)
 }
 
@@ -108,7 +108,7 @@ func (d *diagnosis) expulsionTime() int64 {
 func (d *diagnosis) checkRevocation() {
 	if len(d.rebalances) == 0 {
 		if d.State == groups.Reconciling {
-			d.notChecked("the age of the rebalance (it began before kraftside observed the group)")
+			d.notChecked("the age of the rebalance", "it began before kraftside observed the group")
 		}
 		return
 	}
@@ -172,10 +172,10 @@ func describeClassicRebalanceWaiting(group string, w classicWait) findingText {
 }
 
 // describeLateStart returns the evidence for a rebalance whose start was not observed.
-func describeLateStart(sinceProgress measure.Value) string {
-	text := "The rebalance may have begun before kraftside first saw it."
+func describeLateStart(sinceProgress measure.Value) findingText {
+	text := findingText{Evidence: "The rebalance may have begun before kraftside first saw it."}
 	if sinceProgress.Reaches(normalRebalance) {
-		text += " The group has committed no new offset for " + sinceProgress.Seconds() + "."
+		text.Detail = "The group has committed no new offset for " + sinceProgress.Seconds() + "."
 	}
 	return text
 }

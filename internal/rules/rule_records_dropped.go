@@ -62,7 +62,7 @@ func (d *diagnosis) checkRecordsDropped() {
 		at := wording.Position{Topic: last.Topic, Partition: last.Number, Offset: last.Dropped.Offset}
 		d.add(f, describeRecordsDropped(d.ID, records, affected, at, last.Dropped.Deliveries))
 	} else if !isKnown {
-		d.notChecked("records dropped after the delivery limit (__share_group_state was not fully read, or READ on it is denied)")
+		d.notChecked("records dropped after the delivery limit", "__share_group_state was not fully read, or READ on it is denied")
 	}
 }
 
@@ -71,10 +71,9 @@ func describeRecordsDropped(group string, records int64, partitions map[string][
 	return findingText{
 		Summary: fmt.Sprintf("%s dropped at least %s in %s after repeated deliveries",
 			humanize.Name(group), humanize.Count(records, "record"), somePartitions(partitions)),
-		Evidence: fmt.Sprintf("The record in %s was archived after %d deliveries. Kafka archives a record that reaches "+
-			"the delivery count limit, or that a consumer rejects. If the group has a dead-letter queue "+
-			"(errors.deadletterqueue.topic.name), Kafka first tries to report the record there.",
-			positions([]wording.Position{last}), deliveries),
+		Evidence: fmt.Sprintf("The record in %s was archived after %d deliveries.", positions([]wording.Position{last}), deliveries),
+		Detail: "Kafka archives a record that reaches the delivery count limit, or that a consumer rejects. If the group has a " +
+			"dead-letter queue (errors.deadletterqueue.topic.name), Kafka first tries to report the record there.",
 		Remedy: "Check the application's log for the failure. If processing outlasts the record lock, increase " +
 			"share.record.lock.duration.ms.",
 	}

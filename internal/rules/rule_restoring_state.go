@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -83,9 +82,12 @@ func (r *restoration) allowance() int64 {
 	return min(r.offsets*second/slowestRestore, baseline.UnknownLimit)
 }
 
-func (r *restoration) evidence(now int64) string {
-	return fmt.Sprintf("The tasks moved %s ago to %s, which has another process ID than their previous owner. Their changelogs hold up to %s.",
-		humanize.Seconds(now-r.movedAt), someMembers(r.owners), humanize.Count(r.offsets, "record"))
+func (r *restoration) describeMove() string {
+	return "The tasks moved " + ago(r.movedAt) + " to " + someMembers(r.owners) + ", which has another process ID than their previous owner."
+}
+
+func (r *restoration) describeSize() string {
+	return "Their changelogs hold up to " + humanize.Count(r.offsets, "record") + "."
 }
 
 func (d *diagnosis) checkRestoringState() {
@@ -98,6 +100,6 @@ func (d *diagnosis) checkRestoringState() {
 	d.add(f, findingText{
 		Summary: humanize.Name(d.ID) + " is probably restoring state for " + somePartitions(r.partitions) + ", where " +
 			r.messages.Plural("message is", "messages are") + " waiting",
-		Evidence: r.evidence(d.now), Remedy: adviseKeepingState,
+		Evidence: r.describeMove(), Detail: r.describeSize(), Remedy: adviseKeepingState,
 	})
 }

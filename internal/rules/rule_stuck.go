@@ -85,10 +85,10 @@ func describeStuck(group string, s stuckFacts) findingText {
 		Headline: humanize.Name(group) + " has been stalled on " + stalledPositions(s.At) + " for " + roughly(s.Lasted),
 	}
 	if d.Evidence = s.Usual; len(s.Owners) > 0 {
-		d.Evidence = joinSentences(s.Usual, "Assigned to "+someMembers(s.Owners)+", still in the group.")
+		d.Note("Assigned to " + someMembers(s.Owners) + ", still in the group.")
 	}
 	if s.Recommits {
-		d.Evidence += " The client keeps committing the same offset."
+		d.Note("The client keeps committing the same offset.")
 	}
 	if s.Messages == measure.Exact(int64(len(s.At))) && !s.Share {
 		d.Headline = ""
@@ -99,7 +99,7 @@ func describeStuck(group string, s stuckFacts) findingText {
 		d.Headline = ""
 		d.Summary = fmt.Sprintf("%s has not committed past %s for %s", humanize.Name(group), positions(s.At), s.Lasted.Seconds())
 		if !s.KnowsHabit {
-			d.Evidence = joinSentences(d.Evidence, mayCommitRarely)
+			d.Note(mayCommitRarely)
 		}
 	}
 	return d
@@ -125,7 +125,7 @@ func describePause(group string, partitions map[string][]int32, lasted measure.V
 		Evidence: "It usually committed every " + humanize.Seconds(max(usual, second)) + ", and afterward advanced much faster than before.",
 	}
 	if wasEmpty {
-		d.Evidence += " It had no members for part of that time."
+		d.Detail = "It had no members for part of that time."
 	}
 	return d
 }

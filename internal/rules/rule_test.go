@@ -29,7 +29,7 @@ func testRule(t *testing.T, kind Kind, all cases, samples ...findingText) {
 	c, isReported := newCluster(t), false
 	var golden strings.Builder
 	write := func(text findingText) {
-		for _, line := range []string{text.Summary, text.Evidence, text.Remedy} {
+		for _, line := range []string{text.Summary, text.FullEvidence(), text.Remedy} {
 			if line != "" {
 				fmt.Fprintf(&golden, "  %s\n", line)
 			}

@@ -28,7 +28,7 @@ var _ = define(rule{
 
 func (d *diagnosis) checkTopicMissing() {
 	if d.hiddenTopics != nil {
-		d.notChecked(wording.UncheckedHiddenTopics(d.hiddenTopics))
+		d.notChecked("whether the subscribed topics exist", wording.TopicsMayBeHidden(d.hiddenTopics))
 	}
 	switch missing, _ := d.missingTopics(); {
 	case d.matchesNoTopic() && !d.changedWithin(slowRebalance):
@@ -38,9 +38,9 @@ func (d *diagnosis) checkTopicMissing() {
 		})
 	case missing == nil:
 	case d.aheadOfMetadata:
-		d.notChecked("whether the subscribed topics exist (the assignment is newer than the metadata)")
+		d.notChecked("whether the subscribed topics exist", "the assignment is newer than the metadata")
 	case d.polledMetadata && d.changedWithin(slowRebalance): // the polled broker may not have seen a new topic yet
-		d.notChecked("whether the subscribed topics exist (the subscription may be newer than the metadata)")
+		d.notChecked("whether the subscribed topics exist", "the subscription may be newer than the metadata")
 	default:
 		f, hasNoOther := Finding{Severity: Warning}, len(missing) == len(d.SubscribedTopics)
 		if hasNoOther {

@@ -116,7 +116,7 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 			}
 		}
 		if s.partitions == nil {
-			d.notChecked(uncheckedAge("the backlog in " + humanize.Name(drop.name)))
+			d.notCheckedIn("the age of the backlog", humanize.Name(drop.name), mayBeOlder)
 			continue
 		}
 		f := d.judge(&s, false)
@@ -127,11 +127,14 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 		if f.Severity == Critical { // during an outage, a pasted deletion would lose the offsets that recovery needs
 			text.Command = kafkacmd.Command{}
 		}
-		f.Answer.Why, f.Answer.Next = text.Evidence, shortanswer.FirstSentence(text.Remedy)
-		text.Evidence = joinSentences(d.describeExpectation(&s.expected), text.Evidence)
+		f.why.Add(shortanswer.Why, shortanswer.Essential, text.Evidence)
+		f.next = checkListener
+		text.LeadWith(d.describeExpectation(&s.expected))
 		d.add(f, text)
 	}
 }
+
+const checkListener = "Check that the topic's listener is running."
 
 // describeTopicUnsubscribed describes a dropped topic in which messages have waited for the given time.
 func describeTopicUnsubscribed(group kafkacmd.Group, drop droppedTopic, messages, lasted measure.Value) findingText {
@@ -140,7 +143,7 @@ func describeTopicUnsubscribed(group kafkacmd.Group, drop droppedTopic, messages
 		Command:  group.DeleteOffsets(drop.name),
 		Summary: fmt.Sprintf("No member of %s subscribes to %s any longer, and %s waiting, the oldest for at least %s",
 			humanize.Name(group.ID), humanize.Name(drop.name), messages.Plural("message is", "messages are"), humanize.Seconds(lasted.Least())),
-		Remedy: "Check that the topic's listener is running. Only if the topic has been retired, delete its offsets.",
+		Remedy: checkListener + " Only if the topic has been retired, delete its offsets.",
 	}
 	switch subscriber := "The topic's last subscriber, " + wording.MemberInBrief(drop.subscriber) + ","; {
 	case drop.isLost:

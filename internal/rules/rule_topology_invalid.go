@@ -27,7 +27,7 @@ func (d *diagnosis) checkTopologyInvalid() {
 	case d.hiddenTopics != nil && missing == nil:
 	// Every new application with internal topics waits for them, until a heartbeat after their creation.
 	case d.internalTopics() != nil && d.changedWithin(minute):
-		d.notChecked("the topology (the coordinator may still be creating its internal topics)")
+		d.notChecked("the topology", "the coordinator may still be creating its internal topics")
 	case missing != nil || d.Streams.ValidatedTopologyEpoch < 0:
 		d.add(Finding{Severity: Critical}, describeTopologyInvalid(d.ID, missing))
 	}

@@ -21,7 +21,7 @@ func (d *diagnosis) checkUnderMinISR() {
 		d.add(Finding{Severity: d.ifActive(Warning), Partitions: u.belowMinISR.sorted()}, describeUnderMinISR(d.ID, u.belowMinISR))
 	}
 	if u.minISRUnknown {
-		d.notChecked("min.insync.replicas (no broker has reported its value)")
+		d.notChecked("min.insync.replicas", "no broker has reported its value")
 	}
 }
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 )
 
@@ -55,6 +55,4 @@ func isOrAre(n int) string {
 }
 
 // joinSentences joins the sentences that are not empty.
-func joinSentences(sentences ...string) string {
-	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
-}
+func joinSentences(sentences ...string) string { return shortanswer.Join(sentences...) }

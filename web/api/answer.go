@@ -20,6 +20,8 @@ type FindingAnswer struct {
 	What string `json:"what"`
 	// Impact is a phrase that can follow What after a comma. It is absent if What says how much is affected.
 	Impact string `json:"impact,omitempty"`
+	// Effects says what clients experience, in complete sentences.
+	Effects string `json:"effects,omitempty"`
 	// Scope names the affected partitions, if there are any.
 	Scope string `json:"scope,omitempty"`
 	// Where says where the fault lies, with the strongest evidence for that.
@@ -39,11 +41,6 @@ func newFindingAnswer(a shortanswer.Answer) *FindingAnswer {
 	return new(FindingAnswer(a))
 }
 
-// short returns the finding's answer. For a finding from an earlier release, it uses the full text.
-func (f *Finding) short() FindingAnswer {
-	return *cmp.Or(f.Answer, &FindingAnswer{What: f.Summary, Where: rootcause.Place(f.Place).Sentence(), Why: f.Evidence, Next: f.Remedy})
-}
-
 // Answer is what a reader needs to know about a group, most important first. Its text is escaped, and its wording may change.
 type Answer struct {
 	// State is one of these. Later releases may add states.
@@ -61,6 +58,8 @@ type Answer struct {
 	What string `json:"what"`
 	// Impact is the consumer lag, with the time to catch up. It is absent if the lag is not tracked, or if What includes it.
 	Impact string `json:"impact,omitempty"`
+	// Effects is as in [FindingAnswer].
+	Effects string `json:"effects,omitempty"`
 	// Owners names the members that own the affected partitions, if other partitions are not affected.
 	Owners []string `json:"owners,omitempty"`
 	// Where is as in [FindingAnswer].
@@ -93,6 +92,20 @@ type Answer struct {
 	NotSent string `json:"notSent,omitempty"`
 	// Rebalance is present if the last rebalances are the problem, or if nothing is wrong.
 	Rebalance *RebalanceAnswer `json:"rebalance,omitempty"`
+
+	// shortWhere, shortWhy and shortNotChecked implement Shorter. They are empty in a decoded answer.
+	shortWhere, shortWhy, shortNotChecked string
+}
+
+// Shorter returns the answer with less evidence in Where and Why, and no reasons in NotChecked, for an output that lacks room. It
+// has an effect only on a result of NewAnswer.
+func (a *Answer) Shorter() Answer {
+	short := *a
+	short.Where, short.Why = cmp.Or(a.shortWhere, a.Where), cmp.Or(a.shortWhy, a.Why)
+	if a.NotChecked != "" {
+		short.NotChecked = cmp.Or(a.shortNotChecked, a.NotChecked)
+	}
+	return short
 }
 
 // AnswerFacts holds what an Answer is built from.
@@ -116,31 +129,33 @@ const maxAlso = 2
 // NewAnswer selects the answer for a group. Several symptoms of one problem are one answer.
 func NewAnswer(clock humanize.Clock, facts *AnswerFacts) *Answer {
 	a, g, name := &Answer{State: "unknown"}, facts.Now, humanize.Name(facts.Group)
-	var lead *Finding
+	state, lead, date := isNotCurrent, (*Finding)(nil), datingOf(clock)
+	if g != nil {
+		state, lead = g.standing()
+	}
 	switch {
 	case g == nil && !facts.Unanswered:
 		a.State, a.What = "deleted", name+" no longer exists."
-	case g != nil && g.Diagnosis.Problem() != nil:
-		lead = g.Diagnosis.Problem()
-		a.describeFinding(g, lead)
-		a.Also = otherProblems(lead, g.Diagnosis.Findings[1:])
-	case g == nil || len(g.NotCurrent) > 0:
+	case state == hasProblem:
+		a.describeFinding(g, lead, date)
+		a.Also = otherProblems(lead, g.Diagnosis.Findings[1:], date)
+	case state == isNotCurrent:
 		a.What = "The current state of " + name + " is not known."
-	case g.Diagnosis == nil:
+	case state == isUndiagnosed:
 		a.What, a.NotChecked = "The health of "+name+" is not known.", "the sidecar is too old to diagnose groups"
 	default:
-		a.describeCalm(g)
+		a.describeCalm(g, date)
 	}
 	if recent := recentIncident(clock, facts.Incidents); recent != "" {
 		a.Also = append(a.Also, recent)
 	}
-	if len(facts.Episodes) > 0 && (lead == nil || lead.needsEpisode(&facts.Episodes[0])) {
+	if len(facts.Episodes) > 0 && (state != hasProblem || lead.needsEpisode(&facts.Episodes[0])) {
 		a.Rebalance = newRebalanceAnswer(clock, facts)
 	}
 	return a
 }
 
-func (a *Answer) describeFinding(g *Group, f *Finding) {
+func (a *Answer) describeFinding(g *Group, f *Finding, date shortanswer.Dating) {
 	s := f.short()
 	a.State, a.Kind, a.What = f.Severity, f.Kind, humanize.Escape(s.What)+didYouMean(g, f)+"."
 	if f.Outlook != "" {
@@ -153,27 +168,27 @@ func (a *Answer) describeFinding(g *Group, f *Finding) {
 	}
 	a.Where, a.Why, a.Exception = humanize.Escape(s.Where), humanize.Escape(s.Why), humanize.Escape(f.Exception)
 	a.Next, a.Command, a.NotSent = humanize.Escape(s.Next), humanize.Escape(s.Command), f.WhyNotSent()
+	a.Effects = humanize.Escape(s.Effects)
+	parts := f.parts()
+	why, _ := parts.Only(shortanswer.Suspect, shortanswer.Why).Shorter(shortanswer.OtherGuess)
+	a.shortWhere = humanize.Escape(parts.UpTo(shortanswer.Essential).Text(shortanswer.Where, date))
+	a.shortWhy = humanize.Escape(why.Reason(date))
 }
 
 // describeCalm describes a diagnosed group that has no problem.
-func (a *Answer) describeCalm(g *Group) {
+func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 	d, name := g.Diagnosis, humanize.Name(g.Group)
-	remark := slices.IndexFunc(d.Findings, func(f Finding) bool { return !f.Background })
 	a.Impact = describeImpact(g, true)
-	mayBeLoss := func(f Finding) bool { return !f.Background && incident.IsLoss(findings.Kind(f.Kind).Problem()) }
-	// A rebalance that has only just begun is no problem, but it suspends the checks that would explain the lag.
-	hidesLag := func(f Finding) bool {
-		return f.Kind == "rebalanceWaiting" && g.Lag != nil && g.Lag.State != lag.KeepsUp.String()
-	}
-	switch doubt := slices.IndexFunc(d.Findings, func(f Finding) bool { return castsDoubt(f) || mayBeLoss(f) || hidesLag(f) }); {
-	case g.hidesProblem():
-		a.State, a.What, a.NotSent = "ignored", name+" is ignored by a group rule.", d.Findings[remark].WhyNotSent()
-	case doubt >= 0:
-		a.describeFinding(g, &d.Findings[doubt])
-		remark = -1
-	case len(d.Unchecked) > 0:
+	a.NotChecked, a.shortNotChecked = humanize.Escape(strings.Join(d.Unchecked, "; ")), d.describeUnchecked()
+	switch state, lead := g.standing(); {
+	case state == isIgnored:
+		a.State, a.What, a.NotSent = "ignored", name+" is ignored by a group rule.", lead.WhyNotSent()
+	case state == isInDoubt:
+		a.describeFinding(g, lead, date)
+		return
+	case state == isPartlyChecked:
 		a.What = "No problem was found in " + name + ", but some checks could not run."
-	case d.Idle:
+	case state == isIdle:
 		a.State, a.What = "idle", "No problem was found in "+name+", but no recent progress shows that its consumers work."
 	case g.Lag != nil && g.Lag.State == lag.KeepsUp.String() && g.Lag.AgeMs != nil && len(g.Members) > 0:
 		a.State, a.Impact = "ok", ""
@@ -182,21 +197,18 @@ func (a *Answer) describeCalm(g *Group) {
 	default:
 		a.State, a.What = "ok", name+" is healthy."
 	}
-	if remark < 0 && a.Kind == "" && len(d.Findings) > 0 { // where the group began to consume
-		a.Also = []string{humanize.Escape(d.Findings[0].short().What) + "."}
-	}
-	if remark >= 0 {
-		f := &d.Findings[remark]
+	if f := d.remark(); f != nil {
 		a.Also = []string{humanize.Escape(f.short().What) + didYouMean(g, f) + "."}
 		if !g.Ignored {
-			a.Next = humanize.Escape(shortanswer.FirstSentence(f.short().Next))
+			a.Next = humanize.Escape(f.short().Next)
 		}
+	} else if len(d.Findings) > 0 { // where the group began to consume
+		a.Also = []string{humanize.Escape(d.Findings[0].short().What) + "."}
 	}
-	a.NotChecked = humanize.Escape(strings.Join(d.Unchecked, "; "))
 }
 
 // otherProblems describes the findings that are not symptoms of the leading one: a loss, and anything with a cause of its own.
-func otherProblems(lead *Finding, others []Finding) (all []string) {
+func otherProblems(lead *Finding, others []Finding, date shortanswer.Dating) (all []string) {
 	leadProblem := findings.Kind(lead.Kind).Problem()
 	for i := range others {
 		f := &others[i]
@@ -208,7 +220,7 @@ func otherProblems(lead *Finding, others []Finding) (all []string) {
 		}
 		s := f.short()
 		if s.What += "."; hasOwnCause && f.Answer != nil {
-			s.What += " " + shortanswer.FirstSentence(s.Why)
+			s.What += " " + f.parts().UpTo(shortanswer.OtherGuess).Reason(date)
 		}
 		all = append(all, humanize.Escape(s.What))
 	}
@@ -239,13 +251,13 @@ func (f *Finding) needsEpisode(e *Episode) bool {
 
 // describeImpact returns the lag in messages and in time, and how long it will take to catch up.
 func describeImpact(g *Group, withAge bool) string {
-	l, isAboutLag := g.Lag, func(condition string) bool { return strings.HasPrefix(condition, "consumer lag") }
+	l, isAboutLag := g.Lag, func(u shortanswer.Unchecked) bool { return u.Condition == shortanswer.ConsumerLag }
 	switch {
 	case l == nil:
 		return ""
 	case l.Messages == nil || l.AgeMs == nil || l.MinAgeMs == nil:
 		return "not known"
-	case *l.Messages == 0 && (len(g.Unread) > 0 || l.UncommittedPartitions > 0 || slices.ContainsFunc(g.Diagnosis.Unchecked, isAboutLag)):
+	case *l.Messages == 0 && (len(g.Unread) > 0 || l.UncommittedPartitions > 0 || slices.ContainsFunc(g.Diagnosis.unchecked(), isAboutLag)):
 		return "none where it could be measured"
 	case *l.Messages == 0 && l.Problem == "":
 		return "none"

@@ -1,11 +1,15 @@
 package api
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/output/display"
 )
 
 // stalledGroup has two members, of which a owns the stalled partition orders-0.
@@ -40,7 +44,7 @@ func TestSymptomsOfOneProblemAreOneAnswer(t *testing.T) {
 	}
 	a := answerFor(stalledGroup(finding("stuck", "quota"), finding("rebalanceStorm", "quota"), finding("crashLoop", ""),
 		finding("messagesLost", ""), finding("memberTimeouts", "coordinatorFault")))
-	assert.Equal(t, &Answer{
+	assert.EqualExportedValues(t, &Answer{
 		State: "critical", Kind: "stuck", What: "stuck.", Impact: "9 messages, 1 min; about 2 min to catch up", Owners: []string{"a (10.0.0.1)"},
 		Why: "Because quota. Evidence.", Also: []string{"messagesLost.", "memberTimeouts. Because coordinatorFault."},
 	}, a)
@@ -78,5 +82,26 @@ func TestALaggingGroupIsNotHealthyAtTheStartOfARebalance(t *testing.T) {
 			Findings: []Finding{{Kind: "rebalanceWaiting", Severity: "info", Summary: "g has been rebalancing for 8 s"}},
 		}}
 		assert.Equal(t, want, NewAnswer(humanize.Clock{}, &AnswerFacts{Group: "g", Now: g}).State)
+	}
+}
+
+func TestOutputsAgreeWhetherAGroupIsHealthy(t *testing.T) {
+	outdated, idle := stalledGroup(), stalledGroup()
+	outdated.NotCurrent, idle.Diagnosis.Idle = make([]NotCurrent, 1), true
+	remark := func(kind string) *Group { return stalledGroup(Finding{Kind: kind, Severity: "info", Summary: kind}) }
+	for name, c := range map[string]struct {
+		g    *Group
+		want bool
+	}{
+		"no finding": {stalledGroup(), true}, "a harmless remark": {remark("idleMembers"), true}, "idle": {idle, false},
+		"a possible loss": {remark("offsetsSkipped"), false}, "a rebalance hides the lag": {remark("rebalanceWaiting"), false},
+		"outdated": {outdated, false},
+	} {
+		c.g.State = "Stable"
+		lines := findingLines(new(display.Text), c.g)
+		assert.Equal(t, c.want, answerFor(c.g).State == "ok", name)
+		assert.Equal(t, c.want, c.g.Health() == "healthy", name)
+		assert.Equal(t, c.want, strings.Contains(Headline(humanize.Clock{}, "g", nil, c.g, false), "is healthy"), name)
+		assert.Equal(t, c.want, slices.ContainsFunc(lines, func(l wording.LabeledLine) bool { return l.Label == "healthy" }), name)
 	}
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/findings"
@@ -35,7 +34,7 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 		add("  evidence", humanize.Escape(f.Evidence))
 		add("  exception", humanize.Escape(f.Exception))
 		f.describeCause(add)
-		if add("  next", humanize.Escape(strings.TrimSuffix(f.Remedy, " "+f.Command))); f.Command != "" {
+		if add("  next", humanize.Escape(f.instruction())); f.Command != "" {
 			add("  command", display.Prompt+humanize.Escape(f.Command))
 		}
 		if t.Wide {
@@ -46,52 +45,20 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 			add("  manual", shortanswer.Help(f.Kind))
 		}
 	}
-	switch {
+	switch state, _ := g.standing(); {
 	case len(d.Unchecked) > 0:
 		add("not checked", humanize.Escape(strings.Join(d.Unchecked, "; ")))
-	case g.isHealthy():
+	case state == isHealthy:
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", wording.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
 		if g.Lag != nil && g.Type != "share" {
 			add("not visible", wording.ProcessingIsInvisible)
 		}
-	case d.Idle && g.hasNoProblem():
+	case state == isIdle:
 		add("idle", "no problem was found, but no recent progress shows that the consumers work")
 	}
 	add("usually", g.Baseline.describe())
 	return all
-}
-
-func (g *Group) isHealthy() bool { return g.hasNoProblem() && !g.Diagnosis.Idle }
-
-func (g *Group) hasNoProblem() bool {
-	d := g.Diagnosis
-	return d != nil && len(d.Unchecked) == 0 && d.Problem() == nil && !slices.ContainsFunc(d.Findings, castsDoubt) && !g.hidesProblem()
-}
-
-// Health returns the group's one health label: critical, warning, healthy, or unknown if some checks could not run. It is info if
-// the group has no problem, but is idle, or something about it needs a remark. An ignored group is healthy or ignored.
-func (g *Group) Health() string {
-	switch d := g.Diagnosis; {
-	case d.Problem() != nil:
-		return d.Problem().Severity
-	case g.Ignored && !g.isHealthy():
-		return "ignored"
-	case d == nil || len(d.Unchecked) > 0:
-		return "unknown"
-	case g.isHealthy():
-		return "healthy"
-	}
-	return "info"
-}
-
-// castsDoubt reports whether an informational finding concerns the current progress of some partitions, in which case the
-// group is not called healthy.
-func castsDoubt(f Finding) bool { return f.Partitions != nil && !f.Background }
-
-// hidesProblem reports whether a finding of g may be informational only because the group is ignored.
-func (g *Group) hidesProblem() bool {
-	return g.Ignored && slices.ContainsFunc(g.Diagnosis.Findings, func(f Finding) bool { return !f.Background })
 }
 
 // summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses

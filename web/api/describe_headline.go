@@ -25,9 +25,14 @@ func EpisodeHeadline(clock humanize.Clock, group string, episode *Episode, now *
 
 func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 	problem, remark, hasCauses := "", "", false
-	unknown = unknown || now != nil && len(now.NotCurrent) > 0
 	if !unknown && now != nil && now.Diagnosis != nil {
 		all := now.Diagnosis.Findings
+		state, lead := now.standing()
+		if state == isNotCurrent {
+			all = nil
+		} else if state == isInDoubt {
+			all = append([]Finding{*lead}, all...)
+		}
 		switch i := slices.IndexFunc(all, func(f Finding) bool { return !h.outweighs(&f, now) }); {
 		case i < 0:
 		case all[i].Severity == string(findings.Info):
@@ -51,7 +56,7 @@ func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 		}
 		return firstThatFits(candidates...)
 	}
-	event, impact, state := h.event(), h.impact(), h.state(now, unknown)
+	event, impact, state := h.event(), h.impact(), h.state(now, unknown || now != nil && len(now.NotCurrent) > 0)
 	if h.CompletedAt == nil {
 		remark = "" // that the rebalance is in progress matters more
 	}

@@ -2,8 +2,6 @@ package api
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -35,8 +33,7 @@ func Headline(clock humanize.Clock, group string, episode *Episode, now *Group, 
 	}
 	verdict, remark := h.verdict(now), ""
 	if all := now.Diagnosis.Findings; len(all) > 0 {
-		// Where the group began to consume matters least.
-		remark = summaryOf(now, &all[max(0, slices.IndexFunc(all, func(f Finding) bool { return !f.Background }))])
+		remark = summaryOf(now, cmp.Or(now.Diagnosis.remark(), &all[0]))
 	}
 	switch {
 	case verdict == "":
@@ -58,13 +55,16 @@ func Headline(clock humanize.Clock, group string, episode *Episode, now *Group, 
 
 // isSettled reports whether group g is known to have no problem, and has completed and recovered from the episode.
 func (h *headline) isSettled(g *Group) bool {
-	if g == nil || g.Diagnosis == nil || len(g.NotCurrent) > 0 {
+	if g == nil {
+		return false
+	}
+	if state, _ := g.standing(); state == hasProblem || state == isNotCurrent || state == isUndiagnosed {
 		return false
 	}
 	inEpisode := h.Episode != nil &&
 		(h.CompletedAt == nil || h.Cost != nil && h.Cost.Recovery != nil && h.Cost.Recovery.State == "catchingUp")
 	isSteady := (g.State == "Stable" || g.State == "Empty") && !g.awaitsRejoin()
-	return g.Diagnosis.Problem() == nil && isSteady && !inEpisode
+	return isSteady && !inEpisode
 }
 
 // isNotable reports whether the completed episode is recent or costly enough to explain without being asked.
@@ -81,26 +81,15 @@ func (h *headline) isNotable() bool {
 // verdict returns the sentence that opens the headline of group g, which has no problem. It returns "" if an
 // informational finding should open the headline instead.
 func (h *headline) verdict(g *Group) string {
-	d := g.Diagnosis
-	switch {
-	case g.hidesProblem():
+	switch state, _ := g.standing(); state {
+	case isIgnored:
 		return h.group + " is ignored by a group rule"
-	case slices.ContainsFunc(d.Findings, castsDoubt):
-		return ""
-	case len(d.Unchecked) == 0 && d.Idle:
+	case isPartlyChecked: // the reasons are long, and are listed below the headline
+		return "No problem was found in " + h.group + ", but " + g.Diagnosis.describeUnchecked() + " could not be checked"
+	case isIdle:
 		return "No problem was found in " + h.group + ", but it is idle"
-	case len(d.Unchecked) == 0:
+	case isHealthy:
 		return h.group + " is healthy"
 	}
-	var conditions []string
-	for _, text := range d.Unchecked {
-		// The reasons are long, and are listed below the headline.
-		if condition, _, _ := strings.Cut(humanize.Escape(text), " ("); !slices.Contains(conditions, condition) {
-			conditions = append(conditions, condition)
-		}
-	}
-	if len(conditions) > 2 {
-		conditions = []string{conditions[0], humanize.Count(len(conditions)-1, "other condition")}
-	}
-	return "No problem was found in " + h.group + ", but " + humanize.And(conditions) + " could not be checked"
+	return ""
 }

@@ -84,9 +84,7 @@ const repairTime = 60_000
 
 // Answer returns the short form of the incident's finding, for a reader at any later time.
 func (i *Incident) Answer() FindingAnswer {
-	a := i.Finding.short()
-	a.Where, a.Why = shortanswer.Timeless(a.Where), shortanswer.Timeless(a.Why)
-	return a
+	return FindingAnswer(i.Finding.parts().Lasting().Answer(shortanswer.Absolute))
 }
 
 // endReasons qualifies the end of an incident from which the group did not recover.

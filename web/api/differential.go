@@ -56,7 +56,7 @@ func newDifferential(r *rootcause.Result) *Differential {
 
 // omitCandidates shortens a finding for a list of groups.
 func (f *Finding) omitCandidates() {
-	if f.Answer = nil; f.Differential != nil {
+	if f.Answer, f.Parts = nil, nil; f.Differential != nil {
 		f.Differential.Candidates = nil
 	}
 }

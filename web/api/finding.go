@@ -11,6 +11,8 @@ type Diagnosis struct {
 	Findings []Finding `json:"findings"`
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string `json:"unchecked"`
+	// UncheckedConditions holds the parts of each entry of [Diagnosis.Unchecked]. Older sidecars omit it.
+	UncheckedConditions []UncheckedCondition `json:"uncheckedConditions,omitempty"`
 	// Idle is true if the group has not been seen to make progress recently, usually because its topics have no traffic.
 	Idle bool `json:"idle,omitempty"`
 	// OpenIncidents lists the group's incidents that have not been seen to end, newest first. It is present only in the
@@ -57,8 +59,12 @@ type Finding struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Command is the shell command with which the remedy ends, if it has one.
 	Command string `json:"command,omitempty"`
+	// Instruction is the remedy without that command. It is absent if there is no command. Older sidecars omit it.
+	Instruction string `json:"instruction,omitempty"`
 	// Answer is the short form of the summary, the evidence and the remedy. It is absent in a list of groups. Older sidecars omit it.
 	Answer *FindingAnswer `json:"answer,omitempty"`
+	// Parts holds the answer as data, for an output that has less room. It is absent in a list of groups. Older sidecars omit it.
+	Parts []AnswerPart `json:"parts,omitempty"`
 	// Outlook says how much harm can still be prevented, without a final period. The summary includes it. Its wording may change.
 	Outlook string `json:"outlook,omitempty"`
 	// Differential holds the candidate causes. It is absent for an informational finding, and for a kind that names its
@@ -95,6 +101,9 @@ func newMessageCount(f *findings.Finding) *MessageCount {
 // NewDiagnosis converts a report to its API form.
 func NewDiagnosis(r findings.Report) *Diagnosis {
 	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked), Idle: r.Idle}
+	for _, u := range r.UncheckedConditions {
+		d.UncheckedConditions = append(d.UncheckedConditions, UncheckedCondition(u))
+	}
 	for i := range r.Findings {
 		d.Findings[i] = newFinding(&r.Findings[i])
 		d.Findings[i].Exception = r.Findings[i].Exception
@@ -113,14 +122,18 @@ func NewBriefDiagnosis(r findings.Report) *Diagnosis {
 }
 
 func newFinding(f *findings.Finding) Finding {
-	return Finding{
+	out := Finding{
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
 		Members: f.Members, Since: timeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
 		Background: f.Background, Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
 		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
 		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook,
-		ClientEvent: f.ClientEvent,
+		ClientEvent: f.ClientEvent, Parts: newAnswerParts(f.Parts),
 	}
+	if f.Command != "" {
+		out.Instruction = f.Instruction
+	}
+	return out
 }
 
 // Problem returns the most severe finding, or nil if there is none above the severity "info". d may be nil.

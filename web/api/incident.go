@@ -119,7 +119,7 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 		Finding: Finding{
 			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
 			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place, ManualURL: findings.Kind(i.Peak.Kind).ManualURL(),
-			Answer: newFindingAnswer(i.Peak.Answer),
+			Answer: newFindingAnswer(i.Peak.Answer), Parts: newAnswerParts(i.Peak.Parts),
 		},
 		Phases: make([]IncidentPhase, len(i.Phases)),
 		Impact: IncidentImpact{
@@ -175,6 +175,7 @@ func (i *Incident) record() *incident.Incident {
 		Peak: incident.Finding{
 			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
 			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair,
+			Parts: partsOf(f.Parts),
 		},
 		Impact: incident.Impact{
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,

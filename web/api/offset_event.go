@@ -135,7 +135,7 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 			}
 		}
 	}
-	out.Summary, out.Detail = words.Summary, words.Evidence
+	out.Summary, out.Detail = words.Summary, words.FullEvidence()
 	return out
 }
 

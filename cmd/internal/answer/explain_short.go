@@ -26,25 +26,30 @@ func (e *Explanation) SetAnswer(clock humanize.Clock) {
 	e.addWorkload()
 }
 
-// shortenings remove the least important parts of an answer first. Only long names and quotes make them necessary.
-var shortenings = []func(*api.Answer){
-	func(a *api.Answer) { a.Owners = a.Owners[:min(len(a.Owners), 1)] },
-	func(a *api.Answer) { a.Also = a.Also[:min(len(a.Also), 1)] },
-	func(a *api.Answer) { a.Where = shortanswer.FirstSentence(a.Where) },
-	func(a *api.Answer) { a.Rebalance = nil },
-	func(a *api.Answer) { a.Why, a.Owners = shortanswer.WithoutLastSentence(a.Why), nil },
-	func(a *api.Answer) { a.LogNotes = a.LogNotes[max(0, len(a.LogNotes)-1):] },
-	func(a *api.Answer) { a.Quote = a.Quote[:min(len(a.Quote), 1)] },
-	func(a *api.Answer) { a.NotChecked, _, _ = strings.Cut(a.NotChecked, " (") },
+// shortenings remove the least important parts of an answer first, or take their shorter form from short. Only long names and quotes
+// make them necessary.
+var shortenings = []func(a, short *api.Answer){
+	func(a, _ *api.Answer) { a.Owners = a.Owners[:min(len(a.Owners), 1)] },
+	func(a, _ *api.Answer) { a.Also = a.Also[:min(len(a.Also), 1)] },
+	func(a, short *api.Answer) { a.Where = short.Where },
+	func(a, _ *api.Answer) { a.Rebalance = nil },
+	func(a, short *api.Answer) { a.Why, a.Owners = short.Why, nil },
+	func(a, _ *api.Answer) { a.LogNotes = a.LogNotes[max(0, len(a.LogNotes)-1):] },
+	func(a, _ *api.Answer) { a.Quote = a.Quote[:min(len(a.Quote), 1)] },
+	func(a, short *api.Answer) { a.NotChecked = short.NotChecked },
 }
 
 // short prints the answer on one screen.
 func (e *Explanation) short(t *display.Text) {
-	a, screen := *e.Answer, t.Blank()
+	a, short, screen := *e.Answer, e.Answer.Shorter(), t.Blank()
+	if e.Workload != nil {
+		names := e.Workload.Names()
+		short.Where, short.Why = names.Replace(short.Where), names.Replace(short.Why)
+	}
 	e.printAnswer(screen, &a)
 	for _, shorten := range shortenings {
 		if screenRows(screen.Bytes()) > screenLines {
-			shorten(&a)
+			shorten(&a, &short)
 			screen.Reset()
 			e.printAnswer(screen, &a)
 		}
@@ -69,6 +74,7 @@ func (e *Explanation) printAnswer(t *display.Text, a *api.Answer) {
 	t.Sentence(t.Bold(styled)+"  ", a.What, len(label)+2)
 	p := parts{t: t}
 	p.add("Lag", a.Impact+e.sparkline(t, a))
+	p.add("Impact", a.Effects)
 	p.add("Owner", a.Owners...)
 	p.add("Where", a.Where)
 	p.add("Why", a.Why)
@@ -91,7 +97,11 @@ func (e *Explanation) printAnswer(t *display.Text, a *api.Answer) {
 	}
 	if r := a.Rebalance; r != nil {
 		t.Printf("\n")
-		t.Sentence(t.Bold("Last rebalance")+"  ", strings.TrimSuffix(r.When+", "+t.Ago(int64(r.At)), ", "), labelWidth)
+		when := r.When
+		if ago := t.Ago(int64(r.At)); ago != "" {
+			when += ", " + ago
+		}
+		t.Sentence(t.Bold("Last rebalance")+"  ", when, labelWidth)
 		p.begun = true
 		p.add("Why", strings.TrimSpace(r.Why+" "+r.Trigger))
 		p.add("Cost", r.Cost)

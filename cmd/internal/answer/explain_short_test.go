@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -28,10 +29,16 @@ func TestSparkline(t *testing.T) {
 
 func TestLongAnswerFitsTheScreenAndKeepsItsCommand(t *testing.T) {
 	long, command := strings.Repeat("word ", 40)+"end.", "kafka-acls.sh"+strings.Repeat(" --flag", 30)
-	text := shortText(&Explanation{Answer: &api.Answer{
-		State: "critical", What: long, Owners: []string{long, long}, Where: "In the cluster. " + long, Why: "Because. " + long,
-		Also: []string{long, long}, Next: "Restore it.", Command: command, Rebalance: &api.RebalanceAnswer{Why: long},
-	}}, display.Output{})
+	a := api.NewAnswer(humanize.Clock{}, &api.AnswerFacts{Now: &api.Group{Diagnosis: &api.Diagnosis{Findings: []api.Finding{{
+		Severity: "critical",
+		Answer:   &api.FindingAnswer{What: long, Where: "In the cluster. " + long, Why: "Because. " + long, Next: "Restore it.", Command: command},
+		Parts: []api.AnswerPart{
+			{Role: "where", Text: "In the cluster."}, {Role: "where", Priority: 3, Text: long},
+			{Role: "why", Text: "Because."}, {Role: "why", Priority: 3, Text: long},
+		},
+	}}}}})
+	a.Owners, a.Also, a.Rebalance = []string{long, long}, []string{long, long}, &api.RebalanceAnswer{Why: long}
+	text := shortText(&Explanation{Answer: a}, display.Output{})
 	assert.LessOrEqual(t, screenRows([]byte(text)), screenLines, text)
 	assert.Contains(t, text, "Restore it.\n         "+command+"\n")
 }

@@ -17,6 +17,14 @@ func And(items []string) string { return join(items, "and") }
 // Or joins items as "a, b or c".
 func Or(items []string) string { return join(items, "or") }
 
+// Alternatives is like Or, but separates the items with semicolons if one of them has alternatives of its own.
+func Alternatives(items []string) string {
+	if last := len(items) - 1; last > 0 && slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, " or ") }) {
+		return strings.Join(items[:last], "; ") + "; or " + items[last]
+	}
+	return Or(items)
+}
+
 func join(items []string, conjunction string) string {
 	last := len(items) - 1
 	if last <= 0 {

@@ -93,7 +93,9 @@ type Finding struct {
 	Place string `cbor:"Place,omitempty"`
 	// IsAfterRepair is set if the cause has been removed, but its effect lasts. The finding then has another remedy.
 	IsAfterRepair bool `cbor:"IsAfterRepair,omitempty"`
-	// Answer is the zero value in the record of an earlier release.
+	// Parts holds the lasting parts of the short answer, and Answer words them with absolute times, for releases that know no parts.
+	// The record of such a release has no parts, and perhaps no answer.
+	Parts  shortanswer.Parts  `cbor:"Parts,omitempty"`
 	Answer shortanswer.Answer `cbor:"Answer,omitzero"`
 }
 

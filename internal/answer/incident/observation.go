@@ -3,6 +3,8 @@ package incident
 import (
 	"math"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 )
 
 // Observation is one diagnosis of a group.
@@ -66,9 +68,8 @@ type Symptom struct {
 	// Until is the time of the last event, for a finding that outlasts the events that it reports. It is 0 otherwise.
 	Until  int64
 	Impact Impact
-	// Outlook is a sentence that follows the summary, and Step and StepCommand replace the next step. Each may be empty. They hold only
-	// at the time of the diagnosis, so an incident does not keep them.
-	Outlook, Step, StepCommand string
+	// Current is the short answer at the time of the diagnosis. Unlike Finding.Parts, it includes the momentary parts.
+	Current shortanswer.Parts
 	// Persists is set for an informational or routine finding that shows that the group has not recovered.
 	Persists bool
 	// IsRoutine is set for a wait that Kafka's own timers explain. It counts as informational, whatever its severity.

@@ -141,8 +141,3 @@ func MetadataUnavailable(what, do string) Diagnosis {
 		Remedy: "Run kraftside status. The sidecar suggests: " + humanize.Escape(do) + ".",
 	}
 }
-
-// RunExplain returns the remedy for an alert about a group if no specific one is known.
-func RunExplain(group string) string {
-	return fmt.Sprintf("Run kraftside explain for group %s to see the details.", humanize.Name(group))
-}

@@ -24,6 +24,5 @@ func TestAlertGolden(t *testing.T) {
 		},
 		"QuorumDegraded":      {QuorumDegraded([]kafka.NodeID{3001}, 2, 3), QuorumDegraded([]kafka.NodeID{3001, 3002}, 3, 5)},
 		"MetadataUnavailable": {MetadataUnavailable("no controller is reachable", "check metadata.controllers")},
-		"RunExplain":          {RunExplain("payments")},
 	})
 }

@@ -5,18 +5,47 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 )
 
 // This file holds the parts of findings that other sentences share. Each rule has its own wording.
 
-// Diagnosis is the text of a finding. Summary is a sentence without a final period. Evidence and Remedy are complete
-// sentences, and may be empty.
+// Diagnosis is the text of a finding. An output keeps or omits each field as a whole. All fields but Summary may be empty, and may
+// contain times from shortanswer.At.
 type Diagnosis struct {
-	Summary, Evidence, Remedy string
+	// Summary is a sentence without a final period.
+	Summary string
 	// Headline replaces Summary in the short answer, which states the lag separately. It is empty if Summary serves.
 	Headline string
-	// Command carries out the remedy's last sentence.
+	// Impact says what clients experience, in complete sentences.
+	Impact string
+	// Evidence is the reason that every output gives, unless an inquiry supplies one. Detail follows it where there is room. Both are
+	// complete sentences.
+	Evidence, Detail string
+	// Remedy consists of complete sentences, and Command carries out the last one.
+	Remedy  string
 	Command kafkacmd.Command
+}
+
+// FullEvidence returns the evidence and its detail.
+func (d *Diagnosis) FullEvidence() string { return shortanswer.Join(d.Evidence, d.Detail) }
+
+// LeadWith makes sentences the evidence, unless they are empty. The previous evidence becomes detail.
+func (d *Diagnosis) LeadWith(sentences string) {
+	if sentences != "" {
+		d.Evidence, d.Detail = sentences, d.FullEvidence()
+	}
+}
+
+// Note adds each text to the detail, or makes it the evidence if there is none yet.
+func (d *Diagnosis) Note(texts ...string) {
+	for _, text := range texts {
+		if d.Evidence == "" {
+			d.Evidence = text
+		} else {
+			d.Detail = shortanswer.Join(d.Detail, text)
+		}
+	}
 }
 
 // Position is an offset in a partition. The offset is -1 if none has been committed.

@@ -40,14 +40,15 @@ func OffsetsRewound(group string, c OffsetChange, hadMembers, afterRebalance boo
 		return Diagnosis{
 			Summary: fmt.Sprintf("The offsets of %s were rewound by %s, and a later reset restored the earlier offsets",
 				humanize.Name(group), humanize.Count(c.Distance, "message")),
-			Evidence: c.Evidence() + " That prevented up to " + humanize.Count(c.Unconfirmed, "message") + " from being read again.",
+			Evidence: c.Evidence(), Detail: "That prevented up to " + humanize.Count(c.Unconfirmed, "message") + " from being read again.",
 		}
 	}
 	if c.Unconfirmed > 0 && c.Unconfirmed == c.Distance {
 		return Diagnosis{
 			Summary: fmt.Sprintf("The offsets of %s went back by %s, but no later commit shows that they were read again",
 				humanize.Name(group), humanize.Count(c.Distance, "message")),
-			Evidence: c.Evidence() + " A commit that arrives out of order repeats nothing. A member that seeks backward and " +
+			Evidence: c.Evidence(),
+			Detail: "A commit that arrives out of order repeats nothing. A member that seeks backward and " +
 				"catches up before its next commit looks the same.",
 		}
 	}
@@ -84,7 +85,7 @@ func OffsetsOscillate(group string, c OffsetChange, rewinds int64) Diagnosis {
 func OffsetsInvalidated(group string, c OffsetChange) Diagnosis {
 	d := Diagnosis{
 		Summary:  humanize.Name(group) + " discarded a committed offset, probably because it was out of range, so auto.offset.reset applied",
-		Evidence: c.Evidence() + " A member committed -1 there, as KafkaJS does when Kafka has deleted the next message.",
+		Evidence: c.Evidence(), Detail: "A member committed -1 there, as KafkaJS does when Kafka has deleted the next message.",
 	}
 	if c.Distance > 0 {
 		d.Summary = fmt.Sprintf("%s skipped up to %s, probably because Kafka had deleted the message at its offset",

@@ -24,15 +24,7 @@ const (
 	PlanMembersUnknown = "the group's members and subscriptions are not known, so the plan may or may not affect it"
 	// PlanLeaderUnknown explains why a classic group may or may not react to a rack change.
 	PlanLeaderUnknown = "only some members have client.rack set, and polling does not show which one leads the group"
-
-	UncheckedPolledExpiry = "offset expiry (polling does not show when the group became empty or last committed)"
 )
-
-// UncheckedMembers returns the entry for a polled group that could not be described, for the given reason.
-func UncheckedMembers(problem string) string { return "most conditions (" + problem + ")" }
-
-// UncheckedOffsets returns the entry for a polled group whose offsets could not be fetched, for the given reason.
-func UncheckedOffsets(problem string) string { return "offset commits (" + problem + ")" }
 
 // PolledEpochs states how many epochs, or generations of a classic group, lie between the two polls of a rebalance.
 // Generations are estimated from the generation that the members last belonged to.

@@ -78,10 +78,10 @@ func PartitionCountsPartial(denied bool) string {
 const HashMatchesNoPoll = "the hash that the coordinator stored matches no polled metadata; " +
 	"a change was undone between two polls, or kraftside cannot describe one of the topics"
 
-// UncheckedHiddenTopics explains why it is unknown whether subscribed topics exist.
-func UncheckedHiddenTopics(topics []string) string {
-	return "whether these topics exist, because the brokers do not list them, and kraftside may lack DESCRIBE on them: " +
-		humanize.And(humanize.Limit(humanize.Names(topics), humanize.MaxListed))
+// TopicsMayBeHidden explains why it is unknown whether subscribed topics exist.
+func TopicsMayBeHidden(topics []string) string {
+	return "the brokers do not list " + humanize.And(humanize.Limit(humanize.Names(topics), humanize.MaxListed)) +
+		", on which kraftside may lack DESCRIBE"
 }
 
 // ChangedAroundGeneration explains why the cause of a classic group's rebalance is unknown if polls cannot order a topic

@@ -16,6 +16,6 @@ func TestPolledMetadataGolden(t *testing.T) {
 		"HashMatchesNoPoll":       {HashMatchesNoPoll},
 		"ChangedAroundGeneration": {ChangedAroundGeneration},
 		"LagTopicHidden":          {LagTopicHidden("orders")},
-		"UncheckedHiddenTopics":   {UncheckedHiddenTopics([]string{"orders", "refunds"})},
+		"TopicsMayBeHidden":       {TopicsMayBeHidden([]string{"orders", "refunds"})},
 	})
 }

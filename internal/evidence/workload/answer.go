@@ -61,6 +61,7 @@ func (r *Report) Revise(g *api.Group) {
 
 func (r *Report) leadWithCause(f *api.Finding) {
 	c := r.Cause
+	f.Parts, f.Instruction = nil, "" // they describe the replaced cause
 	f.Differential = cmp.Or(f.Differential, &api.Differential{Symptom: string(symptomOf(f))})
 	if c.Next != "" {
 		f.Answer.Next, f.Answer.Command = c.Next, c.Command

@@ -14,10 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
 // Class is the category of an alert, and its alertname label in Alertmanager.
@@ -50,7 +47,7 @@ type Alert struct {
 	// first sent, and CurrentKind is the kind of the finding that the text describes.
 	Incident    string `json:"incident,omitempty"`
 	CurrentKind string `json:"currentKind,omitempty"`
-	// Others holds the end of Summary that names further groups, as of when there last were any.
+	// Others holds the end of Summary, after a space, that names further groups, as of when there last were any.
 	Others string `json:"others,omitempty"`
 	// Outcome says why the incident ended. A status function sets it together with Ended, and may then also replace the text.
 	Outcome string `json:"outcome,omitempty"`
@@ -59,9 +56,13 @@ type Alert struct {
 	// Severity is "critical", "warning" or "info".
 	Severity   string `json:"severity"`
 	Confidence string `json:"confidence,omitempty"`
-	Summary    string `json:"summary"`
-	Evidence   string `json:"evidence,omitempty"`
-	Remedy     string `json:"remedy,omitempty"`
+	// Answer is what the alert says, from which Word sets the text fields.
+	Answer shortanswer.Parts `json:"-"`
+	// Explain is the command line that prints the whole answer. If it is set, it stands in for a step that is missing or too long.
+	Explain  string `json:"-"`
+	Summary  string `json:"summary"`
+	Evidence string `json:"evidence,omitempty"`
+	Remedy   string `json:"remedy,omitempty"`
 	// Command carries out the remedy. It is one line for a POSIX shell.
 	Command string `json:"command,omitempty"`
 	// Place is a rootcause.Place. It is empty for a pause and for an informational finding.
@@ -76,48 +77,6 @@ type Alert struct {
 	// Unchecked is the number of conditions that the diagnosis of a Finding could not check. A later diagnosis that
 	// checks fewer conditions does not prove that the finding has ended.
 	Unchecked int `json:"unchecked,omitempty"`
-}
-
-// MaxWords is the length of a notification that can be read at a glance. It counts the summary, the place, the evidence, the remedy
-// and the command.
-const MaxWords = 60
-
-// Words returns the length of the alert's text, as MaxWords counts it.
-func (a *Alert) Words() int {
-	return shortanswer.Words(a.Summary, rootcause.Place(a.Place).Sentence(), a.Evidence, a.Remedy, a.Command)
-}
-
-// Shorten removes the least important text until the alert has at most MaxWords. Its link leads to all of the text. It keeps
-// or replaces the remedy as a whole, because any of its sentences may be a warning.
-func (a *Alert) Shorten() {
-	steps := []func(){
-		func() { a.Evidence = shortanswer.WithoutLastSentence(a.Evidence) },
-		func() { a.Evidence = shortanswer.FirstSentence(a.Evidence) },
-		func() { a.Evidence = shortanswer.FirstSuspect(a.Evidence) },
-		func() {
-			if a.Command != "" {
-				a.Command = "kraftside explain " + humanize.ShellWord(a.Group) + " # prints the command"
-			}
-		},
-		func() {
-			if strings.HasPrefix(a.Evidence, shortanswer.Possibly) || a.Command != "" { // the step matters more than a guess
-				a.Evidence = ""
-			}
-		},
-		func() { a.Remedy, a.Command = wording.RunExplain(a.Group), "" },
-		func() { a.Evidence = "" },
-	}
-	if a.Class == Cluster { // its evidence begins with the general effect of such a problem, and ends with the particulars
-		dropFirst := func() {
-			a.Evidence = strings.TrimSpace(strings.TrimPrefix(a.Evidence, shortanswer.FirstSentence(a.Evidence)))
-		}
-		steps = []func(){dropFirst, dropFirst, dropFirst}
-	}
-	for _, shorten := range steps {
-		if a.Words() > MaxWords {
-			shorten()
-		}
-	}
 }
 
 // id returns the ID of the alert's messages.

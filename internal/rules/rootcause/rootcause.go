@@ -88,13 +88,11 @@ func (r *Result) Prose() string {
 			parts = append(parts, c.Title)
 		}
 	}
-	switch last := len(parts) - 1; {
+	switch {
 	case r == nil:
 		return ""
-	case last < 0:
+	case parts == nil:
 		return "The cause is unknown."
-	case last > 0 && strings.Contains(strings.Join(parts, ""), " or "): // the alternatives within a title need another separator
-		return "The cause is unknown. It may be " + strings.Join(parts[:last], "; ") + "; or " + parts[last] + "."
 	}
-	return "The cause is unknown. It may be " + humanize.Or(parts) + "."
+	return "The cause is unknown. It may be " + humanize.Alternatives(parts) + "."
 }

@@ -3,11 +3,11 @@ package alerts
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
@@ -44,7 +44,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	o.clusterProblems = make(map[notify.Key]findings.Severity)
 	add := func(a notify.Alert, isReported bool) {
 		if h.Partial != "" && a.Kind != quorumDegraded {
-			a.Evidence = strings.TrimSpace(a.Evidence + " The " + h.Partial + ".")
+			a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+h.Partial+".")
 		}
 		if o.clusterProblems[a.Key] = findings.Severity(a.Severity); !isReported {
 			all = append(all, a)
@@ -85,10 +85,13 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 func (o *Observation) clusterAlert(kind string, severity findings.Severity, text wording.Diagnosis) notify.Alert {
 	a := notify.Alert{
 		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: kind}, Severity: string(severity),
-		Confidence: string(rebalance.Certain), Summary: text.Summary + ".", Evidence: text.Evidence, Remedy: text.Remedy,
-		Place: string(rootcause.InCluster),
-		URL:   o.link("cluster", nil),
+		Confidence: string(rebalance.Certain),
+		Place:      string(rootcause.InCluster),
+		URL:        o.link("cluster", nil),
 	}
+	a.Answer.Add(shortanswer.What, shortanswer.Essential, text.Summary)
+	a.Answer.Add(shortanswer.Why, shortanswer.Evidence, text.Evidence)
+	a.Answer.Add(shortanswer.Next, shortanswer.Essential, text.Remedy)
 	if o.view.Image.Provenance().Polled() {
 		a.Confidence = string(rebalance.Likely)
 	}

@@ -6,13 +6,12 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/incident"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/pipeline"
@@ -100,8 +99,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 	a := notify.Alert{
 		Key:         notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group},
 		CurrentKind: s.Kind, Severity: s.Severity, Confidence: s.Confidence, Labels: o.GroupRules().For(d.Group).Labels,
-		Summary: strings.TrimSpace(s.Answer.Sentence() + " " + s.Outlook), Evidence: s.Answer.Why, Place: s.Place,
-		Remedy: cmp.Or(s.Step, s.Answer.Next, wording.RunExplain(d.Group)), Command: cmp.Or(s.StepCommand, s.Answer.Command),
+		Answer: s.Current, Explain: explainGroup(d.Group), Place: s.Place,
 		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: findings.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
 		// notify.for counts from when the condition became a problem.
 		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,
@@ -115,6 +113,8 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 	}
 	return a
 }
+
+func explainGroup(group string) string { return "kraftside explain " + humanize.ShellWord(group) }
 
 // costlyEpisode returns a group's newest episode that ended recently and paused a partition for too long, or nil.
 func (o *Observation) costlyEpisode(group string) *api.Episode {
@@ -158,12 +158,13 @@ func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert
 	a := notify.Alert{
 		Key:     notify.Key{Class: notify.Pause, Cluster: o.cluster, Kind: pauseKind, Group: g.ID},
 		Episode: e.Steps[0].ID, Severity: string(findings.Warning), Since: timeOf(int64(e.StartedAt)),
-		Summary: api.EpisodeHeadline(humanize.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false),
-		Remedy:  wording.RunExplain(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
+		Explain: explainGroup(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}
 	a.Labels = o.GroupRules().For(g.ID).Labels
+	headline := api.EpisodeHeadline(humanize.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false)
+	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, headline)
 	if e.Advice != nil {
-		a.Remedy = *e.Advice
+		a.Answer.Add(shortanswer.Next, shortanswer.Essential, *e.Advice)
 	}
 	if e.Confidence != nil {
 		a.Confidence = *e.Confidence
@@ -239,20 +240,27 @@ func tell(a *notify.Alert, i *incident.Incident) {
 	f := &i.Peak
 	a.Incident, a.Outcome, a.CurrentKind, a.Confidence, a.Place = i.ID, string(i.Outcome), f.Kind, f.Confidence, f.Place
 	ended := api.NewIncident(i, time.Time{})
-	a.Summary, a.ManualURL = ended.Story()+describePeak(&i.Impact)+"."+describeOutcome(&ended)+a.Others, findings.Kind(f.Kind).ManualURL()
-	a.Evidence, a.Remedy, a.Command = ended.Answer().Why, "For a report, run:", "kraftside report "+humanize.ShellWord(a.Group)+" --incident "+i.ID
-	a.Shorten()
+	parts := f.Parts
+	if parts == nil {
+		parts = shortanswer.LegacyParts(shortanswer.Answer(ended.Answer()))
+	}
+	a.Answer, a.Explain, a.ManualURL = slices.Clone(parts.Only(shortanswer.Suspect, shortanswer.Why)), "", findings.Kind(f.Kind).ManualURL()
+	a.Answer.Add(shortanswer.What, shortanswer.Essential, ended.Story()+describePeak(&i.Impact))
+	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, describeOutcome(&ended))
+	a.Answer.Add(shortanswer.Next, shortanswer.Essential, "For a report, run:")
+	a.Answer.Add(shortanswer.Command, shortanswer.Essential, "kraftside report "+humanize.ShellWord(a.Group)+" --incident "+i.ID)
+	a.Word(shortanswer.Absolute)
 }
 
-// describeOutcome returns a sentence, after a space, if an incident has ended without a recovery.
+// describeOutcome returns a sentence if an incident has ended without a recovery.
 func describeOutcome(i *api.Incident) string {
 	switch incident.Outcome(*cmp.Or(i.Outcome, new(string))) {
 	case incident.Recovered, "":
 		return ""
 	case incident.Unknown:
-		return " It can no longer be checked, and may continue."
+		return "It can no longer be checked, and may continue."
 	}
-	return " It did not recover" + i.OutcomeText() + "."
+	return "It did not recover" + i.OutcomeText() + "."
 }
 
 // describePeak returns the end of a sentence with an incident's worst figures, or "".

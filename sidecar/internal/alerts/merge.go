@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/output/notify"
 )
 
@@ -89,7 +90,7 @@ func (o *Observation) merge(ctx context.Context) {
 	}
 	o.Active = slices.DeleteFunc(o.Active, func(a notify.Alert) bool { return withheld[a.Key] })
 	for i := range o.Active {
-		o.Active[i].Shorten()
+		o.Active[i].Word(shortanswer.Ago(o.now.UnixMilli()))
 	}
 }
 
@@ -210,5 +211,4 @@ func nameOthers(set []*claim) {
 	} else {
 		lead.alert.Others = " The same holds for " + names + ", whose members stopped together with these, probably as one application."
 	}
-	lead.alert.Summary += lead.alert.Others
 }

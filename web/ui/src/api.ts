@@ -26,6 +26,7 @@ export interface Answer {
   kind?: string;
   what: string;
   impact?: string;
+  effects?: string;
   owners?: Array<string>;
   where?: string;
   why?: string;
@@ -41,6 +42,14 @@ export interface Answer {
   notChecked?: string;
   notSent?: string;
   rebalance?: RebalanceAnswer;
+}
+
+export interface AnswerPart {
+  role: string;
+  priority?: number;
+  text?: string;
+  times?: Array<PartTime>;
+  momentary?: boolean;
 }
 
 export interface Attention {
@@ -214,6 +223,7 @@ export interface DeletedTopic {
 export interface Diagnosis {
   findings: Array<Finding>;
   unchecked: Array<string>;
+  uncheckedConditions?: Array<UncheckedCondition>;
   idle?: boolean;
   openIncidents?: Array<Incident>;
   usedClientFacts?: boolean;
@@ -317,7 +327,9 @@ export interface Finding {
   exception?: string;
   remedy?: string;
   command?: string;
+  instruction?: string;
   answer?: FindingAnswer;
+  parts?: Array<AnswerPart>;
   outlook?: string;
   differential?: Differential;
   clientEvent?: number;
@@ -328,6 +340,7 @@ export interface Finding {
 export interface FindingAnswer {
   what: string;
   impact?: string;
+  effects?: string;
   scope?: string;
   where?: string;
   why?: string;
@@ -398,7 +411,9 @@ export interface GroupFinding {
   exception?: string;
   remedy?: string;
   command?: string;
+  instruction?: string;
   answer?: FindingAnswer;
+  parts?: Array<AnswerPart>;
   outlook?: string;
   differential?: Differential;
   clientEvent?: number;
@@ -852,6 +867,11 @@ export interface Outage {
   summary?: string;
 }
 
+export interface PartTime {
+  at: string;
+  then?: string;
+}
+
 export interface Partition {
   partition: number;
   leader: number | null;
@@ -1271,6 +1291,12 @@ export interface Trigger {
   kind: string;
   summary: string;
   evidence: Array<Evidence>;
+}
+
+export interface UncheckedCondition {
+  condition: string;
+  scope?: string;
+  reason: string;
 }
 
 export interface UnconsumedMessages {

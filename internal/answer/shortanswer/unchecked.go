@@ -1,0 +1,24 @@
+package shortanswer
+
+// Unchecked is a condition that a diagnosis could not check. Names from Kafka are escaped.
+type Unchecked struct {
+	// Condition is a noun phrase, such as ConsumerLag. Incidents store and compare it, so it must not vary between diagnoses.
+	Condition string
+	// Scope names the topics or partitions, unless the condition went unchecked in the whole group.
+	Scope string
+	// Reason is a clause that says why.
+	Reason string
+}
+
+// ConsumerLag is the condition that stands for all that depend on the lag.
+const ConsumerLag = "consumer lag"
+
+// Name returns the condition and its scope.
+func (u Unchecked) Name() string {
+	if u.Scope == "" {
+		return u.Condition
+	}
+	return u.Condition + " in " + u.Scope
+}
+
+func (u Unchecked) String() string { return u.Name() + " (" + u.Reason + ")" }

@@ -1,0 +1,47 @@
+package notify
+
+import (
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+)
+
+// MaxWords is the length of a notification that can be read at a glance. It counts the summary, the place, the evidence, the remedy
+// and the command.
+const MaxWords = 60
+
+// Words returns the length of the alert's text, as MaxWords counts it.
+func (a *Alert) Words() int {
+	return shortanswer.Words(a.Summary, rootcause.Place(a.Place).Sentence(), a.Evidence, a.Remedy, a.Command)
+}
+
+// Word sets the alert's text from its Answer. It omits the least important parts until the text has at most MaxWords, because the
+// alert's link leads to all of them. It exceeds that length rather than omit an essential part, such as the cause. It keeps or replaces
+// the step as a whole, because any of its sentences may be a warning.
+func (a *Alert) Word(date shortanswer.Dating) {
+	parts := a.Answer.Only(shortanswer.What, shortanswer.Lag, shortanswer.Remark, shortanswer.Impact, shortanswer.Suspect, shortanswer.Why)
+	omitBeyond := func(keep shortanswer.Priority) {
+		for isShorter := true; isShorter; {
+			a.Summary, a.Evidence = parts.Summary(date)+a.Others, parts.Reason(date)
+			if a.Words() <= MaxWords {
+				return
+			}
+			parts, isShorter = parts.Shorter(keep)
+		}
+	}
+	// refer replaces the step if that is necessary, and helps.
+	refer := func(remedy, command string) {
+		isShorter := shortanswer.Words(remedy, command) < shortanswer.Words(a.Remedy, a.Command)
+		if a.Explain != "" && (a.Remedy == "" || a.Words() > MaxWords && isShorter) {
+			a.Remedy, a.Command = remedy, command
+		}
+	}
+	runExplain := "Run " + a.Explain + " to see the details."
+	a.Remedy, a.Command = a.Answer.Text(shortanswer.Next, date), a.Answer.Text(shortanswer.Command, date)
+	if a.Remedy == "" {
+		refer(runExplain, "")
+	}
+	omitBeyond(shortanswer.BestGuess)
+	refer(a.Remedy, a.Explain+" # prints the command")
+	omitBeyond(shortanswer.Essential) // the step matters more than a guess
+	refer(runExplain, "")
+}

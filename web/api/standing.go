@@ -1,0 +1,80 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/lag"
+)
+
+// standing is the decision about a group's state. Health, Headline, NewAnswer and the detailed output only word it.
+type standing uint8
+
+// These are the standings. The first that applies is the group's.
+const (
+	hasProblem      standing = iota // a finding is critical or a warning
+	isNotCurrent                    // the data is outdated
+	isUndiagnosed                   // the sidecar is too old to diagnose groups
+	isIgnored                       // a finding may be informational only because a group rule ignores the group
+	isInDoubt                       // an informational finding keeps the group from being called healthy
+	isPartlyChecked                 // no problem was found, but some checks could not run
+	isIdle                          // no problem was found, but no recent progress was seen
+	isHealthy
+)
+
+// standing decides the group's state. lead is the finding that the decision rests on, if there is one.
+func (g *Group) standing() (_ standing, lead *Finding) {
+	d := g.Diagnosis
+	switch {
+	case d.Problem() != nil:
+		return hasProblem, d.Problem()
+	case len(g.NotCurrent) > 0:
+		return isNotCurrent, nil
+	case d == nil:
+		return isUndiagnosed, nil
+	case g.Ignored && d.remark() != nil:
+		return isIgnored, d.remark()
+	}
+	switch doubt := slices.IndexFunc(d.Findings, g.isDoubtedBy); {
+	case doubt >= 0:
+		return isInDoubt, &d.Findings[doubt]
+	case len(d.Unchecked) > 0:
+		return isPartlyChecked, nil
+	case d.Idle:
+		return isIdle, nil
+	}
+	return isHealthy, nil
+}
+
+// isDoubtedBy reports whether an informational finding concerns the current progress of some partitions, or a possible loss.
+func (g *Group) isDoubtedBy(f Finding) bool {
+	// A rebalance that has only just begun is no problem, but it suspends the checks that would explain the lag.
+	hidesLag := f.Kind == "rebalanceWaiting" && g.Lag != nil && g.Lag.State != lag.KeepsUp.String()
+	mayBeLoss := incident.IsLoss(findings.Kind(f.Kind).Problem())
+	return hidesLag || !f.Background && (f.Partitions != nil || mayBeLoss)
+}
+
+// remark returns the first finding that says more than where the group began to consume, or nil.
+func (d *Diagnosis) remark() *Finding {
+	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return !f.Background }); i >= 0 {
+		return &d.Findings[i]
+	}
+	return nil
+}
+
+// Health returns the group's one health label: critical, warning, healthy, or unknown if some checks could not run. It is info if
+// the group has no problem, but is idle, or something about it needs a remark. An ignored group is healthy or ignored.
+func (g *Group) Health() string {
+	switch state, lead := g.standing(); {
+	case state == hasProblem:
+		return lead.Severity
+	case state == isHealthy:
+		return "healthy"
+	case g.Ignored:
+		return "ignored"
+	case state == isIdle, state == isInDoubt && len(g.Diagnosis.Unchecked) == 0:
+		return "info"
+	}
+	return "unknown"
+}

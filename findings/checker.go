@@ -41,7 +41,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 			Messages: f.Messages.Least(), MessagesIsBound: f.Messages.Least() > 0 && !f.Messages.IsExact(),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Differential: f.Differential,
 			Exception: f.Exception, Place: f.Place, PlaceEvidence: f.PlaceEvidence, Ignored: f.Ignored, Command: f.Command, Answer: f.Answer, Outlook: f.Outlook(),
-			ClientEvent: f.ClientEvent, Parts: f.Parts, Instruction: f.Instruction,
+			ClientEvent: f.ClientEvent, Pods: f.Pods, Parts: f.Parts, Instruction: f.Instruction,
 		})
 	}
 	return r

@@ -7,6 +7,7 @@ package findings
 
 import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
@@ -85,6 +86,8 @@ type Finding struct {
 	Ignored bool
 	// ClientEvent is the position, counted from 1, of the event in the view's ClientFacts that the finding rests on, or 0.
 	ClientEvent int
+	// Pods identifies the view's PodFacts that the leading cause or the next step rests on. It is nil if neither does.
+	Pods *podfacts.Reference
 	// Summary is a sentence, without a final period, that names the group. Evidence and Remedy are complete sentences,
 	// and either may be empty. Names in them are escaped, and their wording may change.
 	Summary, Evidence, Remedy string

@@ -24,6 +24,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -69,6 +70,8 @@ type View struct {
 	BrokerLog *brokerlog.Log
 	// ClientFacts is what one request has supplied about a group's application. It is nil in a published view.
 	ClientFacts *clientfacts.Facts
+	// PodFacts is what one request has supplied about a group's pods. It is nil in a published view.
+	PodFacts *podfacts.Facts
 	// Connection is how the commands in remedies reach the cluster. It is the zero value if that is not known.
 	Connection kafkacmd.Source
 

@@ -54,7 +54,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 			report = s.checker(logged).Check(g)
 		}
 		one.Diagnosis, one.Baseline = api.NewDiagnosis(report), api.NewBaseline(v, id, s.o.Now().UnixMilli())
-		one.Diagnosis.UsedClientFacts = v.ClientFacts != nil
+		one.Diagnosis.UsedClientFacts, one.Diagnosis.UsedPodFacts = v.ClientFacts != nil, v.PodFacts != nil
 		for i := range one.Diagnosis.Findings {
 			s.addNotification(id, &one.Diagnosis.Findings[i])
 		}

@@ -55,6 +55,7 @@ var layers = map[string]layer{
 	"internal/facts/measure":              {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/facts/aclset":               {why: "matches requests against a set of ACLs"},
 	"internal/evidence/logline":           {why: "finds the timestamp, the level and the message in a line of any log", pure: true},
+	"internal/facts/podfacts":             {why: "the typed facts about a group's Kubernetes pods", pure: true},
 	"internal/facts/clientfacts":          {why: "the typed facts from an application's log and thread dump", pure: true},
 	"internal/evidence/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them"},
 	"internal/facts/steady":               {why: "what the lag tracker tells the diagnosis about a group that keeps up"},
@@ -224,8 +225,8 @@ var layers = map[string]layer{
 	"internal/evidence/serverlog": {why: "reads saved application logs of brokers, and determines their time zones", imports: []string{"web/api", "internal/evidence/textlog"}},
 	"internal/evidence/applog":    {why: "reads a consumer application's logs and thread dumps into facts and quotes", imports: []string{"web/api", "internal/output/secrets"}},
 	"internal/evidence/workload": {
-		why:     "follows a group's members to their Kubernetes pods, and finds there why they stop",
-		imports: []string{"web/api", "internal/evidence/applog", "internal/rules/rootcause"}},
+		why:     "follows a group's members to their Kubernetes pods, turns those into facts, and names them in findings",
+		imports: []string{"web/api", "internal/evidence/applog", "internal/rules", "internal/rules/rootcause"}},
 	"cmd/internal/ask": {
 		why:     "queries sidecars over HTTP for the commands, and merges their responses",
 		imports: []string{"internal/facts/authority", "internal/process/pause", "cmd/internal/cli", "internal/process/textfile", "web/api", "whatif"}},
@@ -311,7 +312,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
+var everywhere = []string{"internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

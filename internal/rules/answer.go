@@ -23,6 +23,9 @@ func (d *diagnosis) finishText(f *Finding) {
 	f.what = cmp.Or(f.what, text.Headline, text.Summary)
 	if f.addendum.Remedy != "" {
 		text.Remedy, text.Command, f.next = f.addendum.Remedy, f.addendum.Command, ""
+		if f.Pods != nil {
+			f.Pods.Step = ""
+		}
 	}
 	if f.next == "" {
 		f.next, f.command = text.Remedy, text.Command

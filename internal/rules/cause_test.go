@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/evidence/connect"
 	"github.com/kraftside/kraftside/internal/facts/aclset"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/lag"
@@ -522,10 +523,14 @@ func TestUnknownFactsOnlyWeakenVerdicts(t *testing.T) {
 	for i := range catalog {
 		h := &catalog[i]
 		asked := slices.DeleteFunc(slices.Concat(h.Requires, questions{h.Only, h.Scope, h.Event, h.Proof, h.Reported}), func(q *question) bool { return q == nil })
+		if h.InPods {
+			asked = append(asked, podsExplain)
+		}
+		shown := &podEvidence{Reference: podfacts.Reference{Cause: podfacts.Cause(h.Name)}}
 		for range 50 {
-			q := &inquiry{facts: make(map[*question]fact)}
+			q := &inquiry{facts: make(map[*question]fact), pods: new(podInquiry)}
 			for _, about := range asked {
-				q.facts[about] = fact{is: truth(random.IntN(3)), isHint: random.IntN(2) == 0}
+				q.facts[about] = fact{is: truth(random.IntN(3)), isHint: random.IntN(2) == 0, pods: shown}
 			}
 			before := q.judgeHypothesis(h)
 			q.facts[asked[random.IntN(len(asked))]] = fact{}

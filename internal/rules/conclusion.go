@@ -18,7 +18,8 @@ import (
 // conclude attaches the place and the candidates to the finding, and makes its text lead with the cause.
 func (q *inquiry) conclude() {
 	f, all := q.finding, q.judgeAll()
-	if place, evidence := q.place(all); f.Place == "" || place == inCluster {
+	isInPods := leader(all) != nil && all[0].pods != nil
+	if place, evidence := q.place(all); f.Place == "" || place == inCluster || place == inApplication && isInPods {
 		f.Place, f.PlaceEvidence, f.placeDetail = place, evidence.Evidence, evidence.Detail
 	}
 	lead, named := leader(all), suspects(all, f.Place)
@@ -56,6 +57,9 @@ func (q *inquiry) conclude() {
 		}
 		f.next, f.command = q.firstStep(named), q.checkCommand(&named[0])
 		f.Text.Remedy = joinSentences(q.nextStep(named), f.Text.Remedy)
+		if f.Pods = q.dumpStep(f.Differential.Candidates); f.Pods != nil {
+			f.next, f.command = dumpPodThreads, kafkacmd.Command{}
+		}
 	case lead != nil && lead.clause != "":
 		q.leadWith(lead, all)
 	}
@@ -119,6 +123,10 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 	remedy, command := q.fill(cmp.Or(lead.fix, lead.Fix)), lead.command
 	if remedy == "" || !isHarmless(all) {
 		remedy, command = q.nextStep(all[:1]), q.checkCommand(lead)
+	}
+	if lead.pods != nil {
+		remedy, f.Pods = podStep(all)
+		f.ClientEvent = reportedEvent(all)
 	}
 	f.next = ""
 	f.Text = findingText{

@@ -32,6 +32,7 @@ const (
 	metadataLog
 	brokerLog // which may lack any line
 	clientLog // the application's log or thread dump, of which the same is true
+	podStatus // what Kubernetes says about the consumers, which is never a reason to rule a cause out
 )
 
 // question is something that an inquiry can find out. Its answer may depend on other questions, but not on a hypothesis.
@@ -78,6 +79,8 @@ type fact struct {
 	isProof, isRoot bool
 	// isAboutData is set if the client cannot read what it has fetched, which no fault of the coordinator can cause.
 	isAboutData bool
+	// pods is set if the fact is a cause that the pods show.
+	pods *podEvidence
 }
 
 func observed(text string) fact { return fact{is: isTrue, text: text} }
@@ -130,7 +133,7 @@ func (f fact) at(p rootcause.Place) fact      { f.place = p; return f }
 // the whole period.
 func (q *inquiry) ask(about *question) fact {
 	f, isAnswered := q.facts[about]
-	if isAnswered {
+	if isAnswered || q.diagnosis == nil { // see Reconsider
 		return f
 	}
 	f = about.answer(q)

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -53,6 +54,7 @@ type Finding struct {
 	Command       string
 	Ignored       bool
 	ClientEvent   int
+	Pods          *podfacts.Reference
 	// These are documented on incident.Symptom.
 	Grace, Until                      int64
 	Persists, IsRoutine, IsRecovering bool

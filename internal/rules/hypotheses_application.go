@@ -100,12 +100,14 @@ var applicationHypotheses = []hypothesis{{
 	Only: instanceReplaced, Event: instanceReplaced, Check: "Check whether a process with the member's group.instance.id is still running.",
 	Fix: "Remove the old member with the Admin API's removeMembersFromConsumerGroup, or wait for the timeout. Use instance IDs that " +
 		"survive a deployment, such as a StatefulSet's pod names, or unset group.instance.id.",
+	OnlyStopped: true,
 }, {
 	// The timing of most departures, and at least two, matches the session timeout.
 	Name: "sessionTimeout", Title: "a process that is killed or frozen", Symptoms: symptoms{rebalancing}, Place: inApplicationOrNetwork,
 	Frequency: common, Only: membersLeft, Requires: questions{mayExpire}, Event: sessionsExpire, Action: tunesTimeouts,
-	Check:    "Check whether the processes are being killed, or are blocked by garbage collection, a busy event loop or the network.",
-	Reported: evictionsReported,
+	Check:       "Check whether the processes are being killed, or are blocked by garbage collection, a busy event loop or the network.",
+	Reported:    evictionsReported,
+	OnlyStopped: true,
 }, {
 	Name: "subscriptionsChange", Title: "subscription changes", Symptoms: symptoms{rebalancing},
 	Only: rebalancesRecur, Event: subscriptionsChange, Check: "Run kraftside explain with --since to list each rebalance's cause.",
@@ -119,12 +121,14 @@ var applicationHypotheses = []hypothesis{{
 	// Members keep leaving, and the broker's log shows that they left normally.
 	Name: "membersRestart", Title: "a crash loop or repeated restarts", Symptoms: symptoms{rebalancing, stalled}, Place: inApplication,
 	Frequency: common, Only: keepLeaving, Event: normalLeavesLogged, Check: "Check the restart count of the application's processes.",
-	Fix: "Find out what closes the consumers, such as an exception, a liveness probe or an autoscaler.",
+	Fix:         "Find out what closes the consumers, such as an exception, a liveness probe or an autoscaler.",
+	OnlyStopped: true,
 }, {
 	// The group has fewer members than before the lag began to grow, and consumes less.
 	Name: "membersLost", Title: "lost members", Symptoms: symptoms{slow}, Place: inApplicationOrNetwork, Frequency: occasional,
 	Requires: questions{hasShrunk, consumptionFell}, Event: hasShrunk, Check: "Compare the number of running processes with the group's members.",
-	Fix: "Find out why the missing members are not in the group. If their processes are running, their logs show why they cannot join.",
+	Fix:         "Find out why the missing members are not in the group. If their processes are running, their logs show why they cannot join.",
+	OnlyStopped: true,
 }, {
 	// The broker's log shows a refusal since the last join. A refused member leaves no record.
 	Name: "joinRefused", Title: "a refused join", Symptoms: symptoms{cannotJoin, slow}, Place: inApplication, Frequency: occasional,
@@ -155,11 +159,13 @@ var applicationHypotheses = []hypothesis{{
 	// advance elsewhere.
 	Name: "memberStopped", Title: "a dead or hung member", Symptoms: disrupting, Place: inApplicationOrNetwork, Frequency: common,
 	Only: joins, Requires: questions{ownerMayBeDown}, Scope: membersFellSilent,
-	Check: "Check whether {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
+	Check:       "Check whether {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
+	OnlyStopped: true,
 }, {
 	// Suspected if the last member left normally while it was caught up.
 	Name: "stopped", Title: "an application that was stopped, scaled down or redeployed", Symptoms: symptoms{cannotJoin},
 	Place: inApplication, Frequency: common, Only: joins, Scope: leftWhileCaughtUp, Check: "Check the application's last deployment and its replica count.",
+	OnlyStopped: true,
 }, {
 	// A poison pill. Another group is stalled at the same readable offset. Suspected if one partition stalls, or the stall
 	// outlasts a restart. Its fix diverts messages, so all support needs advancingBeside.
@@ -172,10 +178,11 @@ var applicationHypotheses = []hypothesis{{
 	Scope: handlerScope, Logs: "exceptions",
 	Reported: handlerFailureReported,
 }, {
-	// The application's log has an uncaught error that ended the consumer, or its thread dump has no consumer.
+	// The application's log has an uncaught error that ended the consumer, its thread dump has no consumer, or its container has ended.
 	Name: "crashed", Title: "a crash", Symptoms: disrupting, Place: inApplication, Frequency: common,
 	Only: crashReported, Reported: crashReported, Logs: "an uncaught error",
-	Fix: "Fix that error, or roll back the deployment that introduced it.",
+	Fix:         "Fix that error, or roll back the deployment that introduced it.",
+	OnlyStopped: true, InPods: true,
 }, {
 	// Suspected if the members are alive and commit nothing. Commits in other partitions do not rule it out, because frameworks
 	// track each partition's offset separately. A restart would repeat the messages.

@@ -49,6 +49,10 @@ type hypothesis struct {
 	Event, Proof *question
 	// Reported is the client's own account. It is like Event, or like Proof if its fact says so, and also overrides Only.
 	Reported *question
+	// InPods is set if the consumers' pods can show the cause, whatever the symptom. They are like Event, and also override Only.
+	InPods bool
+	// OnlyStopped is set if the cause says no more than that a process has stopped, so that the pods can say why.
+	OnlyStopped bool
 
 	// Logs is what the client's log would show, as a noun phrase. Check is any other way to confirm the cause, as sentences.
 	// One of them is set. See inquiry.fill for the placeholders.
@@ -79,7 +83,7 @@ const (
 // catalog holds all hypotheses. Its order breaks ties.
 var catalog = slices.Concat(clusterHypotheses, trafficHypotheses, inApplicationCatalog)
 
-var inApplicationCatalog = slices.Concat(frameworkHypotheses, applicationHypotheses)
+var inApplicationCatalog = slices.Concat(frameworkHypotheses, applicationHypotheses, podHypotheses)
 
 // judgment is the verdict on a hypothesis, with the fact that best explains it.
 type judgment struct {
@@ -105,30 +109,50 @@ const (
 func (q *inquiry) judgeAll() (all []judgment) {
 	for i := range catalog {
 		h := &catalog[i]
-		if slices.Contains(h.Symptoms, q.symptom) && (h.Only == nil || q.ask(h.Only).is == isTrue || q.ask(h.Only).isHint || q.reportOf(h).clause != "") {
+		if q.isCandidate(h) || q.observationOf(h).is == isTrue {
 			all = append(all, q.judgeHypothesis(h))
 		}
 	}
-	verdicts := []rootcause.Verdict{rootcause.Supported, rootcause.CannotTell, rootcause.RuledOut}
-	slices.SortStableFunc(all, func(a, b judgment) int {
-		if a.verdict != b.verdict || a.verdict != rootcause.CannotTell {
-			return cmp.Or(slices.Index(verdicts, a.verdict)-slices.Index(verdicts, b.verdict), a.depth()-b.depth())
-		}
+	rank(all, func(a, b judgment) int {
 		if a.fit == reportedWithDoubt && b.fit == reportedWithDoubt {
-			return a.depth() - b.depth()
+			return a.depth(false) - b.depth(false)
 		}
 		return cmp.Or(b.fit-a.fit, int(b.Frequency-a.Frequency))
 	})
 	return all
 }
 
+func (q *inquiry) isCandidate(h *hypothesis) bool {
+	if !slices.Contains(h.Symptoms, q.symptom) {
+		return false
+	}
+	return h.Only == nil || q.ask(h.Only).is == isTrue || q.ask(h.Only).isHint || q.reportOf(h).clause != ""
+}
+
+// rank sorts judgments by their verdict, the supported ones by their depth, and the undecided ones with the given function.
+func rank(all []judgment, compareUndecided func(a, b judgment) int) {
+	withPods := slices.ContainsFunc(all, func(j judgment) bool { return j.pods != nil })
+	verdicts := []rootcause.Verdict{rootcause.Supported, rootcause.CannotTell, rootcause.RuledOut}
+	slices.SortStableFunc(all, func(a, b judgment) int {
+		if a.verdict != b.verdict || a.verdict != rootcause.CannotTell {
+			return cmp.Or(slices.Index(verdicts, a.verdict)-slices.Index(verdicts, b.verdict), a.depth(withPods)-b.depth(withPods))
+		}
+		return compareUndecided(a, b)
+	})
+}
+
 // depth orders causes that can result from each other: faults outside the application, then the errors that it names, then the rest.
-func (j *judgment) depth() int {
+// The state of a pod can result from any of these, but says more than a cause that is OnlyStopped. withPods is set if the pods show a cause.
+func (j *judgment) depth(withPods bool) int {
 	switch {
 	case j.verdict == rootcause.RuledOut:
 		return 0
 	case !slices.ContainsFunc(inApplicationCatalog, func(h hypothesis) bool { return h.Name == j.Name }):
 		return 0
+	case j.pods != nil:
+		return 3
+	case j.OnlyStopped && withPods:
+		return 4
 	case j.isRoot:
 		return 1
 	}
@@ -152,6 +176,12 @@ func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
 		if isPossible = isPossible && f.is == isTrue; f.is == isFalse {
 			return judgment{hypothesis: h, fact: f, verdict: rootcause.RuledOut}
 		}
+	}
+	if shown := q.observationOf(h); isPossible && shown.is == isTrue {
+		if report.is == isTrue {
+			shown.clientEvent = report.clientEvent
+		}
+		return judgment{hypothesis: h, fact: shown, verdict: rootcause.Supported}
 	}
 	for _, support := range (questions{h.Proof, h.Event, h.Reported}) {
 		if isPossible && support != nil && q.ask(support).is == isTrue {
@@ -212,8 +242,12 @@ func suspects(all []judgment, place rootcause.Place) (named []judgment) {
 
 // isHarmless reports whether the leading cause's fix does no harm under any cause that remains possible.
 func isHarmless(all []judgment) bool {
+	action := all[0].Action
+	if all[0].pods != nil {
+		action |= all[0].pods.action
+	}
 	return !slices.ContainsFunc(all, func(other judgment) bool {
 		remains := other.verdict == rootcause.Supported || other.verdict == rootcause.CannotTell && !all[0].isProven
-		return remains && other.HarmedBy&all[0].Action != 0
+		return remains && other.HarmedBy&action != 0
 	})
 }

@@ -27,6 +27,7 @@ type inquiry struct {
 	users        map[string]bool       // see mayUse
 	placeholders *strings.Replacer     // see fill
 	departed     []departure.Departure // see recentDepartures
+	pods         *podInquiry           // nil unless the request has supplied the pods
 }
 
 // partition is a partition that a group consumes, with the things that its progress depends on.
@@ -41,6 +42,9 @@ type partition struct {
 func (d *diagnosis) findCauses() {
 	for i := range d.Findings {
 		f := &d.Findings[i]
+		if f.Severity == Info && !d.skipsCauses && d.consultPods(f) {
+			continue
+		}
 		if f.Severity == Info || d.skipsCauses {
 			f.Place = ""
 			continue
@@ -57,6 +61,9 @@ func (d *diagnosis) inquire(f *Finding) *inquiry {
 	q := &inquiry{diagnosis: d, finding: f, symptom: f.rule.Symptom, facts: make(map[*question]fact), users: make(map[string]bool)}
 	q.locate()
 	q.date()
+	if pods := d.podFacts(); pods != nil && !f.rule.NamesCause {
+		q.pods = &podInquiry{pods, q.problemForPods()}
+	}
 	return q
 }
 
@@ -64,7 +71,7 @@ func (d *diagnosis) inquire(f *Finding) *inquiry {
 // findCauses, it runs in every scrape, so it compares other groups only if that is requested.
 func (d *diagnosis) probeCause(f Finding, withNeighbors bool) string {
 	probe, around := *d, *d.surroundings
-	around.brokerLog, around.client = nil, nil // a line can be forged, so it must not raise a severity
+	around.brokerLog, around.client, around.pods = nil, nil, nil // a line can be forged, so it must not raise a severity
 	if probe.surroundings = &around; !withNeighbors {
 		around.neighbors = newNeighbors
 	}

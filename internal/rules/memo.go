@@ -70,7 +70,7 @@ func (c *Checker) inputsOf(g *pipeline.Group, topics []string) (in memoInputs, i
 
 // recall returns a group's memo if it still holds. Otherwise it returns what remember needs after the next check.
 func (c *Checker) recall(g *pipeline.Group) (*memo, steady.Group) {
-	if !c.reuses || c.commits == nil || c.view.ClientFacts != nil {
+	if !c.reuses || c.commits == nil || c.view.ClientFacts != nil || c.view.PodFacts != nil {
 		return nil, steady.Group{}
 	}
 	s, isSteady := c.lag.Steady(g.ID)

@@ -45,6 +45,9 @@ func (q *inquiry) place(all []judgment) (_ rootcause.Place, evidence findingText
 	var place rootcause.Place
 	mayFollowCoordinator := q.symptom != skipping // a sick coordinator makes members misbehave
 	if j := leader(all); j != nil {
+		if j.pods != nil && !j.pods.mayFollowCluster() {
+			return j.Place, evidence
+		}
 		mayFollowCoordinator = mayFollowCoordinator && !(j.isProven && q.reportOf(j.hypothesis).isAboutData)
 		place = cmp.Or(j.place, j.Place)
 	}

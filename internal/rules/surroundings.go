@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
@@ -46,6 +47,7 @@ type surroundings struct {
 	connectors     *connect.Statuses
 	brokerLog      *brokerlog.Log
 	client         *clientfacts.Facts
+	pods           *podfacts.Facts
 	loggedSubjects func() []string
 	deployments    func() map[string]*deployment
 }
@@ -70,6 +72,7 @@ func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
 		neighbors:  sync.OnceValue(func() *neighbors { return findNeighbors(v, tracker) }),
 		rebalances: v.Rebalances, changelogSize: tracker.ChangelogSize, connectors: v.Connectors, brokerLog: v.BrokerLog,
 		client:      v.ClientFacts,
+		pods:        v.PodFacts,
 		wasDeleted:  v.WasRemovedWithTopic,
 		hasGroup:    func(id string) bool { _, exists := v.Group(id); return exists },
 		seesGroup:   func(id string) bool { return seesGroup(v, id) },

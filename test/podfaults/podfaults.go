@@ -22,6 +22,8 @@ type Case struct {
 	Commands []string
 	// Flags are passed to explain, besides --pods.
 	Flags []string
+	// Causes lists the causes in the pods that are true of the fault at some time, separated by spaces.
+	Causes string
 	// Want and Never hold regular expressions for the answer, with single spaces for all white space. Want applies once the fault
 	// is Settled old.
 	Want, Never []string

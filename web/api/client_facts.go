@@ -14,15 +14,17 @@ type GroupEvidence struct {
 	Events []LogEvent `json:"events,omitzero"`
 	// Client holds what the application's logs and thread dumps say. Older sidecars ignore it.
 	Client *ClientFacts `json:"client,omitempty"`
+	// Pods holds what Kubernetes says about the consumers. Older sidecars ignore it.
+	Pods *PodFacts `json:"pods,omitempty"`
 }
 
 // AddTo returns a copy of v that also has the evidence about a group.
 func (e *GroupEvidence) AddTo(v *pipeline.View, group string) *pipeline.View {
-	if e.Events != nil || e.Client == nil {
+	if e.Events != nil || e.Client == nil && e.Pods == nil {
 		v = (&BrokerLog{Events: e.Events}).AddTo(v, group)
 	}
 	with := *v
-	with.ClientFacts = e.Client.about(group)
+	with.ClientFacts, with.PodFacts = e.Client.about(group), e.Pods.about(group)
 	return &with
 }
 

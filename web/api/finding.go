@@ -20,6 +20,8 @@ type Diagnosis struct {
 	OpenIncidents []Incident `json:"openIncidents,omitempty"`
 	// UsedClientFacts is true if the diagnosis has used the [ClientFacts] of the request.
 	UsedClientFacts bool `json:"usedClientFacts,omitempty"`
+	// UsedPodFacts is true if the sidecar has used the [PodFacts] of the request.
+	UsedPodFacts bool `json:"usedPodFacts,omitempty"`
 }
 
 // Finding is one problem with a group, or one notable fact about it.
@@ -48,7 +50,7 @@ type Finding struct {
 	// Evidence says what the finding is based on. Its wording may change.
 	Evidence string `json:"evidence,omitempty"`
 	// Place says where the fault lies: "cluster", "application", "applicationOrNetwork", "traffic" or "unknown". It is absent
-	// for an informational finding. Later releases may add places.
+	// for an informational finding, unless the pods explain it. Later releases may add places.
 	Place string `json:"place,omitempty"`
 	// PlaceEvidence gives the reason for the place, unless the summary does. Its wording may change.
 	PlaceEvidence string `json:"placeEvidence,omitempty"`
@@ -72,6 +74,8 @@ type Finding struct {
 	Differential *Differential `json:"differential,omitempty"`
 	// ClientEvent is the position, counted from 1, of the event in the request's [ClientFacts] that the finding rests on.
 	ClientEvent int `json:"clientEvent,omitempty"`
+	// Pods identifies the request's [PodFacts] that the leading cause or the next step rests on.
+	Pods *PodReference `json:"pods,omitempty"`
 	// ManualURL links to the kind's section in the manual, which says how to confirm the finding and lists known false
 	// alarms. Older sidecars omit it.
 	ManualURL string `json:"manualUrl,omitempty"`
@@ -128,7 +132,7 @@ func newFinding(f *findings.Finding) Finding {
 		Background: f.Background, Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
 		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
 		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook,
-		ClientEvent: f.ClientEvent, Parts: newAnswerParts(f.Parts),
+		ClientEvent: f.ClientEvent, Pods: NewPodReference(f.Pods), Parts: newAnswerParts(f.Parts),
 	}
 	if f.Command != "" {
 		out.Instruction = f.Instruction

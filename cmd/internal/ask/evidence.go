@@ -21,9 +21,9 @@ func (c *Client) UseBrokerLog(log *api.BrokerLog) (err error) {
 	return err
 }
 
-// UseClientFacts adds what the application's logs say to the evidence. Call it after UseBrokerLog.
-func (c *Client) UseClientFacts(facts *api.ClientFacts) (err error) {
-	c.evidence.Client = facts
+// UseApplicationFacts adds what the application's logs and pods say to the evidence. Either may be nil. Call it after UseBrokerLog.
+func (c *Client) UseApplicationFacts(client *api.ClientFacts, pods *api.PodFacts) (err error) {
+	c.evidence.Client, c.evidence.Pods = client, pods
 	c.evidence.forGroup, err = json.Marshal(c.evidence.GroupEvidence)
 	return err
 }

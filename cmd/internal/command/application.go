@@ -50,47 +50,67 @@ func (f *applicationFlags) addApplication(ctx context.Context, out *display.Outp
 		podLogs = w.Logs(ctx)
 		e.Workload = w.Report()
 	}
+	var logs *applog.Result
 	if len(f.clientLog.paths)+len(podLogs) > 0 {
-		if err := f.addLogs(ctx, out, a, e, subject, podLogs); err != nil {
+		var err error
+		if logs, err = f.readLogs(out, a, subject, podLogs); err != nil {
 			return err
 		}
 	}
-	if e.Workload != nil && e.Past != nil {
-		e.Workload.CheckAgainst(e.WorstPastIncident())
-	} else if e.Workload != nil {
-		e.Workload.Revise(e.Now)
+	if err := diagnoseAgain(ctx, a, e, logs, w); err != nil {
+		return err
+	}
+	if logs != nil {
+		e.ClientLog = logs.Report(e.Diagnosis, a.clock(out), f.clientLog.quotes)
+	}
+	if w != nil && e.Past != nil {
+		e.Workload.ExplainPast(e.WorstPastIncident())
+	} else if w != nil {
+		e.Workload.Explain(e.Now)
 	}
 	return nil
 }
 
-func (f *applicationFlags) addLogs(
-	ctx context.Context, out *display.Output, a *openSource, e *answer.Explanation, subject *applog.Subject, podLogs []workload.Log,
-) error {
+func (f *applicationFlags) readLogs(out *display.Output, a *openSource, subject *applog.Subject, podLogs []workload.Log) (*applog.Result, error) {
 	// The reader retains little, but a log of ever new errors makes garbage that would double that.
 	const gcPercent = 25
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	logs := applog.New(subject)
 	for _, path := range slices.Compact(f.clientLog.paths) {
 		if err := f.clientLog.read(out, a, logs, path); err != nil {
-			return cli.Errorf(cli.BadUsage, "explain: --client-log: %w", err)
+			return nil, cli.Errorf(cli.BadUsage, "explain: --client-log: %w", err)
 		}
 	}
 	for _, log := range podLogs {
 		logs.ReadOfPod(log.Name, bytes.NewReader(log.Text), log.IsConsumer, log.Members)
 	}
-	result := logs.Finish(f.clientLog.zone)
-	if e.Now != nil {
-		if err := a.UseClientFacts(api.NewClientFacts(&result.Facts)); err != nil {
-			return err
-		}
-		now, err := a.Group(ctx, e.Group)
-		if err != nil || now.Diagnosis == nil || !now.Diagnosis.UsedClientFacts {
-			a.notes = append(a.notes, "the application's log is quoted, but the diagnosis does not use it: "+
-				cmp.Or(err, errors.New("the group's sidecar is too old")).Error())
-		} else {
-			e.SetGroup(now)
-		}
+	return logs.Finish(f.clientLog.zone), nil
+}
+
+// diagnoseAgain queries the group with the facts of its logs and its workload, either of which may be nil. If the sidecar does not use
+// the pods, the workload's report adds them later.
+func diagnoseAgain(ctx context.Context, a *openSource, e *answer.Explanation, logs *applog.Result, w *workload.Workload) error {
+	var client *api.ClientFacts
+	var pods *api.PodFacts
+	if logs != nil {
+		client = api.NewClientFacts(&logs.Facts)
 	}
-	e.ClientLog = result.Report(e.Diagnosis, a.clock(out), f.clientLog.quotes)
+	if w != nil && w.Onset != 0 && w.Facts().IsValid() {
+		pods = api.NewPodFacts(w.Facts())
+	}
+	if e.Now == nil || client == nil && pods == nil {
+		return nil
+	}
+	if err := a.UseApplicationFacts(client, pods); err != nil {
+		return err
+	}
+	now, err := a.Group(ctx, e.Group)
+	switch {
+	case err == nil && now.Diagnosis != nil && (now.Diagnosis.UsedClientFacts || now.Diagnosis.UsedPodFacts):
+		e.SetGroup(now)
+	case client != nil:
+		a.notes = append(a.notes, "the application's log is quoted, but the diagnosis does not use it: "+
+			cmp.Or(err, errors.New("the group's sidecar is too old")).Error())
+	}
 	return nil
 }

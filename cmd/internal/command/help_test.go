@@ -85,7 +85,7 @@ func TestHelpTopics(t *testing.T) {
 		"stalled":              {"stuck (finding)\n"},
 		"poison pill":          {"badRecord (root cause)\n"},
 		"accessRevoked":        {"accessRevoked (root cause)\n", "* Place: cluster\n", "* Evidence: "},
-		"oomKilled":            {"oomKilled (cause in Kubernetes)\n", "* Evidence: ", "See also", "pods"},
+		"oomKilled":            {"oomKilled (root cause)\n", "* Evidence: ", "See also"},
 		"memberJoined":         {"memberJoined (rebalance cause)\n", "* Fix: "},
 		"openTransaction":      {"(finding)\n", "(root cause)\n"},
 		"notifications":        {"Notifications\n---"},

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -37,7 +38,28 @@ func serveShop(t *testing.T, p *demo.Player, s *recording.Snapshot) *recordedSho
 	require.NoError(t, recording.Of(p).PlayTo(t.Context(), s.At))
 	handler, err := demoHandler(p, s)
 	require.NoError(t, err)
-	sidecar, recorded := httptest.NewServer(handler), recordedpods.Server(s)
+	return serveShopWith(t, s, handler, remembering(recordedpods.Server(s)))
+}
+
+// remembering repeats the responses of a handler. Most groups' queries are the same, and filtering a recorded list is slow.
+func remembering(h http.Handler) http.Handler {
+	var responses sync.Map
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		known, isKnown := responses.Load(r.URL.String())
+		if !isKnown {
+			recorder := httptest.NewRecorder()
+			h.ServeHTTP(recorder, r)
+			known, _ = responses.LoadOrStore(r.URL.String(), recorder)
+		}
+		response := known.(*httptest.ResponseRecorder)
+		w.WriteHeader(response.Code)
+		_, _ = w.Write(response.Body.Bytes()) // the client is gone
+	})
+}
+
+// serveShopWith serves a sidecar and an API server.
+func serveShopWith(t *testing.T, s *recording.Snapshot, handler, recorded http.Handler) *recordedShop {
+	sidecar := httptest.NewServer(handler)
 	t.Cleanup(sidecar.Close)
 	api := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, http.MethodGet, r.Method)

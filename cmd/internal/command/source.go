@@ -50,7 +50,7 @@ type querier interface {
 	Lag(ctx context.Context, which ask.Past) ([]api.LagSpan, error)
 	Report(ctx context.Context, which ask.Past) (*api.Report, error)
 	UseBrokerLog(log *api.BrokerLog) error
-	UseClientFacts(facts *api.ClientFacts) error
+	UseApplicationFacts(client *api.ClientFacts, pods *api.PodFacts) error
 }
 
 // source holds the flags that select a command's data source.

@@ -24,7 +24,6 @@ var (
 	page           = category{"page", "Pages", ""}
 	finding        = category{"finding", "Findings", "findings"}
 	rootCause      = category{"root cause", "Root causes", "root-causes"}
-	podCause       = category{"cause in Kubernetes", "Causes in Kubernetes", "pods"}
 	rebalanceCause = category{"rebalance cause", "Rebalance causes and triggers", "causes"}
 	runbook        = category{"runbook", "Alert runbooks", ""}
 )
@@ -46,7 +45,7 @@ func key(name string) string {
 
 var topics = sync.OnceValue(func() []topic {
 	return slices.Concat(files(page, "*.md"), findingSections(), tableRows(rootCause, "cause"),
-		tableRows(podCause, "`cause`"), tableRows(rebalanceCause, "kind"), files(runbook, "runbooks/*.md"))
+		tableRows(rebalanceCause, "kind"), files(runbook, "runbooks/*.md"))
 })
 
 func read(file string) string {
@@ -141,7 +140,7 @@ func (m Manual) Names() (names []string) {
 
 // List adds the names of all topics to out, by category.
 func (m Manual) List(out *display.Text) {
-	for _, c := range []category{page, finding, rootCause, podCause, rebalanceCause, runbook} {
+	for _, c := range []category{page, finding, rootCause, rebalanceCause, runbook} {
 		var names []string
 		for _, t := range topics() {
 			if t.category == c {

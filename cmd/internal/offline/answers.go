@@ -146,8 +146,10 @@ func (f *Files) UseBrokerLog(log *api.BrokerLog) error {
 	return f.client.UseBrokerLog(log)
 }
 
-// UseClientFacts is like ask.Client.UseClientFacts.
-func (f *Files) UseClientFacts(facts *api.ClientFacts) error { return f.client.UseClientFacts(facts) }
+// UseApplicationFacts is like ask.Client.UseApplicationFacts.
+func (f *Files) UseApplicationFacts(client *api.ClientFacts, pods *api.PodFacts) error {
+	return f.client.UseApplicationFacts(client, pods)
+}
 
 // AllRebalances returns every group's rebalances since the given time.
 func (f *Files) AllRebalances(ctx context.Context, since time.Time) (*api.RebalanceList, error) {

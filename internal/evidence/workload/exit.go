@@ -9,13 +9,15 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 )
 
 // This file determines why members have left.
 
 // exit is the end of a container's run, or of a pod.
 type exit struct {
-	pod, container, cause string
+	pod, container string
+	cause          podfacts.Cause
 	// startedAt is 0 if it is not known. at is when the process ended or was signaled, and latest when it had certainly ended.
 	startedAt, at, latest int64
 	// predicate says what happened to the pod, in the past tense. For a scale-down, whole says it of the workload, as a clause.
@@ -161,18 +163,16 @@ func (w *Workload) departed(from, until int64) []*member {
 	return all
 }
 
-// describeExits returns the cause and sentences for why some members left, newest first. It returns "" unless one cause explains all
-// of those that Kubernetes can still know about, and that includes the latest. because introduces a rollout or a scale-down.
-func (w *Workload) describeExits(members []*member, because string) (cause, why string) {
-	if len(members) == 0 || members[0].exit == nil {
-		return "", ""
+// describeExits returns sentences for why some members, newest first, have left. It returns "" unless they share a cause. because
+// introduces a rollout or a scale-down.
+func (w *Workload) describeExits(members []int, because string) (why string) {
+	if w.facts.SharedExit(members) == "" {
+		return ""
 	}
-	m, e, pods := members[0], members[0].exit, make(map[string]bool)
-	for _, other := range members {
-		isEarlierRun := other.exit == nil && other.pod != "" && w.pod(other.pod) != nil
-		if !isEarlierRun && (other.exit == nil || other.exit.cause != e.cause) {
-			return "", ""
-		} else if !isEarlierRun {
+	m, pods := w.members[members[0]-1], make(map[string]bool)
+	e := m.exit
+	for _, number := range members {
+		if other := w.members[number-1]; other.exit != nil {
 			pods[cmp.Or(other.exit.pod, other.ID)] = true
 		}
 	}
@@ -186,7 +186,7 @@ func (w *Workload) describeExits(members []*member, because string) (cause, why 
 	default:
 		why = w.describeExit(e)
 	}
-	return e.cause, why + w.describeDelay(m)
+	return why + w.describeDelay(m)
 }
 
 func (w *Workload) describeExit(e *exit) string {

@@ -49,7 +49,10 @@ func newWorld(symptom rootcause.Symptom, onset int) *world {
 	if symptom != "" {
 		w.Onset, g.Diagnosis.Findings = millis(onset), []api.Finding{{
 			Kind: "stuck", Severity: "critical", Place: string(rootcause.UnknownPlace), Answer: &api.FindingAnswer{Why: "Unknown."},
-			Differential: &api.Differential{Symptom: string(symptom), Suspects: []string{"application"}},
+			Differential: &api.Differential{
+				Symptom: string(symptom), Suspects: []string{"application"},
+				Candidates: []api.Candidate{{Cause: "application", Verdict: string(rootcause.CannotTell)}},
+			},
 		}}
 	}
 	return w
@@ -149,7 +152,7 @@ func (w *world) answer(t testing.TB, c *Cluster) string {
 		return "Not used: " + err.Error()
 	}
 	r, a := found.Report(), new(api.Answer)
-	r.Revise(w.Group)
+	r.Explain(w.Group)
 	if f := Lead(w.Group.Diagnosis); f != nil {
 		a = &api.Answer{Kind: f.Kind, Where: f.Answer.Where, Why: f.Answer.Why, Next: f.Answer.Next, Command: f.Answer.Command}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/rules"
 )
 
 // These bound the logs that are read. A log that exceeds maxLogBytes is read at the onset and at its end.
@@ -36,10 +37,12 @@ type Log struct {
 // affectedPods returns the pods whose logs may show the problem. It omits a failing pod that is not its cause, because that pod's
 // errors would be taken for the group's.
 func (w *Workload) affectedPods() (pods []*pod) {
-	if c := w.cause(); c != nil && len(c.troubles) > 0 {
-		for _, t := range c.troubles {
-			pods = append(pods, t.pod)
+	if f := w.problem(); f != nil {
+		for _, number := range rules.FailingPods(w.problemOf(w.Group, f), w.facts) {
+			pods = append(pods, w.pods[number-1])
 		}
+	}
+	if len(pods) > 0 {
 		return pods
 	}
 	hasOwners := slices.ContainsFunc(w.members, func(m *member) bool { return m.isAffected })
@@ -50,7 +53,11 @@ func (w *Workload) affectedPods() (pods []*pod) {
 		}
 	}
 	if len(pods) == 0 && (!hasOwners || !w.knowsAddresses) {
-		pods = slices.DeleteFunc(w.activePods(), func(p *pod) bool { return w.troubleOf(p) != nil || !w.isTied(p) })
+		for i := range w.facts.Pods {
+			if p := &w.facts.Pods[i]; p.IsActive && p.Trouble.Cause == "" && w.facts.IsTied(p, w.Now) {
+				pods = append(pods, w.pods[i])
+			}
+		}
 	}
 	return pods
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
 	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -57,12 +58,12 @@ type Event struct {
 
 const maxRows = 20
 
-// Report describes the workload.
+// Report describes the workload. Explain and ExplainPast add its cause.
 func (w *Workload) Report() *Report {
 	m := &w.top.Metadata
 	r := &Report{
 		Context: w.cluster.Context, Namespace: m.Namespace, Kind: w.top.kind, Name: m.Name, Link: w.via, State: w.describeState(true),
-		Cause: w.cause(), Events: w.timeline(), Notes: w.gaps, w: w,
+		Events: w.timeline(), Notes: w.gaps, w: w,
 	}
 	var calm []Pod
 	for _, p := range w.pods {
@@ -172,7 +173,7 @@ func (w *Workload) describeRuns(active int) string {
 
 func (w *Workload) timeline() (all []Event) {
 	until := cmp.Or(w.Until, w.Now) + rolloutLead
-	from := cmp.Or(w.Onset, until-rolloutLead) - eventLifetime
+	from := cmp.Or(w.Onset, until-rolloutLead) - podfacts.EventLifetime
 	add := func(at int64, text string) {
 		if from <= at && at <= until {
 			all = append(all, Event{api.Time(at), text})

@@ -20,11 +20,6 @@ type revision struct {
 	previous *revision
 }
 
-// A rollout can precede its effect on the group by rolloutLead, which is a Deployment's default progress deadline. It can seem to
-// follow it by rolloutLag, because an onset is the last commit. With the Recreate strategy, the new revision appears only once the old pods
-// are gone.
-const rolloutLead, rolloutLag = 10 * minute, 30 * second
-
 func (w *Workload) findRevisions() {
 	for _, o := range w.children {
 		number, _ := strconv.ParseInt(o.Metadata.Annotations["deployment.kubernetes.io/revision"], 10, 64)
@@ -60,20 +55,6 @@ func (w *Workload) revisionOf(p *pod) *revision {
 	return nil
 }
 
-// rolloutAround returns the latest rollout that can have begun a problem, or nil.
-func (w *Workload) rolloutAround(onset int64) *revision {
-	for _, r := range slices.Backward(w.revisions) {
-		isBefore := onset-rolloutLead <= r.at && r.at <= onset+rolloutLag
-		stoppedMember := func(m *member) bool {
-			return m.exit != nil && m.exit.rollout == r && onset-rolloutLead <= m.exit.at && m.exit.at <= onset+rolloutLag
-		}
-		if r.previous != nil && r.at > 0 && (isBefore || slices.ContainsFunc(w.members, stoppedMember)) {
-			return r
-		}
-	}
-	return nil
-}
-
 // rolloutReplacing returns the rollout for which a controller has deleted a pod at some time, or nil.
 func (w *Workload) rolloutReplacing(podName string, at int64) *revision {
 	latest := at + skew
@@ -96,6 +77,16 @@ func (w *Workload) rolloutReplacing(podName string, at int64) *revision {
 		}
 	}
 	return nil
+}
+
+// latestRollout returns the newest revision, with the one that a rollback would restore as its predecessor. It returns nil if there has
+// been no rollout.
+func (w *Workload) latestRollout() *revision {
+	if len(w.revisions) < 2 {
+		return nil
+	}
+	r := w.revisions[len(w.revisions)-1]
+	return &revision{r.object, r.number, r.at, w.lastWorking(r)}
 }
 
 // lastWorking returns the revision before r whose pods have last held a member. If that is not known, it returns the previous one.

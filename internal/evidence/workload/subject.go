@@ -8,6 +8,8 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -55,8 +57,8 @@ func Lead(d *api.Diagnosis) *api.Finding {
 func symptomOf(f *api.Finding) rootcause.Symptom {
 	if f.Differential != nil {
 		return rootcause.Symptom(f.Differential.Symptom)
-	} else if f.Severity == "info" {
-		return map[string]rootcause.Symptom{"noConsumers": rootcause.CannotJoin, "stuck": rootcause.Stalled, "rebalanceWaiting": rootcause.Rebalancing}[f.Kind]
+	} else if kind := rules.Kind(f.Kind); f.Severity == "info" && kind.MayBeIntended() {
+		return kind.Symptom()
 	}
 	return ""
 }
@@ -95,13 +97,18 @@ func (s *Subject) members() (all []*member) {
 	for _, current := range cmp.Or(s.Group, new(api.Group)).Members {
 		m := add(current.MemberID, current.InstanceID, current.ClientID, current.ClientHost, s.Now)
 		m.isCurrent, m.leftAt = true, 0
-		m.isAffected = f != nil && (slices.Contains(f.Members, m.ID) || f.Partitions == nil && f.Members == nil || overlap(current.Assigned, f.Partitions))
+		m.isAffected = f != nil && isAffected(&current, f)
 	}
 	rank := func(m *member) int64 { return max(m.leftAt, m.firstSeen) }
 	slices.SortStableFunc(all, func(a, b *member) int {
 		return cmp.Or(compareBool(b.isAffected, a.isAffected), compareBool(b.isCurrent, a.isCurrent), cmp.Compare(rank(b), rank(a)))
 	})
 	return all
+}
+
+func isAffected(m *api.Member, f *api.Finding) bool {
+	isOfWholeGroup := f.Partitions == nil && f.Members == nil
+	return isOfWholeGroup || slices.Contains(f.Members, m.MemberID) || overlap(m.Assigned, f.Partitions)
 }
 
 func overlap(a, b api.Assignment) bool {
@@ -128,13 +135,10 @@ func (m *member) address() string {
 	return ip.String()
 }
 
-// These bound how the two systems' times differ.
+// These bound how the times of Kafka and Kubernetes relate.
 const (
-	// skew covers their clocks, and Kubernetes' rounding to seconds.
-	skew = 3 * second
-	// longestSession is how long Kafka may keep a member whose process has died: the default session timeout of 45 s, and a classic
-	// group's rebalance. Nothing is matched on time alone beyond that.
-	longestSession = 65 * second
+	skew, longestSession    = podfacts.Skew, podfacts.LongestSession
+	rolloutLead, rolloutLag = podfacts.RolloutLead, podfacts.RolloutLag
 )
 
 // hadAddress reports whether a pod had a member's address when the member joined. An address outlives a container's restarts, an

@@ -8,31 +8,23 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 )
 
 // This file determines why a pod's consumer is not running now.
 
-// These are the causes that Kubernetes shows. The values are API.
+// These are the causes that the pods' status and events show.
 const (
-	oomKilled     = "oomKilled"
-	crashed       = "crashed"
-	probeFailed   = "probeFailed"
-	hung          = "hung"
-	imagePull     = "imagePull"
-	cannotStart   = "cannotStart"
-	unschedulable = "unschedulable"
-	nodeDown      = "nodeDown"
-	scaledDown    = "scaledDown"
-	suspended     = "suspended"
-	evicted       = "evicted"
-	podDeleted    = "podDeleted"
-	rolledOut     = "rollout"
+	oomKilled, crashed, probeFailed       = podfacts.OOMKilled, podfacts.Crashed, podfacts.ProbeFailed
+	imagePull, cannotStart, unschedulable = podfacts.ImagePull, podfacts.CannotStart, podfacts.Unschedulable
+	nodeDown, scaledDown, evicted         = podfacts.NodeDown, podfacts.ScaledDown, podfacts.Evicted
+	podDeleted, rolledOut                 = podfacts.PodDeleted, podfacts.RolledOut
 )
 
 // trouble is what keeps one pod from consuming.
 type trouble struct {
 	pod   *pod
-	cause string
+	cause podfacts.Cause
 	// status is nil if the trouble precedes the containers. last is the container's latest end, or nil.
 	status *containerStatus
 	last   *termination
@@ -129,7 +121,7 @@ func (w *Workload) containerTrouble(p *pod, s *containerStatus) *trouble {
 
 // classify returns why a container's run ended, and the kind of probe if one has ended it. Only events name the probe, and the kubelet
 // throttles them, so an earlier event also counts if a signal ended the run.
-func (w *Workload) classify(p *pod, container string, t *termination) (cause, probe string) {
+func (w *Workload) classify(p *pod, container string, t *termination) (cause podfacts.Cause, probe string) {
 	if t.Reason == "OOMKilled" {
 		return oomKilled, ""
 	}
@@ -155,7 +147,7 @@ func (p *pod) memoryLimit(name string) string {
 }
 
 // describeEnd returns a predicate in the past tense for the end of a run.
-func describeEnd(p *pod, container, cause, probe string, t *termination) string {
+func describeEnd(p *pod, container string, cause podfacts.Cause, probe string, t *termination) string {
 	switch limit := p.memoryLimit(container); {
 	case cause == oomKilled && limit != "":
 		return "was OOM-killed with a memory limit of " + humanize.Name(limit)
@@ -171,7 +163,7 @@ func describeEnd(p *pod, container, cause, probe string, t *termination) string 
 
 // alike returns the largest group of troubles with one cause.
 func alike(all []*trouble) (most []*trouble) {
-	byCause := make(map[string][]*trouble)
+	byCause := make(map[podfacts.Cause][]*trouble)
 	for _, t := range all {
 		if byCause[t.cause] = append(byCause[t.cause], t); len(byCause[t.cause]) > len(most) {
 			most = byCause[t.cause]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 )
 
 // Timeout limits each of the two phases: the search for the workload, and the reading of its logs.
@@ -34,6 +35,7 @@ type Workload struct {
 	// if a member's exit fits several of them.
 	knowsAddresses bool
 	memberPods     map[string]bool
+	facts          *podfacts.Facts
 	// gaps says what could not be read.
 	gaps []string
 }
@@ -57,6 +59,7 @@ func Find(ctx context.Context, c *Cluster, s *Subject, choice Choice) (*Workload
 	w.findRevisions()
 	w.findPods()
 	w.findExits()
+	w.facts = w.extractFacts()
 	return w, nil
 }
 
@@ -153,10 +156,18 @@ func (w *Workload) parentOf(podName string) *object {
 
 // pod returns nil if no pod has that name now.
 func (w *Workload) pod(name string) *pod {
-	if i, found := slices.BinarySearchFunc(w.pods, name, func(p *pod, name string) int { return strings.Compare(p.name(), name) }); found {
-		return w.pods[i]
+	if number := w.numberOf(name); number > 0 {
+		return w.pods[number-1]
 	}
 	return nil
+}
+
+// numberOf returns a pod's position, counted from 1, or 0 if no pod has that name now.
+func (w *Workload) numberOf(name string) int {
+	if i, found := slices.BinarySearchFunc(w.pods, name, func(p *pod, name string) int { return strings.Compare(p.name(), name) }); found {
+		return i + 1
+	}
+	return 0
 }
 
 func (w *Workload) activePods() []*pod {

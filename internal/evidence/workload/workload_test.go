@@ -128,7 +128,7 @@ func TestSituations(t *testing.T) {
 		"a kill without events": {empty, func(w *world) {
 			onePod(w, app("1"), looping("Error", sigkill, 90, 30))
 			w.member("10.0.0.5", longAgo, 300)
-		}, "That code means SIGKILL"},
+		}, "exit code means SIGKILL"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(c.symptom, 300)

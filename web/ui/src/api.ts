@@ -227,6 +227,7 @@ export interface Diagnosis {
   idle?: boolean;
   openIncidents?: Array<Incident>;
   usedClientFacts?: boolean;
+  usedPodFacts?: boolean;
 }
 
 export interface Differential {
@@ -333,6 +334,7 @@ export interface Finding {
   outlook?: string;
   differential?: Differential;
   clientEvent?: number;
+  pods?: PodReference;
   manualUrl?: string;
   notification?: Notification;
 }
@@ -417,6 +419,7 @@ export interface GroupFinding {
   outlook?: string;
   differential?: Differential;
   clientEvent?: number;
+  pods?: PodReference;
   manualUrl?: string;
   notification?: Notification;
 }
@@ -946,6 +949,15 @@ export interface PeerStatus {
   answers: Array<number>;
   loading: Array<number>;
   counts: Counts;
+}
+
+export interface PodReference {
+  cause?: string;
+  pods?: Array<number>;
+  members?: Array<number>;
+  revision?: number;
+  stoppedAt?: string;
+  step?: string;
 }
 
 export interface Polled {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
@@ -48,6 +47,7 @@ func (f *Facts) memberEvents(i *api.Incident) (all []event) {
 		if r.StartedAt < i.Start-slack || r.StartedAt > i.KnownUntil()+slack && !i.Ongoing {
 			continue
 		}
+		departed := "" // the members of the last event, if they departed in this rebalance
 		for _, kind := range []string{"memberLeft", "memberTimedOut", "memberJoined"} {
 			var members []wording.GroupMember
 			for _, m := range r.Members {
@@ -61,10 +61,10 @@ func (f *Facts) memberEvents(i *api.Incident) (all []event) {
 			names, last := humanize.And(humanize.Limit(wording.MembersInBrief(members...), 3)), len(all)-1
 			switch {
 			case len(members) == 0:
-			case kind == "memberJoined" && last >= 0 && all[last].at == r.StartedAt && strings.HasPrefix(all[last].what, names+" "):
+			case kind == "memberJoined" && names == departed:
 				all[last].what += ", and joined again"
 			default:
-				all = append(all, event{at: r.StartedAt, what: names + memberVerbs[kind]})
+				all, departed = append(all, event{at: r.StartedAt, what: names + memberVerbs[kind]}), names
 			}
 		}
 	}

@@ -41,6 +41,17 @@ func TestTimelineHasOnlyTheStory(t *testing.T) {
 	assert.NotContains(t, outage("application").Markdown(), "Cluster: ")
 }
 
+func TestTimelineFindsTheCauseHoweverItIsWorded(t *testing.T) {
+	f := outage("cluster")
+	f.Incidents[0].Finding.Parts = []api.AnswerPart{
+		{Role: "what", Text: "g has been stalled"}, {Role: "why", Text: "Because it lost a permission."},
+		{Role: "why", Priority: 3, Text: "That was ", Times: []api.PartTime{{At: 10 * minute, Then: "."}}},
+	}
+	text := f.Markdown()
+	assert.Contains(t, text, "Because it lost a permission. That was at 1970-01-01 00:10:00 UTC.")
+	assert.Regexp(t, `(?s)00:10:00 UTC:\*\* Cluster: [^\n]*User:g[^\n]*deleted.*00:16:00 UTC:\*\* Cluster: [^\n]*created`, text)
+}
+
 func TestStepFromBeforeARepair(t *testing.T) {
 	f := outage("cluster")
 	i := &f.Incidents[0]

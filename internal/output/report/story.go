@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -35,8 +36,7 @@ func storyOf(i *api.Incident, all []event) []event {
 	if place == rootcause.InApplication || place == rootcause.InApplicationOrNetwork || place == rootcause.InTraffic {
 		return own
 	}
-	answer := i.Answer()
-	cause := bestMatch(changes, i.Start-lead, i.Start+slack, strings.Join([]string{answer.What, answer.Where, answer.Why}, " "))
+	cause := causeOf(i, changes)
 	if cause == nil {
 		return own
 	}
@@ -47,8 +47,21 @@ func storyOf(i *api.Incident, all []event) []event {
 	return own
 }
 
-// bestMatch returns the change in a period that shares the most terms with text, or nil if none shares two. An incident keeps its cause
-// only as text, and a change has no identity that the cause could refer to.
+// causeOf returns the change that an incident's answer refers to, or nil. If the answer has no time of a change, as in the record of an
+// earlier release, the names in it must identify the change.
+func causeOf(i *api.Incident, changes []event) *event {
+	for _, part := range i.Finding.Parts {
+		for _, t := range part.Times {
+			if n := slices.IndexFunc(changes, func(e event) bool { return e.at == t.At }); n >= 0 && part.Role == string(shortanswer.Why) {
+				return &changes[n]
+			}
+		}
+	}
+	answer := i.Answer()
+	return bestMatch(changes, i.Start-lead, i.Start+slack, strings.Join([]string{answer.What, answer.Where, answer.Why}, " "))
+}
+
+// bestMatch returns the change in a period that shares the most terms with text, or nil if none shares two.
 func bestMatch(changes []event, from, until api.Time, text string) (best *event) {
 	wanted, most := termsOf(text), 1
 	for n := range changes {

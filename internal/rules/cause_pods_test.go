@@ -104,17 +104,23 @@ func TestPodCauses(t *testing.T) {
 	}
 }
 
+// reconsidered diagnoses a case without its pods, and then adds them to one finding.
+func reconsidered(t *testing.T, c causeCase, kind Kind) Conclusion {
+	d := c.play(t)
+	c.change(d)
+	pods := d.surroundings.pods
+	d.surroundings.pods = nil
+	d.run()
+	f := &d.Findings[slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Kind == kind })]
+	return Reconsider(&Earlier{Problem: *d.inquire(f).problemForPods(), Place: f.Place, Candidates: f.Differential.Candidates}, pods)
+}
+
 // TestReconsiderAgreesWithInquiry compares the two ways to add the pods to a diagnosis.
 func TestReconsiderAgreesWithInquiry(t *testing.T) {
 	for name, c := range podCases {
 		t.Run(name, func(t *testing.T) {
-			want, d := c.check(t), c.play(t)
-			c.change(d)
-			pods := d.surroundings.pods
-			d.surroundings.pods = nil
-			d.run()
-			f := &d.Findings[slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Kind == want.Kind })]
-			got := Reconsider(&Earlier{Problem: *d.inquire(f).problemForPods(), Place: f.Place, Candidates: f.Differential.Candidates}, pods)
+			want := c.check(t)
+			got := reconsidered(t, c.causeCase, want.Kind)
 			assert.Equal(t, want.Pods, got.Pods)
 			assert.Equal(t, want.Severity, got.Severity)
 			assert.Equal(t, want.Differential.Candidates[0].Cause, got.Candidates[0].Cause)
@@ -131,7 +137,9 @@ func TestNoRestartWhilePodsCannotStart(t *testing.T) {
 	}
 	outOfRange := reporting(haltAll, clientfacts.OutOfRange, past(0, 0))
 	require.Regexp(t, `^Restart`, next(outOfRange))
-	assert.NotRegexp(t, `^Restart`, next(failing(outOfRange, 4, podfacts.ImagePull)))
+	cannotPull := failing(outOfRange, 4, podfacts.ImagePull)
+	assert.NotRegexp(t, `^Restart`, next(cannotPull))
+	assert.Regexp(t, `^Search the log`, reconsidered(t, causeCase{change: cannotPull}, "stuck").Next)
 }
 
 func TestFailingPodsAreMeantToRun(t *testing.T) {

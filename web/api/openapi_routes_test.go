@@ -391,7 +391,7 @@ func withBrokerLog(all []route) []route {
 	for _, r := range all {
 		if strings.HasPrefix(r.pattern, "GET /v1/groups/") {
 			r.pattern, r.id, r.body = strings.Replace(r.pattern, "GET", "POST", 1), r.id+"WithBrokerLog", GroupEvidence{}
-			r.description = "Like GET, but also uses the given evidence from the logs of the brokers and of the application."
+			r.description = "Like GET, but also uses the given evidence from the brokers' logs, and from the application's logs and pods."
 			r.failures = map[int]string{
 				400: "`badRequest`: the body or a parameter is invalid.", 404: r.failures[404], 413: "`tooLarge`: the body exceeds 4 MiB.",
 			}

@@ -3,7 +3,6 @@ package workload
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
@@ -33,7 +32,7 @@ func (r *Report) Explain(g *api.Group) {
 		} else if c := r.w.nameCause(f.Pods, f.Answer.Next); c != nil {
 			r.name(f, c)
 			if f == lead {
-				r.Cause = c
+				r.Cause, r.isPlace = c, f.Place == string(rootcause.InApplication)
 			}
 		}
 	}
@@ -98,18 +97,19 @@ func (r *Report) Complete(a *api.Answer, last *api.Episode) {
 	for _, text := range texts {
 		*text = names.Replace(*text)
 	}
-	sentences := []string{r.Kind + strings.TrimPrefix(r.Title(), strings.ToLower(r.Kind)) + ", " + r.Found() + "."}
+	sentences := []string{r.Kind + " " + w.top.path() + ", " + r.Found() + "."}
 	switch showsCause := r.Cause != nil && a.Kind != ""; {
 	case showsCause:
-		if a.Rebalance, a.NotChecked = nil, ""; strings.Contains(a.Where, r.Title()) {
-			sentences[0] = "F" + r.Found()[1:] + "."
+		a.Rebalance, a.NotChecked = nil, ""
+		if r.isPlace {
+			sentences[0] = "Found " + r.howFound() + "."
 		}
 	case explainsRebalance:
 		sentences = append(sentences, w.describeState(false))
 	default:
 		sentences = append(sentences, r.State, w.describeLatest())
 	}
-	a.Pods = strings.Join(strings.Fields(strings.Join(append(sentences, r.Notes...), " ")), " ")
+	a.Pods = shortanswer.Join(append(sentences, r.Notes...)...)
 }
 
 // describeLatest returns a sentence about a rollout shortly before the problem, or else about the latest departure, or "".

@@ -87,8 +87,11 @@ func (o *object) template() *template {
 
 // String returns a name such as "deployment shop/billing".
 func (o *object) String() string {
-	return strings.ToLower(o.kind) + " " + humanize.Name(o.Metadata.Namespace+"/"+o.Metadata.Name)
+	return strings.ToLower(o.kind) + " " + o.path()
 }
+
+// path returns the namespace and the name, such as shop/billing.
+func (o *object) path() string { return humanize.Name(o.Metadata.Namespace + "/" + o.Metadata.Name) }
 
 // resource returns the name that kubectl takes.
 func (o *object) resource() string { return strings.ToLower(o.kind) + "/" + o.Metadata.Name }

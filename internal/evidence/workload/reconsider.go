@@ -67,6 +67,9 @@ func (w *Workload) reconsider(g *api.Group, f *api.Finding) {
 	if c.Next != "" {
 		setStep(f, c.Next, "")
 	}
+	if c.Next != "" && c.Pods == nil { // the pods make the earlier fix harmful
+		f.Remedy, f.Instruction, f.Command = c.Next, "", ""
+	}
 	if c.Clause == "" {
 		return
 	}

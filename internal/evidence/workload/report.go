@@ -37,6 +37,8 @@ type Report struct {
 	Notes []string `json:"notes,omitempty"`
 
 	w *Workload
+	// isPlace is set if the leading finding names the workload as the place of the fault.
+	isPlace bool
 }
 
 // Pod is one pod of a workload.
@@ -81,11 +83,13 @@ func (w *Workload) Report() *Report {
 func (r *Report) Title() string { return r.w.top.String() }
 
 // Found says how the workload was found, as a phrase.
-func (r *Report) Found() string {
+func (r *Report) Found() string { return "found " + r.howFound() }
+
+func (r *Report) howFound() string {
 	if r.Context == "" {
-		return "found by " + linkPhrases[r.Link]
+		return "by " + linkPhrases[r.Link]
 	}
-	return "found in context " + humanize.Name(r.Context) + " by " + linkPhrases[r.Link]
+	return "in context " + humanize.Name(r.Context) + " by " + linkPhrases[r.Link]
 }
 
 func (w *Workload) describePod(p *pod) Pod {

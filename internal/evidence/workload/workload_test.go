@@ -138,6 +138,25 @@ func TestSituations(t *testing.T) {
 	}
 }
 
+func TestReferenceToOtherFactsIsNotNamed(t *testing.T) {
+	for name, reference := range map[string]*api.PodReference{
+		"an absent pod":         {Cause: "crashed", Pods: []int{2}},
+		"a healthy pod":         {Cause: "crashed", Pods: []int{1}},
+		"an absent member":      {Cause: "evicted", Members: []int{-1}},
+		"a member with no exit": {Cause: "evicted", Members: []int{1}},
+		"an absent rollout":     {Cause: "rollout", Revision: 7},
+		"a later release's":     {Cause: "cosmicRay", Step: "shield"},
+	} {
+		w := newWorld(rootcause.Stalled, 300)
+		w.deploy(1, app("1"))
+		w.revision(first, longAgo, app("1"))
+		w.pod(first+"-bbbbb", "10.0.0.5", longAgo, app("1"), running("app"))
+		w.member("10.0.0.5", longAgo, 0)
+		w.Group.Diagnosis.UsedPodFacts, w.Group.Diagnosis.Findings[0].Pods = true, reference
+		assert.Contains(t, w.answer(t, w.serve(t)), "Why Unknown.", name)
+	}
+}
+
 // BenchmarkLargeWorkload has 200 failing pods, and 2,000 members and former members behind a mesh.
 func BenchmarkLargeWorkload(b *testing.B) {
 	w := newWorld(rootcause.Stalled, 300)

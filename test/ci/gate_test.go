@@ -18,15 +18,16 @@ import (
 // essentialTests lists, by file, the slow checks for harm, false statements and wrong pages. The gate runs them without
 // sampling, whatever its time budget.
 var essentialTests = map[string]string{
-	"sidecar/internal/alerts/fortnight_test.go": "TestFortnight",
-	"test/e2e/admin_access_test.go":             "TestAdminAccess",
-	"test/e2e/admin_clients_test.go":            "TestAdminClients",
-	"test/e2e/admin_test.go":                    "TestAdmin",
-	"test/e2e/printed_test.go":                  "TestPrintedCommands",
-	"test/scenarios/client_log_test.go":         "TestClientLogs",
-	"test/scenarios/properties_test.go":         "TestProperties",
-	"test/scenarios/score_test.go":              "TestScore",
-	"test/soak/soak_test.go":                    "TestSoak",
+	"cmd/internal/command/pods_properties_test.go": "TestPodProperties",
+	"sidecar/internal/alerts/fortnight_test.go":    "TestFortnight",
+	"test/e2e/admin_access_test.go":                "TestAdminAccess",
+	"test/e2e/admin_clients_test.go":               "TestAdminClients",
+	"test/e2e/admin_test.go":                       "TestAdmin",
+	"test/e2e/printed_test.go":                     "TestPrintedCommands",
+	"test/scenarios/client_log_test.go":            "TestClientLogs",
+	"test/scenarios/properties_test.go":            "TestProperties",
+	"test/scenarios/score_test.go":                 "TestScore",
+	"test/soak/soak_test.go":                       "TestSoak",
 }
 
 // command is a shell command, split into words without their quotes.

@@ -40,6 +40,7 @@ func wards() []ward {
 const (
 	noChange     = "These say where to look, or describe a state. They ask for no change that could be tested."
 	outsideKafka = "These ask for a change outside Kafka and its clients, such as recovering data or repairing a host, which cannot be tested here."
+	inKubernetes = "These ask for a check or a change in Kubernetes, in which the trials do not run."
 )
 
 // untried lists the terms without a trial, by reason.
@@ -54,6 +55,8 @@ var untried = map[string]string{
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
 		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,
+	inKubernetes: `cause/oomKilled cause/probeFailed cause/hung cause/imagePull cause/cannotStart cause/unschedulable cause/nodeDown
+		cause/scaledDown cause/suspended cause/evicted cause/podDeleted cause/rollout`,
 }
 
 // documentedTerms returns the kinds of findings, the causes and the kinds of advice that the manual lists.
@@ -94,7 +97,7 @@ func TestEveryRemedyIsAccountedFor(t *testing.T) {
 	slices.Sort(rows)
 	terms = slices.DeleteFunc(slices.Compact(terms), func(term string) bool { return strings.HasPrefix(term, "rebalance/") })
 	text := "| remedy for | client and protocol | what the trial does |\n|---|---|---|\n" + strings.Join(rows, "") + "\n## Without a trial\n"
-	for _, reason := range []string{outsideKafka, noChange} {
+	for _, reason := range []string{outsideKafka, inKubernetes, noChange} {
 		terms, text = append(terms, strings.Fields(untried[reason])...), text+"\n"+reason+"\n\n"+codeList(untried[reason])+"\n"
 	}
 	assert.ElementsMatch(t, documentedTerms(t), terms, "add a trial, or list the term in untried")

@@ -56,7 +56,8 @@ func newDifferential(r *rootcause.Result) *Differential {
 
 // omitCandidates shortens a finding for a list of groups.
 func (f *Finding) omitCandidates() {
-	if f.Answer, f.Parts = nil, nil; f.Differential != nil {
+	f.Answer, f.Parts = nil, nil
+	if f.Differential != nil {
 		f.Differential.Candidates = nil
 	}
 }

@@ -24,8 +24,7 @@ var (
 
 // sentenceEdits lists where a file cuts or searches the sentences of a finding, or words a time that only an output may word.
 func sentenceEdits(s source) (found []string) {
-	name := path.Base(s.pos.Position(s.file.Pos()).Filename)
-	if s.test || name == "legacy.go" {
+	if s.test || path.Base(s.pos.Position(s.file.Pos()).Filename) == "legacy.go" {
 		return nil
 	}
 	report := func(n ast.Node, advice string) { found = append(found, s.pos.Position(n.Pos()).String()+": "+advice) }

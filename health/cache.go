@@ -1,6 +1,7 @@
 package health
 
 import (
+	"maps"
 	"sync"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -96,6 +97,13 @@ func (f *findings) pairs(other *findings, visit func(own, others *Partitions)) {
 	visit(&h.OffsetsUnderMinISR, &o.OffsetsUnderMinISR)
 	visit(&h.OfflineDirectory, &o.OfflineDirectory)
 	visit(&h.Waiting, &o.Waiting)
+	for id, others := range other.outages {
+		own := f.outage(id)
+		visit(&own.Leaderless, &others.Leaderless)
+		visit(&own.UnderMinISR, &others.UnderMinISR)
+		visit(&own.OffsetsUnderMinISR, &others.OffsetsUnderMinISR)
+		visit(&own.UnderReplicated, &others.UnderReplicated)
+	}
 	for id, others := range other.restarts {
 		own := f.restart(id)
 		visit(&own.Leaderless, &others.Leaderless)
@@ -113,6 +121,7 @@ func (f *findings) wantsNamesOf(other *findings) (wants bool) {
 // take merges other into f. It clears the partition names in other, and the entries of brokers that no longer count.
 func (f *findings) take(other *findings) {
 	f.assumed += other.assumed
+	maps.DeleteFunc(other.outages, func(_ kafka.NodeID, o *Outage) bool { return o.isEmpty() })
 	for id, r := range other.restarts {
 		if r.affected == 0 {
 			delete(other.restarts, id)

@@ -12,6 +12,8 @@ import (
 type Health struct {
 	// Down lists the registered brokers that are fenced or in controlled shutdown, sorted by ID.
 	Down []kafka.NodeID
+	// Outages describes the partitions that lack each broker in Down. It omits the brokers that no partition lacks.
+	Outages []Outage
 	// Leaderless partitions cannot be read or written.
 	Leaderless Partitions
 	// UnderReplicated partitions have replicas that are not in sync.
@@ -51,6 +53,12 @@ type Partition struct {
 	// AfterCrash lists the brokers that must all be started if no broker in Mends shut down cleanly. It is empty if
 	// Kafka is not known to elect a leader in that case.
 	AfterCrash []kafka.NodeID
+}
+
+// Outage holds the partitions that have a problem, and a replica on a broker that is down. The fields are as in Health.
+type Outage struct {
+	Broker                                                       kafka.NodeID
+	Leaderless, UnderMinISR, OffsetsUnderMinISR, UnderReplicated Partitions
 }
 
 // Restart describes the impact of stopping a broker now.

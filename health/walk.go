@@ -15,9 +15,11 @@ type findings struct {
 	partitions Health // only the Partitions fields are set
 	// restarts includes the brokers that are down, so that it does not depend on which brokers are running.
 	restarts map[kafka.NodeID]*restart
-	total    int // partitions
-	assumed  int // partitions for which min.insync.replicas is assumed
-	adding   int // partitions that a reassignment is adding replicas to
+	// outages likewise includes the running brokers.
+	outages map[kafka.NodeID]*Outage
+	total   int // partitions
+	assumed int // partitions for which min.insync.replicas is assumed
+	adding  int // partitions that a reassignment is adding replicas to
 	// strays counts the partitions with an adding replica that is not a replica, which only polled metadata can have.
 	strays int
 }
@@ -41,12 +43,30 @@ func (f *findings) restart(id kafka.NodeID) *restart {
 	return r
 }
 
+// outage returns a broker's entry, creating it if needed.
+func (f *findings) outage(id kafka.NodeID) *Outage {
+	o := f.outages[id]
+	if o == nil {
+		if f.outages == nil {
+			f.outages = make(map[kafka.NodeID]*Outage)
+		}
+		o = &Outage{Broker: id}
+		f.outages[id] = o
+	}
+	return o
+}
+
+func (o *Outage) isEmpty() bool { return o.UnderMinISR.Count == 0 && o.UnderReplicated.Count == 0 }
+
 // health returns the Health of image m. f must cover all topics in m.
 func (f *findings) health(m *image.MetadataImage) *Health {
 	h := f.partitions
 	for b := range m.Cluster().Brokers() {
 		if r := f.restarts[b.ID]; !runs(b) {
 			h.Down = append(h.Down, b.ID)
+			if o := f.outages[b.ID]; o != nil && !o.isEmpty() {
+				h.Outages = append(h.Outages, *o)
+			}
 		} else if r != nil && r.affected > 0 {
 			h.Restarts = append(h.Restarts, r.Restart)
 		}
@@ -130,17 +150,12 @@ func (w *walk) partition(topic string, number int32, p *image.Partition) {
 	if w.minISR, known = w.configs.Needed(topic, p); !known && len(p.Replicas) > 1 {
 		f.assumed += w.step
 	}
-	if p.Leader == kafka.NoNode && w.count(&h.Leaderless) {
-		named := &h.Leaderless.First[len(h.Leaderless.First)-1]
-		named.Mends, named.AfterCrash = w.recovery(p)
-	}
-	if len(p.Isr) < len(p.Replicas)-len(p.AddingReplicas) {
-		w.count(&h.UnderReplicated)
-	}
-	if len(p.Isr) < w.minISR || p.Leader == kafka.NoNode {
-		w.count(&h.UnderMinISR)
-		if topic == kafka.OffsetsTopic {
-			w.count(&h.OffsetsUnderMinISR)
+	if w.countReplication(p, &h.Leaderless, &h.UnderMinISR, &h.OffsetsUnderMinISR, &h.UnderReplicated) {
+		for _, id := range p.Replicas {
+			if Lacks(p, id) {
+				o := f.outage(id)
+				w.countReplication(p, &o.Leaderless, &o.UnderMinISR, &o.OffsetsUnderMinISR, &o.UnderReplicated)
+			}
 		}
 	}
 	if len(p.AddingReplicas) > 0 {
@@ -156,6 +171,32 @@ func (w *walk) partition(topic string, number int32, p *image.Partition) {
 		w.count(&h.OfflineDirectory)
 	}
 	w.restart(p)
+}
+
+// countReplication counts the current partition in each list that applies, and reports whether any does.
+func (w *walk) countReplication(p *image.Partition, leaderless, underMinISR, offsets, underReplicated *Partitions) bool {
+	if p.Leader == kafka.NoNode && w.count(leaderless) {
+		named := &leaderless.First[len(leaderless.First)-1]
+		named.Mends, named.AfterCrash = w.recovery(p)
+	}
+	isUnderReplicated := len(p.Isr) < len(p.Replicas)-len(p.AddingReplicas)
+	if isUnderReplicated {
+		w.count(underReplicated)
+	}
+	isUnavailable := len(p.Isr) < w.minISR || p.Leader == kafka.NoNode
+	if isUnavailable {
+		w.count(underMinISR)
+	}
+	if isUnavailable && w.topic == kafka.OffsetsTopic {
+		w.count(offsets)
+	}
+	return isUnderReplicated || isUnavailable
+}
+
+// Lacks reports whether a partition has an established replica on a broker, and that replica is out of sync or offline.
+func Lacks(p *image.Partition, broker kafka.NodeID) bool {
+	isEstablished := slices.Contains(p.Replicas, broker) && !slices.Contains(p.AddingReplicas, broker)
+	return isEstablished && (p.Leader == kafka.NoNode || !slices.Contains(p.Isr, broker))
 }
 
 // maxOnline limits each list in walk.online, which is searched linearly.

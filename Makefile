@@ -280,7 +280,7 @@ race-all-threads:
 # These run on one goroutine.
 SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicsMatchModel)$$
 # These replay recordings or released stores, through code that other tests also run concurrently.
-REPLAYS = ^Test(Gaps|Recorded|Stored)|^Test(PodFaults|DemoOnce|GroupsOrder|SurfaceCommands|InvisibleCharactersAreEscaped|NoClaimsWithoutData|Reports|Tutorial)$$
+REPLAYS = ^Test(Gaps|Recorded|Stored)|^Test(PodFaults|PodProperties|DemoOnce|GroupsOrder|SurfaceCommands|InvisibleCharactersAreEscaped|NoClaimsWithoutData|Reports|Tutorial)$$
 # These check a limit or a format with large inputs.
 BULKY = ^Test(LagSeriesAreBounded|ExportRequestsAreBounded|StreamFormats|RateLimit|DecompressionIsBounded|ReaderReadsLargeBatches|DamagedFiles)$$
 

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/lag"
@@ -17,7 +19,7 @@ import (
 // pipeline.Pipeline.AppendOffsets does.
 type Commits func(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset
 
-// Checker diagnoses the groups of one view at one time. It is not safe for concurrent use.
+// Checker diagnoses the subjects of one view at one time. It is not safe for concurrent use.
 type Checker struct{ rules rules.Checker }
 
 // NewChecker returns a Checker for the groups in v. If commits or tracker is nil, the conditions that depend on it are
@@ -27,8 +29,21 @@ func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.T
 }
 
 // Check diagnoses group g, which must belong to the Checker's view.
-func (c *Checker) Check(g *pipeline.Group) Report {
-	found := c.rules.Check(g)
+func (c *Checker) Check(g *pipeline.Group) Report { return newReport(c.rules.Check(g)) }
+
+// CheckSubject diagnoses a broker, a topic or the cluster, and reports whether it exists. The cluster's report includes the findings
+// about its brokers, but no finding that another one explains.
+func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
+	found, exists := c.rules.CheckSubject(id)
+	return newReport(found), exists
+}
+
+// CheckState returns the cluster's report for facts that do not come from a view, such as the health that an earlier release reports.
+func CheckState(state *rules.ClusterState, now time.Time) Report {
+	return newReport(rules.CheckState(state, now.UnixMilli()))
+}
+
+func newReport(found rules.Report) Report {
 	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Idle: found.Idle}
 	for _, u := range found.Unchecked {
 		r.Unchecked, r.UncheckedConditions = append(r.Unchecked, u.String()), append(r.UncheckedConditions, u)
@@ -42,6 +57,7 @@ func (c *Checker) Check(g *pipeline.Group) Report {
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Differential: f.Differential,
 			Exception: f.Exception, Place: f.Place, PlaceEvidence: f.PlaceEvidence, Ignored: f.Ignored, Command: f.Command, Answer: f.Answer, Outlook: f.Outlook(),
 			ClientEvent: f.ClientEvent, Pods: f.Pods, Parts: f.Parts, Instruction: f.Instruction,
+			Subject: f.Subject, ExplainedBy: f.ExplainedBy, Groups: f.Groups, MoreGroups: f.MoreGroups,
 		})
 	}
 	return r
@@ -70,6 +86,13 @@ func (c *Checker) HasProblem(g *pipeline.Group) (hasProblem bool) {
 // other groups can be up to 30 s old.
 func (c *Checker) WithReuse() *Checker {
 	c.rules.Reuse()
+	return c
+}
+
+// WithHealth makes the Checker get the health of its view from a function, and returns it. Otherwise it scans all partitions when it
+// first needs the health. The function may return nil if the health is not known.
+func (c *Checker) WithHealth(of func() *health.Health) *Checker {
+	c.rules.Health = of
 	return c
 }
 

@@ -1,4 +1,4 @@
-// Package findings diagnoses a consumer group. A message is processed once and on time only if a chain of conditions
+// Package findings diagnoses groups, brokers, topics and the cluster. A message is processed once and on time only if a chain of conditions
 // holds, and each finding reports a condition that fails. docs/findings.md describes them.
 //
 // A condition that cannot be checked is reported as such, and never counts as holding. The package keeps no state of its
@@ -8,6 +8,7 @@ package findings
 import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
@@ -16,10 +17,12 @@ import (
 // Kind identifies the condition that a finding reports as failed. docs/findings.md lists the evidence for each kind.
 type Kind string
 
-// Kinds returns all kinds of findings, sorted.
+// Kinds returns all kinds of findings about groups, sorted.
 func Kinds() (all []Kind) {
 	for _, kind := range rules.Kinds() {
-		all = append(all, Kind(kind))
+		if kind.About() == subject.Group {
+			all = append(all, Kind(kind))
+		}
 	}
 	return all
 }
@@ -31,13 +34,13 @@ func (k Kind) ManualURL() string { return rules.Kind(k).ManualURL() }
 func (k Kind) Problem() string { return rules.Kind(k).Problem() }
 
 // ConcernsCluster reports whether findings of this kind describe the effect of a problem that cluster health reports.
-func (k Kind) ConcernsCluster() bool { return rules.Kind(k).Subject() == rules.Cluster }
+func (k Kind) ConcernsCluster() bool { return rules.Kind(k).Overlaps() == rules.Cluster }
 
 // ConcernsPastRebalances reports whether findings of this kind summarize the group's recent rebalances.
-func (k Kind) ConcernsPastRebalances() bool { return rules.Kind(k).Subject() == rules.PastRebalances }
+func (k Kind) ConcernsPastRebalances() bool { return rules.Kind(k).Overlaps() == rules.PastRebalances }
 
 // ConcernsOpenRebalance reports whether findings of this kind describe the rebalance in progress.
-func (k Kind) ConcernsOpenRebalance() bool { return rules.Kind(k).Subject() == rules.OpenRebalance }
+func (k Kind) ConcernsOpenRebalance() bool { return rules.Kind(k).Overlaps() == rules.OpenRebalance }
 
 // Was returns the predicate of a sentence about a past finding, such as "was stalled for 6 min". lasted is the duration as text, or ""
 // if it is unknown. The wording may change.
@@ -58,9 +61,17 @@ func (s Severity) Compare(other Severity) int {
 	return rules.Severity(s).Compare(rules.Severity(other))
 }
 
-// Finding is one problem with a group, or one notable fact about it.
+// Finding is one problem with a subject, or one notable fact about it.
 type Finding struct {
-	Kind       Kind
+	Kind Kind
+	// Subject is the zero value for a finding about a group.
+	Subject subject.ID
+	// ExplainedBy identifies the finding about a broker or the cluster that causes this one. It is the zero value if there is none.
+	ExplainedBy subject.Finding
+	// Groups lists, sorted, the groups with members whose partitions or coordinator are unavailable because of this finding.
+	// MoreGroups is set if others may be affected too.
+	Groups     []string
+	MoreGroups bool
 	Severity   Severity
 	Confidence rebalance.Confidence
 	// Partitions maps topic names to the affected partitions, in ascending order. It is nil if the finding does not
@@ -106,7 +117,7 @@ type Finding struct {
 	PlaceEvidence string
 }
 
-// Report is the diagnosis of one group. The group is healthy only if Unchecked is empty, it is not Idle, and no finding is
+// Report is the diagnosis of one subject, which is healthy only if Unchecked is empty, it is not Idle, and no finding is
 // more severe than Info.
 type Report struct {
 	// Findings is ordered from the most severe finding to the least.

@@ -47,7 +47,7 @@ func (s *state) listMemory(q *backfillRequest) {
 	for number, has := range q.Partitions {
 		has.Memory = memoryInventory{s.learner.since[number], make(map[string]int64)}
 	}
-	for _, i := range s.incidents.All() {
+	for _, i := range s.incidents.OfGroups() {
 		if has := q.Partitions[i.Partition]; has != nil {
 			has.Memory.Incidents[i.ID] = versionOf(i)
 		}
@@ -65,7 +65,7 @@ func (p *Pipeline) learnedSince() map[int32]int64 {
 // partition for which there is no room is left for the next page.
 func (v *View) copyMemory(q *backfillRequest, out *backfillResponse, learnedSince map[int32]int64, room *int) {
 	lacked := make(map[int32][]*incident.Incident)
-	for _, i := range v.Incidents.All() {
+	for _, i := range v.Incidents.OfGroups() {
 		has := q.Partitions[i.Partition]
 		isLacked := has != nil && i.SeenAt >= q.ChangesSince && versionOf(i) > has.Memory.Incidents[i.ID]
 		if isLacked && len(lacked[i.Partition]) < maxCopiedIncidents {

@@ -14,7 +14,6 @@ import (
 // These are the names of the store rows that hold baselines and incidents. The first two are prefixes.
 const (
 	baselineModel = "baseline/"
-	incidentModel = "incident/"
 	learnedModel  = "learned-since"
 )
 
@@ -152,9 +151,9 @@ func (s *state) remember(force bool) {
 			s.saveBaseline(group)
 		}
 	}
-	s.incidents.Save(endsCycle, func(id string, row []byte) {
+	s.incidents.Save(endsCycle, func(key string, row []byte) {
 		if s.Store != nil {
-			s.Store.Model(incidentModel+id, row)
+			s.Store.Model(key, row)
 		}
 	})
 }
@@ -195,9 +194,8 @@ func (s *state) restoreMemory(model map[string][]byte) {
 	for key, row := range model {
 		if group, isBaseline := strings.CutPrefix(key, baselineModel); isBaseline && !s.learner.Restore(group, row) {
 			s.Store.Model(key, nil)
-		} else if id, isIncident := strings.CutPrefix(key, incidentModel); isIncident {
-			s.incidents.Restore(id, row)
 		}
+		s.incidents.Restore(key, row)
 	}
 	s.lagArchive.Restore(model)
 	var since map[int32]int64
@@ -214,7 +212,7 @@ func (s *state) memoryRows(yield func(string, []byte) bool) bool {
 		}
 	}
 	for _, i := range s.incidents.All() {
-		if !yield(incidentModel+i.ID, rowvalue.Encode(i)) {
+		if !yield(i.RowKey(), rowvalue.Encode(i)) {
 			return false
 		}
 	}

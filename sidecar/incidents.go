@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
@@ -29,6 +30,7 @@ func (s *Sidecar) diagnosisInterval(unsteady int, patience time.Duration) time.D
 
 func (s *Sidecar) checker(v *pipeline.View, now time.Time) *findings.Checker {
 	c := findings.NewChecker(v, now, s.commits, s.lag).WithRules(s.groupRules())
+	c.WithHealth(func() *health.Health { return s.healthOf(v) })
 	if needsAllText := s.notifies() && s.config.Notify.Severity == string(findings.Info); needsAllText {
 		return c
 	}

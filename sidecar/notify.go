@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/sidecar/internal/alerts"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.isOneShot() }
@@ -27,7 +27,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 	n := notify.New(o)
 	s.notifier.Store(n)
 	rules := &alerts.Rules{
-		Config: &s.config.Notify, UIURL: notify.UIURL(s.config), Started: n.Started(), Health: s.healthOf,
+		Config: &s.config.Notify, UIURL: notify.UIURL(s.config), Started: n.Started(),
 		ReportsCluster: s.server.handler.ReportsCluster, Diagnosis: s.server.handler.Diagnosis,
 		Checker: s.checker, Sender: n, PeerRecords: s.server.handler.PeerAlertRecords, GroupRules: s.groupRules,
 		Claims: &s.claims, PeerClaims: s.server.handler.PeerAlertClaims,
@@ -65,7 +65,7 @@ func (s *Sidecar) alertRecords() any {
 }
 
 // healthOf returns the cluster's health, or nil if the health check is quarantined.
-func (s *Sidecar) healthOf(v *pipeline.View) (h *api.Health) {
-	s.guard.Retry(fault.Subject{Component: fault.Health}, func() { h = api.NewHealth(v, s.health.Of(v.Image, v.BrokerConfigs)) })
+func (s *Sidecar) healthOf(v *pipeline.View) (h *health.Health) {
+	s.guard.Retry(fault.Subject{Component: fault.Health}, func() { h = s.health.Of(v.Image, v.BrokerConfigs) })
 	return h
 }

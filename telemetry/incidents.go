@@ -56,7 +56,7 @@ func (e *Exporter) exportIncidents(ctx context.Context) {
 	}
 	e.incidents.next = time.Now().Add(incidentInterval)
 	v := e.o.Cluster.View()
-	ended := slices.DeleteFunc(v.Incidents.All(), func(i *incident.Incident) bool {
+	ended := slices.DeleteFunc(v.Incidents.OfGroups(), func(i *incident.Incident) bool {
 		p, _ := v.Partition(i.Partition)
 		// One diagnosis closes many incidents with the same time, and may still be running.
 		isSettled := time.Since(time.UnixMilli(i.ClosedAt)) >= incidentInterval

@@ -7,8 +7,10 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -24,7 +26,14 @@ func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
 
 // checker returns a findings.Checker for the groups in v, for use within one request.
 func (s *Server) checker(v *pipeline.View) *findings.Checker {
-	return findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules()).WithReuse()
+	c := findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules()).WithReuse()
+	return c.WithHealth(func() *health.Health { return s.healthOf(v) })
+}
+
+// healthOf returns the cluster's health, or nil if the health check is quarantined.
+func (s *Server) healthOf(v *pipeline.View) (h *health.Health) {
+	s.o.Guard.Retry(fault.Subject{Component: fault.Health}, func() { h = s.o.Health.Of(v.Image, v.BrokerConfigs) })
+	return h
 }
 
 // groupPath returns the URL path of a group.

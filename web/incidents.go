@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -43,7 +44,7 @@ func joinIncidentCopies(parts ...[]api.Incident) (list []api.Incident) {
 	return list
 }
 
-// incidents serves /v1/incidents: the past and open incidents of groups, newest first.
+// incidents serves /v1/incidents: the past and open incidents, newest first.
 func (s *Server) incidents(w http.ResponseWriter, r *http.Request) error {
 	q, err := query(r)
 	if err != nil {
@@ -66,21 +67,30 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 	if err != nil {
 		return out, err
 	}
-	// One sidecar's record may lack the start, the end or the peak that the filter tests. A group has few incidents, so
-	// all of them are merged before they are filtered. For all groups that would be too much data.
-	oneGroup, gathered := q.Has("group"), p
-	if oneGroup {
-		q, gathered = url.Values{"group": q["group"]}, page{limit: maxLimit, bytes: maxPageBytes}
+	only, isOne, err := parseSubject(q)
+	if err != nil {
+		return out, err
+	}
+	// One sidecar's record may lack the start, the end or the peak that the filter tests. A subject has few incidents, so
+	// all of them are merged before they are filtered. For all subjects that would be too much data.
+	gathered := p
+	if isOne {
+		q, gathered = subjectQuery(only), page{limit: maxLimit, bytes: maxPageBytes}
 	}
 	now := s.o.Now()
 	own := func(v *pipeline.View) (ours part[api.Incident], err error) {
-		records := v.Incidents.Of(q.Get("group"))
-		if !oneGroup {
+		var records []*incident.Incident
+		switch {
+		case isOne:
+			records = v.Incidents.About(only)
+		case q.Get("subjects") == "all":
 			records = v.Incidents.All()
+		default:
+			records = v.Incidents.OfGroups()
 		}
 		for _, record := range records {
 			switch i := api.NewIncident(record, now); {
-			case oneGroup:
+			case isOne:
 				ours.list = append(ours.list, i)
 			case !selects(&i):
 			case ours.isFull(p):
@@ -97,8 +107,9 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 		return out, err
 	}
 	out.Incidents = api.JoinIncidents(out.Incidents)
-	if oneGroup {
-		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return !selects(&i) })
+	if isOne {
+		// A peer of an earlier release ignores a subject that is not a group.
+		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return i.About() != only || !selects(&i) })
 		if out.Next = ""; len(out.Incidents) > p.limit {
 			out.Incidents, out.Next = out.Incidents[:p.limit], incidentList.token(&out.Incidents[p.limit-1])
 		}
@@ -115,6 +126,9 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 	severity := findings.Severity(q.Get("severity"))
 	if severity != "" && severity != findings.Critical && severity != findings.Warning {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "severity: %.40q is not critical or warning", severity)
+	}
+	if subjects := q.Get("subjects"); subjects != "" && subjects != "groups" && subjects != "all" {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "subjects: %.40q is not groups or all", subjects)
 	}
 	startText, id, _ := strings.Cut(p.after, "@")
 	start, err := strconv.ParseInt(startText, 10, 64)

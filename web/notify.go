@@ -68,7 +68,7 @@ type alertRecords[T any] struct {
 	Records T `json:"records,omitempty"`
 }
 
-// alertRecords serves /v1/alert-records, from which the next owner of a group learns what has been sent.
+// alertRecords serves /v1/alert-records, from which the next sender of an alert learns what has been sent.
 func (s *Server) alertRecords(w http.ResponseWriter, _ *http.Request) error {
 	var out alertRecords[any]
 	if s.o.AlertRecords != nil {
@@ -79,10 +79,14 @@ func (s *Server) alertRecords(w http.ResponseWriter, _ *http.Request) error {
 }
 
 // PeerAlertRecords returns the encoded Options.AlertRecords of the peers that respond, by broker. It queries the sidecars whose
-// brokers share a __consumer_offsets partition with the local broker, and may block for Peers.Timeout.
+// brokers share a __consumer_offsets partition with the local broker, and those that may report the cluster if it may too. It may
+// block for Peers.Timeout.
 func (s *Server) PeerAlertRecords(ctx context.Context) map[kafka.NodeID][]byte {
 	v, all := s.o.View(), make(map[kafka.NodeID][]byte)
 	request := peerRequest{path: "/v1/alert-records", omitsMetadata: true, only: slices.Collect(maps.Keys(sharedPartitions(v)))}
+	if candidates := likelyReporters(v.Image); slices.Contains(candidates, v.NodeID) {
+		request.only = slices.Compact(slices.Sorted(slices.Values(slices.Concat(request.only, candidates))))
+	}
 	if request.only == nil || v.Scope == pipeline.All {
 		return nil
 	}
@@ -93,6 +97,22 @@ func (s *Server) PeerAlertRecords(ctx context.Context) map[kafka.NodeID][]byte {
 		return true, nil
 	})
 	return all
+}
+
+// likelyReporters returns the lowest IDs among all brokers and among the running ones. Their sidecars report the cluster next, or
+// did so before their brokers went down.
+func likelyReporters(m *image.MetadataImage) []kafka.NodeID {
+	const kept = 3
+	var all, running []kafka.NodeID
+	for b := range m.Cluster().Brokers() { // in the order of their IDs
+		if len(all) < kept {
+			all = append(all, b.ID)
+		}
+		if len(running) < kept && isUp(b) {
+			running = append(running, b.ID)
+		}
+	}
+	return slices.Concat(all, running)
 }
 
 // addNotification says whether a group's finding has been sent, if it is critical and this sidecar sends notifications.

@@ -2,9 +2,11 @@ package web
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -25,9 +27,13 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &report.Facts{Cluster: cmp.Or(s.o.ClusterName, call(s.o.ClusterID)), Group: q["group"]}
+	only, isOne, err := parseSubject(q)
+	if err != nil {
+		return nil, err
+	}
+	f := &report.Facts{Cluster: cmp.Or(s.o.ClusterName, call(s.o.ClusterID)), Group: q["group"], Subject: only}
 	period := url.Values{"since": q["since"], "until": q["until"], "last": {"24h"}}
-	if f.IsIncident = q.Get("incident")+q.Get("at") != "" || q.Has("group") && q.Get("since")+q.Get("until") == ""; f.IsIncident {
+	if f.IsIncident = q.Get("incident")+q.Get("at") != "" || isOne && q.Get("since")+q.Get("until") == ""; f.IsIncident {
 		i, err := s.findIncident(r, q)
 		if err != nil {
 			return nil, err
@@ -42,27 +48,60 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 	}
 	t := f.Timeline
 	if t.Until = max(t.Since, min(t.Until, t.Now)); !f.IsIncident {
-		f.Incidents = append([]api.Incident{}, t.Incidents...)
+		if f.Incidents, err = s.incidentsOfPeriod(r, f); err != nil {
+			return nil, err
+		}
 		slices.SortFunc(f.Incidents, func(a, b api.Incident) int {
 			return cmp.Or(cmp.Compare(a.Severity, b.Severity), api.CompareIncidents(&b, &a))
 		})
 		f.Incidents = f.Incidents[:min(len(f.Incidents), maxReportedIncidents)]
 	}
 	s.addDetails(r, f)
-	return &api.Report{Since: t.Since, Until: t.Until, Incidents: f.Incidents, Markdown: f.Markdown(), Story: f.Story(), Completeness: t.Completeness}, nil
+	out := &api.Report{Since: t.Since, Until: t.Until, Markdown: f.Markdown(), Story: f.Story(), Completeness: t.Completeness}
+	out.Incidents, out.ClusterIncidents = api.SplitIncidents(f.Incidents)
+	return out, nil
 }
 
-// findIncident returns a group's incident by its ID, else the worst one at a time, else the worst of its latest ones. An ID can change when the
+// incidentsOfPeriod returns the incidents that a report on a period is about. It counts them in f.Total.
+func (s *Server) incidentsOfPeriod(r *http.Request, f *report.Facts) (all []api.Incident, err error) {
+	t := f.Timeline
+	if f.Subject.IsGroup() {
+		all, f.Total = slices.Clone(t.Incidents), t.MoreIncidents
+	}
+	if f.Group == nil {
+		q := periodQuery(t.Since, t.Until, nil)
+		q.Set("subjects", "all")
+		q.Set("limit", strconv.Itoa(maxLimit))
+		list, err := s.findIncidents(r, q)
+		if err != nil {
+			return nil, err
+		}
+		_, others := api.SplitIncidents(list.Incidents)
+		all = append(all, slices.DeleteFunc(others, func(i api.Incident) bool {
+			return !i.Overlaps(t.Since, t.Until) || !f.Subject.IsGroup() && i.About() != f.Subject
+		})...)
+	}
+	all = append([]api.Incident{}, api.WithoutEffects(all)...)
+	f.Total += len(all)
+	return all, nil
+}
+
+// findIncident returns a subject's incident by its ID, else the worst one at a time, else the worst of its latest ones. An ID can change when the
 // records of two sidecars are merged, so links have both.
 func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, error) {
-	if !q.Has("group") {
-		return nil, fail(http.StatusBadRequest, codeBadRequest, "incident and at require the group parameter")
+	only, isOne, _ := parseSubject(q) // the caller has checked it
+	if !isOne {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "incident and at require the group, broker or cluster parameter")
+	}
+	name := only.String()
+	if only.IsGroup() {
+		name = fmt.Sprintf("group %.300q", only.Name)
 	}
 	at, err := parseTime(q, "at", 0)
 	if err != nil {
 		return nil, err
 	}
-	list, err := s.findIncidents(r, url.Values{"group": q["group"]})
+	list, err := s.findIncidents(r, subjectQuery(only))
 	if err != nil {
 		return nil, err
 	}
@@ -83,9 +122,9 @@ func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, err
 		}
 	}
 	if len(list.Missing) > 0 {
-		return nil, fail(http.StatusServiceUnavailable, codeIncomplete, "no sidecar that responded has this incident of group %.300q", q.Get("group"))
+		return nil, fail(http.StatusServiceUnavailable, codeIncomplete, "no sidecar that responded has this incident of %s", name)
 	}
-	f := fail(http.StatusNotFound, codeNotFound, "no matching incident of group %.300q is recorded", q.Get("group"))
+	f := fail(http.StatusNotFound, codeNotFound, "no matching incident of %s is recorded", name)
 	for _, i := range list.Incidents {
 		f.details = append(f.details, "Incident "+i.ID+" began at "+time.UnixMilli(int64(i.Start)).UTC().Format(time.RFC3339)+".")
 	}

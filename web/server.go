@@ -176,6 +176,7 @@ func (s *Server) handlers() map[string]http.Handler {
 	all["/v1/groups/{group}"] = groupHandler(inV1(withEvidence(s.announcing(s.group))))
 	all["/v1/groups/{group}/rebalances"] = groupHandler(inV1(withEvidence(s.announcing(s.rebalances))))
 	v1("/v1/explanation", s.explanation)
+	v1("/v1/diagnosis", s.fromFreshest(s.diagnosis))
 	v1("/v1/lag", s.lagHistory)
 	v1("/v1/report", serialized(s.report))
 	v1("/v1/summaries", s.summaries)

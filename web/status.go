@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -95,9 +95,10 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		out.Lag = api.SummarizeLag(checker.BriefLags())
 	}
 	if v.MetadataKnown() {
-		s.o.Guard.Retry(fault.Subject{Component: fault.Health}, func() {
-			out.Health = api.NewHealth(v, s.o.Health.Of(v.Image, v.BrokerConfigs))
-		})
+		if h := s.healthOf(v); h != nil {
+			found, _ := checker.CheckSubject(subject.OfCluster())
+			out.Health, out.Findings = api.NewHealth(v, h), api.NewDiagnosis(found).Findings
+		}
 	}
 	out.Reasons, out.Warnings, out.Quarantined = s.reasons(v), s.warnings(v), s.quarantined()
 	out.Groups.Counts = api.NewCounts(v)

@@ -70,6 +70,7 @@ var layers = map[string]layer{
 	"internal/output/display":             {why: "lays out output: text with colors and tables, JSON, YAML and progress", imports: []string{"internal/wire"}},
 	"internal/evidence/recording":         {why: "reads a recorded cluster: both logs, and the brokers' responses to a sidecar", imports: []string{"internal/recordbatch"}},
 	"internal/evidence/recordedpods":      {why: "serves recorded pods as a Kubernetes API server does", imports: []string{"internal/evidence/recording"}},
+	"internal/facts/subject":              {why: "identifies the group, broker, topic or cluster that a finding is about", pure: true},
 	"internal/cli":                        {why: "keeps the released import path of the type of demo.Options.Out", imports: []string{"internal/output/display"}},
 	"internal/process/config":             {why: "the configuration of run: each setting is a flag, a file key and an environment variable", imports: []string{"internal/connection/clientprops", "internal/process/textfile", "internal/answer/nearest"}},
 	"internal/rules/grouprules":           {why: "resolves the labels, lag objective and ignore flag that the configuration gives a group", pure: true},
@@ -157,10 +158,10 @@ var layers = map[string]layer{
 	"lag/lagtest": {why: "a simulated broker with producers and groups, for tests of lag reporting", imports: []string{"*", "web/webtest"}, testing: true},
 	"findings": {
 		why:     "diagnoses a group from its state, commits, lag and metadata",
-		imports: []string{"internal/rules", "internal/rules/rootcause", "internal/answer/incident", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"internal/rules", "internal/rules/rootcause", "internal/answer/incident", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
 	"internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag"}, pure: true},
+		imports: []string{"internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -171,14 +172,14 @@ var layers = map[string]layer{
 		imports: []string{"internal/connection/inflight", "internal/connection/loopback", "brokerconfig", "internal/wire", "internal/process/pause", "lag", "lag/logends", "metadatalog", "metadatalog/record", "pipeline", "image", "groups", "admin/internal/acl", "admin/internal/authn"}},
 	"web/api": {
 		why:     "the JSON types of the HTTP API, shared by the server, its peers and the CLI",
-		imports: []string{"internal/facts/lagarchive", "internal/facts/aclset", "internal/facts/authority", "internal/facts/baseline", "internal/evidence/consumerprotocol", "internal/rules/rootcause", "internal/answer/incident", "internal/answer/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/output/display"}},
+		imports: []string{"internal/facts/lagarchive", "internal/facts/aclset", "internal/facts/authority", "internal/facts/baseline", "internal/evidence/consumerprotocol", "internal/rules/rootcause", "internal/answer/incident", "internal/answer/nearest", "brokerconfig", "findings", "health", "lag", "pipeline", "store", "metadatalog", "groups/offsetslog", "image", "delta", "groups", "topichash", "rebalance", "history", "whatif", "internal/output/display", "internal/rules"}},
 	"web/internal/timeline": {
 		why:     "summarizes the changes and rebalances of a period in one response of bounded size",
 		imports: []string{"delta", "web/api", "groups", "history", "pipeline", "rebalance"}},
 	"web/ui": {why: "embeds and serves the web UI", imports: []string{"docs"}},
 	"web": {
 		why:     "HTTP server: health, metrics, and the JSON API for one sidecar or, through its peers, for all",
-		imports: []string{"brokerconfig", "internal/facts/lagarchive", "internal/output/report", "internal/facts/authority", "internal/connection/loopback", "internal/process/pause", "findings", "health", "lag", "internal/process/reload", "web/api", "internal/process/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/output/display"}},
+		imports: []string{"brokerconfig", "internal/facts/lagarchive", "internal/output/report", "internal/facts/authority", "internal/connection/loopback", "internal/process/pause", "findings", "health", "lag", "internal/process/reload", "web/api", "internal/process/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/output/display", "internal/answer/incident"}},
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
@@ -199,7 +200,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/connection/backpressure", "lag", "internal/evidence/loadorder", "internal/connection/inflight", "internal/process/pause", "internal/evidence/pollreport", "internal/recordbatch", "internal/connection/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
-		imports: []string{"image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "health", "pipeline", "rebalance", "web/api"}},
+		imports: []string{"image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
@@ -312,7 +313,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
+var everywhere = []string{"internal/facts/subject", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

@@ -8,10 +8,12 @@ import (
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/lag"
@@ -26,7 +28,7 @@ const (
 	never  = math.MaxInt64
 )
 
-// Checker gathers the facts about the groups of one view at one time, and runs the rules on them. It is not safe for
+// Checker gathers the facts about the subjects of one view at one time, and runs the rules on them. It is not safe for
 // concurrent use.
 type Checker struct {
 	view      *pipeline.View
@@ -39,7 +41,9 @@ type Checker struct {
 	GroupRules *grouprules.List
 	// SkipsCauses omits the differential diagnosis, for callers that need only the kinds and severities of findings.
 	SkipsCauses bool
-	reuses      bool
+	// Health returns the health of the view, or nil if it cannot be computed. By default, all partitions are scanned.
+	Health func() *health.Health
+	reuses bool
 
 	// These are reused or cached between groups.
 	current      diagnosis
@@ -47,7 +51,8 @@ type Checker struct {
 	profile      baseline.Profile
 	availability availability
 	surroundings *surroundings
-	isSweep      bool // UpdateIncidents was called
+	cluster      *clusterDiagnosis // nil until it is first needed
+	isSweep      bool              // UpdateIncidents was called
 	brokerStops  []brokerStop
 	retentions   map[kafka.NodeID]int64 // offsets.retention.minutes by coordinator, in milliseconds
 }
@@ -80,6 +85,7 @@ func (c *Checker) CheckBriefly(g *pipeline.Group) Report { return c.check(g, tru
 func (c *Checker) check(g *pipeline.Group, brief bool) Report {
 	d := &c.current
 	*d = diagnosis{
+		subject: subject.OfGroup(g.ID), checker: c,
 		Group: g, now: c.now, topics: c.view.Image.Topics(), availability: c.availability, configs: c.configs,
 		noMetadata: !c.view.MetadataKnown(), polledMetadata: c.view.Image.Provenance().Polled(),
 		outdatedMetadata: c.freshness.Metadata() != pipeline.Current,
@@ -136,11 +142,15 @@ func (c *Checker) offsetsRetention(coordinator kafka.NodeID) int64 {
 	return retention
 }
 
-// diagnosis holds the facts about one group, and the report that the rules build from them.
+// diagnosis holds the facts about one subject, and the report that the rules build from them.
 type diagnosis struct {
+	subject subject.ID
+	// Group is empty for other subjects, like all facts about groups.
 	*pipeline.Group
-	now    int64
-	topics *image.TopicsImage
+	cluster *ClusterState // nil for a group
+	checker *Checker      // finds the causes in other subjects; it may be nil
+	now     int64
+	topics  *image.TopicsImage
 	// noMetadata is true if only __consumer_offsets was read from files. topics is then empty.
 	noMetadata       bool
 	polledMetadata   bool

@@ -110,11 +110,11 @@ func (q *inquiry) candidate(j *judgment, isSuspect bool) rootcause.Candidate {
 // leadWith rewrites the finding's text, so that every output has the same answer.
 func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 	f, because := q.finding, " because "
-	if !lead.isProven {
+	if !lead.isProven && q.subject.IsGroup() { // only a group's summary states the cause
 		f.Confidence, because = rebalance.Likely, ", probably because "
 	}
 	f.what, f.why = cmp.Or(f.Text.Headline, f.Text.Summary), q.describeCause(lead, all)
-	if f.rule.Subject == OpenRebalance { // its summary guesses what the rebalance waits for
+	if f.rule.Overlaps == OpenRebalance { // its summary guesses what the rebalance waits for
 		f.what = humanize.Name(q.ID) + " has been rebalancing for at least " + humanize.Seconds(q.now-f.Since)
 		f.Text = findingText{Summary: "The rebalance has lasted at least " + humanize.Seconds(q.now-f.Since)}
 	} else if f.rule.NamesCause && f.Text.Headline == "" {
@@ -129,6 +129,11 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 		f.ClientEvent = reportedEvent(all)
 	}
 	f.next = ""
+	if !q.subject.IsGroup() { // its summary has no room for the cause, because it states the impact
+		f.Text.LeadWith(lead.describe())
+		f.Text.Remedy, f.Text.Command = remedy, command
+		return
+	}
 	f.Text = findingText{
 		Headline: f.Text.Headline, Impact: f.Text.Impact, Command: command,
 		Summary:  humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions) + because + lead.clause,
@@ -208,7 +213,7 @@ func (q *inquiry) describeSymptom(covers []partition) string {
 		return "is lagging" + in
 	case q.symptom == cannotJoin && len(q.Members) == 0 && !q.isSimple():
 		return "has no members"
-	case q.symptom == rebalancing && q.finding.rule.Subject == OpenRebalance:
+	case q.symptom == rebalancing && q.finding.rule.Overlaps == OpenRebalance:
 		return "cannot finish rebalancing"
 	case q.symptom == rebalancing:
 		return "keeps rebalancing"

@@ -37,13 +37,15 @@ func (r *rule) dependsOn(other *rule) bool {
 
 // run checks every rule whose inputs are available, and that no finding replaces.
 func (d *diagnosis) run() {
-	d.setAsidePending()
-	d.applyBaseline()
+	if d.subject.IsGroup() {
+		d.setAsidePending()
+		d.applyBaseline()
+	}
 	d.rule = nil
 	available, knowsStarved := d.takeStock(), false
 	for _, r := range schedule() {
 		hasInputs := r.Needs&^available == 0 || r.SurvivesUnknownMembers && available&stalledCommits != 0
-		if !hasInputs || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
+		if r.About != d.subject.Kind || !hasInputs || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
 			continue
 		}
 		if (r.Needs|r.Uses)&available&Backlog != 0 && !knowsStarved {
@@ -53,16 +55,30 @@ func (d *diagnosis) run() {
 		d.rule = r
 		r.Check(d)
 	}
-	d.reviseForFrameworks()
-	d.escalateByOutcome()
+	if d.subject.IsGroup() {
+		d.reviseForFrameworks()
+		d.escalateByOutcome()
+		d.Idle = d.isIdle()
+	}
 	d.findCauses()
 	for i := range d.Findings {
 		d.finishText(&d.Findings[i])
 	}
-	d.Idle = d.isIdle()
-	slices.SortStableFunc(d.Findings, func(a, b Finding) int {
-		return cmp.Or(a.Severity.Compare(b.Severity), byRank(a.rule, b.rule))
-	})
+	slices.SortStableFunc(d.Findings, mostSevereFirst)
+}
+
+// mostSevereFirst orders findings by severity and rank, except that a subject's own problem precedes the effect of another subject's.
+func mostSevereFirst(a, b Finding) int {
+	if order := a.Severity.Compare(b.Severity); order != 0 {
+		return order
+	}
+	switch {
+	case a.cause == nil && b.cause != nil:
+		return -1
+	case a.cause != nil && b.cause == nil:
+		return 1
+	}
+	return byRank(a.rule, b.rule)
 }
 
 // addLazily is like add, but builds the text only if the caller needs it. It is for findings that most groups can have at
@@ -78,8 +94,11 @@ func (d *diagnosis) addLazily(f Finding, describe func() findingText) {
 // add reports a finding of the running rule. Polled data proves nothing, because it may have changed between polls.
 func (d *diagnosis) add(f Finding, text findingText) {
 	f.Kind, f.rule, f.Text = d.rule.Kind, d.rule, text
+	if !d.subject.IsGroup() {
+		f.Subject = d.subject
+	}
 	f.Confidence, f.Place = cmp.Or(f.Confidence, rebalance.Certain), cmp.Or(f.Place, d.rule.Place)
-	if d.Polled || d.StandIn.Reason != "" || d.polledMetadata && d.rule.Needs&Metadata != 0 {
+	if d.Polled || d.StandIn.Reason != "" || d.polledMetadata && d.rule.Needs&(Metadata|Health) != 0 {
 		f.Confidence = rebalance.Likely
 	}
 	f.SinceIsBound = f.Since != 0 && (f.SinceIsBound || d.Polled) // a poll sees a change only afterward

@@ -244,7 +244,7 @@ var recordTooLarge = &question{currentState, func(q *inquiry) fact {
 	}
 	estimate := fmt.Sprintf("With %s, the group's record has about %s", humanize.Count(len(r.Members), "member"), humanize.Size(int64(size)))
 	switch limit, err := strconv.Atoi(text); {
-	case q.Type != groups.Classic || q.Rebalancing == nil && q.finding.rule.Subject != OpenRebalance:
+	case q.Type != groups.Classic || q.Rebalancing == nil && q.finding.rule.Overlaps != OpenRebalance:
 		return refuted("The coordinator has stored the group's last rebalance")
 	case err == nil && size > limit:
 		return event(tooLarge, estimate+".").noting("The topic's max.message.bytes is " + humanize.Size(int64(limit)) + ".")

@@ -100,7 +100,7 @@ var evictEachOther = &question{currentState, func(q *inquiry) fact {
 		"Members learn of a rebalance with their next heartbeat, so each join evicts the others.")
 }}
 
-var rebalancesRecur = &question{currentState, func(q *inquiry) fact { return observedIf(q.finding.rule.Subject == PastRebalances, "") }}
+var rebalancesRecur = &question{currentState, func(q *inquiry) fact { return observedIf(q.finding.rule.Overlaps == PastRebalances, "") }}
 
 var subscriptionsChange = &question{currentState, func(q *inquiry) fact {
 	found, total := q.mostRebalances(rebalance.Metadata, rebalance.SubscriptionChanged, rebalance.RegexChanged, rebalance.RegexResolved)
@@ -127,7 +127,7 @@ var membersRejoin = &question{currentState, func(q *inquiry) fact {
 // mostRebalances returns the rebalances of a storm that have one of the given causes, newest first, if they are the majority.
 func (q *inquiry) mostRebalances(kinds ...rebalance.Kind) (found []*rebalance.Rebalance, total int) {
 	for _, r := range q.rebalances {
-		if q.finding.rule.Subject == PastRebalances && r.StartedAt >= q.finding.Since && r.Continues == 0 && r.Kind() != rebalance.FollowUp {
+		if q.finding.rule.Overlaps == PastRebalances && r.StartedAt >= q.finding.Since && r.Continues == 0 && r.Kind() != rebalance.FollowUp {
 			if total++; slices.Contains(kinds, r.Kind()) {
 				found = append(found, r)
 			}

@@ -32,7 +32,7 @@ var membersFellSilent = &question{currentState, func(q *inquiry) fact {
 		return fact{is: isTrue, isHint: true, text: "Its last member vanished without leaving the group."}
 	case q.symptom == cannotJoin:
 		return observedIf(last.Tied, "")
-	case q.finding.rule.Subject == OpenRebalance:
+	case q.finding.rule.Overlaps == OpenRebalance:
 		return observed("")
 	case len(set) > 0:
 		f := observed("No partition of " + namesOf(ownersOf(set)) + " advances, but other members do.")

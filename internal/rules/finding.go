@@ -10,6 +10,8 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -30,11 +32,15 @@ func (s Severity) Compare(other Severity) int {
 	return cmp.Compare(slices.Index(order, other), slices.Index(order, s))
 }
 
-// Finding is one problem with a group, or one notable fact about it. findings.Finding documents the fields. A rule
+// Finding is one problem with a subject, or one notable fact about it. findings.Finding documents the fields. A rule
 // leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain. Messages stays unknown unless the
 // rule proves a count.
 type Finding struct {
 	Kind          Kind
+	Subject       subject.ID
+	ExplainedBy   subject.Finding
+	Groups        []string
+	MoreGroups    bool
 	Severity      Severity
 	Confidence    rebalance.Confidence
 	Partitions    map[string][]int32
@@ -59,7 +65,17 @@ type Finding struct {
 	Grace, Until                      int64
 	Persists, IsRoutine, IsRecovering bool
 
+	// Brokers lists the brokers that the finding is about. The first is the label of its alert.
+	Brokers []kafka.NodeID
+
 	rule *rule
+	// reach says which findings about other subjects this one can explain.
+	reach reach
+	// numPartitions counts the unavailable partitions, for a finding that does not list them.
+	numPartitions int
+	// clause states the finding after "because", for the findings that it explains. cause is the finding that ExplainedBy identifies.
+	clause string
+	cause  *Finding
 	// addendum holds a sentence that follows the summary, and optionally the remedy, whichever cause rewrites the text.
 	addendum findingText
 	// what, why and next, if set, replace the headline, the evidence and the remedy in the short answer. command belongs to next.
@@ -68,6 +84,8 @@ type Finding struct {
 	command    kafkacmd.Command
 	// placeDetail follows PlaceEvidence, except in the short answer.
 	placeDetail string
+	// ruleText is Text before an inquiry has rewritten it.
+	ruleText findingText
 	// draft is Text before finishText has worded its times and added the addendum's summary.
 	draft findingText
 	// sharedID is like rootcause.Candidate.SharedID, for a finding that names its own cause.
@@ -88,7 +106,7 @@ func (f *Finding) Outlook() string { return f.addendum.Summary }
 // isReplay reports whether the finding is about an unfinished replay.
 func (f *Finding) isReplay() bool { return f.event != nil && f.addendum.Summary != "" }
 
-// Report is the diagnosis of one group.
+// Report is the diagnosis of one subject.
 type Report struct {
 	Findings  []Finding // most severe first
 	Unchecked []shortanswer.Unchecked

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -19,14 +20,18 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 		p := &v.Partitions[i]
 		current[p.Partition] = p.Answers && c.freshness.IsCurrent(p.Partition)
 	}
+	_, current[incident.NoPartition] = c.ObserveCluster()
 	wasCurrent, unsettled := v.Incidents.Watch(current), v.Incidents.Unsettled()
+	if current[incident.NoPartition] && !wasCurrent[incident.NoPartition] {
+		c.reconstructOutages()
+	}
 	c.isSweep = true
 	var o incident.Observation
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) {
 			continue
 		}
-		needsText := !c.reuses || !wasCurrent[g.Partition] || unsettled[g.ID]
+		needsText := !c.reuses || !wasCurrent[g.Partition] || unsettled[subject.OfGroup(g.ID)]
 		if m, s := c.recall(g); m != nil && !needsText {
 			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.now, Outcome: incident.Recovered, IsSteady: true, Symptoms: o.Symptoms[:0]}
 			if c.GroupRules.For(g.ID).Ignore {
@@ -47,7 +52,7 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 		}
 	}
 	for _, i := range v.Incidents.AllOpen() {
-		if _, exists := v.Group(i.Group); !exists && current[i.Partition] {
+		if _, exists := v.Group(i.Group); i.Subject.IsGroup() && !exists && current[i.Partition] {
 			v.Incidents.Observe(&incident.Observation{Group: i.Group, Partition: i.Partition, At: c.now, Outcome: incident.Deleted})
 		}
 	}
@@ -66,6 +71,10 @@ func (d *diagnosis) observe(o *incident.Observation) {
 		Group: d.ID, Partition: d.Partition, At: d.now, Outcome: incident.Recovered, NumUnchecked: len(d.Unchecked),
 		Symptoms: o.Symptoms[:0], Unchecked: o.Unchecked, UncheckedNames: o.UncheckedNames[:0], WaitingSince: d.waitingSince(),
 		Stalls: d.undatedStalls(), Intermittent: intermittentKinds, Masked: d.maskedKinds(),
+	}
+	if !d.subject.IsGroup() {
+		d.observeOther(o)
+		return
 	}
 	clear(o.Unchecked)
 	switch {
@@ -158,11 +167,11 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
 			Summary: later.Finish(f.draft.Summary), Evidence: later.Finish(joinSentences(f.draft.Impact, f.draft.FullEvidence())),
 			Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(), Place: string(f.Place), IsAfterRepair: f.isAfterRepair,
-			Parts: lasting, Answer: lasting.Answer(later),
+			ExplainedBy: f.ExplainedBy, Parts: lasting, Answer: lasting.Answer(later),
 		},
 		Current: f.Parts,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
-		Persists: (f.Persists || f.rule.Subject == Cluster) && !d.settings.Ignore, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
+		Persists: (f.Persists || f.rule.Overlaps == Cluster) && !d.settings.Ignore, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
 	}
 	if f.isReplay() { // its remedy is momentary
 		s.Remedy = ""
@@ -172,7 +181,8 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 	if s.IsProblem() {
 		s.OpensAfter = d.opensAfter(f)
 	}
-	s.SharedID = f.sharedID
+	s.SharedID, s.Brokers, s.Groups, s.MoreGroups = f.sharedID, f.Brokers, f.Groups, f.MoreGroups
+	s.Impact.Groups, s.Impact.Partitions = len(f.Groups), f.numPartitions
 	if cause := f.Differential.Leading(); cause != nil {
 		s.Cause, s.SharedID = cause.Cause, cause.SharedID
 	}

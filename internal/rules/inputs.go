@@ -8,8 +8,8 @@ import (
 	"github.com/kraftside/kraftside/lag"
 )
 
-// input is a set of things that rules examine. Every input except Metadata includes State.
-type input uint8
+// input is a set of things that rules examine. Every input except Metadata and Health includes State.
+type input uint16
 
 const (
 	// Metadata is the current cluster metadata. A rule needs it if the metadata alone is its evidence, so its findings are
@@ -28,6 +28,8 @@ const (
 	// Backlog is available if some partition does not keep up. A partition that only waits for its owner to work through
 	// another partition is then no longer stalled: see diagnosis.findStarved.
 	Backlog
+	// Health is the last known state of the brokers, partitions and controllers. It is the only input for subjects other than groups.
+	Health
 	// stalledCommits is available instead of all inputs but Metadata if only the commits are known, and some partition does not keep
 	// up. It suffices for the rules with SurvivesUnknownMembers.
 	stalledCommits
@@ -36,6 +38,9 @@ const (
 // takeStock returns the available inputs, and reports the conditions that go unchecked because an input is missing or
 // incomplete.
 func (d *diagnosis) takeStock() (available input) {
+	if !d.subject.IsGroup() {
+		return d.clusterInputs()
+	}
 	if !d.noMetadata && !d.outdatedMetadata {
 		available |= Metadata
 	}

@@ -42,6 +42,7 @@ type partition struct {
 func (d *diagnosis) findCauses() {
 	for i := range d.Findings {
 		f := &d.Findings[i]
+		f.ruleText = f.Text
 		if f.Severity == Info && !d.skipsCauses && d.consultPods(f) {
 			continue
 		}
@@ -55,6 +56,7 @@ func (d *diagnosis) findCauses() {
 		f.Place = cmp.Or(f.Place, rootcause.UnknownPlace)
 	}
 	d.placeConsequences()
+	d.explainByCluster()
 }
 
 func (d *diagnosis) inquire(f *Finding) *inquiry {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var stages = []stage{Availability, Ownership, Stability, Progress, Continuity}
+var stages = []stage{Availability, Ownership, Stability, Progress, Continuity, Infrastructure}
 
 // TestManual checks the part of docs/findings.md that is generated from the rules.
 func TestManual(t *testing.T) {

@@ -29,7 +29,7 @@ func (d *diagnosis) lateLimits(topic string) (warning, critical int64) {
 
 // isUnstable reports whether a finding says that the group rebalances too often or for too long.
 func isUnstable(f Finding) bool {
-	return f.Severity == Warning && !f.IsRoutine && (f.rule.Problem == stability || f.rule.Subject == OpenRebalance)
+	return f.Severity == Warning && !f.IsRoutine && (f.rule.Problem == stability || f.rule.Overlaps == OpenRebalance)
 }
 
 // escalateByOutcome makes an unstable group critical once its messages are as late as in a critical stall. A commit between two
@@ -60,6 +60,8 @@ func (d *diagnosis) opensAfter(f *Finding) int64 {
 	isChurn := f.rule.Problem == stability && f.rule.Symptom == rebalancing
 	isMeasured := f.rule.Needs&(Lag|Backlog) != 0 || f.rule.Problem == loss || f.Until > 0
 	switch {
+	case !d.subject.IsGroup():
+		return d.opensAfterInCluster(f)
 	case isChurn && f.Severity != Critical && d.keptUp(period{f.Since, d.now}):
 		return incident.Never
 	case isMeasured:

@@ -63,5 +63,5 @@ func (k Kind) Was(lasted string) string {
 	if lasted != "" {
 		lasted = " for " + lasted
 	}
-	return strings.Replace(cmp.Or(pastTense[k], "had a problem{for}"), "{for}", lasted, 1)
+	return strings.Replace(cmp.Or(pastTense[k], k.definition().Was, "had a problem{for}"), "{for}", lasted, 1)
 }

@@ -9,7 +9,8 @@ import (
 )
 
 func TestEveryKindHasAPastTense(t *testing.T) {
-	require.Equal(t, Kinds(), slices.Sorted(maps.Keys(pastTense)))
+	listed := slices.DeleteFunc(Kinds(), func(k Kind) bool { return defined[k].Was != "" })
+	require.Equal(t, listed, slices.Sorted(maps.Keys(pastTense)))
 	require.Equal(t, "was stalled for 6 min", Kind("stuck").Was("6 min"))
 	require.Equal(t, "had a problem", Kind("fromALaterRelease").Was(""))
 }

@@ -1,11 +1,13 @@
 package rules
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/manualurl"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
@@ -15,6 +17,8 @@ type Kind string
 // rule is the definition of one kind of finding.
 type rule struct {
 	Kind Kind
+	// About is the type of subject that the rule checks. It is a group by default.
+	About subject.Kind
 	// Stage is the link in the chain of conditions that the rule checks, and its section of the manual.
 	Stage stage
 	// Rank orders findings of the same severity, lowest first. Give a cause a lower rank than its symptoms.
@@ -37,8 +41,12 @@ type rule struct {
 	SurvivesUnknownMembers bool
 	// Uses lists further inputs that the check examines if they are available.
 	Uses input
-	// Subject says what else reports the same problem, if anything does.
-	Subject Subject
+	// Overlaps says what else reports the same problem, if anything does.
+	Overlaps Overlap
+	// Alert says how a finding about a broker, a topic or the cluster is sent.
+	Alert Alerting
+	// Was is the kind's entry in pastTense, for a rule that is not listed there.
+	Was string
 	// Explains lists the rules that must omit the partitions of this rule's findings. They call diagnosis.isExplained.
 	Explains []Kind
 	// Replaces lists the rules that do not run if this rule has a finding.
@@ -59,6 +67,9 @@ const (
 	Stability    stage = "Stability"    // members stay long enough to make progress
 	Progress     stage = "Progress"     // commits advance as fast as producers write
 	Continuity   stage = "Continuity"   // commits move only forward, without gaps, and will continue to do so
+
+	// Infrastructure holds the rules about other subjects than groups.
+	Infrastructure stage = "Brokers and topics"
 )
 
 // problem names several kinds of findings that are stages or views of the same trouble. Released names are API.
@@ -70,18 +81,29 @@ const (
 	loss      problem = "loss"            // messages will never be processed
 )
 
-// Subject identifies a problem that is also reported outside a group's diagnosis. The zero value means none.
-type Subject uint8
+// Overlap identifies a problem that is also reported outside a group's diagnosis. The zero value means none.
+type Overlap uint8
 
-// These are the subjects.
+// These are the overlaps.
 const (
-	Cluster        Subject = iota + 1 // a problem that cluster health reports
+	Cluster        Overlap = iota + 1 // unavailable partitions, which a finding about a broker or the cluster explains
 	PastRebalances                    // rebalances that an episode describes
 	OpenRebalance                     // the rebalance in progress
 )
 
+// Alerting says how the findings of a rule are sent. With the zero value, they are sent under their own kind if they reach
+// notify.severity.
+type Alerting struct {
+	// Kind replaces the rule's kind in the alert. It keeps a released alert kind that a rule about groups also has.
+	Kind Kind
+	// IsAlwaysSent is set if a warning is sent whatever notify.severity says.
+	IsAlwaysSent bool
+	// After is how long the condition must last to be an incident or an alert, if that is longer than usual.
+	After int64
+}
+
 // manual is a rule's section of docs/findings.md. Each field holds complete sentences in Markdown. FalseAlarms and
-// Limits are empty if none are known.
+// Limits are empty if none are known, and Evidence if the meaning is read directly from the metadata.
 type manual struct{ Meaning, Evidence, Confirm, Fix, FalseAlarms, Limits string }
 
 // defined holds all rules. It does not change after package initialization.
@@ -99,13 +121,19 @@ func define(r rule) Kind {
 // Kinds returns the kinds of all rules, sorted.
 func Kinds() []Kind { return slices.Sorted(maps.Keys(defined)) }
 
-// Subject returns the subject of the kind's rule, or 0 if this release has no such rule.
-func (k Kind) Subject() Subject {
-	if r := defined[k]; r != nil {
-		return r.Subject
-	}
-	return 0
-}
+// definition returns the kind's rule, which is empty if this release has none.
+func (k Kind) definition() *rule { return cmp.Or(defined[k], noRule) }
+
+var noRule = new(rule)
+
+// About returns the type of subject that findings of this kind are about.
+func (k Kind) About() subject.Kind { return k.definition().About }
+
+// Overlaps returns what else reports the same problem as the kind's rule, or 0.
+func (k Kind) Overlaps() Overlap { return k.definition().Overlaps }
+
+// Alerting returns how findings of this kind are sent.
+func (k Kind) Alerting() Alerting { return k.definition().Alert }
 
 // Problem returns the problem of the incidents that findings of this kind belong to.
 func (k Kind) Problem() string {

@@ -41,13 +41,20 @@ type brokerStop struct {
 	broker   kafka.NodeID
 	at, back int64 // back is 0 while the broker is down
 	isCrash  bool
+	isPolled bool
 }
 
 // recentBrokerStops returns the outages that began within interruptionWindow, oldest first. entries yields the newest first.
-func recentBrokerStops(entries iter.Seq[*history.Entry], now int64) (all []brokerStop) {
+func recentBrokerStops(entries iter.Seq[*history.Entry], now int64) []brokerStop {
+	all := brokerStopsSince(entries, now-2*interruptionWindow) // a controlled shutdown begins before its fencing
+	return slices.DeleteFunc(all, func(s brokerStop) bool { return now-s.at > interruptionWindow })
+}
+
+// brokerStopsSince returns the outages that the history shows from a time on, oldest first.
+func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brokerStop) {
 	var recent []*history.Entry
 	for e := range entries {
-		if now-e.Time > 2*interruptionWindow { // a controlled shutdown begins before its fencing
+		if e.Time < since {
 			break
 		}
 		recent = append(recent, e)
@@ -59,13 +66,14 @@ func recentBrokerStops(entries iter.Seq[*history.Entry], now int64) (all []broke
 			open := slices.IndexFunc(all, func(s brokerStop) bool { return s.broker == c.Broker && s.back == 0 })
 			switch isStop := c.Kind == delta.BrokerShuttingDown || c.Kind == delta.BrokerFenced; {
 			case isStop && open < 0:
-				all = append(all, brokerStop{broker: c.Broker, at: e.Time, isCrash: c.Kind == delta.BrokerFenced && !isPolled && c.Partitions > 0})
+				isCrash := c.Kind == delta.BrokerFenced && !isPolled && c.Partitions > 0
+				all = append(all, brokerStop{broker: c.Broker, at: e.Time, isCrash: isCrash, isPolled: isPolled})
 			case c.Kind == delta.BrokerUnfenced && open >= 0:
 				all[open].back = e.Time
 			}
 		}
 	}
-	return slices.DeleteFunc(all, func(s brokerStop) bool { return now-s.at > interruptionWindow })
+	return all
 }
 
 func (d *diagnosis) checkBrokerInterruption() {

@@ -10,7 +10,7 @@ import (
 
 var _ = define(rule{
 	Kind: "coordinatorCannotWrite", Stage: Availability, Place: inCluster, Rank: 15, Problem: progress,
-	Needs: Metadata, Subject: Cluster, Replaces: append([]Kind{"rebalanceWaiting", "commitsStopped"}, missingCommits...),
+	Needs: Metadata, Overlaps: Cluster, Replaces: append([]Kind{"rebalanceWaiting", "commitsStopped"}, missingCommits...),
 	Check: (*diagnosis).checkCoordinatorCannotWrite,
 	Manual: manual{
 		Meaning:  "The coordinator cannot store the group's commits or assignments.",

@@ -9,7 +9,7 @@ import (
 
 var _ = define(rule{
 	Kind: "coordinatorUnavailable", Stage: Availability, Place: inCluster, Rank: 10, Problem: progress,
-	Needs: Metadata, Subject: Cluster, Replaces: stalls,
+	Needs: Metadata, Overlaps: Cluster, Replaces: stalls,
 	Check: (*diagnosis).checkCoordinatorUnavailable,
 	Manual: manual{
 		Meaning:  "The group has no coordinator, so its members cannot join or commit.",

@@ -10,7 +10,7 @@ import (
 
 var _ = define(rule{
 	Kind: "rebalanceStorm", Stage: Stability, Rank: 250, Problem: stability, LooksBack: true, Symptom: rebalancing,
-	Needs: State, Subject: PastRebalances,
+	Needs: State, Overlaps: PastRebalances,
 	Check: (*diagnosis).checkRebalanceStorm,
 	Manual: manual{
 		Meaning: "The group rebalances more often than a deployment explains.",

@@ -16,7 +16,7 @@ import (
 
 var _ = define(rule{
 	Kind: "rebalanceWaiting", Stage: Stability, Rank: 50, Problem: progress, Symptom: rebalancing,
-	Needs: Members, Uses: Backlog, Subject: OpenRebalance,
+	Needs: Members, Uses: Backlog, Overlaps: OpenRebalance,
 	Check: (*diagnosis).checkRebalanceWaiting,
 	Manual: manual{
 		Meaning: "A rebalance is waiting for members.",

@@ -104,7 +104,8 @@ func TestEveryRuleIsComplete(t *testing.T) {
 		assert.NotZero(t, r.Rank, "%s needs a rank", r.Kind)
 		assert.NotZero(t, r.Needs, "%s needs an input, or it would judge outdated data", r.Kind)
 		m := r.Manual
-		assert.NotContains(t, []string{m.Meaning, m.Evidence, m.Confirm, m.Fix}, "", "the manual of %s is incomplete", r.Kind)
+		assert.NotContains(t, []string{m.Meaning, m.Confirm, m.Fix}, "", "the manual of %s is incomplete", r.Kind)
+		assert.True(t, m.Evidence != "" || r.Needs == Health, "%s must state its evidence, unless that is the health alone", r.Kind)
 		for _, other := range slices.Concat(r.Explains, r.Replaces) {
 			assert.NotNil(t, defined[other], "%s refers to the unknown kind %s", r.Kind, other)
 		}

@@ -4,7 +4,7 @@ import "github.com/kraftside/kraftside/internal/answer/humanize"
 
 var _ = define(rule{
 	Kind: "underMinIsr", Stage: Availability, Place: inCluster, Rank: 30, Problem: progress,
-	Needs: State | Metadata, Subject: Cluster,
+	Needs: State | Metadata, Overlaps: Cluster,
 	Check: (*diagnosis).checkUnderMinISR,
 	Manual: manual{
 		Meaning: "The group may receive no new messages from a partition, because too few replicas are in sync.",

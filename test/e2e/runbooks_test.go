@@ -159,7 +159,7 @@ func partitionsLeaderless(p *runbook) {
 	require.NoError(p.t, p.StopBroker(3))
 	require.NoError(p.t, p.StopBroker(2))
 	p.awaitGauge(p.t, unhealthy, `lacks="leader"`, 1, true)
-	p.kraftside(p.take("kraftside status"), "start broker 3 to recover single-0", "start broker 2 to recover lost-0")
+	p.kraftside(p.take("kraftside status"), "broker 3 to recover single-0", "broker 2 to recover lost-0")
 	p.kraftside(p.take("kraftside topics TOPIC", "TOPIC", "lost"))
 	require.NoError(p.t, p.StartBroker(3))
 	eventually(p.t, "only one partition has no leader", func() error {
@@ -176,7 +176,7 @@ func partitionsLeaderless(p *runbook) {
 // partitionsLeaderless left.
 func partitionsUnderMinISR(p *runbook) {
 	p.awaitGauge(p.t, unhealthy, `lacks="min_isr"`, 0, true)
-	p.kraftside(p.take("kraftside status"), "broker 2 has been down since")
+	p.kraftside(p.take("kraftside status"), "Broker 2 has been down for")
 	p.kraftside(p.take("kraftside topics TOPIC", "TOPIC", "pair"))
 	require.NoError(p.t, p.StartBroker(2))
 	p.awaitGauge(p.t, unhealthy, `lacks="min_isr"`, 0, false)
@@ -191,7 +191,7 @@ func brokerDown(p *runbook) {
 	settleAll(p.t, p.readers)
 	require.NoError(p.t, p.StopBroker(3))
 	p.awaitGauge(p.t, "kraftside_brokers_down", "", 0, true)
-	p.kraftside(p.take("kraftside status"), "broker 3 has been down since")
+	p.kraftside(p.take("kraftside status"), "Broker 3 has been down for")
 	p.kraftside(p.take("kraftside whatif --unregister-broker N", "N", "3"), "2 groups will rebalance later")
 	p.tool(p.take("kafka-cluster.sh unregister --id N --bootstrap-server HOST:PORT", " N ", " 3 "))
 	p.awaitGauge(p.t, "kraftside_brokers_down", "", 0, false)

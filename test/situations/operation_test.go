@@ -58,7 +58,7 @@ func (s *testCluster) outages() []situation {
 		{
 			name: "a broker is stopped", reproduce: func() error { return s.StopBroker(3) },
 			kafka:   func(f facts) bool { return f.down == "3" && f.leaderless == 1 && f.underReplicated == 6 },
-			status:  []string{`single-0 is offline \(no leader\): start broker 3 to recover single-0`, `broker 3 has been down since`, `do not restart broker 1 now: .*would fall below min.insync.replicas`},
+			status:  []string{`single-0 is offline`, `Start broker 3 to recover single-0`, `Broker 3 has been down for`, `do not restart broker 1 now: .*would fall below min.insync.replicas`},
 			history: []string{`broker 3 (began a controlled shutdown|was fenced): \d+ partitions lost a replica`},
 		},
 		{
@@ -68,7 +68,7 @@ func (s *testCluster) outages() []situation {
 		{
 			name: "a broker is killed", reproduce: func() error { return s.KillBroker(2) },
 			kafka:  func(f facts) bool { return f.down == "2" && f.leaderless == 0 && f.underReplicated == 5 },
-			status: []string{`broker 2 has been down since`, `do not restart broker 3 now`}, history: []string{`broker 2 was fenced: 5 partitions lost a replica`}, not: []string{noLeader},
+			status: []string{`Broker 2 has been down for`, `do not restart broker 3 now`}, history: []string{`broker 2 was fenced: 5 partitions lost a replica`}, not: []string{noLeader},
 		},
 		{
 			name: "it comes back in another rack", reproduce: func() error { return s.StartBroker(2, realkafka.WithRack("rack-9")) }, kafka: healthy,
@@ -233,7 +233,7 @@ func (s *testCluster) changes() []situation {
 				answer, err := s.Admin().AlterPartitionAssignments(s.t.Context(), to)
 				return errors.Join(err, answer.Error())
 			},
-			kafka: func(f facts) bool { return f.down == "3" }, status: []string{`broker 3 (is|has been) down`, `moving-0 is being reassigned to a broker that is down`}, history: []string{`replicas of moving-0`},
+			kafka: func(f facts) bool { return f.down == "3" }, status: []string{`Broker 3 (is|has been) down`, `moving-0 is being reassigned to a broker that is down`}, history: []string{`replicas of moving-0`},
 		},
 		{name: "the broker is back, and it ends", reproduce: func() error { return s.StartBroker(3) }, kafka: healthy, not: []string{"being reassigned"}},
 	}
@@ -259,7 +259,7 @@ func (s *testCluster) replacements() []situation {
 				_, err := s.AddBroker(realkafka.WithRack("rack-3"))
 				return err
 			},
-			kafka: func(f facts) bool { return f.down == "3" }, status: []string{`broker 3 (is|has been) down`}, history: []string{`broker 4 registered in rack-3`},
+			kafka: func(f facts) bool { return f.down == "3" }, status: []string{`Broker 3 (is|has been) down`}, history: []string{`broker 4 registered in rack-3`},
 		},
 		{
 			name: "the old one is unregistered", reproduce: func() error { return s.UnregisterBroker(s.t.Context(), 3) },

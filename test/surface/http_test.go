@@ -52,6 +52,7 @@ var routes = []struct {
 	{"GET /v1/rebalances", api.RebalanceList{}, []string{"/v1/rebalances", "/v1/rebalances?since=2026-11-29T22:48:57Z", "/v1/rebalances?limit=3"}},
 	{"GET /v1/offset-events", api.OffsetEventList{}, []string{"/v1/offset-events", "/v1/offset-events?group=payments&topic=orders&since=2026-11-29T22:48:57Z"}},
 	{"GET /v1/incidents", api.IncidentList{}, []string{"/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-11-29T22:48:57Z"}},
+	{"GET /v1/diagnosis", api.SubjectDiagnosis{}, []string{"/v1/diagnosis", "/v1/diagnosis?broker=2", "/v1/diagnosis?topic=orders"}},
 	{"GET /v1/advice", api.Groups[api.GroupAdvice]{}, []string{"/v1/advice", "/v1/advice?group=payments", "/v1/advice?since=2026-11-29T22:48:57Z", "/v1/advice?limit=2"}},
 	{"GET /v1/changes", api.ChangeList{}, []string{
 		"/v1/changes", "/v1/changes?since=2026-11-29T22:48:57Z", "/v1/changes?topic=returns", "/v1/changes?limit=3",

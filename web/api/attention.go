@@ -19,6 +19,8 @@ type Attention struct {
 	// Warning is the number of groups whose most severe finding is a warning. Sidecars of earlier releases report neither
 	// number, so the two may add up to less than [Attention.Count].
 	Warning int `json:"warning,omitempty"`
+	// Explained is the number of groups whose leading finding has [Finding.ExplainedBy]. Within a severity, they are listed last.
+	Explained int `json:"explained,omitempty"`
 	// Groups lists the 10 most urgent groups. Up to a total of 50, it also lists every group with a critical finding, and up to
 	// 10 groups with a warning whose lag is growing. Within a severity, groups that have lost messages come first. Next are
 	// warnings about a growing lag, the groups with the most affected messages, and the oldest problems.
@@ -47,12 +49,16 @@ const (
 // labels.
 func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
 	var all []GroupFinding
+	var explained int
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) || !checker.HasProblem(g) {
 			continue
 		}
 		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != findings.Info {
 			one := GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
+			if one.ExplainedBy != nil {
+				explained++
+			}
 			one.omitCandidates()
 			if l := checker.Lag(g); l != nil {
 				one.LagMessages = max(l.Messages, 0)
@@ -65,7 +71,7 @@ func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
 		return nil
 	}
 	critical := countCritical(all)
-	return &Attention{Count: len(all), Critical: critical, Warning: len(all) - critical, Groups: mostUrgent(all)}
+	return &Attention{Count: len(all), Critical: critical, Warning: len(all) - critical, Explained: explained, Groups: mostUrgent(all)}
 }
 
 // isGrowing reports whether a partition's lag is growing. The group's total rates would hide a single hot partition.
@@ -86,7 +92,7 @@ func countCritical(all []GroupFinding) (n int) {
 func mostUrgent(all []GroupFinding) []GroupFinding {
 	slices.SortFunc(all, func(a, b GroupFinding) int {
 		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)),
-			cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.worsening(), a.worsening()), cmp.Compare(b.affected(), a.affected()),
+			cmp.Compare(a.explained(), b.explained()), cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.worsening(), a.worsening()), cmp.Compare(b.affected(), a.affected()),
 			cmp.Compare(a.began(), b.began()), cmp.Compare(a.Group, b.Group))
 	})
 	all = dedupeGroups(all, func(g GroupFinding) string { return g.Group })
@@ -102,6 +108,14 @@ func mostUrgent(all []GroupFinding) []GroupFinding {
 // worsening returns 1 for a warning about a group whose lag is growing, which becomes critical unless someone acts, and otherwise 0.
 func (g *GroupFinding) worsening() int {
 	if g.LagIsGrowing && g.Severity == string(findings.Warning) {
+		return 1
+	}
+	return 0
+}
+
+// explained returns 1 if a finding about another subject explains the group's finding, and otherwise 0.
+func (g *GroupFinding) explained() int {
+	if g.ExplainedBy != nil {
 		return 1
 	}
 	return 0
@@ -154,7 +168,7 @@ func joinAttention(a, b *Attention, counts func(a, b int) int) *Attention {
 	criticalA, warningA := a.bySeverity()
 	criticalB, warningB := b.bySeverity()
 	out := &Attention{
-		Count: counts(a.Count, b.Count), Critical: counts(criticalA, criticalB),
+		Count: counts(a.Count, b.Count), Critical: counts(criticalA, criticalB), Explained: counts(a.Explained, b.Explained),
 		Groups: mostUrgent(slices.Concat(a.Groups, b.Groups)),
 	}
 	out.Count = max(out.Count, len(out.Groups))

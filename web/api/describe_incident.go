@@ -38,7 +38,7 @@ func recentIncident(clock humanize.Clock, incidents []Incident) string {
 		when = "by " + clock.Minute(int64(*latest.End))
 	}
 	text := fmt.Sprintf("Earlier, it %s. That ended %s", latest.predicate(), when)
-	if latest.Outcome != nil {
+	if latest.Outcome != nil && latest.Subject == nil {
 		text += endReasons[incident.Outcome(*latest.Outcome)]
 	}
 	if others > 0 {
@@ -52,7 +52,7 @@ func (i *Incident) Story() string {
 	if i.Ongoing {
 		return humanize.Escape(i.Finding.short().What)
 	}
-	return humanize.Name(i.Group) + " " + i.predicate()
+	return i.About().Title() + " " + i.predicate()
 }
 
 // predicate says what the group did during the incident. The duration covers the whole incident, so it describes the
@@ -122,6 +122,7 @@ func (i *IncidentImpact) Describe() string {
 	add(i.RepeatedMessages, humanize.Count(i.RepeatedMessages, "message")+" consumed again")
 	add(i.WaitingMessages, humanize.Count(i.WaitingMessages, "message")+" waiting")
 	add(i.TimeLagMs, humanize.Seconds(i.TimeLagMs)+" of time lag")
+	add(int64(i.Groups), humanize.Count(i.Groups, "group")+" affected")
 	add(int64(i.Partitions), humanize.Count(i.Partitions, "partition")+" affected")
 	if len(parts) == 0 {
 		return ""
@@ -133,6 +134,9 @@ func (i *IncidentImpact) Describe() string {
 func (i *Incident) OutcomeText() string {
 	if i.Outcome == nil {
 		return ""
+	}
+	if i.Subject != nil && *i.Outcome == string(incident.Deleted) {
+		return ": the broker was unregistered"
 	}
 	return ": " + cmp.Or(map[string]string{
 		"deleted": "the group was deleted",

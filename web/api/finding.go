@@ -4,7 +4,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 )
 
-// Diagnosis is the result of checking a group. The group is healthy only if Unchecked is empty, Idle is false, and every
+// Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, and every
 // finding has the severity "info".
 type Diagnosis struct {
 	// Findings lists the group's problems and notable facts, most severe first.
@@ -24,10 +24,16 @@ type Diagnosis struct {
 	UsedPodFacts bool `json:"usedPodFacts,omitempty"`
 }
 
-// Finding is one problem with a group, or one notable fact about it.
+// Finding is one problem with a group, a broker, a topic or the cluster, or one notable fact about it.
 type Finding struct {
 	// Kind identifies the failed condition, such as "crashLoop". Later releases may add kinds.
 	Kind string `json:"kind"`
+	// Subject is what the finding is about. It is absent for a group.
+	Subject *Subject `json:"subject,omitempty"`
+	// ExplainedBy identifies the finding about a broker or the cluster that causes this one, which then has no alert of its own.
+	ExplainedBy *FindingID `json:"explainedBy,omitempty"`
+	// AffectedGroups is present if the finding makes partitions unavailable that groups depend on.
+	AffectedGroups *AffectedGroups `json:"affectedGroups,omitempty"`
 	// Severity is "critical", "warning" or "info".
 	Severity string `json:"severity"`
 	// Confidence is "certain" or "likely".
@@ -132,6 +138,7 @@ func newFinding(f *findings.Finding) Finding {
 		Background: f.Background, Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
 		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
 		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook,
+		Subject: newSubject(f.Subject), ExplainedBy: newFindingID(f.ExplainedBy), AffectedGroups: newAffectedGroups(f),
 		ClientEvent: f.ClientEvent, Pods: NewPodReference(f.Pods), Parts: newAnswerParts(f.Parts),
 	}
 	if f.Command != "" {

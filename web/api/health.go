@@ -1,16 +1,15 @@
 package api
 
 import (
-	"cmp"
-	"math"
+	"maps"
 	"slices"
 	"strconv"
 
-	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -128,20 +127,21 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 	if h.OffsetsUnderMinISR.Count > 0 {
 		out.OffsetsUnderMinISR = new(countOf(&h.OffsetsUnderMinISR))
 	}
-	out.ClocksOff = clocksOff(v)
+	state := rules.NewClusterState(v, h)
+	for _, id := range slices.Sorted(maps.Keys(state.ClocksBehind)) {
+		out.ClocksOff = append(out.ClocksOff, ClockOff{id, state.ClocksBehind[id]})
+	}
 	if h.AssumedMinISR {
 		out.Assumed = assumedMinISR(v)
 	}
 	if v.Image.Provenance().Polled() {
 		out.Partial = wording.PartitionCountsPartial(v.Metadata.TopicsHidden)
 	}
-	since := downSince(v, h.Down)
 	for _, id := range h.Down {
-		out.BrokersDown = append(out.BrokersDown, BrokerDown{id, since[id]})
+		out.BrokersDown = append(out.BrokersDown, BrokerDown{id, timeOf(state.Stops[id].Earliest)})
 	}
-	quorum := QuorumOf(v)
-	out.Quorum = newQuorum(quorum)
-	for _, r := range h.RestartsWith(quorum) {
+	out.Quorum = newQuorum(state.Quorum)
+	for _, r := range h.RestartsWith(state.Quorum) {
 		out.CannotRestart = append(out.CannotRestart,
 			CannotRestart{r.Broker, countOf(&r.Leaderless), countOf(&r.BelowMinISR), r.LosesQuorum})
 	}
@@ -153,16 +153,6 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 		out.MetadataVersion.HeldBackBy = append(out.MetadataVersion.HeldBackBy, kind+strconv.Itoa(int(n.ID)))
 	}
 	return out
-}
-
-func clocksOff(v *pipeline.View) (list []ClockOff) {
-	for _, p := range v.Partitions {
-		if p.ClockBehind != 0 && p.Coordinator != kafka.NoNode {
-			list = append(list, ClockOff{p.Coordinator, p.ClockBehind.Milliseconds()})
-		}
-	}
-	slices.SortFunc(list, func(a, b ClockOff) int { return cmp.Compare(a.Broker, b.Broker) })
-	return slices.CompactFunc(list, func(a, b ClockOff) bool { return a.Broker == b.Broker })
 }
 
 // assumedMinISR returns the message that Kafka's default min.insync.replicas is assumed, with the reason that no broker
@@ -188,29 +178,4 @@ func countOf(p *health.Partitions) PartitionCount {
 		})
 	}
 	return c
-}
-
-// downSince searches the retained changes for the time at which each broker stopped serving.
-func downSince(v *pipeline.View, down []kafka.NodeID) map[kafka.NodeID]*Time {
-	since, left := make(map[kafka.NodeID]*Time), make(map[kafka.NodeID]bool)
-	for _, id := range down {
-		left[id] = true
-	}
-	for e := range v.Changes(math.MaxInt64) {
-		if len(left) == 0 {
-			break
-		}
-		for _, c := range e.Changes {
-			if !left[c.Broker] || !c.OfBroker() {
-				continue
-			}
-			switch c.Kind {
-			case delta.BrokerFenced, delta.BrokerShuttingDown, delta.BrokerRestarted, delta.BrokerRegistered:
-				since[c.Broker] = timeOf(e.Time)
-			case delta.BrokerUnfenced: // older changes belong to an earlier outage
-				delete(left, c.Broker)
-			}
-		}
-	}
-	return since
 }

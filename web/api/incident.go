@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
 // IncidentList is the response of /v1/incidents.
@@ -19,12 +20,16 @@ type IncidentList struct {
 	Next string `json:"next,omitempty"`
 }
 
-// Incident is one problem of one group, from its start to the group's recovery, even if its finding changes in between.
+// Incident is one problem of one subject, from its start to the recovery, even if its finding changes in between.
 type Incident struct {
 	// ID identifies the incident. It changes if another sidecar turns out to have seen an earlier start.
 	ID string `json:"id"`
-	// Group is the group ID. The group may no longer exist.
+	// Group is the group ID. The group may no longer exist. It is empty if [Incident.Subject] is present.
 	Group string `json:"group"`
+	// Subject is present if the incident is about a broker, a topic or the cluster. Lists have such incidents only on request.
+	Subject *Subject `json:"subject,omitempty"`
+	// ExplainedBy is present if the incident is only an effect of a finding about another subject, which has its own incident.
+	ExplainedBy *FindingID `json:"explainedBy,omitempty"`
 	// Problem names the kinds of findings that matter most in the incident. It is "progress" if messages were held up. A group has
 	// at most one open incident per problem. Later releases may add problems.
 	Problem string `json:"problem"`
@@ -40,7 +45,7 @@ type Incident struct {
 	EndIsBound bool `json:"endIsBound,omitempty"`
 	// Outcome says why the incident ended, and is null while it is open. Later releases may add outcomes.
 	//   - recovered: the problem is gone.
-	//   - deleted: the group was deleted, or has expired.
+	//   - deleted: the group was deleted or has expired, or the broker was unregistered.
 	//   - retired: the consumers have been gone for so long that they are no longer expected.
 	//   - ignored: a group rule now ignores the group.
 	//   - unknown: the problem could not be checked any longer, so it may have continued.
@@ -104,6 +109,8 @@ type IncidentImpact struct {
 	LostMessages int64 `json:"lostMessages,omitempty"`
 	// RepeatedMessages is the number of messages that were consumed again.
 	RepeatedMessages int64 `json:"repeatedMessages,omitempty"`
+	// Groups is the number of groups that a problem of a broker or the cluster affected.
+	Groups int `json:"groups,omitempty"`
 }
 
 // ongoingWithin is how recently an open incident must have been seen to count as ongoing. It spans a coordinator move or
@@ -120,12 +127,14 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
 			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place, ManualURL: findings.Kind(i.Peak.Kind).ManualURL(),
 			Answer: newFindingAnswer(i.Peak.Answer), Parts: newAnswerParts(i.Peak.Parts),
+			Subject: newSubject(i.Subject), ExplainedBy: newFindingID(i.Peak.ExplainedBy),
 		},
 		Phases: make([]IncidentPhase, len(i.Phases)),
 		Impact: IncidentImpact{
 			Partitions: i.Impact.Partitions, WaitingMessages: i.Impact.Waiting, TimeLagMs: i.Impact.TimeLag,
-			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated,
+			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated, Groups: i.Impact.Groups,
 		},
+		Subject: newSubject(i.Subject), ExplainedBy: newFindingID(i.ExplainedBy()),
 		ClosedAt: timeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
 		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair,
 	}
@@ -135,6 +144,14 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 		}
 	}
 	return out
+}
+
+// About returns the incident's subject.
+func (i *Incident) About() subject.ID {
+	if i.Subject == nil {
+		return subject.OfGroup(i.Group)
+	}
+	return i.Subject.id()
 }
 
 // HasEnded reports whether the problem is known to be over. It is false if the incident is open, or if it was closed only
@@ -171,15 +188,15 @@ func (i *Incident) record() *incident.Incident {
 	f := &i.Finding
 	out := &incident.Incident{
 		ID: i.ID, Group: i.Group, Problem: i.Problem, Others: i.OtherProblems, Start: int64(i.Start), StartIsBound: i.StartIsBound,
-		SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
+		Subject: i.Subject.id(), SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
 		Peak: incident.Finding{
 			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
 			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair,
-			Parts: partsOf(f.Parts),
+			Parts: partsOf(f.Parts), ExplainedBy: f.ExplainedBy.record(),
 		},
 		Impact: incident.Impact{
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
-			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages,
+			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages, Groups: i.Impact.Groups,
 		},
 		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
 	}
@@ -203,6 +220,29 @@ func (i *Incident) record() *incident.Incident {
 	return out
 }
 
+// SplitIncidents separates the incidents of groups from the others, and keeps their order. ofGroups is never nil.
+func SplitIncidents(all []Incident) (ofGroups, others []Incident) {
+	ofGroups = []Incident{}
+	for _, i := range all {
+		if i.Subject == nil {
+			ofGroups = append(ofGroups, i)
+		} else {
+			others = append(others, i)
+		}
+	}
+	return ofGroups, others
+}
+
+// WithoutEffects returns the incidents without those that are only the effect of another one in the list.
+func WithoutEffects(all []Incident) []Incident {
+	_, others := SplitIncidents(all)
+	return slices.DeleteFunc(slices.Clone(all), func(effect Incident) bool {
+		return effect.ExplainedBy != nil && slices.ContainsFunc(others, func(cause Incident) bool {
+			return *cause.Subject == effect.ExplainedBy.Subject && cause.Overlaps(effect.Start, effect.KnownUntil())
+		})
+	})
+}
+
 // CompareIncidents is the sort order of incident lists, which is the latest start first.
 func CompareIncidents(a, b *Incident) int {
 	return cmp.Or(cmp.Compare(b.Start, a.Start), cmp.Compare(b.ID, a.ID))
@@ -213,14 +253,17 @@ func JoinIncidents(lists ...[]Incident) []Incident {
 	newestFirst := func(a, b Incident) int { return CompareIncidents(&a, &b) }
 	all := slices.Concat(lists...)
 	slices.SortFunc(all, newestFirst)
-	joined, byGroup := []Incident{}, make(map[string][]int)
+	joined, bySubject := []Incident{}, make(map[subject.ID][]int)
 	for _, i := range slices.Backward(all) {
 		record := i.record()
-		if n := slices.IndexFunc(byGroup[i.Group], func(at int) bool { return incident.IsSame(joined[at].record(), record) }); n >= 0 {
-			at := byGroup[i.Group][n]
+		if n := slices.IndexFunc(bySubject[i.About()], func(at int) bool { return incident.IsSame(joined[at].record(), record) }); n >= 0 {
+			at := bySubject[i.About()][n]
 			merged := NewIncident(incident.Merge(joined[at].record(), record), time.Time{})
 			// Each sidecar has judged its own record by its own clock.
 			merged.Ongoing = merged.End == nil && (joined[at].Ongoing || i.Ongoing)
+			if merged.ExplainedBy = i.ExplainedBy; joined[at].ExplainedBy == nil { // only the sidecars have all accounts
+				merged.ExplainedBy = nil
+			}
 			for _, source := range []*Finding{&joined[at].Finding, &i.Finding} {
 				if source.Kind == merged.Finding.Kind && source.ManualURL != "" {
 					merged.Finding.ManualURL = source.ManualURL // only the sidecars know their manual-url
@@ -229,7 +272,7 @@ func JoinIncidents(lists ...[]Incident) []Incident {
 			joined[at] = merged
 			continue
 		}
-		byGroup[i.Group], joined = append(byGroup[i.Group], len(joined)), append(joined, i)
+		bySubject[i.About()], joined = append(bySubject[i.About()], len(joined)), append(joined, i)
 	}
 	slices.SortFunc(joined, newestFirst)
 	return joined

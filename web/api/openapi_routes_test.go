@@ -178,19 +178,28 @@ func routes(s *schemas) []route {
 		},
 		{
 			pattern: "GET /v1/incidents", id: "listIncidents", tag: "Groups", response: IncidentList{},
-			summary: "List the open and past incidents of groups",
+			summary: "List the open and past incidents",
 			description: "Merges the records of all sidecars, and includes groups that have been removed. Without `group`, " +
 				"each sidecar filters and pages its own records first. Until the sidecars have exchanged their records, an " +
 				"incident that spans a coordinator move can therefore appear in part, or on two pages.",
 			parameters: paged(
 				timeParameter("since", "Include only incidents that are ongoing, or were open at or after this time."),
-				stringParameter("group", "Include only this group."),
+				stringParameter("group", "Include only this group."), brokerParameter, clusterParameter,
+				queryParameter("subjects", openapi3.NewStringSchema().WithEnum("groups", "all").WithDefault("groups"),
+					"With `all`, also include the incidents of brokers and the cluster."),
 				queryParameter("severity", openapi3.NewStringSchema().WithEnum("critical", "warning"),
 					"Include only incidents that reached this severity."),
 				queryParameter("ended", openapi3.NewBoolSchema(),
 					"Include only incidents that have an `end`. Sidecars of earlier releases also contribute their open incidents."),
 			),
 			failures: invalid,
+		},
+		{
+			pattern: "GET /v1/diagnosis", id: "getDiagnosis", tag: "Cluster", response: SubjectDiagnosis{},
+			summary:     "Explain what is wrong with a broker, a topic or the cluster",
+			description: "Without a parameter, the subject is the cluster.",
+			parameters:  parameters{brokerParameter, stringParameter("topic", "Select this topic."), clusterParameter, localParameter},
+			failures:    map[int]string{400: badParameter, 404: "`notFound`: the broker is not registered, or the topic does not exist."},
 		},
 		{
 			pattern: "GET /v1/lag", id: "getLagHistory", tag: "Groups", response: LagHistory{},
@@ -209,6 +218,7 @@ func routes(s *schemas) []route {
 			description: "By default, the report is about the group's latest incident or, without a group, about the last 24 hours.",
 			parameters: parameters{
 				stringParameter("group", "Include only this group."), stringParameter("incident", "The ID of one of its incidents."),
+				brokerParameter, clusterParameter,
 				timeParameter("at", "Select its incident at this time, unless `incident` matches."),
 				timeParameter("since", "The start of the period."), timeParameter("until", "The end of the period."), localParameter,
 			},
@@ -419,3 +429,9 @@ func eventStream(s *schemas) openapi3.Content {
 	}}
 	return content
 }
+
+// These parameters select a subject other than a group.
+var (
+	brokerParameter  = queryParameter("broker", openapi3.NewInt32Schema().WithMin(0), "Select the broker with this ID.")
+	clusterParameter = queryParameter("cluster", openapi3.NewBoolSchema(), "Select the cluster.")
+)

@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -40,14 +41,7 @@ type Voter struct {
 }
 
 // QuorumOf returns the state of the controller quorum in v.
-func QuorumOf(v *pipeline.View) health.Quorum {
-	leader, _ := v.Leader()
-	replication := v.Replication
-	if !v.MetadataKnown() || !v.Metadata.SilentSince.IsZero() {
-		replication = nil
-	}
-	return health.QuorumOf(v.Image.Cluster(), v.Voters.IDs(), leader, replication)
-}
+func QuorumOf(v *pipeline.View) health.Quorum { return rules.QuorumOf(v) }
 
 // newQuorum converts q to its API form. It returns nil if the voters are unknown.
 func newQuorum(q health.Quorum) *Quorum {

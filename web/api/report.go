@@ -6,8 +6,10 @@ type Report struct {
 	Since Time `json:"since"`
 	// Until is the end of the period.
 	Until Time `json:"until"`
-	// Incidents lists the incidents that the report describes, critical ones first and then oldest first.
+	// Incidents lists the incidents of groups that the report describes, critical ones first and then oldest first.
 	Incidents []Incident `json:"incidents"`
+	// ClusterIncidents lists the other incidents that it describes, in the same order. It is absent if there are none.
+	ClusterIncidents []Incident `json:"clusterIncidents,omitempty"`
 	// Markdown is the report. Its wording may change.
 	Markdown string `json:"markdown"`
 	// Story is present for one incident. It lists what happened, oldest first, including the members' departures and returns.

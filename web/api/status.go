@@ -48,6 +48,9 @@ type Status struct {
 	OpenRebalances []OpenRebalance `json:"openRebalances"`
 	// Busiest lists up to 10 groups with more than one epoch bump in the last 15 minutes, most bumps first.
 	Busiest []BusyGroup `json:"busiest"`
+	// Findings lists the problems of the cluster and its brokers, most severe first. It omits those that another one explains, and
+	// is absent if there are none. Releases up to 0.5.0 report only [Status.Health].
+	Findings []Finding `json:"findings,omitempty"`
 	// Attention summarizes the groups that have a critical finding or a warning. It is absent if there are none.
 	Attention *Attention `json:"attention,omitempty"`
 	// IgnoredGroups lists up to 10 groups that would be critical if a group rule did not ignore them, sorted by ID.
@@ -240,6 +243,7 @@ func (s *Status) Peer(broker kafka.NodeID, host string) PeerStatus {
 // TakeCluster takes the description of the cluster from fresher, the status of a sidecar with fresher metadata. It
 // keeps the clock skews in s, which are measured in __consumer_offsets. Both statuses then share their Health.
 func (s *Status) TakeCluster(fresher *Status) {
+	s.takeFindings(fresher)
 	if s.Health != nil && fresher.Health != nil {
 		fresher.Health.ClocksOff = s.Health.ClocksOff
 	}
@@ -261,6 +265,7 @@ func (s *Status) join(other *Status, counts func(a, b int) int) {
 	s.OpenRebalances = JoinOpen(s.OpenRebalances, other.OpenRebalances)
 	s.NotCurrent = JoinNotCurrent(s.NotCurrent, other.NotCurrent)
 	s.Quarantined = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Quarantined, other.Quarantined))))
+	addAffectedGroups(s.Findings, other.Findings)
 	s.Attention = joinAttention(s.Attention, other.Attention, counts)
 	ignored := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.IgnoredGroups, other.IgnoredGroups))))
 	s.IgnoredGroups = ignored[:min(len(ignored), maxAttention)]

@@ -26,12 +26,13 @@ func TestClocksThatDiffer(t *testing.T) {
 	text := display.NewText(&display.Output{Format: display.WideFormat})
 	text.Now = time.UnixMilli(hour)
 	s.Text(text)
+	for _, row := range []string{
+		"Broker 1 is down (since 02:00 UTC)", "Broker 2 is down (since 00:30 UTC)",
+		"Broker 3's clock is 3 h behind the controllers' clocks", "Broker 4's clock is 1 min 1 s ahead of the controllers' clocks",
+	} {
+		require.Contains(t, string(text.Bytes()), "  warning   "+row+"\n")
+	}
 	require.Contains(t, string(text.Bytes()), `
-  warning   broker 1 has been down since 02:00 UTC
-  warning   broker 2 has been down since 00:30 UTC (30 min)
-  warning   broker 3's clock is 3 h behind the controllers' clocks; the timestamps of its groups are adjusted accordingly
-  warning   broker 4's clock is 1 min 1 s ahead of the controllers' clocks; the timestamps of its groups are adjusted accordingly
-
 a default is assumed
 
 1 rebalance in progress

@@ -37,19 +37,11 @@ func (a *Status) Overview(target string) Cluster {
 			problems[health] = append(problems[health], humanize.Plural(count, singular, plural))
 		}
 	}
-	if h := a.Health; h != nil {
-		add("critical", h.Leaderless.Count, "offline partition", "offline partitions")
-		add("critical", h.UnderMinISR.Count, "partition below min ISR", "partitions below min ISR")
-		add("warning", len(h.BrokersDown), "broker down", "brokers down")
-		add("warning", h.UnderReplicated.Count, "under-replicated partition", "under-replicated partitions")
-		add("warning", h.OfflineDirectory.Count, "partition in a failed log directory", "partitions in failed log directories")
-		add("warning", h.ReassignmentWaits.Count, "blocked reassignment", "blocked reassignments")
-		add("warning", len(h.ClocksOff), "broker with clock skew", "brokers with clock skew")
-		if text := quorumText(h.Quorum); text != "" {
-			problems["warning"] = append(problems["warning"], text)
-		}
+	for i := range a.Findings {
+		f := &a.Findings[i]
+		problems[f.Severity] = append(problems[f.Severity], f.Summary)
 	}
-	if all := a.Attention; all != nil {
+	if all, _ := a.ownProblems(); all != nil {
 		named := all.Groups[:min(len(all.Groups), maxNamedGroups)]
 		for _, g := range named {
 			problems[g.Severity] = append(problems[g.Severity], "group "+humanize.Name(g.Group)+": "+kindText(g.Kind))

@@ -66,6 +66,11 @@ func screenRows(text []byte) (n int) {
 }
 
 func (e *Explanation) printAnswer(t *display.Text, a *api.Answer) {
+	e.printParts(t, a)
+	t.Printf("\n%s\n", t.Dim(e.footer(a)))
+}
+
+func (e *Explanation) printParts(t *display.Text, a *api.Answer) {
 	label := strings.ToUpper(a.State)
 	styled := t.Severity(label, a.State == "critical", a.State == "warning")
 	if a.State == "ok" {
@@ -111,7 +116,6 @@ func (e *Explanation) printAnswer(t *display.Text, a *api.Answer) {
 		}
 		p.add("Fix", r.Advice)
 	}
-	t.Printf("\n%s\n", t.Dim(e.footer(a)))
 }
 
 func (e *Explanation) footer(a *api.Answer) string {

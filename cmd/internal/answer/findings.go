@@ -56,12 +56,18 @@ func findingText(t *display.Text, f *api.Finding) {
 
 // attention prints the groups that have a critical finding or a warning, and returns the groups that it has named.
 func (a *Status) attention(t *display.Text) []api.GroupFinding {
-	if a.Attention == nil {
-		return nil
+	all, explained := a.ownProblems()
+	if all == nil {
+		return explained
 	}
-	t.Printf("%s\n", t.Yellow(humanize.Plural(a.Attention.Count, "group needs attention", "groups need attention")))
+	paragraph(t)
+	title := humanize.Plural(all.Count, "group needs attention", "groups need attention")
+	if len(explained) > 0 {
+		title = humanize.Plural(all.Count, "group has a problem of its own", "groups have problems of their own")
+	}
+	t.Printf("%s\n", t.Yellow(title))
 	// Critical groups and groups whose lag is growing come first, and are all shown.
-	shown := a.Attention.Groups
+	shown := all.Groups
 	for !t.Wide && len(shown) > humanize.MaxListed {
 		if last := &shown[len(shown)-1]; last.Severity == "critical" || last.LagIsGrowing {
 			break
@@ -96,10 +102,39 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		}
 	}
 	t.Fit("  ", rows)
-	if a.Attention.Count > len(shown) {
-		t.Printf("  %s\n", unlistedText(a.Attention, len(shown)))
+	if all.Count > len(shown) {
+		t.Printf("  %s\n", unlistedText(all, len(shown)))
 	}
-	return shown
+	return slices.Concat(shown, explained)
+}
+
+// ownProblems returns the groups that need attention, or nil, apart from those whose problem is an effect of a cluster problem.
+func (a *Status) ownProblems() (own *api.Attention, explained []api.GroupFinding) {
+	if a.Attention == nil {
+		return nil, nil
+	}
+	own = new(*a.Attention)
+	own.Groups = nil
+	for _, g := range a.Attention.Groups {
+		if !slices.ContainsFunc(a.Findings, func(f api.Finding) bool { return g.ExplainedBy.Is(&f) }) {
+			own.Groups = append(own.Groups, g)
+			continue
+		}
+		explained = append(explained, g)
+		if g.Severity == "critical" {
+			own.Critical = max(0, own.Critical-1)
+		} else {
+			own.Warning = max(0, own.Warning-1)
+		}
+	}
+	own.Count -= len(explained)
+	if unlisted := a.Attention.Explained - len(explained); explained != nil && unlisted > 0 { // their severities are not known
+		own.Count, own.Critical, own.Warning = max(own.Count-unlisted, len(own.Groups)), 0, 0
+	}
+	if own.Count <= 0 {
+		return nil, explained
+	}
+	return own, explained
 }
 
 // ignored names the groups that are not critical only because of a group rule.

@@ -20,8 +20,9 @@ func TestHealthProblems(t *testing.T) {
 		return []api.Voter{{Node: 1, State: health.VoterUp}, {Node: 2, State: second}, {Node: 9, State: health.VoterUnknown}}
 	}
 	for want, h := range map[string]api.Health{
-		"cannot commit offsets or rebalance if they are stored in __consumer_offsets-7": {OffsetsUnderMinISR: offsets(1)},
-		"stored in the 3 partitions of __consumer_offsets that":                         {OffsetsUnderMinISR: offsets(3)},
+		"critical __consumer_offsets-7 is below min.insync.replicas Writes with acks=all fail on 1 partition. Some groups cannot commit offsets.": {
+			UnderMinISR: *offsets(1), OffsetsUnderMinISR: offsets(1),
+		},
 		"before restarting broker 1 or 2, check controller 9 with": {
 			Quorum: &api.Quorum{Voters: mixed(health.VoterUp), Majority: 2, RestartUnknown: []kafka.NodeID{1, 2}},
 		},

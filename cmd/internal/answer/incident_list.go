@@ -14,6 +14,9 @@ import (
 type IncidentList struct {
 	// Incidents has the ongoing incidents first. Within both parts, critical incidents precede warnings, latest start first.
 	Incidents []api.Incident `json:"incidents"`
+	// ClusterIncidents has the incidents of brokers and the cluster, in the same order. Incidents has only those of groups.
+	ClusterIncidents []api.Incident `json:"clusterIncidents,omitempty"`
+	all              []api.Incident
 	Scope
 	// Period describes the selected period, as a phrase that ends a sentence.
 	Period string `json:"-"`
@@ -31,30 +34,41 @@ func NewIncidentList(incidents []api.Incident, period string, s Scope) *Incident
 		return n
 	}
 	slices.SortFunc(incidents, func(a, b api.Incident) int { return cmp.Or(rank(&a)-rank(&b), api.CompareIncidents(&a, &b)) })
-	return &IncidentList{Incidents: incidents, Scope: s, Period: period}
+	list := &IncidentList{all: incidents, Scope: s, Period: period}
+	list.Incidents, list.ClusterIncidents = api.SplitIncidents(incidents)
+	return list
 }
 
 // Text prints a table with one row per incident. -o wide adds the ID, and the summary with the impact.
 func (a *IncidentList) Text(t *display.Text) {
 	defer a.historyNote(t)
-	if len(a.Incidents) == 0 {
+	if len(a.all) == 0 {
 		t.Sentence("", a.none("incidents", " are known")+" "+a.Period, 2)
 		return
 	}
 	head := []string{"GROUP", "SEVERITY", "BEGAN", "DURATION", "WHAT"}
-	if t.Wide {
+	shown := a.all
+	if len(a.ClusterIncidents) > 0 {
+		head[0] = "SUBJECT"
+	}
+	if !t.Wide {
+		shown = api.WithoutEffects(shown)
+	} else {
 		head = append(head, "ID", "SUMMARY")
 	}
 	rows := [][]string{bold(t, head)}
-	for at := range a.Incidents {
-		i := &a.Incidents[at]
+	for at := range shown {
+		i := &shown[at]
 		began := t.Minute(int64(i.Start))
 		if i.StartIsBound {
 			began = "by " + began
 		}
 		row := []string{
-			humanize.Name(i.Group), t.Severity(humanize.Name(i.Severity), i.Severity == "critical", true), began,
+			i.About().String(), t.Severity(humanize.Name(i.Severity), i.Severity == "critical", true), began,
 			durationCell(i), kindText(i.Finding.Kind),
+		}
+		if i.Impact.Groups > 0 {
+			row[len(row)-1] += ", affecting " + humanize.Count(i.Impact.Groups, "group")
 		}
 		if t.Wide {
 			summary := humanize.Escape(i.Finding.Summary)

@@ -21,8 +21,10 @@ type Status struct {
 	*api.Status
 	// Committed is as in Scope.
 	Committed *bool `json:"committed,omitempty"`
-	// EndedIncidents lists the critical incidents that ended in the last hour, latest start first.
+	// EndedIncidents lists the critical incidents of groups that ended in the last hour, latest start first.
 	EndedIncidents []api.Incident `json:"endedIncidents,omitempty"`
+	// EndedClusterIncidents is the same for brokers and the cluster.
+	EndedClusterIncidents []api.Incident `json:"endedClusterIncidents,omitempty"`
 	// OneShot is set if the command read the cluster itself, so that there is no sidecar to describe.
 	OneShot bool `json:"-"`
 }
@@ -30,6 +32,7 @@ type Status struct {
 // NewStatus wraps s for printing. files is true if s was read from log files instead of from sidecars.
 func NewStatus(s *api.Status, files bool) *Status {
 	a := &Status{Status: s}
+	s.Findings = s.ClusterFindings()
 	if s.Missing == nil {
 		s.Missing = []api.Missing{}
 	}
@@ -77,13 +80,19 @@ func (a *Status) unread() bool {
 	return a.Metadata.Offset == nil || a.Health == nil && withoutMetadata(a.NotCurrent)
 }
 
-// Text prints what is broken, in the groups, the cluster and kraftside itself, or else one line that says that nothing is.
+// Text prints what is broken, in the cluster, the groups and kraftside itself, or else one line that says that nothing is.
 // Recent activity and the background follow.
 func (a *Status) Text(t *display.Text) {
 	paragraph(t)
 	before := len(t.Bytes())
-	reported := a.attention(t)
-	hasFaults := a.faults(t)
+	var reported []api.GroupFinding
+	if a.leadsWithCluster() {
+		a.faults(t)
+		reported = a.attention(t)
+	} else {
+		reported = a.attention(t)
+		a.faults(t)
+	}
 	if a.hasSidecars() {
 		a.reasons(t)
 		a.rollout(t)
@@ -91,7 +100,7 @@ func (a *Status) Text(t *display.Text) {
 	if len(t.Bytes()) == before {
 		a.calm(t)
 	}
-	a.cautions(t, hasFaults)
+	a.cautions(t)
 	a.ignored(t)
 	a.open(t)
 	a.lagging(t, reported)
@@ -99,6 +108,13 @@ func (a *Status) Text(t *display.Text) {
 	a.busiest(t)
 	a.recent(t)
 	a.background(t)
+}
+
+// leadsWithCluster reports whether a problem of the cluster is at least as severe as every group's own.
+func (a *Status) leadsWithCluster() bool {
+	own, _ := a.ownProblems()
+	hasCriticalGroup := own != nil && len(own.Groups) > 0 && own.Groups[0].Severity == "critical"
+	return len(a.Findings) > 0 && (a.Findings[0].Severity == "critical" || !hasCriticalGroup)
 }
 
 // paragraph adds a blank line, unless the text is empty or already ends with one.
@@ -275,22 +291,23 @@ func (a *Status) busiest(t *display.Text) {
 // recentlyEnded prints the critical incidents that ended in the last hour, latest start first.
 func (a *Status) recentlyEnded(t *display.Text) {
 	const maxEnded = 3
-	if len(a.EndedIncidents) == 0 {
+	all := api.WithoutEffects(slices.Concat(a.EndedClusterIncidents, a.EndedIncidents))
+	if len(all) == 0 {
 		return
 	}
 	paragraph(t)
-	t.Printf("%s ended %s\n", humanize.Count(len(a.EndedIncidents), "critical incident"), t.InTheLast("hour"))
+	t.Printf("%s ended %s\n", humanize.Count(len(all), "critical incident"), t.InTheLast("hour"))
 	var rows [][]string
-	for at := range min(len(a.EndedIncidents), maxEnded) {
-		i := &a.EndedIncidents[at]
+	for at := range min(len(all), maxEnded) {
+		i := &all[at]
 		ended := "ended at " + t.Minute(int64(*i.End))
 		if i.EndIsBound {
 			ended += " or earlier"
 		}
-		rows = append(rows, []string{t.Bold(humanize.Name(i.Group)), kindText(i.Finding.Kind), ended + i.Ending()})
+		rows = append(rows, []string{t.Bold(i.About().String()), kindText(i.Finding.Kind), ended + i.Ending()})
 	}
 	t.Fit("  ", rows)
-	if more := len(a.EndedIncidents) - maxEnded; more > 0 {
+	if more := len(all) - maxEnded; more > 0 {
 		t.Printf("  and %d more; to list them, run kraftside incidents\n", more)
 	}
 }

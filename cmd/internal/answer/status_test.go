@@ -53,7 +53,7 @@ func TestStatusLeadsWithWhatIsBroken(t *testing.T) {
  +critical +mailer is stalled
 
 1 cluster problem
- +warning +broker 3 is down
+ +warning +Broker 3 is down
 
 the disk is full
 \s+also behind

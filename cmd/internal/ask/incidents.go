@@ -9,12 +9,13 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Incidents selects incidents. The zero value selects all of them.
+// Incidents selects incidents. The zero value selects those of all groups.
 type Incidents struct {
-	Since    time.Time // only the incidents that were open at or after this time
-	Group    *string   // only this group's incidents; a group ID can be empty
-	Critical bool      // only the incidents that became critical
-	Ended    bool      // only the incidents that have ended; earlier releases also return open ones
+	Since       time.Time // only the incidents that were open at or after this time
+	Group       *string   // only this group's incidents; a group ID can be empty
+	AllSubjects bool      // also the incidents of brokers and the cluster, unless Group is set
+	Critical    bool      // only the incidents that became critical
+	Ended       bool      // only the incidents that have ended; earlier releases also return open ones
 }
 
 func (which Incidents) query() url.Values {
@@ -24,6 +25,9 @@ func (which Incidents) query() url.Values {
 	}
 	if which.Group != nil {
 		q.Set("group", *which.Group)
+	}
+	if which.AllSubjects {
+		q.Set("subjects", "all")
 	}
 	if which.Critical {
 		q.Set("severity", "critical")

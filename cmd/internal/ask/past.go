@@ -3,16 +3,17 @@ package ask
 import (
 	"context"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // Past selects a part of the history. Zero fields select the server's defaults.
 type Past struct {
-	Group            *string // a group ID can be empty
+	Group            *string    // a group ID can be empty
+	Subject          subject.ID // a broker or the cluster, instead of Group
 	Incident         string
 	At, Since, Until time.Time
 }
@@ -26,6 +27,9 @@ func (p *Past) values() url.Values {
 	}
 	if p.Group != nil {
 		q.Set("group", *p.Group)
+	}
+	if !p.Subject.IsGroup() {
+		q.Set(p.Subject.Parameter())
 	}
 	if p.Incident != "" {
 		q.Set("incident", p.Incident)
@@ -55,7 +59,7 @@ func (c *Client) Report(ctx context.Context, which Past) (best *api.Report, err 
 		_, err := c.get(ctx, s, "/report", which.values(), r)
 		return r, err
 	}))
-	if isNotFound(err) && strings.HasPrefix(err.Error(), "no such route") {
+	if isUnknownRoute(err) {
 		return nil, cli.Errorf(cli.Failed, "report: this sidecar version cannot write reports; upgrade the sidecar")
 	}
 	for _, r := range all {

@@ -111,7 +111,7 @@ func TestAuthorityFreshestMetadata(t *testing.T) {
 		require.Contains(t, want.stdout, "1 partition will be offline")
 		for _, server := range everyEntryPoint {
 			assert.Equal(t, want.stdout, c.expect(want.code, restart+server), server)
-			assert.Regexp(t, `broker 3.* down`, c.expect(cli.OK, "status --server "+server), server)
+			assert.Regexp(t, `Broker 3.* down`, c.expect(cli.OK, "status --server "+server), server)
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -28,17 +29,20 @@ type explainFlags struct {
 	period
 	brokerLog brokerLogFlags
 	applicationFlags
+	subject subjectFlags
 }
 
 func explainCommand(out *display.Output) *cobra.Command {
 	var s source
 	var flags explainFlags
 	c := &cobra.Command{
-		Use:   "explain {GROUP | --all}",
-		Short: "Explain what is wrong with a group, and why it rebalanced",
+		Use:   "explain {GROUP|--broker ID|--topic NAME|--cluster|--all}",
+		Short: "Explain what is wrong with a group, a broker, a topic or the cluster",
 		Long: `explain answers on one screen what is wrong with a group, how much is waiting, where the fault lies, why, and what to
 do next. If nothing is wrong, it explains the last rebalance. -o wide shows every finding with its evidence, the incidents,
 and the details of the last rebalance.
+
+--broker, --topic and --cluster answer the same questions about those subjects, with the groups that are affected.
 
 --last, --epoch and --since select rebalances, and show why each happened: the member, topic, partition or rack that
 changed, and the record that proves it. A cause that no record proves is marked as likely. If a later event made the
@@ -69,15 +73,19 @@ or as unsettled until the metadata log has been read far enough.
   kraftside explain payments --pods
   kubectl logs deploy/payments | kraftside explain payments --client-log -
   kubectl logs kafka-0 | kraftside explain payments --broker-log -
+  kraftside explain --broker 2
   kraftside explain --all --since 15m -w`,
 		Args: func(c *cobra.Command, args []string) error {
+			if flags.subject.isGiven(c) {
+				return nil
+			}
 			if flags.all {
 				return takes(0, 0, "a group cannot be combined with --all")(c, args)
 			}
 			if (len(flags.brokerLog.paths) > 0) != (len(flags.clientLog.paths) > 0) && len(args) > 1 { // the shell has expanded a pattern
 				return nil
 			}
-			return takes(1, 1, "specify one group, or use --all")(c, args)
+			return takes(1, 1, "specify one group, or use --broker, --topic, --cluster or --all")(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error { return flags.run(c, out, &s, args) },
 	}
@@ -88,6 +96,8 @@ or as unsettled until the metadata log has been read far enough.
 	f.BoolVar(&flags.all, "all", false, "explain the rebalances of all groups, organized by cause")
 	f.BoolVarP(&flags.watch, "watch", "w", false,
 		"redraw the answer every 2 seconds until interrupted; not available for files")
+	flags.subject.addFlags(c, "diagnose")
+	f.StringVar(&flags.subject.topic, "topic", "", "diagnose the topic with this `NAME`")
 	flags.addUntil(c)
 	flags.addAt(c, "show the incidents, lag and rebalances at `TIME`")
 	c.MarkFlagsMutuallyExclusive("last", "epoch", "since")
@@ -99,17 +109,24 @@ or as unsettled until the metadata log has been read far enough.
 	return c
 }
 
-func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, args []string) error {
+func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, args []string) (err error) {
+	var other subject.ID
+	if f.subject.isGiven(c) {
+		groupFlags := []string{"all", "last", "epoch", "since", "until", "at", "pods", "client-log", "broker-log"}
+		if other, err = f.subject.selected(c, args, groupFlags...); err != nil {
+			return err
+		}
+	}
 	if len(f.clientLog.paths) > 0 && len(args) > 1 {
 		f.clientLog.paths = append(f.clientLog.paths, args[1:]...)
 	}
 	if err := cmp.Or(f.pods.check(c), f.check(c, out, s.isFiles()), f.clientLog.check(c)); err != nil {
 		return err
 	}
-	if !f.all && !f.watch {
+	if !f.all && !f.watch && other.IsGroup() {
 		s.onlyGroup = args[0]
 	}
-	a, err := s.openForGroups(out)
+	a, err := s.openFor(out, other.IsGroup())
 	if err != nil {
 		return err
 	}
@@ -120,6 +137,9 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 		}
 	}
 	question := func(ctx context.Context) (answer.Answer, error) {
+		if !other.IsGroup() {
+			return explainSubject(ctx, out, a, other)
+		}
 		if f.all {
 			return f.explainAll(ctx, out, a)
 		}
@@ -134,6 +154,9 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 		return answer.WatchChanges(ctx, out, watchInterval, question)
 	}
 	e, err := question(c.Context())
+	if len(args) > 0 {
+		err = a.suggestTopic(c.Context(), err, args[0])
+	}
 	if err != nil {
 		return a.failed(err)
 	}

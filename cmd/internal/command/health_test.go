@@ -1,14 +1,17 @@
 package command
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // unwrapped joins the lines of a command's output, so that assertions do not depend on where sentences wrap.
@@ -65,4 +68,25 @@ func TestRecoveryAfterCrash(t *testing.T) {
 	o := runArgs([]string{"status", "--metadata-dir", "testdata/health/all-crashed"})
 	require.Contains(t, unwrapped(o.stdout),
 		"start broker 1 or 2 to recover orders-0 after a clean shutdown, or brokers 1 and 2 after a crash")
+}
+
+func TestAllBrokersDownIsOneCriticalFinding(t *testing.T) {
+	run := func(line string) string {
+		return runArgs(append(strings.Fields(line), "--metadata-dir", "testdata/health/all-crashed")).stdout
+	}
+	status := answer.Status{Status: new(api.Status)}
+	require.NoError(t, json.Unmarshal([]byte(run("status -o json")), &status))
+	require.Len(t, status.Findings, 1)
+	require.Equal(t, []string{"brokersDown", "critical"}, []string{status.Findings[0].Kind, status.Findings[0].Severity})
+	require.Regexp(t, `^1 cluster problem\n  critical +All 3 brokers are down`, run("status"))
+	require.Regexp(t, `^CRITICAL  All 3 brokers are down`, run("explain --cluster"))
+	require.Regexp(t, `^CRITICAL  Broker 2 is down`, run("explain --broker 2"))
+	require.Regexp(t, `^SUBJECT .*\nthe cluster +critical .* brokersDown\n$`, run("incidents"))
+	require.Contains(t, run("report --cluster"), "This critical incident began")
+	require.Equal(t, "critical", status.Overview("prod").Health)
+
+	status.Findings = nil // as from release 0.5.0
+	earlier := answer.NewStatus(status.Status, false).Findings
+	require.Len(t, earlier, 1)
+	require.Equal(t, "critical", earlier[0].Severity)
 }

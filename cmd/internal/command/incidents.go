@@ -20,7 +20,8 @@ func incidentsCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "incidents [GROUP]",
 		Short: "List ongoing and past incidents",
-		Long: `incidents lists the incidents that were open at any time in a period, for all groups or for one. Ongoing incidents
+		Long: `incidents lists the incidents that were open at any time in a period, for the cluster, its brokers and all groups, or for
+one group. The groups that a broker outage held up are part of its incident, and are listed only with -o wide. Ongoing incidents
 come first, and critical incidents precede warnings. -o wide adds each incident's ID, summary and impact.
 
 To see the cause of an incident, run kraftside explain GROUP, with --at if the incident has ended.
@@ -40,11 +41,11 @@ To see the cause of an incident, run kraftside explain GROUP, with --at if the i
 			if len(args) == 1 {
 				s.onlyGroup = args[0]
 			}
-			a, err := s.openForGroups(out)
+			a, err := s.openFor(out, len(args) > 0)
 			if err != nil {
 				return err
 			}
-			var which ask.Incidents
+			which := ask.Incidents{AllSubjects: true}
 			if len(args) == 1 {
 				which.Group = new(a.groupID(c.Context(), args[0]))
 			}

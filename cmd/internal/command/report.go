@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -17,11 +18,12 @@ func reportCommand(out *display.Output) *cobra.Command {
 	var p period
 	var incident string
 	var application applicationFlags
+	var other subjectFlags
 	c := &cobra.Command{
-		Use:   "report [GROUP]",
+		Use:   "report [GROUP | --broker ID | --cluster]",
 		Short: "Write an incident or a period as Markdown, for a postmortem",
 		Long: `report writes what happened, the impact, the cause or what is known, and a timeline of the events that belong to it.
-It describes a group's latest incident by default, and without a group the last 24 hours. Times are in UTC.
+It describes the latest incident of a group, a broker or the cluster, and otherwise the last 24 hours. Times are in UTC.
 A report is often shared widely, so --pods quotes log lines only with --client-log-quotes.
 
 ` + sourceHelp,
@@ -30,8 +32,14 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
   kraftside report --since 22:00 --until 06:00`,
 		Args: takes(0, 1, "specify at most one group"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 && incident+p.instant.text != "" {
-				return cli.Errorf(cli.BadUsage, "report: --at and --incident select an incident of one group; specify the group")
+			var about subject.ID
+			if other.isGiven(c) {
+				var err error
+				if about, err = other.selected(c, args, "pods"); err != nil {
+					return err
+				}
+			} else if len(args) == 0 && incident+p.instant.text != "" {
+				return cli.Errorf(cli.BadUsage, "report: --at and --incident select one incident; specify a group, --broker or --cluster")
 			}
 			if err := application.pods.check(c); err != nil {
 				return err
@@ -42,7 +50,7 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
 			if err := p.read("report", out); err != nil {
 				return err
 			}
-			a, err := s.openForGroups(out)
+			a, err := s.openFor(out, len(args) > 0)
 			if err != nil {
 				return err
 			}
@@ -53,7 +61,7 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
 				return err
 			}
 			which := p.past(a.now(out))
-			if which.Incident = incident; len(args) > 0 {
+			if which.Subject, which.Incident = about, incident; len(args) > 0 {
 				which.Group = new(a.groupID(c.Context(), args[0]))
 			}
 			r, err := a.Report(c.Context(), which)
@@ -73,10 +81,11 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
 	}
 	p.addFlag(c, "events", "default: 24 hours before --until")
 	p.addUntil(c)
-	p.addAt(c, "report the group's incident at `TIME`")
-	c.Flags().StringVar(&incident, "incident", "", "report the group's incident with this `ID`, as in a notification")
+	p.addAt(c, "report the incident at `TIME`")
+	c.Flags().StringVar(&incident, "incident", "", "report the incident with this `ID`, as in a notification")
 	c.MarkFlagsMutuallyExclusive("incident", "since")
 	c.MarkFlagsMutuallyExclusive("incident", "until")
+	other.addFlags(c, "report on")
 	application.pods.addFlags(c, &s, true)
 	application.clientLog.addQuotesFlag(c, false)
 	s.addFlags(c)

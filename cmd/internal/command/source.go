@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	files "github.com/kraftside/kraftside/cmd/internal/offline"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
@@ -47,6 +48,7 @@ type querier interface {
 	Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error)
 	Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Completeness, error)
 	Topic(ctx context.Context, name string) (*api.OneTopic, error)
+	Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error)
 	Lag(ctx context.Context, which ask.Past) ([]api.LagSpan, error)
 	Report(ctx context.Context, which ask.Past) (*api.Report, error)
 	UseBrokerLog(log *api.BrokerLog) error
@@ -131,6 +133,14 @@ func (s *source) openCluster(out *display.Output) (*openSource, error) {
 		return nil, err
 	}
 	return &openSource{querier: client, notes: notes, isOneShot: true, end: func() time.Time { return time.Time{} }}, nil
+}
+
+// openFor is like openForGroups if a command is about one group, and otherwise like open.
+func (s *source) openFor(out *display.Output, isAboutGroup bool) (*openSource, error) {
+	if isAboutGroup {
+		return s.openForGroups(out)
+	}
+	return s.open(out)
 }
 
 // openForGroups is like open, but requires --offsets-dir when reading files, because the metadata log has no groups.

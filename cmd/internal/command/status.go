@@ -25,8 +25,8 @@ func statusCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show cluster health, consumer lag and rebalances in progress",
-		Long: `status starts with what is broken: groups that need attention, cluster faults such as offline partitions or brokers
-that are down, and sidecars that are not ready. If nothing is broken, its first line says so.
+		Long: `status starts with what is broken: brokers and the cluster, groups that need attention for another reason, and
+sidecars that are not ready. If nothing is broken, its first line says so.
 
 It then lists brokers that are unsafe to restart, rebalances in progress, other groups with consumer lag, groups that
 rebalanced more than once in 15 minutes, and the last hour's ended critical incidents and up to five latest metadata
@@ -62,7 +62,7 @@ With several targets, status prints one line per cluster, as soon as that cluste
 				}
 				shown := answer.NewStatus(status, a.files != nil)
 				shown.OneShot = a.isOneShot
-				shown.EndedIncidents = a.endedIncidents(ctx, a.now(out).Add(-time.Hour))
+				shown.EndedIncidents, shown.EndedClusterIncidents = a.endedIncidents(ctx, a.now(out).Add(-time.Hour))
 				return shown, nil
 			}
 			if watch {
@@ -84,8 +84,9 @@ With several targets, status prints one line per cluster, as soon as that cluste
 }
 
 // endedIncidents returns the critical incidents that have ended since the given time, latest start first.
-func (a *openSource) endedIncidents(ctx context.Context, since time.Time) []api.Incident {
+func (a *openSource) endedIncidents(ctx context.Context, since time.Time) (ofGroups, others []api.Incident) {
 	// The status must still be printed while a sidecar is too troubled to list its incidents.
-	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true, Ended: true})
-	return slices.DeleteFunc(all, func(i api.Incident) bool { return !i.HasEnded() || *i.End < api.Time(since.UnixMilli()) })
+	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true, Ended: true, AllSubjects: true})
+	all = slices.DeleteFunc(all, func(i api.Incident) bool { return !i.HasEnded() || *i.End < api.Time(since.UnixMilli()) })
+	return api.SplitIncidents(all)
 }

@@ -46,8 +46,10 @@ type explainInput struct {
 	Cluster
 	Verbosity
 	Period
-	Group string `json:"group" jsonschema:"the group ID"`
-	At    string `json:"at,omitempty" jsonschema:"a past time to describe instead of the present, in the format of since"`
+	Group  string `json:"group,omitempty" jsonschema:"the group ID"`
+	Broker *int32 `json:"broker,omitempty" jsonschema:"a broker ID, instead of a group"`
+	Topic  string `json:"topic,omitempty" jsonschema:"a topic name, instead of a group"`
+	At     string `json:"at,omitempty" jsonschema:"a past time to describe instead of the present, in the format of since"`
 }
 
 type periodInput struct {
@@ -89,10 +91,19 @@ func (s *Server) addTools(to *mcp.Server) {
 		"With several targets, omit the target to get one line for each.",
 		func(in statusInput) call { return in.spanning("status", in.Detail) })
 	addTool(s, to, "explain", "Explain what is wrong with a consumer group, why, and what to do next, now or in the past. "+
+		"With broker or topic instead of group, or with none of them for the whole cluster, it explains their current state. "+
 		"Set detail for the evidence, partitions and history. With several targets, omit the target to find the group in any of them.",
 		func(in explainInput) call {
 			c := in.spanning("explain", in.Detail).with("group", in.Group).with("at", in.At).in(in.Period)
-			c.args = append(c.args, s.ExplainFlags...)
+			if in.Broker != nil {
+				c = c.with("broker", fmt.Sprint(*in.Broker))
+			}
+			switch c = c.with("topic", in.Topic); {
+			case in.Group != "":
+				c.args = append(c.args, s.ExplainFlags...)
+			case in.Broker == nil && in.Topic == "":
+				c = c.with("cluster", "true")
+			}
 			return c
 		})
 	addTool(s, to, "incidents", "List the incidents of a period, by default 24 hours, with ongoing and critical incidents first. "+

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -94,6 +95,14 @@ func (f *Files) Topic(ctx context.Context, name string) (*api.OneTopic, error) {
 		answer.Missing = f.missing
 	}
 	return answer, err
+}
+
+// Diagnosis returns the diagnosis of a broker, a topic or the cluster.
+func (f *Files) Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error) {
+	if f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
+	return f.client.Diagnosis(ctx, id)
 }
 
 // Status returns the cluster status according to the files. Readiness does not apply to files, so it is always true.

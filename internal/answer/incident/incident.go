@@ -1,5 +1,5 @@
-// Package incident remembers the problems that groups have had. An incident is one outage or other problem of one group,
-// from its start to the group's recovery, whichever symptoms it has in between. README.md describes the behavior.
+// Package incident remembers the problems that groups, brokers, topics and the cluster have had. An incident is one outage or
+// other problem of one subject, from its start to the recovery, whichever symptoms it has in between. README.md describes the behavior.
 //
 // The package reads no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
 package incident
@@ -13,15 +13,18 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
-// Incident is one problem of one group. It is stored and sent to peers as CBOR. An Incident that a Log has returned is
+// Incident is one problem of one subject. It is stored and sent to peers as CBOR. An Incident that a Log has returned is
 // shared, and must not be modified.
 type Incident struct {
 	// ID is derived from the group, the problem and the first known start. Merge keeps the ID of the earlier incident.
 	ID    string `cbor:"ID"`
 	Group string `cbor:"Group"`
-	// Partition is the group's __consumer_offsets partition.
+	// Subject is the zero value for a group. For another subject, Group is empty.
+	Subject subject.ID `cbor:"Subject,omitzero"`
+	// Partition is the group's __consumer_offsets partition, or NoPartition for another subject.
 	Partition int32 `cbor:"Partition"`
 	// Problem names the kinds of findings that matter most in the incident: see Incident.cover. Others lists the further problems
 	// that it covers, sorted. A group has at most one open incident per problem.
@@ -64,13 +67,26 @@ type Incident struct {
 	UncheckedNames []string `cbor:"UncheckedNames,omitempty"`
 }
 
+// NoPartition is the Incident.Partition of a subject that is not a group.
+const NoPartition = -1
+
+// About returns the incident's subject.
+func (i *Incident) About() subject.ID { return about(i.Subject, i.Group) }
+
+func about(other subject.ID, group string) subject.ID {
+	if other.IsGroup() {
+		return subject.OfGroup(group)
+	}
+	return other
+}
+
 // Outcome says why an incident ended. It is empty while the incident is open.
 type Outcome string
 
 // These are the outcomes.
 const (
 	Recovered Outcome = "recovered"
-	Deleted   Outcome = "deleted" // the group was deleted, or has expired
+	Deleted   Outcome = "deleted" // the group was deleted or has expired, or the broker was unregistered
 	Retired   Outcome = "retired" // the consumers have been gone for so long that they are no longer expected
 	Ignored   Outcome = "ignored" // a group rule now ignores the group
 	Unknown   Outcome = "unknown" // the problem could not be checked any longer
@@ -91,6 +107,8 @@ type Finding struct {
 	Alternatives string `cbor:"Alternatives,omitempty"`
 	// Place is a rootcause.Place. It is empty for an informational or a reconstructed finding.
 	Place string `cbor:"Place,omitempty"`
+	// ExplainedBy identifies the finding about another subject that causes this one, if there is one.
+	ExplainedBy subject.Finding `cbor:"ExplainedBy,omitzero"`
 	// IsAfterRepair is set if the cause has been removed, but its effect lasts. The finding then has another remedy.
 	IsAfterRepair bool `cbor:"IsAfterRepair,omitempty"`
 	// Parts holds the lasting parts of the short answer, and Answer words them with absolute times, for releases that know no parts.
@@ -112,13 +130,14 @@ type Impact struct {
 	TimeLag    int64 `cbor:"TimeLag,omitempty"`  // age of the oldest waiting message
 	Lost       int64 `cbor:"Lost,omitempty"`     // messages that were deleted, skipped or dropped
 	Repeated   int64 `cbor:"Repeated,omitempty"` // messages that were consumed again
+	Groups     int   `cbor:"Groups,omitempty"`   // groups that a problem of another subject affected
 }
 
 // Max returns the higher value of each field.
 func (i Impact) Max(o Impact) Impact {
 	return Impact{
 		max(i.Partitions, o.Partitions), max(i.Waiting, o.Waiting), max(i.TimeLag, o.TimeLag), max(i.Lost, o.Lost),
-		max(i.Repeated, o.Repeated),
+		max(i.Repeated, o.Repeated), max(i.Groups, o.Groups),
 	}
 }
 
@@ -163,8 +182,8 @@ func (i *Incident) cover(a, b *Incident) {
 // IsOpen reports whether the problem has not been seen to end.
 func (i *Incident) IsOpen() bool { return i.End == 0 }
 
-func newID(group, problem string, start int64) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d", group, problem, start))
+func newID(of subject.ID, problem string, start int64) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q %q %d", of.Kind, of.Name, problem, start))
 	return hex.EncodeToString(sum[:8])
 }
 
@@ -183,10 +202,10 @@ func IsSame(a, b *Incident) bool {
 	return coincide(a, b) && (a.Covers(b.Problem) || b.Covers(a.Problem))
 }
 
-// coincide reports whether two incidents of a group overlap, and could have been one.
+// coincide reports whether two incidents of a subject overlap, and could have been one.
 func coincide(a, b *Incident) bool {
 	overlap := a.Start <= max(b.SeenAt, b.End)+reopenWithin && b.Start <= max(a.SeenAt, a.End)+reopenWithin
-	return a.Group == b.Group && IsLoss(a.Problem) == IsLoss(b.Problem) && overlap
+	return a.About() == b.About() && IsLoss(a.Problem) == IsLoss(b.Problem) && overlap
 }
 
 // Merge combines two records of the same incident. The earlier one supplies the start, and the later observation the end.

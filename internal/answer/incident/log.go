@@ -4,58 +4,68 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/process/rowvalue"
 )
 
 // These limits bound a Log to a few MiB. The oldest ended incidents are dropped first.
 const (
-	maxPerGroup  = 20
-	maxIncidents = 5000
+	maxPerSubject = 20
+	maxIncidents  = 5000
 )
 
-// Log holds the retained incidents of all groups. It is safe for concurrent use. The zero value is empty, and Of, All and
+// Log holds the retained incidents of all subjects. It is safe for concurrent use. The zero value is empty, and Of, All and
 // Latest also accept a nil Log.
 type Log struct {
-	mu      sync.Mutex
-	byGroup map[string][]*Incident // newest first; neither the slices nor their elements are modified
-	count   int
-	// unsaved holds the incidents that differ from their rows, by ID. The value is nil for a dropped incident.
+	mu        sync.Mutex
+	bySubject map[subject.ID][]*Incident // newest first; neither the slices nor their elements are modified
+	count     int
+	// unsaved holds the incidents that differ from their rows, by RowKey. The value is nil for a dropped incident.
 	unsaved map[string]*Incident
 	// isUrgent is set if an unsaved incident has started, ended or entered another phase.
 	isUrgent bool
-	watched  map[int32]bool     // see Watch
-	onsets   map[string][]onset // by group
+	watched  map[int32]bool // see Watch
+	onsets   map[subject.ID][]onset
 }
 
 // Of returns a group's incidents, newest first. The result is shared and must not be modified.
-func (l *Log) Of(group string) []*Incident {
+func (l *Log) Of(group string) []*Incident { return l.About(subject.OfGroup(group)) }
+
+// About is like Of, for any subject.
+func (l *Log) About(id subject.ID) []*Incident {
 	if l == nil {
 		return nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.byGroup[group]
+	return l.bySubject[id]
 }
 
-// All returns the incidents of all groups, newest first.
+// OfGroups returns the incidents of all groups, newest first.
+func (l *Log) OfGroups() []*Incident {
+	return slices.DeleteFunc(l.All(), func(i *Incident) bool { return !i.Subject.IsGroup() })
+}
+
+// All returns the incidents of all subjects, newest first.
 func (l *Log) All() []*Incident {
 	if l == nil {
 		return nil
 	}
 	l.mu.Lock()
-	all := slices.Concat(slices.Collect(maps.Values(l.byGroup))...)
+	all := slices.Concat(slices.Collect(maps.Values(l.bySubject))...)
 	l.mu.Unlock()
 	slices.SortFunc(all, NewestFirst)
 	return all
 }
 
-// AllOpen returns the open incidents of all groups, in no particular order.
+// AllOpen returns the open incidents of all subjects, in no particular order.
 func (l *Log) AllOpen() (open []*Incident) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, list := range l.byGroup {
+	for _, list := range l.bySubject {
 		for _, i := range list {
 			if i.IsOpen() {
 				open = append(open, i)
@@ -91,20 +101,20 @@ func (l *Log) Adopt(record *Incident) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, own := range l.byGroup[record.Group] {
+	for _, own := range l.bySubject[record.About()] {
 		if own.ID == record.ID || IsSame(own, record) {
 			record = Merge(own, record)
 			l.remove(own)
 		}
 	}
 	l.put(record)
-	l.closeSuperseded(record.Group)
+	l.closeSuperseded(record.About())
 }
 
 // closeSuperseded ends the open incidents that a later incident of the same problem follows. The sidecar that opened such
 // an incident lost the group before it saw the end.
-func (l *Log) closeSuperseded(group string) {
-	list := l.byGroup[group]
+func (l *Log) closeSuperseded(of subject.ID) {
+	list := l.bySubject[of]
 	for at, i := range list {
 		if later := newest(list[:at], i.Problem); later != nil && i.IsOpen() {
 			ended := *i
@@ -114,12 +124,16 @@ func (l *Log) closeSuperseded(group string) {
 	}
 }
 
+func (l *Log) init() {
+	if l.bySubject == nil {
+		l.bySubject, l.unsaved = make(map[subject.ID][]*Incident), make(map[string]*Incident)
+	}
+}
+
 // put adds an incident, or replaces the incident with its ID.
 func (l *Log) put(i *Incident) {
-	if l.byGroup == nil {
-		l.byGroup, l.unsaved = make(map[string][]*Incident), make(map[string]*Incident)
-	}
-	list := slices.Clone(l.byGroup[i.Group])
+	l.init()
+	list := slices.Clone(l.bySubject[i.About()])
 	at := slices.IndexFunc(list, func(old *Incident) bool { return old.ID == i.ID })
 	if at < 0 {
 		list, l.count, l.isUrgent = append(list, i), l.count+1, true
@@ -129,17 +143,17 @@ func (l *Log) put(i *Incident) {
 		list[at], l.isUrgent = i, l.isUrgent || entersPhase || old.End != i.End || old.AlertKind != i.AlertKind
 	}
 	slices.SortFunc(list, NewestFirst)
-	l.byGroup[i.Group], l.unsaved[i.ID] = list, i
-	if len(list) > maxPerGroup {
+	l.bySubject[i.About()], l.unsaved[i.RowKey()] = list, i
+	if len(list) > maxPerSubject {
 		l.remove(slices.MinFunc(list, firstToDrop))
 	}
 }
 
 func (l *Log) remove(i *Incident) {
-	list := slices.DeleteFunc(slices.Clone(l.byGroup[i.Group]), func(old *Incident) bool { return old.ID == i.ID })
-	l.count -= len(l.byGroup[i.Group]) - len(list)
-	if l.byGroup[i.Group], l.unsaved[i.ID] = list, nil; len(list) == 0 {
-		delete(l.byGroup, i.Group)
+	list := slices.DeleteFunc(slices.Clone(l.bySubject[i.About()]), func(old *Incident) bool { return old.ID == i.ID })
+	l.count -= len(l.bySubject[i.About()]) - len(list)
+	if l.bySubject[i.About()], l.unsaved[i.RowKey()] = list, nil; len(list) == 0 {
+		delete(l.bySubject, i.About())
 	}
 }
 
@@ -161,7 +175,7 @@ func (l *Log) Expire(before int64) {
 	slices.SortFunc(all, firstToDrop)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.onsets, func(_ string, of []onset) bool { return of[0].last < before })
+	maps.DeleteFunc(l.onsets, func(_ subject.ID, of []onset) bool { return of[0].last < before })
 	for _, i := range all {
 		if i.SeenAt < before || l.count > maxIncidents {
 			l.remove(i)
@@ -169,34 +183,50 @@ func (l *Log) Expire(before int64) {
 	}
 }
 
-// Save passes the row of each changed incident to store, by ID. The row is nil for a dropped incident. Unless force is
+// Save passes the row of each changed incident to store, by RowKey. The row is nil for a dropped incident. Unless force is
 // set, it does nothing while the only changes are new observations of a continuing phase.
-func (l *Log) Save(force bool, store func(id string, row []byte)) {
+func (l *Log) Save(force bool, store func(key string, row []byte)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !force && !l.isUrgent {
 		return
 	}
-	for id, i := range l.unsaved {
+	for key, i := range l.unsaved {
 		if i == nil {
-			store(id, nil)
+			store(key, nil)
 		} else {
-			store(id, rowvalue.Encode(i))
+			store(key, rowvalue.Encode(i))
 		}
 	}
 	clear(l.unsaved)
 	l.isUrgent = false
 }
 
-// Restore adds an incident from a row that Save produced. The next Save deletes a row that cannot be read.
-func (l *Log) Restore(id string, row []byte) {
+// These are the prefixes of the row keys. Earlier releases take every row with groupRow for an incident of a group.
+const groupRow, otherRow = "incident/", "subject-incident/"
+
+// RowKey returns the key of the incident's row in the store.
+func (i *Incident) RowKey() string {
+	if i.Subject.IsGroup() {
+		return groupRow + i.ID
+	}
+	return otherRow + i.ID
+}
+
+// Restore adds an incident from a row that Save produced, and ignores any other row. The next Save deletes a row that cannot
+// be read.
+func (l *Log) Restore(key string, row []byte) {
+	if !strings.HasPrefix(key, groupRow) && !strings.HasPrefix(key, otherRow) {
+		return
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	i := new(Incident)
-	if err := rowvalue.Decode(row, i); err != nil || i.ID != id || len(i.Phases) == 0 {
-		i = &Incident{ID: id, Phases: make([]Phase, 1)}
-		defer l.remove(i)
+	if err := rowvalue.Decode(row, i); err == nil && i.RowKey() == key && len(i.Phases) > 0 {
+		l.put(i)
+		delete(l.unsaved, key)
+		return
 	}
-	l.put(i)
-	delete(l.unsaved, id)
+	l.init()
+	l.unsaved[key], l.isUrgent = nil, true
 }

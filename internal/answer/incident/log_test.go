@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
 const (
@@ -128,7 +130,7 @@ func TestSidecarsConverge(t *testing.T) {
 	var first, second Log
 	observe(&first, 2*minute, symptom("stuck", "critical", 7))
 	observe(&first, 4*minute, symptom("stuck", "critical", 7))
-	first.SetAlertKind("g", "progress", "stuck")
+	first.SetAlertKind(subject.OfGroup("g"), "progress", "stuck")
 	late := symptom("noConsumers", "warning", 3)
 	late.Since = start + 4*minute
 	observe(&second, 6*minute, late)
@@ -155,8 +157,8 @@ func TestLimits(t *testing.T) {
 		s.Since = 0
 		observe(&l, (2*n+2)*minute, s)
 	}
-	require.Len(t, l.Of("g"), maxPerGroup)
-	require.Equal(t, "critical", l.Of("g")[maxPerGroup-1].Peak.Severity, "warnings do not displace an outage")
+	require.Len(t, l.Of("g"), maxPerSubject)
+	require.Equal(t, "critical", l.Of("g")[maxPerSubject-1].Peak.Severity, "warnings do not displace an outage")
 	for n := range int64(100) {
 		observe(&l, (300+n)*minute, symptom([]string{"stuck", "behind"}[n%2], "warning", 1))
 	}
@@ -173,7 +175,7 @@ func TestLimits(t *testing.T) {
 
 func TestRows(t *testing.T) {
 	var l, restored Log
-	rows := map[string][]byte{"corrupt": {0xFF}}
+	rows := map[string][]byte{"incident/corrupt": {0xFF}}
 	store := func(id string, row []byte) {
 		if rows[id] = row; row == nil {
 			delete(rows, id)
@@ -189,6 +191,6 @@ func TestRows(t *testing.T) {
 	}
 	require.Equal(t, l.All(), restored.All())
 	restored.Save(true, store)
-	require.NotContains(t, rows, "corrupt")
+	require.NotContains(t, rows, "incident/corrupt")
 	require.Len(t, rows, 1)
 }

@@ -5,11 +5,15 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Observation is one diagnosis of a group.
+// Observation is one diagnosis of a subject.
 type Observation struct {
+	// Group, Subject and Partition are as in Incident.
 	Group     string
+	Subject   subject.ID
 	Partition int32
 	At        int64
 	// Symptoms lists the findings, most severe first.
@@ -34,6 +38,9 @@ type Observation struct {
 	// IsSteady is set for a healthy group whose diagnosis is reused. Its informational symptoms and unchecked conditions may be omitted.
 	IsSteady bool
 }
+
+// About returns the subject of the diagnosis.
+func (o *Observation) About() subject.ID { return about(o.Subject, o.Group) }
 
 // Condition is something that a diagnosis checks. Problem is the problem that it can hide, or "" for any.
 type Condition struct{ Problem, Name string }
@@ -70,6 +77,10 @@ type Symptom struct {
 	Impact Impact
 	// Current is the short answer at the time of the diagnosis. Unlike Finding.Parts, it includes the momentary parts.
 	Current shortanswer.Parts
+	// Brokers, Groups and MoreGroups are as in findings.Finding.
+	Brokers    []kafka.NodeID
+	Groups     []string
+	MoreGroups bool
 	// Persists is set for an informational or routine finding that shows that the group has not recovered.
 	Persists bool
 	// IsRoutine is set for a wait that Kafka's own timers explain. It counts as informational, whatever its severity.

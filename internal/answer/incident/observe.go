@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
 const (
@@ -28,32 +30,32 @@ func (l *Log) Watch(partitions map[int32]bool) (previous map[int32]bool) {
 	return previous
 }
 
-// Unsettled returns the groups for which an observation without a problem changes something.
-func (l *Log) Unsettled() map[string]bool {
-	groups := make(map[string]bool)
+// Unsettled returns the subjects for which an observation without a problem changes something.
+func (l *Log) Unsettled() map[subject.ID]bool {
+	all := make(map[subject.ID]bool)
 	for _, i := range l.AllOpen() {
-		groups[i.Group] = true
+		all[i.About()] = true
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for group := range l.onsets {
-		groups[group] = true
+	for id := range l.onsets {
+		all[id] = true
 	}
-	return groups
+	return all
 }
 
-// Observe starts, continues and ends a group's incidents, and links the symptoms to them. Only the sidecar that owns the group may
-// call it.
+// Observe starts, continues and ends a subject's incidents, and links the symptoms to them. For a group, only the sidecar that
+// owns it may call Observe.
 func (l *Log) Observe(o *Observation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.trackOnsets(o)
 	for n := range o.Symptoms {
-		if s := &o.Symptoms[n]; s.IsProblem() && openWith(l.byGroup[o.Group], s.Problem) == nil {
+		if s := &o.Symptoms[n]; s.IsProblem() && openWith(l.bySubject[o.About()], s.Problem) == nil {
 			l.admit(s, o)
 		}
 	}
-	for _, i := range l.byGroup[o.Group] {
+	for _, i := range l.bySubject[o.About()] {
 		if !i.IsOpen() {
 			continue
 		}
@@ -64,7 +66,7 @@ func (l *Log) Observe(o *Observation) {
 		}
 	}
 	for n := range o.Symptoms {
-		o.Symptoms[n].Incident = openWith(l.byGroup[o.Group], o.Symptoms[n].Problem)
+		o.Symptoms[n].Incident = openWith(l.bySubject[o.About()], o.Symptoms[n].Problem)
 	}
 }
 
@@ -75,7 +77,7 @@ type onset struct {
 }
 
 func (l *Log) trackOnsets(o *Observation) {
-	previous := l.onsets[o.Group]
+	previous := l.onsets[o.About()]
 	if o.Outcome == "" && len(o.Symptoms) == 0 { // the data is not current
 		return
 	}
@@ -87,11 +89,11 @@ func (l *Log) trackOnsets(o *Observation) {
 	}
 	switch {
 	case next == nil:
-		delete(l.onsets, o.Group)
+		delete(l.onsets, o.About())
 	case l.onsets == nil:
-		l.onsets = map[string][]onset{o.Group: next}
+		l.onsets = map[subject.ID][]onset{o.About(): next}
 	default:
-		l.onsets[o.Group] = next
+		l.onsets[o.About()] = next
 	}
 }
 
@@ -104,8 +106,8 @@ func firstSeen(onsets []onset, problem string, now int64) int64 {
 
 // admit adds a symptom that no open incident covers to the incident that it overlaps, or starts an incident.
 func (l *Log) admit(s *Symptom, o *Observation) {
-	list := l.byGroup[o.Group]
-	began := min(cmp.Or(s.Since, firstSeen(l.onsets[o.Group], s.Problem, o.At)), o.At)
+	list := l.bySubject[o.About()]
+	began := min(cmp.Or(s.Since, firstSeen(l.onsets[o.About()], s.Problem, o.At)), o.At)
 	hasImpact := o.At-began >= s.OpensAfter
 	for _, host := range list {
 		isRecent := host.IsOpen() || o.At-host.ClosedAt <= reopenWithin
@@ -124,7 +126,7 @@ func (l *Log) admit(s *Symptom, o *Observation) {
 	i := o.record(s, began)
 	if last := newest(list, s.Problem); last != nil && IsSame(last, i) { // the finding reaches back into an incident that has ended
 		i.Start, i.StartIsBound = min(max(last.SeenAt, last.End)+reopenWithin+1, o.At), true
-		i.ID = newID(i.Group, i.Problem, i.Start)
+		i.ID = newID(i.About(), i.Problem, i.Start)
 	}
 	l.put(i)
 }
@@ -159,7 +161,7 @@ func (i *Incident) leaves(s *Symptom, now int64) bool {
 // record returns an open incident that consists of one symptom.
 func (o *Observation) record(s *Symptom, start int64) *Incident {
 	return &Incident{
-		ID: newID(o.Group, s.Problem, start), Group: o.Group, Partition: o.Partition, Problem: s.Problem,
+		ID: newID(o.About(), s.Problem, start), Group: o.Group, Subject: o.Subject, Partition: o.Partition, Problem: s.Problem,
 		Start: start, StartIsBound: s.SinceIsBound || s.Since == 0, SeenAt: o.At, LastEvent: s.Until,
 		Peak: s.Finding, Phases: []Phase{s.phase(o.At)}, Impact: s.Impact,
 		Unchecked: o.Unchecked[""] + o.Unchecked[s.Problem], UncheckedNames: o.uncheckedFor(s.Problem),
@@ -263,17 +265,17 @@ func (l *Log) Reconstruct(past []Observation) {
 		isPartOf := func(known *Incident) bool {
 			return IsSame(known, i) || coincide(known, i) && i.Peak.Severity != critical
 		}
-		if !slices.ContainsFunc(l.Of(i.Group), isPartOf) {
+		if !slices.ContainsFunc(l.About(i.About()), isPartOf) {
 			l.Adopt(i)
 		}
 	}
 }
 
 // SetAlertKind records the kind with which the open incident that covers a problem was first sent as a notification.
-func (l *Log) SetAlertKind(group, problem, kind string) {
+func (l *Log) SetAlertKind(of subject.ID, problem, kind string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if open := openWith(l.byGroup[group], problem); open != nil && open.AlertKind == "" {
+	if open := openWith(l.bySubject[of], problem); open != nil && open.AlertKind == "" {
 		i := *open
 		i.AlertKind = kind
 		l.put(&i)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
 // This file chooses the finding that tells an incident's story. The latest finding cannot, because a repair changes the evidence
@@ -52,7 +54,23 @@ const (
 )
 
 func (a *Account) matches(f *Finding) bool {
-	return a.Finding.explanation() == f.explanation() && a.Finding.Place == f.Place
+	return a.Finding.explanation() == f.explanation() && a.Finding.Place == f.Place && a.Finding.ExplainedBy == f.ExplainedBy
+}
+
+// recoveryTime is how long clients may take to recover from a fault of the cluster.
+const recoveryTime = 120_000
+
+// ExplainedBy returns the finding about another subject of which the incident is only an effect, or the zero value. An incident
+// that had its own alert, or that went on without that cause for longer than clients take to recover, stands on its own.
+func (i *Incident) ExplainedBy() (cause subject.Finding) {
+	for _, a := range slices.Backward(i.accounts()) {
+		hasOwnCause := a.Finding.ExplainedBy.IsZero() && a.Lasted > recoveryTime
+		if hasOwnCause || i.AlertKind != "" {
+			return subject.Finding{}
+		}
+		cause = cmp.Or(a.Finding.ExplainedBy, cause)
+	}
+	return cause
 }
 
 // weight returns whether an account was critical for more than a moment, as 0 or 1, and its duration. Evidence multiplies the

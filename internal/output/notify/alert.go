@@ -15,6 +15,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // Class is the category of an alert, and its alertname label in Alertmanager.
@@ -43,10 +45,13 @@ type Alert struct {
 	Key
 	// Episode is the ID of the first rebalance of a Pause.
 	Episode string `json:"episode,omitempty"`
-	// Incident is the ID of the incident that a Finding follows, if it has one. Its Kind is then the kind with which it was
+	// Incident is the ID of the incident that the alert follows, if it has one. Its Kind is then the kind with which it was
 	// first sent, and CurrentKind is the kind of the finding that the text describes.
 	Incident    string `json:"incident,omitempty"`
 	CurrentKind string `json:"currentKind,omitempty"`
+	// Subject is what the incident of a Cluster alert is about, and Brokers lists the brokers whose outages the alert has stood for.
+	Subject subject.ID     `json:"subject,omitzero"`
+	Brokers []kafka.NodeID `json:"brokers,omitempty"`
 	// Others holds the end of Summary, after a space, that names further groups, as of when there last were any.
 	Others string `json:"others,omitempty"`
 	// Outcome says why the incident ended. A status function sets it together with Ended, and may then also replace the text.
@@ -68,7 +73,7 @@ type Alert struct {
 	// Place is a rootcause.Place. It is empty for a pause and for an informational finding.
 	Place string `json:"place,omitempty"`
 	URL   string `json:"url"`
-	// ManualURL links to the manual section of a Finding, and is empty for other classes.
+	// ManualURL links to the manual section of a finding, and is empty for a pause.
 	ManualURL string `json:"manualUrl,omitempty"`
 	// Since is when the problem began, or zero if that is unknown.
 	Since time.Time `json:"since"`
@@ -88,10 +93,12 @@ func (a *Alert) id() string {
 // fullRemedy returns the remedy, followed by its command.
 func (a *Alert) fullRemedy() string { return strings.TrimSpace(a.Remedy + " " + a.Command) }
 
-// pendingKey identifies the alert until it fires. An incident's finding may change while its alert waits.
+// pendingKey identifies the alert until it fires. A group's finding may change while its alert waits.
 func (a *Alert) pendingKey() Key {
 	key := a.Key
-	key.Kind = cmp.Or(a.Incident, a.Kind)
+	if a.Class != Cluster {
+		key.Kind = cmp.Or(a.Incident, a.Kind)
+	}
 	return key
 }
 

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// This file lets a group's alert follow the group to another sidecar. The sidecars that may own the group next keep copies of
+// This file lets an alert move to another sidecar. The sidecars that may send it next keep copies of
 // what has been sent, so the alert fires and resolves once even if its sender is gone.
 
-// Record says what has been sent about a group's alert. Sidecars of different releases exchange records as JSON.
+// Record says what has been sent about an alert. Sidecars of different releases exchange records as JSON.
 type Record struct {
 	firingAlert
 	// ResolvedAt is zero while the alert fires. Once it is set, the record has nothing else but its key.
@@ -43,7 +43,7 @@ func (r *Record) replaces(old *Record) bool {
 		cmp.Or(r.changedAt().Compare(old.changedAt()), rank(r.Announced)-rank(old.Announced), r.ConfirmedAt.Compare(old.ConfirmedAt)) > 0
 }
 
-// Records returns the records of this sidecar's group alerts, and the copies that it keeps. A message that has not been delivered
+// Records returns the records of this sidecar's alerts, and the copies that it keeps. A message that has not been delivered
 // yet does not count, because a repeated message is better than a lost one.
 func (n *Notifier) Records() []Record {
 	n.mu.Lock()
@@ -54,13 +54,11 @@ func (n *Notifier) Records() []Record {
 	}
 	all := []Record{}
 	for key, i := range n.firing {
-		if key.Class != Cluster {
-			r := Record{firingAlert: *i, ConfirmedAt: i.confirmed, IsSender: true}
-			if isQueued[key] {
-				r.Announced = ""
-			}
-			all = append(all, r)
+		r := Record{firingAlert: *i, ConfirmedAt: i.confirmed, IsSender: true}
+		if isQueued[key] {
+			r.Announced = ""
 		}
+		all = append(all, r)
 	}
 	for key, r := range n.copies {
 		if n.firing[key] == nil && (r.IsFiring() || !isQueued[key]) {
@@ -82,7 +80,7 @@ func (n *Notifier) learn(records []Record, now time.Time) (changed bool) {
 	defer n.mu.Unlock()
 	for _, r := range records {
 		old, own := n.copies[r.Key], n.firing[r.Key]
-		if r.IsSender = false; r.Class == Cluster || r.hasExpired(now) || !r.replaces(old) {
+		if r.IsSender = false; r.hasExpired(now) || !r.replaces(old) {
 			continue
 		}
 		changed = changed || old == nil || !old.changedAt().Equal(r.changedAt()) || old.Announced != r.Announced

@@ -123,6 +123,9 @@ func (n *Notifier) Started() time.Time { return n.started }
 // Firing returns the keys of the firing alerts. It must be called from the goroutine that calls Update.
 func (n *Notifier) Firing() []Key { return slices.Collect(maps.Keys(n.firing)) }
 
+// FiringAlert returns the firing alert with a key that Firing has returned, on the same goroutine.
+func (n *Notifier) FiringAlert(key Key) Alert { return n.firing[key].Alert }
+
 // Update advances the alerts by one observation. active lists the problems for which this sidecar may start an alert.
 // status is called for each firing alert that is not among them, with its highest severity, and for each resolution that
 // is about to be repeated. It may block.
@@ -283,9 +286,7 @@ func (n *Notifier) resolve(i *firingAlert, now time.Time) {
 	m.Resolved = true
 	n.enqueue(alertmanager, m)
 	n.rememberResolution(m)
-	if i.Class != Cluster {
-		n.keepCopy(&Record{firingAlert: firingAlert{Alert: Alert{Key: i.Key}}, ResolvedAt: now})
-	}
+	n.keepCopy(&Record{firingAlert: firingAlert{Alert: Alert{Key: i.Key}}, ResolvedAt: now})
 	if i.Announced != "" && i.Class != Pause {
 		n.enqueue(webhook, m)
 	}

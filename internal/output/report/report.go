@@ -2,11 +2,15 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -15,6 +19,10 @@ type Facts struct {
 	Cluster string
 	// Group starts with the group's ID, or is nil for a report on all groups.
 	Group []string
+	// Subject is what the report is about if that is a broker or the cluster, and otherwise a group's ID.
+	Subject subject.ID
+	// Total is the number of incidents in the period, including those that the report does not describe.
+	Total int
 	// IsIncident is set if the report is about its only incident, rather than a period.
 	IsIncident bool
 	Incidents  []api.Incident
@@ -52,11 +60,13 @@ func (w *writer) item(label, content string) {
 
 // Markdown returns the report.
 func (f *Facts) Markdown() string {
-	w, subject := new(writer), "all groups"
+	w, about := new(writer), "all groups and brokers"
 	if f.Group != nil {
-		subject = humanize.Name(f.Group[0])
+		about = humanize.Name(f.Group[0])
+	} else if !f.Subject.IsGroup() {
+		about = f.Subject.String()
 	}
-	w.heading(1, "Incident report: "+subject)
+	w.heading(1, "Incident report: "+about)
 	w.item("Cluster", f.Cluster)
 	if !f.IsIncident {
 		w.item("Period", stamp(int64(f.Timeline.Since))+" to "+stamp(int64(f.Timeline.Until)))
@@ -95,7 +105,7 @@ const maxOutages = 10
 
 // overview says what a period has besides the incidents that the report describes.
 func (f *Facts) overview(w *writer) {
-	if more := len(f.Timeline.Incidents) + f.Timeline.MoreIncidents - len(f.Incidents); more > 0 {
+	if more := f.Total - len(f.Incidents); more > 0 {
 		w.item("Not described", humanize.Count(more, "other incident")+" in this period.")
 	} else if len(f.Incidents) == 0 {
 		w.item("Incidents", "None is recorded. Stalls and lag are recorded only while kraftside is running.")
@@ -104,6 +114,13 @@ func (f *Facts) overview(w *writer) {
 		w.item("Consumer lag", strings.Join(api.DescribeLag(f.Lag, f.Timeline.Since, f.Timeline.Until, stamp), "; "))
 	}
 	for _, o := range f.Timeline.Outages[:min(len(f.Timeline.Outages), maxOutages)] {
+		isDescribed := func(i api.Incident) bool {
+			isAboutIt := i.About() == subject.OfBroker(o.Broker) || i.Finding.Kind == "brokersDown"
+			return isAboutIt && i.Overlaps(o.From, *cmp.Or(o.Until, &f.Timeline.Until))
+		}
+		if slices.ContainsFunc(f.Incidents, isDescribed) {
+			continue
+		}
 		outage := "has been down since " + stamp(int64(o.From))
 		if o.Until != nil {
 			outage = "was down from " + stamp(int64(o.From)) + " to " + stamp(int64(*o.Until))
@@ -130,7 +147,7 @@ func describe(w *writer, i *api.Incident) {
 	default:
 		w.item("Finding at the time", answer.What+".")
 	}
-	w.item("Impact", describeImpact(i))
+	w.item("Impact", shortanswer.Join(answer.Effects, describeImpact(i)))
 	w.item("Where", answer.Where)
 	w.item("Why", answer.Why)
 	isRecovering := i.Ongoing && isRepaired(i)
@@ -161,6 +178,10 @@ func describeImpact(i *api.Incident) string {
 		impact.Partitions = 0
 	}
 	switch figures := impact.Describe(); {
+	case i.Subject != nil && impact.Groups > 0:
+		return "It affected at least " + humanize.Count(impact.Groups, "group") + "."
+	case i.Subject != nil && !i.Reconstructed: // the finding counts the partitions
+		return ""
 	case i.Reconstructed && figures != "":
 		return "There were " + figures + ". Consumer lag was not measured, because kraftside was not running at the time."
 	case i.Reconstructed:

@@ -29,6 +29,9 @@ func storyOf(i *api.Incident, all []event) []event {
 			own = append(own, e)
 		}
 	}
+	if i.Subject != nil {
+		return changesOf(i, changes)
+	}
 	if len(own) > maxOwnEvents {
 		own = slices.Delete(own, maxOwnEvents/2, len(own)-maxOwnEvents/2)
 	}
@@ -45,6 +48,15 @@ func storyOf(i *api.Incident, all []event) []event {
 		own = append(own, *repair)
 	}
 	return own
+}
+
+// changesOf selects the changes of the cluster around the onset and the end of an incident of a broker or the cluster.
+func changesOf(i *api.Incident, changes []event) []event {
+	changes = slices.DeleteFunc(changes, func(e event) bool { return e.at < i.Start-slack })
+	if len(changes) > 2*maxOwnEvents {
+		changes = slices.Delete(changes, maxOwnEvents, len(changes)-maxOwnEvents)
+	}
+	return changes
 }
 
 // causeOf returns the change that an incident's answer refers to, or nil. If the answer has no time of a change, as in the record of an

@@ -20,6 +20,7 @@ const (
 	Rebalancing Symptom = "rebalancing" // rebalances do not end, or keep recurring
 	Repeating   Symptom = "repeating"   // messages are consumed again
 	Skipping    Symptom = "skipping"    // messages are never consumed
+	BrokerDown  Symptom = "brokerDown"  // a broker is fenced or shutting down
 )
 
 // Verdict is the outcome of a test. Released names are API.

@@ -1,6 +1,6 @@
 // Package alerts decides which problems a sidecar sends notifications about. Each problem has one sender and one alert:
-// the owner of a group reports the group, one sidecar reports the cluster, and the effects of a broker outage on groups
-// are not reported separately. Times are Unix milliseconds.
+// the owner of a group reports the group, one sidecar reports the cluster, and a finding that another one explains
+// is not reported separately. Times are Unix milliseconds.
 package alerts
 
 import (
@@ -29,7 +29,7 @@ type Rules struct {
 	UIURL string
 	// Started is the time before which rebalances are not reported.
 	Started time.Time
-	// Checker returns a checker for the groups in a view.
+	// Checker returns a checker for a view.
 	Checker func(*pipeline.View, time.Time) *findings.Checker
 	// Sender holds this sidecar's alerts. PeerRecords returns the encoded notify.Record lists of the peers that may own its groups
 	// next, by broker. It may be nil.
@@ -37,8 +37,6 @@ type Rules struct {
 	PeerRecords func(context.Context) map[kafka.NodeID][]byte
 	// GroupRules returns the operators' group rules, which may be nil.
 	GroupRules func() *grouprules.List
-	// Health returns the cluster's health, or nil if it cannot be computed.
-	Health func(*pipeline.View) *api.Health
 	// ReportsCluster reports whether this sidecar is the one that reports cluster problems. It may query the peers.
 	ReportsCluster func(context.Context) bool
 	// Diagnosis returns a group's diagnosis from its owner. It returns nil without an error if the group does not exist.
@@ -81,6 +79,7 @@ type Observation struct {
 	// It is nil if they are unknown.
 	clusterProblems          map[notify.Key]findings.Severity
 	hasUnavailablePartitions bool
+	isReporter               *bool // see reportsCluster
 }
 
 // groupProblem identifies the findings of a group that have the same problem.
@@ -94,12 +93,12 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 		outages: recentOutages(v, now.UnixMilli()), include: compile(r.Config.Include), exclude: compile(r.Config.Exclude),
 	}
 	o.previouslyConfirmed, r.confirmedByOwner = r.confirmedByOwner, make(map[notify.Key]time.Time)
-	if found := o.clusterAlerts(); len(found) > 0 && r.ReportsCluster(ctx) {
-		o.Active = found
-	}
 	o.firingKinds, o.sharedCauses = make(map[groupProblem]string), make(map[notify.Key]string)
 	o.notices, o.mergedInto = make(map[groupProblem]notice), make(map[notify.Key]string)
 	o.takeOver(ctx)
+	if found := o.clusterAlerts(); len(found) > 0 && o.reportsCluster(ctx) {
+		o.Active = found
+	}
 	for _, key := range r.Sender.Firing() {
 		if key.Class == notify.Finding && key.Cluster == cluster {
 			o.firingKinds[groupProblem{key.Group, findings.Kind(key.Kind).Problem()}] = key.Kind
@@ -126,7 +125,7 @@ func (o *Observation) Status(ctx context.Context, a *notify.Alert) notify.Status
 	case a.Cluster != o.cluster:
 		return notify.Transferred
 	case a.Class == notify.Cluster:
-		return o.clusterStatus(a)
+		return o.clusterStatus(ctx, a)
 	case !o.selects(a.Group):
 		return notify.Transferred
 	}

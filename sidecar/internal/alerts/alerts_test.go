@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
@@ -32,6 +31,7 @@ type world struct {
 	rules      *Rules
 	reports    bool
 	firing     []notify.Key
+	sent       map[notify.Key]notify.Alert // the firing alerts, if a test needs more than their keys
 	groupRules *grouprules.List
 	ceded      bool // another sidecar has taken over the groups
 }
@@ -46,7 +46,6 @@ func simulate(t *testing.T, test func(*world)) {
 				return findings.NewChecker(v, now, w.AppendOffsets, w.Tracker).WithRules(w.groupRules)
 			},
 			Sender: w, GroupRules: func() *grouprules.List { return w.groupRules },
-			Health:         func(v *pipeline.View) *api.Health { return api.NewHealth(v, health.Of(v.Image, nil)) },
 			ReportsCluster: func(context.Context) bool { return w.reports },
 		}
 		test(w)
@@ -54,6 +53,8 @@ func simulate(t *testing.T, test func(*world)) {
 }
 
 func (w *world) Firing() []notify.Key { return w.firing }
+
+func (w *world) FiringAlert(key notify.Key) notify.Alert { return w.sent[key] }
 
 func (w *world) Learn([]notify.Record) {}
 
@@ -207,7 +208,8 @@ func TestBrokerOutage(t *testing.T) {
 		w.Run(10 * time.Minute)
 		require.Equal(t, []string{"brokerDown critical 2"}, w.active())
 		a := w.observe().Active[0]
-		require.Equal(t, "Broker 2 is down, and orders-0 is offline.", a.Summary)
+		require.Equal(t, "Broker 2 has been down for 9 min, and orders-0 is offline. Offline partitions reject reads and writes. "+
+			"It affects 20 groups, including g0.", a.Summary)
 		w.Run(6 * time.Minute)
 		require.Equal(t, []string{"brokerDown critical 2", "stuck critical bystander"}, w.active(), "muting is bounded")
 
@@ -238,9 +240,9 @@ func TestBrokerOutage(t *testing.T) {
 
 func TestBrokerOutageHidesNoOtherOutage(t *testing.T) {
 	for severity, c := range map[string]struct {
-		leader int
-		after  time.Duration // from the broker's failure to the group's
-	}{"warning": {1, 0}, "critical": {-1, time.Minute}} {
+		partition string
+		after     time.Duration // from the broker's failure to the group's
+	}{"warning": {`"leader":1`, 0}, "critical": {`"replicas":[2],"isr":[2],"leader":-1`, time.Minute}} {
 		simulate(t, func(w *world) {
 			w.Topic("unread", 0)
 			w.Topic("orders", 10)
@@ -248,7 +250,7 @@ func TestBrokerOutageHidesNoOtherOutage(t *testing.T) {
 			w.metadata(`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":2,"fenced":false}`)
 			w.Run(10 * time.Minute)
 			w.metadata(`BrokerRegistrationChangeRecord {"brokerId":2,"brokerEpoch":2,"fenced":1}`,
-				fmt.Sprintf(`PartitionChangeRecord {"topicId":"$10","partitionId":0,"leader":%d}`, c.leader))
+				fmt.Sprintf(`PartitionChangeRecord {"topicId":"$10","partitionId":0,%s}`, c.partition))
 			w.Run(c.after)
 			reader.Rate = 0
 			w.Run(3 * time.Minute)

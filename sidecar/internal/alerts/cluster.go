@@ -1,155 +1,165 @@
 package alerts
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
-	"github.com/kraftside/kraftside/web/api"
 )
 
-// catchUpTime is how long partitions may be under-replicated while all brokers are up, as they are after any restart.
-const catchUpTime = 15 * time.Minute
-
-const (
-	metadataUnavailable = "metadataUnavailable"
-	quorumDegraded      = "quorumDegraded"
-)
-
-// clusterAlerts returns the alerts for the cluster's problems, and sets o.clusterProblems. Unavailable partitions are
-// reported once: as part of a broker outage if there is one, and otherwise by their most severe problem.
+// clusterAlerts returns the alerts for the findings about the cluster and its brokers, and sets o.clusterProblems. A finding that
+// another one explains has no alert.
 func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	if o.freshness.Metadata() != pipeline.Current {
-		if v := o.view; !v.MetadataKnown() && v.Metadata.Problem == nil {
-			return nil // still loading
-		}
-		obstacle := o.freshness[0]
-		a := o.clusterAlert(metadataUnavailable, findings.Warning, wording.MetadataUnavailable(obstacle.What, obstacle.Do))
-		a.URL = o.link("sidecars", nil)
-		return []notify.Alert{a}
+		return o.blindnessAlerts()
 	}
-	h := o.Health(o.view)
-	if h == nil {
+	observations, isKnown := o.checker.ObserveCluster()
+	if !isKnown {
 		return nil
 	}
 	o.clusterProblems = make(map[notify.Key]findings.Severity)
-	add := func(a notify.Alert, isReported bool) {
-		if h.Partial != "" && a.Kind != quorumDegraded {
-			a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+h.Partial+".")
+	for n := range observations {
+		d := &observations[n]
+		for i := range d.Symptoms {
+			s := &d.Symptoms[i]
+			a, severity := o.clusterAlert(d, s), findings.Severity(s.Severity)
+			if known, exists := o.clusterProblems[a.Key]; !exists || severity.Compare(known) < 0 {
+				o.clusterProblems[a.Key] = severity
+			}
+			o.hasUnavailablePartitions = o.hasUnavailablePartitions || severity == findings.Critical
+			isWanted := rules.Kind(s.Kind).Alerting().IsAlwaysSent || o.isSevereEnough(s.Severity)
+			if isWanted && s.ExplainedBy.IsZero() {
+				all = append(all, a)
+			}
 		}
-		if o.clusterProblems[a.Key] = findings.Severity(a.Severity); !isReported {
-			all = append(all, a)
-		}
-	}
-	impact := impactOf(h)
-	o.hasUnavailablePartitions = severityOf(impact) == findings.Critical
-	for _, b := range h.BrokersDown {
-		add(o.brokerAlert(b, impact), false)
-	}
-	for _, p := range []struct {
-		kind        string
-		severity    findings.Severity
-		partitions  *api.PartitionCount
-		describe    func(wording.ClusterImpact) wording.Diagnosis
-		minDuration time.Duration
-	}{
-		{"logDirectoryOffline", severityOf(impact), &h.OfflineDirectory, wording.LogDirectoryOffline, 0},
-		{"partitionsOffline", findings.Critical, &h.Leaderless, wording.ClusterPartitionsOffline, 0},
-		{"underMinIsr", findings.Critical, &h.UnderMinISR, wording.ReplicasOutOfSync, 0},
-		{"underReplicated", findings.Warning, &h.UnderReplicated, wording.ReplicasOutOfSync, catchUpTime},
-	} {
-		if p.partitions.Count > 0 {
-			a := o.clusterAlert(p.kind, p.severity, p.describe(impact))
-			a.MinDuration = p.minDuration
-			add(a, len(all) > 0)
-		}
-	}
-	if missing := missingVoters(h.Quorum); len(missing) > 0 {
-		a := o.clusterAlert(quorumDegraded, findings.Warning, wording.QuorumDegraded(missing, h.Quorum.Majority, len(h.Quorum.Voters)))
-		add(a, !slices.ContainsFunc(missing, func(id kafka.NodeID) bool {
-			return !slices.ContainsFunc(h.BrokersDown, func(b api.BrokerDown) bool { return b.Broker == id })
-		}))
 	}
 	return all
 }
 
-func (o *Observation) clusterAlert(kind string, severity findings.Severity, text wording.Diagnosis) notify.Alert {
-	a := notify.Alert{
-		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: kind}, Severity: string(severity),
-		Confidence: string(rebalance.Certain),
-		Place:      string(rootcause.InCluster),
-		URL:        o.link("cluster", nil),
+// blindnessAlerts returns the alert that the metadata is not current, unless it is still loading.
+func (o *Observation) blindnessAlerts() []notify.Alert {
+	if v := o.view; !v.MetadataKnown() && v.Metadata.Problem == nil {
+		return nil
 	}
-	a.Answer.Add(shortanswer.What, shortanswer.Essential, text.Summary)
-	a.Answer.Add(shortanswer.Why, shortanswer.Evidence, text.Evidence)
-	a.Answer.Add(shortanswer.Next, shortanswer.Essential, text.Remedy)
+	a := notify.Alert{
+		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: "metadataUnavailable"}, Severity: string(findings.Warning),
+		Confidence: string(rebalance.Certain), Place: string(rootcause.InCluster), URL: o.link("sidecars", nil),
+	}
 	if o.view.Image.Provenance().Polled() {
 		a.Confidence = string(rebalance.Likely)
 	}
+	text := wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do)
+	a.Answer.Add(shortanswer.What, shortanswer.Essential, text.Summary)
+	a.Answer.Add(shortanswer.Why, shortanswer.Evidence, text.Evidence)
+	a.Answer.Add(shortanswer.Next, shortanswer.Essential, text.Remedy)
+	return []notify.Alert{a}
+}
+
+func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom) notify.Alert {
+	alerting := rules.Kind(s.Kind).Alerting()
+	a := notify.Alert{
+		Key:         notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: cmp.Or(string(alerting.Kind), s.Kind)},
+		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
+		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
+		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
+		Since: timeOf(s.Since), MinDuration: time.Duration(alerting.After) * time.Millisecond,
+	}
+	if len(s.Brokers) > 0 {
+		a.Broker = fmt.Sprint(s.Brokers[0])
+	}
+	if s.Incident != nil {
+		a.Incident = s.Incident.ID
+	}
+	if affected := wording.AffectedGroups(s.Groups, s.MoreGroups); affected != "" {
+		a.Others = " " + affected
+	}
+	if s.ExplainedBy.IsZero() {
+		o.continueOutage(&a)
+	}
 	return a
 }
 
-func (o *Observation) brokerAlert(b api.BrokerDown, impact wording.ClusterImpact) notify.Alert {
-	a := o.clusterAlert("brokerDown", severityOf(impact), wording.BrokerDown(b.Broker, impact))
-	if a.Broker = fmt.Sprint(b.Broker); b.Since != nil {
-		a.Since = timeOf(int64(*b.Since))
-	}
-	return a
-}
-
-func severityOf(impact wording.ClusterImpact) findings.Severity {
-	if impact.Offline.Count+impact.UnderMinISR.Count > 0 {
-		return findings.Critical
-	}
-	return findings.Warning
-}
-
-func impactOf(h *api.Health) wording.ClusterImpact {
-	sample := func(n *api.PartitionCount) (s wording.PartitionSample) {
-		if s.Count = n.Count; len(n.First) > 0 {
-			s.Topic, s.Number = n.First[0].Topic, n.First[0].Partition
+// continueOutage gives a critical alert the key of a firing alert about one of its brokers. An outage is then one alert, although its
+// brokers fail and return at different times.
+func (o *Observation) continueOutage(a *notify.Alert) {
+	firing := o.Sender.Firing()
+	slices.SortFunc(firing, func(x, y notify.Key) int { return cmp.Compare(x.Broker, y.Broker) })
+	for _, key := range firing {
+		if key.Class != a.Class || key.Cluster != a.Cluster || key.Kind != a.Kind {
+			continue
 		}
-		return s
-	}
-	impact := wording.ClusterImpact{
-		Offline: sample(&h.Leaderless), UnderMinISR: sample(&h.UnderMinISR), UnderReplicated: sample(&h.UnderReplicated),
-		InFailedDirectory: sample(&h.OfflineDirectory), OffsetsAffected: h.OffsetsUnderMinISR != nil,
-	}
-	if len(h.Leaderless.First) > 0 {
-		impact.Recovery = h.Leaderless.First[0].Recovery
-	}
-	return impact
-}
-
-// missingVoters returns the voters that are known not to keep up with the quorum's leader. q may be nil.
-func missingVoters(q *api.Quorum) (ids []kafka.NodeID) {
-	if q == nil {
-		return nil
-	}
-	for _, v := range q.Voters {
-		if v.State == health.VoterNotFetching || v.State == health.VoterBehind {
-			ids = append(ids, v.Node)
+		earlier := o.Sender.FiringAlert(key)
+		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
+		if key != a.Key && (!sharesBroker || a.Severity != string(findings.Critical)) {
+			continue
 		}
+		if a.Incident != "" {
+			o.view.Incidents.SetAlertKind(a.Subject, findings.Kind(a.CurrentKind).Problem(), a.Kind)
+		}
+		if len(a.Brokers) < len(earlier.Brokers) && earlier.Incident != "" { // the resolution tells the whole outage
+			a.Subject, a.Incident = earlier.Subject, earlier.Incident
+		}
+		a.Key, a.Brokers = key, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Brokers, earlier.Brokers))))
+		return
 	}
-	return ids
 }
 
-// clusterStatus does not depend on which sidecar reports the cluster now: the one that started an alert also resolves it.
-func (o *Observation) clusterStatus(a *notify.Alert) notify.Status {
+// reportsCluster is like Rules.ReportsCluster, but queries the peers once per observation.
+func (o *Observation) reportsCluster(ctx context.Context) bool {
+	if o.isReporter == nil {
+		o.isReporter = new(o.ReportsCluster(ctx))
+	}
+	return *o.isReporter
+}
+
+// clusterStatus returns the status of a firing alert about the cluster. Its sender keeps it until the sidecar that now reports the
+// cluster has taken it over, which an earlier release never does.
+func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify.Status {
+	if slices.Contains(o.exchange.senders[o.expectedReporter()], a.Key) && !o.reportsCluster(ctx) {
+		return notify.Transferred
+	}
 	switch severity, exists := o.clusterProblems[a.Key]; {
 	case o.clusterProblems == nil:
 		return notify.Unknown
 	case exists && severity.Compare(findings.Severity(a.Severity)) <= 0:
 		return notify.Continues
 	}
+	for _, i := range o.view.Incidents.About(a.Subject) {
+		isOwn := i.ID == a.Incident || i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End
+		if a.Incident != "" && isOwn && !i.IsOpen() {
+			a.Others = "" // the story counts the groups
+			tell(a, i)
+			break
+		}
+	}
 	return notify.Ended
+}
+
+// expectedReporter returns the broker that the authority rule prefers, among this sidecar's and those whose sidecars have responded.
+// Two sidecars never expect each other, so they cannot both drop an alert.
+func (o *Observation) expectedReporter() kafka.NodeID {
+	summary := func(id kafka.NodeID) *authority.Metadata {
+		b, isRegistered := o.view.Image.Cluster().Broker(id)
+		return &authority.Metadata{Broker: id, Current: true, Notifies: true, BrokerUp: isRegistered && !b.Fenced && !b.InControlledShutdown}
+	}
+	best := summary(o.view.NodeID)
+	for id := range o.exchange.senders {
+		if other := summary(id); other.ReportsBefore(best) {
+			best = other
+		}
+	}
+	return best.Broker
 }

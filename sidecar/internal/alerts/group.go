@@ -33,8 +33,7 @@ const (
 // groupAlerts returns the alerts for a group that this sidecar owns: at most one per incident or other problem, or else one for its
 // pauses.
 func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (all []notify.Alert) {
-	isUnavailable := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return findings.Kind(s.Kind).ConcernsCluster() })
-	hasProblem := isUnavailable
+	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return findings.Kind(s.Kind).ConcernsCluster() })
 	for i := range d.Symptoms { // most severe first
 		s := &d.Symptoms[i]
 		open, problem := s.Incident, s.Problem
@@ -51,7 +50,7 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 			s, firstSeen, continuesAlert = cmp.Or(lead, s), open.Start, firingKind != "" && lead != nil
 		}
 		if continuesAlert {
-			o.view.Incidents.SetAlertKind(g.ID, problem, firingKind)
+			o.view.Incidents.SetAlertKind(d.About(), problem, firingKind)
 		} else if !o.isSevereEnough(s.Severity) || s.IsRoutine || s.IsAftermath {
 			continue
 		}
@@ -61,8 +60,8 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		switch {
 		case firingKind == "" && s.Until > 0 && timeOf(s.Until).Add(o.Config.For).Before(o.Started):
 			o.note(d, isRelated, because(api.NotificationIgnored, "the event is older than the sidecar's notification state"))
-		case mayRecover && isUnavailable:
-			o.note(d, isRelated, because(api.NotificationHeld, "its partitions or its coordinator are unavailable, which the alert about the cluster reports"))
+		case !s.ExplainedBy.IsZero():
+			o.note(d, isRelated, because(api.NotificationHeld, "it is an effect of the problem with "+s.ExplainedBy.Subject.String()+", which has its own alert"))
 		case mayRecover && o.mutes(cmp.Or(s.Since, firstSeen), !hasStopped):
 			o.note(d, isRelated, because(api.NotificationHeld, "it began during a broker outage, from which the group may still recover"))
 		default:
@@ -248,7 +247,7 @@ func tell(a *notify.Alert, i *incident.Incident) {
 	a.Answer.Add(shortanswer.What, shortanswer.Essential, ended.Story()+describePeak(&i.Impact))
 	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, describeOutcome(&ended))
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, "For a report, run:")
-	a.Answer.Add(shortanswer.Command, shortanswer.Essential, "kraftside report "+humanize.ShellWord(a.Group)+" --incident "+i.ID)
+	a.Answer.Add(shortanswer.Command, shortanswer.Essential, "kraftside report "+i.About().Arguments()+" --incident "+i.ID)
 	a.Word(shortanswer.Absolute)
 }
 
@@ -270,6 +269,8 @@ func describePeak(i *incident.Impact) string {
 		return ": at least " + humanize.Count(i.Lost, "message")
 	case i.Repeated > 0:
 		return ", and repeated at least " + humanize.Count(i.Repeated, "message")
+	case i.Groups > 0:
+		return ", which affected at least " + humanize.Count(i.Groups, "group")
 	case i.Waiting > 0:
 		return ", with a peak lag of at least " + humanize.Count(i.Waiting, "message") + " and " + humanize.Seconds(i.TimeLag)
 	}

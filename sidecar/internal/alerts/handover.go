@@ -19,6 +19,7 @@ const quietExchange = 30 * time.Second
 // Sender holds the state of a sidecar's alerts. It is implemented by notify.Notifier.
 type Sender interface {
 	Firing() []notify.Key
+	FiringAlert(notify.Key) notify.Alert
 	Learn([]notify.Record)
 	TakeOver(isOwn func(notify.Key) bool) (firing []notify.Key)
 	ProgressOf(*notify.Alert) notify.Progress
@@ -35,7 +36,8 @@ type exchange struct {
 	isUrgent bool
 }
 
-// takeOver learns what the peers have sent, and continues their alerts about the groups that this sidecar now owns.
+// takeOver learns what the peers have sent, and continues their alerts about the groups that this sidecar now owns, and
+// about the cluster if it now reports that.
 func (o *Observation) takeOver(ctx context.Context) {
 	var owned []int32
 	for i := range o.view.Partitions {
@@ -45,7 +47,7 @@ func (o *Observation) takeOver(ctx context.Context) {
 	}
 	// A follower learns of an incident before its alert is due.
 	mayFire := slices.ContainsFunc(o.view.Incidents.AllOpen(), func(i *incident.Incident) bool {
-		return o.isSevereEnough(i.Peak.Severity) && o.selects(i.Group)
+		return !i.Subject.IsGroup() || o.isSevereEnough(i.Peak.Severity) && o.selects(i.Group)
 	})
 	last := &o.exchange
 	isDue := mayFire || last.isUrgent || !slices.Equal(owned, last.owned) || o.now.Sub(last.at).Abs() >= quietExchange
@@ -55,10 +57,16 @@ func (o *Observation) takeOver(ctx context.Context) {
 			o.learn(broker, encoded)
 		}
 	}
-	last.isUrgent = len(o.Sender.TakeOver(func(key notify.Key) bool {
+	firing := o.Sender.TakeOver(func(key notify.Key) bool {
 		partition, owns := o.ownsPartitionOf(key.Group)
-		return owns && key.Cluster == o.cluster && o.selects(key.Group) && o.freshness.IsCurrent(partition)
-	})) > 0
+		isSelected := key.Class != notify.Cluster && key.Cluster == o.cluster && o.selects(key.Group)
+		return isSelected && owns && o.freshness.IsCurrent(partition)
+	})
+	last.isUrgent = len(firing) > 0
+	isAboutCluster := func(key notify.Key) bool { return key.Class == notify.Cluster && key.Cluster == o.cluster }
+	if slices.ContainsFunc(firing, isAboutCluster) && o.reportsCluster(ctx) {
+		o.Sender.TakeOver(isAboutCluster)
+	}
 }
 
 func (o *Observation) learn(broker kafka.NodeID, encoded []byte) {
@@ -73,7 +81,9 @@ func (o *Observation) learn(broker kafka.NodeID, encoded []byte) {
 		}
 	}
 	o.exchange.senders[broker] = sends
-	o.Sender.Learn(slices.DeleteFunc(records, func(r notify.Record) bool { return !slices.Contains(o.homeOf(r.Group).Replicas, o.view.NodeID) }))
+	o.Sender.Learn(slices.DeleteFunc(records, func(r notify.Record) bool {
+		return r.Class != notify.Cluster && !slices.Contains(o.homeOf(r.Group).Replicas, o.view.NodeID)
+	}))
 }
 
 // homeOf returns the state of a group's __consumer_offsets partition. It has no replicas if that is unknown.

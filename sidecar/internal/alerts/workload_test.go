@@ -225,7 +225,6 @@ func simulateWorkloads(t *testing.T, all []*workload, duration time.Duration) {
 		}
 		rules := &Rules{
 			Config: settings, Started: monday, Sender: n, GroupRules: func() *grouprules.List { return nil },
-			Health: func(*pipeline.View) *api.Health { return nil },
 			Checker: func(v *pipeline.View, now time.Time) *findings.Checker {
 				return findings.NewChecker(v, now, c.AppendOffsets, tracker)
 			},

@@ -15,7 +15,7 @@ import (
 const maxIncidents, maxOutages = 500, 500
 
 func (b *builder) addIncidents(v *pipeline.View) {
-	for _, record := range v.Incidents.All() {
+	for _, record := range v.Incidents.OfGroups() {
 		b.FirstAt = earlier(b.FirstAt, new(api.Time(record.Start)))
 		if !b.q.Selects(record.Group) {
 			continue

@@ -8,6 +8,11 @@ export interface Access {
   notes?: Array<string>;
 }
 
+export interface AffectedGroups {
+  groups: Array<string>;
+  more?: boolean;
+}
+
 export interface Anomalies {
   count: number;
   last: Anomaly;
@@ -56,6 +61,7 @@ export interface Attention {
   count: number;
   critical?: number;
   warning?: number;
+  explained?: number;
   groups: Array<GroupFinding>;
 }
 
@@ -313,6 +319,9 @@ export interface Explanation {
 
 export interface Finding {
   kind: string;
+  subject?: Subject;
+  explainedBy?: FindingID;
+  affectedGroups?: AffectedGroups;
   severity: string;
   confidence: string;
   partitions?: Record<string, Array<number>>;
@@ -348,6 +357,11 @@ export interface FindingAnswer {
   why?: string;
   next?: string;
   command?: string;
+}
+
+export interface FindingID {
+  subject: Subject;
+  kind: string;
 }
 
 export interface Framework {
@@ -398,6 +412,9 @@ export interface GroupFinding {
   lagMessages?: number;
   lagIsGrowing?: boolean;
   kind: string;
+  subject?: Subject;
+  explainedBy?: FindingID;
+  affectedGroups?: AffectedGroups;
   severity: string;
   confidence: string;
   partitions?: Record<string, Array<number>>;
@@ -520,6 +537,8 @@ export interface Health {
 export interface Incident {
   id: string;
   group: string;
+  subject?: Subject;
+  explainedBy?: FindingID;
   problem: string;
   otherProblems?: Array<string>;
   start: string;
@@ -547,6 +566,7 @@ export interface IncidentImpact {
   timeLagMs?: number;
   lostMessages?: number;
   repeatedMessages?: number;
+  groups?: number;
 }
 
 export interface IncidentList {
@@ -1110,6 +1130,7 @@ export interface Report {
   since: string;
   until: string;
   incidents: Array<Incident>;
+  clusterIncidents?: Array<Incident>;
   markdown: string;
   story?: Array<StoryEvent>;
   missing: Array<Missing>;
@@ -1147,6 +1168,7 @@ export interface Status {
   peers: Array<PeerStatus>;
   openRebalances: Array<OpenRebalance>;
   busiest: Array<BusyGroup>;
+  findings?: Array<Finding>;
   attention?: Attention;
   ignoredGroups?: Array<string>;
   lag?: LagStatus;
@@ -1193,6 +1215,11 @@ export interface StreamsMember {
   assigned: Tasks;
   pendingRevocation: Tasks;
   target: Tasks;
+}
+
+export interface Subject {
+  kind: string;
+  name?: string;
 }
 
 export interface Subtopology {

@@ -1,0 +1,47 @@
+package answer
+
+import (
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// SubjectExplanation is the output of `explain` for a broker, a topic or the cluster. Its fields are as in api.SubjectDiagnosis.
+type SubjectExplanation struct {
+	Subject   api.Subject    `json:"subject"`
+	Answer    api.Answer     `json:"answer"`
+	Diagnosis api.Diagnosis  `json:"diagnosis"`
+	Incidents []api.Incident `json:"incidents"`
+	Scope
+}
+
+// NewSubjectExplanation wraps d for printing.
+func NewSubjectExplanation(d *api.SubjectDiagnosis, s Scope) *SubjectExplanation {
+	return &SubjectExplanation{Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Scope: s}
+}
+
+// Text prints the answer. With -o wide, it prints every finding with its evidence and its affected groups, and the incidents.
+func (e *SubjectExplanation) Text(t *display.Text) {
+	common := &Explanation{Incidents: e.Incidents, Scope: e.Scope}
+	if !t.Wide || len(e.Diagnosis.Findings) == 0 {
+		common.printParts(t, &e.Answer)
+	}
+	if !t.Wide {
+		footer := "More: -o wide"
+		if e.Answer.Kind != "" {
+			footer += "; " + shortanswer.Help(e.Answer.Kind)
+		}
+		t.Printf("\n%s\n", t.Dim(footer))
+		return
+	}
+	for i := range e.Diagnosis.Findings {
+		f := &e.Diagnosis.Findings[i]
+		paragraph(t)
+		findingText(t, f)
+		if f.AffectedGroups != nil {
+			t.Sentence("", "affected groups: "+humanize.And(humanize.Names(f.AffectedGroups.Groups)), 2)
+		}
+	}
+	common.incidents(t)
+}

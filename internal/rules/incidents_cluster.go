@@ -1,0 +1,79 @@
+package rules
+
+import (
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// routineOutage is how long a problem of a broker or the cluster that has no impact, or no known start, must last to be an
+// incident. A restart or a leader election takes less.
+const routineOutage = 2 * minute
+
+// ObserveCluster starts, continues and ends the incidents of the cluster and its brokers, once per Checker. It returns the diagnoses
+// of those that have or had a problem, and false if the metadata is not current.
+//
+// Every sidecar has the whole metadata, so each keeps its own record of these incidents, and they outlive any one sidecar.
+func (c *Checker) ObserveCluster() (all []incident.Observation, isKnown bool) {
+	if c.freshness.Metadata() != pipeline.Current || c.diagnoseCluster().state == nil {
+		return nil, false
+	}
+	if c.cluster.observations != nil {
+		return c.cluster.observations, true
+	}
+	c.addVictims()
+	all, unsettled := []incident.Observation{}, c.view.Incidents.Unsettled()
+	for _, d := range c.cluster.all {
+		if len(d.Findings) > 0 || unsettled[d.subject] {
+			all = append(all, d.observation())
+		}
+		delete(unsettled, d.subject)
+	}
+	for id := range unsettled {
+		if id.Kind == subject.Broker {
+			all = append(all, incident.Observation{Subject: id, Partition: incident.NoPartition, At: c.now, Outcome: incident.Deleted})
+		}
+	}
+	for i := range all {
+		c.view.Incidents.Observe(&all[i])
+	}
+	c.cluster.observations = all
+	return all, true
+}
+
+// observeOther implements observe for a subject that is not a group.
+func (d *diagnosis) observeOther(o *incident.Observation) {
+	*o = incident.Observation{Subject: d.subject, Partition: incident.NoPartition, At: d.now, Outcome: incident.Recovered}
+	for i := range d.Findings {
+		s := d.symptomOf(&d.Findings[i])
+		// An explained finding about the cluster only counts the partitions of its cause, unless it had an incident before.
+		if d.subject.Kind == subject.Cluster && !s.ExplainedBy.IsZero() {
+			isOwn := func(i *incident.Incident) bool { return i.IsOpen() && i.Problem == s.Problem }
+			s.IsRoutine = !slices.ContainsFunc(d.checker.view.Incidents.About(d.subject), isOwn)
+		}
+		o.Symptoms = append(o.Symptoms, s)
+	}
+}
+
+// opensAfterInCluster implements opensAfter for a broker or the cluster.
+func (d *diagnosis) opensAfterInCluster(f *Finding) int64 {
+	if f.Severity == Critical && f.Since != 0 {
+		return 0
+	}
+	return max(routineOutage, f.rule.Alert.After)
+}
+
+// reconstructOutages adds the broker outages that the history shows, but that no diagnosis saw. Their impact is not known.
+func (c *Checker) reconstructOutages() {
+	stops := brokerStopsSince(c.view.Changes(math.MaxInt64), math.MinInt64)
+	for _, s := range slices.DeleteFunc(stops, func(s brokerStop) bool { return s.isPolled || s.back-s.at < routineOutage }) {
+		then := c.commonFacts()
+		then.subject, then.Group, then.baseline = subject.OfBroker(s.broker), noGroup, noBaseline
+		then.now, then.rule = s.back, defined["brokerDown"]
+		then.add(Finding{Severity: Warning, Since: s.at, Until: s.back}, findingText{Summary: then.subject.Title() + " was down"})
+		c.view.Incidents.Reconstruct([]incident.Observation{then.observation()})
+	}
+}

@@ -1,0 +1,211 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// This file lets a finding explain findings about other subjects, which then become its impact instead of problems of their own.
+
+// reach says what a finding about a broker or the cluster can explain. Either field may be nil.
+type reach struct {
+	// partition reports whether the finding accounts for a partition's missing leader or replicas. It thereby explains the findings
+	// about the partition's topic, and about the groups that depend on the partition.
+	partition func(*image.Partition) bool
+	// finding reports whether it accounts for another finding about a broker or the cluster.
+	finding func(*Finding) bool
+}
+
+// linkCauses sets ExplainedBy in findings that are sorted by severity and rank. Only an earlier finding can explain a later one,
+// so no finding hides a more severe one, and there are no cycles.
+func linkCauses(all []*Finding) {
+	for i, effect := range all {
+		explains := func(cause *Finding) bool { return cause.reach.finding != nil && cause.reach.finding(effect) }
+		if n := slices.IndexFunc(all[:i], explains); n >= 0 {
+			effect.cause = cmp.Or(all[n].cause, all[n])
+			effect.ExplainedBy = effect.cause.id()
+		}
+	}
+}
+
+func (f *Finding) id() subject.Finding {
+	return subject.Finding{Subject: f.Subject, Kind: string(f.Kind)}
+}
+
+// causeOf returns the finding that accounts for any of some partitions, or nil. It is at least as severe as the given severity.
+func (cluster *clusterDiagnosis) causeOf(topics *image.TopicsImage, affected partitions, severity Severity) *Finding {
+	for _, f := range cluster.causes {
+		if f.Severity.Compare(severity) <= 0 && f.reaches(topics, affected) {
+			return cmp.Or(f.cause, f)
+		}
+	}
+	return nil
+}
+
+func (f *Finding) reaches(topics *image.TopicsImage, affected partitions) bool {
+	if f.reach.partition == nil {
+		return false
+	}
+	var p image.Partition
+	for name, numbers := range affected {
+		topic, exists := topics.ByName(name)
+		for _, number := range numbers {
+			if exists && topic.Partition(number, &p) && f.reach.partition(&p) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// fencingDelay is how long before it is fenced a crashed or frozen broker may affect clients.
+const fencingDelay = 30 * second
+
+// explainByCluster links the findings about a group or a topic to their cause in the cluster. If partitions that a group
+// depends on are unavailable, its other problems are effects too, unless they began at another time or have a cause of their own.
+func (d *diagnosis) explainByCluster() {
+	if d.skipsCauses || d.checker == nil || d.subject.Kind != subject.Group && d.subject.Kind != subject.Topic {
+		return
+	}
+	var first *Finding
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		if f.rule.Overlaps != Cluster {
+			continue
+		}
+		affected := partitions(f.Partitions)
+		if affected == nil { // the finding is about the coordinator
+			affected = partitions{kafka.OffsetsTopic: {d.Partition}}
+		}
+		cause := d.checker.diagnoseCluster().causeOf(d.topics, affected, f.Severity)
+		d.link(f, cause)
+		first = cmp.Or(first, cause)
+	}
+	for i := 0; first != nil && i < len(d.Findings); i++ {
+		if f := &d.Findings[i]; f.rule.Overlaps != Cluster && d.mayResultFrom(f, first) {
+			d.link(f, first)
+		}
+	}
+}
+
+// mayResultFrom reports whether a group's problem can be the effect of an outage of its partitions or its coordinator. A rule
+// without a symptom names its own cause.
+func (d *diagnosis) mayResultFrom(f, outage *Finding) bool {
+	if f.Severity == Info || f.rule.Symptom == "" || incident.IsLoss(f.Kind.Problem()) {
+		return false
+	}
+	hasOwnCause := false
+	if lead := f.Differential.Leading(); lead != nil && lead.Cause != "coordinatorFault" {
+		hasOwnCause = lead.IsProven || f.Place == inCluster
+	}
+	return !hasOwnCause && d.beganWith(f, outage)
+}
+
+// longestFuse is how long a client may endure an outage before it fails. The longest defaults, max.poll.interval.ms and
+// task.timeout.ms, are 5 min, and a restart may follow.
+const longestFuse = 15 * minute
+
+// beganWith reports whether a group's problem may have begun with an outage, rather than before it or much later.
+func (d *diagnosis) beganWith(f, outage *Finding) bool {
+	if outage.Since == 0 {
+		return true
+	}
+	began := f.Since
+	if open := d.incidents.Latest(d.ID, f.Kind.Problem()); began == 0 && open != nil && open.IsOpen() {
+		began = open.Start
+	}
+	var interval int64 // a stall is dated from the last commit before the fault
+	for topic := range f.Partitions {
+		interval = max(interval, int64(d.baseline.Rhythm(topic).Usual))
+	}
+	isEarlier := began < d.checker.cluster.state.earliestStop(outage)-fencingDelay-interval
+	return began == 0 || !isEarlier && began <= outage.Since+longestFuse
+}
+
+// link makes a finding lead with its cause, which may be nil.
+func (d *diagnosis) link(f, cause *Finding) {
+	if cause == nil || f.Severity == Info {
+		return
+	}
+	f.cause, f.ExplainedBy = cause, cause.id()
+	d.leadWithOutage(f)
+}
+
+// leadWithOutage makes the cause in another subject the reason and the next step of a finding.
+func (d *diagnosis) leadWithOutage(f *Finding) {
+	because := "Because "
+	if f.rule.Overlaps != Cluster { // only the timing links it to the outage
+		because = "Probably because "
+	}
+	reason := because + f.cause.clause + "."
+	f.Place, f.PlaceEvidence, f.placeDetail = inCluster, "", ""
+	f.Differential, f.ClientEvent, f.Pods = nil, 0, nil
+	f.what, f.why, f.next, f.Text = "", nil, "", f.ruleText
+	f.why.Add(shortanswer.Why, shortanswer.Essential, reason)
+	f.Text.LeadWith(reason)
+	f.Text.Remedy, f.Text.Command = joinSentences(f.cause.Answer.Next, d.describeRestart()), kafkacmd.Command{}
+}
+
+// describeRestart says whether a group's members need a restart after an outage. Consumers retry a missing leader or coordinator
+// indefinitely. Kafka Streams fails a task that has made no progress for task.timeout.ms (KIP-572).
+func (d *diagnosis) describeRestart() string {
+	switch {
+	case !d.subject.IsGroup():
+		return ""
+	case len(d.Members) == 0:
+		return "Afterward, restart the members, which have left the group."
+	case d.isStreams():
+		return "Afterward, restart any instance that has stopped, as Kafka Streams does after task.timeout.ms."
+	}
+	return "Do not restart the members, which normally resume by themselves."
+}
+
+// maxVictims limits the groups that a finding names.
+const maxVictims = 200
+
+// addVictims adds the groups with members whose partitions or coordinator are unavailable to the findings that account for that.
+// It examines the groups that this sidecar follows too, so that the sender of an alert knows as many as possible.
+func (c *Checker) addVictims() {
+	cluster := c.diagnoseCluster()
+	if cluster.hasVictims || cluster.state == nil || cluster.state.UnderMinISR.Count == 0 {
+		return
+	}
+	cluster.hasVictims = true
+	offsets, hasOffsets := c.view.Image.Topics().ByName(kafka.OffsetsTopic)
+	seesAll := c.view.Scope == pipeline.All || hasOffsets && len(c.view.Partitions) >= offsets.NumPartitions()
+	for g := range c.view.GroupsFrom("") {
+		if len(g.Members) == 0 || c.GroupRules.For(g.ID).Ignore {
+			continue
+		}
+		switch cause := cluster.causeOf(c.view.Image.Topics(), c.unavailableTo(g), Critical); {
+		case cause == nil:
+		case len(cause.Groups) < maxVictims:
+			cause.Groups = append(cause.Groups, g.ID)
+			cause.MoreGroups = !seesAll
+		default:
+			cause.MoreGroups = true
+		}
+	}
+}
+
+// unavailableTo returns the unavailable partitions that a group subscribes to or is stored in.
+func (c *Checker) unavailableTo(g *pipeline.Group) (found partitions) {
+	topics := c.view.Image.Topics()
+	for _, name := range g.SubscribedTopics {
+		a := c.availability.of(topics, name)
+		found.add(name, a.offline...)
+		found.add(name, a.belowMinISR...)
+	}
+	if home := c.availability.of(topics, kafka.OffsetsTopic); slices.Contains(home.offline, g.Partition) || slices.Contains(home.belowMinISR, g.Partition) {
+		found.add(kafka.OffsetsTopic, g.Partition)
+	}
+	return found
+}

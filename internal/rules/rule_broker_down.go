@@ -1,0 +1,62 @@
+package rules
+
+import (
+	"cmp"
+
+	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+var _ = define(rule{
+	Kind: "brokerDown", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 2, Symptom: brokerIsDown,
+	Needs: Health, Alert: Alerting{IsAlwaysSent: true}, Was: "was down{for}",
+	Check: (*diagnosis).checkBrokerDown,
+	Manual: manual{
+		Meaning:  "A broker does not serve clients. This is critical if one of its partitions is offline or below `min.insync.replicas`.",
+		Evidence: "The broker is registered, but is fenced or shutting down.",
+		Confirm:  "`kafka-broker-api-versions.sh` does not list it.",
+		Fix:      "Start it, or unregister it if it was removed permanently.",
+		Limits:   "A running broker that cannot reach the controllers is fenced too.",
+	},
+})
+
+func (d *diagnosis) checkBrokerDown() {
+	id := d.broker()
+	if !d.cluster.isDown(id) {
+		return
+	}
+	outage, stop := d.cluster.outageOf(id), d.cluster.Stops[id]
+	f := Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact, Brokers: []kafka.NodeID{id}}
+	f.clause = d.subject.String() + " is down"
+	f.numPartitions = outage.UnderMinISR.Count
+	f.reach = reach{
+		partition: func(p *image.Partition) bool { return health.Lacks(p, id) },
+		finding:   func(effect *Finding) bool { return d.isEffectOf(&outage, effect) },
+	}
+	if recovery := describeRecovery(&outage); recovery != "" { // whatever the cause
+		f.addendum.Remedy = joinSentences(recovery, checkBeforeRestart)
+	}
+	start := "Start " + d.subject.String() + ", or unregister it if it was removed permanently."
+	d.add(f, findingText{
+		Summary: withWorst(d.subject.Title()+" "+d.describeDown("is", stop.Latest, stop.IsExact), &outage),
+		Impact:  cmp.Or(describeEffects(&outage), "None of its partitions is known to be unavailable."),
+		Remedy:  joinSentences(start, checkBeforeRestart),
+	})
+}
+
+// isEffectOf reports whether the brokers of an outage account for all that another finding about the cluster reports.
+func (d *diagnosis) isEffectOf(o *health.Outage, effect *Finding) bool {
+	switch effect.Kind {
+	case offlinePartitions:
+		return o.Leaderless.Count >= d.cluster.Leaderless.Count
+	case underMinISRPartitions:
+		return o.UnderMinISR.Count-o.Leaderless.Count >= d.cluster.UnderMinISR.Count-d.cluster.Leaderless.Count
+	case underReplicated: // in a rolling restart, the previous broker is still catching up
+		return true
+	case quorumDegraded:
+		return every(missingVoters(d.cluster.Quorum), d.cluster.isDown)
+	}
+	return false
+}

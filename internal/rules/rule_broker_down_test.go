@@ -1,0 +1,24 @@
+package rules
+
+import (
+	"testing"
+)
+
+func TestBrokerDown(t *testing.T) {
+	harmless := []string{"warning brokerDown: broker 2", "warning underReplicated: the cluster (effect of brokerDown)"}
+	testClusterRule(t, "brokerDown", clusterCases{
+		"healthy":        {func(*testCluster) {}, nil},
+		"crashed":        {func(c *testCluster) { c.crash(2) }, harmless},
+		"shut down":      {func(c *testCluster) { c.shutDown(2) }, harmless},
+		"starting again": {func(c *testCluster) { c.crash(2); c.restart(2) }, harmless},
+		"it led nothing": {func(c *testCluster) { c.dropFromISR(2, "orders", "__consumer_offsets"); c.crash(2) }, harmless},
+		"it has the only replica": {func(c *testCluster) { c.crash(3) }, []string{
+			"critical brokerDown: broker 3", "critical offlinePartitions: the cluster (effect of brokerDown)",
+			"warning underReplicated: the cluster (effect of brokerDown)",
+		}},
+		"a partition is offline for another reason": {func(c *testCluster) { c.dropFromISR(3, "solo"); c.crash(2) }, []string{
+			"critical offlinePartitions: the cluster", "warning brokerDown: broker 2",
+			"warning underReplicated: the cluster (effect of offlinePartitions)",
+		}},
+	})
+}

@@ -1,0 +1,38 @@
+package rules
+
+import (
+	"time"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+var _ = define(rule{
+	Kind: "clockSkew", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 9,
+	Needs: Health, Was: "had a skewed clock{for}",
+	Check: (*diagnosis).checkClockSkew,
+	Manual: manual{
+		Meaning:  "A broker's clock is off by a minute or more.",
+		Evidence: "Its records in `__consumer_offsets` have timestamps that differ from the controllers' clock.",
+		Confirm:  "Compare the output of `date` on the hosts.",
+		Fix:      "Check the host's time synchronization.",
+	},
+})
+
+func (d *diagnosis) checkClockSkew() {
+	behind, isSkewed := d.cluster.ClocksBehind[d.broker()]
+	if !isSkewed {
+		return
+	}
+	off, way := time.Duration(behind)*time.Millisecond, "behind"
+	if off < 0 {
+		off, way = -off, "ahead of"
+	}
+	f := Finding{Severity: Warning, Brokers: []kafka.NodeID{d.broker()}}
+	d.add(f, findingText{
+		Summary: d.subject.Title() + "'s clock is " + humanize.Duration(off) + " " + way + " the controllers' clocks",
+		Impact:  "kraftside adjusts the timestamps of its groups accordingly.",
+		Remedy:  "Check the time synchronization of its host.",
+	})
+}

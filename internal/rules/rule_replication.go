@@ -1,0 +1,89 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+)
+
+// These rules report the partitions of the whole cluster. They lead only if no broker that is down accounts for them.
+
+var offlinePartitions = define(rule{
+	Kind: "offlinePartitions", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: 4,
+	Needs: Health, Alert: Alerting{Kind: "partitionsOffline"}, Was: "had offline partitions{for}",
+	Check: (*diagnosis).checkOfflinePartitions,
+	Manual: manual{
+		Meaning: "Partitions have no leader. It is sent as `partitionsOffline`.",
+		Confirm: "`kafka-topics.sh --describe --unavailable-partitions` lists them.",
+		Fix:     "Bring an in-sync replica back. An unclean leader election can lose records.",
+	},
+})
+
+var underMinISRPartitions = define(rule{
+	Kind: "underMinIsrPartitions", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: 5,
+	Needs: Health, Alert: Alerting{Kind: "underMinIsr"}, Was: "had partitions below min.insync.replicas{for}",
+	Check: (*diagnosis).checkUnderMinISRPartitions,
+	Manual: manual{
+		Meaning: "Partitions reject writes with `acks=all`. It is sent as `underMinIsr`.",
+		Confirm: "`kafka-topics.sh --describe --under-min-isr-partitions` lists them.",
+		Fix:     "Check the brokers that are missing from the ISR.",
+	},
+})
+
+// catchUpTime is how long partitions may be under-replicated while all brokers are up, as they are after any restart.
+const catchUpTime = 15 * minute
+
+var underReplicated = define(rule{
+	Kind: "underReplicated", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: 6,
+	Needs: Health, Alert: Alerting{IsAlwaysSent: true, After: catchUpTime}, Was: "had under-replicated partitions{for}",
+	Check: (*diagnosis).checkUnderReplicated,
+	Manual: manual{
+		Meaning: "Replicas are out of sync. That is normal after a restart, so it is sent after 15 min.",
+		Confirm: "`kafka-topics.sh --describe --under-replicated-partitions` lists them.",
+		Fix:     "Check the brokers that are missing from the ISR.",
+	},
+})
+
+const checkMissingReplicas = "Check the logs, disks and network of the brokers that are missing from the ISR."
+
+func (d *diagnosis) checkOfflinePartitions() {
+	all := d.cluster.allPartitions()
+	if all.Leaderless.Count == 0 {
+		return
+	}
+	f := Finding{Severity: Critical, clause: describeWorst(&all)}
+	f.reach = reach{partition: anyPartition, finding: isOfKind("underMinIsrPartitions", "underReplicated")}
+	lastResort := "If no in-sync replica can return, only an unclean leader election helps, and it can lose records."
+	d.add(f, findingText{Summary: f.clause, Impact: describeEffects(&all), Remedy: cmp.Or(describeRecovery(&all), lastResort)})
+}
+
+func (d *diagnosis) checkUnderMinISRPartitions() {
+	all := d.cluster.allPartitions()
+	if all.UnderMinISR.Count == all.Leaderless.Count {
+		return
+	}
+	f := Finding{Severity: Critical}
+	f.clause = describePartitions(&all.UnderMinISR, "is below min.insync.replicas", "are below min.insync.replicas")
+	f.reach = reach{partition: anyPartition, finding: isOfKind("underReplicated")}
+	d.add(f, findingText{Summary: f.clause, Impact: describeEffects(&all), Remedy: joinSentences(checkMissingReplicas, checkBeforeRestart)})
+}
+
+func (d *diagnosis) checkUnderReplicated() {
+	if d.cluster.UnderReplicated.Count == 0 {
+		return
+	}
+	f := Finding{Severity: Warning}
+	f.clause = describePartitions(&d.cluster.UnderReplicated, "is under-replicated", "are under-replicated")
+	d.add(f, findingText{
+		Summary: f.clause, Impact: "Such partitions tolerate fewer broker failures.",
+		Remedy: joinSentences(checkMissingReplicas, checkBeforeRestart),
+	})
+}
+
+func anyPartition(*image.Partition) bool { return true }
+
+func isOfKind(kinds ...Kind) func(*Finding) bool {
+	return func(f *Finding) bool { return slices.Contains(kinds, f.Kind) }
+}

@@ -1,0 +1,132 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// This file runs the rules about brokers, topics and the cluster. links.go relates their findings to each other and to groups.
+
+// clusterDiagnosis holds the diagnoses of the cluster and its brokers at one time.
+type clusterDiagnosis struct {
+	state *ClusterState // nil if the health is not known
+	// all starts with the cluster, followed by the brokers.
+	all []*diagnosis
+	// causes holds the findings of all of them, most severe first.
+	causes       []*Finding
+	hasVictims   bool                   // see Checker.addVictims
+	observations []incident.Observation // see Checker.ObserveCluster
+}
+
+// CheckCluster returns the findings about the cluster and its brokers, except for those that another of them explains.
+func (c *Checker) CheckCluster() Report {
+	c.addVictims()
+	return c.diagnoseCluster().roots()
+}
+
+// CheckState is like CheckCluster, for facts that do not come from a view. The findings have no causes.
+func CheckState(state *ClusterState, now int64) Report {
+	brokers := slices.Concat(state.Down, slices.Collect(maps.Keys(state.ClocksBehind)))
+	slices.Sort(brokers)
+	common := diagnosis{now: now, offline: true, surroundings: new(surroundings), skipsCauses: true}
+	return diagnoseAll(common, state, slices.Compact(brokers)).roots()
+}
+
+// CheckSubject diagnoses a broker or a topic, and reports whether it exists. For the cluster, it is CheckCluster.
+func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
+	c.addVictims()
+	cluster := c.diagnoseCluster()
+	switch id.Kind {
+	case subject.Cluster:
+		return cluster.roots(), true
+	case subject.Topic:
+		_, exists = c.view.Image.Topics().ByName(id.Name)
+		return diagnoseSubject(c.commonFacts(), cluster.state, id).Report, exists
+	}
+	i := slices.IndexFunc(cluster.all, func(d *diagnosis) bool { return d.subject == id })
+	if i < 0 {
+		return Report{}, false
+	}
+	return cluster.all[i].Report, true
+}
+
+func (c *Checker) diagnoseCluster() *clusterDiagnosis {
+	if c.cluster != nil {
+		return c.cluster
+	}
+	var state *ClusterState
+	if h := c.health(); h != nil {
+		state = NewClusterState(c.view, h)
+	}
+	var brokers []kafka.NodeID
+	for b := range c.view.Image.Cluster().Brokers() {
+		brokers = append(brokers, b.ID)
+	}
+	c.cluster = diagnoseAll(c.commonFacts(), state, brokers)
+	return c.cluster
+}
+
+func (c *Checker) health() *health.Health {
+	switch {
+	case !c.view.MetadataKnown():
+		return nil
+	case c.Health != nil:
+		return c.Health()
+	}
+	return health.Of(c.view.Image, c.view.BrokerConfigs)
+}
+
+// commonFacts returns the facts that do not depend on the subject.
+func (c *Checker) commonFacts() diagnosis {
+	return diagnosis{
+		checker: c, now: c.now, topics: c.view.Image.Topics(), availability: c.availability, configs: c.configs,
+		noMetadata: !c.view.MetadataKnown(), polledMetadata: c.view.Image.Provenance().Polled(),
+		outdatedMetadata: c.freshness.Metadata() != pipeline.Current, offline: c.view.Metadata.Offline,
+		surroundings: c.surroundings, skipsCauses: c.SkipsCauses,
+	}
+}
+
+func diagnoseAll(common diagnosis, state *ClusterState, brokers []kafka.NodeID) *clusterDiagnosis {
+	cluster := &clusterDiagnosis{state: state, all: []*diagnosis{diagnoseSubject(common, state, subject.OfCluster())}}
+	for _, id := range brokers {
+		cluster.all = append(cluster.all, diagnoseSubject(common, state, subject.OfBroker(id)))
+	}
+	for _, d := range cluster.all {
+		for i := range d.Findings {
+			cluster.causes = append(cluster.causes, &d.Findings[i])
+		}
+	}
+	slices.SortStableFunc(cluster.causes, func(a, b *Finding) int { return mostSevereFirst(*a, *b) })
+	linkCauses(cluster.causes)
+	return cluster
+}
+
+// These stand in for the facts about a group when the subject is something else. They must not be modified.
+var (
+	noGroup    = &pipeline.Group{Group: new(groups.Group), Coordinator: kafka.NoNode}
+	noBaseline = new(baseline.Profile)
+)
+
+func diagnoseSubject(d diagnosis, state *ClusterState, id subject.ID) *diagnosis {
+	d.subject, d.cluster, d.Group, d.baseline = id, state, noGroup, noBaseline
+	d.run()
+	return &d
+}
+
+func (cluster *clusterDiagnosis) roots() Report {
+	r := Report{Unchecked: cluster.all[0].Unchecked}
+	for _, f := range cluster.causes {
+		if f.ExplainedBy.IsZero() {
+			r.Findings = append(r.Findings, *f)
+		}
+	}
+	return r
+}

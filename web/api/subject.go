@@ -1,0 +1,167 @@
+package api
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+)
+
+// Subject is what a finding or an incident is about, if that is not a group.
+type Subject struct {
+	// Kind is "broker", "topic" or "cluster". Later releases may add kinds.
+	Kind string `json:"kind"`
+	// Name is the broker ID or the topic name. It is absent for the cluster.
+	Name string `json:"name,omitempty"`
+}
+
+func newSubject(id subject.ID) *Subject {
+	if id.IsGroup() {
+		return nil
+	}
+	return &Subject{string(id.Kind), id.Name}
+}
+
+// id returns the zero value if s is nil.
+func (s *Subject) id() subject.ID {
+	if s == nil {
+		return subject.ID{}
+	}
+	return subject.ID{Kind: subject.Kind(s.Kind), Name: s.Name}
+}
+
+// FindingID identifies a finding about a broker, a topic or the cluster.
+type FindingID struct {
+	// Subject is what the finding is about.
+	Subject Subject `json:"subject"`
+	// Kind is the kind of the finding.
+	Kind string `json:"kind"`
+}
+
+func newFindingID(f subject.Finding) *FindingID {
+	if f.IsZero() {
+		return nil
+	}
+	return &FindingID{Subject{string(f.Subject.Kind), f.Subject.Name}, f.Kind}
+}
+
+// Is reports whether id, which may be nil, identifies a finding.
+func (id *FindingID) Is(f *Finding) bool {
+	return id != nil && f.Subject != nil && *id == FindingID{*f.Subject, f.Kind}
+}
+
+func (id *FindingID) record() subject.Finding {
+	if id == nil {
+		return subject.Finding{}
+	}
+	return subject.Finding{Subject: id.Subject.id(), Kind: id.Kind}
+}
+
+// AffectedGroups lists the groups with members whose partitions or coordinator are unavailable because of a finding.
+type AffectedGroups struct {
+	// Groups holds the sorted group IDs. Each sidecar contributes at most 200.
+	Groups []string `json:"groups"`
+	// More is true if other groups may be affected too.
+	More bool `json:"more,omitempty"`
+}
+
+func newAffectedGroups(f *findings.Finding) *AffectedGroups {
+	if len(f.Groups) == 0 {
+		return nil
+	}
+	return &AffectedGroups{f.Groups, f.MoreGroups}
+}
+
+// Describe returns a sentence about the groups, or "" if a is nil. Its wording may change.
+func (a *AffectedGroups) Describe() string {
+	if a == nil {
+		return ""
+	}
+	return wording.AffectedGroups(a.Groups, a.More)
+}
+
+// addAffectedGroups adds to some findings the groups that another sidecar knows for the same findings.
+func addAffectedGroups(to, others []Finding) {
+	for i := range to {
+		f := &to[i]
+		n := slices.IndexFunc(others, func(other Finding) bool { return other.Kind == f.Kind && other.Subject.id() == f.Subject.id() })
+		switch {
+		case n < 0 || others[n].AffectedGroups == nil:
+		case f.AffectedGroups == nil:
+			f.AffectedGroups = others[n].AffectedGroups
+		default:
+			ours, theirs := f.AffectedGroups, others[n].AffectedGroups
+			all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(ours.Groups, theirs.Groups))))
+			f.AffectedGroups = &AffectedGroups{all, ours.More && theirs.More}
+		}
+	}
+}
+
+// SubjectDiagnosis is the response of /v1/diagnosis.
+type SubjectDiagnosis struct {
+	// Subject is the broker, the topic or the cluster.
+	Subject Subject `json:"subject"`
+	// Answer is what a reader needs to know first.
+	Answer Answer `json:"answer"`
+	// Diagnosis holds the findings. Those of the cluster include the findings about its brokers, but none that another one explains.
+	Diagnosis Diagnosis `json:"diagnosis"`
+	// Incidents lists the subject's incidents, latest start first.
+	Incidents []Incident `json:"incidents"`
+	Completeness
+}
+
+// NewSubjectDiagnosis converts the report about a broker, a topic or the cluster to its API form.
+func NewSubjectDiagnosis(clock humanize.Clock, id subject.ID, r findings.Report, incidents IncidentList) *SubjectDiagnosis {
+	d := &SubjectDiagnosis{Subject: *newSubject(id), Diagnosis: *NewDiagnosis(r), Incidents: list(incidents.Incidents)}
+	d.Completeness = incidents.Completeness
+	d.SetAnswer(clock)
+	return d
+}
+
+// SetAnswer selects the answer from the diagnosis and the incidents, for a reader with the given clock.
+func (d *SubjectDiagnosis) SetAnswer(clock humanize.Clock) {
+	a, id, lead := Answer{State: "ok"}, d.Subject.id(), d.Diagnosis.Problem()
+	if lead != nil {
+		a.describeFinding(&Group{Diagnosis: &d.Diagnosis}, lead, datingOf(clock))
+		a.Effects = shortanswer.Join(a.Effects, lead.AffectedGroups.Describe())
+		for i := 1; i < len(d.Diagnosis.Findings) && len(a.Also) < maxAlso; i++ {
+			a.Also = append(a.Also, humanize.Escape(d.Diagnosis.Findings[i].short().What)+".")
+		}
+	} else {
+		a.What = describeHealthy(id)
+	}
+	if lead == nil && len(d.Diagnosis.Unchecked) > 0 {
+		a.NotChecked = humanize.Escape(strings.Join(d.Diagnosis.Unchecked, "; "))
+		a.State, a.What = "unknown", "No problem is known with "+id.String()+", but some checks could not run."
+	}
+	if cause := lead.explainedByOthers(); cause != "" {
+		a.Also = append(a.Also, cause)
+	}
+	if recent := recentIncident(clock, d.Incidents); recent != "" {
+		a.Also = append(a.Also, recent)
+	}
+	d.Answer = a
+}
+
+// explainedByOthers returns a sentence that refers to the larger outage that a broker's finding is part of, or "". f may be nil.
+func (f *Finding) explainedByOthers() string {
+	if f == nil || f.ExplainedBy == nil || f.Subject.id().Kind != subject.Broker {
+		return ""
+	}
+	return "Other brokers are down too. See kraftside explain " + f.ExplainedBy.Subject.id().Arguments() + "."
+}
+
+// describeHealthy says only what the rules about a subject have checked.
+func describeHealthy(id subject.ID) string {
+	switch id.Kind {
+	case subject.Broker:
+		return id.Title() + " is registered and not fenced."
+	case subject.Topic:
+		return id.Title() + " has a leader and all replicas in sync in every partition."
+	}
+	return "All brokers are up, and all replicas are in sync."
+}

@@ -1,0 +1,93 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// diagnosis serves /v1/diagnosis: what is wrong with a broker, a topic or, by default, the cluster.
+func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	id, isSelected, err := parseSubject(q)
+	if err != nil {
+		return err
+	}
+	if !isSelected {
+		id = subject.OfCluster()
+	}
+	if id.IsGroup() {
+		return fail(http.StatusBadRequest, codeBadRequest, "group: use /v1/explanation for a group")
+	}
+	zone, err := parseZone(q)
+	if err != nil {
+		return err
+	}
+	v, now := viewOf(r), s.o.Now()
+	if err := s.requireMetadata(v); err != nil {
+		return err
+	}
+	report, exists := s.checker(v).CheckSubject(id)
+	notCurrent := api.MetadataNotCurrent(v, now)
+	switch {
+	case exists:
+	case len(notCurrent) > 0:
+		return notCurrentError(notCurrent, "%s %.300q is not known", id.Kind, id.Name)
+	case id.Kind == subject.Topic && v.TopicMayBeHidden(id.Name):
+		return fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist, or ACLs hide it", id.Name)
+	case id.Kind == subject.Topic:
+		return fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist", id.Name)
+	default:
+		return fail(http.StatusNotFound, codeNotFound, "%s is not registered", id)
+	}
+	incidents, err := s.findIncidents(r, subjectQuery(id))
+	if err != nil {
+		return err
+	}
+	// The diagnosis needs only this sidecar's metadata. Every peer keeps the same incidents, so a missing one hides nothing.
+	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, notCurrent
+	writeJSON(w, http.StatusOK, api.NewSubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents))
+	return nil
+}
+
+// parseSubject returns the subject that the parameter group, broker, topic or cluster selects, if there is one.
+func parseSubject(q url.Values) (id subject.ID, isSelected bool, err error) {
+	var all []subject.ID
+	if q.Has("group") {
+		all = append(all, subject.OfGroup(q.Get("group")))
+	}
+	if q.Has("topic") {
+		all = append(all, subject.OfTopic(q.Get("topic")))
+	}
+	if q.Get("cluster") == "true" {
+		all = append(all, subject.OfCluster())
+	}
+	if q.Has("broker") {
+		broker, err := strconv.ParseUint(q.Get("broker"), 10, 31)
+		if err != nil {
+			return id, false, fail(http.StatusBadRequest, codeBadRequest, "broker: %.40q is not a broker ID", q.Get("broker"))
+		}
+		all = append(all, subject.OfBroker(kafka.NodeID(broker)))
+	}
+	switch len(all) {
+	case 0:
+		return id, false, nil
+	case 1:
+		return all[0], true, nil
+	}
+	return id, false, fail(http.StatusBadRequest, codeBadRequest, "specify only one of group, broker, topic and cluster")
+}
+
+// subjectQuery is the inverse of parseSubject.
+func subjectQuery(id subject.ID) url.Values {
+	name, value := id.Parameter()
+	return url.Values{name: {value}}
+}

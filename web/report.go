@@ -57,7 +57,8 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 		f.Incidents = f.Incidents[:min(len(f.Incidents), maxReportedIncidents)]
 	}
 	s.addDetails(r, f)
-	out := &api.Report{Since: t.Since, Until: t.Until, Markdown: f.Markdown(), Story: f.Story(), Completeness: t.Completeness}
+	out := &api.Report{Since: t.Since, Until: t.Until, Story: f.Story(), Completeness: t.Completeness}
+	out.Markdown, out.Diagnosis = f.Markdown()
 	out.Incidents, out.ClusterIncidents = api.SplitIncidents(f.Incidents)
 	return out, nil
 }

@@ -2,11 +2,11 @@ package answer
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
@@ -76,12 +76,21 @@ func (e *Explanation) workload(t *display.Text) {
 	t.Fit("  ", events)
 }
 
-// diagnosisItems matches the items of an incident's description that a cause from Kubernetes supersedes.
-var diagnosisItems = regexp.MustCompile(`(?m)(^- \*\*(Where|Why|Next step|Step suggested at the time|Since then):\*\* .*\n(\n      .*\n\n)?)+`)
+// diagnosisIn returns the part of a report that a cause from Kubernetes supersedes, or false if it has none.
+func diagnosisIn(r *api.Report) (from, to int, exists bool) {
+	if len(r.Incidents) != 1 {
+		return 0, 0, false
+	}
+	if r.Diagnosis == nil {
+		return shortanswer.LegacyDiagnosis(r.Markdown)
+	}
+	from, to = r.Diagnosis.From, r.Diagnosis.To
+	return from, to, 0 <= from && from <= to && to <= len(r.Markdown)
+}
 
-// AddToReport returns a Markdown report with what the pods and their logs say. isOneIncident is set if the report describes only the
-// incident that e is about.
-func (e *Explanation) AddToReport(markdown string, isOneIncident bool) string {
+// AddToReport returns a report's Markdown with what the pods and their logs say. If it describes one incident, e must be about that.
+func (e *Explanation) AddToReport(report *api.Report) string {
+	markdown := report.Markdown
 	var b strings.Builder
 	item := func(label, text string) {
 		if text != "" {
@@ -103,8 +112,8 @@ func (e *Explanation) AddToReport(markdown string, isOneIncident bool) string {
 		item("Where", "In the application: "+r.Title()+".")
 		item("Why", r.Cause.Why)
 	}
-	if at := diagnosisItems.FindStringIndex(markdown); at != nil && isOneIncident && b.Len() > 0 {
-		markdown = markdown[:at[0]] + b.String() + markdown[at[1]:]
+	if from, to, exists := diagnosisIn(report); exists && b.Len() > 0 {
+		markdown = markdown[:from] + b.String() + markdown[to:]
 		b.Reset()
 	}
 	if r.NotUsed != "" {

@@ -110,6 +110,7 @@ func (f *applicationFlags) addToReport(ctx context.Context, out display.Output, 
 	if e.Past == nil {
 		e.SetAnswer(a.clock(&out))
 	}
-	r.Markdown = e.AddToReport(r.Markdown, len(r.Incidents) == 1)
+	r.Markdown = e.AddToReport(r)
+	r.Diagnosis = nil // it has moved
 	return nil
 }

@@ -67,3 +67,14 @@ func LegacyUnchecked(text string) (u Unchecked) {
 
 // LegacyInstruction returns an earlier release's remedy without the command at its end.
 func LegacyInstruction(remedy, command string) string { return strings.TrimSuffix(remedy, " "+command) }
+
+var diagnosisItems = regexp.MustCompile(`(?m)(^- \*\*(Where|Why|Next step|Step suggested at the time|Since then):\*\* .*\n(\n      .*\n\n)?)+`)
+
+// LegacyDiagnosis locates the place, the cause and the next step in an earlier release's report on one incident.
+func LegacyDiagnosis(markdown string) (from, to int, exists bool) {
+	at := diagnosisItems.FindStringIndex(markdown)
+	if at == nil {
+		return 0, 0, false
+	}
+	return at[0], at[1], true
+}

@@ -45,10 +45,16 @@ func bounded(at api.Time, isBound bool) string {
 	return stamp(int64(at))
 }
 
-type writer struct{ strings.Builder }
+type writer struct {
+	strings.Builder
+	diagnosis api.TextRange // of the last incident
+}
 
 func (w *writer) heading(level int, title string) {
-	fmt.Fprintf(w, "\n%s %s\n\n", strings.Repeat("#", level), humanize.Markdown(title))
+	if w.Len() > 0 {
+		w.WriteString("\n")
+	}
+	fmt.Fprintf(w, "%s %s\n\n", strings.Repeat("#", level), humanize.Markdown(title))
 }
 
 // item writes a list item, unless its content is empty.
@@ -58,8 +64,8 @@ func (w *writer) item(label, content string) {
 	}
 }
 
-// Markdown returns the report.
-func (f *Facts) Markdown() string {
+// Markdown returns the report and, if it describes one incident, where it has that incident's place, cause and next step.
+func (f *Facts) Markdown() (markdown string, diagnosis *api.TextRange) {
 	w, about := new(writer), "all groups and brokers"
 	if f.Group != nil {
 		about = humanize.Name(f.Group[0])
@@ -80,7 +86,10 @@ func (f *Facts) Markdown() string {
 	}
 	f.timeline(w)
 	f.limits(w)
-	return w.String()[1:]
+	if len(f.Incidents) == 1 {
+		diagnosis = &w.diagnosis
+	}
+	return w.String(), diagnosis
 }
 
 func (f *Facts) limits(w *writer) {
@@ -148,6 +157,7 @@ func describe(w *writer, i *api.Incident) {
 		w.item("Finding at the time", answer.What+".")
 	}
 	w.item("Impact", shortanswer.Join(answer.Effects, describeImpact(i)))
+	w.diagnosis.From = w.Len()
 	w.item("Where", answer.Where)
 	w.item("Why", answer.Why)
 	isRecovering := i.Ongoing && isRepaired(i)
@@ -159,6 +169,7 @@ func describe(w *writer, i *api.Incident) {
 	if isRecovering {
 		w.item("Since then", "The cause has been removed, but the group has not recovered. See kraftside explain.")
 	}
+	w.diagnosis.To = w.Len()
 	w.item("Incident ID", i.ID)
 }
 

@@ -34,11 +34,11 @@ func outage(place string) *Facts {
 }
 
 func TestTimelineHasOnlyTheStory(t *testing.T) {
-	text := outage("cluster").Markdown()
+	text := markdownOf(outage("cluster"))
 	assert.Contains(t, text, "g was stalled for 7 min.")
 	assert.Regexp(t, `(?s)00:10:00 UTC:\*\* Cluster: [^\n]*User:g[^\n]*deleted.*00:16:00 UTC:\*\* Cluster: [^\n]*created.*4 other events`, text)
 	assert.NotRegexp(t, "returns|fenced|700", text)
-	assert.NotContains(t, outage("application").Markdown(), "Cluster: ")
+	assert.NotContains(t, markdownOf(outage("application")), "Cluster: ")
 }
 
 func TestTimelineFindsTheCauseHoweverItIsWorded(t *testing.T) {
@@ -47,7 +47,7 @@ func TestTimelineFindsTheCauseHoweverItIsWorded(t *testing.T) {
 		{Role: "what", Text: "g has been stalled"}, {Role: "why", Text: "Because it lost a permission."},
 		{Role: "why", Priority: 3, Text: "That was ", Times: []api.PartTime{{At: 10 * minute, Then: "."}}},
 	}
-	text := f.Markdown()
+	text := markdownOf(f)
 	assert.Contains(t, text, "Because it lost a permission. That was at 1970-01-01 00:10:00 UTC.")
 	assert.Regexp(t, `(?s)00:10:00 UTC:\*\* Cluster: [^\n]*User:g[^\n]*deleted.*00:16:00 UTC:\*\* Cluster: [^\n]*created`, text)
 }
@@ -57,20 +57,32 @@ func TestStepFromBeforeARepair(t *testing.T) {
 	i := &f.Incidents[0]
 	i.Ongoing, i.End, i.Outcome = true, nil, nil
 	i.Finding.Answer.Next, i.Finding.Answer.Command = "Restore the ACL.", "kafka-acls.sh --add"
-	assert.Contains(t, f.Markdown(), "**Next step:** Restore the ACL.\n\n      kafka-acls.sh --add")
+	assert.Contains(t, markdownOf(f), "**Next step:** Restore the ACL.\n\n      kafka-acls.sh --add")
 
 	i.Phases = append(i.Phases, api.IncidentPhase{At: 16 * minute, Kind: "stuck", AfterRepair: true})
-	assert.Contains(t, f.Markdown(), "**Step suggested at the time:** Restore the ACL.\n- **Since then:** The cause has been removed")
-	assert.NotContains(t, f.Markdown(), "kafka-acls.sh")
+	assert.Contains(t, markdownOf(f), "**Step suggested at the time:** Restore the ACL.\n- **Since then:** The cause has been removed")
+	assert.NotContains(t, markdownOf(f), "kafka-acls.sh")
 
 	i.Cause = "badRecord"
-	assert.NotContains(t, f.Markdown(), "removed", "another cause was repaired")
+	assert.NotContains(t, markdownOf(f), "removed", "another cause was repaired")
 }
 
 func TestImpactThatWasNotMeasured(t *testing.T) {
 	f := outage("")
 	f.Incidents[0].Reconstructed, f.Incidents[0].Impact = true, api.IncidentImpact{}
 	f.Lag = []api.LagSpan{{From: 20 * minute, Until: 21 * minute, Messages: 9}}
-	assert.Contains(t, f.Markdown(), "**Impact:** Not measured")
-	assert.NotContains(t, f.Markdown(), "9 messages")
+	assert.Contains(t, markdownOf(f), "**Impact:** Not measured")
+	assert.NotContains(t, markdownOf(f), "9 messages")
+}
+
+func markdownOf(f *Facts) string {
+	text, _ := f.Markdown()
+	return text
+}
+
+func TestDiagnosisIsLocated(t *testing.T) {
+	f := outage("cluster")
+	f.Incidents[0].Finding.Answer.Next = "Restore the ACL."
+	text, at := f.Markdown()
+	assert.Regexp(t, `^(- \*\*(Where|Why):\*\* .*\n)+- \*\*Step suggested at the time:\*\* Restore the ACL.\n$`, text[at.From:at.To])
 }

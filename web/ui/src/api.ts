@@ -1132,6 +1132,7 @@ export interface Report {
   incidents: Array<Incident>;
   clusterIncidents?: Array<Incident>;
   markdown: string;
+  diagnosis?: TextRange;
   story?: Array<StoryEvent>;
   missing: Array<Missing>;
   loading?: Array<Loading>;
@@ -1263,6 +1264,11 @@ export interface Tasks {
   active: Record<string, Array<number>>;
   standby: Record<string, Array<number>>;
   warmup: Record<string, Array<number>>;
+}
+
+export interface TextRange {
+  from: number;
+  to: number;
 }
 
 export interface Timeline {

@@ -142,7 +142,8 @@ func testClusterRule(t *testing.T, kind Kind, all clusterCases) {
 		var got []string
 		fmt.Fprintf(&golden, "# %s\n", name)
 		for _, f := range found {
-			if got = append(got, outline(f)); f.Kind == kind {
+			got = append(got, outline(f))
+			if f.Kind == kind {
 				isReported = true
 				writeAnswer(&golden, f)
 			}

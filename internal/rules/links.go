@@ -72,7 +72,8 @@ const fencingDelay = 30 * second
 // explainByCluster links the findings about a group or a topic to their cause in the cluster. If partitions that a group
 // depends on are unavailable, its other problems are effects too, unless they began at another time or have a cause of their own.
 func (d *diagnosis) explainByCluster() {
-	if d.skipsCauses || d.checker == nil || d.subject.Kind != subject.Group && d.subject.Kind != subject.Topic {
+	dependsOnPartitions := d.subject.Kind == subject.Group || d.subject.Kind == subject.Topic
+	if d.skipsCauses || d.checker == nil || !dependsOnPartitions {
 		return
 	}
 	var first *Finding
@@ -204,7 +205,8 @@ func (c *Checker) unavailableTo(g *pipeline.Group) (found partitions) {
 		found.add(name, a.offline...)
 		found.add(name, a.belowMinISR...)
 	}
-	if home := c.availability.of(topics, kafka.OffsetsTopic); slices.Contains(home.offline, g.Partition) || slices.Contains(home.belowMinISR, g.Partition) {
+	home := c.availability.of(topics, kafka.OffsetsTopic)
+	if slices.Contains(home.offline, g.Partition) || slices.Contains(home.belowMinISR, g.Partition) {
 		found.add(kafka.OffsetsTopic, g.Partition)
 	}
 	return found

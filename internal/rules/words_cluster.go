@@ -94,7 +94,10 @@ func (d *diagnosis) describeDown(be string, since int64, isExact bool) string {
 	if isExact {
 		lasted = measure.Exact(max(0, d.now-since))
 	}
-	return map[string]string{"is": "has", "are": "have"}[be] + " been down for " + roughly(lasted)
+	if be == "are" {
+		return "have been down for " + roughly(lasted)
+	}
+	return "has been down for " + roughly(lasted)
 }
 
 // someNodes names brokers or controllers, such as "brokers 1 and 2".

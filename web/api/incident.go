@@ -261,7 +261,8 @@ func JoinIncidents(lists ...[]Incident) []Incident {
 			merged := NewIncident(incident.Merge(joined[at].record(), record), time.Time{})
 			// Each sidecar has judged its own record by its own clock.
 			merged.Ongoing = merged.End == nil && (joined[at].Ongoing || i.Ongoing)
-			if merged.ExplainedBy = i.ExplainedBy; joined[at].ExplainedBy == nil { // only the sidecars have all accounts
+			merged.ExplainedBy = i.ExplainedBy
+			if joined[at].ExplainedBy == nil { // only the sidecars have all accounts
 				merged.ExplainedBy = nil
 			}
 			for _, source := range []*Finding{&joined[at].Finding, &i.Finding} {

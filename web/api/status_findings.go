@@ -23,7 +23,7 @@ func (s *Status) ClusterFindings() []Finding {
 	return found
 }
 
-// takeFindings replaces the findings with those of a sidecar that has fresher metadata. It keeps the affected groups and the clock skews,
+// takeFindings takes the findings from a sidecar that has fresher metadata. It keeps the affected groups and the clock skews,
 // which come from __consumer_offsets.
 func (s *Status) takeFindings(fresher *Status) {
 	isSkew := func(f Finding) bool { return f.Kind == "clockSkew" }

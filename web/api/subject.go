@@ -107,7 +107,7 @@ type SubjectDiagnosis struct {
 	Subject Subject `json:"subject"`
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
-	// Diagnosis holds the findings. Those of the cluster include the findings about its brokers, but none that another one explains.
+	// Diagnosis holds the findings. For the cluster, it includes the findings about its brokers, but none that another one explains.
 	Diagnosis Diagnosis `json:"diagnosis"`
 	// Incidents lists the subject's incidents, latest start first.
 	Incidents []Incident `json:"incidents"`

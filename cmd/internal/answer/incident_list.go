@@ -14,7 +14,7 @@ import (
 type IncidentList struct {
 	// Incidents has the ongoing incidents first. Within both parts, critical incidents precede warnings, latest start first.
 	Incidents []api.Incident `json:"incidents"`
-	// ClusterIncidents has the incidents of brokers and the cluster, in the same order. Incidents has only those of groups.
+	// ClusterIncidents has the incidents of brokers and the cluster, in the same order. Incidents omits them.
 	ClusterIncidents []api.Incident `json:"clusterIncidents,omitempty"`
 	all              []api.Incident
 	Scope

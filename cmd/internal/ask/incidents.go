@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Incidents selects incidents. The zero value selects those of all groups.
+// Incidents selects incidents. The zero value selects the incidents of all groups.
 type Incidents struct {
 	Since       time.Time // only the incidents that were open at or after this time
 	Group       *string   // only this group's incidents; a group ID can be empty

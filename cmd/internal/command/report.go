@@ -61,7 +61,8 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
 				return err
 			}
 			which := p.past(a.now(out))
-			if which.Subject, which.Incident = about, incident; len(args) > 0 {
+			which.Subject, which.Incident = about, incident
+			if len(args) > 0 {
 				which.Group = new(a.groupID(c.Context(), args[0]))
 			}
 			r, err := a.Report(c.Context(), which)

@@ -80,7 +80,8 @@ func (n *Notifier) learn(records []Record, now time.Time) (changed bool) {
 	defer n.mu.Unlock()
 	for _, r := range records {
 		old, own := n.copies[r.Key], n.firing[r.Key]
-		if r.IsSender = false; r.hasExpired(now) || !r.replaces(old) {
+		r.IsSender = false
+		if r.hasExpired(now) || !r.replaces(old) {
 			continue
 		}
 		changed = changed || old == nil || !old.changedAt().Equal(r.changedAt()) || old.Announced != r.Announced

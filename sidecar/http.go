@@ -51,6 +51,9 @@ func (s *Sidecar) newServer() (*server, error) {
 		Events: s.events,
 	}
 	o.TraceURL, o.Notifies, o.AlertClaims = h.TraceURL, s.notifies(), s.claims.Encode
+	if s.config.Network != nil {
+		o.DialPeer = s.config.Network.DialContext
+	}
 	if s.notifies() {
 		o.AlertRecords, o.Notification = s.alertRecords, s.notices.Of
 	}

@@ -67,6 +67,8 @@ type Options struct {
 	Ends lag.Source
 	// Backfill is pipeline.Pipeline.ServeBackfill. It may be nil.
 	Backfill func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error)
+	// DialPeer opens a connection to a peer. If it is nil, the operating system's network is used.
+	DialPeer func(ctx context.Context, network, address string) (net.Conn, error)
 	// OnGroupQuery is called with the ID of each group that is requested by name. It may be nil.
 	OnGroupQuery func(id string)
 	// AlertClaims returns a JSON array that tells peers which alerts this sidecar may send. It may be nil.
@@ -131,6 +133,9 @@ func New(o Options) (*Server, error) {
 	c, err := newClient(o.Peers, o.ClusterID, o.Now, g)
 	if err != nil {
 		return nil, err
+	}
+	if o.DialPeer != nil {
+		c.dial = o.DialPeer
 	}
 	if o.Health == nil {
 		o.Health = new(health.Cache)

@@ -45,8 +45,8 @@ type Config struct {
 	Telemetry   Telemetry
 	Notify      Notify
 	Log         Log
-	// Network is not a setting. A simulation sets it to replace the operating system's network for Kafka, the HTTP API and
-	// notifications.
+	// Network is not a setting. A simulation sets it to replace the operating system's network for Kafka, the HTTP API,
+	// peers and notifications.
 	Network Network
 	// Focus is not a setting either. It is the group that a one-shot query is about, or empty if the query needs all groups.
 	Focus string

@@ -24,7 +24,6 @@ import (
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/test/groupmember"
-	"github.com/kraftside/kraftside/test/jvm"
 	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
@@ -36,7 +35,7 @@ const messagesPerSecond = 10
 // TestLastNight breaks a group on real Kafka, lets it recover and restarts kraftside. It then asks what happened, in every way
 // that a user can. Screenshots go to bin/last-night.
 func TestLastNight(t *testing.T) {
-	program, previous := kraftsidebin.SidecarPath(t), buildRelease(t, "0fc29260")
+	program, previous := kraftsidebin.SidecarPath(t), kraftsidebin.Release(t, "0fc29260")
 	cluster := realkafka.Start(t, realkafka.Config{
 		Controllers: 1, Brokers: 2, Properties: map[string]string{"broker.session.timeout.ms": "18000"},
 		Security: &realkafka.Security{Protocol: "SASL_PLAINTEXT", Users: map[string]string{"shop": "secret"}},
@@ -137,15 +136,4 @@ func startPayments(t *testing.T, cluster *realkafka.Cluster) *kadm.ACLBuilder {
 	groupmember.ForTest(t, nil, kgo.SeedBrokers(cluster.SecuredBootstrap()...), kgo.SASL(plain.Auth{User: "shop", Pass: "secret"}.AsMechanism()),
 		kgo.ClientID("payments-1"), kgo.ConsumerGroup("payments"), kgo.ConsumeTopics("orders"))
 	return mayRead().Topics("orders")
-}
-
-// buildRelease builds the sidecar binary of a commit in this repository.
-func buildRelease(t *testing.T, commit string) string {
-	dir, err := jvm.Cached("release-"+commit, func(dir string) error {
-		cmd := exec.Command("sh", "-ec", `git -C ../.. archive "$0" | tar x -C "$1"; go build -C "$1" -tags grpcnotrace,beside ./cmd/kraftside`, commit, dir)
-		cmd.Stderr = os.Stderr
-		return cmd.Run()
-	})
-	require.NoError(t, err)
-	return dir + "/kraftside"
 }

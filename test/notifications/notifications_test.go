@@ -85,7 +85,7 @@ type scenario struct {
 // TestNotifications runs overlapping incidents. The deployment takes place during the five minutes in which the poison
 // pills become critical, and the broker outage while their alerts are firing.
 func TestNotifications(t *testing.T) {
-	s := startScenario(t, func(s *scenario, id int32) []string { return []string{"--metadata.dir", s.LogDir(id)} })
+	s := startScenario(t, readsLogDir)
 	poisonedAt := s.poisonGroups()
 	s.startAffectedGroups()
 
@@ -132,18 +132,39 @@ func TestNotifications(t *testing.T) {
 
 // startScenario starts Kafka and the sidecars. sourceFlags returns the flags that say where a sidecar reads the logs.
 func startScenario(t *testing.T, sourceFlags func(*scenario, int32) []string) *scenario {
-	logDir, err := filepath.Abs("../../bin/notifications/" + time.Now().UTC().Format("0102-150405"))
-	require.NoError(t, err)
-	require.NoError(t, os.MkdirAll(logDir, 0o755))
-	t.Logf("the logs of the sidecars and Alertmanager are in %s", logDir)
-	s := &scenario{
-		t: t, logDir: logDir, cure: make(chan struct{}),
-		alertmanager: newReceiver(t, "Alertmanager's receiver", decodeAlertmanager),
-		webhook:      newReceiver(t, "the webhook", decodeWebhook),
-	}
+	s := newScenario(t)
+	s.alertmanager, s.webhook = newReceiver(t, "Alertmanager's receiver", decodeAlertmanager), newReceiver(t, "the webhook", decodeWebhook)
 	// Compile first, so that the compiler does not compete with Kafka.
-	binary, alertmanager := kraftsidebin.Path(t), startAlertmanager(t, logDir, s.alertmanager.url)
-	s.Cluster = realkafka.Start(t, realkafka.Config{Controllers: 1, Properties: map[string]string{
+	binary, alertmanager := kraftsidebin.Path(t), startAlertmanager(t, s.logDir, s.alertmanager.url)
+	s.startCluster()
+	s.startSidecars([]string{binary, binary, binary}, sourceFlags, "KRAFTSIDE_NOTIFY_ALERTMANAGER_URL="+alertmanager,
+		"KRAFTSIDE_NOTIFY_WEBHOOK_URL="+s.webhook.url+"/"+secret)
+	for group, id := range coordinators {
+		s.awaitCoordinator(group, id)
+	}
+	return s
+}
+
+func readsLogDir(s *scenario, id int32) []string { return []string{"--metadata.dir", s.LogDir(id)} }
+
+func newScenario(t *testing.T) *scenario {
+	s := &scenario{t: t, logDir: "../../bin/notifications", cure: make(chan struct{})}
+	s.logDir = s.newLogDir(time.Now().UTC().Format("0102-150405"))
+	t.Logf("the logs of the sidecars and Alertmanager are in %s", s.logDir)
+	return s
+}
+
+// newLogDir creates a subdirectory of logDir.
+func (s *scenario) newLogDir(name string) string {
+	dir, err := filepath.Abs(filepath.Join(s.logDir, name))
+	require.NoError(s.t, err)
+	require.NoError(s.t, os.MkdirAll(dir, 0o755))
+	return dir
+}
+
+// startCluster starts Kafka with its topics and their producer.
+func (s *scenario) startCluster() {
+	s.Cluster = realkafka.Start(s.t, realkafka.Config{Controllers: 1, Properties: map[string]string{
 		"auto.create.topics.enable":               "false",
 		"offsets.topic.num.partitions":            fmt.Sprint(offsetsPartitions),
 		"broker.session.timeout.ms":               "9000",
@@ -152,15 +173,9 @@ func startScenario(t *testing.T, sourceFlags func(*scenario, int32) []string) *s
 		"group.consumer.heartbeat.interval.ms":    "1000",
 		"group.consumer.session.timeout.ms":       "15000",
 	}})
-	s.client = s.newClient(t.Context())
+	s.client = s.newClient(s.t.Context())
 	s.createTopics()
 	s.startProducer()
-	s.startSidecars(binary, sourceFlags, "KRAFTSIDE_NOTIFY_ALERTMANAGER_URL="+alertmanager,
-		"KRAFTSIDE_NOTIFY_WEBHOOK_URL="+s.webhook.url+"/"+secret)
-	for group, id := range coordinators {
-		s.awaitCoordinator(group, id)
-	}
-	return s
 }
 
 // poisonGroups starts two groups, and returns the time at which it sent them a poison pill.

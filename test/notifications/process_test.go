@@ -31,14 +31,15 @@ type sidecar struct {
 	store string
 }
 
-// startSidecars starts one sidecar per broker, with env as its environment. Sidecar N listens on 127.0.0.N.
-func (s *scenario) startSidecars(binary string, sourceFlags func(*scenario, int32) []string, env ...string) {
+// startSidecars starts one sidecar per broker, each with its own binary and with env as its environment. Sidecar N listens
+// on 127.0.0.N.
+func (s *scenario) startSidecars(binaries []string, sourceFlags func(*scenario, int32) []string, env ...string) {
 	port := freePort(s.t)
 	s.sidecars = map[int32]*sidecar{}
-	for _, id := range s.BrokerIDs() {
+	for i, id := range s.BrokerIDs() {
 		address := fmt.Sprintf("127.0.0.%d:%d", id, port)
 		c := &sidecar{url: "http://" + address, store: filepath.Join(s.t.TempDir(), "store")}
-		c.binary, c.env, c.log = binary, env, filepath.Join(s.logDir, fmt.Sprintf("sidecar-%d.log", id))
+		c.binary, c.env, c.log = binaries[i], env, filepath.Join(s.logDir, fmt.Sprintf("sidecar-%d.log", id))
 		c.flags = []string{
 			"--node-id", fmt.Sprint(id), "--cluster-name", clusterName, "--store.dir", c.store,
 			"--kafka.bootstrap", strings.Join(s.Bootstrap(), ","),

@@ -28,6 +28,8 @@ const (
 	// The only replica of busyTopic and of idleTopic is on the broker that fails.
 	busyTopic = "clicks"
 	idleTopic = "audit"
+	// The only replica of singleReplicaTopic is on broker 3.
+	singleReplicaTopic = "views"
 
 	// poison is the value of a message that blocks its consumer until scenario.cure is closed.
 	poison = "poison"
@@ -52,6 +54,7 @@ func (s *scenario) createTopics() {
 		deployedTopic:      {ledBy(1), ledBy(2), ledBy(3)},
 		busyTopic:          {{failingBroker}},
 		idleTopic:          {{failingBroker}},
+		singleReplicaTopic: {{3}},
 	} {
 		topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
 		for p, replicas := range partitions {
@@ -87,7 +90,7 @@ func (s *scenario) startProducer() {
 	producer := s.newClient(ctx)
 	go func() {
 		for pause.For(ctx, time.Second) == nil {
-			for topic, partitions := range map[string]int32{poisonedTopic: 1, deployedTopic: 3, busyTopic: 1} {
+			for topic, partitions := range map[string]int32{poisonedTopic: 1, deployedTopic: 3, busyTopic: 1, singleReplicaTopic: 1} {
 				for p := range partitions {
 					producer.TryProduce(ctx, &kgo.Record{Topic: topic, Partition: p}, nil)
 				}

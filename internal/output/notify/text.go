@@ -19,9 +19,10 @@ func (a *Alert) Words() int {
 // the step as a whole, because any of its sentences may be a warning.
 func (a *Alert) Word(date shortanswer.Dating) {
 	parts := a.Answer.Only(shortanswer.What, shortanswer.Lag, shortanswer.Remark, shortanswer.Impact, shortanswer.Suspect, shortanswer.Why)
+	others := a.Others
 	omitBeyond := func(keep shortanswer.Priority) {
 		for isShorter := true; isShorter; {
-			a.Summary, a.Evidence = parts.Summary(date)+a.Others, parts.Reason(date)
+			a.Summary, a.Evidence = parts.Summary(date)+others, parts.Reason(date)
 			if a.Words() <= MaxWords {
 				return
 			}
@@ -44,4 +45,8 @@ func (a *Alert) Word(date shortanswer.Dating) {
 	refer(a.Remedy, a.Explain+" # prints the command")
 	omitBeyond(shortanswer.Essential) // the step matters more than a guess
 	refer(runExplain, "")
+	if a.Class == Cluster && a.Words() > MaxWords { // unlike the groups of a merged alert, these are only its impact
+		others = ""
+		omitBeyond(shortanswer.Essential)
+	}
 }

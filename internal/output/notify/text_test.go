@@ -62,3 +62,14 @@ func TestWordOmitsTheLeastImportantPartsFirst(t *testing.T) {
 		"|",
 	}, got)
 }
+
+func TestWordOmitsTheAffectedGroupsLast(t *testing.T) {
+	const groups = " It affects 10 groups, including payments."
+	for words := 1; words <= 50; words++ {
+		a := worded(words, func(*shortanswer.Parts) {})
+		a.Others = groups
+		a.Word(shortanswer.Absolute)
+		assert.LessOrEqual(t, a.Words(), MaxWords, "%+v", a)
+		assert.Equal(t, words <= 45, strings.HasSuffix(a.Summary, groups), "%+v", a)
+	}
+}

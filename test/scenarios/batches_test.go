@@ -9,6 +9,8 @@ type batch struct {
 	cluster cluster
 	// asked, if not zero, is the earliest time of a question.
 	asked minute
+	// ends, if not zero, is when all workloads stop. The play functions then ask their own questions, and can repair their faults.
+	ends minute
 	// lingers is how long the recording continues after the last workload has stopped.
 	lingers time.Duration
 	// faultCohort and healthyCohort are the default score.Truth.Cohort of the scenarios with and without a fault.
@@ -25,7 +27,7 @@ var batches = map[string]batch{
 	"trial":     {cluster: singleReplica},
 	"reports":   {cluster: shortTimeouts},
 	"findings":  {cluster: production},
-	"baselines": {cluster: longRunning, healthyCohort: "applications"},
+	"baselines": {cluster: longRunning, ends: timetableEnds, healthyCohort: "applications"},
 	"frameworks": {
 		cluster: frameworksCluster, asked: frameworksAsked, faultCohort: "frameworks", healthyCohort: "healthy frameworks",
 	},
@@ -38,6 +40,10 @@ var batches = map[string]batch{
 	"twins": {cluster: twinsCluster, asked: twinsAsked, lingers: 100 * time.Second, faultCohort: "twins"},
 
 	"fetch-paths": {cluster: fetchPathsCluster, asked: fetchPathsAsked, faultCohort: "fetch paths"},
+
+	// These batches have faults whose subject is not a group, so they are also replayed with one sidecar per broker.
+	"outages":  {cluster: outageCluster, ends: outagesEnd},
+	"blackout": {cluster: outageCluster, ends: blackoutEnds},
 
 	// These batches have the applications' logs and thread dumps, and their own scoreboard.
 	"client-logs": {cluster: loggedCluster(everyService...), asked: loggedAsked, faultCohort: "services", healthyCohort: "healthy services", hasClientLogs: true},

@@ -94,7 +94,7 @@ func brokerFaults() []scenario {
 			source: "confluentinc/librdkafka#1538",
 			truth: score.Truth{
 				Fault: "the only replica of a partition returns with an empty disk", Ongoing: true, Pages: true,
-				Causes: []string{"aheadOfLog"}, Symptoms: []string{"partitionsOffline"},
+				Causes: []string{"aheadOfLog"}, Symptoms: []string{"partitionsOffline", "logDirectoryOffline"},
 			},
 			play: asReport(franzGo, func(r report) {
 				topic := r.newTraffic([]int32{witness, witness, wipedBroker}).topic

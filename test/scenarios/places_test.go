@@ -58,6 +58,8 @@ var otherPlaces = map[string][]string{
 	"collectd-bridge": inTrafficAndApplication, "booking-saga": inTrafficAndApplication, "short-retention": inTrafficAndApplication,
 	"hot-partition": inTraffic, "uneven-lag": inTraffic, "traffic-spike": inTraffic, "hot-key": inTraffic, "group-full": {score.Traffic, score.Cluster},
 
+	"hung-after-outage": {score.Application, score.Cluster + ":partitionsOffline"},
+
 	"host-metrics": {score.Application, score.Cluster + ":messagesLost"},
 	"overtaken":    inClusterAndApplication, "fleet-events": inClusterAndApplication, "deleted-records": inClusterWhileStopped, "retention-lowered": inClusterWhileStopped,
 	"records-deleted": inClusterWhileStopped,

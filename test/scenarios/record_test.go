@@ -65,8 +65,8 @@ func (b batch) record(t *testing.T, name string) {
 				s.at(b.asked)
 				done()
 				defer live.ask(s)()
-				if b.cluster.timetable {
-					s.finishTimetable()
+				if b.ends > 0 {
+					s.finishTimetable(b.ends)
 				} else {
 					s.observe(&one, roll)
 				}
@@ -90,6 +90,7 @@ func (b batch) record(t *testing.T, name string) {
 	}
 	finished.Wait()
 	time.Sleep(b.lingers)
+	manifest.SidecarOutages = c.sidecarOutages
 	manifest.Runs = slices.DeleteFunc(runs, func(r score.Run) bool { return r.Group == "" })
 	path := filepath.Join(cmp.Or(*output, t.TempDir()), name+".zip")
 	assert.NoError(t, watcher.Save(path, manifest))
@@ -150,11 +151,11 @@ func (s *reproduction) observe(one *scenario, roll *rollingRestart) {
 
 // finishTimetable keeps the workload running until the timetable ends. It sets the times of the question and of
 // the end, unless the play function has set them.
-func (s *reproduction) finishTimetable() {
+func (s *reproduction) finishTimetable(ends minute) {
 	if s.run.Asked.IsZero() {
 		s.askAt(healthyAsked)
 	}
-	s.at(timetableEnds)
+	s.at(ends)
 	if s.run.Ended.IsZero() {
 		s.run.Ended = time.Now()
 	}

@@ -34,6 +34,8 @@ type testCluster struct {
 	edits map[string]string
 	// once holds a func() for each action that several scenarios share, by name.
 	once sync.Map
+	// sidecarOutages is saved in the manifest. It is guarded by mu.
+	sidecarOutages []score.SidecarOutage
 	// clientLogs is the directory for the services' logs and thread dumps.
 	clientLogs string
 	// remoteTier is the directory of tiered storage, if the cluster has it.

@@ -4,13 +4,11 @@ package scenarios
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/score"
 )
 
@@ -71,19 +69,4 @@ func (c *testCluster) followTimetable(t *testing.T) score.Manifest {
 		Restarts:        []score.Period{{From: from, Until: time.Now()}},
 		SidecarRestarts: []score.SidecarRestart{{At: c.timeOf(sidecarRestarts)}, {At: c.timeOf(sidecarIsWiped), Wipes: true}},
 	}
-}
-
-func (c *testCluster) awaitInSync(t *testing.T) {
-	await.Until(t, "all replicas are in sync", func() error {
-		time.Sleep(time.Second)
-		topics, err := c.Admin().ListTopicsWithInternal(t.Context())
-		for _, topic := range topics {
-			for _, p := range topic.Partitions {
-				if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
-					return fmt.Errorf("%s-%d has the ISR %v", p.Topic, p.Partition, p.ISR)
-				}
-			}
-		}
-		return err
-	})
 }

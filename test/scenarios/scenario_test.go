@@ -40,7 +40,8 @@ func allScenarios() []scenario {
 			staticMemberFaults(), assignmentFaults(), topicFaults(), throughputFaults(), commitFaults(), offsetFaults(),
 			retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
 			streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(), twins()),
-		placed(score.Cluster, sickCoordinator()), fetchPathFaults(), loggedScenarios("client-logs", loggedFaults()),
+		placed(score.Cluster, sickCoordinator(), brokerOutages()), placed(score.Application, faultsAroundOutage()),
+		fetchPathFaults(), loggedScenarios("client-logs", loggedFaults()),
 		loggedScenarios("client-logs-spring", springServiceFaults()), loggedScenarios("client-logs-unseen", basicFaults(unseenServices...)),
 		placed(score.Application, healthyClients(), healthyApplications(), healthyPrograms()), blind3Scenarios(),
 	)
@@ -73,7 +74,8 @@ func TestLibraryIsConsistent(t *testing.T) {
 		if truth.Fault == "" {
 			assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms, Places: s.truth.Places}, s.truth, "%s is healthy", s.name)
 		}
-		assert.True(t, truth.Pages || truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
+		assert.True(t, truth.Pages || truth.Warns || truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
+		assert.True(t, !truth.Warns || !truth.Pages && truth.Subject != score.Subject{}, "%s: a warning needs a subject, and excludes a page", s.name)
 		assert.True(t, truth.Cohort != "" || !truth.LeavesNoTrace, s.name)
 		for _, cause := range truth.Causes {
 			assert.NotContains(t, truth.Symptoms, cause, s.name)

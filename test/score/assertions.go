@@ -30,6 +30,7 @@ func (j *judge) checkAssertions(d *diagnosis, at time.Time) {
 	hasEnded := at.After(j.Ended)
 	for i := range d.Findings {
 		f := &d.Findings[i]
+		j.checkExplainedBy(f, at)
 		for _, cause := range f.supportedCauses() {
 			if !j.isTrue(cause) {
 				j.failAssertion(cause, f, at, f.Evidence)

@@ -33,7 +33,8 @@ func ReplayMissing(t *testing.T, known Board, recordings []string, truths map[st
 	return replayAll(t, known, recordings, truths, modeNames, time.Minute)
 }
 
-// ReplayInDetail is like Replay, but reads the candidates in every sample, which Violations needs.
+// ReplayInDetail is like Replay, but reads the candidates in every sample, which Violations needs. The result also
+// has a row for each broker, each sampled topic and the cluster, so it cannot be printed.
 func ReplayInDetail(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
 	return replayAll(t, nil, recordings, truths, modeNames, 0)
 }
@@ -68,13 +69,14 @@ func replayAll(t *testing.T, known Board, recordings []string, truths map[string
 	t.Run("replay", func(t *testing.T) {
 		for _, path := range recordings {
 			open := sync.OnceValues(func() (*simcluster.Recording, error) { return simcluster.Open(path) })
+			batch := strings.TrimSuffix(filepath.Base(path), ".zip")
 			for _, name := range modeNames {
 				m := modeNamed(t, name)
-				t.Run(strings.TrimSuffix(filepath.Base(path), ".zip")+"/"+m.name, func(t *testing.T) {
+				t.Run(batch+"/"+m.name, func(t *testing.T) {
 					t.Parallel()
 					recording, err := open()
 					require.NoError(t, err)
-					grades := m.grade(t, known, recording, truths, detailInterval)
+					grades := m.grade(t, known, batch, recording, truths, detailInterval)
 					mu.Lock()
 					defer mu.Unlock()
 					for id, g := range grades {
@@ -92,30 +94,42 @@ func replayAll(t *testing.T, known Board, recordings []string, truths map[string
 	return board
 }
 
-func (m *mode) grade(t *testing.T, known Board, recording *simcluster.Recording, truths map[string]Truth, detailInterval time.Duration) Board {
+func (m *mode) grade(
+	t *testing.T, known Board, batch string, recording *simcluster.Recording, truths map[string]Truth, detailInterval time.Duration,
+) Board {
 	if m.readsLogs && recording.ServerLogs == nil {
 		return nil
 	}
 	var manifest Manifest
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
-	if m.restarts && manifest.SidecarRestarts == nil {
+	faults, isCompared := subjectFaults(manifest.Runs, truths), detailInterval == 0
+	if m.restarts && manifest.SidecarRestarts == nil || m.hasPeers && faults == nil {
 		return nil
 	}
 	if grades := known.gradesOf(manifest.Runs, m.name); grades != nil && manifest.SidecarRestarts == nil {
 		return grades // a recording with sidecar restarts is replayed again, because ReplayInDetail omits them
 	}
-	if isCompared := detailInterval == 0; isCompared && !m.restarts { // a restart loses input
+	if isCompared && !m.restarts { // a restart loses input
 		manifest.SidecarRestarts = nil
 	}
 	r := newReplay(t, *m, recording, &manifest)
 	r.samples, r.detailInterval, r.explains = true, detailInterval, *transcripts != ""
+	if isCompared || faults != nil {
+		r.subjects, r.subjectOf = make(map[Subject][]sample), subjectsByGroup(manifest.Runs, truths)
+	}
 	observed, grades := r.observe(t, &manifest), make(Board)
+	if isCompared {
+		for subject, samples := range r.subjects {
+			j := subjectJudge{subject, recording, faults}
+			grades[fmt.Sprint(batch, ": ", subject)] = map[string]grade{m.name: j.grade(samples)}
+		}
+	}
 	for _, run := range manifest.Runs {
 		truth, isListed := truths[run.name()]
 		require.True(t, isListed, "the recorded scenario %s is not in the table", run.name())
 		j := judge{
 			Truth: &truth, Run: &run, observation: observed[run.Group], recording: recording,
-			restarts: manifest.Restarts, sidecarRestarts: manifest.SidecarRestarts,
+			restarts: manifest.Restarts, sidecarRestarts: manifest.SidecarRestarts, faults: faults, subjects: r.subjects,
 		}
 		if !m.readsClientLogs {
 			grades[run.name()] = map[string]grade{m.name: j.gradeAndLog(t, m.name)}
@@ -159,14 +173,15 @@ func (j *judge) gradeAndLog(t *testing.T, mode string) grade {
 
 func (c claim) String() string { return strings.TrimSuffix(c.term+"@"+c.client, "@") }
 
-// String returns the board as tables: the totals, the effect of the brokers' logs, the totals of each cohort, the verdicts
-// with the time to detection, the times to page, and the errors.
+// String returns the board as tables: the totals, the effect of the brokers' logs and of peers, the totals of each cohort, the
+// verdicts with the time to detection, the times to page, and the errors.
 func (b Board) String() string {
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	row := func(title string, cell func(mode string) any) { writeRow(w, modes, title, cell) }
 	b.writeTotals(w, modes, " SCENARIOS")
 	b.writeBrokerLog(w)
+	b.writeSubjects(w)
 	b.writeCohorts(w)
 	fmt.Fprintln(w)
 	ids := slices.Sorted(maps.Keys(b))
@@ -286,7 +301,7 @@ func (b Board) writePages(w io.Writer) {
 }
 
 func (g grade) falseStatements() int {
-	return len(g.errors) - g.has(falsePage, missedPage, latePage) - g.has(lifecycleErrors...)
+	return len(g.errors) - g.has(falsePage, missedPage, latePage) - g.has(lifecycleErrors...) - g.has(subjectErrors...)
 }
 
 // has returns how many of the given kinds of errors the grade has.

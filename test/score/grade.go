@@ -46,6 +46,8 @@ type grade struct {
 	hasPlace bool
 	// isDisguised is set if a page was not sent because the fault looks like a healthy group.
 	isDisguised bool
+	// hasSubjects is set if some scenario of the recording has a Truth.Subject.
+	hasSubjects bool
 	classic     certainty
 	// samples holds the diagnoses for a comparison with other modes, and origin is the time from which a message counts.
 	samples []sample
@@ -80,6 +82,9 @@ type judge struct {
 	recording       *simcluster.Recording
 	restarts        []Period
 	sidecarRestarts []SidecarRestart
+	// faults lists the recording's faults that have a Truth.Subject, and subjects holds the samples of all such subjects.
+	faults   []subjectFault
+	subjects map[Subject][]sample
 	grade
 }
 
@@ -94,16 +99,25 @@ func (j *judge) run() grade {
 	j.verdict = j.judgeCause()
 	j.checkStatements()
 	j.checkSamples()
-	j.checkPages()
-	j.checkIncident()
+	if j.hasSubject() {
+		j.checkSubjectSamples()
+		j.checkSubjectPages()
+		j.checkImpact()
+	} else {
+		j.checkPages()
+		j.checkIncident()
+	}
+	if j.hasSubjects = j.faults != nil; j.hasSubjects {
+		j.checkIncidents()
+	}
 	j.measureNoise()
 	j.countClassicRebalances()
 	return j.grade
 }
 
-func (j *judge) isTrue(term string) bool { return j.isCause(term) || slices.Contains(j.Symptoms, term) }
+func (t *Truth) isTrue(term string) bool { return t.isCause(term) || slices.Contains(t.Symptoms, term) }
 
-func (j *judge) isCause(term string) bool { return slices.Contains(j.Causes, term) }
+func (t *Truth) isCause(term string) bool { return slices.Contains(t.Causes, term) }
 
 // hasProblem reports whether the answer has a warning or a critical finding.
 func (j *judge) hasProblem() bool {
@@ -190,6 +204,8 @@ func (j *judge) judgeCause() verdict {
 	}
 	leadsWithFalsehood := len(j.claims) > 0 && j.claims[0].isProblem && !j.claims[0].isTrue && !j.duringRestart(j.answeredAt)
 	switch {
+	case j.hasSubject():
+		return j.judgeSubject()
 	case j.isInMatrix():
 		return j.judgeLead()
 	case leadsWithFalsehood:

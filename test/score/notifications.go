@@ -28,10 +28,11 @@ const (
 // lifecycleErrors lists the errors in the messages of an incident that was notified.
 var lifecycleErrors = []string{duplicateFiring, earlyResolution, missedResolution, duplicateResolution, changedIdentity}
 
-// notification is a webhook message. Group is empty if it is about the cluster.
+// notification is a webhook message. At most one of Group, Broker and Topic is set.
 type notification struct {
 	at                                time.Time
-	ID, Status, Severity, Kind, Group string
+	ID, Status, Severity, Kind        string
+	CurrentKind, Group, Broker, Topic string
 	Summary, Place, Evidence, Remedy  string
 }
 

@@ -59,6 +59,9 @@ func (d *diagnosis) assertions() map[string][]string {
 		if f.Place == Application {
 			said = append(said, "place applicationOrNetwork")
 		}
+		if f.ExplainedBy != nil { // a broker is a part of the cluster
+			said = append(said, "explained by "+f.ExplainedBy.Subject.String(), "explained by "+WholeCluster.String())
+		}
 		all[f.Kind] = said
 	}
 	return all
@@ -103,7 +106,7 @@ func (b Board) Violations() (all []string) {
 			found := exceeds(grades[c.mode].samples, grades[c.other].samples, c.mode == "noise" || c.other == "noise")
 			for _, key := range slices.Sorted(maps.Keys(found)) {
 				after := found[key].Sub(grades[c.mode].origin).Round(time.Second)
-				all = append(all, fmt.Sprintf("%s: %s, but not %s: %s: %v after the fault", id, c.mode, c.other, key, after))
+				all = append(all, fmt.Sprintf("%s: %s, but not %s: %s: after %v", id, c.mode, c.other, key, after))
 			}
 		}
 	}

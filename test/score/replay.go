@@ -3,8 +3,8 @@ package score
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -37,6 +37,8 @@ type mode struct {
 	readsLogs bool
 	// readsClientLogs is set for clientLogModes.
 	readsClientLogs bool
+	// hasPeers is set for peerModes, and diesWithBroker if a sidecar is down whenever its broker is.
+	hasPeers, diesWithBroker bool
 	// The remaining fields make the variants.
 	withoutHeaders, withoutLag, startsLate, restarts, addsNoise bool
 }
@@ -50,7 +52,7 @@ var modes = []mode{
 	{name: "oneShotPolling+250ms", level: "polling", oneShot: true, latency: 250 * time.Millisecond},
 }
 
-var allModes = append(modes, withBrokerLog)
+var allModes = slices.Concat(modes, []mode{withBrokerLog}, peerModes)
 
 // FullMode is the name of the mode in which a sidecar watches at the full access level.
 const FullMode = "full"
@@ -107,6 +109,10 @@ type replay struct {
 	explains     bool
 	explainFlags []string
 	clientFiles  *clientFiles // nil unless the mode reads them
+	// subjectOf holds each Truth.Subject by group ID. If there is any, the incidents are listed at the end.
+	subjectOf map[string]Subject
+	// subjects receives the samples of the brokers, the topics and the cluster, unless it is nil.
+	subjects map[Subject][]sample
 }
 
 const (
@@ -136,6 +142,12 @@ type observation struct {
 	notifications []notification
 	// mentions holds the notifications about other groups that also stand for this one.
 	mentions []notification
+	// aboutSubject is the answer about the Truth.Subject. It is nil if there is none, or if kraftside did not know.
+	aboutSubject *diagnosis
+	// incidents holds each running sidecar's list at the end of the replay, if the recording has a Truth.Subject.
+	incidents [][]listedIncident
+	// isWatching reports whether any sidecar was running at a time. It is nil for a one-shot query.
+	isWatching func(time.Time) bool
 	// outline identifies the conclusions of the last sample, and detailedAt is when the candidates were last read.
 	outline    string
 	detailedAt time.Time
@@ -158,7 +170,9 @@ type candidate = api.Candidate
 
 type finding struct {
 	api.Finding
-	SinceIsBound bool `json:"sinceIsBound"`
+	Subject      Subject    `json:"subject"`
+	ExplainedBy  *findingID `json:"explainedBy"`
+	SinceIsBound bool       `json:"sinceIsBound"`
 	Messages     *struct {
 		Value int64
 		Bound string
@@ -266,7 +280,7 @@ func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// watch runs one sidecar for the whole recording, and restarts it as the manifest says.
+// watch runs one sidecar or the peers for the whole recording, and restarts or stops them as the manifest says.
 func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Manifest, all map[string]*observation) {
 	c := m.config(network)
 	c.Notify.Webhook.URL = "http://" + webhookAddress
@@ -281,12 +295,16 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 		defer stopWriting()
 	}
 	received := receiveNotifications(t, network)
-	client := &http.Client{Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true, DisableCompression: true}}
-	stop := m.startSidecar(t, c, client, all)
+	var sidecars deployment = &standalone{network}
+	if m.hasPeers {
+		sidecars = &peers{m, network, manifest.SidecarOutages}
+	}
+	client := sidecars.client()
+	stop := m.startSampled(t, sidecars, c, all)
 	var asking sync.WaitGroup
 	for i, run := range manifest.Runs {
 		o := all[run.Group]
-		o.watchedFrom = time.Now()
+		o.watchedFrom, o.isWatching = time.Now(), sidecars.isWatching
 		for _, r := range manifest.SidecarRestarts {
 			if r.Wipes && r.At.Before(run.Asked) {
 				o.watchedFrom = r.At
@@ -306,15 +324,22 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 			assert.NoError(t, os.RemoveAll(c.Store.Dir))
 		}
 		<-time.After(downtime)
-		stop = m.startSidecar(t, c, client, all)
+		stop = m.startSampled(t, sidecars, c, all)
 	}
 	if asking.Wait(); m.samples {
 		<-time.After(time.Until(m.recording.End()))
 	}
+	var incidents [][]listedIncident
+	if len(m.subjectOf) > 0 {
+		incidents = listIncidents(t, sidecars.eachClient())
+	}
 	stop()
-	for _, n := range received() {
-		for _, run := range manifest.Runs {
-			if o := all[run.Group]; (n.Group == run.Group || n.Group == "") && !n.at.After(run.Ended) {
+	notifications := received()
+	for _, run := range manifest.Runs {
+		o := all[run.Group]
+		o.incidents = incidents
+		for _, n := range notifications {
+			if (n.Group == run.Group || n.Group == "") && !n.at.After(run.Ended) {
 				o.notifications = append(o.notifications, n)
 			} else if n.alsoNames(run.Group) && !n.at.After(run.Ended) {
 				o.mentions = append(o.mentions, n)
@@ -323,30 +348,46 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 	}
 }
 
-// startSidecar runs a sidecar, and samples its diagnoses, until stop is called.
-func (m *replay) startSidecar(t *testing.T, c *config.Config, client *http.Client, all map[string]*observation) (stop func()) {
-	s, err := sidecar.Start(c, "", "score", slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
-	ctx, cancel := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	running.Go(func() { assert.NoError(t, s.Wait(ctx)) })
-	running.Go(func() {
+// listIncidents returns the incidents of all subjects according to each sidecar.
+func listIncidents(t *testing.T, clients []*http.Client) (lists [][]listedIncident) {
+	for _, client := range clients {
+		var list struct{ Incidents []listedIncident }
+		get(t, client, "/v1/incidents?subjects=all&limit=1000", &list)
+		lists = append(lists, list.Incidents)
+	}
+	return lists
+}
+
+// startSampled runs the sidecars, and samples their diagnoses, until stop is called.
+func (m *replay) startSampled(t *testing.T, sidecars deployment, c *config.Config, all map[string]*observation) (stop func()) {
+	stopSidecars, client := sidecars.start(t, c), sidecars.client()
+	stopSampling := inBackground(t, func(ctx context.Context) {
 		for m.samples && pause.For(ctx, time.Until(betweenTicks(time.Now().Truncate(sampleInterval).Add(sampleInterval)))) == nil {
-			var list struct {
-				Groups []struct {
-					Group     string
-					Diagnosis diagnosis
-				}
-			}
-			get(t, client, "/v1/groups?limit=1000", &list)
-			for _, g := range list.Groups {
-				if o := all[g.Group]; o != nil {
-					m.sample(t, client, g.Group, o, g.Diagnosis)
-				}
+			m.sampleGroups(t, client, all)
+			if m.subjects != nil && time.Since(time.Now().Truncate(subjectInterval)) < sampleInterval {
+				m.sampleSubjects(t, client)
 			}
 		}
 	})
-	return func() { cancel(); running.Wait() }
+	return func() {
+		stopSampling()
+		stopSidecars()
+	}
+}
+
+func (m *replay) sampleGroups(t *testing.T, client *http.Client, all map[string]*observation) {
+	var list struct {
+		Groups []struct {
+			Group     string
+			Diagnosis diagnosis
+		}
+	}
+	get(t, client, "/v1/groups?limit=1000", &list)
+	for _, g := range list.Groups {
+		if o := all[g.Group]; o != nil {
+			m.sample(t, client, g.Group, o, g.Diagnosis)
+		}
+	}
 }
 
 // sample adds a diagnosis from a list of groups, which omits the candidates. It requests those if they may have changed.
@@ -372,10 +413,18 @@ func betweenTicks(t time.Time) time.Time { return t.Truncate(time.Second).Add(33
 func receiveNotifications(t *testing.T, network *simcluster.Network) func() []notification {
 	listener, err := network.Listen("tcp", webhookAddress)
 	require.NoError(t, err)
-	var received []notification // the notifier sends one message at a time
+	var received []notification
+	var mu sync.Mutex
+	kinds := make(map[string]string) // by alert ID
 	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		n := notification{at: time.Now()}
 		if assert.NoError(t, json.NewDecoder(r.Body).Decode(&n)) {
+			mu.Lock()
+			defer mu.Unlock()
+			if n.isFiring() {
+				kinds[n.ID] = n.CurrentKind
+			}
+			n.CurrentKind = kinds[n.ID] // a resolution is about the subject that was notified
 			received = append(received, n)
 			text := notify.Alert{Summary: n.Summary, Place: n.Place, Evidence: n.Evidence, Remedy: n.Remedy}
 			assert.LessOrEqual(t, text.Words(), notify.MaxWords, "%+v", n)
@@ -393,6 +442,9 @@ func (m *replay) ask(t *testing.T, o *observation, client *http.Client, id strin
 	o.answeredAt = time.Now()
 	get(t, client, "/v1/groups/"+url.PathEscape(id), &o.group)
 	get(t, client, "/v1/groups/"+url.PathEscape(id)+"/rebalances?last=100", &o.rebalances)
+	if subject, has := m.subjectOf[id]; has {
+		o.aboutSubject = diagnose(t, client, subject)
+	}
 	if m.explains {
 		o.explanation = runExplain(t, client, id, "", m.explainFlags)
 	}
@@ -404,7 +456,7 @@ func (m *replay) ask(t *testing.T, o *observation, client *http.Client, id strin
 // get decodes a response. It leaves into unchanged if kraftside says that it does not know.
 func get(t *testing.T, client *http.Client, path string, into any) {
 	resp, err := client.Get(fmt.Sprint("http://", apiAddress, path))
-	if !assert.NoError(t, err) {
+	if errors.Is(err, errNoSidecar) || !assert.NoError(t, err) {
 		return
 	}
 	defer resp.Body.Close()

@@ -4,6 +4,8 @@ package score
 
 import (
 	"cmp"
+	"fmt"
+	"strings"
 	"time"
 )
 
@@ -20,6 +22,9 @@ import (
 type Truth struct {
 	// Fault describes the injected fault in a few words. It is empty for a healthy group.
 	Fault string
+	// Subject is the broker, the topic or the cluster that deserves the notification. It is zero if the scenario's group does.
+	// Several scenarios can share a subject, each with a group that the fault affects in another way.
+	Subject Subject
 	// Causes lists the terms that name the fault. One of them is enough. It is empty for a healthy group, and for a fault
 	// that kraftside has no term for.
 	Causes []string
@@ -36,6 +41,8 @@ type Truth struct {
 	Ongoing bool
 	// Pages is set if messages are not being processed or have been lost, which deserves a page if it lasts.
 	Pages bool
+	// Warns is set if the Subject deserves a warning instead of a page. If neither is set, it deserves no notification.
+	Warns bool
 	// PageWithin is the time from the fault by which the page must have arrived. Zero means DefaultDeadline.
 	PageWithin time.Duration
 	// Interval is the usual time between the group's commits or runs, if it is longer than 5 s. A finding may date the
@@ -51,6 +58,20 @@ type Truth struct {
 	// Disguise is set if the fault deserves a page, but Kafka's records look like a healthy group's. The board verifies that.
 	Disguise Disguise
 }
+
+// Subject is what a finding, an incident or a notification is about.
+type Subject struct{ Kind, Name string }
+
+// WholeCluster is the subject of a fault that no single broker or topic accounts for.
+var WholeCluster = Subject{Kind: "cluster"}
+
+// Broker returns a broker as a subject.
+func Broker(id int32) Subject { return Subject{"broker", fmt.Sprint(id)} }
+
+// Topic returns a topic as a subject.
+func Topic(name string) Subject { return Subject{"topic", name} }
+
+func (s Subject) String() string { return strings.TrimSpace(s.Kind + " " + s.Name) }
 
 // Disguise says why a fault looks like a healthy group.
 type Disguise uint8
@@ -150,6 +171,14 @@ type Manifest struct {
 	Restarts []Period `json:"restarts,omitempty"`
 	// SidecarRestarts lists the times at which a replay restarts kraftside, in order.
 	SidecarRestarts []SidecarRestart `json:"sidecarRestarts,omitempty"`
+	// SidecarOutages lists the periods in which a replay with peers runs without one of them.
+	SidecarOutages []SidecarOutage `json:"sidecarOutages,omitempty"`
+}
+
+// SidecarOutage is a period in which one broker's sidecar is down. It then starts again with its store.
+type SidecarOutage struct {
+	Broker int32 `json:"broker"`
+	Period
 }
 
 // SidecarRestart is a restart of kraftside.
@@ -164,3 +193,5 @@ type Period struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
 }
+
+func (p Period) contains(at time.Time) bool { return !at.Before(p.From) && at.Before(p.Until) }

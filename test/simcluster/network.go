@@ -57,7 +57,11 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	case address == Controller:
 		id = controllerID
 	case !isBroker:
-		return n.VirtualNetwork.DialContext(ctx, network, address)
+		conn, err := n.VirtualNetwork.DialContext(ctx, network, address)
+		if err != nil && ctx.Err() == nil {
+			err = fmt.Errorf("%w: %w", err, syscall.ECONNREFUSED)
+		}
+		return conn, err
 	}
 	n.mu.Lock()
 	n.dialed[id] = time.Now()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/recordbatch"
@@ -53,6 +54,10 @@ func (r *Recording) WithNoise() (*Recording, error) {
 		if !isNoOp || log[i].at < due {
 			continue
 		}
+		if count%len(noise) == 0 && r.fallsSilent(log[i].at) {
+			due = log[i].at + noiseInterval
+			continue
+		}
 		line := noise[count%len(noise)]
 		if count++; count > len(noise) && line == noise[1] { // that ACL stays, because it ties the user to its own group
 			continue
@@ -67,6 +72,17 @@ func (r *Recording) WithNoise() (*Recording, error) {
 		err = fmt.Errorf("the metadata log has room for only %d noise records", count)
 	}
 	return &noisy, err
+}
+
+// fallsSilent reports whether all brokers are down within two rounds of the noise from the given time on. The noise's broker
+// would then be the only one that runs, which is not an unrelated change.
+func (r *Recording) fallsSilent(from int64) bool {
+	for at := from; at < from+2*int64(len(noise))*noiseInterval; at += noiseInterval {
+		if !slices.ContainsFunc(r.Brokers(), func(id int32) bool { return r.Responds(id, time.UnixMilli(at)) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func encodeRecord(line string) ([]byte, error) {

@@ -141,6 +141,9 @@ func (b *broker) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
 			p := kmsg.ListOffsetsResponseTopicPartition{Partition: asked.Partition, Offset: -1, Timestamp: -1, LeaderEpoch: -1}
 			name := b.partitionName(t.Topic, asked.Partition)
 			o, isServed := b.offsetsAt(name, b.now)
+			if b.first().isUnderMinISR(t.Topic, asked.Partition) { // the next messages have the timestamps of rejected attempts
+				o, _ = get[Offsets](b, kmsg.ListOffsets, name)
+			}
 			if written, _ := b.written(logName(t.Topic, asked.Partition), b.now); len(written) > 0 {
 				o.End, o.Stable = end(written), end(written)
 			}

@@ -38,6 +38,8 @@ type Recording struct {
 	headers   map[string][]header  // by PartitionName
 	logs      map[string][]batch   // by TOPIC-PARTITION
 	brokers   map[string]int32     // by address
+
+	registrations []registrationChange // oldest first
 }
 
 // state is a Fact whose value is decoded on first use.
@@ -91,6 +93,9 @@ func Open(path string) (*Recording, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s: %w", path, f.Name, err)
 		}
+	}
+	if r.registrations, err = readRegistrations(r.logs[metadataLog]); err != nil {
+		return nil, fmt.Errorf("%s: the metadata log: %w", path, err)
 	}
 	return r, r.readClientLogs(ClientLogsOf(path))
 }

@@ -24,7 +24,7 @@ func TestTypeScript(t *testing.T) {
 	all := declarations{}
 	for _, v := range []any{
 		Report{}, LagHistory{}, Status{}, Timeline{}, Explanation{}, Groups[Summary]{}, TopicList[Topic]{}, OneTopic{}, BrokerList{}, Whatif[Prediction]{}, whatif.Change{}, Error{},
-		Coverage{}, IncidentList{},
+		Coverage{}, IncidentList{}, SubjectDiagnosis{},
 	} {
 		all.typeOf(reflect.TypeOf(v))
 	}

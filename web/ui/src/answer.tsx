@@ -1,10 +1,10 @@
-// The answer about a group or an incident, as every page shows it.
+// The answer about a subject or an incident, as every page shows it.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type * as api from "./api";
 import { manualHref } from "./manual";
-import { Badge, severityTone, type Tone } from "./parts";
-import { shown } from "./words";
+import { Badge, GroupLink, severityTone, type Tone } from "./parts";
+import { count, shown } from "./words";
 
 export const stateTone = (state: string): Tone => (state === "ok" ? "good" : severityTone(state));
 
@@ -27,7 +27,8 @@ export interface Figure {
 
 interface Props {
   answer: api.Answer;
-  figures: Figure[];
+  figures?: Figure[];
+  affected?: api.AffectedGroups;
   /** Replaces the label of the next step. */
   next?: string;
   /** Overrides the color of the state. */
@@ -35,20 +36,22 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export const AnswerPanel = ({ answer: a, figures, next, tone, children }: Props) => (
+export const AnswerPanel = ({ answer: a, figures = [], affected, next, tone, children }: Props) => (
   <section class={`answer ${tone ?? stateTone(a.state)}`} aria-label="Answer">
     <div class="headline">
       <p class="sentence">{shown(a.what)}</p>
-      <dl class="figures">
-        {figures.map((f) => (
-          <div key={f.label}>
-            <dt>{f.label}</dt>
-            <dd>{f.value}</dd>
-          </div>
-        ))}
-      </dl>
+      {figures.length > 0 && (
+        <dl class="figures">
+          {figures.map((f) => (
+            <div key={f.label}>
+              <dt>{f.label}</dt>
+              <dd>{f.value}</dd>
+            </div>
+          ))}
+        </dl>
+      )}
     </div>
-    <Reasons answer={a} next={next} />
+    <Reasons answer={a} affected={affected} next={next} />
     {(children || a.kind) && (
       <div class="actions">
         {children}
@@ -58,11 +61,12 @@ export const AnswerPanel = ({ answer: a, figures, next, tone, children }: Props)
   </section>
 );
 
-export function Reasons({ answer: a, next = "Next" }: { answer: api.Answer; next?: string }) {
+export function Reasons({ answer: a, affected, next = "Next" }: Pick<Props, "answer" | "affected" | "next">) {
   const lines = (...all: (string | undefined)[]) => all.flatMap((line) => (line ? <p key={line}>{shown(line)}</p> : []));
   const quotes = (...all: (string | undefined)[]) => all.flatMap((line) => (line ? <blockquote key={line}>{shown(line)}</blockquote> : []));
   const r = a.rebalance;
   const rows: [string, ComponentChildren[]][] = [
+    ["Impact", [...lines(a.effects), ...(affected?.groups.length ? [<Affected key="affected" {...affected} />] : [])]],
     ["Where", lines(a.where)],
     ["Why", [...lines(a.why), ...quotes(a.exception, ...(a.log ? [] : (a.quote ?? [])))]],
     ["Log", a.log ? [...lines(a.log), ...quotes(...(a.quote ?? []))] : []],
@@ -86,6 +90,17 @@ export function Reasons({ answer: a, next = "Next" }: { answer: api.Answer; next
     </dl>
   ) : null;
 }
+
+const maxAffected = 8;
+
+const Affected = ({ groups, more }: api.AffectedGroups) => (
+  <p>
+    It affects {more && "at least "}
+    {count(groups.length, "group")}
+    {groups.length > maxAffected ? ", including " : ": "}
+    {groups.slice(0, maxAffected).map((id, i) => [i > 0 && ", ", <GroupLink key={id} id={id} />])}.
+  </p>
+);
 
 /** Shows a command with a button that copies it. Browsers have no clipboard without HTTPS or localhost, so it then selects the text. */
 export function Command({ text }: { text: string }) {

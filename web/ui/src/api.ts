@@ -1223,6 +1223,18 @@ export interface Subject {
   name?: string;
 }
 
+export interface SubjectDiagnosis {
+  subject: Subject;
+  answer: Answer;
+  diagnosis: Diagnosis;
+  incidents: Array<Incident>;
+  missing: Array<Missing>;
+  loading?: Array<Loading>;
+  offsetsPartitions: Array<number>;
+  notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
+}
+
 export interface Subtopology {
   id: string;
   sourceTopics: Array<string>;

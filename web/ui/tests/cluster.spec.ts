@@ -10,6 +10,7 @@ test("a broker that goes down makes the other voters unsafe to restart", async (
     /zone-bbroker 2upsafe/,
     /zone-cbroker 3upsafe/,
   ]);
+  await expect(page.getByRole("region", { name: "Answer" })).toContainText("All brokers are up");
   await expect(card(page, "Partitions at risk")).toContainText("None.");
   await expect(rows("Voters")).toHaveText([/not known/, /not known/, /not known/]);
 
@@ -20,6 +21,7 @@ test("a broker that goes down makes the other voters unsafe to restart", async (
     /broker 2upnot safe.*quorum would lose its majority.*1 partition would go offline/,
     /broker 3fencedsince.*already down/,
   ]);
+  await expect(page.getByRole("region", { name: "Answer" }).first()).toContainText(/^Broker 3 has been down.*audit-0 is offline/);
   await expect(rows("Voters")).toHaveText([
     /node 1broker, controllerup active controller0 records/,
     /node 2.*up.*1 record/,
@@ -38,6 +40,6 @@ test("a broker that goes down makes the other voters unsafe to restart", async (
   await link(page, "Predict restart").click();
   await says(page, /controller quorum will be without a majority.*first start broker 3/);
   await link(page, "Overview").click();
-  await link(page, "broker 3 is down").click();
+  await link(page, "broker 3").click();
   await says(page, "Controller quorum");
 });

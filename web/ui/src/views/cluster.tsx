@@ -1,8 +1,10 @@
 import { href } from "../address";
+import { AnswerPanel, answerOf, StateBadge } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Badge, Card, Title, type Tone } from "../parts";
 import { ask } from "../server";
+import { diagnose } from "../subject";
 import { Table } from "../table";
 import { count, dated, named, shown, span } from "../words";
 
@@ -10,50 +12,70 @@ export const places = (p: api.PartitionCount) =>
   shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
   (p.count > p.first.length ? ` and ${count(p.count - p.first.length, "other")}` : "");
 
-/** Lists the problems that affect at least one partition, most severe first. */
+/** Counts the partitions in each abnormal state. Only a finding has a severity. */
 function risks(h: api.Health) {
-  const of = (tone: Tone, partitions: api.PartitionCount | undefined, problem: string, impact: string) =>
-    partitions?.count ? [{ tone, partitions, impact, what: `${count(partitions.count, "partition")} ${problem}` }] : [];
+  const of = (partitions: api.PartitionCount | undefined, problem: string, impact: string) =>
+    partitions?.count ? [{ partitions, impact, what: `${count(partitions.count, "partition")} ${problem}` }] : [];
   return [
-    ...of("bad", h.leaderless, "offline (no leader)", "Produce and fetch requests fail."),
-    ...of(
-      "bad",
-      h.underMinIsr,
-      "below min.insync.replicas",
-      "Producers with acks=all fail, and consumers receive no new records (Kafka 3.7+).",
-    ),
-    ...of("bad", h.offsetsUnderMinIsr, "of the offsets topic not writable", "Their groups cannot commit offsets or rebalance."),
-    ...of("bad", h.offlineDirectory, "with a replica in a failed log directory", "The replica is offline."),
-    ...of("warn", h.underReplicated, "under-replicated", "They tolerate fewer broker failures."),
-    ...of("warn", h.reassignmentWaits, "being reassigned to a broker that is down", "The reassignment is stalled."),
+    ...of(h.leaderless, "offline (no leader)", "Produce and fetch requests fail."),
+    ...of(h.underMinIsr, "below min.insync.replicas", "Producers with acks=all fail, and consumers receive no new records (Kafka 3.7+)."),
+    ...of(h.offsetsUnderMinIsr, "of the offsets topic not writable", "Their groups cannot commit offsets or rebalance."),
+    ...of(h.offlineDirectory, "with a replica in a failed log directory", "The replica is offline."),
+    ...of(h.underReplicated, "under-replicated", "They tolerate fewer broker failures."),
+    ...of(h.reassignmentWaits, "being reassigned to a broker that is down", "The reassignment is stalled."),
   ];
 }
 
-/** Lists the health problems of the Kafka cluster itself. */
-export const troubles = (h?: api.Health): { tone: Tone; what: string }[] =>
-  h ? [...h.brokersDown.map((b) => ({ tone: "bad" as const, what: `broker ${b.broker} is down` })), ...risks(h)] : [];
+/** Reports whether the cluster's state is current, and not only the last known one. */
+export const isClusterCurrent = (status: api.Status, failed: boolean) => !failed && !status.notCurrent?.some((n) => n.log === "metadata");
 
-export const Cluster = ({ status }: { status: Answer<api.Status> }) => (
-  <>
-    <Title text="Cluster" />
-    {/* Every sidecar has the whole metadata log, so missing peers do not make this view incomplete. */}
-    <Answered answer={{ ...status, value: status.value && { ...status.value, missing: [] } }}>
-      {(s) =>
-        s.health ? (
-          <Overview status={s} health={s.health} current={!status.error && !s.notCurrent?.some((n) => n.log === "metadata")} />
-        ) : (
-          <p class="dim">The cluster's health is not known.</p>
-        )
-      }
-    </Answered>
-  </>
-);
+export const FindingBadge = ({ severity, current }: { severity: string; current: boolean }) =>
+  current ? <StateBadge state={severity} /> : <Badge>{shown(severity)} (last known)</Badge>;
+
+export function Cluster({ status }: { status: Answer<api.Status> }) {
+  const current = Boolean(status.value && isClusterCurrent(status.value, Boolean(status.error)));
+  const worst = status.value?.findings?.[0];
+  return (
+    <>
+      <Title text="Cluster">{worst && <FindingBadge severity={worst.severity} current={current} />}</Title>
+      {/* Every sidecar has the whole metadata log, so missing peers do not make this view incomplete. */}
+      <Answered answer={{ ...status, value: status.value && { ...status.value, missing: [] } }}>
+        {(s) =>
+          s.health ? <Overview status={s} health={s.health} current={current} /> : <p class="dim">The cluster's health is not known.</p>
+        }
+      </Answered>
+    </>
+  );
+}
 
 interface Known {
   status: api.Status;
   health: api.Health;
   /** Whether the metadata is current. Otherwise every state is only the last known one. */
   current: boolean;
+}
+
+/** Shows the findings of the status, which also has the affected groups that only other sidecars know. */
+function Answers({ status: { findings }, current }: Known) {
+  if (!findings) return current ? <WithoutFindings /> : null;
+  return (
+    <>
+      {findings.map((f) => (
+        <AnswerPanel
+          key={JSON.stringify([f.subject, f.kind])}
+          answer={answerOf(f)}
+          affected={f.affectedGroups}
+          tone={current ? undefined : "plain"}
+        />
+      ))}
+    </>
+  );
+}
+
+/** Says what could not be checked, and whether an incident has just ended. */
+function WithoutFindings() {
+  const { value, error } = useAnswer([], () => diagnose({ kind: "cluster" }));
+  return value && !error ? <AnswerPanel answer={value.answer} /> : null;
 }
 
 const Observed = (p: { tone: Tone; current: boolean; text: string }) =>
@@ -64,6 +86,7 @@ function Overview(known: Known) {
   const brokers = useAnswer([], () => ask<api.BrokerList>("brokers"));
   return (
     <>
+      <Answers {...known} />
       <p>
         {count(kafka.brokers, "broker")},{" "}
         {access?.zooKeeper ? "ZooKeeper mode" : `metadata.version ${kafka.metadataVersion ?? "not known"}`}, cluster ID{" "}
@@ -202,7 +225,7 @@ const Partitions = ({ health, current }: Known) => (
       rows={risks(health)}
       empty={current ? "None." : "None in the last known state."}
       columns={{
-        Problem: (r) => <Observed tone={r.tone} current={current} text={r.what} />,
+        Problem: (r) => (current ? r.what : `${r.what} (last known)`),
         Partitions: (r) => places(r.partitions),
         Impact: (r) => (
           <>

@@ -5,6 +5,7 @@ import type * as api from "../api";
 import { useAnswer } from "../live";
 import { Answered, Badge, Labels, Title, timeLag, withoutMetadata } from "../parts";
 import { explain } from "../server";
+import { subjectHref } from "../subject";
 import { Timeline } from "../timeline/timeline";
 import { dated, named, number, shown, span } from "../words";
 import { Application, useDeeper } from "./application";
@@ -16,6 +17,7 @@ export function Group() {
   const response = useAnswer([id], () => explain(id));
   const [deeper, setDeeper] = useDeeper(response.value?.answer?.state);
   const [g, answer] = [response.value?.group, deeper?.answer ?? (response.value && answerIn(response.value))];
+  const cause = g?.diagnosis?.findings.find((f) => f.explainedBy)?.explainedBy;
   return (
     <>
       <Title text={named(id)}>
@@ -28,6 +30,7 @@ export function Group() {
             {answer && (
               <AnswerPanel answer={answer} figures={g ? figuresOf(g) : []}>
                 {(answer.kind || deeper) && <Application group={id} deeper={deeper} onChange={setDeeper} />}
+                {cause && <a href={subjectHref(cause)}>View the cause</a>}
                 {e.rebalance && <a href={href("rebalance", { group: id, id: e.rebalance.id })}>Latest rebalance</a>}
               </AnswerPanel>
             )}

@@ -1,25 +1,34 @@
 // One incident, to which its notifications link.
-import { href, param } from "../address";
+import { param } from "../address";
 import { AnswerPanel, answerOf, type Figure } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
 import { Answered, Card, Fold, Lines, Title } from "../parts";
 import { ask, explain } from "../server";
+import { subjectHref, subjectName, subjectParams } from "../subject";
 import { Timeline } from "../timeline/timeline";
-import { clock, dated, named, number, shown, span } from "../words";
+import { clock, dated, number, shown, span } from "../words";
 import { Application, useDeeper } from "./application";
 import { lasted, period, Severity } from "./incidents";
 
+function subjectInAddress(): api.Subject | undefined {
+  const kind = ["broker", "topic"].find((name) => param(name) !== undefined);
+  if (kind) return { kind, name: param(kind) };
+  return param("cluster") ? { kind: "cluster" } : undefined;
+}
+
 export function Incident() {
-  const group = param("group") ?? "";
-  const question = { group, incident: param("id"), at: new Date(Number(param("at"))).toJSON() ?? undefined };
+  const subject = subjectInAddress();
+  const group = subject ? undefined : (param("group") ?? "");
+  const about = { group, subject };
+  const question = { ...subjectParams(about), incident: param("id"), at: new Date(Number(param("at"))).toJSON() ?? undefined };
   const answer = useAnswer([question], () => ask<api.Report>("report", question));
-  const i = answer.value?.incidents[0];
+  const i = answer.value?.incidents[0] ?? answer.value?.clusterIncidents?.[0];
   const [deeper, setDeeper] = useDeeper(i?.ongoing ? i.severity : undefined);
-  const now = useAnswer([group, i?.ongoing], async () => (i?.ongoing ? (await explain(group)).group : null)).value;
+  const now = useAnswer([group, i?.ongoing], async () => (i?.ongoing && group !== undefined ? (await explain(group)).group : null)).value;
   return (
     <>
-      <Title text={`${named(group)} incident`}>
+      <Title text={`${subjectName(about)} incident`}>
         {i && <Severity {...i} />}
         {i && <span class="dim">{period(i)}</span>}
       </Title>
@@ -33,8 +42,8 @@ export function Incident() {
                 next={i.ongoing && (deeper || !isRepaired(i)) ? "Next" : "Suggested at the time"}
                 tone={i.ongoing ? undefined : "plain"}
               >
-                {i.ongoing && <Application group={group} deeper={deeper} onChange={setDeeper} />}
-                <a href={href("group", { id: group })}>View the group now</a>
+                {i.ongoing && group !== undefined && <Application group={group} deeper={deeper} onChange={setDeeper} />}
+                <a href={subjectHref(about)}>View the {subject?.kind ?? "group"} now</a>
               </AnswerPanel>
               <Story events={story ?? milestonesOf(i)} />
               <Timeline
@@ -71,19 +80,28 @@ function pastAnswer(i: api.Incident): api.Answer {
   const a = answerOf(i.finding);
   const also = i.reconstructed ? ["This incident was reconstructed from Kafka's logs, without consumer lag."] : undefined;
   if (i.ongoing && isRepaired(i))
-    return { ...a, also: ["The cause has been removed, but the group has not recovered."], command: undefined };
+    return { ...a, also: [`The cause has been removed, but the ${i.subject?.kind ?? "group"} has not recovered.`], command: undefined };
   if (i.ongoing) return { ...a, also };
   const end =
     i.outcome === "recovered" && i.end
       ? `recovered ${i.endIsBound ? "by" : "at"} ${dated(i.end)}`
       : `had an incident that ${i.end && i.outcome !== "unknown" ? "" : "was "}${period(i)}`;
-  return { ...a, what: `${named(i.group)} ${end}.`, also: [`Diagnosis at the peak: ${a.what}`, ...(also ?? [])], command: undefined };
+  const name = i.subject?.kind === "cluster" ? "The cluster" : subjectName(i).replace(/^./, (c) => (i.subject ? c.toUpperCase() : c));
+  // The effects are in the present tense.
+  return {
+    ...a,
+    what: `${name} ${end}.`,
+    effects: undefined,
+    also: [`Diagnosis at the peak: ${a.what}`, ...(also ?? [])],
+    command: undefined,
+  };
 }
 
 function figuresOf(i: api.Incident): Figure[] {
-  const { lostMessages, repeatedMessages, waitingMessages, timeLagMs } = i.impact;
+  const { lostMessages, repeatedMessages, waitingMessages, timeLagMs, groups } = i.impact;
   const all = [
     { label: "Duration", value: lasted(i) },
+    { label: "Affected groups", value: groups ? number(groups) : "" },
     { label: "Lost or skipped", value: lostMessages ? `≥ ${number(lostMessages)}` : "" },
     { label: "Consumed again", value: repeatedMessages ? `≥ ${number(repeatedMessages)}` : "" },
     { label: "Peak affected lag", value: waitingMessages ? number(waitingMessages) : "" },

@@ -1,9 +1,10 @@
-// The incidents of all groups, and the table that a group's view shares.
+// The incidents of all groups, the brokers and the cluster, and the table that a group's view shares.
 import { amend, here, href, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, GroupLink, lacks, Search, severityTone, Title } from "../parts";
+import { Answered, Badge, lacks, Search, severityTone, Title } from "../parts";
 import { ask } from "../server";
+import { isSameSubject, subjectHref, subjectName, subjectParams } from "../subject";
 import { Table } from "../table";
 import { count, dated, day, hour, kindName, number, shown, spaced, span } from "../words";
 
@@ -18,13 +19,22 @@ async function load(severities: (string | undefined)[], length: number | undefin
   const now = length && Date.parse((await ask<api.Timeline>("timeline", { last: "1s", match: "^$" })).now);
   const since = now ? new Date(now - length).toISOString() : undefined;
   const lists = await Promise.all(
-    severities.map((severity) => ask<api.IncidentList>("incidents", { severity, since, after, limit: 1000 })),
+    severities.map((severity) => ask<api.IncidentList>("incidents", { subjects: "all", severity, since, after, limit: 1000 })),
   );
   return {
     ...(lists[0] as api.IncidentList),
-    incidents: [...new Map(lists.flatMap((l) => l.incidents).map((i) => [i.id + i.group, i])).values()],
+    incidents: [...new Map(lists.flatMap((l) => l.incidents).map((i) => [incidentHref(i), i])).values()],
     next: lists.at(-1)?.next,
   };
+}
+
+/** Omits the incidents that are only the effect of another one in the list, as api.WithoutEffects does. */
+function withoutEffects(all: api.Incident[]): api.Incident[] {
+  const causes = all.filter((i) => i.subject);
+  const overlaps = (cause: api.Incident, effect: api.Incident) =>
+    Date.parse(cause.start) <= Date.parse(knownUntil(effect)) &&
+    (cause.ongoing || Date.parse(cause.end ?? cause.lastSeen) >= Date.parse(effect.start));
+  return all.filter((i) => !causes.some((c) => c !== i && isSameSubject(c.subject, i.explainedBy?.subject) && overlaps(c, i)));
 }
 
 /** Puts ongoing incidents first, by severity and lag. The others follow by severity and recency. */
@@ -41,9 +51,11 @@ export function Incidents() {
   );
   const words = param("q")?.toLowerCase().split(/\s+/) ?? [];
   const matches = (i: api.Incident) => {
-    const text = [i.group, i.severity, problemOf(i), i.finding.summary].join(" ").toLowerCase();
+    const text = [i.group, subjectName(i), i.severity, problemOf(i), i.finding.summary].join(" ").toLowerCase();
     return words.every((word) => text.includes(word));
   };
+  // Filtering comes first, so that a search for a group also finds the incidents that an outage explains.
+  const incidents = withoutEffects(answer.value?.incidents.filter(matches) ?? []);
   return (
     <>
       <Title text="Incidents" />
@@ -67,10 +79,10 @@ export function Incidents() {
       <Answered answer={answer}>
         {(list) => (
           <div class="card">
-            <Tally incidents={list.incidents.filter(matches)} hasMore={Boolean(list.next)} />
+            <Tally incidents={incidents} hasMore={Boolean(list.next)} />
             <IncidentTable
-              incidents={list.incidents.filter(matches)}
-              withGroup
+              incidents={incidents}
+              subjectColumn={incidents.some((i) => i.subject) ? "Subject" : "Group"}
               empty={
                 lacks(list) || list.next ? "None known." : words.length || severity || last ? "No incident matches." : "None recorded."
               }
@@ -104,19 +116,20 @@ export const problemOf = (i: api.Incident) => {
 /** Only an ongoing incident has its severity's color. */
 export const Severity = (i: api.Incident) => <Badge tone={i.ongoing ? severityTone(i.severity) : "plain"}>{shown(i.severity)}</Badge>;
 
-export const IncidentTable = (p: { incidents: api.Incident[]; withGroup?: boolean; empty?: string }) => (
+export const IncidentTable = (p: { incidents: api.Incident[]; subjectColumn?: string; empty?: string }) => (
   <Table
     label="Incidents"
     rows={p.incidents.toSorted(worstFirst)}
     empty={p.empty}
     numeric={["Duration", "Peak affected lag", "Peak time lag"]}
-    onPhone={["Severity", "Group", "Problem"]}
+    onPhone={["Severity", "Group", "Subject", "Problem"]}
     columns={{
       Severity: (i) => <Severity {...i} />,
-      ...(p.withGroup && { Group: (i: api.Incident) => <GroupLink id={i.group} /> }),
+      ...(p.subjectColumn && { [p.subjectColumn]: (i: api.Incident) => <a href={subjectHref(i)}>{subjectName(i)}</a> }),
       Problem: (i) => (
         <>
           <a href={incidentHref(i)}>{problemOf(i)}</a>
+          {i.impact.groups ? <small>affecting {count(i.impact.groups, "group")}</small> : null}
           <small class="phone">
             {[dated(i.start).slice(5, 16), lasted(i), i.ongoing ? "ongoing" : hasEnded(i) && i.outcome].filter(Boolean).join(" · ")}
           </small>
@@ -136,7 +149,7 @@ export const hasEnded = (i: api.Incident): i is api.Incident & { end: string } =
 
 export const knownUntil = (i: api.Incident) => (hasEnded(i) && !i.endIsBound ? i.end : i.lastSeen);
 
-export const incidentHref = (i: api.Incident) => href("incident", { group: i.group, id: i.id, at: Date.parse(i.start) });
+export const incidentHref = (i: api.Incident) => href("incident", { ...subjectParams(i), id: i.id, at: Date.parse(i.start) });
 
 const bounded = (at: string, isBound?: boolean) => `${dated(at)}${isBound ? " or earlier" : ""}`;
 
@@ -157,5 +170,7 @@ const outcomes = new Map([
 export function period(i: api.Incident): string {
   if (i.ongoing) return `ongoing since ${bounded(i.start, i.startIsBound)}`;
   if (!hasEnded(i)) return `last seen ${dated(i.lastSeen)}`;
+  if (i.subject?.kind === "broker" && i.outcome === "deleted")
+    return `ended ${bounded(i.end, i.endIsBound)}, when the broker was unregistered`;
   return `ended ${bounded(i.end, i.endIsBound)}${outcomes.get(i.outcome ?? "") ?? ""}`;
 }

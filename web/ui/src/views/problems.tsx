@@ -7,10 +7,11 @@ import { useAnswer } from "../live";
 import { Badge, GroupLink, Labels, lacks, severityTone, TimeLag } from "../parts";
 import { ask, explain, literal } from "../server";
 import { Sparkline } from "../sparkline";
+import { explains, subjectHref, subjectName } from "../subject";
 import { count, number, shown } from "../words";
-import { troubles } from "./cluster";
+import { FindingBadge, isClusterCurrent } from "./cluster";
 
-/** The number of problems that are shown with their answer. Each takes a request. */
+/** The number of group problems that are shown with their answer. Each takes a request. */
 const most = 3;
 
 /** Reports whether two groups have the same diagnosis, so that one answer stands for both. */
@@ -20,8 +21,26 @@ const isAlike = (a: api.GroupFinding, b: api.GroupFinding) => diagnosisOf(a) ===
 const diagnosisOf = ({ group, kind, severity, place, differential: d }: api.GroupFinding) =>
   JSON.stringify(d ? [kind, severity, place, d.cause, d.cause ? (d.sharedId ?? group) : d.suspects] : group);
 
+/** Returns the groups that need attention, without those whose problem is the impact of one of the causes. */
+function ownProblems(all: api.Attention | undefined, causes: api.Finding[]): api.Attention | undefined {
+  const groups = all?.groups.filter((f) => !causes.some((cause) => explains(cause, f))) ?? [];
+  if (!all || groups.length === all.groups.length) return all;
+  const explained = all.groups.filter((f) => !groups.includes(f));
+  const count = Math.max(all.count - Math.max(all.explained ?? 0, explained.length), groups.length);
+  if (!count) return undefined;
+  if (count !== all.count - explained.length) return { count, groups }; // the severities of unlisted groups are not known
+  const without = (severity: "critical" | "warning") => (all[severity] ?? 0) - explained.filter((f) => f.severity === severity).length;
+  return { count, groups, critical: without("critical"), warning: without("warning") };
+}
+
+function headingOf(hasCauses: boolean, groups = 0): string {
+  if (hasCauses) return groups ? `The cluster and ${count(groups, "group")} need attention` : "The cluster needs attention";
+  return `${count(groups, "group")} ${groups === 1 ? "needs" : "need"} attention`;
+}
+
 export function Problems({ status, failed }: { status: api.Status; failed: boolean }) {
-  const [wrong, attention] = [troubles(status.health), status.attention];
+  const causes = status.findings?.filter((f) => f.severity !== "info") ?? [];
+  const attention = ownProblems(status.attention, causes);
   const all = attention?.groups ?? [];
   const groups = all.filter((f, i) => all.findIndex((other) => isAlike(f, other)) === i).slice(0, most);
   const others = all.filter((f) => !groups.some((first) => isAlike(f, first)));
@@ -32,38 +51,33 @@ export function Problems({ status, failed }: { status: api.Status; failed: boole
       ? ask<api.Groups>("summaries", { match: `^(${names.join("|")})`, severity: "critical,warning", trend: "true" })
       : undefined,
   );
-  if (!wrong.length && !attention) return <Calm status={status} failed={failed} />;
+  if (!causes.length && !attention) return <Calm status={status} failed={failed} />;
   return (
     <section class="card problems" aria-labelledby="problems">
       <div class="title">
-        <h2 id="problems">
-          {attention
-            ? `${count(attention.count, "group")} ${attention.count === 1 ? "needs" : "need"} attention`
-            : "The cluster needs attention"}
-        </h2>
+        <h2 id="problems">{headingOf(causes.length > 0, attention?.count)}</h2>
         {attention && attention.count > most && <Severities {...attention} />}
-        {wrong.map((t) => (
-          <a key={t.what} href={href("cluster")} class={`badge ${t.tone}`}>
-            {t.what}
-          </a>
-        ))}
         <Waiting {...status} />
       </div>
-      {groups.length > 0 && (
-        <ol>
-          {groups.map((f) => (
-            <Problem
-              key={f.group}
-              finding={f}
-              summary={trends?.groups.find((g) => g.group === f.group)}
-              alike={all.filter((other) => other !== f && isAlike(f, other))}
-            />
-          ))}
-        </ol>
-      )}
+      <ol>
+        {[...causes, ...groups]
+          .toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"))
+          .map((f: api.Finding | api.GroupFinding) =>
+            "group" in f ? (
+              <Problem
+                key={f.group}
+                finding={f}
+                summary={trends?.groups.find((g) => g.group === f.group)}
+                alike={all.filter((other) => other !== f && isAlike(f, other))}
+              />
+            ) : (
+              <ClusterProblem key={JSON.stringify([f.subject, f.kind])} finding={f} status={status} failed={failed} />
+            ),
+          )}
+      </ol>
       {attention && attention.count > groups.length && (
         <Named groups={others}>
-          <a href={href("groups", { severity: "critical,warning" })}>View all {number(attention.count)}</a>
+          <a href={href("groups", { severity: "critical,warning" })}>View all {number(status.attention?.count)}</a>
         </Named>
       )}
     </section>
@@ -87,6 +101,26 @@ function Calm({ status, failed }: { status: api.Status; failed: boolean }) {
       <p>{doubt ? `No problem is known, but ${shown(doubt)}.` : "No group or broker needs attention."}</p>
       <Waiting {...status} />
     </div>
+  );
+}
+
+function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; status: api.Status; failed: boolean }) {
+  const answer = answerOf(f);
+  // The finding names only groups with members, but it can also explain why a group has none.
+  const explained = status.attention?.groups.filter((g) => explains(f, g)).map((g) => g.group) ?? [];
+  const groups = [...new Set([...explained, ...(f.affectedGroups?.groups ?? [])])];
+  return (
+    <li>
+      <div class="subject">
+        <div class="title">
+          <FindingBadge severity={f.severity} current={isClusterCurrent(status, failed)} /> <a href={subjectHref(f)}>{subjectName(f)}</a>
+        </div>
+      </div>
+      <div class="stack">
+        <p class="sentence">{shown(answer.what)}</p>
+        <Reasons answer={answer} affected={{ groups, more: f.affectedGroups?.more }} />
+      </div>
+    </li>
   );
 }
 

@@ -1,8 +1,10 @@
 import { param } from "../address";
+import { AnswerPanel } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
 import { Answered, Badge, Card, GroupLink, lacks, Title } from "../parts";
 import { ask } from "../server";
+import { diagnose } from "../subject";
 import { Table } from "../table";
 import { count, dated, named } from "../words";
 import { lagColumns } from "./lag";
@@ -16,6 +18,7 @@ export function Topic() {
     const [topic, brokers] = await Promise.all([ask<api.OneTopic>(`topics/${encodeURIComponent(name)}`), ask<api.BrokerList>("brokers")]);
     return { ...brokers, ...topic };
   });
+  const diagnosis = useAnswer([name], () => diagnose({ kind: "topic", name })).value;
   const readersOf = useReaders();
   const all = answer.value?.partitions;
   return (
@@ -31,6 +34,7 @@ export function Topic() {
       <Answered answer={answer}>
         {(topic) => (
           <>
+            {diagnosis?.answer.kind && <AnswerPanel answer={diagnosis.answer} tone={diagnosis.notCurrent ? "plain" : undefined} />}
             <Replicas {...topic} />
             <div class="cards">
               <Card title="Consumer groups">

@@ -55,10 +55,18 @@ func (c *Client) Report(ctx context.Context, which Past) (best *api.Report, err 
 		return nil, err
 	}
 	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.Report, error) {
+		if !which.Subject.IsGroup() { // an earlier release would ignore the subject, and report on all groups
+			if _, err := c.get(ctx, s, "/diagnosis", nil, new(api.SubjectDiagnosis)); isUnknownRoute(err) {
+				return nil, err
+			}
+		}
 		r := new(api.Report)
 		_, err := c.get(ctx, s, "/report", which.values(), r)
 		return r, err
 	}))
+	if isUnknownRoute(err) && !which.Subject.IsGroup() {
+		return nil, cli.Errorf(cli.Failed, "report: this sidecar version reports only on groups; upgrade the sidecar")
+	}
 	if isUnknownRoute(err) {
 		return nil, cli.Errorf(cli.Failed, "report: this sidecar version cannot write reports; upgrade the sidecar")
 	}

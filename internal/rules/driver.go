@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -96,6 +98,9 @@ func (d *diagnosis) add(f Finding, text findingText) {
 	f.Kind, f.rule, f.Text = d.rule.Kind, d.rule, text
 	if !d.subject.IsGroup() {
 		f.Subject = d.subject
+	}
+	if d.subject.Kind == subject.Broker && f.Brokers == nil { // the first broker is part of the alert's key
+		f.Brokers = []kafka.NodeID{d.broker()}
 	}
 	f.Confidence, f.Place = cmp.Or(f.Confidence, rebalance.Certain), cmp.Or(f.Place, d.rule.Place)
 	if d.Polled || d.StandIn.Reason != "" || d.polledMetadata && d.rule.Needs&(Metadata|Health) != 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -17,8 +18,9 @@ import (
 type ClusterState struct {
 	*health.Health
 	// Brokers is the number of registered brokers.
-	Brokers int
-	Quorum  health.Quorum
+	Brokers     int
+	Quorum      health.Quorum
+	hasNoTopics bool
 	// Stops describes how each broker in Down went down. It lacks those for which that predates the history.
 	Stops map[kafka.NodeID]Stop
 	// ClocksBehind holds how far each coordinator's clock is behind the controllers' clock, if that is a minute or more either way.
@@ -41,9 +43,8 @@ func NewClusterState(v *pipeline.View, h *health.Health) *ClusterState {
 	s := &ClusterState{
 		Health: h, Quorum: QuorumOf(v), Stops: findStops(v.Changes(math.MaxInt64), h.Down), ClocksBehind: make(map[kafka.NodeID]int64),
 	}
-	for range v.Image.Cluster().Brokers() {
-		s.Brokers++
-	}
+	s.Brokers = v.Image.Cluster().NumBrokers()
+	s.hasNoTopics = v.Image.Topics().NumTopics() == 0
 	for _, p := range slices.Backward(v.Partitions) {
 		if p.ClockBehind != 0 && p.Coordinator != kafka.NoNode {
 			s.ClocksBehind[p.Coordinator] = p.ClockBehind.Milliseconds()
@@ -100,15 +101,28 @@ func (c change) ranBefore(earlier change) bool {
 	return c.Kind == delta.BrokerShuttingDown || c.Kind == delta.BrokerFenced && earlier.Kind != delta.BrokerShuttingDown
 }
 
-// earliestStop returns the earliest time at which one of a finding's brokers can have gone down, or 0 if that is unknown.
-func (s *ClusterState) earliestStop(f *Finding) int64 {
-	if len(f.Brokers) == 0 || s.Stops[f.Brokers[0]].predatesSnapshot {
+// earliestStop returns the earliest time at which a broker can have gone down, or 0 if that is unknown.
+func (s *ClusterState) earliestStop(broker kafka.NodeID) int64 {
+	if s.Stops[broker].predatesSnapshot {
 		return 0
 	}
-	return s.Stops[f.Brokers[0]].Earliest
+	return s.Stops[broker].Earliest
 }
 
-func (s *ClusterState) isDown(broker kafka.NodeID) bool { return slices.Contains(s.Down, broker) }
+// mayLackDownBrokers reports whether all partitions with some problem may lack a broker that is down. A partition can be part of
+// several outages, so only false is certain.
+func (s *ClusterState) mayLackDownBrokers(count func(health.Outage) int) bool {
+	left := count(s.allPartitions())
+	for _, o := range s.Outages {
+		left -= count(o)
+	}
+	return left <= 0
+}
+
+func (s *ClusterState) isDown(broker kafka.NodeID) bool {
+	_, found := slices.BinarySearch(s.Down, broker)
+	return found
+}
 
 // outageOf returns the partitions that lack a broker that is down.
 func (s *ClusterState) outageOf(broker kafka.NodeID) health.Outage {
@@ -148,5 +162,11 @@ func (d *diagnosis) clusterInputs() input {
 	case d.cluster.AssumedMinISR && d.cluster.UnderReplicated.Count > 0:
 		d.notChecked("min.insync.replicas", "no broker has reported its value")
 	}
-	return Health
+	if d.checker == nil { // see CheckState
+		return Health
+	}
+	if d.checker.view.Metadata.TopicsHidden && d.subject.Kind == subject.Cluster {
+		d.notChecked("some topics", "ACLs may hide them from kraftside")
+	}
+	return Health | Metadata
 }

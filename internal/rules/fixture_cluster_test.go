@@ -35,7 +35,7 @@ var testTopics = map[string]string{kafka.OffsetsTopic: "$9", "orders": "$1", "so
 func newTestCluster(t testing.TB) *testCluster {
 	c := &testCluster{Cluster: webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})}
 	for id := 1; id <= 3; id++ {
-		c.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"fenced":false,"logDirs":["$10%[1]d"]}`, id))
+		c.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"rack":null,"fenced":false,"logDirs":["$10%[1]d"]}`, id))
 	}
 	c.createTopic(kafka.OffsetsTopic, 2, 1, 2, 3)
 	c.createTopic("orders", 2, 2, 3, 1)
@@ -103,7 +103,7 @@ func (c *testCluster) withoutReplicas(id kafka.NodeID, topics ...string) (record
 
 // restart registers a fenced broker again, which stays fenced.
 func (c *testCluster) restart(id kafka.NodeID) {
-	c.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":2,"incarnationId":"$50","fenced":true,"logDirs":["$10%[1]d"]}`, id))
+	c.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":2,"incarnationId":"$50","rack":null,"fenced":true,"logDirs":["$10%[1]d"]}`, id))
 }
 
 func (c *testCluster) checker() *Checker {
@@ -132,6 +132,7 @@ func testClusterRule(t *testing.T, kind Kind, all clusterCases) {
 		all[name].change(c)
 		c.pass(5 * time.Minute)
 		checker := c.checker()
+		require.NotPanics(t, func() { CheckState(checker.diagnoseCluster().state, 0) }, "a rule that reads the image must need Metadata")
 		found := slices.Clone(checker.diagnoseCluster().causes)
 		for _, topic := range []string{"orders", "solo"} {
 			report, _ := checker.CheckSubject(subject.OfTopic(topic))

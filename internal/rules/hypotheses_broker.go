@@ -25,17 +25,22 @@ var brokerHypotheses = []hypothesis{{
 	Fix: "Start it if it has exited, and read its log. If it is running, check its connection to the controllers.",
 }}
 
-func (s *Stop) wasControlled() bool { return s.IsExact && s.first.Kind == delta.BrokerShuttingDown }
+// hasRecords is false for a stop that a sidecar of an earlier release has only dated.
+func (s *Stop) hasRecords() bool { return s.IsExact && s.first.Change != nil }
+
+func (s *Stop) wasControlled() bool {
+	return s.hasRecords() && s.first.Kind == delta.BrokerShuttingDown
+}
 
 // wasFailure is false for a broker that led no partition, because its controlled shutdown leaves the same records as a failure.
 func (s *Stop) wasFailure() bool {
-	return s.IsExact && s.first.Kind == delta.BrokerFenced && s.first.Partitions > 0
+	return s.hasRecords() && s.first.Kind == delta.BrokerFenced && s.first.Partitions > 0
 }
 
 var hasRegisteredAgain = &question{currentState, func(q *inquiry) fact {
 	stop := q.cluster.Stops[q.broker()]
 	switch {
-	case !stop.IsExact:
+	case !stop.hasRecords():
 		return unknown(stopIsUnknown)
 	case stop.last.Kind != delta.BrokerRestarted && stop.last.Kind != delta.BrokerRegistered:
 		return refuted("It has not registered again")

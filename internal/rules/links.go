@@ -2,8 +2,10 @@ package rules
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
@@ -19,7 +21,7 @@ import (
 type reach struct {
 	// partition reports whether the finding accounts for a partition's missing leader or replicas. It thereby explains the findings
 	// about the partition's topic, and about the groups that depend on the partition.
-	partition func(*image.Partition) bool
+	partition func(topic string, p *image.Partition) bool
 	// finding reports whether it accounts for another finding about a broker or the cluster.
 	finding func(*Finding) bool
 }
@@ -30,21 +32,25 @@ func linkCauses(all []*Finding) {
 	for i, effect := range all {
 		explains := func(cause *Finding) bool { return cause.reach.finding != nil && cause.reach.finding(effect) }
 		if n := slices.IndexFunc(all[:i], explains); n >= 0 {
-			effect.cause = cmp.Or(all[n].cause, all[n])
+			effect.cause = all[n].root()
 			effect.ExplainedBy = effect.cause.id()
 		}
 	}
 }
+
+// root returns the finding about a broker or the cluster that is listed and sent in place of f, which may be f itself.
+func (f *Finding) root() *Finding { return cmp.Or(f.cause, f) }
 
 func (f *Finding) id() subject.Finding {
 	return subject.Finding{Subject: f.Subject, Kind: string(f.Kind)}
 }
 
 // causeOf returns the finding that accounts for any of some partitions, or nil. It is at least as severe as the given severity.
+// Its root may concern other partitions, so only the finding itself may be stated as their cause.
 func (cluster *clusterDiagnosis) causeOf(topics *image.TopicsImage, affected partitions, severity Severity) *Finding {
 	for _, f := range cluster.causes {
 		if f.Severity.Compare(severity) <= 0 && f.reaches(topics, affected) {
-			return cmp.Or(f.cause, f)
+			return f
 		}
 	}
 	return nil
@@ -54,16 +60,27 @@ func (f *Finding) reaches(topics *image.TopicsImage, affected partitions) bool {
 	if f.reach.partition == nil {
 		return false
 	}
-	var p image.Partition
-	for name, numbers := range affected {
-		topic, exists := topics.ByName(name)
-		for _, number := range numbers {
-			if exists && topic.Partition(number, &p) && f.reach.partition(&p) {
-				return true
-			}
+	for name, p := range affected.in(topics) {
+		if f.reach.partition(name, p) {
+			return true
 		}
 	}
 	return false
+}
+
+// in yields the topic and the state of each partition that exists. The state is valid only until the next iteration.
+func (all partitions) in(topics *image.TopicsImage) iter.Seq2[string, *image.Partition] {
+	return func(yield func(string, *image.Partition) bool) {
+		var p image.Partition
+		for name, numbers := range all {
+			topic, exists := topics.ByName(name)
+			for _, number := range numbers {
+				if exists && topic.Partition(number, &p) && !yield(name, &p) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // fencingDelay is how long before it is fenced a crashed or frozen broker may affect clients.
@@ -77,6 +94,7 @@ func (d *diagnosis) explainByCluster() {
 		return
 	}
 	var first *Finding
+	var unavailable partitions // those that first was found for
 	for i := range d.Findings {
 		f := &d.Findings[i]
 		if f.rule.Overlaps != Cluster {
@@ -88,10 +106,12 @@ func (d *diagnosis) explainByCluster() {
 		}
 		cause := d.checker.diagnoseCluster().causeOf(d.topics, affected, f.Severity)
 		d.link(f, cause)
-		first = cmp.Or(first, cause)
+		if first == nil {
+			first, unavailable = cause, affected
+		}
 	}
 	for i := 0; first != nil && i < len(d.Findings); i++ {
-		if f := &d.Findings[i]; f.rule.Overlaps != Cluster && d.mayResultFrom(f, first) {
+		if f := &d.Findings[i]; f.rule.Overlaps != Cluster && d.mayResultFrom(f, first, unavailable) {
 			d.link(f, first)
 		}
 	}
@@ -99,7 +119,10 @@ func (d *diagnosis) explainByCluster() {
 
 // mayResultFrom reports whether a group's problem can be the effect of an outage of its partitions or its coordinator. A rule
 // without a symptom names its own cause.
-func (d *diagnosis) mayResultFrom(f, outage *Finding) bool {
+func (d *diagnosis) mayResultFrom(f, outage *Finding, unavailable partitions) bool {
+	if f.Severity.Compare(outage.Severity) < 0 { // the outage's alert would not page for it
+		return false
+	}
 	if f.Severity == Info || f.rule.Symptom == "" || incident.IsLoss(f.Kind.Problem()) {
 		return false
 	}
@@ -107,7 +130,7 @@ func (d *diagnosis) mayResultFrom(f, outage *Finding) bool {
 	if lead := f.Differential.Leading(); lead != nil && lead.Cause != "coordinatorFault" {
 		hasOwnCause = lead.IsProven || f.Place == inCluster
 	}
-	return !hasOwnCause && d.beganWith(f, outage)
+	return !hasOwnCause && d.beganWith(f, outage, unavailable)
 }
 
 // longestFuse is how long a client may endure an outage before it fails. The longest defaults, max.poll.interval.ms and
@@ -115,20 +138,47 @@ func (d *diagnosis) mayResultFrom(f, outage *Finding) bool {
 const longestFuse = 15 * minute
 
 // beganWith reports whether a group's problem may have begun with an outage, rather than before it or much later.
-func (d *diagnosis) beganWith(f, outage *Finding) bool {
-	if outage.Since == 0 {
-		return true
+func (d *diagnosis) beganWith(f, outage *Finding, unavailable partitions) bool {
+	latest := d.incidents.Latest(d.ID, f.Kind.Problem())
+	isOpen := latest != nil && latest.IsOpen()
+	if outage.Since == 0 { // the problem is earlier if it was diagnosed while no outage explained it
+		return !isOpen || latest.Peak.Kind != string(f.Kind) || !latest.Peak.ExplainedBy.IsZero()
 	}
 	began := f.Since
-	if open := d.incidents.Latest(d.ID, f.Kind.Problem()); began == 0 && open != nil && open.IsOpen() {
-		began = open.Start
+	if began == 0 && isOpen {
+		began = latest.Start
 	}
 	var interval int64 // a stall is dated from the last commit before the fault
 	for topic := range f.Partitions {
 		interval = max(interval, int64(d.baseline.Rhythm(topic).Usual))
 	}
-	isEarlier := began < d.checker.cluster.state.earliestStop(outage)-fencingDelay-interval
+	isEarlier := began < d.earliestLoss(unavailable)-fencingDelay-interval
 	return began == 0 || !isEarlier && began <= outage.Since+longestFuse
+}
+
+// earliestLoss returns the earliest time at which brokers that are down can have made one of some partitions unavailable, or 0 if
+// that is unknown. A partition survives its first missing replicas, whose brokers may have been down for weeks.
+func (d *diagnosis) earliestLoss(unavailable partitions) int64 {
+	state, earliest := d.checker.cluster.state, int64(never)
+	var stops []int64
+	for name, p := range unavailable.in(d.topics) {
+		stops = stops[:0]
+		for _, id := range p.Replicas {
+			if state.isDown(id) && health.Lacks(p, id) {
+				stops = append(stops, state.earliestStop(id))
+			}
+		}
+		if len(stops) > 0 {
+			slices.Sort(stops)
+			needed, _ := d.availability.minISR.Needed(name, p)
+			spare := len(p.Replicas) - len(p.AddingReplicas) - needed
+			earliest = min(earliest, stops[max(0, min(spare, len(stops)-1))])
+		}
+	}
+	if earliest == never {
+		return 0
+	}
+	return earliest
 }
 
 // link makes a finding lead with its cause, which may be nil.
@@ -136,7 +186,7 @@ func (d *diagnosis) link(f, cause *Finding) {
 	if cause == nil || f.Severity == Info {
 		return
 	}
-	f.cause, f.ExplainedBy = cause, cause.id()
+	f.cause, f.ExplainedBy = cause, cause.root().id()
 	d.leadWithOutage(f)
 }
 
@@ -161,7 +211,7 @@ func (d *diagnosis) describeRestart() string {
 	switch {
 	case !d.subject.IsGroup():
 		return ""
-	case len(d.Members) == 0:
+	case len(d.Members) == 0 && !d.isSimple():
 		return "Afterward, restart the members, which have left the group."
 	case d.isStreams():
 		return "Afterward, restart any instance that has stopped, as Kafka Streams does after task.timeout.ms."
@@ -186,13 +236,15 @@ func (c *Checker) addVictims() {
 		if len(g.Members) == 0 || c.GroupRules.For(g.ID).Ignore {
 			continue
 		}
-		switch cause := cluster.causeOf(c.view.Image.Topics(), c.unavailableTo(g), Critical); {
-		case cause == nil:
-		case len(cause.Groups) < maxVictims:
-			cause.Groups = append(cause.Groups, g.ID)
-			cause.MoreGroups = !seesAll
-		default:
-			cause.MoreGroups = true
+		cause := cluster.causeOf(c.view.Image.Topics(), c.unavailableTo(g), Critical)
+		if cause == nil {
+			continue
+		}
+		root := cause.root()
+		isFull := len(root.Groups) == maxVictims
+		root.MoreGroups = isFull || !seesAll
+		if !isFull {
+			root.Groups = append(root.Groups, g.ID)
 		}
 	}
 }

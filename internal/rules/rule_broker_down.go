@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
@@ -28,11 +29,11 @@ func (d *diagnosis) checkBrokerDown() {
 		return
 	}
 	outage, stop := d.cluster.outageOf(id), d.cluster.Stops[id]
-	f := Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact, Brokers: []kafka.NodeID{id}}
+	f := Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact}
 	f.clause = d.subject.String() + " is down"
 	f.numPartitions = outage.UnderMinISR.Count
 	f.reach = reach{
-		partition: func(p *image.Partition) bool { return health.Lacks(p, id) },
+		partition: func(_ string, p *image.Partition) bool { return health.Lacks(p, id) },
 		finding:   func(effect *Finding) bool { return d.isEffectOf(&outage, effect) },
 	}
 	if recovery := describeRecovery(&outage); recovery != "" { // whatever the cause
@@ -53,8 +54,11 @@ func (d *diagnosis) isEffectOf(o *health.Outage, effect *Finding) bool {
 		return o.Leaderless.Count >= d.cluster.Leaderless.Count
 	case underMinISRPartitions:
 		return o.UnderMinISR.Count-o.Leaderless.Count >= d.cluster.UnderMinISR.Count-d.cluster.Leaderless.Count
-	case underReplicated: // in a rolling restart, the previous broker is still catching up
-		return true
+	case underReplicated:
+		// In a rolling restart, the previous broker is still catching up.
+		isRecent := func(id kafka.NodeID) bool { return d.now-d.cluster.Stops[id].Latest < catchUpTime }
+		count := func(o health.Outage) int { return o.UnderReplicated.Count }
+		return slices.ContainsFunc(d.cluster.Down, isRecent) || d.cluster.mayLackDownBrokers(count)
 	case quorumDegraded:
 		return every(missingVoters(d.cluster.Quorum), d.cluster.isDown)
 	}

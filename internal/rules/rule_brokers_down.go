@@ -25,7 +25,7 @@ var _ = define(rule{
 
 func (d *diagnosis) checkBrokersDown() {
 	c := d.cluster
-	areAllDown := len(c.Down) == c.Brokers
+	areAllDown := len(c.Down) == c.Brokers && !c.hasNoTopics // the brokers of a new cluster are all fenced at first
 	involved := slices.DeleteFunc(slices.Clone(c.Down), func(id kafka.NodeID) bool {
 		return c.outageOf(id).UnderMinISR.Count == 0 && !areAllDown
 	})
@@ -44,7 +44,7 @@ func (d *diagnosis) checkBrokersDown() {
 	f.clause = brokers + " are down"
 	f.numPartitions = outage.UnderMinISR.Count
 	f.reach = reach{
-		partition: func(p *image.Partition) bool {
+		partition: func(_ string, p *image.Partition) bool {
 			return slices.ContainsFunc(involved, func(id kafka.NodeID) bool { return health.Lacks(p, id) })
 		},
 		finding: func(effect *Finding) bool {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 var _ = define(rule{
@@ -29,8 +28,7 @@ func (d *diagnosis) checkClockSkew() {
 	if off < 0 {
 		off, way = -off, "ahead of"
 	}
-	f := Finding{Severity: Warning, Brokers: []kafka.NodeID{d.broker()}}
-	d.add(f, findingText{
+	d.add(Finding{Severity: Warning}, findingText{
 		Summary: d.subject.Title() + "'s clock is " + humanize.Duration(off) + " " + way + " the controllers' clocks",
 		Impact:  "kraftside adjusts the timestamps of its groups accordingly.",
 		Remedy:  "Check the time synchronization of its host.",

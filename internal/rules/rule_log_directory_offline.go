@@ -1,8 +1,6 @@
 package rules
 
 import (
-	"slices"
-
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -27,8 +25,8 @@ func (d *diagnosis) checkLogDirectoryOffline() {
 	all := c.allPartitions()
 	f := Finding{Severity: severityOfOutage(&all)}
 	impact := describeEffects(&all)
-	accountsForAll := func(o health.Outage) bool { return o.UnderMinISR.Count == all.UnderMinISR.Count }
-	if f.Severity == Critical && slices.ContainsFunc(c.Outages, accountsForAll) {
+	unavailable := func(o health.Outage) int { return o.UnderMinISR.Count }
+	if f.Severity == Critical && c.mayLackDownBrokers(unavailable) {
 		f.Severity, impact = Warning, ""
 	}
 	f.clause = describePartitions(&c.OfflineDirectory, "has a replica in a failed log directory", "have a replica in a failed log directory")
@@ -39,7 +37,7 @@ func (d *diagnosis) checkLogDirectoryOffline() {
 	})
 }
 
-func (d *diagnosis) hasOfflineReplica(p *image.Partition) bool {
+func (d *diagnosis) hasOfflineReplica(_ string, p *image.Partition) bool {
 	for i, id := range p.Replicas[:min(len(p.Replicas), len(p.Directories))] {
 		if b, exists := d.surroundings.image.Cluster().Broker(id); exists && b.HasLost(p.Directories[i]) {
 			return true

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // These rules report the partitions of the whole cluster. They lead only if no broker that is down accounts for them.
@@ -54,7 +55,7 @@ func (d *diagnosis) checkOfflinePartitions() {
 		return
 	}
 	f := Finding{Severity: Critical, clause: describeWorst(&all)}
-	f.reach = reach{partition: anyPartition, finding: isOfKind("underMinIsrPartitions", "underReplicated")}
+	f.reach = reach{partition: isOffline, finding: isOfKind("underMinIsrPartitions", "underReplicated")}
 	lastResort := "If no in-sync replica can return, only an unclean leader election helps, and it can lose records."
 	d.add(f, findingText{Summary: f.clause, Impact: describeEffects(&all), Remedy: cmp.Or(describeRecovery(&all), lastResort)})
 }
@@ -66,7 +67,7 @@ func (d *diagnosis) checkUnderMinISRPartitions() {
 	}
 	f := Finding{Severity: Critical}
 	f.clause = describePartitions(&all.UnderMinISR, "is below min.insync.replicas", "are below min.insync.replicas")
-	f.reach = reach{partition: anyPartition, finding: isOfKind("underReplicated")}
+	f.reach = reach{partition: d.isBelowMinISR, finding: isOfKind("underReplicated")}
 	d.add(f, findingText{Summary: f.clause, Impact: describeEffects(&all), Remedy: joinSentences(checkMissingReplicas, checkBeforeRestart)})
 }
 
@@ -82,7 +83,12 @@ func (d *diagnosis) checkUnderReplicated() {
 	})
 }
 
-func anyPartition(*image.Partition) bool { return true }
+func isOffline(_ string, p *image.Partition) bool { return p.Leader == kafka.NoNode }
+
+func (d *diagnosis) isBelowMinISR(topic string, p *image.Partition) bool {
+	needed, _ := d.availability.minISR.Needed(topic, p)
+	return len(p.Isr) < needed
+}
 
 func isOfKind(kinds ...Kind) func(*Finding) bool {
 	return func(f *Finding) bool { return slices.Contains(kinds, f.Kind) }

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -32,7 +33,8 @@ func (c *Checker) CheckCluster() Report {
 	return c.diagnoseCluster().roots()
 }
 
-// CheckState is like CheckCluster, for facts that do not come from a view. The findings have no causes.
+// CheckState is like CheckCluster, for facts that do not come from a view. The findings have no causes, and the rules that
+// need Metadata do not run.
 func CheckState(state *ClusterState, now int64) Report {
 	brokers := slices.Concat(state.Down, slices.Collect(maps.Keys(state.ClocksBehind)))
 	slices.Sort(brokers)
@@ -55,8 +57,17 @@ func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
 	if i < 0 {
 		return Report{}, false
 	}
-	return cluster.all[i].Report, true
+	r = cluster.all[i].Report
+	if slices.ContainsFunc(cluster.all[0].Findings, isUnattributed) {
+		r.Unchecked = append(slices.Clip(r.Unchecked), shortanswer.Unchecked{
+			Condition: "whether it causes the cluster's problem", Reason: "see kraftside explain --cluster",
+		})
+	}
+	return r, true
 }
+
+// isUnattributed reports whether any running broker may be at fault for a finding about the cluster.
+func isUnattributed(f Finding) bool { return f.ExplainedBy.IsZero() && f.Brokers == nil }
 
 func (c *Checker) diagnoseCluster() *clusterDiagnosis {
 	if c.cluster != nil {

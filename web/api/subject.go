@@ -152,7 +152,7 @@ func (f *Finding) explainedByOthers() string {
 	if f == nil || f.ExplainedBy == nil || f.Subject.id().Kind != subject.Broker {
 		return ""
 	}
-	return "Other brokers are down too. See kraftside explain " + f.ExplainedBy.Subject.id().Arguments() + "."
+	return "This is part of a larger problem. See kraftside explain " + f.ExplainedBy.Subject.id().Arguments() + "."
 }
 
 // describeHealthy says only what the rules about a subject have checked.

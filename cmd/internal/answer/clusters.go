@@ -39,7 +39,7 @@ func (a *Status) Overview(target string) Cluster {
 	}
 	for i := range a.Findings {
 		f := &a.Findings[i]
-		problems[f.Severity] = append(problems[f.Severity], f.Summary)
+		problems[f.Severity] = append(problems[f.Severity], humanize.Escape(f.Summary))
 	}
 	if all, _ := a.ownProblems(); all != nil {
 		named := all.Groups[:min(len(all.Groups), maxNamedGroups)]

@@ -77,6 +77,10 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
 		Since: timeOf(s.Since), MinDuration: time.Duration(alerting.After) * time.Millisecond,
 	}
+	if o.view.Metadata.TopicsHidden && s.Kind != "quorumDegraded" {
+		a.Answer = slices.Clone(a.Answer)
+		a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+wording.PartitionCountsPartial(true)+".")
+	}
 	if len(s.Brokers) > 0 {
 		a.Broker = fmt.Sprint(s.Brokers[0])
 	}
@@ -95,12 +99,15 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 // continueOutage gives a critical alert the key of a firing alert about one of its brokers. An outage is then one alert, although its
 // brokers fail and return at different times.
 func (o *Observation) continueOutage(a *notify.Alert) {
-	firing := o.Sender.Firing()
-	slices.SortFunc(firing, func(x, y notify.Key) int { return cmp.Compare(x.Broker, y.Broker) })
+	firing := slices.DeleteFunc(slices.Clone(o.Sender.Firing()), func(key notify.Key) bool {
+		return key.Class != a.Class || key.Cluster != a.Cluster || key.Kind != a.Kind
+	})
+	// Continuing a warning would escalate it, and page again for an outage that already has a critical alert.
+	severity := func(key notify.Key) findings.Severity { return findings.Severity(o.Sender.FiringAlert(key).Severity) }
+	slices.SortFunc(firing, func(x, y notify.Key) int {
+		return cmp.Or(severity(x).Compare(severity(y)), cmp.Compare(x.Broker, y.Broker))
+	})
 	for _, key := range firing {
-		if key.Class != a.Class || key.Cluster != a.Cluster || key.Kind != a.Kind {
-			continue
-		}
 		earlier := o.Sender.FiringAlert(key)
 		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
 		if key != a.Key && (!sharesBroker || a.Severity != string(findings.Critical)) {

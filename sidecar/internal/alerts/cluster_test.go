@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/metadatalog"
 )
 
 // moveTo makes a new broker the only replica of the topic with the given placeholder ID.
@@ -125,5 +126,73 @@ func TestUnobservedOutageIsReconstructed(t *testing.T) {
 		require.Len(t, all, 1, "a restart is routine")
 		require.True(t, all[0].Reconstructed)
 		require.InDelta(t, 7*minute, all[0].End-all[0].Start, 2000)
+	})
+}
+
+func TestEarlierProblemKeepsItsPageInAnyOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, outage []string
+		want           string
+	}{
+		"no record dates the outage": {
+			nil, []string{`PartitionChangeRecord {"topicId":"$10","partitionId":0,"isr":[1]}`}, "underMinIsr critical",
+		},
+		"another broker has long been down": {
+			[]string{
+				`PartitionChangeRecord {"topicId":"$10","partitionId":0,"isr":[1,3]}`,
+				`BrokerRegistrationChangeRecord {"brokerId":2,"brokerEpoch":2,"fenced":1}`,
+			},
+			[]string{
+				`PartitionChangeRecord {"topicId":"$10","partitionId":0,"isr":[1]}`,
+				`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":2,"fenced":1}`,
+			},
+			"brokerDown critical 2",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(w *world) {
+				w.Topic("orders", 10)
+				gone, victim := w.Reader("gone", "orders", 100), w.Reader("victim", "orders", 100)
+				w.metadata(`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":2,"fenced":false}`,
+					`RegisterBrokerRecord {"brokerId":3,"brokerEpoch":2,"fenced":false}`,
+					`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"min.insync.replicas","value":"2"}`,
+					`PartitionChangeRecord {"topicId":"$10","partitionId":0,"replicas":[1,2,3],"isr":[1,2,3],"leader":1}`)
+				w.metadata(append(c.before, `NoOpRecord {}`)...)
+				w.Run(20 * time.Minute)
+				w.Wait(time.Since(w.Now()))
+				gone.Leave()
+				w.watch(6 * time.Minute)
+				w.metadata(c.outage...)
+				victim.Rate = 0
+				w.watch(5 * time.Minute)
+				require.Equal(t, []string{c.want, "noConsumers critical gone"}, w.active())
+			})
+		})
+	}
+}
+
+func TestAlertSaysThatTopicsAreHidden(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 0)
+		w.moveTo(2, "$10")
+		w.setRunning(2, "$10", false)
+		w.MetadataProgress(metadatalog.Progress{TopicsHidden: true})
+		require.Contains(t, w.observe().Active[0].Evidence, "partition counts are lower bounds")
+	})
+}
+
+func TestOutageContinuesItsCriticalAlert(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 0)
+		w.Topic("other", 0)
+		w.moveTo(2, "$10")
+		w.moveTo(3, "$11")
+		w.metadata(`PartitionChangeRecord {"topicId":"$10","partitionId":0,"replicas":[1,2],"isr":[1],"leader":1}`,
+			`BrokerRegistrationChangeRecord {"brokerId":2,"brokerEpoch":2,"fenced":1}`)
+		w.setRunning(3, "$11", false)
+		w.watch(3 * time.Minute)
+		require.ElementsMatch(t, []string{"brokerDown warning 2", "brokerDown critical 3"}, w.active())
+		w.metadata(`PartitionChangeRecord {"topicId":"$10","partitionId":0,"leader":-1}`)
+		require.Equal(t, []string{"brokerDown critical 3"}, w.active())
 	})
 }

@@ -37,6 +37,7 @@ var simRoutes = []string{
 	"/v1/changes?limit=20", "/v1/topics", "/v1/topics/TOPIC", "/v1/subscriptions?first=a&last=z", "/v1/verify",
 	"/v1/events", "/v1/ends {}", "/v1/openapi.json", "/v1/incidents", "/v1/alert-claims", "/v1/alert-records",
 	"/v1/lag?group=GROUP", "/v1/report?group=GROUP", "/v1/broker-log {}",
+	"/v1/diagnosis", "/v1/diagnosis?broker=BROKER", "/v1/diagnosis?topic=TOPIC",
 	`/v1/whatif [{"kind":"rack","broker":BROKER,"rack":"elsewhere"}]`,
 }
 
@@ -48,6 +49,7 @@ var simCommands = [][]string{
 	{"topics", "topics TOPIC"},
 	{"incidents --since 2020-01-01", "incidents GROUP"},
 	{"explain GROUP", "explain GROUP --last 100", "explain --all --since 2020-01-01"},
+	{"explain --cluster", "explain --broker BROKER", "explain --topic TOPIC"},
 	{"history --since 2020-01-01", "history --since 2020-01-01 --group GROUP",
 		"history --since 2020-01-01 --topic TOPIC"},
 	{"advise --since 2020-01-01", "advise GROUP --since 2020-01-01"},

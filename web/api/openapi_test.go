@@ -22,7 +22,7 @@ const openAPIFile = "../openapi.json"
 
 // TestOpenAPIIsCurrent compares the committed document with the generated one, or replaces it with -rewrite.
 func TestOpenAPIIsCurrent(t *testing.T) {
-	want, err := json.MarshalIndent(newDocument(t), "", "  ")
+	want, err := json.MarshalIndent(newDocument(t), "", "\t") // the binary embeds every byte
 	require.NoError(t, err)
 	want = append(want, '\n')
 	if flag.Lookup("rewrite").Value.String() == "true" {

@@ -45,5 +45,5 @@ func TestNoMarkupRemains(t *testing.T) {
 		assert.NotEmpty(t, r.out.Bytes(), topic.name)
 		assert.Regexp(t, `^[A-Za-z-]+$`, topic.name)
 	}
-	require.Len(t, counts, 6, "a category has no topics")
+	require.Len(t, counts, 5, "a category has no topics")
 }

@@ -66,14 +66,38 @@ func (d *diagnosis) opensAfterInCluster(f *Finding) int64 {
 	return max(routineOutage, f.rule.Alert.After)
 }
 
-// reconstructOutages adds the broker outages that the history shows, but that no diagnosis saw. Their impact is not known.
+// reconstructOutages adds the broker outages that the history shows, but that no diagnosis saw. Their impact is not known,
+// unless all brokers were down at once, which also stops the sidecars that run in their pods.
 func (c *Checker) reconstructOutages() {
 	stops := brokerStopsSince(c.view.Changes(math.MaxInt64), math.MinInt64)
-	for _, s := range slices.DeleteFunc(stops, func(s brokerStop) bool { return s.isPolled || s.back-s.at < routineOutage }) {
-		then := c.commonFacts()
-		then.subject, then.Group, then.baseline = subject.OfBroker(s.broker), noGroup, noBaseline
-		then.now, then.rule = s.back, defined["brokerDown"]
-		then.add(Finding{Severity: Warning, Since: s.at, Until: s.back}, findingText{Summary: then.subject.Title() + " was down"})
-		c.view.Incidents.Reconstruct([]incident.Observation{then.observation()})
+	stops = slices.DeleteFunc(stops, func(s brokerStop) bool { return s.isPolled || s.back == 0 })
+	causes := make(map[brokerStop]subject.Finding)
+	var down []brokerStop
+	for _, last := range stops {
+		down = append(slices.DeleteFunc(down, func(s brokerStop) bool { return s.back <= last.at }), last)
+		if len(down) < max(2, c.view.Image.Cluster().NumBrokers()) {
+			continue
+		}
+		f := Finding{Severity: Critical, Since: last.at, Until: last.back}
+		for _, s := range down {
+			f.Brokers, f.Until = append(f.Brokers, s.broker), min(f.Until, s.back)
+			causes[s] = subject.Finding{Subject: subject.OfCluster(), Kind: "brokersDown"}
+		}
+		c.reconstructOutage(subject.OfCluster(), "brokersDown", f, capitalized(someNodes("broker", f.Brokers))+" were down")
 	}
+	for _, s := range stops {
+		if s.back-s.at >= routineOutage {
+			broker := subject.OfBroker(s.broker)
+			f := Finding{Severity: Warning, Since: s.at, Until: s.back, ExplainedBy: causes[s]}
+			c.reconstructOutage(broker, "brokerDown", f, broker.Title()+" was down")
+		}
+	}
+}
+
+func (c *Checker) reconstructOutage(of subject.ID, kind Kind, f Finding, summary string) {
+	then := c.commonFacts()
+	then.subject, then.Group, then.baseline = of, noGroup, noBaseline
+	then.now, then.rule = f.Until, defined[kind]
+	then.add(f, findingText{Summary: summary})
+	c.view.Incidents.Reconstruct([]incident.Observation{then.pastObservation()})
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/test/sampling"
 	"github.com/kraftside/kraftside/test/score"
 	"github.com/kraftside/kraftside/test/simcluster"
@@ -100,6 +102,8 @@ func TestRecordedLogsAreRecognized(t *testing.T) {
 	assert.Positive(t, p.Understood)
 }
 
+// A rule about a broker, a topic or the cluster may have a table of cases instead. It reads the cluster's state, which a test can
+// set exactly, whereas a rule about a group depends on how real clients behave.
 func TestEveryKindHasAScenario(t *testing.T) {
 	page, err := os.ReadFile("../../docs/findings.md")
 	require.NoError(t, err)
@@ -110,6 +114,11 @@ func TestEveryKindHasAScenario(t *testing.T) {
 		terms = slices.Concat(terms, truth.Causes, truth.Symptoms)
 	}
 	for _, section := range sections {
-		assert.Contains(t, terms, section[1], "add a scenario for this kind")
+		kind := rules.Kind(section[1])
+		_, err := os.Stat("../../internal/rules/testdata/" + string(kind) + ".txt")
+		hasCasesInstead := kind.About() != subject.Group && err == nil
+		if !hasCasesInstead {
+			assert.Contains(t, terms, string(kind), "add a scenario for this kind")
+		}
 	}
 }

@@ -172,7 +172,7 @@ access: ## check the three access levels on real Kafka, and measure their traffi
 many-producers: ## measure the write latency of a partition with 200,000 producer IDs next to a sidecar (5 minutes; FLAGS='-compare BINARY')
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestManyProducers$$' ./test/backpressure $(FLAGS)
 
-notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (22 minutes; logs go to bin/notifications)
+notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (31 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
 scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (153 minutes; BATCH=name for one batch)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/report"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/web/api"
@@ -37,6 +38,9 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 		i, err := s.findIncident(r, q)
 		if err != nil {
 			return nil, err
+		}
+		if only.Kind == subject.Cluster {
+			f.Subject = i.About()
 		}
 		f.Incidents, period = []api.Incident{*i}, periodQuery(i.Start-beforeIncident, i.KnownUntil()+afterIncident, nil)
 	}
@@ -70,21 +74,26 @@ func (s *Server) incidentsOfPeriod(r *http.Request, f *report.Facts) (all []api.
 		all, f.Total = slices.Clone(t.Incidents), t.MoreIncidents
 	}
 	if f.Group == nil {
-		q := periodQuery(t.Since, t.Until, nil)
-		q.Set("subjects", "all")
-		q.Set("limit", strconv.Itoa(maxLimit))
-		list, err := s.findIncidents(r, q)
+		others, err := s.findClusterIncidents(r, periodQuery(t.Since, t.Until, nil))
 		if err != nil {
 			return nil, err
 		}
-		_, others := api.SplitIncidents(list.Incidents)
 		all = append(all, slices.DeleteFunc(others, func(i api.Incident) bool {
-			return !i.Overlaps(t.Since, t.Until) || !f.Subject.IsGroup() && i.About() != f.Subject
+			return !i.Overlaps(t.Since, t.Until) || f.Subject.Kind == subject.Broker && i.About() != f.Subject
 		})...)
 	}
 	all = append([]api.Incident{}, api.WithoutEffects(all)...)
 	f.Total += len(all)
 	return all, nil
+}
+
+// findClusterIncidents returns the incidents of the cluster and its brokers, among the latest ones that q selects.
+func (s *Server) findClusterIncidents(r *http.Request, q url.Values) ([]api.Incident, error) {
+	q.Set("subjects", "all")
+	q.Set("limit", strconv.Itoa(maxLimit))
+	list, err := s.findIncidents(r, q)
+	_, others := api.SplitIncidents(list.Incidents)
+	return others, err
 }
 
 // findIncident returns a subject's incident by its ID, else the worst one at a time, else the worst of its latest ones. An ID can change when the
@@ -105,6 +114,13 @@ func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, err
 	list, err := s.findIncidents(r, subjectQuery(only))
 	if err != nil {
 		return nil, err
+	}
+	if only.Kind == subject.Cluster && q.Get("incident") == "" { // the cluster includes its brokers, as in its diagnosis
+		others, err := s.findClusterIncidents(r, url.Values{})
+		if err != nil {
+			return nil, err
+		}
+		list.Incidents = api.WithoutEffects(api.JoinIncidents(list.Incidents, others))
 	}
 	wasOpen := func(i api.Incident) bool { return i.Overlaps(api.Time(at), api.Time(at)) }
 	// A warning that accompanies or follows an outage is not what the user means.

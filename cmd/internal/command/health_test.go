@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -89,4 +90,17 @@ func TestAllBrokersDownIsOneCriticalFinding(t *testing.T) {
 	earlier := answer.NewStatus(status.Status, false).Findings
 	require.Len(t, earlier, 1)
 	require.Equal(t, "critical", earlier[0].Severity)
+}
+
+func TestReportOnTheClusterIncludesItsBrokers(t *testing.T) {
+	c := threeBrokers(t)
+	c.each(func(s *testSidecar) {
+		s.Metadata(`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":1,"fenced":1}`,
+			`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[3],"leader":-1}`)
+		findings.NewChecker(s.View(), s.Now(), s.AppendOffsets, nil).UpdateIncidents(nil)
+	})
+	for _, about := range []string{"--broker 3", "--cluster", "--cluster --since 24h"} {
+		report := c.expect(cli.OK, "report --server $1 "+about)
+		require.Contains(t, report, "This critical incident began", about)
+	}
 }

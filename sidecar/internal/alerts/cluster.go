@@ -77,9 +77,10 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
 		Since: timeOf(s.Since), MinDuration: time.Duration(alerting.After) * time.Millisecond,
 	}
-	if o.view.Metadata.TopicsHidden && s.Kind != "quorumDegraded" {
+	mayMissTopics := o.view.Metadata.TopicsHidden || o.view.Image.Provenance().Polled()
+	if mayMissTopics && s.Kind != "quorumDegraded" {
 		a.Answer = slices.Clone(a.Answer)
-		a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+wording.PartitionCountsPartial(true)+".")
+		a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+wording.PartitionCountsPartial(o.view.Metadata.TopicsHidden)+".")
 	}
 	if len(s.Brokers) > 0 {
 		a.Broker = fmt.Sprint(s.Brokers[0])

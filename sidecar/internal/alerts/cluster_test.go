@@ -7,10 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
 // moveTo makes a new broker the only replica of the topic with the given placeholder ID.
@@ -178,6 +181,19 @@ func TestAlertSaysThatTopicsAreHidden(t *testing.T) {
 		w.setRunning(2, "$10", false)
 		w.MetadataProgress(metadatalog.Progress{TopicsHidden: true})
 		require.Contains(t, w.observe().Active[0].Evidence, "partition counts are lower bounds")
+	})
+}
+
+// A poll cannot always tell that ACLs hide a topic.
+func TestPolledAlertSaysThatTopicsMayBeHidden(t *testing.T) {
+	simulate(t, func(w *world) {
+		at := image.Provenance{Offset: kafka.PolledOffset(w.Now().UnixMilli()), AppendTime: w.Now().UnixMilli()}
+		brokers := []record.Message{&record.RegisterBrokerRecord{BrokerID: 1}, &record.RegisterBrokerRecord{BrokerID: 2, Fenced: true}}
+		require.NoError(t, w.PollSink().Polled(brokers, true, at))
+		require.NoError(t, w.PollSink().Progress(metadatalog.Progress{
+			HighWatermark: at.Offset + 1, Delivered: metadatalog.Position{Offset: at.Offset + 1},
+		}))
+		require.Contains(t, w.observe().Active[0].Evidence, "partition counts omit any topics that ACLs hide")
 	})
 }
 

@@ -233,7 +233,8 @@ func suspects(all []judgment, place rootcause.Place) (named []judgment) {
 	for _, j := range all {
 		isPlausible := j.fit > neutral || j.fit == neutral && j.Frequency > rare
 		isElsewhere := (j.Place == inCluster || j.Place == inTraffic) && (place == inApplication || place == inApplicationOrNetwork)
-		if leader(all) == nil && j.verdict == rootcause.CannotTell && isPlausible && !isElsewhere && len(named) < maxSuspects {
+		isUndecided := leader(all) == nil && j.verdict == rootcause.CannotTell
+		if isUndecided && isPlausible && !isElsewhere && len(named) < maxSuspects {
 			named = append(named, j)
 		}
 	}

@@ -67,7 +67,7 @@ func (d *diagnosis) opensAfterInCluster(f *Finding) int64 {
 }
 
 // reconstructOutages adds the broker outages that the history shows, but that no diagnosis saw. Their impact is not known,
-// unless all brokers were down at once, which also stops the sidecars that run in their pods.
+// unless all brokers were down together, which also stops the sidecars that run in their pods.
 func (c *Checker) reconstructOutages() {
 	stops := brokerStopsSince(c.view.Changes(math.MaxInt64), math.MinInt64)
 	stops = slices.DeleteFunc(stops, func(s brokerStop) bool { return s.isPolled || s.back == 0 })

@@ -3,7 +3,6 @@ package wording
 import "testing"
 
 func TestPolledGroupsGolden(t *testing.T) {
-	const problem = "OffsetFetch failed: GROUP_AUTHORIZATION_FAILED"
 	requireGolden(t, "polled_groups", samples{
 		"NoCurrentPoll":      {NoCurrentPoll},
 		"NotDescribedYet":    {NotDescribedYet},

@@ -210,7 +210,10 @@ var denialLogged = &question{brokerLog, func(q *inquiry) fact {
 		// A member that is denied its group loses its session. New pods have new addresses.
 		mayBeMember := isOfGroup && (len(q.Members) == 0 || q.symptom == rebalancing && isFromMember) || !isOfGroup && isFromMember && q.mayUse(e.Principal)
 		if mayBeMember && !hasAdvanced {
-			resource := map[bool]string{true: "group " + humanize.Name(q.ID), false: "topic " + humanize.Name(e.Topic)}[isOfGroup]
+			resource := "topic " + humanize.Name(e.Topic)
+			if isOfGroup {
+				resource = "group " + humanize.Name(q.ID)
+			}
 			return event("the broker denies "+humanize.Name(e.Principal)+" "+humanize.Name(strings.ToUpper(e.Operation))+" on "+resource, quote(e)).
 				fixedBy("If the group's members use that principal, allow it to read " + resource + ", or remove the " +
 					"ACL that denies it. Then restart the members that have stopped.").in(covers)
@@ -245,7 +248,11 @@ func (q *inquiry) lastCredentialChange() (last change, searched period) {
 }
 
 func describeCredential(c change) string {
-	return "the " + c.Name + " credential of user " + humanize.Name(c.Resource) + map[bool]string{true: " was deleted", false: " was rewritten"}[c.New == ""]
+	credential := "the " + c.Name + " credential of user " + humanize.Name(c.Resource)
+	if c.New == "" {
+		return credential + " was deleted"
+	}
+	return credential + " was rewritten"
 }
 
 var credentialChanged = &question{metadataLog, func(q *inquiry) fact {

@@ -128,9 +128,11 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 		words = wording.OffsetsInvalidated(group, change)
 	default:
 		out.Kind, out.To = eventRemoved, nil
-		if words = wording.OffsetsGone(group, change); v.WasRemovedWithTopic(e) {
+		words = wording.OffsetsGone(group, change)
+		if v.WasRemovedWithTopic(e) {
 			// The order of the two logs rests on two clocks. Only an empty group can have been deleted instead.
-			if words = wording.OffsetsGoneWithTopic(group, change); !e.HadMembers {
+			words = wording.OffsetsGoneWithTopic(group, change)
+			if !e.HadMembers {
 				out.Confidence = string(rebalance.Likely)
 			}
 		}

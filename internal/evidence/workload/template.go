@@ -93,7 +93,11 @@ func changes(before, after *template) (all []string) {
 			a, wasThere := from[name].(map[string]any)
 			b, isThere := to[name].(map[string]any)
 			if !wasThere || !isThere {
-				all = append(all, map[bool]string{true: "added", false: "removed"}[isThere]+" the container "+humanize.Name(name))
+				verb := "removed"
+				if isThere {
+					verb = "added"
+				}
+				all = append(all, verb+" the container "+humanize.Name(name))
 				continue
 			}
 			described, fields := containerChanges(a, b)
@@ -132,7 +136,11 @@ func containerChanges(a, b map[string]any) (all, others []string) {
 	}
 	for _, verb := range []string{"removed", "changed", "added"} {
 		if names := byVerb[verb]; len(names) > 0 {
-			all = append(all, verb+map[bool]string{true: " the variable ", false: " the variables "}[len(names) == 1]+humanize.And(humanize.Limit(names, 3)))
+			noun := " the variables "
+			if len(names) == 1 {
+				noun = " the variable "
+			}
+			all = append(all, verb+noun+humanize.And(humanize.Limit(names, 3)))
 		}
 	}
 	for _, kind := range []string{"limit", "request"} {

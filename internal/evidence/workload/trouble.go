@@ -195,15 +195,20 @@ func (w *Workload) describeTroubles(all []*trouble) (clause, details string) {
 		return subject + " cannot start", "The kubelet reports: " + quoteSentence(t.detail)
 	}
 	end, at := describeEnd(t.pod, t.status.Name, t.cause, t.detail, t.last), w.at(int64(t.last.FinishedAt))
-	actor := map[bool]string{true: "Its last run", false: "The last run of " + humanize.Name(t.pod.name())}[len(all) == 1]
-	if t.isInit || len(t.pod.Spec.Containers) > 1 {
-		actor = map[bool]string{true: "The init container ", false: "The container "}[t.isInit] + humanize.Name(t.status.Name)
+	actor, have := "Its last run", "has"
+	if len(all) != 1 {
+		actor, have = "The last run of "+humanize.Name(t.pod.name()), "have"
+	}
+	if t.isInit {
+		actor = "The init container " + humanize.Name(t.status.Name)
+	} else if len(t.pod.Spec.Containers) > 1 {
+		actor = "The container " + humanize.Name(t.status.Name)
 	}
 	switch {
 	case !t.isLoop && len(all) == 1 && len(t.pod.Spec.Containers) == 1 && !t.isInit:
 		return subject + " " + end + " at " + at, ""
 	case !t.isLoop:
-		return subject + " " + map[bool]string{true: "has", false: "have"}[len(all) == 1] + " failed", actor + " " + end + " at " + at + "."
+		return subject + " " + have + " failed", actor + " " + end + " at " + at + "."
 	case t.cause == probeFailed:
 		return subject + " " + keeps + " being restarted by a failing " + t.detail + " probe", ""
 	}

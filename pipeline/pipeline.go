@@ -40,6 +40,7 @@ import (
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/rebalance"
@@ -71,6 +72,8 @@ type Options struct {
 	OnSkip  func(*loader.ReplayError)
 	// BrokerLog becomes View.BrokerLog. The pipeline does not use it.
 	BrokerLog *brokerlog.Log
+	// Testimony becomes View.Testimony. It may be nil.
+	Testimony *testimony.Registry
 	// Connection becomes View.Connection. The pipeline does not use it either.
 	Connection kafkacmd.Source
 	// Store persists the state, and may be nil. The pipeline becomes its writer. The caller closes it after the last

@@ -25,6 +25,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -68,6 +69,8 @@ type View struct {
 	Connectors *connect.Statuses
 	// BrokerLog holds the events of the broker's application log. It keeps changing too, and is nil if that log is not read.
 	BrokerLog *brokerlog.Log
+	// Testimony holds what the sidecars have read about the brokers beyond the metadata. It keeps changing too, and may be nil.
+	Testimony *testimony.Registry
 	// ClientFacts is what one request has supplied about a group's application. It is nil in a published view.
 	ClientFacts *clientfacts.Facts
 	// PodFacts is what one request has supplied about a group's pods. It is nil in a published view.
@@ -164,6 +167,7 @@ func (s *state) newView() *View {
 		LagArchive:   s.lagArchive,
 		Connectors:   s.connectors,
 		BrokerLog:    s.BrokerLog,
+		Testimony:    s.Testimony,
 		Connection:   s.Connection,
 		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),
 		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),

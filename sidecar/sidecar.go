@@ -20,6 +20,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/answer/manualurl"
 	"github.com/kraftside/kraftside/internal/evidence/loadorder"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/process/config"
@@ -61,6 +62,7 @@ type Sidecar struct {
 	rules        *liveRules
 	loadOrder    *loadorder.Order
 	brokerLog    *brokerLog
+	testimony    *testimony.Registry
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]
@@ -178,6 +180,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 	s.applied.Store(-1)
 	s.clusterID.Store(&clusterID)
 	s.locate()
+	s.testimony = testimony.NewRegistry(s.node)
 	var err error
 	if s.meter, err = s.newMeter(); err != nil {
 		return nil, err
@@ -263,6 +266,7 @@ func (s *Sidecar) openPipeline() {
 	s.brokerLog = newBrokerLog(&s.config.BrokerLog)
 	p, lost := pipeline.New(pipeline.Options{
 		BrokerLog:  s.brokerLog.events(),
+		Testimony:  s.testimony,
 		Connection: s.toolConnection(),
 		NodeID:     s.node,
 		Scope:      s.scope,

@@ -55,6 +55,7 @@ var layers = map[string]layer{
 	"internal/facts/measure":              {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/facts/aclset":               {why: "matches requests against a set of ACLs"},
 	"internal/evidence/logline":           {why: "finds the timestamp, the level and the message in a line of any log", pure: true},
+	"internal/facts/testimony":            {why: "what the sidecars have read about brokers and controllers beyond the metadata"},
 	"internal/facts/podfacts":             {why: "the typed facts about a group's Kubernetes pods", pure: true},
 	"internal/facts/clientfacts":          {why: "the typed facts from an application's log and thread dump", pure: true},
 	"internal/evidence/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them"},
@@ -313,7 +314,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/facts/subject", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
+var everywhere = []string{"internal/facts/subject", "internal/facts/testimony", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

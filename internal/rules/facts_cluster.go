@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -25,6 +26,8 @@ type ClusterState struct {
 	Stops map[kafka.NodeID]Stop
 	// ClocksBehind holds how far each coordinator's clock is behind the controllers' clock, if that is a minute or more either way.
 	ClocksBehind map[kafka.NodeID]int64
+	// Testimony is empty if the state comes from files, or from a sidecar of an earlier release.
+	Testimony testimony.Snapshot
 }
 
 // Stop is the outage of a broker that is down now.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -26,6 +27,8 @@ import (
 //	solo                 replica 3
 type testCluster struct {
 	*webtest.Cluster
+	// Testimony holds what the process has read about the brokers. It is empty at first.
+	Testimony *testimony.Registry
 	// Revise, if set, changes the facts that the metadata records yield, for those that no record can express.
 	Revise func(*ClusterState)
 }
@@ -33,7 +36,8 @@ type testCluster struct {
 var testTopics = map[string]string{kafka.OffsetsTopic: "$9", "orders": "$1", "solo": "$2"}
 
 func newTestCluster(t testing.TB) *testCluster {
-	c := &testCluster{Cluster: webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})}
+	c := &testCluster{Testimony: testimony.NewRegistry(kafka.NoNode)}
+	c.Cluster = webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Testimony: c.Testimony})
 	for id := 1; id <= 3; id++ {
 		c.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"rack":null,"fenced":false,"logDirs":["$10%[1]d"]}`, id))
 	}

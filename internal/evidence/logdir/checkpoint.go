@@ -74,6 +74,11 @@ func CleanedOffsets(logDir, topic string) (map[int32]kafka.Offset, error) {
 	return readTopicOffsets(filepath.Join(logDir, cleanerFile), topic)
 }
 
+// EachCleanedOffset is like CleanedOffsets, but calls take for every partition of every topic.
+func EachCleanedOffset(logDir string, take func(topic string, partition int32, offset kafka.Offset)) error {
+	return readOffsets(filepath.Join(logDir, cleanerFile), take)
+}
+
 // EachHighWatermark is like HighWatermarks, but calls take for every partition of every topic.
 func EachHighWatermark(logDir string, take func(topic string, partition int32, offset kafka.Offset)) error {
 	return readOffsets(filepath.Join(logDir, highWatermarkFile), take)

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/evidence/volume"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -48,6 +49,8 @@ type Config struct {
 	// Network is not a setting. A simulation sets it to replace the operating system's network for Kafka, the HTTP API,
 	// peers and notifications.
 	Network Network
+	// Volumes is not a setting. A replay sets it to replace the file systems of the local broker's log directories.
+	Volumes volume.Reader
 	// Focus is not a setting either. It is the group that a one-shot query is about, or empty if the query needs all groups.
 	Focus string
 }

@@ -78,6 +78,9 @@ func (c *Cache) update(old, m *image.MetadataImage, reported *brokerconfig.Told)
 		if b.counts == nil || sum.wantsNamesOf(b.counts) {
 			b.counts = w.through(topics.Topics)
 		}
+		if b.counts.hasOutOfSync(w.brokers) {
+			sum.partitions.outOfSync = append(sum.partitions.outOfSync, topics)
+		}
 		sum.take(b.counts)
 		blocks = append(blocks, b)
 	}

@@ -35,6 +35,8 @@ type Health struct {
 	// AssumedMinISR is set if Kafka's default min.insync.replicas was used for a partition with more than one replica,
 	// because no broker reported its own value.
 	AssumedMinISR bool
+
+	outOfSync []image.TopicBlock // the blocks that OutOfSync searches
 }
 
 // Partitions holds the number of partitions that have a given problem, and identifies the first few.
@@ -91,7 +93,17 @@ const maxNamed = 5
 // Of computes the Health of an image by scanning all partitions. reported is the configuration reported by the brokers
 // and may be nil.
 func Of(m *image.MetadataImage, reported *brokerconfig.Told) *Health {
-	return newWalk(m, reported).through(m.Topics().All()).health(m)
+	w := newWalk(m, reported)
+	all := w.through(m.Topics().All())
+	if !all.hasOutOfSync(w.brokers) {
+		return all.health(m)
+	}
+	for block := range m.Topics().Blocks() {
+		if w.through(block.Topics).hasOutOfSync(w.brokers) {
+			all.partitions.outOfSync = append(all.partitions.outOfSync, block)
+		}
+	}
+	return all.health(m)
 }
 
 // upgrade determines how far metadata.version can be raised, from the ranges that the nodes support.

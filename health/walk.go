@@ -12,7 +12,7 @@ import (
 // findings holds the partition problems found in a set of topics. Every count is a sum over partitions, so a
 // partition's contribution can be subtracted again.
 type findings struct {
-	partitions Health // only the Partitions fields are set
+	partitions Health // only the Partitions fields and outOfSync are set
 	// restarts includes the brokers that are down, so that it does not depend on which brokers are running.
 	restarts map[kafka.NodeID]*restart
 	// outages likewise includes the running brokers.

@@ -4,6 +4,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/image/loader"
+	"github.com/kraftside/kraftside/internal/facts/isrshrink"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -95,6 +96,7 @@ type metadataTail struct {
 	skipped     skippedTypes
 	isrJoins    isrJoins
 	stalls      replicationLog
+	shrinks     isrshrink.Log
 	clock       clock // the controllers' clock
 }
 
@@ -120,6 +122,7 @@ func (s *state) OnMetadataUpdate(d *delta.Delta, m loader.Manifest) {
 	s.publishSkippedTypes(m.Snapshot)
 	evicted := s.verdicts.cache.OnMetadataUpdate(d)
 	s.followOffsetsTopic(d, m.Provenance)
+	s.metadata.shrinks = s.metadata.shrinks.After(d)
 	s.followReleases(d)
 	s.markEvicted(evicted, d.RacksMoved())
 	s.notifier.followHistory(d)

@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/facts/isrshrink"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
@@ -44,6 +45,8 @@ type View struct {
 	Voters   metadatalog.VoterSet
 	// Replication is the latest replication state of the voters, or nil if it is unknown. It must not be modified.
 	Replication []metadatalog.Replication
+	// ISRShrinks says when leaders removed running followers from their ISRs.
+	ISRShrinks isrshrink.Log
 	// SkippedTypes are the ids of the unknown record types that loader.SkipUnknownTypes left out of Image, ascending.
 	// The slice is shared and must not be modified.
 	SkippedTypes []record.Type
@@ -152,6 +155,7 @@ func (s *state) newView() *View {
 		Voters:   s.metadata.voters,
 
 		Replication:   s.metadata.replication,
+		ISRShrinks:    s.metadata.shrinks,
 		SkippedTypes:  s.metadata.skipped.published,
 		BrokerConfigs: s.verdicts.brokerConfigs,
 		Untold:        s.brokerConfigErr,

@@ -160,6 +160,7 @@ func describeBroker(
 		"replica.selector.class", "follower.fetch.last.tiered.offset.enable")
 	if polled {
 		names = append(names, "advertised.listeners") // polled metadata does not name the listener of the peers
+		names = append(names, "follower.replication.throttled.rate", "leader.replication.throttled.rate")
 	}
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms = true

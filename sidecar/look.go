@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/sidecar/internal/metadatapoll"
+	"github.com/kraftside/kraftside/sidecar/internal/replicalag"
 )
 
 // focusBytesPerSecond limits the read rate of a query about one group, which reads one partition with one request at a time.
@@ -62,6 +63,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 		_ = s.clients.setSeeds(c.Kafka.Bootstrap) // the access check replaced them, and they are valid
 	}
 	s.awaitConfigs(ctx)
+	s.readReplicaLag(ctx, new(replicalag.Meter))
 	s.pipeline.Tick(time.Now())
 	s.updateIncidents()
 	return s.server.handler, nil

@@ -71,6 +71,7 @@ func (s *Sidecar) periodicTasks() tasks {
 		"share group offset polling": s.pollShareOffsets,
 		"quorum voter polling":       s.pollVoters,
 		"the group rules check":      s.watchRules,
+		"replica lag polling":        s.pollReplicaLag,
 		"the lag loop":               s.trackLag,
 	}
 	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {

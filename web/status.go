@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -97,6 +98,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 	if v.MetadataKnown() {
 		if h := s.healthOf(v); h != nil {
 			found, _ := checker.CheckSubject(subject.OfCluster())
+			found.Findings = slices.DeleteFunc(found.Findings, func(f findings.Finding) bool { return f.Severity == findings.Info })
 			out.Health, out.Findings = api.NewHealth(v, h), api.NewDiagnosis(found).Findings
 		}
 	}

@@ -52,6 +52,7 @@ var layers = map[string]layer{
 	"internal/evidence/sharerecord":       {why: "records of the share coordinator, for dump", imports: []string{"internal/wire"}, pure: true},
 	"internal/evidence/transactionrecord": {why: "records of the transaction coordinator, for dump", imports: []string{"internal/wire"}, pure: true},
 	"internal/answer/humanize":            {why: "formats names, counts, lists, durations and times for people, and parses durations and times", pure: true, imports: []string{"internal/wire"}},
+	"internal/facts/isrshrink":            {why: "when leaders removed running followers from their ISRs", imports: []string{"delta", "image"}, pure: true},
 	"internal/facts/measure":              {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/facts/aclset":               {why: "matches requests against a set of ACLs"},
 	"internal/evidence/volume":            {why: "reads the free space and the partition sizes of a log directory", imports: []string{"internal/evidence/logdir"}},
@@ -149,7 +150,7 @@ var layers = map[string]layer{
 	"store/storetest": {why: "failing disks, and stores written by a later release, for tests", testing: true},
 	"pipeline": {
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
-		imports: []string{"internal/facts/lagarchive", "internal/evidence/connect", "brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/facts/baseline", "internal/answer/incident", "internal/process/rowvalue", "internal/evidence/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
+		imports: []string{"internal/facts/isrshrink", "internal/facts/lagarchive", "internal/evidence/connect", "brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/facts/baseline", "internal/answer/incident", "internal/process/rowvalue", "internal/evidence/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
 
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",
@@ -163,7 +164,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/rules", "internal/rules/rootcause", "internal/answer/incident", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
 	"internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
+		imports: []string{"internal/facts/isrshrink", "internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -200,12 +201,14 @@ var layers = map[string]layer{
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
 		imports: []string{"internal/connection/backpressure", "lag", "internal/evidence/loadorder", "internal/connection/inflight", "internal/process/pause", "internal/evidence/pollreport", "internal/recordbatch", "internal/connection/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
+	"sidecar/internal/replicalag": {
+		why: "measures how far out-of-sync replicas are behind their leaders", imports: []string{"health"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
 		imports: []string{"image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
 		imports: []string{"admin", "internal/recordbatch", "internal/evidence/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
@@ -374,6 +377,7 @@ func TestNoUnusedImports(t *testing.T) {
 
 // readersOfState lists the packages under the top-level internal directory that examine the cluster's state, or its API form.
 var readersOfState = []string{
+	"internal/facts/isrshrink",
 	"internal/evidence/applog", "internal/evidence/serverlog", "internal/evidence/workload", "internal/rules", "internal/output/report",
 }
 

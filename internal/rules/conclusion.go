@@ -117,7 +117,7 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 	if f.rule.Overlaps == OpenRebalance { // its summary guesses what the rebalance waits for
 		f.what = humanize.Name(q.ID) + " has been rebalancing for at least " + humanize.Seconds(q.now-f.Since)
 		f.Text = findingText{Summary: "The rebalance has lasted at least " + humanize.Seconds(q.now-f.Since)}
-	} else if f.rule.NamesCause && f.Text.Headline == "" {
+	} else if f.rule.NamesCause && f.Text.Headline == "" && q.subject.IsGroup() {
 		f.what = humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions)
 	}
 	remedy, command := q.fill(cmp.Or(lead.fix, lead.Fix)), lead.command

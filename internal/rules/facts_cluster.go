@@ -28,6 +28,8 @@ type ClusterState struct {
 	ClocksBehind map[kafka.NodeID]int64
 	// Testimony is empty if the state comes from files, or from a sidecar of an earlier release.
 	Testimony testimony.Snapshot
+	// replication is nil until a rule needs it.
+	replication *replicationFacts
 }
 
 // Stop is the outage of a broker that is down now.

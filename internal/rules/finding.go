@@ -71,6 +71,8 @@ type Finding struct {
 	rule *rule
 	// reach says which findings about other subjects this one can explain.
 	reach reach
+	// earliestEffect is when a fault of running brokers can first have affected clients, or 0.
+	earliestEffect int64
 	// numPartitions counts the unavailable partitions, for a finding that does not list them.
 	numPartitions int
 	// clause states the finding after "because", for the findings that it explains. cause is the finding that ExplainedBy identifies.

@@ -63,7 +63,7 @@ func (d *diagnosis) opensAfterInCluster(f *Finding) int64 {
 	if f.Severity == Critical && f.Since != 0 {
 		return 0
 	}
-	return max(routineOutage, f.rule.Alert.After)
+	return max(routineOutage, f.rule.Alert.For(f.Severity).After)
 }
 
 // reconstructOutages adds the broker outages that the history shows, but that no diagnosis saw. Their impact is not known,

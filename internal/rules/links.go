@@ -152,7 +152,7 @@ func (d *diagnosis) beganWith(f, outage *Finding, unavailable partitions) bool {
 	for topic := range f.Partitions {
 		interval = max(interval, int64(d.baseline.Rhythm(topic).Usual))
 	}
-	isEarlier := began < d.earliestLoss(unavailable)-fencingDelay-interval
+	isEarlier := began < cmp.Or(d.earliestLoss(unavailable), outage.earliestEffect)-fencingDelay-interval
 	return began == 0 || !isEarlier && began <= outage.Since+longestFuse
 }
 

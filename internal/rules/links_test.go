@@ -44,6 +44,7 @@ func TestCauseAccountsForThePartition(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)
 			test.change(c)
+			c.Revise = func(s *ClusterState) { s.replication = new(replicationFacts) } // no running broker is at fault
 			report, _ := c.checker().CheckSubject(subject.OfTopic(test.topic))
 			require.Equal(t, test.why, report.Findings[0].Answer.Why)
 			require.Len(t, c.outlines(subject.OfCluster()), 1)

@@ -100,6 +100,16 @@ type Alerting struct {
 	IsAlwaysSent bool
 	// After is how long the condition must last to be an incident or an alert, if that is longer than usual.
 	After int64
+	// CriticalKind, if set, is the alert kind of a critical finding. The other fields then apply only to warnings.
+	CriticalKind Kind
+}
+
+// For returns how a finding of the given severity is sent.
+func (a Alerting) For(severity Severity) Alerting {
+	if severity == Critical && a.CriticalKind != "" {
+		return Alerting{Kind: a.CriticalKind}
+	}
+	return a
 }
 
 // manual is a rule's section of docs/findings.md. Each field holds complete sentences in Markdown. FalseAlarms and

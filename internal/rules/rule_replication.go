@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
@@ -9,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// These rules report the partitions of the whole cluster. They lead only if no broker that is down accounts for them.
+// These rules report the partitions of the whole cluster. They lead only if no finding about a broker accounts for them.
 
 var offlinePartitions = define(rule{
 	Kind: "offlinePartitions", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: 4,
@@ -68,7 +69,9 @@ func (d *diagnosis) checkUnderMinISRPartitions() {
 	f := Finding{Severity: Critical}
 	f.clause = describePartitions(&all.UnderMinISR, "is below min.insync.replicas", "are below min.insync.replicas")
 	f.reach = reach{partition: d.isBelowMinISR, finding: isOfKind("underReplicated")}
-	d.add(f, findingText{Summary: f.clause, Impact: describeEffects(&all), Remedy: joinSentences(checkMissingReplicas, checkBeforeRestart)})
+	d.add(f, findingText{
+		Summary: f.clause, Impact: describeEffects(&all), Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas(),
+	})
 }
 
 func (d *diagnosis) checkUnderReplicated() {
@@ -79,8 +82,26 @@ func (d *diagnosis) checkUnderReplicated() {
 	f.clause = describePartitions(&d.cluster.UnderReplicated, "is under-replicated", "are under-replicated")
 	d.add(f, findingText{
 		Summary: f.clause, Impact: "Such partitions tolerate fewer broker failures.",
-		Remedy: joinSentences(checkMissingReplicas, checkBeforeRestart),
+		Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas(),
 	})
+}
+
+// describeTie names the leader and the follower that fit the troubled partitions equally well, or returns "".
+func (d *diagnosis) describeTie() string {
+	link, isTie := d.replicas().tie()
+	if !isTie {
+		return ""
+	}
+	return fmt.Sprintf("Broker %d is out of sync only in partitions that broker %d leads, so either may be at fault.", link.Follower, link.Leader)
+}
+
+func (d *diagnosis) adviseOnMissingReplicas() string {
+	link, isTie := d.replicas().tie()
+	if !isTie {
+		return joinSentences(checkMissingReplicas, checkBeforeRestart)
+	}
+	check := fmt.Sprintf("Check broker %d's log for errors in fetching from broker %d, and the network between them.", link.Follower, link.Leader)
+	return joinSentences(check, checkBeforeRestart)
 }
 
 func isOffline(_ string, p *image.Partition) bool { return p.Leader == kafka.NoNode }

@@ -140,6 +140,21 @@ func SetConfig(name, value string, of ...Entity) Command {
 	return c
 }
 
+// DeleteTopicConfigs removes configs from several topics. The tool fails for a topic that lacks one of them.
+func DeleteTopicConfigs(names, topics []string) Command {
+	c := SetConfig(strings.Join(names, ","), "", Entity{"topics", &topics[0]})
+	if len(topics) == 1 {
+		return c
+	}
+	c.prepare = "for topic in"
+	for _, topic := range topics {
+		c.prepare += " " + humanize.ShellWord(topic)
+	}
+	c.prepare += "; do "
+	c.args = `--alter --entity-type topics --entity-name="$topic" ` + option("delete-config", strings.Join(names, ",")) + "; done"
+	return c
+}
+
 // DescribeProducers lists a partition's producers, with the start of their open transactions.
 func DescribeProducers(topic string, partition int32) Command {
 	return Command{tool: "kafka-transactions.sh", args: fmt.Sprintf("describe-producers %s --partition %d", option("topic", topic), partition)}

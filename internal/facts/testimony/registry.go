@@ -20,6 +20,8 @@ type Node struct {
 	ID kafka.NodeID `json:"id"`
 	// Witness is the broker whose sidecar has read this, or kafka.NoNode for a standalone process.
 	Witness kafka.NodeID `json:"-"`
+	// Replicas is the progress of the broker's replicas that are out of sync.
+	Replicas *Replicas `json:"replicas,omitempty"`
 }
 
 // IsLocal reports whether the witness runs beside the node.

@@ -21,6 +21,7 @@ const (
 	Repeating   Symptom = "repeating"   // messages are consumed again
 	Skipping    Symptom = "skipping"    // messages are never consumed
 	BrokerDown  Symptom = "brokerDown"  // a broker is fenced or shutting down
+	OutOfSync   Symptom = "outOfSync"   // a running broker's replicas are outside their ISRs
 )
 
 // Verdict is the outcome of a test. Released names are API.

@@ -41,7 +41,8 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			}
 			o.hasUnavailablePartitions = o.hasUnavailablePartitions || severity == findings.Critical
 			isWanted := rules.Kind(s.Kind).Alerting().IsAlwaysSent || o.isSevereEnough(s.Severity)
-			if isWanted && s.ExplainedBy.IsZero() {
+			isRepeated := isAboutReplication(&a) && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
+			if isWanted && s.ExplainedBy.IsZero() && !isRepeated {
 				all = append(all, a)
 			}
 		}
@@ -69,7 +70,7 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 }
 
 func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom) notify.Alert {
-	alerting := rules.Kind(s.Kind).Alerting()
+	alerting := rules.Kind(s.Kind).Alerting().For(rules.Severity(s.Severity))
 	a := notify.Alert{
 		Key:         notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: cmp.Or(string(alerting.Kind), s.Kind)},
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
@@ -111,7 +112,8 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	for _, key := range firing {
 		earlier := o.Sender.FiringAlert(key)
 		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
-		if key != a.Key && (!sharesBroker || a.Severity != string(findings.Critical)) {
+		isSameOutage := sharesBroker && a.Severity == string(findings.Critical) || isAboutReplication(a)
+		if key != a.Key && !isSameOutage {
 			continue
 		}
 		if a.Incident != "" {
@@ -123,6 +125,12 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		a.Key, a.Brokers = key, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Brokers, earlier.Brokers))))
 		return
 	}
+}
+
+// isAboutReplication reports whether an alert is about replicas that running brokers lack. A cluster has one such alert of each kind,
+// because the broker at fault may become known only later, or change while the partitions recover.
+func isAboutReplication(a *notify.Alert) bool {
+	return a.Kind == "underMinIsr" || a.Kind == "underReplicated"
 }
 
 // reportsCluster is like Rules.ReportsCluster, but queries the peers once per observation.

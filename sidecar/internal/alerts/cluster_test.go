@@ -212,3 +212,38 @@ func TestOutageContinuesItsCriticalAlert(t *testing.T) {
 		require.Equal(t, []string{"brokerDown critical 3"}, w.active())
 	})
 }
+
+// The broker at fault becomes known only when a second follower leaves, which must not page again.
+func TestReplicationProblemIsOneAlert(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 10)
+		w.metadata(`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":2,"fenced":false}`,
+			`RegisterBrokerRecord {"brokerId":3,"brokerEpoch":2,"fenced":false}`,
+			`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"min.insync.replicas","value":"3"}`,
+			`PartitionChangeRecord {"topicId":"$10","partitionId":0,"replicas":[1,2,3],"isr":[1,2,3],"leader":1}`,
+			`TopicRecord {"name":"witness","topicId":"$99"}`,
+			`PartitionRecord {"topicId":"$99","partitionId":0,"replicas":[2,3],"isr":[2,3],"leader":2}`)
+		w.Run(time.Minute)
+		w.Wait(time.Since(w.Now()))
+		setISR := func(isr string) {
+			w.metadata(`PartitionChangeRecord {"topicId":"$10","partitionId":0,"isr":` + isr + `}`)
+			w.watch(time.Minute)
+		}
+		setISR("[1,2]")
+		require.Equal(t, []string{"underMinIsr critical"}, w.active())
+		setISR("[1]")
+		require.Equal(t, []string{"underMinIsr critical"}, w.active())
+		require.Equal(t, "leaderUnreachable", w.sent[w.firing[0]].CurrentKind)
+
+		setISR("[1,2,3]")
+		require.Empty(t, w.active())
+		setISR("[1]")
+		require.Equal(t, []string{"underMinIsr critical 1"}, w.active())
+		setISR("[1,2,3]")
+		for range 3 {
+			setISR("[1]")
+			setISR("[1,2,3]")
+			require.Equal(t, []string{"underMinIsr critical 1"}, w.active(), "the alert outlasts each expansion")
+		}
+	})
+}

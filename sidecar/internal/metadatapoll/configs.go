@@ -17,6 +17,7 @@ import (
 var topicSettings = []string{
 	"cleanup.policy", "delete.retention.ms", "max.message.bytes", "min.insync.replicas", "retention.bytes", "retention.ms",
 	"remote.storage.enable", "local.retention.bytes", "local.retention.ms",
+	"follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
 }
 
 // maxResources limits the topics or groups whose settings are requested in one poll.

@@ -1,0 +1,61 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+)
+
+var throttleLeftOver = define(rule{
+	Kind: "throttleLeftOver", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: 9,
+	Needs: Health | Metadata, Was: "had a leftover replication throttle{for}",
+	Check: (*diagnosis).checkThrottleLeftOver,
+	Manual: manual{
+		Meaning:  "A throttle would slow a broker that must catch up. Only `explain --cluster` shows this.",
+		Evidence: "Replicas are throttled without a reassignment.",
+		Confirm:  "`kafka-configs.sh --describe --entity-type topics` shows `throttled.replicas`.",
+		Fix:      "Remove the throttle.",
+	},
+})
+
+// maxConfigsExamined bounds the search for throttled topics, which runs only while a broker has a throttled rate.
+const maxConfigsExamined = 100_000
+
+func (d *diagnosis) checkThrottleLeftOver() {
+	rates := make(map[string]int64) // the lowest rate that applies to each kind of replica list
+	for b := range d.surroundings.image.Cluster().Brokers() {
+		for _, side := range throttleSides {
+			if rate := d.throttleRate(side, b.ID); rate != 0 {
+				rates[side.replicas] = lowerRate(rates[side.replicas], rate)
+			}
+		}
+	}
+	if len(rates) == 0 || d.replicas().isIncomplete {
+		return
+	}
+	var topics []string
+	var rate int64
+	examined := 0
+	for c := range d.configs.Log.All() {
+		if examined++; examined > maxConfigsExamined {
+			break
+		}
+		isThrottle := c.Type == image.TopicConfig && rates[c.Key] != 0 && strings.TrimSpace(c.Value) != ""
+		if isThrottle && !d.replicas().reassigning[c.Name] {
+			topics = append(topics, c.Name)
+			rate = lowerRate(rate, rates[c.Key])
+		}
+	}
+	if topics = slices.Compact(topics); topics == nil {
+		return
+	}
+	command, omitted := d.removeThrottle(topics)
+	d.add(Finding{Severity: Info}, findingText{
+		Summary:  "A replication throttle is set on " + nameTopics(topics) + " without a reassignment",
+		Evidence: "A replica that falls behind there may be limited to " + humanize.Size(rate) + " per second.",
+		Remedy:   joinSentences("Remove it unless it is intended.", omitted), Command: command,
+	})
+}

@@ -2,6 +2,7 @@
 package proxy
 
 import (
+	"bytes"
 	"crypto/tls"
 	"io"
 	"net"
@@ -26,9 +27,10 @@ type Proxy struct {
 	t testing.TB
 
 	mu      sync.Mutex
-	changed *sync.Cond // signaled when stalls changes
+	changed *sync.Cond // signaled when stalls or stalled changes
 	stalls  int        // calls to Stall that have not been healed
 	resets  int        // calls to Reset that have not been healed
+	stalled []byte     // the client ID of StallClient, or nil
 	conns   map[net.Conn]bool
 	ports   map[int32]int32 // maps a Kafka server's port to the proxy's
 	errs    []error
@@ -81,6 +83,18 @@ func (p *Proxy) TCP(address, server string) {
 func (p *Proxy) Stall() (heal func()) {
 	p.add(&p.stalls, 1)
 	return func() { p.add(&p.stalls, -1) }
+}
+
+// StallClient is like Stall, but holds back only the Kafka requests whose client ID contains id. Calls must not overlap.
+func (p *Proxy) StallClient(id string) (heal func()) {
+	set := func(id []byte) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.stalled = id
+		p.changed.Broadcast()
+	}
+	set([]byte(id))
+	return func() { set(nil) }
 }
 
 // Reset closes all connections, and closes new connections immediately until heal is called.
@@ -169,5 +183,8 @@ func (c stallable) Read(b []byte) (int, error) {
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
 	c.proxy.traffic.Bytes += int64(n)
+	for c.proxy.stalled != nil && bytes.Contains(b[:n], c.proxy.stalled) {
+		c.proxy.changed.Wait()
+	}
 	return n, err
 }

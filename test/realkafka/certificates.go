@@ -57,12 +57,13 @@ func certificate(commonName string) *x509.Certificate {
 }
 
 // sign issues a key and a certificate that identifies the loopback address as a server and commonName as a client.
-func (a *authority) sign(commonName string) (*ecdsa.PrivateKey, []byte, error) {
+func (a *authority) sign(commonName string, expiry time.Time) (*ecdsa.PrivateKey, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, err
 	}
 	template := certificate(commonName)
+	template.NotAfter = expiry
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	template.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)}
@@ -71,8 +72,8 @@ func (a *authority) sign(commonName string) (*ecdsa.PrivateKey, []byte, error) {
 }
 
 // writeStores writes a server's keystore and truststore in PEM format.
-func (a *authority) writeStores(n *node) error {
-	key, der, err := a.sign(n.name())
+func (a *authority) writeStores(n *node, expiry time.Time) error {
+	key, der, err := a.sign(n.name(), expiry)
 	if err != nil {
 		return err
 	}
@@ -87,6 +88,13 @@ func (a *authority) writeStores(n *node) error {
 	return os.WriteFile(n.trustFile(), pemBlock("CERTIFICATE", a.cert.Raw), 0o600)
 }
 
+// Reissue replaces a server's keystore with a certificate that expires at the given time, and returns the keystore's path. The
+// server reads the file when it restarts, or when ssl.keystore.location is set dynamically.
+func (c *Cluster) Reissue(id int32, expiry time.Time) (keystore string, err error) {
+	n := c.find(id)
+	return n.keyFile(), c.config.Security.authority.writeStores(n, expiry)
+}
+
 func pemBlock(kind string, b []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: b})
 }
@@ -99,7 +107,7 @@ func (c *Cluster) AuthorityPEM() []byte {
 // TLS returns a client configuration for the secured listeners, with a certificate for User:CN=commonName.
 func (c *Cluster) TLS(commonName string) (*tls.Config, error) {
 	a := c.config.Security.authority
-	key, der, err := a.sign(commonName)
+	key, der, err := a.sign(commonName, time.Now().Add(certificateLife))
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@
 package realkafka
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -21,6 +22,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -172,8 +174,9 @@ func (c *Cluster) writeCertificates() error {
 	if s.authority, err = newAuthority(); err != nil {
 		return err
 	}
+	expiry := time.Now().Add(cmp.Or(s.CertificateLife, certificateLife))
 	for _, n := range c.nodes() {
-		if err := s.authority.writeStores(n); err != nil {
+		if err := s.authority.writeStores(n, expiry); err != nil {
 			return err
 		}
 	}

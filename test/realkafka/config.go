@@ -35,6 +35,8 @@ type Config struct {
 	Properties map[string]string
 	// EditBroker, if not nil, may change a broker's complete configuration before each of its starts.
 	EditBroker func(id int32, properties map[string]string)
+	// EditController is like EditBroker, for the controllers.
+	EditController func(id int32, properties map[string]string)
 	// JavaOptions follow and override the default JVM options, which favor fast startup and a small footprint.
 	JavaOptions []string
 	// LogDirs is the number of log directories per broker. Zero means 1. The first one holds the metadata log.
@@ -185,6 +187,9 @@ func (c *Cluster) properties(n *node) map[string]string {
 	maps.Copy(p, c.config.Properties)
 	if n.role == roleBroker && c.config.EditBroker != nil {
 		c.config.EditBroker(n.id, p)
+	}
+	if n.role == roleController && c.config.EditController != nil {
+		c.config.EditController(n.id, p)
 	}
 	return p
 }

@@ -22,6 +22,8 @@ type Security struct {
 	// Users maps SASL/PLAIN user names to passwords. Create SCRAM credentials through Cluster.Admin, which
 	// requires Kafka 3.5 in KRaft mode.
 	Users map[string]string
+	// CertificateLife is how long the servers' certificates are valid. Zero means a day.
+	CertificateLife time.Duration
 
 	authority *authority
 }

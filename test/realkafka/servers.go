@@ -50,6 +50,9 @@ func (c *Cluster) StopBroker(id int32) error { return c.find(id).stop(c.ctx()) }
 // KillBroker kills a broker.
 func (c *Cluster) KillBroker(id int32) error { return c.find(id).kill() }
 
+// Exited returns a channel that is closed when a server's current process exits.
+func (c *Cluster) Exited(id int32) <-chan struct{} { return c.find(id).process.done }
+
 // Pause suspends a server's process until Resume, simulating a long GC pause or a frozen host.
 func (c *Cluster) Pause(id int32) error {
 	return c.find(id).process.cmd.Process.Signal(syscall.SIGSTOP)

@@ -84,10 +84,19 @@ func (b *brokerWatcher) poll(ctx context.Context) {
 	b.pollCluster(ctx, topics)
 }
 
+func newApiVersionsRequest() *kmsg.ApiVersionsRequest {
+	req := kmsg.NewPtrApiVersionsRequest()
+	req.ClientSoftwareName = "recorder"
+	req.ClientSoftwareVersion = "0"
+	return req
+}
+
+func (b *brokerWatcher) pollReassignments(ctx context.Context) {
+	record(ctx, b, kmsg.NewPtrListPartitionReassignmentsRequest(), whole[*kmsg.ListPartitionReassignmentsResponse])
+}
+
 func (b *brokerWatcher) pollCluster(ctx context.Context, topics []kmsg.MetadataResponseTopic) {
-	versions := kmsg.NewPtrApiVersionsRequest()
-	versions.ClientSoftwareName, versions.ClientSoftwareVersion = "recorder", "0"
-	record(ctx, b, versions, func(r *kmsg.ApiVersionsResponse, values map[string]any) {
+	record(ctx, b, newApiVersionsRequest(), func(r *kmsg.ApiVersionsResponse, values map[string]any) {
 		r.FinalizedFeaturesEpoch, values[""] = 0, r // it changes with every metadata record
 	})
 	cluster := kmsg.NewPtrDescribeClusterRequest()
@@ -96,7 +105,6 @@ func (b *brokerWatcher) pollCluster(ctx context.Context, topics []kmsg.MetadataR
 		slices.SortFunc(r.Brokers, func(a, b kmsg.DescribeClusterResponseBroker) int { return cmp.Compare(a.NodeID, b.NodeID) })
 		r.ControllerID, values[""] = b.id, r
 	})
-	record(ctx, b, kmsg.NewPtrListPartitionReassignmentsRequest(), whole[*kmsg.ListPartitionReassignmentsResponse])
 
 	leaderless, configs := kmsg.NewPtrDescribeTopicPartitionsRequest(), kmsg.NewPtrDescribeConfigsRequest()
 	describe := func(kind kmsg.ConfigResourceType, name string) {

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -34,7 +33,11 @@ const watchInterval = time.Second
 // kraftside.
 type Watcher struct {
 	cluster *realkafka.Cluster
-	stop    func()
+	ctx     context.Context // done when the recording stops
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	// hasReadings is set by AddReadings.
+	hasReadings bool
 
 	mu      sync.Mutex
 	facts   []simcluster.Fact
@@ -46,27 +49,48 @@ type Watcher struct {
 // Watch starts recording. The cluster must keep its whole metadata log, and must not add brokers.
 func Watch(c *realkafka.Cluster) (*Watcher, error) {
 	w := &Watcher{cluster: c, current: make(map[simcluster.Subject][]byte), logs: make(map[string]*partitionLog)}
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	w.stop = func() { cancel(); running.Wait() }
+	w.ctx, w.cancel = context.WithCancel(context.Background())
 	for _, id := range c.BrokerIDs() {
-		client, err := kgo.NewClient(kgo.SeedBrokers(c.Address(id)), kgo.RequestRetries(0), kgo.DisableClientMetrics())
+		err := errors.Join(
+			w.pollServer(id, watchInterval, (*brokerWatcher).poll),
+			// A broker forwards this request, so it blocks its connection while no controller responds.
+			w.pollServer(id, watchInterval, (*brokerWatcher).pollReassignments),
+		)
 		if err != nil {
 			w.stop()
 			return nil, err
 		}
-		// The seed keeps working while the broker is fenced, and therefore not listed.
-		b := &brokerWatcher{Watcher: w, id: id, broker: client.SeedBrokers()[0]}
-		running.Go(func() {
-			defer client.Close()
-			for ctx.Err() == nil {
-				began := time.Now()
-				b.poll(ctx)
-				_ = pause.For(ctx, watchInterval-time.Since(began)) // the loop checks ctx
-			}
-		})
 	}
 	return w, nil
+}
+
+func (w *Watcher) stop() {
+	w.cancel()
+	w.running.Wait()
+}
+
+// pollServer calls poll at every interval, with a connection of its own.
+func (w *Watcher) pollServer(id int32, interval time.Duration, poll func(*brokerWatcher, context.Context)) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(w.cluster.Address(id)), kgo.RequestRetries(0), kgo.DisableClientMetrics())
+	if err != nil {
+		return err
+	}
+	context.AfterFunc(w.ctx, client.Close)
+	// The seed keeps working while the broker is fenced, and therefore not listed.
+	b := &brokerWatcher{Watcher: w, id: id, broker: client.SeedBrokers()[0]}
+	w.every(interval, func() { poll(b, w.ctx) })
+	return nil
+}
+
+// every calls f now and at every multiple of the interval, so that all brokers are read at the same time.
+func (w *Watcher) every(interval time.Duration, f func()) {
+	w.running.Go(func() {
+		for w.ctx.Err() == nil {
+			next := time.Now().Truncate(interval).Add(interval)
+			f()
+			_ = pause.For(w.ctx, time.Until(next)) // the loop checks ctx
+		}
+	})
 }
 
 // replace records that values, by name, are all that a broker now reports for one kind of request.
@@ -81,13 +105,18 @@ func (w *Watcher) replace(api kmsg.Key, broker int32, values map[string]any) {
 		}
 	}
 	for name, value := range values {
-		s := simcluster.Subject{API: api, Broker: broker, Name: name}
-		text, err := json.Marshal(value)
-		w.err = cmp.Or(w.err, err)
-		if text = bytes.ReplaceAll(text, []byte(`,"UnknownTags":{}`), nil); !bytes.Equal(text, w.current[s]) {
-			w.current[s] = text
-			w.facts = append(w.facts, simcluster.Fact{Subject: s, At: now, Value: text})
-		}
+		w.setLocked(simcluster.Subject{API: api, Broker: broker, Name: name}, now, value)
+	}
+}
+
+// setLocked records the value of one subject, if it has changed. The caller holds mu.
+func (w *Watcher) setLocked(s simcluster.Subject, at int64, value any) {
+	text, err := json.Marshal(value)
+	w.err = cmp.Or(w.err, err)
+	text = bytes.ReplaceAll(text, []byte(`,"UnknownTags":{}`), nil)
+	if !bytes.Equal(text, w.current[s]) {
+		w.current[s] = text
+		w.facts = append(w.facts, simcluster.Fact{Subject: s, At: at, Value: text})
 	}
 }
 
@@ -99,7 +128,7 @@ func (w *Watcher) Save(archive string, manifest any) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	metadata, err := readLog(w.cluster.MetadataDir(w.cluster.ControllerIDs()[0]))
+	metadata, err := w.metadataLog()
 	if err = cmp.Or(err, w.err); err != nil {
 		return err
 	}
@@ -122,13 +151,27 @@ func (w *Watcher) Save(archive string, manifest any) error {
 	encoded, failure := json.Marshal(messages)
 	files[simcluster.FactsFile], files[simcluster.MessagesFile], err = facts.Bytes(), encoded, errors.Join(err, failure)
 	for _, id := range w.cluster.BrokerIDs() {
-		lines, failure := groupLines(w.cluster.ServerLog(id))
+		lines, failure := keptLines(w.cluster.ServerLog(id), w.hasReadings)
 		files[fmt.Sprint(simcluster.ServerLogPrefix, id, ".txt")], err = lines, errors.Join(err, failure)
 	}
 	for name, content := range files {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), content, 0o644))
 	}
 	return errors.Join(err, Pack(archive, dir, simcluster.ManifestFile, manifest))
+}
+
+// metadataLog returns the longest copy of the metadata log. The voters must have agreed on it by now.
+func (w *Watcher) metadataLog() (longest []byte, err error) {
+	for _, id := range w.cluster.ControllerIDs() {
+		log, err := readLog(w.cluster.MetadataDir(id))
+		if err != nil {
+			return nil, err
+		}
+		if len(log) > len(longest) {
+			longest = log
+		}
+	}
+	return longest, nil
 }
 
 // readLog returns the complete batches in a partition directory.
@@ -143,31 +186,4 @@ func readLog(dir string) (log []byte, err error) {
 		rest = after
 	}
 	return log[:len(log)-len(rest)], err
-}
-
-var (
-	concernsGroups = regexp.MustCompile(`\[GroupCoordinator |kafka\.authorizer\.logger`)
-	// retriedFailure matches the entries that a client can cause hundreds of times per second. It captures the time, truncated
-	// to 10 s, and the partition or the host.
-	retriedFailure = regexp.MustCompile(`^(\[.{18}).*(Error processing fetch .* on partition \S+|Failed authentication with \S+)`)
-)
-
-// groupLines returns the entries of a broker's application log that concern consumers, without stack frames. It keeps one
-// retriedFailure per subject and 10 s.
-func groupLines(path string) (kept []byte, err error) {
-	content, err := os.ReadFile(path)
-	keeps, seen := false, make(map[string]bool)
-	for line := range bytes.Lines(content) {
-		if line[0] == '[' { // other lines continue an entry
-			keeps = concernsGroups.Match(line)
-			if match := retriedFailure.FindSubmatch(line); match != nil {
-				key := string(bytes.Join(match[1:], nil))
-				keeps, seen[key] = !seen[key], true
-			}
-		}
-		if keeps && line[0] != '\t' {
-			kept = append(kept, line...)
-		}
-	}
-	return kept, err
 }

@@ -44,6 +44,15 @@ var batches = map[string]batch{
 	// These batches have faults whose subject is not a group, so they are also replayed with one sidecar per broker.
 	"outages":  {cluster: outageCluster, ends: outagesEnd},
 	"blackout": {cluster: outageCluster, ends: blackoutEnds},
+	// These also have three voters, and the readings that each sidecar takes of its broker.
+	"quorum":      {cluster: quorumCluster, ends: quorumEnds},
+	"power-loss":  {cluster: witnessedCluster(everyBroker), ends: powerLossEnds},
+	"flapping":    {cluster: witnessedCluster(everyBroker), ends: flappingEnds},
+	"isolation":   {cluster: isolationCluster, ends: isolationEnds},
+	"listeners":   {cluster: listenersCluster, ends: listenersEnd},
+	"replication": {cluster: replicationCluster, ends: replicationEnds},
+	"disks":       {cluster: disksCluster(), ends: disksEnd},
+	"routine":     {cluster: operationsCluster(), ends: operationsEnd},
 
 	// These batches have the applications' logs and thread dumps, and their own scoreboard.
 	"client-logs": {cluster: loggedCluster(everyService...), asked: loggedAsked, faultCohort: "services", healthyCohort: "healthy services", hasClientLogs: true},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/test/realkafka"
 )
 
 const (
@@ -22,6 +23,12 @@ type cluster struct {
 	properties map[string]string
 	// prepare, if not nil, creates the topics and traffic that the scenarios share.
 	prepare func(*reproduction)
+	// preload, if not nil, is like prepare, but runs before the recording starts.
+	preload func(*reproduction)
+	// setUp lists further changes to the cluster's configuration.
+	setUp []func(*testCluster, *realkafka.Config)
+	// hasReadings is set if the recording also has what a sidecar can read about a broker's listeners, disks and replicas.
+	hasReadings bool
 	// startInterval staggers the scenarios. Starting them all together overloads a small machine, and clients then time out.
 	startInterval time.Duration
 	// concurrency limits the number of running scenarios. Zero means no limit, which a rolling restart requires.

@@ -165,12 +165,7 @@ func (s *reproduction) consumeFrom(replicas ...[]int32) (topic string) {
 // consumeUnlessHung is like consumeFrom, and the member's handler blocks while isHung is set.
 func (s *reproduction) consumeUnlessHung(replicas ...[]int32) (topic string, isHung *atomic.Bool) {
 	topic, isHung = s.placeReplicas(s.group, replicas), new(atomic.Bool)
-	producer := s.newClient()
-	s.every(time.Second, func(ctx context.Context) {
-		for p := range replicas {
-			producer.TryProduce(ctx, &kgo.Record{Topic: topic, Partition: int32(p)}, nil)
-		}
-	})
+	s.produceThroughOutages(topic, len(replicas))
 	handle := func(ctx context.Context, _ *kgo.Client, _ *kgo.Record) {
 		for isHung.Load() && ctx.Err() == nil {
 			time.Sleep(pollInterval)
@@ -181,4 +176,14 @@ func (s *reproduction) consumeUnlessHung(replicas ...[]int32) (topic string, isH
 	s.t.Cleanup(member.Kill) // a blocked handler would delay Close
 	s.awaitCommits(len(replicas))
 	return topic, isHung
+}
+
+// produceThroughOutages writes an empty message to each partition every second.
+func (s *reproduction) produceThroughOutages(topic string, partitions int) {
+	producer := s.newClient()
+	s.every(time.Second, func(ctx context.Context) {
+		for p := range partitions {
+			producer.TryProduce(ctx, &kgo.Record{Topic: topic, Partition: int32(p)}, nil)
+		}
+	})
 }

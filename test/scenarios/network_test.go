@@ -5,6 +5,7 @@ package scenarios
 import (
 	"fmt"
 	"net"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,9 +49,18 @@ func freeAddress(t *testing.T) string {
 // addListeners implements realkafka.Config.EditBroker.
 func (n *network) addListeners(id int32, properties map[string]string) {
 	for _, s := range []*site{n.remote, n.blocked} {
-		properties["listeners"] += "," + s.listener + "://" + s.bound[id-1]
-		properties["advertised.listeners"] += "," + s.listener + "://" + s.advertised[id-1]
+		s.addListener(id, properties)
+	}
+}
+
+// addListener adds the site's listener to a broker's properties. It replaces a listener with the same name, and keeps its protocol.
+func (s *site) addListener(id int32, properties map[string]string) {
+	existing := regexp.MustCompile("," + s.listener + "://[^,]+")
+	if !existing.MatchString(properties["listeners"]) {
 		properties["listener.security.protocol.map"] += "," + s.listener + ":PLAINTEXT"
+	}
+	for key, addresses := range map[string][]string{"listeners": s.bound, "advertised.listeners": s.advertised} {
+		properties[key] = existing.ReplaceAllString(properties[key], "") + "," + s.listener + "://" + addresses[id-1]
 	}
 }
 

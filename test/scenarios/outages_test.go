@@ -47,6 +47,20 @@ func (s *reproduction) restartBrokersAt(m minute, topic string, ids ...int32) {
 	s.run.Repaired = time.Now()
 	s.startBrokersAt(m, ids...)
 	s.awaitInSync(s.t)
+	s.awaitRecovery(topic)
+}
+
+// repairBrokerAt calls repair, and waits until a topic's replicas are in sync and the group has caught up with the topic.
+// Unlike repairAt, it works while the topic has no leader.
+func (s *reproduction) repairBrokerAt(m minute, topic string, repair func()) {
+	s.at(m)
+	s.run.Repaired = time.Now()
+	repair()
+	s.awaitInSync(s.t, topic)
+	s.awaitRecovery(topic)
+}
+
+func (s *reproduction) awaitRecovery(topic string) {
 	var ends kadm.ListedOffsets
 	await.Until(s.t, "the log end offsets are listed", func() (err error) {
 		ends, err = s.Admin().ListEndOffsets(s.t.Context(), topic)
@@ -64,10 +78,11 @@ func (s *reproduction) stopSidecar(broker int32, from, until minute) {
 	s.sidecarOutages = append(s.sidecarOutages, score.SidecarOutage{Broker: broker, Period: period})
 }
 
-func (c *testCluster) awaitInSync(t *testing.T) {
+// awaitInSync waits for the named topics, or for all topics.
+func (c *testCluster) awaitInSync(t *testing.T, names ...string) {
 	await.Until(t, "all replicas are in sync", func() error {
 		time.Sleep(time.Second)
-		topics, err := c.Admin().ListTopicsWithInternal(t.Context())
+		topics, err := c.Admin().ListTopicsWithInternal(t.Context(), names...)
 		for _, topic := range topics {
 			for _, p := range topic.Partitions {
 				if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {

@@ -58,6 +58,10 @@ var otherPlaces = map[string][]string{
 	"collectd-bridge": inTrafficAndApplication, "booking-saga": inTrafficAndApplication, "short-retention": inTrafficAndApplication,
 	"hot-partition": inTraffic, "uneven-lag": inTraffic, "traffic-spike": inTraffic, "hot-key": inTraffic, "group-full": {score.Traffic, score.Cluster},
 
+	"cut-off": inClusterAndNetwork, "leader-isolated": inClusterAndNetwork, "isr-flapping": inClusterAndNetwork,
+	"connection-limit": inClusterAndApplication, "hanging-transaction": {score.Traffic, score.Cluster},
+	"disk-filling": {score.Cluster, score.Traffic}, "disk-full": {score.Cluster, score.Traffic},
+
 	"hung-after-outage": {score.Application, score.Cluster + ":partitionsOffline"},
 
 	"host-metrics": {score.Application, score.Cluster + ":messagesLost"},

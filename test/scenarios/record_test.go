@@ -35,8 +35,14 @@ func TestRecord(t *testing.T) {
 func (b batch) record(t *testing.T, name string) {
 	scenarios := slices.DeleteFunc(allScenarios(), func(s scenario) bool { return s.batch != name })
 	c := startCluster(t, b.cluster)
+	if b.cluster.preload != nil {
+		b.cluster.preload(&reproduction{testCluster: c, t: t})
+	}
 	watcher, err := recorder.Watch(c.Cluster)
 	require.NoError(t, err)
+	if b.cluster.hasReadings {
+		require.NoError(t, watcher.AddReadings())
+	}
 	c.watcher = watcher
 	if b.cluster.prepare != nil {
 		b.cluster.prepare(&reproduction{testCluster: c, t: t})
@@ -119,6 +125,9 @@ func startCluster(t *testing.T, c cluster) *testCluster {
 		if maps.Copy(properties, running.edits); c.secured {
 			running.network.addListeners(id, properties)
 		}
+	}
+	for _, setUp := range c.setUp {
+		setUp(running, &config)
 	}
 	running.Cluster = realkafka.Start(t, config)
 	running.client = (&reproduction{testCluster: running, t: t}).newClient()

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftside/kraftside/test/proxy"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/test/recorder"
 	"github.com/kraftside/kraftside/test/score"
@@ -28,6 +29,12 @@ type testCluster struct {
 	// network is nil unless the cluster has the listeners of the fault matrix.
 	network *network
 	heal    func() // ends the network fault of duringCut
+	// sites holds the proxied listeners of withSite, by name.
+	sites map[string]*site
+	// controllerLink carries the traffic from one broker to the controllers, if the cluster has withControllerLink.
+	controllerLink *proxy.Proxy
+	// volumes is the directory in which withVolumes mounts the brokers' disks.
+	volumes string
 	// undiagnosed counts the trials for which that fault must continue.
 	undiagnosed sync.WaitGroup
 	// edits holds the properties that brokers get in addition when they next start.

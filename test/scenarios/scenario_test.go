@@ -41,6 +41,8 @@ func allScenarios() []scenario {
 			retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
 			streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(), twins()),
 		placed(score.Cluster, sickCoordinator(), brokerOutages()), placed(score.Application, faultsAroundOutage()),
+		placed(score.Cluster, quorumFaults(), flappingFaults(), isolationFaults(), listenerFaults(), replicationFaults(), diskFaults()),
+		placed(score.Cluster, routineOperations()), placed(score.Application, hangingTransactions(), bystanders()),
 		fetchPathFaults(), loggedScenarios("client-logs", loggedFaults()),
 		loggedScenarios("client-logs-spring", springServiceFaults()), loggedScenarios("client-logs-unseen", basicFaults(unseenServices...)),
 		placed(score.Application, healthyClients(), healthyApplications(), healthyPrograms()), blind3Scenarios(),

@@ -45,6 +45,8 @@ type Truth struct {
 	Warns bool
 	// PageWithin is the time from the fault by which the page must have arrived. Zero means DefaultDeadline.
 	PageWithin time.Duration
+	// Recurs is set if the Subject's fault comes and goes, so that its end is known only after a quiet period.
+	Recurs bool
 	// Interval is the usual time between the group's commits or runs, if it is longer than 5 s. A finding may date the
 	// fault from the last commit before it.
 	Interval time.Duration

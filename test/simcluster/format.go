@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -50,6 +51,50 @@ type Fact struct {
 
 // Offsets holds a partition's log start offset, last stable offset and high watermark, according to its leader.
 type Offsets struct{ Start, Stable, End int64 }
+
+// These values of Subject.API stand for readings that are no response to one request. Older recordings have none, and also lack
+// DescribeLogDirs, DescribeQuorum, and the controllers' Leadership, whose API is Fetch.
+const (
+	// Listeners has a Listener for each address that a broker or a controller has ever advertised. The name is the address.
+	Listeners kmsg.Key = -1 - iota
+	// AppliedOffset is the last metadata offset that a broker has applied, as an int64.
+	AppliedOffset
+	// LogEnds has the log end offsets of a broker's own replicas, as a map from the partition number. The name is the topic.
+	LogEnds
+	// Volumes has a Volume for each of a broker's log directories, also while the broker is down. The name is the path.
+	Volumes
+)
+
+// Reaction is what a client observes when it connects to a listener and sends an ApiVersions request.
+type Reaction string
+
+// These are the reactions. A dial cannot time out on the loopback interface.
+const (
+	Refuses  Reaction = "refuses"
+	Closes   Reaction = "closes" // it accepts the connection, and closes it without a response
+	IsSilent Reaction = "silent" // it accepts the connection, and does not respond
+	Responds Reaction = "responds"
+)
+
+// Listener is the state of one advertised address.
+type Listener struct {
+	Reaction Reaction
+	// NotBefore and NotAfter are the validity of the certificate that was last presented. They are zero without TLS.
+	NotBefore, NotAfter time.Time `json:",omitzero"`
+}
+
+// Leadership is one controller's view of the quorum. Leader is -1 if it knows of none.
+type Leadership struct{ Leader, Epoch int32 }
+
+// Volume is the result of statfs for a log directory, with the sizes of its subdirectories.
+type Volume struct {
+	DirectoryID string
+	// Total, Free and Usable are bytes. Free includes the blocks that are reserved for root.
+	Total, Free, Usable int64
+	Inodes, FreeInodes  int64
+	// Directories holds the allocated bytes and the number of files of each subdirectory, by name.
+	Directories map[string][2]int64
+}
 
 // Messages holds the offsets and timestamps of a partition's records, including control records. Each number is the
 // difference from the previous one, which compresses well.

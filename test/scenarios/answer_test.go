@@ -42,6 +42,7 @@ func TestAnswer(t *testing.T) {
 // answer returns the scenario's truth, and kraftside's answer to a question about it.
 func (s *scenario) answer(t *testing.T, q score.Question) string {
 	q.Scenario = s.name
+	q.Subject = s.truth.Subject
 	heading := fmt.Sprintf("%s (%s): %s\n", s.name, s.client, s.fault())
 	if len(s.truth.Causes) > 0 {
 		heading += "A correct diagnosis names " + strings.Join(s.truth.Causes, " or ") + ".\n"

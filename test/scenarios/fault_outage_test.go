@@ -109,7 +109,7 @@ func brokerOutages() []scenario {
 			name: "all-brokers", batch: "blackout", client: "franz-go",
 			// For 0.3 s after the first leader returns, it is the only in-sync replica, which a poll may see.
 			truth: blocks("all brokers are killed, and the controller keeps running", score.WholeCluster,
-				[]string{"brokersDown"}, "brokerDown", "partitionsOffline", "coordinatorUnavailable", "coordinatorCannotWrite", "stuck"),
+				[]string{"brokersDown", "clusterUnreachable"}, "brokerDown", "partitionsOffline", "coordinatorUnavailable", "coordinatorCannotWrite", "stuck"),
 			play: func(s *reproduction) {
 				topic := s.consumeFrom([]int32{1, 2, 3}, []int32{2, 3, 1}, []int32{3, 1, 2})
 				s.killBrokersAt(allBrokersFail, 1, 2, 3)

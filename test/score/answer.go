@@ -22,6 +22,8 @@ type Question struct {
 	At string
 	// Mode is one of Modes. Empty means FullMode.
 	Mode string
+	// Subject is the scenario's Truth.Subject. Unless it is zero, kraftside is asked about it too.
+	Subject Subject
 	// Flags holds further flags for kraftside explain.
 	Flags []string
 }
@@ -41,6 +43,9 @@ func Answer(t *testing.T, path string, q Question) string {
 	run := manifest.Runs[i]
 	r := newReplay(t, modeNamed(t, cmp.Or(q.Mode, FullMode)), recording, &manifest)
 	r.explains, r.explainFlags = true, q.Flags
+	if q.Subject != (Subject{}) {
+		r.subjectOf = map[string]Subject{run.Group: q.Subject}
+	}
 	if r.readsLogs && recording.ServerLogs == nil {
 		t.Fatalf("%s has no broker logs; choose another mode", path)
 	}

@@ -110,11 +110,15 @@ func (p *peers) clientOf(brokers ...int32) *http.Client {
 func (p *peers) start(t *testing.T, shared *config.Config) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var supervising sync.WaitGroup
-	for _, id := range p.recording.Brokers() {
+	for i, id := range p.recording.Brokers() {
 		c := *shared
 		c.NodeID, c.Groups.Scope = kafka.NodeID(id), config.ScopeLocal
 		c.HTTP.Listen, c.Peers.Address = addressOf(id), peerAddress
 		c.Store.Dir = filepath.Join(t.TempDir(), "store")
+		if p.recording.HasReadings() {
+			c.BrokerLog.Files = shared.BrokerLog.Files[i : i+1]
+			c.Volumes = p.recording.VolumesOf(id)
+		}
 		supervising.Go(func() {
 			for p.await(ctx, id, true) {
 				stopSidecar := runSidecar(t, &c)

@@ -50,7 +50,7 @@ func (n notification) isPage() bool { return n.isFiring() && n.Severity == "crit
 
 // isOutsideFault reports whether the group was healthy at the given time, although it has a fault that is repaired.
 func (j *judge) isOutsideFault(at time.Time) bool {
-	return !j.Recovered.IsZero() && (at.Before(j.Began) || at.After(j.Recovered.Add(resolutionDeadline)))
+	return !j.Recovered.IsZero() && (at.Before(j.Began) || at.After(j.Recovered.Add(j.resolvesWithin())))
 }
 
 // checkPages finds the time to page, and false, late and missed pages.
@@ -127,6 +127,9 @@ func (j *judge) checkAlert(messages []notification) {
 	if brokenUntil.IsZero() && j.Ongoing {
 		brokenUntil = j.Asked.Add(Hold)
 	}
+	if next, hasNext := j.nextStage(); hasNext { // its alert may replace this one
+		brokenUntil = next
+	}
 	first := messages[0]
 	var severities []string
 	var resolutions []time.Time
@@ -156,8 +159,10 @@ func (j *judge) checkAlert(messages []notification) {
 	if len(resolutions) > 1 {
 		j.fail(duplicateResolution, "%d resolutions", len(resolutions))
 	}
-	if isDue := !j.Recovered.IsZero() && j.Ended.Sub(j.Recovered) >= resolutionDeadline; isDue && (len(resolutions) == 0 || resolutions[0].Sub(j.Recovered) > resolutionDeadline) {
-		j.fail(missedResolution, "none within %v of the recovery", resolutionDeadline)
+	deadline := j.resolvesWithin()
+	isDue := !j.Recovered.IsZero() && j.Ended.Sub(j.Recovered) >= deadline
+	if isDue && (len(resolutions) == 0 || resolutions[0].Sub(j.Recovered) > deadline) {
+		j.fail(missedResolution, "none within %v of the recovery", deadline)
 	}
 }
 

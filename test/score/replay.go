@@ -219,7 +219,7 @@ func (m *replay) config(network *simcluster.Network) *config.Config {
 	}
 	switch m.level {
 	case "full":
-		c.Metadata.Source, c.Metadata.Controllers = config.SourceQuorum, []string{simcluster.Controller}
+		c.Metadata.Source, c.Metadata.Controllers = config.SourceQuorum, m.recording.Controllers()
 		c.Lag.FetchBatchHeaders = !m.withoutHeaders // in place of the log directories, which a recording lacks
 		if m.withoutLag {
 			c.Lag.Source, c.Lag.FetchBatchHeaders = config.LagNone, false
@@ -289,7 +289,7 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 	if len(manifest.SidecarRestarts) > 0 {
 		c.Store.Dir = filepath.Join(t.TempDir(), "store")
 	}
-	if m.readsLogs {
+	if m.readsLogs || m.hasPeers && m.recording.HasReadings() {
 		var stopWriting func()
 		c.BrokerLog.Files, stopWriting = writeLogs(t, m.recording.ServerLogs)
 		defer stopWriting()
@@ -447,6 +447,9 @@ func (m *replay) ask(t *testing.T, o *observation, client *http.Client, id strin
 	}
 	if m.explains {
 		o.explanation = runExplain(t, client, id, "", m.explainFlags)
+		if subject, has := m.subjectOf[id]; has {
+			o.explanation = append(o.explanation, explainSubject(t, client, subject, m.explainFlags)...)
+		}
 	}
 	if m.readsClientLogs && assert.NotNil(t, o.group, id) {
 		m.askWithClientLogs(t, o, client, id)

@@ -78,7 +78,9 @@ func topicsToSample(r *simcluster.Recording, turn time.Time) (topics []string) {
 // state is the recorded health of one subject.
 type state struct {
 	simcluster.Health
-	subject Subject
+	subject   Subject
+	recording *simcluster.Recording
+	at        time.Time
 }
 
 // hasPartition reports whether a troubled partition concerns the subject and matches. One concerns a broker if it misses
@@ -140,7 +142,7 @@ type subjectJudge struct {
 
 // shows reports whether the recording shows a state of the subject around the given time.
 func (j *subjectJudge) shows(at time.Time, matches func(*state) bool) bool {
-	holdsAt := func(at time.Time) bool { return matches(&state{j.recording.HealthAt(at), j.subject}) }
+	holdsAt := func(at time.Time) bool { return matches(&state{j.recording.HealthAt(at), j.subject, j.recording, at}) }
 	if holdsAt(at) {
 		return true
 	}
@@ -163,7 +165,12 @@ func (j *subjectJudge) has(term string, at time.Time) bool {
 	if condition, isRecorded := recordedTerms[term]; isRecorded {
 		return j.shows(at, condition)
 	}
-	return j.inTruth(at, func(t *Truth) bool { return t.isTrue(term) })
+	condition, isRead := readTerms[term]
+	if isRead && j.shows(at, condition) {
+		return true
+	}
+	// Between two failures, a reading does not show the cause of a fault that recurs.
+	return j.inTruth(at, func(t *Truth) bool { return t.isTrue(term) && (!isRead || t.Recurs) })
 }
 
 // isOutage reports whether the subject is blocking partitions at the given time, or has another fault that deserves a page.
@@ -220,7 +227,7 @@ func (j *subjectJudge) grade(samples []sample) grade {
 
 // checkSubjectSamples adds the false assertions about any broker, any topic or the cluster during the scenario's fault.
 func (j *judge) checkSubjectSamples() {
-	period := j.faultPeriod(resolutionDeadline)
+	period := j.faultPeriod(j.resolvesWithin())
 	for subject, samples := range j.subjects {
 		during := slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return !period.contains(s.at) })
 		for kind, details := range (&subjectJudge{subject, j.recording, j.faults}).grade(during).errors {

@@ -72,12 +72,14 @@ type subjectFault struct {
 	*Truth
 	// Period lasts until the fault's alert must have been resolved.
 	Period
+	// recovered is when the fault itself ended.
+	recovered time.Time
 }
 
 func subjectFaults(runs []Run, truths map[string]Truth) (all []subjectFault) {
 	for _, run := range runs {
 		if truth := truths[run.name()]; truth.hasSubject() {
-			all = append(all, subjectFault{&truth, run.faultPeriod(resolutionDeadline)})
+			all = append(all, subjectFault{&truth, run.faultPeriod(truth.resolvesWithin()), run.faultPeriod(0).Until})
 		}
 	}
 	return all
@@ -110,7 +112,7 @@ func (j *judge) isBlamedFor(s Subject, at time.Time) bool {
 	}
 	current := slices.DeleteFunc(slices.Clone(j.faults), func(f subjectFault) bool { return !f.contains(at) })
 	isDeserved := slices.ContainsFunc(current, func(f subjectFault) bool { return f.Subject == s })
-	return !isDeserved && (len(current) == 0 || j.faultPeriod(resolutionDeadline).contains(at))
+	return !isDeserved && (len(current) == 0 || j.faultPeriod(j.resolvesWithin()).contains(at))
 }
 
 // checkSubjectPages is like checkPages and checkIncident, for a scenario that has a Truth.Subject.
@@ -123,6 +125,7 @@ func (j *judge) checkSubjectPages() {
 			j.fail(wrongSubject, "%s %s about %v after %v", n.Severity, n.Kind, n.subject(), n.at.Sub(j.Began).Round(time.Second))
 		}
 	}
+	own = j.ofThisStage(own)
 	for _, n := range j.mentions {
 		j.fail(wrongSubject, "%s about %v also names the group", n.Kind, n.subject())
 	}
@@ -143,6 +146,43 @@ func (j *judge) checkSubjectPages() {
 		j.fail(missedPage, "nothing about %v", j.Subject)
 	}
 	j.checkAlert(own)
+}
+
+// stages returns the other faults of the same subject that overlap this one, as a crash overlaps the disk that was filling.
+func (j *judge) stages() []subjectFault {
+	own := j.faultPeriod(0)
+	return slices.DeleteFunc(slices.Clone(j.faults), func(f subjectFault) bool {
+		overlaps := f.From.Before(own.Until) && f.recovered.After(own.From)
+		isSameFault := f.From.Sub(own.From).Abs() < Hold // with another group
+		return f.Subject != j.Subject || isSameFault || !overlaps
+	})
+}
+
+// nextStage returns when the fault turned into a worse one.
+func (j *judge) nextStage() (began time.Time, exists bool) {
+	for _, f := range j.stages() {
+		if f.Pages && f.From.After(j.Began) {
+			return f.From, true
+		}
+	}
+	return began, false
+}
+
+// ofThisStage omits the firing messages of the next stage, and the resolutions of the alerts that fired only in other stages.
+func (j *judge) ofThisStage(messages []notification) []notification {
+	if len(j.stages()) == 0 {
+		return messages
+	}
+	next, hasNext := j.nextStage()
+	fired := make(map[string]bool)
+	return slices.DeleteFunc(messages, func(n notification) bool {
+		if !n.isFiring() {
+			return !fired[n.ID]
+		}
+		isOwn := !hasNext || n.at.Before(next)
+		fired[n.ID] = fired[n.ID] || isOwn
+		return !isOwn
+	})
 }
 
 // hasLaterFault reports whether a later fault of the same subject has begun by the given time.
@@ -174,6 +214,9 @@ func (j *judge) checkIncidents() {
 			if i.End == nil && j.isOutsideFault(j.Ended) {
 				j.fail(openIncident, "about %v", i.subject())
 			}
+		}
+		if len(subjects) == 2 && len(j.stages()) > 0 { // each stage may have an incident
+			subjects = slices.Compact(subjects)
 		}
 		isRequired := (j.Pages || j.Warns) && j.wasWatched()
 		if !slices.Equal(subjects, []Subject{j.subject()}) && (isRequired || len(subjects) > 0) {

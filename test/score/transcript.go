@@ -32,6 +32,19 @@ const badUsage = 2
 
 // runExplain returns the output of the real explain command in a directory. Simulated time is paused while the command runs.
 func runExplain(t *testing.T, client *http.Client, group, dir string, flags []string) []byte {
+	return runQuery(t, client, dir, "explain", slices.Concat(flags, []string{"--", group})...)
+}
+
+// explainSubject returns the command that asks about a subject, and its output.
+func explainSubject(t *testing.T, client *http.Client, s Subject, flags []string) []byte {
+	args := []string{"status"}
+	if s != WholeCluster {
+		args = slices.Concat([]string{"explain", "--" + s.Kind, s.Name}, flags)
+	}
+	return fmt.Appendf(nil, "\n$ kraftside %s\n%s", strings.Join(args, " "), runQuery(t, client, "", args[0], args[1:]...))
+}
+
+func runQuery(t *testing.T, client *http.Client, dir, command string, flags ...string) []byte {
 	server := httptest.NewServer(&httputil.ReverseProxy{
 		Transport: client.Transport,
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -48,13 +61,13 @@ func runExplain(t *testing.T, client *http.Client, group, dir string, flags []st
 		},
 	})
 	defer server.Close()
-	args := slices.Concat([]string{"explain", "--utc", "--server", server.URL}, flags, []string{"--", group})
+	args := append([]string{command, "--utc", "--server", server.URL}, flags...)
 	explain := exec.Command(kraftsidebin.Path(t), args...)
 	explain.Dir, explain.Env = dir, append(os.Environ(), "LC_ALL=C.UTF-8", "TZ=UTC")
 	output, err := explain.CombinedOutput()
 	assert.NotEmpty(t, output, "%v", err)
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == badUsage {
-		t.Errorf("kraftside explain rejected the flags %q", flags)
+		t.Errorf("kraftside %s rejected the flags %q", command, flags)
 	}
 	return output
 }

@@ -88,6 +88,17 @@ const (
 
 func (t *Truth) deadline() time.Duration { return cmp.Or(t.PageWithin, DefaultDeadline) }
 
+// resolvesWithin returns how long after the recovery the fault's alert must have been resolved.
+func (t *Truth) resolvesWithin() time.Duration {
+	if t.Recurs {
+		return longestBackoff + resolutionDeadline
+	}
+	return resolutionDeadline
+}
+
+// longestBackoff is the longest time for which Kubernetes delays the restart of a container that keeps crashing.
+const longestBackoff = 5 * time.Minute
+
 // notifyFor is the default of notify.for.
 const notifyFor = 2 * time.Minute
 

@@ -60,25 +60,32 @@ func remainder[T any](b *broker, api kmsg.Key) *T {
 
 func (b *broker) isUp() bool {
 	_, responds := get[kmsg.MetadataResponse](b, kmsg.Metadata, "")
-	return responds || b.id == controllerID
+	return responds || b.isController()
 }
 
-// first returns the running broker with the lowest ID. It describes the cluster on behalf of all brokers, so that a replay
-// does not depend on which broker kraftside happens to choose.
+// first returns the running broker with the lowest ID, preferably one whose metadata is current. It describes the cluster on
+// behalf of all brokers, so that a replay does not depend on which broker kraftside happens to choose.
 func (b *broker) first() *broker {
-	if b.lowest == nil {
-		b.lowest = b
-		for _, id := range b.brokers {
-			if other := (&broker{Recording: b.Recording, id: id, now: b.now}); id < b.lowest.id && other.isUp() {
-				b.lowest = other
-			}
+	if b.lowest != nil {
+		return b.lowest
+	}
+	b.lowest = b
+	isCurrent := b.isCurrent()
+	for _, id := range b.brokers {
+		other := &broker{Recording: b.Recording, id: id, now: b.now}
+		isCandidate := id < b.lowest.id || !isCurrent
+		if !isCandidate || !other.isUp() {
+			continue
+		}
+		if isOtherCurrent := other.isCurrent(); isOtherCurrent || !isCurrent && id < b.lowest.id {
+			b.lowest = other
+			isCurrent = isOtherCurrent
 		}
 	}
 	return b.lowest
 }
 
 func (b *broker) respond(req kmsg.Request) kmsg.Response {
-	denied := kerr.ClusterAuthorizationFailed.Code
 	switch q := req.(type) {
 	case *kmsg.ApiVersionsRequest:
 		return b.apiVersions()
@@ -87,6 +94,9 @@ func (b *broker) respond(req kmsg.Request) kmsg.Response {
 	case *kmsg.DescribeClusterRequest:
 		return remainder[kmsg.DescribeClusterResponse](b.first(), kmsg.DescribeCluster)
 	case *kmsg.ListPartitionReassignmentsRequest:
+		if !b.canForward() {
+			return &kmsg.ListPartitionReassignmentsResponse{ErrorCode: kerr.RequestTimedOut.Code}
+		}
 		return remainder[kmsg.ListPartitionReassignmentsResponse](b.first(), kmsg.ListPartitionReassignments)
 	case *kmsg.ListConfigResourcesRequest:
 		return remainder[kmsg.ListConfigResourcesResponse](b, kmsg.ListConfigResources)
@@ -107,10 +117,10 @@ func (b *broker) respond(req kmsg.Request) kmsg.Response {
 			func(id string) transaction {
 				return transaction{TransactionalID: id, ErrorCode: kerr.TransactionalIDNotFound.Code}
 			})}
-	case *kmsg.DescribeQuorumRequest: // not recorded, like the next one
-		return &kmsg.DescribeQuorumResponse{ErrorCode: denied}
+	case *kmsg.DescribeQuorumRequest:
+		return b.describeQuorum()
 	case *kmsg.DescribeLogDirsRequest:
-		return &kmsg.DescribeLogDirsResponse{ErrorCode: denied}
+		return b.describeLogDirs(q)
 	}
 	if resp := b.respondAboutGroups(req); resp != nil {
 		return resp
@@ -121,13 +131,12 @@ func (b *broker) respond(req kmsg.Request) kmsg.Response {
 // apiVersions reports the versions that kraftside's own client library supports, because the recorder used those.
 func (b *broker) apiVersions() kmsg.Response {
 	resp := remainder[kmsg.ApiVersionsResponse](b, kmsg.ApiVersions)
-	if b.id == controllerID {
+	if b.isController() {
 		for _, key := range []kmsg.Key{kmsg.Fetch, kmsg.ApiVersions, kmsg.DescribeQuorum} {
 			resp.ApiKeys = append(resp.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: key.Request().MaxVersion()})
 		}
 	}
-	written, _ := b.written(metadataLog, b.now)
-	resp.FinalizedFeaturesEpoch = end(written) - 1
+	resp.FinalizedFeaturesEpoch = b.appliedOffset()
 	return resp
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
-// Controller is the address of the cluster's only controller.
+// Controller is the address of the only controller in a recording without readings.
 const Controller = "controller:9093"
 
 // controllerID is the node ID that test/realkafka gives the first controller.
@@ -52,11 +52,8 @@ func (n *Network) Wait() { n.serving.Wait() }
 
 // DialContext connects to a broker, to the controller, or to a listener of the caller.
 func (n *Network) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	id, isBroker := n.recording.brokers[address]
-	switch {
-	case address == Controller:
-		id = controllerID
-	case !isBroker:
+	id, isRecorded := n.recording.serverAt(address)
+	if !isRecorded {
 		conn, err := n.VirtualNetwork.DialContext(ctx, network, address)
 		if err != nil && ctx.Err() == nil {
 			err = fmt.Errorf("%w: %w", err, syscall.ECONNREFUSED)
@@ -69,10 +66,17 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	if err := pause.For(ctx, n.latency); err != nil {
 		return nil, err
 	}
-	if !n.broker(id).isUp() {
+	listener := n.broker(id).listener(address)
+	if listener.Reaction == Refuses {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}
 	client, server := net.Pipe()
+	if listener.Reaction == Closes {
+		return client, server.Close()
+	}
+	if !listener.NotAfter.IsZero() {
+		client, server = n.secure(id, address, client, server)
+	}
 	requests, inTransit := make(chan request, 64), make(chan response, 64) // they stand for the socket buffers
 	n.serving.Go(func() {
 		defer close(requests)
@@ -83,7 +87,7 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	n.serving.Go(func() {
 		defer close(inTransit)
 		for r := range requests { // a broker handles the requests of one connection in order
-			if resp := n.respond(id, &r); resp == nil {
+			if resp := n.respond(id, address, &r); resp == nil {
 				server.Close()
 			} else {
 				inTransit <- response{r.frame(resp), time.Now().Add(n.latency / 2)}
@@ -122,17 +126,43 @@ func (n *Network) transmit(id int32, sent time.Time) {
 	}
 }
 
-// respond returns the response to r, or nil if the broker is down.
-func (n *Network) respond(id int32, r *request) kmsg.Response {
-	n.transmit(id, r.sent)
-	b := n.broker(id)
-	if fetch, ok := r.Request.(*kmsg.FetchRequest); ok {
-		<-time.After(b.fetchDelay(fetch))
-		b = n.broker(id)
+// awaitReaction waits while a listener is silent, and returns its state afterward.
+func (n *Network) awaitReaction(id int32, address string) Listener {
+	for {
+		b := n.broker(id)
+		listener := b.listener(address)
+		if listener.Reaction != IsSilent {
+			return listener
+		}
+		next, changes := b.nextChange(Listeners, address)
+		if !changes { // the recording has ended
+			return Listener{Reaction: Closes}
+		}
+		<-time.After(next)
 	}
-	if !b.isUp() {
+}
+
+// awaitController waits until a broker can forward a request to the active controller, or until the broker gives up.
+func (n *Network) awaitController(id int32) {
+	const forwardingTimeout = time.Minute // NodeToControllerChannelManagerImpl's retry timeout in BrokerServer
+	for deadline := time.Now().Add(forwardingTimeout); !n.broker(id).canForward() && time.Now().Before(deadline); {
+		<-time.After(time.Second)
+	}
+}
+
+// respond returns the response to r, or nil if the connection is closed instead.
+func (n *Network) respond(id int32, address string, r *request) kmsg.Response {
+	n.transmit(id, r.sent)
+	switch q := r.Request.(type) {
+	case *kmsg.FetchRequest:
+		<-time.After(n.broker(id).fetchDelay(q))
+	case *kmsg.DescribeQuorumRequest, *kmsg.ListPartitionReassignmentsRequest:
+		n.awaitController(id)
+	}
+	if n.awaitReaction(id, address).Reaction != Responds {
 		return nil
 	}
+	b := n.broker(id)
 	resp := b.respond(r.Request)
 	resp.SetVersion(r.GetVersion())
 	// Responses that are due at the same instant would arrive in random order.

@@ -47,6 +47,9 @@ func (b *broker) fetchDelay(q *kmsg.FetchRequest) time.Duration {
 	if isForMessages(q) {
 		return 0
 	}
+	if b.isController() && b.leadership().Leader != b.id {
+		return 0
+	}
 	until := b.now + int64(q.MaxWaitMillis)
 	for _, t := range q.Topics {
 		name := b.topicOf(t.TopicID)
@@ -102,9 +105,12 @@ func (b *broker) fetch(q *kmsg.FetchRequest) kmsg.Response {
 			o, _ := get[Offsets](b, kmsg.ListOffsets, PartitionName(t.TopicID, asked.Partition))
 			leads := b.leads(name, asked.Partition)
 			p.Partition, p.LogStartOffset, p.HighWatermark, p.LastStableOffset = asked.Partition, o.Start, end(written), end(written)
-			if b.id == controllerID {
-				leads, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = true, controllerID, written[len(written)-1].epoch
-				resp.Brokers = []kmsg.FetchResponseBroker{{NodeID: controllerID, Host: "controller", Port: 9093}}
+			if b.isController() {
+				view := b.leadership()
+				leads = view.Leader == b.id
+				p.CurrentLeader.LeaderID = view.Leader
+				p.CurrentLeader.LeaderEpoch = view.Epoch
+				resp.Brokers = b.endpointOf(view.Leader)
 			}
 			switch {
 			case !leads:
@@ -133,7 +139,7 @@ func read(log []batch, offset int64, limit int) (records []byte) {
 }
 
 func (b *broker) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
-	const latest, earliest, readCommitted = -1, -2, 1
+	const latest, earliest, readCommitted, debuggingReplica = -1, -2, 1, -2
 	resp := new(kmsg.ListOffsetsResponse)
 	for _, t := range q.Topics {
 		topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
@@ -151,6 +157,8 @@ func (b *broker) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
 				o.End = o.Stable
 			}
 			switch {
+			case q.ReplicaID == debuggingReplica && asked.Timestamp == latest:
+				p.Offset, p.ErrorCode = b.logEnd(t.Topic, asked.Partition, o.End)
 			case !isServed || !b.leads(t.Topic, asked.Partition):
 				p.ErrorCode = kerr.NotLeaderForPartition.Code
 			case asked.Timestamp == latest:

@@ -27,7 +27,8 @@ import (
 type Recording struct {
 	// Manifest is the content of ManifestFile.
 	Manifest []byte
-	// ServerLogs holds, for each broker, what its group coordinator and its authorizer logged.
+	// ServerLogs holds, in the order of Brokers, what each broker's group coordinator and authorizer logged. With readings, it also
+	// holds the broker's warnings and errors, and its starts and stops.
 	ServerLogs [][]byte
 	// ClientLogs holds the files of the archive that ClientLogsOf names, by name.
 	ClientLogs map[string][]byte
@@ -38,6 +39,7 @@ type Recording struct {
 	headers   map[string][]header  // by PartitionName
 	logs      map[string][]batch   // by TOPIC-PARTITION
 	brokers   map[string]int32     // by address
+	listeners map[string]int32     // the brokers and controllers by each address that has a Listener
 
 	registrations []registrationChange // oldest first
 }
@@ -74,6 +76,7 @@ func Open(path string) (*Recording, error) {
 	r := &Recording{
 		timelines: make(map[Subject][]*state), names: make(map[Subject][]string), messages: make(map[string][]message),
 		logs: make(map[string][]batch), brokers: make(map[string]int32), headers: make(map[string][]header),
+		listeners: make(map[string]int32),
 	}
 	for _, f := range archive.File {
 		content, err := fs.ReadFile(archive, f.Name)
@@ -140,6 +143,9 @@ func (r *Recording) readFacts(content []byte) error {
 			r.names[kind] = append(r.names[kind], s.Name)
 		}
 		r.timelines[s] = append(r.timelines[s], &state{at: f.At, broker: f.Broker, value: f.Value})
+		if f.API == Listeners {
+			r.listeners[f.Name] = f.Broker
+		}
 		if f.API == kmsg.Metadata && f.Name == "" {
 			m, _ := valueAt[kmsg.MetadataResponse](r, f.Subject, f.At)
 			for _, b := range m.Brokers {

@@ -11,6 +11,8 @@ import (
 type Registration struct {
 	// WasShutDown is set if the broker has requested a controlled shutdown, and IsStarting if it has registered again.
 	WasShutDown, IsStarting bool
+	// Fencings counts how often the broker has been fenced since the cluster started.
+	Fencings int
 }
 
 // registrationChange is a broker's Registration from one time on.
@@ -41,7 +43,7 @@ func (r *Recording) RegistrationChanges(from, until time.Time) (times []time.Tim
 }
 
 func readRegistrations(log []batch) (changes []registrationChange, err error) {
-	const unfences, shutsDown = -1, 1
+	const unfences, fences, shutsDown = -1, 1, 1
 	current := make(map[int32]Registration)
 	err = eachMetadataRecord(log, func(at int64, m record.Message) {
 		var id int32
@@ -52,9 +54,13 @@ func readRegistrations(log []batch) (changes []registrationChange, err error) {
 			r.IsStarting = m.Fenced
 		case *record.BrokerRegistrationChangeRecord:
 			id = m.BrokerID
+			r.Fencings = current[id].Fencings
 			if m.Fenced != unfences {
 				r = current[id]
 				r.WasShutDown = r.WasShutDown || m.InControlledShutdown == shutsDown
+			}
+			if m.Fenced == fences {
+				r.Fencings++
 			}
 		default:
 			return

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
@@ -46,6 +47,11 @@ func (m *measurement) run(ctx context.Context) {
 		voters := m.lookAtVoters(ctx)
 		return func() { m.pipeline.SetReplication(voters) }
 	})
+	if m.config.Focus == "" {
+		var disks sync.WaitGroup
+		disks.Go(func() { m.newDiskWatcher().Look(ctx) })
+		defer disks.Wait()
+	}
 	m.pollCoordinators(ctx)
 	m.track(m.config.Focus)
 	m.sample(ctx, maxStall)

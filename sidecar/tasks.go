@@ -72,6 +72,7 @@ func (s *Sidecar) periodicTasks() tasks {
 		"quorum voter polling":       s.pollVoters,
 		"the group rules check":      s.watchRules,
 		"replica lag polling":        s.pollReplicaLag,
+		"the disk check":             s.newDiskWatcher().Run,
 		"the lag loop":               s.trackLag,
 	}
 	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {

@@ -35,6 +35,11 @@ var observed = []instrument{
 	{"kraftside.brokers.down", "", false, "Registered brokers that are fenced or shut down."},
 	{"kraftside.brokers.restart_blocked", "", false, "Running brokers that cannot be stopped now without taking a partition offline or below min.insync.replicas, or costing the controller quorum its majority."},
 	{"kraftside.partitions.unhealthy", "", false, "Unhealthy partitions in the cluster, by problem: leader (leaderless), min_isr (below min.insync.replicas), replica (under-replicated), directory (replica in a failed log directory), reassignment (target broker is down)."},
+	{"kraftside.cluster.finding", "", false, "1 for each finding about a broker or the cluster that no other finding explains. broker is empty for the cluster."},
+	{"kraftside.disk.size", "By", false, "Size of a log directory's file system. A sidecar reports only its own broker."},
+	{"kraftside.disk.available", "By", false, "Free space on that file system."},
+	{"kraftside.disk.inodes.used_ratio", "", false, "Share of its inodes in use; absent if not known."},
+	{"kraftside.disk.until_full", "s", false, "Forecast time until it is full; absent unless diskFilling has a forecast."},
 	{"kraftside.metadata.silent", "s", false, "Time since the metadata source last responded; 0 while it is responding."},
 
 	{"kraftside.metadata.offset", "", false, "Offset of the last metadata record in the image; absent until a record has been read."},

@@ -99,6 +99,8 @@ func (m *Meter) observe(r *reading) {
 		r.dataAges(v, tracker)
 	}
 	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker, tracker))
+	r.clusterFindings(v, checker)
+	r.disks(v)
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

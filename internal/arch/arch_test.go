@@ -60,6 +60,7 @@ var layers = map[string]layer{
 	"internal/facts/testimony":            {why: "what the sidecars have read about brokers and controllers beyond the metadata"},
 	"internal/facts/podfacts":             {why: "the typed facts about a group's Kubernetes pods", pure: true},
 	"internal/facts/clientfacts":          {why: "the typed facts from an application's log and thread dump", pure: true},
+	"internal/facts/diskforecast":         {why: "determines when a disk will be full, and what fills it", pure: true},
 	"internal/evidence/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them"},
 	"internal/facts/steady":               {why: "what the lag tracker tells the diagnosis about a group that keeps up"},
 	"internal/facts/lagarchive":           {why: "each group's past lag, at a resolution that coarsens with age"},
@@ -198,6 +199,9 @@ var layers = map[string]layer{
 	"sidecar/internal/metadatapoll": {
 		why:     "polls brokers for the metadata, and converts the differences to metadata records",
 		imports: []string{"internal/connection/backpressure", "groups", "internal/connection/inflight", "internal/connection/kafkaclient", "internal/process/pause", "internal/evidence/pollreport", "internal/connection/refusal", "metadatalog", "metadatalog/record", "image", "pipeline"}},
+	"sidecar/internal/diskwatch": {
+		why:     "reads the brokers' disks, and forecasts when they are full",
+		imports: []string{"internal/connection/backpressure", "internal/connection/inflight", "internal/connection/refusal", "internal/evidence/volume", "internal/facts/diskforecast", "internal/process/pause", "brokerconfig", "image", "pipeline"}},
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
 		imports: []string{"internal/connection/backpressure", "lag", "internal/evidence/loadorder", "internal/connection/inflight", "internal/process/pause", "internal/evidence/pollreport", "internal/recordbatch", "internal/connection/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
@@ -208,7 +212,7 @@ var layers = map[string]layer{
 		imports: []string{"image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
 		imports: []string{"admin", "internal/recordbatch", "internal/evidence/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},

@@ -29,6 +29,9 @@ func (q *inquiry) conclude() {
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return
 	}
+	if q.symptom == brokerIsDown {
+		q.repairDiskFirst(f)
+	}
 	f.isConsequence = f.isConsequence || lead != nil && lead.Name == "retention"
 	f.Differential = &rootcause.Result{Symptom: q.symptom}
 	for i := range all {

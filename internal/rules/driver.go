@@ -47,7 +47,7 @@ func (d *diagnosis) run() {
 	available, knowsStarved := d.takeStock(), false
 	for _, r := range schedule() {
 		hasInputs := r.Needs&^available == 0 || r.SurvivesUnknownMembers && available&stalledCommits != 0
-		if r.About != d.subject.Kind || !hasInputs || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
+		if d.subjectKindOf(r) != d.subject.Kind || !hasInputs || len(d.Findings) > 0 && d.isReplaced(r.Kind) {
 			continue
 		}
 		if (r.Needs|r.Uses)&available&Backlog != 0 && !knowsStarved {
@@ -67,6 +67,13 @@ func (d *diagnosis) run() {
 		d.finishText(&d.Findings[i])
 	}
 	slices.SortStableFunc(d.Findings, mostSevereFirst)
+}
+
+func (d *diagnosis) subjectKindOf(r *rule) subject.Kind {
+	if r.OrCluster && d.checker == nil {
+		return subject.Cluster
+	}
+	return r.About
 }
 
 // mostSevereFirst orders findings by severity and rank, except that a subject's own problem precedes the effect of another subject's.

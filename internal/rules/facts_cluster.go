@@ -30,6 +30,8 @@ type ClusterState struct {
 	Testimony testimony.Snapshot
 	// replication is nil until a rule needs it.
 	replication *replicationFacts
+	// lostReplicas is computed on demand: see diagnosis.lostReplicas.
+	lostReplicas map[kafka.NodeID]*lostReplicas
 }
 
 // Stop is the outage of a broker that is down now.

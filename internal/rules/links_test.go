@@ -70,7 +70,7 @@ func TestFailedDirectoryIsNoSecondPageForBrokersThatAreDown(t *testing.T) {
 		`PartitionChangeRecord {"topicId":"$9","partitionId":0,"isr":[2,3],"leader":2}`)
 	c.crash(2)
 	c.crash(3)
-	require.Equal(t, []string{"critical brokersDown: the cluster", "warning logDirectoryOffline: the cluster"}, c.outlines(subject.OfCluster()))
+	require.Equal(t, []string{"critical brokersDown: the cluster", "warning logDirectoryOffline: broker 1"}, c.outlines(subject.OfCluster()))
 }
 
 func TestFirstStartIsNoOutage(t *testing.T) {
@@ -94,7 +94,5 @@ func TestRunningBrokerIsNotClearedOfAClusterProblem(t *testing.T) {
 	}
 	require.Zero(t, unchecked(func(c *testCluster) { c.crash(2) }))
 	require.Equal(t, 1, unchecked(func(c *testCluster) { c.dropFromISR(1, "orders") }))
-	require.Equal(t, 1, unchecked(func(c *testCluster) {
-		c.Metadata(`BrokerRegistrationChangeRecord {"brokerId":1,"brokerEpoch":1,"logDirs":["$200"]}`)
-	}))
+	require.Zero(t, unchecked(func(c *testCluster) { c.loseDisk(2) }), "the finding names its broker")
 }

@@ -19,6 +19,8 @@ type rule struct {
 	Kind Kind
 	// About is the type of subject that the rule checks. It is a group by default.
 	About subject.Kind
+	// OrCluster is set if a rule about a broker runs for the cluster instead, when the facts do not come from a view. See CheckState.
+	OrCluster bool
 	// Stage is the link in the chain of conditions that the rule checks, and its section of the manual.
 	Stage stage
 	// Rank orders findings of the same severity, lowest first. Give a cause a lower rank than its symptoms.

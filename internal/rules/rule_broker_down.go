@@ -59,6 +59,8 @@ func (d *diagnosis) isEffectOf(o *health.Outage, effect *Finding) bool {
 		isRecent := func(id kafka.NodeID) bool { return d.now-d.cluster.Stops[id].Latest < catchUpTime }
 		count := func(o health.Outage) int { return o.UnderReplicated.Count }
 		return slices.ContainsFunc(d.cluster.Down, isRecent) || d.cluster.mayLackDownBrokers(count)
+	case diskFilling:
+		return effect.Subject == d.subject && d.hasFullDisk()
 	case quorumDegraded:
 		return every(missingVoters(d.cluster.Quorum), d.cluster.isDown)
 	}

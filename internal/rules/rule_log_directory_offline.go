@@ -1,13 +1,20 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
+const logDirectoryOffline Kind = "logDirectoryOffline"
+
 var _ = define(rule{
-	Kind: "logDirectoryOffline", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: 3,
+	Kind: logDirectoryOffline, About: subject.Broker, OrCluster: true, Stage: Infrastructure, Place: inCluster, Rank: 3,
 	Needs: Health, Alert: Alerting{IsAlwaysSent: true}, Was: "had replicas in a failed log directory{for}",
 	Check: (*diagnosis).checkLogDirectoryOffline,
 	Manual: manual{
@@ -19,29 +26,121 @@ var _ = define(rule{
 
 func (d *diagnosis) checkLogDirectoryOffline() {
 	c := d.cluster
-	if c.OfflineDirectory.Count == 0 {
+	lost := d.lostReplicas()
+	if lost == nil {
 		return
 	}
 	all := c.allPartitions()
-	f := Finding{Severity: severityOfOutage(&all)}
-	impact := describeEffects(&all)
+	f := Finding{Severity: Warning}
+	text := findingText{Remedy: "Repair or replace the disk, and then restart its broker."}
 	unavailable := func(o health.Outage) int { return o.UnderMinISR.Count }
-	if f.Severity == Critical && c.mayLackDownBrokers(unavailable) {
-		f.Severity, impact = Warning, ""
+	if lost.hasUnavailable && !c.mayLackDownBrokers(unavailable) {
+		f.Severity = Critical
+		text.Impact = describeEffects(&all)
 	}
-	f.clause = describePartitions(&c.OfflineDirectory, "has a replica in a failed log directory", "have a replica in a failed log directory")
-	f.reach = reach{partition: d.hasOfflineReplica, finding: isOfKind(offlinePartitions, underMinISRPartitions, underReplicated)}
-	d.add(f, findingText{
-		Summary: f.clause, Impact: impact,
-		Remedy: joinSentences("Repair or replace the disk, and then restart its broker.", checkBeforeRestart),
-	})
+	f.reach.finding = isOfKind(offlinePartitions, underMinISRPartitions, underReplicated)
+	f.clause = describePartitions(&lost.Partitions, "has a replica in a failed log directory", "have a replica in a failed log directory")
+	text.Summary = f.clause
+	if d.subject.Kind == subject.Broker {
+		f.clause = d.subject.String() + " has lost a log directory"
+		text.Summary = capitalized(f.clause) + ", and " + describePartitions(&lost.Partitions, "has an offline replica", "have an offline replica")
+		d.explainLostDirectory(&f, &text)
+	}
+	text.Remedy = joinSentences(text.Remedy, checkBeforeRestart)
+	d.add(f, text)
 }
 
-func (d *diagnosis) hasOfflineReplica(_ string, p *image.Partition) bool {
-	for i, id := range p.Replicas[:min(len(p.Replicas), len(p.Directories))] {
-		if b, exists := d.surroundings.image.Cluster().Broker(id); exists && b.HasLost(p.Directories[i]) {
-			return true
+// explainLostDirectory adds what is known about the broker's directory.
+func (d *diagnosis) explainLostDirectory(f *Finding, text *findingText) {
+	broker, _ := d.surroundings.image.Cluster().Broker(d.broker())
+	f.reach.partition = func(_ string, p *image.Partition) bool { return hasLostReplica(broker, p) }
+	text.Remedy = "Repair or replace the disk, and then restart " + d.subject.String() + "."
+	disk := lostDirectory(broker, testimony.DisksOf(d.cluster.Testimony[broker.ID], d.now))
+	if disk == nil {
+		return
+	}
+	name := "Directory " + humanize.Name(disk.Dir)
+	switch {
+	case disk.IsFull() || disk.Fault == testimony.DiskOffline && disk.LastFull >= disk.FaultSince-diskToHalt:
+		text.Evidence = describeFull(name, disk) + "."
+		if !disk.IsFull() {
+			text.Evidence = name + " has probably filled up."
+		}
+		text.Remedy = "Enlarge its volume, or remove files that are not Kafka's. Then restart " + d.subject.String() + ". " + keepSegments
+		explainsPartitions := f.reach.finding
+		f.reach.finding = func(effect *Finding) bool {
+			return explainsPartitions(effect) || effect.Kind == diskFilling && effect.Subject == d.subject
+		}
+	case disk.Fault != "":
+		text.Evidence = name + " " + describeFault(disk) + "."
+		text.Remedy = d.describeDiskRepair(disk)
+	default:
+		text.Evidence = name + " is readable, but Kafka only uses it again after a restart."
+		text.Remedy = "Find the I/O error in the broker's log, and fix its cause. Then restart " + d.subject.String() + "."
+	}
+}
+
+// lostDirectory returns a directory that a broker no longer uses, or nil.
+func lostDirectory(broker *image.Broker, disks *testimony.Disks) *testimony.Disk {
+	if disks == nil {
+		return nil
+	}
+	i := slices.IndexFunc(disks.Dirs, func(disk testimony.Disk) bool {
+		if disk.ID == (kafka.UUID{}) {
+			return disk.Fault != ""
+		}
+		return !disk.HasMetadata && broker.HasLost(disk.ID) // a separate metadata directory is not registered
+	})
+	if i < 0 {
+		return nil
+	}
+	return &disks.Dirs[i]
+}
+
+// lostReplicas describes the partitions with a replica in a failed log directory.
+type lostReplicas struct {
+	health.Partitions
+	// hasUnavailable is set if one of them is offline or below min.insync.replicas.
+	hasUnavailable bool
+}
+
+// lostReplicas returns the subject's lost replicas, or nil. It scans the partitions once for all brokers.
+func (d *diagnosis) lostReplicas() *lostReplicas {
+	c := d.cluster
+	switch {
+	case c.OfflineDirectory.Count == 0:
+		return nil
+	case d.subject.Kind == subject.Cluster:
+		return &lostReplicas{c.OfflineDirectory, c.UnderMinISR.Count > 0}
+	case c.lostReplicas == nil:
+		c.lostReplicas = make(map[kafka.NodeID]*lostReplicas)
+		for topic := range d.topics.All() {
+			for number, p := range topic.Partitions() {
+				d.countLostReplicas(topic.Name(), number, p)
+			}
 		}
 	}
-	return false
+	return c.lostReplicas[d.broker()]
+}
+
+func (d *diagnosis) countLostReplicas(topic string, number int32, p *image.Partition) {
+	for _, id := range p.Replicas {
+		broker, exists := d.surroundings.image.Cluster().Broker(id)
+		if !exists || d.cluster.isDown(id) || !hasLostReplica(broker, p) {
+			continue
+		}
+		lost := d.cluster.lostReplicas[id]
+		if lost == nil {
+			lost = &lostReplicas{Partitions: health.Partitions{First: []health.Partition{{Topic: topic, Number: number}}}}
+			d.cluster.lostReplicas[id] = lost
+		}
+		lost.Count++
+		needed, _ := d.availability.minISR.Needed(topic, p)
+		lost.hasUnavailable = lost.hasUnavailable || p.Leader == kafka.NoNode || len(p.Isr) < needed
+	}
+}
+
+func hasLostReplica(broker *image.Broker, p *image.Partition) bool {
+	i := slices.Index(p.Replicas, broker.ID)
+	return i >= 0 && i < len(p.Directories) && broker.HasLost(p.Directories[i])
 }

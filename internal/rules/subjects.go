@@ -36,7 +36,7 @@ func (c *Checker) CheckCluster() Report {
 // CheckState is like CheckCluster, for facts that do not come from a view. The findings have no causes, and the rules that
 // need Metadata do not run.
 func CheckState(state *ClusterState, now int64) Report {
-	brokers := slices.Concat(state.Down, slices.Collect(maps.Keys(state.ClocksBehind)))
+	brokers := slices.Concat(state.Down, slices.Collect(maps.Keys(state.ClocksBehind)), slices.Collect(maps.Keys(state.Testimony)))
 	slices.Sort(brokers)
 	common := diagnosis{now: now, offline: true, surroundings: new(surroundings), skipsCauses: true}
 	return diagnoseAll(common, state, slices.Compact(brokers)).roots()

@@ -45,7 +45,9 @@ func TestRules(t *testing.T) {
 		require.Contains(t, []any{"page", "ticket", "info"}, r["labels"].(map[string]any)["severity"])
 	}
 	require.Equal(t, []string{
-		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown", "KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
+		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown",
+		"KraftsideDiskFilling", "KraftsideClusterCritical", "KraftsideClusterWarning",
+		"KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
 		"KraftsideGroupBehind", "KraftsideMessagesAtRisk", "KraftsideMessagesLost", "KraftsideLagUnknown",
 		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideWorkerDown", "KraftsideMetadataTailStopped", "KraftsideNotReady",
 		"KraftsideDrift", "KraftsideUnknownCause", "KraftsideInternalError",

@@ -60,6 +60,7 @@ var untried = map[string]string{
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
 		cause/brokerFailed cause/brokerShutdown cause/brokerStarting cause/replicationThrottle
+		cause/diskFailed cause/diskFull
 		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,
 	inKubernetes: `cause/oomKilled cause/probeFailed cause/hung cause/imagePull cause/cannotStart cause/unschedulable cause/nodeDown
 		cause/scaledDown cause/suspended cause/evicted cause/podDeleted cause/rollout`,

@@ -22,6 +22,30 @@
   annotations:
     summary: "{{ $value }} registered brokers are down"
     description: "Restarting other brokers may be unsafe until these brokers are back. Run: kraftside status"
+- alert: KraftsideDiskFilling
+  expr: max by (kafka_cluster, broker) (kraftside_cluster_finding{kind="diskFilling", severity="critical"})
+  for: 2m
+  labels: {severity: page}
+  annotations:
+    summary: "The disk of broker {{ $labels.broker }} is full, or will be within an hour"
+    description: "A broker stops when a write fails. Run: kraftside status"
+# The alerts above already page for a full disk and for unavailable partitions.
+- alert: KraftsideClusterCritical
+  expr: |-
+    max by (kafka_cluster, broker, kind) (kraftside_cluster_finding{kind!="diskFilling", severity="critical"})
+      unless on (kafka_cluster) kraftside_partitions_unhealthy{lacks="min_isr"} > 0
+  for: 2m
+  labels: {severity: page}
+  annotations:
+    summary: "{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }} has the critical finding {{ $labels.kind }}"
+    description: "Clients are affected, or soon will be. Run: kraftside status"
+- alert: KraftsideClusterWarning
+  expr: max by (kafka_cluster, broker, kind) (kraftside_cluster_finding{kind!="brokerDown", severity="warning"})
+  for: 15m
+  labels: {severity: ticket}
+  annotations:
+    summary: "{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }} has the warning {{ $labels.kind }}"
+    description: "The problem has lasted for 15 minutes. Run: kraftside status"
 - alert: KraftsideRebalanceStuck
   expr: |-
     max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600

@@ -73,6 +73,7 @@ func list(logDir string, limit int) Contents {
 		p := l.partition(filepath.Join(logDir, entry.Name()), cleaned[key])
 		p.Topic = key.topic
 		p.Index = key.index
+		p.IsFuture = suffix == "future"
 		switch suffix {
 		case "delete":
 			l.Deleted += p.Bytes

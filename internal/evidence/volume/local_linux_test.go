@@ -49,7 +49,7 @@ func TestContents(t *testing.T) {
 	got := Local{}.Contents(dir)
 	assert.ElementsMatch(t, []Partition{
 		{Topic: "my-users", Index: 1, Bytes: 7 * unit, Files: 4, Dirty: 2 * unit},
-		{Topic: "a.b", Bytes: 3 * unit, Files: 1},
+		{Topic: "a.b", Bytes: 3 * unit, Files: 1, IsFuture: true},
 	}, got.Partitions)
 	got.Partitions = nil
 	assert.Equal(t, Contents{Deleted: 3 * unit, Stray: 5 * unit}, got)

@@ -68,4 +68,6 @@ type Partition struct {
 	// Dirty is the size in bytes of the closed segments that the log cleaner has not compacted. It only has a meaning for a
 	// compacted topic.
 	Dirty int64 `json:"dirty,omitempty"`
+	// IsFuture is set for a copy that is being moved here from another directory of the broker.
+	IsFuture bool `json:"isFuture,omitempty"`
 }

@@ -22,6 +22,8 @@ type Node struct {
 	Witness kafka.NodeID `json:"-"`
 	// Replicas is the progress of the broker's replicas that are out of sync.
 	Replicas *Replicas `json:"replicas,omitempty"`
+	// Disks is the state of the broker's log directories.
+	Disks *Disks `json:"disks,omitempty"`
 }
 
 // IsLocal reports whether the witness runs beside the node.

@@ -1,5 +1,5 @@
 // Command compare benchmarks kraftside against Kafka's own classes, on the same snapshot files and in the same run. It
-// prints the tables in docs/performance.md and test/bench/README.md, and draws the plots. Each figure is the median over several processes, and
+// prints the tables in test/bench/README.md, and draws the plots. Each figure is the median over several processes, and
 // the two sides alternate.
 package main
 

@@ -1,0 +1,266 @@
+package diskforecast
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+)
+
+// Listing is what a broker keeps on a disk. Sizes are in bytes.
+type Listing struct {
+	Topics []Topic
+	// Unowned is unavailable without being anyone's data: deleted segments that are about to be freed, and reserved blocks.
+	Unowned int64
+	// Stray is in partitions that the broker has set aside.
+	Stray int64
+}
+
+// Merge adds the topics of another directory on the same disk.
+func (l *Listing) Merge(other *Listing) {
+	for _, t := range other.Topics {
+		i := slices.IndexFunc(l.Topics, func(known Topic) bool { return known.Name == t.Name })
+		if i < 0 {
+			l.Topics = append(l.Topics, t)
+			continue
+		}
+		sum := &l.Topics[i]
+		sum.Replicas += t.Replicas
+		sum.Bytes += t.Bytes
+		sum.Files += t.Files
+		sum.Dirty += t.Dirty
+		sum.IsCopying = sum.IsCopying || t.IsCopying
+		if sum.ToCopy == Unknown || t.ToCopy == Unknown {
+			sum.ToCopy = Unknown
+		} else {
+			sum.ToCopy += t.ToCopy
+		}
+	}
+}
+
+// Topic is a topic's share of a disk, with the settings that limit it.
+type Topic struct {
+	Name                          string
+	Replicas, Bytes, Files, Dirty int64
+	// RetentionMs and RetentionBytes are negative if they are unlimited or unknown.
+	RetentionMs, RetentionBytes int64
+	SegmentMs, SegmentBytes     int64
+	// IsCopying is set if some replicas are catching up. ToCopy is how many bytes they lack, or Unknown.
+	IsCopying bool
+	ToCopy    int64
+}
+
+// Unknown is the value of Topic.ToCopy if the leaders' sizes are not known.
+const Unknown = -1
+
+const (
+	// A survey consists of surveyListings listings, listingInterval apart. Retention runs in at most one of its intervals, so the others
+	// show the write rates. It continues while the disk fills quickly, and is otherwise repeated after surveyInterval.
+	surveyListings  = 4
+	listingInterval = minute
+	surveyInterval  = hour
+	// maxListingGap is the longest interval from which a write rate is taken.
+	maxListingGap = 3 * minute
+	// overLimit is the factor by which a topic must exceed its estimated limit to show that retention does not work, as with
+	// timestamps in the future.
+	overLimit = 1.25
+	// blindCopyLimit is the usage up to which copies of an unknown size are assumed to fit.
+	blindCopyLimit = 0.9
+)
+
+// survey follows the contents of a disk while it has a trend.
+type survey struct {
+	// sources has the topics by name, and all other files under the empty name.
+	sources map[string]*source
+	stray   int64
+	// listings counts the consecutive listings, of which the last was at listedAt.
+	listings int
+	listedAt int64
+	// wantedSince is when the current survey was first requested, and neededAt when there last was a reason for one.
+	wantedSince, neededAt int64
+	isWanted              bool
+	// grower is the last source that was found to fill the disk.
+	grower *source
+}
+
+// source is something that takes up space.
+type source struct {
+	Topic
+	firstAt, firstBytes int64
+	// rates holds the growth in bytes per millisecond between the last listings, and rate their median.
+	rates []float64
+	rate  float64
+}
+
+// plan decides whether listings are needed.
+func (s *survey) plan(now int64, isRacing, hasTrend bool) {
+	if hasTrend {
+		s.neededAt = now
+	} else if now-s.neededAt > surveyInterval {
+		*s = survey{}
+	}
+	isUnfinished := s.listings < surveyListings && now-s.listedAt <= maxListingGap
+	isWanted := isRacing || isUnfinished || hasTrend && now-s.listedAt >= surveyInterval
+	if isWanted && !s.isWanted {
+		s.wantedSince = now
+	}
+	s.isWanted = isWanted
+}
+
+func (s *survey) isDue(now int64) bool { return s.isWanted && now-s.listedAt >= listingInterval-second }
+
+// isStarting reports whether the write rates are not known yet, but probably will be soon.
+func (s *survey) isStarting(now int64) bool {
+	if s == nil || s.hasRates() && now-s.listedAt <= surveyInterval+maxListingGap {
+		return false
+	}
+	return !s.isWanted || now-s.wantedSince <= maxListingGap
+}
+
+func (s *survey) hasRates() bool { return s != nil && s.listings > 2 }
+
+func (s *survey) add(now int64, l *Listing, d *testimony.Disk) {
+	if now-s.listedAt > maxListingGap {
+		s.listings = 0
+	}
+	other := Topic{Bytes: d.Total - d.Available - l.Unowned, Files: d.Inodes - d.FreeInodes, RetentionMs: -1, RetentionBytes: -1}
+	next := make(map[string]*source, len(l.Topics)+1)
+	for _, t := range l.Topics {
+		other.Bytes -= t.Bytes
+		other.Files -= t.Files
+		next[t.Name] = s.update(now, t)
+	}
+	other.Bytes = max(other.Bytes, 0)
+	next[""] = s.update(now, other)
+	s.sources = next
+	s.stray = l.Stray
+	s.listings++
+	s.listedAt = now
+}
+
+// update returns the source of a topic with its new size.
+func (s *survey) update(now int64, t Topic) *source {
+	const maxRates = 5
+	found := s.sources[t.Name]
+	if found == nil || found.IsCopying && !t.IsCopying { // a finished copy says nothing about the topic's traffic
+		return &source{Topic: t, firstAt: now, firstBytes: t.Bytes}
+	}
+	if s.listings == 0 {
+		found.rates = nil
+	} else if growth := t.Bytes - found.Bytes; growth >= 0 && now > s.listedAt {
+		found.rates = append(found.rates[max(0, len(found.rates)-maxRates+1):], float64(growth)/float64(now-s.listedAt))
+	}
+	found.rate = 0
+	if len(found.rates) > 0 {
+		sorted := slices.Clone(found.rates)
+		slices.Sort(sorted)
+		found.rate = sorted[len(sorted)/2]
+	}
+	found.Topic = t
+	return found
+}
+
+// room returns by how many bytes a source can still grow at its write rate. Kafka deletes a segment once its newest message has expired,
+// or once the partition would still have retention.bytes without it (UnifiedLog.deleteOldSegments).
+func (s *source) room() float64 {
+	if s.IsCopying {
+		if s.ToCopy == Unknown {
+			return never
+		}
+		return float64(s.ToCopy)
+	}
+	limit := never
+	if s.RetentionMs >= 0 {
+		limit = s.rate * float64(s.RetentionMs)
+	}
+	if s.RetentionBytes >= 0 {
+		limit = min(limit, float64(s.Replicas)*float64(s.RetentionBytes))
+	}
+	limit += min(float64(s.Replicas*s.SegmentBytes), s.rate*float64(s.SegmentMs)) + s.rate*retentionCycle
+	if float64(s.Bytes) > overLimit*limit {
+		return never
+	}
+	return max(0, limit-float64(s.Bytes))
+}
+
+// timeLeft returns the milliseconds until the disk is full if each source grows until it levels off, or 0 if the sources are not known.
+// The part of the disk's trend that no source accounts for continues indefinitely.
+func (s *survey) timeLeft(g *gauge, trend float64) float64 {
+	if !s.hasRates() {
+		return 0
+	}
+	available := (1 - g.used) * float64(g.total)
+	unexplained := trend * float64(g.total)
+	for _, source := range s.sources {
+		unexplained -= source.rate
+	}
+	growthIn := func(ms float64) float64 {
+		sum := max(unexplained, 0) * ms
+		for _, source := range s.sources {
+			if source.ToCopy != Unknown || g.used >= blindCopyLimit {
+				sum += min(source.rate*ms, source.room())
+			}
+		}
+		return sum
+	}
+	notYet, full := 0.0, float64(7*day)
+	if growthIn(full) < available {
+		return never
+	}
+	for full-notYet > max(second, full/100) {
+		if middle := (notYet + full) / 2; growthIn(middle) < available {
+			notYet = middle
+		} else {
+			full = middle
+		}
+	}
+	return full
+}
+
+// filler returns what will add the most until the disk is full in the given time. If that is 0, it returns what filled the disk before,
+// or else the largest source.
+func (s *survey) filler(fullIn int64) *testimony.Filler {
+	// The write rate of a topic in its steady state is offset by retention.
+	netRate := func(c *source) float64 {
+		return min(c.rate, float64(c.Bytes-c.firstBytes)/float64(max(s.listedAt-c.firstAt, 1)))
+	}
+	if fullIn > 0 {
+		fastest := s.highest(func(c *source) float64 { return min(netRate(c), c.room()/float64(fullIn)) })
+		if fastest != nil {
+			s.grower = fastest
+			return s.describe(fastest, netRate(fastest))
+		}
+	}
+	if s.grower != nil && s.sources[s.grower.Name] == s.grower {
+		return s.describe(s.grower, 0)
+	}
+	return s.describe(s.highest(func(c *source) float64 { return float64(c.Bytes) }), 0)
+}
+
+func (s *survey) mostFiles() *testimony.Filler {
+	return s.describe(s.highest(func(c *source) float64 { return float64(c.Files) }), 0)
+}
+
+// highest returns the source with the highest positive score, or nil.
+func (s *survey) highest(score func(*source) float64) (best *source) {
+	var bestScore float64
+	for _, c := range s.sources {
+		n := score(c)
+		winsTie := best != nil && n == bestScore && c.Name < best.Name
+		if n > bestScore || winsTie {
+			best = c
+			bestScore = n
+		}
+	}
+	return best
+}
+
+func (s *survey) describe(c *source, rate float64) *testimony.Filler {
+	if c == nil {
+		return nil
+	}
+	f := &testimony.Filler{Topic: c.Name, Bytes: c.Bytes, Files: c.Files, Rate: int64(rate * second), Dirty: c.Dirty, IsCopying: c.IsCopying}
+	if c.Name == "" {
+		f.Stray = s.stray
+	}
+	return f
+}

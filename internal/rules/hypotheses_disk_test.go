@@ -1,0 +1,78 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+)
+
+func TestDiskCauses(t *testing.T) {
+	failed := func(c *testCluster, dir string, hasMetadata bool, since time.Duration) testimony.Disk {
+		return testimony.Disk{Dir: dir, HasMetadata: hasMetadata, Fault: testimony.DiskIOError, FaultSince: c.in(since)}
+	}
+	cases := map[string]struct {
+		change func(*testCluster)
+		cause  string
+		// mustNotStart is set if starting the broker would fail.
+		mustNotStart bool
+	}{
+		"full":                 {func(c *testCluster) { c.crash(3); c.readDisks(3, fullDisk(c)) }, "diskFull", true},
+		"full, and restarting": {func(c *testCluster) { c.crash(3); c.restart(3); c.readDisks(3, fullDisk(c)) }, "diskFull", true},
+		"full, but shut down":  {func(c *testCluster) { c.shutDown(3); c.readDisks(3, fullDisk(c)) }, "brokerShutdown", true},
+		"out of inodes": {func(c *testCluster) {
+			disk := diskWith(40, nil)
+			disk.FreeInodes = 0
+			c.crash(3)
+			c.readDisks(3, disk)
+		}, "diskFull", true},
+		"last read through the broker": {func(c *testCluster) {
+			disk := diskWith(99, nil)
+			disk.Rate = 400 << 20
+			c.readDisksAt(c.in(-20*time.Second), 3, disk)
+			c.crash(3)
+			c.pass(time.Hour)
+		}, "diskFull", true},
+		"last read through the broker, with room": {func(c *testCluster) {
+			disk := diskWith(80, nil)
+			disk.Rate = 400 << 20
+			c.readDisksAt(c.in(-20*time.Second), 3, disk)
+			c.crash(3)
+		}, "brokerFailed", false},
+		"enlarged since": {func(c *testCluster) {
+			disk := diskWith(50, nil)
+			disk.LastFull = c.in(time.Minute)
+			c.crash(3)
+			c.readDisks(3, disk)
+		}, "diskFull", false},
+		"the only disk fails": {func(c *testCluster) { c.crash(3); c.readDisks(3, failed(c, "/data", true, 0)) }, "diskFailed", true},
+		"another disk failed earlier": {func(c *testCluster) {
+			first := diskWith(50, nil)
+			first.HasMetadata = true
+			c.crash(3)
+			c.readDisks(3, first, failed(c, "/data-1", false, -time.Hour))
+		}, "brokerFailed", false},
+	}
+	var golden strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(cases)) {
+		c := newTestCluster(t)
+		cases[name].change(c)
+		c.pass(5 * time.Minute)
+		found := c.checker().CheckCluster().Findings
+		if !assert.Len(t, found, 1, name) || !assert.NotNil(t, found[0].Differential.Leading(), name) {
+			continue
+		}
+		f := &found[0]
+		assert.Equal(t, cases[name].cause, f.Differential.Leading().Cause, name)
+		assert.Equal(t, cases[name].mustNotStart, !strings.Contains(strings.ToLower(" "+f.Answer.Next), " start "), "%s: %s", name, f.Answer.Next)
+		fmt.Fprintf(&golden, "# %s\n", name)
+		writeAnswer(&golden, f)
+	}
+	requireFile(t, "testdata/disk-causes.txt", golden.String())
+}

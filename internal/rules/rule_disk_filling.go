@@ -1,0 +1,240 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+const diskFilling Kind = "diskFilling"
+
+var _ = define(rule{
+	Kind: diskFilling, About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 8,
+	Needs: Health, Alert: Alerting{IsAlwaysSent: true}, Was: "was running out of disk space{for}",
+	Check: (*diagnosis).checkDiskFilling,
+	Manual: manual{
+		Meaning:     "A disk is running out of space or inodes. This is critical at 98%, or an hour before it is full.",
+		Evidence:    "It is 95% full, or its peaks keep rising and retention will not stop them.",
+		Confirm:     "Run `df` and `df -i`.",
+		Fix:         "Enlarge the volume, or reduce what fills it.",
+		FalseAlarms: "A burst may end in time.",
+	},
+})
+
+func (d *diagnosis) checkDiskFilling() {
+	disks := testimony.DisksOf(d.cluster.Testimony[d.broker()], d.now)
+	var fatal *testimony.Disk
+	if d.cluster.isDown(d.broker()) {
+		fatal = d.fullDisk()
+	}
+	if fatal != nil { // without a sidecar, there is no newer reading until the broker is back
+		disks = d.lastDisks()
+	}
+	if disks == nil {
+		return
+	}
+	var disk *testimony.Disk
+	for i := range disks.Dirs {
+		if other := &disks.Dirs[i]; other.Filling != nil && other.Total > 0 && (disk == nil || fillsBefore(other, disk)) {
+			disk = other
+		}
+	}
+	if disk == nil {
+		return
+	}
+	f := Finding{Severity: Warning, Since: disk.Filling.Since}
+	if disk.Filling.IsUrgent {
+		f.Severity = Critical
+	}
+	isFull := disk.IsFull() || disk == fatal
+	if !disk.IsFull() && (isFull || disk.Filling.FullAt > d.now) {
+		f.Confidence = rebalance.Likely
+	}
+	f.clause = describeFull(d.subject.String()+"'s disk", disk)
+	// A broker that is down without an impact is only a warning, and must not become a second alert.
+	f.reach.finding = func(effect *Finding) bool {
+		isOutage := effect.rule.Symptom == brokerIsDown || effect.Kind == logDirectoryOffline
+		return isOutage && effect.Subject == d.subject && isFull
+	}
+	name := d.subject.Title() + "'s disk"
+	if len(disks.Dirs) > 1 {
+		name += " " + humanize.Name(disk.Dir)
+	}
+	text := findingText{Summary: d.describeFilling(name, disk), Impact: d.describeFillingImpact(disks, disk)}
+	text.Evidence, text.Remedy = d.describeFiller(disk)
+	if disk == fatal {
+		text.Summary = describeFull(name, disk) + ", and the broker is down"
+		text.Impact = ""
+		text.Evidence = d.describeFullDisk(disks, disk)
+		text.Remedy = d.describeMakingRoom(disk)
+	}
+	d.add(f, text)
+}
+
+// fillsBefore orders the disks that need attention.
+func fillsBefore(a, b *testimony.Disk) bool {
+	if a.Filling.IsUrgent != b.Filling.IsUrgent {
+		return a.Filling.IsUrgent
+	}
+	return percentUsed(a) > percentUsed(b)
+}
+
+// percentUsed returns the usage of the resource that the disk is running out of, rounded down.
+func percentUsed(disk *testimony.Disk) int {
+	if disk.Filling.OfInodes && disk.Inodes > 0 {
+		return int(100 * (1 - float64(disk.FreeInodes)/float64(disk.Inodes)))
+	}
+	return int(100 * (1 - float64(disk.Available)/float64(disk.Total)))
+}
+
+func (d *diagnosis) describeFilling(name string, disk *testimony.Disk) string {
+	if disk.IsFull() {
+		return describeFull(name, disk)
+	}
+	filling, used := disk.Filling, percentUsed(disk)
+	state, end := fmt.Sprintf("%s is %d%% full", name, used), "be full"
+	if filling.OfInodes {
+		state, end = fmt.Sprintf("%s has used %d%% of its inodes", name, used), "run out"
+	}
+	switch {
+	case filling.FullAt > d.now:
+		return fmt.Sprintf("%s, and will %s in about %s", state, end, humanize.Millis(roundForecast(filling.FullAt-d.now)))
+	case filling.Peak > used+1:
+		return fmt.Sprintf("%s, after reaching %d%%", state, filling.Peak)
+	}
+	return state
+}
+
+// roundForecast drops the precision that a forecast does not have.
+func roundForecast(ms int64) int64 {
+	unit := int64(60 * minute)
+	switch {
+	case ms < 15*minute:
+		unit = minute
+	case ms < 120*minute:
+		unit = 5 * minute
+	}
+	return max(unit, (ms+unit/2)/unit*unit)
+}
+
+func (d *diagnosis) describeFillingImpact(all *testimony.Disks, disk *testimony.Disk) string {
+	left := humanize.Size(disk.Available) + " of " + humanize.Size(disk.Total) + " is free."
+	if disk.Filling.OfInodes {
+		left = humanize.Plural(disk.FreeInodes, "inode is", "inodes are") + " free."
+	}
+	switch {
+	case d.cluster.isDown(d.broker()):
+		return left
+	case all.IsVital(disk):
+		return left + " The broker stops when a write fails."
+	}
+	return left + " Its replicas go offline when a write fails."
+}
+
+// describeFiller says what fills a disk, and what to do about it.
+func (d *diagnosis) describeFiller(disk *testimony.Disk) (why, next string) {
+	const enlarge = "Enlarge the volume, or "
+	filler := disk.Filling.Filler
+	if filler == nil {
+		return "", enlarge + "free space on it. " + keepSegments
+	}
+	size := humanize.Size(filler.Bytes)
+	if disk.Filling.OfInodes {
+		size = humanize.Count(filler.Files, "file")
+	}
+	if filler.Rate > 0 {
+		size += ", growing by " + humanize.Size(filler.Rate*60) + " per minute"
+	}
+	if filler.Topic == "" {
+		return describeOtherFiles(disk, size)
+	}
+	topic := humanize.Name(filler.Topic)
+	why = "Topic " + topic + " takes " + size + "."
+	switch {
+	case disk.Filling.OfInodes:
+		return "Topic " + topic + " has " + size + ".", enlarge + "increase that topic's segment.bytes and segment.ms. " + keepSegments
+	case filler.IsCopying:
+		return why + " Its replicas on this broker are catching up.", enlarge + "reassign some of its replicas to other brokers."
+	case d.isOnlyCompacted(filler.Topic):
+		return describeCompacted(filler, why)
+	case filler.Rate > 0:
+		next = enlarge + "slow that topic's producers, or shorten its retention."
+	default:
+		next = enlarge + "shorten that topic's retention."
+	}
+	return why, joinSentences(next, d.describeRetentionLoss(filler.Topic))
+}
+
+func describeOtherFiles(disk *testimony.Disk, size string) (why, next string) {
+	why = "Files outside the broker's partitions take " + size + "."
+	if disk.Filling.OfInodes {
+		why = "There are " + size + " outside the broker's partitions."
+	}
+	if filler := disk.Filling.Filler; filler.Stray > filler.Bytes/2 && filler.Rate == 0 && !disk.Filling.OfInodes {
+		return why + " Most are stray partitions, which Kafka never deletes.",
+			"Enlarge the volume, or remove the directories in " + humanize.Name(disk.Dir) + " whose names end in -stray, if their data is not needed."
+	}
+	return why, "Find them with du on the volume of " + humanize.Name(disk.Dir) + ", or enlarge it. " + keepSegments
+}
+
+// describeCompacted explains a topic that only the log cleaner can shrink. By default, the cleaner starts once half of a log is dirty
+// (min.cleanable.dirty.ratio).
+func describeCompacted(filler *testimony.Filler, size string) (why, next string) {
+	if filler.Dirty > filler.Bytes/4*3 {
+		return size + " The log cleaner has not compacted " + humanize.Size(filler.Dirty) + " of it.",
+			"Enlarge the volume, and search log-cleaner.log for errors. An open transaction or min.compaction.lag.ms also holds compaction back. " +
+				"Do not add delete to cleanup.policy, which loses keys."
+	}
+	return size + " It is compacted, so retention does not limit it.",
+		"Enlarge the volume, or reassign some of its replicas to other brokers. Do not add delete to cleanup.policy, which loses keys."
+}
+
+func (d *diagnosis) isOnlyCompacted(topic string) bool {
+	if d.checker == nil {
+		return false
+	}
+	r := d.configs.Retention(topic, d.broker())
+	return r.Compact && r.Ms < 0 && r.Bytes < 0
+}
+
+// describeRetentionLoss says which groups would lose messages if a topic's retention were shortened.
+func (d *diagnosis) describeRetentionLoss(topic string) string {
+	const checkFirst = "First check the lag of its groups, which would lose the messages that they have not consumed."
+	if d.checker == nil || d.checker.lag == nil || d.skipsCauses {
+		return checkFirst
+	}
+	behind, isComplete := d.checker.groupsBehindIn(topic)
+	if len(behind) == 0 {
+		if isComplete {
+			return "No group is more than a minute behind in it."
+		}
+		return checkFirst + " kraftside does not see all of them here."
+	}
+	slices.SortStableFunc(behind, func(a, b groupBacklog) int { return cmp.Compare(b.age, a.age) })
+	text := fmt.Sprintf("A retention below %s would delete messages that %s has not consumed.",
+		humanize.Millis(roundUpAge(behind[0].age)), humanize.Name(behind[0].group))
+	var others []string
+	for _, b := range behind[1:] {
+		others = append(others, humanize.Name(b.group))
+	}
+	if len(others) > 0 {
+		text += " A shorter one also affects " + humanize.And(humanize.Limit(others, humanize.MaxListed)) + "."
+	}
+	if !isComplete {
+		text += " Groups that kraftside does not see here may be further behind."
+	}
+	return text
+}
+
+func roundUpAge(ms int64) int64 {
+	unit := int64(minute)
+	if ms > 120*minute {
+		unit = 60 * minute
+	}
+	return (ms + unit - 1) / unit * unit
+}

@@ -1,0 +1,112 @@
+package rules
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+const gib = 1 << 30
+
+// diskWith returns a disk of 500 GiB with the given percentage in use.
+func diskWith(percent int64, filling *testimony.Filling) testimony.Disk {
+	return testimony.Disk{Dir: "/data", Total: 500 * gib, Available: (100 - percent) * 5 * gib, Inodes: 1000, FreeInodes: 900, Filling: filling}
+}
+
+// readDisks records a reading that is current when testClusterRule checks.
+func (c *testCluster) readDisks(id kafka.NodeID, dirs ...testimony.Disk) {
+	c.readDisksAt(c.in(5*time.Minute), id, dirs...)
+}
+
+func (c *testCluster) readDisksAt(at int64, id kafka.NodeID, dirs ...testimony.Disk) {
+	c.Testimony.Update(id, func(n *testimony.Node) { n.Disks = &testimony.Disks{At: at, Dirs: dirs} })
+}
+
+func (c *testCluster) in(d time.Duration) int64 { return c.Now().Add(d).UnixMilli() }
+
+// fullDisk has the space that was left after a real crash.
+func fullDisk(c *testCluster) testimony.Disk {
+	disk := diskWith(100, &testimony.Filling{
+		IsUrgent: true, Since: c.in(-time.Hour), Peak: 99, Filler: &testimony.Filler{Topic: "orders", Bytes: 480 * gib},
+	})
+	disk.Available = 200 << 10
+	return disk
+}
+
+func TestDiskFilling(t *testing.T) {
+	warning, critical := []string{"warning diskFilling: broker 1"}, []string{"critical diskFilling: broker 1"}
+	crashed := []string{
+		"critical diskFilling: broker 1", "warning brokerDown: broker 1 (effect of diskFilling)",
+		"warning underReplicated: the cluster (effect of diskFilling)",
+	}
+	filledBy := func(filler testimony.Filler) func(*testCluster) {
+		return func(c *testCluster) {
+			c.Metadata(`ConfigRecord {"resourceType":2,"resourceName":"solo","name":"cleanup.policy","value":"compact"}`)
+			c.readDisks(1, diskWith(91, &testimony.Filling{IsUrgent: true, Since: c.in(0), FullAt: c.in(47 * time.Minute), Filler: &filler}))
+		}
+	}
+	testClusterRule(t, diskFilling, clusterCases{
+		"steady":              {func(c *testCluster) { c.readDisks(1, diskWith(80, nil)) }, nil},
+		"an old reading":      {func(c *testCluster) { c.readDisksAt(c.in(-time.Hour), 1, fullDisk(c)) }, nil},
+		"a topic":             {filledBy(testimony.Filler{Topic: "orders", Bytes: 300 * gib, Rate: 18 << 20}), critical},
+		"a copy":              {filledBy(testimony.Filler{Topic: "orders", Bytes: 300 * gib, Rate: 18 << 20, IsCopying: true}), critical},
+		"a compacted topic":   {filledBy(testimony.Filler{Topic: "solo", Bytes: 300 * gib, Rate: 18 << 20, Dirty: 100 * gib}), critical},
+		"a cleaner that lags": {filledBy(testimony.Filler{Topic: "solo", Bytes: 300 * gib, Rate: 18 << 20, Dirty: 290 * gib}), critical},
+		"other files":         {filledBy(testimony.Filler{Bytes: 300 * gib, Rate: 18 << 20}), critical},
+		"stray partitions":    {filledBy(testimony.Filler{Bytes: 300 * gib, Stray: 290 * gib}), critical},
+		"one of several disks, slowly": {func(c *testCluster) {
+			slow := diskWith(85, &testimony.Filling{Since: c.in(0), FullAt: c.in(29*time.Hour + 20*time.Minute)})
+			slow.Dir = "/data-1"
+			c.readDisks(1, diskWith(90, nil), slow)
+		}, warning},
+		"between two peaks": {func(c *testCluster) {
+			c.readDisks(1, diskWith(92, &testimony.Filling{IsUrgent: true, Since: c.in(0), Peak: 98}))
+		}, critical},
+		"inodes": {func(c *testCluster) {
+			disk := diskWith(40, &testimony.Filling{OfInodes: true, Since: c.in(0), Filler: &testimony.Filler{Topic: "orders", Files: 930}})
+			disk.FreeInodes = 40
+			c.readDisks(1, disk)
+		}, warning},
+		"the broker has crashed since the last reading": {func(c *testCluster) {
+			disk := fullDisk(c)
+			disk.Available = gib
+			disk.Rate = 100 << 20
+			c.readDisksAt(c.in(-15*time.Second), 1, disk)
+			c.crash(1)
+			c.pass(time.Hour)
+		}, crashed},
+		"the broker has crashed without an impact": {func(c *testCluster) { c.crash(1); c.readDisks(1, fullDisk(c)) }, crashed},
+	})
+}
+
+func TestShorterRetentionNamesTheGroupsThatWouldLose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := lagtest.New(t, nil)
+		w.Topic("clicks", 10)
+		w.Topic("orders", 10)
+		w.Reader("archive", "clicks", 0)
+		w.Reader("billing", "clicks", 5)
+		w.Reader("live", "clicks", 100)
+		w.Reader("shipping", "orders", 100)
+		w.Run(20*time.Minute + 30*time.Second)
+		loss := func(topic string, scope pipeline.Scope) string {
+			view := *w.View()
+			if view.Scope = scope; scope == pipeline.Local {
+				view.Partitions = nil
+			}
+			d := NewChecker(&view, time.Now(), w.AppendOffsets, w.Tracker).commonFacts()
+			return d.describeRetentionLoss(topic)
+		}
+		const named = "A retention below 21 min would delete messages that archive has not consumed. A shorter one also affects billing."
+		assert.Equal(t, named, loss("clicks", pipeline.All))
+		assert.Equal(t, "No group is more than a minute behind in it.", loss("orders", pipeline.All))
+		assert.Contains(t, loss("orders", pipeline.Local), "does not see all")
+	})
+}

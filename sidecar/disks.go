@@ -1,0 +1,36 @@
+package sidecar
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/evidence/volume"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/sidecar/internal/diskwatch"
+)
+
+func (s *Sidecar) newDiskWatcher() *diskwatch.Watcher {
+	c := diskwatch.Config{Node: s.node, Volumes: s.config.Volumes, View: s.View, Testimony: s.testimony}
+	if c.Volumes == nil {
+		c.Volumes = volume.Local{}
+	}
+	if s.clients.queries != nil {
+		c.Broker = func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) }
+	}
+	if s.node == kafka.NoNode {
+		return diskwatch.New(c)
+	}
+	if s.location.Dir != "" {
+		c.MetadataDir = filepath.Dir(s.location.Dir)
+		c.Dirs = append(c.Dirs, c.MetadataDir)
+	}
+	for _, dir := range s.config.Offsets.Dirs {
+		if dir = filepath.Clean(dir); !slices.Contains(c.Dirs, dir) {
+			c.Dirs = append(c.Dirs, dir)
+		}
+	}
+	return diskwatch.New(c)
+}

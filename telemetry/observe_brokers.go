@@ -1,0 +1,57 @@
+package telemetry
+
+import (
+	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+// clusterFindings records the findings about the cluster and its brokers, one per problem.
+func (r *reading) clusterFindings(v *pipeline.View, checker *findings.Checker) {
+	o := &r.meter.o
+	checker = checker.WithoutCauses().WithHealth(func() *health.Health { return o.Health.Of(v.Image, v.BrokerConfigs) })
+	var report findings.Report
+	o.Guard.Retry(fault.Subject{Component: fault.Health}, func() { report, _ = checker.CheckSubject(subject.OfCluster()) })
+	for i := range report.Findings {
+		f := &report.Findings[i]
+		broker := ""
+		if f.Subject.Kind == subject.Broker {
+			broker = nodeText(f.Subject.NodeID())
+		}
+		r.set("kraftside.cluster.finding", 1, "broker", broker, "kind", string(f.Kind), "severity", string(f.Severity))
+	}
+}
+
+// disks records the disks that this process reads. Its peers report their own.
+func (r *reading) disks(v *pipeline.View) {
+	now := r.meter.o.Now().UnixMilli()
+	reports := v.Testimony.Reports(now)
+	if len(reports) == 0 {
+		return
+	}
+	own := reports[0].Nodes
+	for i := range own {
+		disks := testimony.DisksOf(own[i:i+1], now)
+		for n := 0; disks != nil && n < len(disks.Dirs); n++ {
+			r.disk(&disks.Dirs[n], now, "broker", nodeText(own[i].ID), "dir", humanize.Escape(disks.Dirs[n].Dir))
+		}
+	}
+}
+
+func (r *reading) disk(d *testimony.Disk, now int64, labels ...string) {
+	if d.Total == 0 {
+		return
+	}
+	r.set("kraftside.disk.size", float64(d.Total), labels...)
+	r.set("kraftside.disk.available", float64(d.Available), labels...)
+	if d.Inodes > 0 {
+		r.set("kraftside.disk.inodes.used_ratio", 1-float64(d.FreeInodes)/float64(d.Inodes), labels...)
+	}
+	if d.Filling != nil && d.Filling.FullAt > now {
+		r.set("kraftside.disk.until_full", float64(d.Filling.FullAt-now)/1000, labels...)
+	}
+}

@@ -1,0 +1,39 @@
+package telemetry
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/webtest"
+)
+
+// fillingMeter returns the meter of broker 1's sidecar. The disks of brokers 1 and 2 are filling.
+func fillingMeter(t *testing.T, cluster string) *Meter {
+	registry := testimony.NewRegistry(1)
+	c := webtest.New(t, pipeline.Options{Scope: pipeline.Local, NodeID: 1, Testimony: registry})
+	c.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`, `RegisterBrokerRecord {"brokerId":2,"brokerEpoch":1,"fenced":false}`)
+	now := c.Now().UnixMilli()
+	disks := &testimony.Disks{At: now, Dirs: []testimony.Disk{{
+		Dir: "/data", Total: 1000, Available: 100, Inodes: 400, FreeInodes: 300, Filling: &testimony.Filling{IsUrgent: true, FullAt: now + 90_000},
+	}}}
+	registry.Update(1, func(n *testimony.Node) { n.Disks = disks })
+	registry.Learn([]testimony.Report{{Witness: 2, Nodes: []testimony.Node{{ID: 2, Disks: disks}}}}, now)
+	m, _ := newMeter(t, func(o *Options) { o.ClusterName, o.View, o.Now = cluster, c.View, c.Now })
+	return m
+}
+
+func TestBrokerSamples(t *testing.T) {
+	text, _ := scrape(t, fillingMeter(t, ""), "")
+	require.Equal(t, []string{
+		`kraftside_cluster_finding{broker="1",kind="diskFilling",severity="critical"} 1`,
+		`kraftside_cluster_finding{broker="2",kind="diskFilling",severity="critical"} 1`,
+		`kraftside_disk_available_bytes{broker="1",dir="/data"} 100`,
+		`kraftside_disk_inodes_used_ratio{broker="1",dir="/data"} 0.25`,
+		`kraftside_disk_size_bytes{broker="1",dir="/data"} 1000`,
+		`kraftside_disk_until_full_seconds{broker="1",dir="/data"} 90`,
+	}, regexp.MustCompile(`(?m)^kraftside_(disk|cluster_finding).*`).FindAllString(text, -1))
+}

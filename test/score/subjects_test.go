@@ -125,3 +125,35 @@ func TestFindingsAreCheckedAgainstTheRecording(t *testing.T) {
 	assert.True(t, killed.has("cause/brokerFailed", recording.Start().Add(3*time.Minute)))
 	assert.False(t, killed.has("cause/brokerShutdown", recording.Start().Add(3*time.Minute)))
 }
+
+func TestStagesOfAFault(t *testing.T) {
+	message := func(minute float64, id, status string) notification {
+		return notification{at: atMinute(minute), ID: id, Status: status, Severity: "critical", Broker: "3"}
+	}
+	filling := message(4, "disk", "firing")
+	down := message(12, "down", "firing")
+	returned := message(16, "down", "resolved")
+	for name, c := range map[string]struct {
+		messages       []notification
+		early, crashed []string
+	}{
+		"an alert each":          {[]notification{filling, down, message(16, "disk", "resolved"), returned}, nil, nil},
+		"one replaces the other": {[]notification{filling, message(11, "disk", "resolved"), down, returned}, nil, nil},
+		"no announcement":        {[]notification{down, returned}, []string{missedPage}, nil},
+		"no second page":         {[]notification{filling, message(16, "disk", "resolved")}, nil, []string{missedPage}},
+		"resolved too early":     {[]notification{filling, message(6, "disk", "resolved"), down, returned}, []string{earlyResolution, missedResolution}, nil},
+		"the first stays":        {[]notification{filling, down, returned}, []string{missedResolution}, nil},
+	} {
+		early := outageJudge(Truth{Pages: true})
+		crashed := outageJudge(Truth{Pages: true})
+		early.Began = atMinute(2)
+		early.Run.Group = "h"
+		faults := subjectFaults([]Run{*early.Run, *crashed.Run}, map[string]Truth{"h": *early.Truth, "g": *crashed.Truth})
+		for j, want := range map[*judge][]string{early: c.early, crashed: c.crashed} {
+			j.faults = faults
+			j.notifications = c.messages
+			j.checkSubjectPages()
+			assert.ElementsMatch(t, want, slices.Collect(maps.Keys(j.errors)), name)
+		}
+	}
+}

@@ -114,6 +114,9 @@ func (d *diagnosis) canReplicate(p *image.Partition, id kafka.NodeID) bool {
 	return i >= len(p.Directories) || !b.HasLost(p.Directories[i])
 }
 
+// rejoinTime is how long even an up-to-date broker may take to rejoin its ISRs after it has been unfenced.
+const rejoinTime = minute
+
 // attribute assigns the lagging replicas to brokers. A follower that has never left an ISR since it returned is no evidence against
 // its leaders, unless it has had the time and the bandwidth to catch up.
 func (d *diagnosis) attribute(r *replicationFacts) {
@@ -141,6 +144,8 @@ func (d *diagnosis) attribute(r *replicationFacts) {
 		id, hasCulprit := culprits[one.link]
 		switch at := returnedAt[one.Follower]; {
 		case hasCulprit:
+		case at != 0 && d.metadataTime()-at < rejoinTime:
+			continue
 		case isRecent(at) && isRollingRestart && !one.isBelowMinISR: // see isEffectOf
 			continue
 		case at != 0 || isThrottled[one.Follower]:

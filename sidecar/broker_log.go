@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
@@ -55,6 +56,17 @@ func (l *brokerLog) addTasks(tasks map[string]func(context.Context), view func()
 		for since := time.Now(); pause.For(ctx, logCheckInterval) == nil; since = time.Now() {
 			l.check(view(), since)
 		}
+	}
+}
+
+// logStatusInterval is how often the status from the broker's log is published. It is far below a broker's session timeout.
+const logStatusInterval = time.Second
+
+// publishLogStatus keeps the testimony about the local broker's log up to date.
+func (s *Sidecar) publishLogStatus(ctx context.Context) {
+	for pause.For(ctx, logStatusInterval) == nil {
+		status := s.brokerLog.Status()
+		s.testimony.Update(s.node, func(n *testimony.Node) { n.Log = &status })
 	}
 }
 

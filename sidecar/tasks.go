@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/internal/process/pause"
@@ -61,6 +62,12 @@ func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
 		all["the Kafka Connect status tail"] = s.readConnectStatus
 	}
 	s.brokerLog.addTasks(all, s.View)
+	if s.node != kafka.NoNode {
+		all["the OOM kill check"] = s.watchOOMKills
+	}
+	if s.node != kafka.NoNode && s.brokerLog != nil {
+		all["the broker log status"] = s.publishLogStatus
+	}
 	return all
 }
 

@@ -61,7 +61,7 @@ var layers = map[string]layer{
 	"internal/facts/podfacts":             {why: "the typed facts about a group's Kubernetes pods", pure: true},
 	"internal/facts/clientfacts":          {why: "the typed facts from an application's log and thread dump", pure: true},
 	"internal/facts/diskforecast":         {why: "determines when a disk will be full, and what fills it", pure: true},
-	"internal/evidence/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them"},
+	"internal/evidence/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them", imports: []string{"internal/output/secrets"}},
 	"internal/facts/steady":               {why: "what the lag tracker tells the diagnosis about a group that keeps up"},
 	"internal/facts/lagarchive":           {why: "each group's past lag, at a resolution that coarsens with age"},
 	"internal/output/report":              {why: "writes an incident or a period as Markdown", imports: []string{"internal/rules/rootcause", "web/api"}},

@@ -1,5 +1,6 @@
 // Package brokerlog turns the lines about consumers in a broker's application log into typed events, and retains them within a
-// memory limit. They come from the group coordinator, the authorizer, the replica manager and the network layer.
+// memory limit. They come from the group coordinator, the authorizer, the replica manager and the network layer. A Status
+// follows what the log says about the broker itself.
 //
 // Clients choose parts of these lines, so an event is only a claim. The packages that use one check it against the records.
 // Times are Unix milliseconds.

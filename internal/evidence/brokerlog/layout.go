@@ -16,7 +16,7 @@ type timestamp struct {
 type entry struct {
 	timestamp
 	message []byte // starts with a marker
-	// isComplete is set if no stack trace follows on the next line, because the entry has a field for it. thrown is that field.
+	// isComplete is set if no stack trace follows on the next line, because the entry has the exception. thrown is that exception.
 	isComplete bool
 	thrown     []byte
 }
@@ -85,16 +85,17 @@ func (p *Parser) parseLayout(line []byte) (e entry, ok bool) {
 	if !ok || l.Level == logline.NoLevel || marker < 0 || findMarker(l.Body[:len(l.Body)-len(l.Rest)]) >= 0 {
 		return e, false
 	}
-	hasLogger, isLayout := readFields(l.Rest[:marker])
+	hasLogger, isLayout := readFields(l.Rest[:marker], isLogger)
 	if e.message = l.Rest[marker:]; isLayout && !hasLogger {
-		e.message, isLayout = cutLogger(e.message)
+		e.message, e.thrown, isLayout = cutSuffixes(e.message, isLogger)
+		e.isComplete = e.thrown != nil
 	}
 	return e, isLayout
 }
 
 // readFields reports whether the text between the level and a marker is only fields of the layout, such as a thread's name, and whether
 // one of them is the logger. Otherwise the marker is in another message, where a client may have put it.
-func readFields(b []byte) (hasLogger, isLayout bool) {
+func readFields(b []byte, isLogger func([]byte) bool) (hasLogger, isLayout bool) {
 	hasMethod, hasEnded := false, false
 	for b = bytes.TrimLeft(b, "]| \t"); len(b) > 0; b = bytes.TrimLeft(b, "| \t") {
 		field, _, _ := bytes.Cut(b, []byte(" "))
@@ -132,8 +133,42 @@ func (p *Parser) withoutColors(line []byte) []byte {
 	return bytes.TrimSuffix(bytes.TrimSuffix(p.plain, []byte("\x1b[m")), []byte("\x1b[0m"))
 }
 
+// cutSuffixes is like cutLogger, but also accepts the first line of a stack trace after the suffix, which Log4j's %ex{1} adds. A client
+// can imitate a suffix both in a message and in an exception, so an entry that can be split in several ways is refused.
+func cutSuffixes(b []byte, isLogger func([]byte) bool) (message, thrown []byte, ok bool) {
+	message, ok = cutLogger(b, isLogger)
+	for at := 1; at < len(b); at++ {
+		mayFollowSuffix := b[at] == ' ' && (b[at-1] == ')' || b[at-1] == ']')
+		if !mayFollowSuffix || !startsWithException(b[at+1:]) {
+			continue
+		}
+		from := max(0, at-maxSuffix)
+		if rest, isSuffix := cutLogger(b[from:at], isLogger); isSuffix {
+			if ok {
+				return nil, nil, false
+			}
+			message, thrown, ok = b[:from+len(rest)], b[at+1:], true
+		}
+	}
+	return message, thrown, ok
+}
+
+// maxSuffix limits the length of a logger's and a thread's names, which keeps cutSuffixes linear.
+const maxSuffix = 400
+
+// startsWithException reports whether a text starts with the full name of a Throwable, as the first line of a stack trace does.
+func startsWithException(b []byte) bool {
+	n := 0
+	for n < len(b) && (isAlphanumeric(rune(b[n])) || b[n] == '.' || b[n] == '$' || b[n] == '_') {
+		n++
+	}
+	class := b[:n]
+	isThrowable := bytes.HasSuffix(class, []byte("Exception")) || bytes.HasSuffix(class, []byte("Error"))
+	return isThrowable && bytes.Contains(class, []byte(".")) && (n == len(b) || b[n] == ':' || b[n] == ' ')
+}
+
 // cutLogger removes the suffix " (LOGGER)" or " (LOGGER) [THREAD]". A line without it is only the first part of an entry.
-func cutLogger(b []byte) (message []byte, ok bool) {
+func cutLogger(b []byte, isLogger func([]byte) bool) (message []byte, ok bool) {
 	if bytes.HasSuffix(b, []byte("]")) {
 		b = b[:bytes.LastIndex(b, []byte(") ["))+1]
 	}

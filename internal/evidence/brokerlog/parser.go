@@ -37,11 +37,14 @@ func (c Counts) MostlyRecognized() bool { return 5*c.Unrecognized <= c.Total() }
 type Parser struct {
 	// Emit receives each event. It must not retain the pointer.
 	Emit func(*Event)
+	// Notify, if set, receives what the entries say about the broker itself. It must not retain the pointer.
+	Notify func(*Notice)
 	Counts
 
-	layout logline.Parser
-	plain  []byte // see withoutColors
-	event  Event
+	notices noticeParser
+	layout  logline.Parser
+	plain   []byte // see withoutColors
+	event   Event
 	// tooLargeAt is the time of the last batchTooLarge.
 	tooLargeAt int64
 	// awaitsException is set while event is a FetchFailed that has not been emitted, because the next line may have its reason.
@@ -55,19 +58,43 @@ func (p *Parser) ParseDatagram(entry []byte) {
 		entry = rest
 	}
 	if isText := logline.LeadingTime(entry).Form != logline.Absent; isText || bytes.HasPrefix(entry, []byte("{")) {
+		p.noticeDatagram(entry, isText)
 		var trace []byte
 		if marker := findMarker(entry); isText && marker >= 0 && isFetchError(entry[marker:]) {
 			entry, trace, _ = bytes.Cut(entry, []byte("\n"))
 		}
-		p.Parse(entry)
+		p.parseEvent(entry)
 		p.finishFetchError(trace)
 	} else if findMarker(entry) >= 0 {
 		p.Unrecognized++
 	}
 }
 
+// noticeDatagram reads further lines only as the stack trace of a notice. In any other entry, a client may have written them.
+func (p *Parser) noticeDatagram(entry []byte, isText bool) {
+	if p.Notify == nil {
+		return
+	}
+	var trace []byte
+	if isText {
+		entry, trace, _ = bytes.Cut(entry, []byte("\n"))
+	}
+	p.notices.parse(entry, p.Notify)
+	for line := range bytes.Lines(trace) {
+		p.notices.continueTrace(line, p.Notify)
+	}
+	p.notices.traceLines = 0
+}
+
 // Parse processes one line. In a text layout, a FetchFailed is emitted with the next line.
 func (p *Parser) Parse(line []byte) {
+	if p.Notify != nil {
+		p.notices.parse(line, p.Notify)
+	}
+	p.parseEvent(line)
+}
+
+func (p *Parser) parseEvent(line []byte) {
 	p.finishFetchError(line)
 	if findMarker(line) < 0 {
 		return

@@ -159,7 +159,7 @@ func FuzzLines(f *testing.F) {
 		whole, _ := parse(text, len(text)+1)
 		pieces, _ := parse(text, int(size)+1)
 		require.Equal(t, whole, pieces)
-		(&Parser{Emit: NewLog(nil).Add}).ParseDatagram([]byte(text))
+		(&Parser{Emit: NewLog(nil).Add, Notify: new(Status).Add}).ParseDatagram([]byte(text))
 		LastLocalTime([]byte(text))
 	})
 }

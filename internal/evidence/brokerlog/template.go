@@ -23,13 +23,16 @@ const (
 	resourceType
 	request
 	partition
+	name
+	done
+	total
 	numFields
 )
 
 var fieldNames = map[string]field{
 	"": skipped, "group": group, "member": member, "members": members, "instance": instance, "epoch": epoch, "trigger": trigger,
 	"reason": reason, "principal": principal, "host": host, "operation": operation, "type": resourceType, "request": request,
-	"partition": partition,
+	"partition": partition, "name": name, "done": done, "total": total,
 }
 
 // template is a message format: literals with one field between each two. Only the first and the last literal may be empty.

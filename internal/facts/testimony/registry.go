@@ -20,6 +20,9 @@ type Node struct {
 	ID kafka.NodeID `json:"id"`
 	// Witness is the broker whose sidecar has read this, or kafka.NoNode for a standalone process.
 	Witness kafka.NodeID `json:"-"`
+	// Log and OOMKills are read only by the broker's own sidecar.
+	Log      *Log      `json:"log,omitempty"`
+	OOMKills *OOMKills `json:"oomKills,omitempty"`
 	// Replicas is the progress of the broker's replicas that are out of sync.
 	Replicas *Replicas `json:"replicas,omitempty"`
 	// Disks is the state of the broker's log directories.

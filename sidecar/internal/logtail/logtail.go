@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/internal/evidence/logline"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 )
 
 // Tail adds the events of several inputs to one log. It is safe for concurrent use.
@@ -19,6 +20,7 @@ type Tail struct {
 	problems map[string]string // by input
 	// lastLine is when the coordinator's last line was understood.
 	lastLine time.Time
+	status   brokerlog.Status
 }
 
 // New returns a Tail with an empty log.
@@ -36,6 +38,13 @@ func (t *Tail) LastLine() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.lastLine
+}
+
+// Status returns what the log says about the broker itself.
+func (t *Tail) Status() testimony.Log {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.status.Reading()
 }
 
 // input is the state of one file or socket.
@@ -56,6 +65,7 @@ type input struct {
 func (t *Tail) newInput(name string) *input {
 	in := &input{tail: t, name: name}
 	in.Emit = in.add
+	in.Notify = in.addNotice
 	return in
 }
 
@@ -66,16 +76,34 @@ func (in *input) add(e *brokerlog.Event) {
 		in.tail.lastLine = now
 		in.tail.mu.Unlock()
 	}
-	if offset, found := logline.Offset(e.At, now.UnixMilli()); e.IsLocal && in.isLive && found {
-		in.offset, in.hasOffset = offset, true
-	}
-	if e.IsLocal {
-		event.At, event.IsLocal = e.At-in.offset, false
-	}
-	// A line from the future would outlast all true ones.
-	if (in.hasOffset || !e.IsLocal) && event.At <= now.Add(time.Minute).UnixMilli() {
+	if at, isKnown := in.actualTime(e.At, e.IsLocal); isKnown {
+		event.At = at
+		event.IsLocal = false
 		in.tail.Log.Add(&event)
 	}
+}
+
+func (in *input) addNotice(n *brokerlog.Notice) {
+	notice := *n
+	var isKnown bool
+	if notice.At, isKnown = in.actualTime(n.At, n.IsLocal); isKnown {
+		in.tail.mu.Lock()
+		defer in.tail.mu.Unlock()
+		in.tail.status.Add(&notice)
+	}
+}
+
+// actualTime converts the time of a line, and learns the broker's time zone from it.
+func (in *input) actualTime(at int64, isLocal bool) (actual int64, isKnown bool) {
+	now := time.Now()
+	if offset, found := logline.Offset(at, now.UnixMilli()); isLocal && in.isLive && found {
+		in.offset, in.hasOffset = offset, true
+	}
+	if isLocal {
+		at -= in.offset
+	}
+	// A line from the future would outlast all true ones.
+	return at, (in.hasOffset || !isLocal) && at <= now.Add(time.Minute).UnixMilli()
 }
 
 // sampleSize is the number of lines after which an input is judged again.

@@ -1,0 +1,157 @@
+package brokerlog
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/output/secrets"
+)
+
+// Status follows a broker's runs through the notices in its log. The zero value is ready to use. It is not safe for concurrent use.
+type Status struct {
+	log testimony.Log
+	// loading holds the progress in each log directory, until the run has loaded all of its logs.
+	loading map[string]testimony.Recovery
+}
+
+const (
+	maxUncleanable = 10
+	maxDirectories = 64
+	// sameFailure is the time within which the errors of one run count as one failure, which the first specific one explains. A broker
+	// waits for log.dir.failure.timeout.ms, 30 s by default, before it gives up on a failed directory.
+	sameFailure = 60_000
+)
+
+// Reading returns what is known. Later notices do not modify the result.
+func (s *Status) Reading() testimony.Log { return s.log }
+
+// Add applies a notice. Notices of different files may be out of order, so those of an earlier run are ignored.
+func (s *Status) Add(n *Notice) {
+	log := &s.log
+	if n.At < log.StartedAt {
+		return
+	}
+	switch n.kind {
+	case runStarted:
+		s.beginRun(n.At)
+	case runReady, logsLoaded:
+		if n.kind == runReady {
+			log.ReadyAt = n.At
+		}
+		log.Recovery = testimony.Recovery{}
+		s.loading = nil
+	case recoveryStarted, logLoaded:
+		s.addProgress(n)
+	case connectionRefused:
+		if n.At-log.Rejected.At > pauseBetweenRepeats {
+			log.Rejected.Since = n.At
+		}
+		log.Rejected = testimony.Rejections{Since: log.Rejected.Since, At: n.At, Address: n.name, Limit: n.total}
+	case cleanerGaveUp:
+		others := slices.DeleteFunc(slices.Clone(log.Uncleanable), func(u testimony.Uncleanable) bool { return u.Partition == n.name })
+		if len(others) < maxUncleanable {
+			log.Uncleanable = append(others, testimony.Uncleanable{Partition: n.name, At: n.At, Exception: quote(n.exception)})
+		}
+	default:
+		s.addFailure(n)
+	}
+}
+
+func (s *Status) beginRun(at int64) {
+	next := testimony.Log{StartedAt: at}
+	if s.log.Failure.At >= s.log.StartedAt {
+		next.Failure = s.log.Failure
+	}
+	next.Uncleanable = slices.DeleteFunc(slices.Clone(s.log.Uncleanable), func(u testimony.Uncleanable) bool { return u.At < at })
+	*s = Status{log: next}
+}
+
+// addProgress sums the directories that need recovery. A broker also logs its progress in the others, but loads them quickly.
+func (s *Status) addProgress(n *Notice) {
+	_, isRecovering := s.loading[n.name]
+	if !isRecovering && (n.kind == logLoaded || len(s.loading) == maxDirectories) {
+		return
+	}
+	if s.loading == nil {
+		s.loading = make(map[string]testimony.Recovery)
+		s.log.Recovery.Since = n.At
+	}
+	s.loading[n.name] = testimony.Recovery{Done: max(n.done, s.loading[n.name].Done), Total: n.total}
+	sum, isKnown := testimony.Recovery{Since: s.log.Recovery.Since, At: n.At}, true
+	for _, one := range s.loading {
+		sum.Done += one.Done
+		sum.Total += one.Total
+		isKnown = isKnown && one.Total > 0
+	}
+	if !isKnown {
+		sum.Total = 0
+	}
+	s.log.Recovery = sum
+}
+
+func (s *Status) addFailure(n *Notice) {
+	earlier, kind := s.log.Failure, classify(n)
+	if n.kind == acceptFailed && kind != testimony.OpenFiles {
+		return
+	}
+	isStarting := s.log.StartedAt != 0 && s.log.ReadyAt == 0
+	f := testimony.Failure{Kind: kind, At: n.At, IsFatal: n.kind == halted || n.kind == startFailed, IsAtStartup: isStarting || n.kind == startFailed}
+	isSame := earlier.At >= s.log.StartedAt && n.At-earlier.At <= sameFailure
+	// After a run has announced its exit, another exit is that of a run that failed before it could log its start.
+	if isLaterRun := earlier.IsFatal && n.kind == startFailed && !earlier.IsAtStartup; isLaterRun {
+		isSame = false
+	}
+	keepsEarlier := isSame && (specificity(earlier.Kind) > specificity(kind) || earlier.Kind == kind && n.exception == "")
+	if keepsEarlier || isSame && earlier.Kind == kind && kind != testimony.OtherError {
+		f.Kind = earlier.Kind
+		f.Exception = earlier.Exception
+	} else {
+		f.Exception = quote(n.exception)
+	}
+	f.IsFatal = f.IsFatal || isSame && earlier.IsFatal
+	s.log.Failure = f
+}
+
+// specificity orders the kinds of failures. A lack of resources makes other errors follow.
+func specificity(kind testimony.FailureKind) int {
+	switch kind {
+	case testimony.OtherError:
+		return 0
+	case testimony.DiskError:
+		return 1
+	}
+	return 2
+}
+
+// classify goes by the C library's English messages, which the JVM passes on. A failed mmap throws the IOException "Map failed".
+func classify(n *Notice) testimony.FailureKind {
+	has := func(text string) bool { return strings.Contains(n.exception, text) }
+	switch {
+	case has("No space left on device") || has("Disk quota exceeded"):
+		return testimony.NoSpace
+	case has("Too many open files"):
+		return testimony.OpenFiles
+	case isOutOfMemory(n.exception) || has("IOException: Map failed"):
+		return testimony.OutOfMemory
+	case n.kind == directoryFailed && n.exception != "":
+		return testimony.DiskError
+	}
+	return testimony.OtherError
+}
+
+var packageName = regexp.MustCompile(`\b(?:[a-z][a-z0-9_]*\.){2,}([A-Z])`)
+
+// maxQuote is the length in bytes at which an exception is cut.
+const maxQuote = 200
+
+// quote masks an exception before it shortens it, because the mark of a credential may follow the credential.
+func quote(exception string) string {
+	line, _, _ := strings.Cut(exception, "\n")
+	text := packageName.ReplaceAllString(secrets.Mask(strings.TrimSpace(line)), "$1")
+	if len(text) > maxQuote {
+		text = text[:maxQuote] + "…"
+	}
+	return strings.ToValidUTF8(text, "")
+}

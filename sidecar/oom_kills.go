@@ -1,0 +1,40 @@
+package sidecar
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/process/pause"
+)
+
+const (
+	oomKillsInterval = 2 * time.Second
+	maxOOMKills      = 16
+)
+
+// watchOOMKills notes when the kernel kills a process on the broker's host for lack of memory, which leaves no line in the broker's log.
+// A container sees neither the broker's cgroup nor the kernel's log. It ends if the counter is missing, as it is before Linux 4.13.
+func (s *Sidecar) watchOOMKills(ctx context.Context) {
+	var times []int64
+	for before := readOOMKills(); before != "" && pause.For(ctx, oomKillsInterval) == nil; {
+		count := readOOMKills()
+		if count == "" || count == before {
+			continue
+		}
+		before = count
+		times = slices.Concat(times[max(0, len(times)+1-maxOOMKills):], []int64{time.Now().UnixMilli()})
+		s.testimony.Update(s.node, func(n *testimony.Node) { n.OOMKills = &testimony.OOMKills{Times: times} })
+	}
+}
+
+// readOOMKills returns the counter of the whole host as text, or "".
+func readOOMKills() string {
+	all, _ := os.ReadFile("/proc/vmstat") // other systems lack it
+	_, rest, _ := bytes.Cut(all, []byte("\noom_kill "))
+	count, _, _ := bytes.Cut(rest, []byte("\n"))
+	return string(count)
+}

@@ -40,6 +40,7 @@ type Access struct {
 	tokens      *expiring[string]
 	aws         *expiring[awsIdentity]
 	kerberos    *kerberosLogin
+	attempts    *attempts
 }
 
 // New returns an Access for the settings under prefix, which is "kafka" or "controllers". version is the application
@@ -47,7 +48,7 @@ type Access struct {
 func New(prefix string, s config.Security, version string) *Access {
 	a := &Access{
 		Connect: dialHost, prefix: prefix, security: s, version: sanitizeVersion(version), controllers: new(sync.Map),
-		tokens: new(expiring[string]), aws: new(expiring[awsIdentity]), kerberos: new(kerberosLogin),
+		tokens: new(expiring[string]), aws: new(expiring[awsIdentity]), kerberos: new(kerberosLogin), attempts: new(attempts),
 	}
 	if s.SASL.Mechanism == config.GSSAPI {
 		runtime.AddCleanup(a, (*kerberosLogin).release, a.kerberos)

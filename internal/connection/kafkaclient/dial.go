@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 )
 
 // dialTimeout limits a connection attempt, including the TLS handshake.
@@ -31,21 +31,43 @@ func (a *Access) dial(ctx context.Context, network, address string) (net.Conn, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	if a.security.TLS.Enabled != config.On {
-		return a.Connect(ctx, network, address)
+	if !a.UsesTLS() {
+		conn, err := a.connect(ctx, network, address)
+		if err == nil {
+			a.attempts.note(address, Attempt{State: testimony.Responds})
+		}
+		return conn, err
 	}
 	c, err := a.clientTLS(address)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := a.Connect(ctx, network, address)
+	conn, err := a.connect(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
+	var certificate testimony.Validity
+	verify := c.VerifyConnection
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		certificate = validityOf(s.PeerCertificates)
+		return verify(s)
+	}
 	secured := tls.Client(conn, c)
-	if err := secured.HandshakeContext(ctx); err != nil {
+	err = secured.HandshakeContext(ctx)
+	if certificate.NotAfter != 0 { // any other failure may be due to a wrong setting
+		a.attempts.note(address, attemptOf(certificate, err))
+	}
+	if err != nil {
 		conn.Close()
 		return nil, &handshakeError{err}
 	}
 	return secured, nil
+}
+
+func (a *Access) connect(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := a.Connect(ctx, network, address)
+	if err != nil {
+		a.attempts.note(address, Attempt{State: stateOfDial(err)})
+	}
+	return conn, err
 }

@@ -27,6 +27,15 @@ type Node struct {
 	Replicas *Replicas `json:"replicas,omitempty"`
 	// Disks is the state of the broker's log directories.
 	Disks *Disks `json:"disks,omitempty"`
+	// Contact concerns the node as a broker, and Controller as a controller.
+	Contact    *Contact   `json:"contact,omitempty"`
+	Controller *Contact   `json:"controller,omitempty"`
+	Listeners  []Listener `json:"listeners,omitempty"`
+	// SeesQuorum is set on a sidecar's own broker while that sidecar's metadata log is current.
+	SeesQuorum bool `json:"seesQuorum,omitempty"`
+	// HasStalls is set while groups of the witness are stalled in all of the broker's partitions. Victims is set once a cause is known.
+	HasStalls bool     `json:"hasStalls,omitempty"`
+	Victims   *Victims `json:"victims,omitempty"`
 }
 
 // IsLocal reports whether the witness runs beside the node.

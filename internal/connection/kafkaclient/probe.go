@@ -1,0 +1,184 @@
+package kafkaclient
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/binary"
+	"errors"
+	"io"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/process/config"
+)
+
+// Attempt is the result of one attempt to reach a listener.
+type Attempt struct {
+	At          time.Time
+	State       testimony.State
+	Certificate testimony.Validity
+	// IsRejected is set if the handshake failed because the certificate has expired.
+	IsRejected bool
+}
+
+// maxAttempts bounds the remembered addresses. Brokers that advertise pod IPs leave old ones behind.
+const maxAttempts = 4096
+
+// attempts holds the result of the last regular connection to each address.
+type attempts struct {
+	mu        sync.Mutex
+	byAddress map[string]Attempt
+}
+
+func (a *attempts) note(address string, result Attempt) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.byAddress == nil || len(a.byAddress) >= maxAttempts {
+		a.byAddress = make(map[string]Attempt)
+	}
+	result.At = time.Now()
+	a.byAddress[address] = result
+}
+
+// LastAttempt returns the result of the last call of Dial for an address, or zero. Without TLS, Responds only means that the
+// connection was accepted.
+func (a *Access) LastAttempt(address string) Attempt {
+	a.attempts.mu.Lock()
+	defer a.attempts.mu.Unlock()
+	return a.attempts.byAddress[address]
+}
+
+// UsesTLS reports whether Dial starts a TLS handshake.
+func (a *Access) UsesTLS() bool { return a.security.TLS.Enabled == config.On }
+
+// probeTimeout limits each of a probe's two steps. A broker answers ApiVersions on its network thread, without queuing it.
+const probeTimeout = 4 * time.Second
+
+// errProbed ends a probe's connection once it has shown what it can.
+var errProbed = errors.New("the probe is complete")
+
+// Probe checks whether a listener responds, with one connection that carries no credentials. With TLS, it ends after the server's
+// certificate. Otherwise it sends ApiVersions, which needs no authentication. limit may be nil.
+func (a *Access) Probe(ctx context.Context, address string, usesTLS bool, limit *Budget) Attempt {
+	var result Attempt
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		result = a.probe(ctx, address, usesTLS)
+		return nil, errProbed
+	}
+	if limit != nil {
+		dial = limit.Limit(dial)
+	}
+	_, _ = dial(ctx, "tcp", address) // the result stays zero if ctx ends first
+	if ctx.Err() != nil {
+		return Attempt{}
+	}
+	result.At = time.Now()
+	return result
+}
+
+func (a *Access) probe(ctx context.Context, address string, usesTLS bool) (result Attempt) {
+	connecting, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	conn, err := a.Connect(connecting, "tcp", address)
+	if err != nil {
+		return Attempt{State: stateOfDial(err)}
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	_ = conn.SetDeadline(time.Now().Add(probeTimeout)) // if the connection is closed, the next call fails too
+	if usesTLS {
+		result.Certificate, err = readCertificate(conn, address)
+	} else {
+		err = exchangeVersions(conn)
+	}
+	result.State = stateOfExchange(err)
+	return result
+}
+
+// readCertificate closes the connection as soon as the server has sent its chain. A broker logs an alert or a missing client
+// certificate as a failed authentication, but not a closed connection (SslTransportLayer.handshake).
+func readCertificate(conn net.Conn, address string) (v testimony.Validity, err error) {
+	host, _, _ := net.SplitHostPort(address) // Connect has accepted the address
+	err = tls.Client(conn, &tls.Config{
+		MinVersion: tls.VersionTLS12, ServerName: host,
+		InsecureSkipVerify: true, // nothing is sent, and the listener may be meant for clients that trust another CA
+		VerifyConnection: func(s tls.ConnectionState) error {
+			v = validityOf(s.PeerCertificates)
+			conn.Close()
+			return errProbed
+		},
+	}).Handshake()
+	if errors.Is(err, errProbed) {
+		return v, nil
+	}
+	return v, err
+}
+
+// validityOf ignores the expiry of a CA certificate in the chain. A client may know another path to a root, as during the renewal of a CA.
+func validityOf(chain []*x509.Certificate) testimony.Validity {
+	if len(chain) == 0 {
+		return testimony.Validity{}
+	}
+	return testimony.Validity{NotBefore: chain[0].NotBefore.UnixMilli(), NotAfter: chain[0].NotAfter.UnixMilli()}
+}
+
+func exchangeVersions(conn net.Conn) error {
+	req := kmsg.NewPtrApiVersionsRequest()
+	req.Version = 3
+	req.ClientSoftwareName = softwareName
+	req.ClientSoftwareVersion = "0"
+	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(softwareName)).AppendRequest(nil, req, 0)); err != nil {
+		return err
+	}
+	var size uint32
+	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
+		return err
+	}
+	if size <= maxAPIVersionsSize {
+		_, _ = io.CopyN(io.Discard, conn, int64(size)) // the server has responded, whatever follows
+	}
+	return nil
+}
+
+// stateOfDial classifies the error of a TCP connection attempt.
+func stateOfDial(err error) testimony.State {
+	lookup, isLookup := errors.AsType[*net.DNSError](err)
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return testimony.Refuses
+	case isLookup && lookup.IsNotFound:
+		return testimony.UnknownHost
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.EADDRNOTAVAIL), errors.Is(err, context.Canceled):
+		return "" // the limit is this process's own
+	}
+	return testimony.Unreachable
+}
+
+// stateOfExchange classifies the result of the first exchange on a connection.
+func stateOfExchange(err error) testimony.State {
+	timeout, isNet := errors.AsType[net.Error](err)
+	isEOF := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.ErrClosedPipe)
+	switch {
+	case isNet && timeout.Timeout():
+		return testimony.Hangs
+	case isEOF, errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+		return testimony.Closes
+	}
+	return testimony.Responds
+}
+
+// attemptOf describes a regular TLS handshake, in which the server has shown the given certificate.
+func attemptOf(certificate testimony.Validity, err error) Attempt {
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	hasExpired := certificate.NotAfter != 0 && certificate.NotAfter < time.Now().UnixMilli()
+	return Attempt{
+		State: testimony.Responds, Certificate: certificate,
+		IsRejected: isInvalid && invalid.Reason == x509.Expired && hasExpired,
+	}
+}

@@ -16,10 +16,19 @@ type horizons struct {
 	Rebalances int64 `cbor:"Rebalances"`
 	Changes    int64 `cbor:"Changes"`
 	Skipped    int64 `cbor:"Skipped"`
+	// Watched is View.WatchedSince.
+	Watched int64 `cbor:"Watched,omitempty"`
 }
 
 func (s *state) horizons() horizons {
-	return horizons{s.explainer.Horizon, s.notifier.history.Horizon, s.notifier.history.Skipped}
+	h := horizons{Rebalances: s.explainer.Horizon, Changes: s.notifier.history.Horizon, Skipped: s.notifier.history.Skipped}
+	if s.storedHorizons != nil {
+		h.Watched = s.storedHorizons.Watched
+	}
+	if h.Watched == 0 && s.Watches && s.startedEmpty {
+		h.Watched = milliseconds(s.started)
+	}
+	return h
 }
 
 // storeHorizons writes the horizons if they have changed. A store that has metadata always has this row, which

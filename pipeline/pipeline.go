@@ -72,6 +72,8 @@ type Options struct {
 	OnSkip  func(*loader.ReplayError)
 	// BrokerLog becomes View.BrokerLog. The pipeline does not use it.
 	BrokerLog *brokerlog.Log
+	// Watches is set for a process that keeps diagnosing the cluster: see View.WatchedSince.
+	Watches bool
 	// Testimony becomes View.Testimony. It may be nil.
 	Testimony *testimony.Registry
 	// Connection becomes View.Connection. The pipeline does not use it either.

@@ -63,6 +63,9 @@ type View struct {
 	Partitions []Partition
 	// ChangesSince is the time, in Unix milliseconds, before which Changes may be incomplete, or 0.
 	ChangesSince int64
+	// WatchedSince is when a process with Options.Watches began its store, in Unix milliseconds, or 0 if that is unknown. Earlier
+	// incidents are known only from peers, or as far as the logs show them.
+	WatchedSince int64
 	// Baselines and Incidents belong to the followed groups. Unlike the rest of a view, they keep changing.
 	Baselines *baseline.Registry
 	Incidents *incident.Log
@@ -174,6 +177,7 @@ func (s *state) newView() *View {
 		Testimony:    s.Testimony,
 		Connection:   s.Connection,
 		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),
+		WatchedSince: s.horizons().Watched,
 		offsetEvents: make(map[int32]map[string][]groups.OffsetEvent),
 	}
 	v.Partitions = slices.Grow(v.Partitions, len(s.followed.logs))

@@ -18,6 +18,9 @@ type Coverage struct {
 	// RebalancesSince is the time since which all rebalances are known. It is the latest time in
 	// [Coverage.Partitions].
 	RebalancesSince *Time `json:"rebalancesSince"`
+	// WatchedSince is the time since which any responding sidecar has kept its store. Earlier incidents are missing, unless the logs
+	// show them or a peer has passed them on. It is omitted if it is unknown.
+	WatchedSince *Time `json:"watchedSince,omitempty"`
 	// Partitions lists the partitions of __consumer_offsets in ascending order. If a group was requested, it
 	// lists only that group's partition.
 	Partitions []PartitionCoverage `json:"partitions"`
@@ -59,13 +62,17 @@ func NewCoverage(v *pipeline.View, group string, now time.Time) *Coverage {
 			since[newest.ID.Partition] = max(at, list[len(list)-1].StartedAt)
 		}
 	}
-	return newCoverage(v.ChangesSince, since)
+	c := newCoverage(v.ChangesSince, since)
+	c.WatchedSince = timeOf(v.WatchedSince)
+	return c
 }
 
 // JoinCoverage returns the coverage of the merged history of several sidecars. parts must not be empty.
 func JoinCoverage(parts ...*Coverage) *Coverage {
 	changes, since := millisOf(parts[0].ChangesSince), make(map[int32]int64)
+	watched := millisOf(parts[0].WatchedSince)
 	for _, c := range parts {
+		watched = min(watched, millisOf(c.WatchedSince))
 		changes = min(changes, millisOf(c.ChangesSince))
 		for _, p := range c.Partitions {
 			if at, listed := since[p.Partition]; !listed || millisOf(p.Since) < at {
@@ -73,7 +80,9 @@ func JoinCoverage(parts ...*Coverage) *Coverage {
 			}
 		}
 	}
-	return newCoverage(changes, since)
+	joined := newCoverage(changes, since)
+	joined.WatchedSince = timeOf(watched)
+	return joined
 }
 
 func newCoverage(changes int64, since map[int32]int64) *Coverage {

@@ -107,6 +107,9 @@ func (f *Facts) limits(w *writer) {
 	if known := f.Coverage.RebalancesSince; known != nil && *known > since {
 		sentences = append(sentences, "Rebalances before "+stamp(int64(*known))+" may be missing.")
 	}
+	if known := f.Coverage.WatchedSince; known != nil && *known > since {
+		sentences = append(sentences, "kraftside's own records begin at "+stamp(int64(*known))+".")
+	}
 	w.item("Limits", strings.Join(sentences, " "))
 }
 

@@ -216,6 +216,7 @@ export interface Counts {
 export interface Coverage {
   changesSince: string | null;
   rebalancesSince: string | null;
+  watchedSince?: string;
   partitions: Array<PartitionCoverage>;
 }
 

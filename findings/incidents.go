@@ -14,7 +14,7 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 }
 
 // ObserveCluster is the part of UpdateIncidents that concerns the cluster and its brokers. It runs once per Checker, and returns the
-// diagnoses of those that have or had a problem. isKnown is false if the metadata is not current.
-func (c *Checker) ObserveCluster() (all []incident.Observation, isKnown bool) {
+// diagnoses of those that have or had a problem. isComplete is false if the metadata is not current, which hides most.
+func (c *Checker) ObserveCluster() (all []incident.Observation, isComplete bool) {
 	return c.rules.ObserveCluster()
 }

@@ -66,7 +66,7 @@ func NewChecker(
 	configs := brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
 	return &Checker{
 		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, commits: commits, lag: tracker,
-		availability: newAvailability(configs), retentions: make(map[kafka.NodeID]int64), surroundings: newSurroundings(v, tracker),
+		availability: newAvailability(configs), retentions: make(map[kafka.NodeID]int64), surroundings: newSurroundings(v, tracker, now.UnixMilli()),
 		brokerStops: recentBrokerStops(v.Changes(math.MaxInt64), now.UnixMilli()),
 	}
 }

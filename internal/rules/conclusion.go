@@ -26,6 +26,7 @@ func (q *inquiry) conclude() {
 	if lead != nil {
 		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isAfterRepair
 	}
+	q.noteBrokers(lead)
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return
 	}

@@ -60,29 +60,6 @@ var brokerRestarted = &question{metadataLog, func(q *inquiry) fact {
 	return fact{is: isFalse, text: "No leader or coordinator of the group restarted when the problem began"}
 }}
 
-var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
-	result := refuted("No broker has changed a listener")
-	// The stall begins when the broker stops, which may be long before it registers again.
-	for _, c := range q.changesBetween(q.onset.from, q.now, delta.BrokerRestarted) {
-		led := where(q.affected, func(p partition) bool {
-			needsIt := p.leader == c.Broker && q.symptom == stalled || c.Broker == q.Coordinator && len(q.healthy) == 0
-			return needsIt && p.CommittedAt <= c.at
-		})
-		isReached := slices.ContainsFunc(q.healthy, func(p partition) bool { return p.leader == c.Broker }) ||
-			c.Broker == q.Coordinator && slices.ContainsFunc(q.Members, q.isAlive)
-		switch {
-		case c.Name == "":
-		case len(led) == 0 || isReached:
-			result.text = "No broker that the group has not reached since has changed a listener"
-		case slices.ContainsFunc(q.restartsAtOnset(brokerStopping...), func(stop change) bool { return stop.Broker == c.Broker }):
-			return event(humanize.Escape(c.Summary()), "The group has not advanced on that broker since it stopped.").in(led).sharedAs(fmt.Sprint(c.Broker))
-		default:
-			result = hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
-		}
-	}
-	return result
-}}
-
 var partitionMoved = &question{metadataLog, func(q *inquiry) fact {
 	for _, c := range q.changesBetween(q.onset.from, q.onset.until, delta.ReplicasChanged, delta.LeaderUnclean, delta.LeaderEmptied) {
 		if found, _ := q.coincides(c.at, where(q.affected, func(p partition) bool { return c.mayConcern(p.Partition) })); len(found) > 0 {

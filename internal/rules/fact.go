@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
@@ -66,6 +67,8 @@ type fact struct {
 	place      rootcause.Place
 	partitions []partition
 	sharedID   string // see rootcause.Candidate.SharedID
+	// blamed is the broker whose listener is at fault, or nil. That broker then gets the notification.
+	blamed *kafka.NodeID
 	// isAfterRepair is set if the event has been reversed, but its effect lasts.
 	isAfterRepair bool
 	// check replaces the check of a hypothesis that the fact hints at.

@@ -24,6 +24,8 @@ type ClusterState struct {
 	hasNoTopics bool
 	// Stops describes how each broker in Down went down. It lacks those for which that predates the history.
 	Stops map[kafka.NodeID]Stop
+	// Episodes holds the latest series of outages of the brokers that are down, or recently were.
+	Episodes map[kafka.NodeID]episode
 	// ClocksBehind holds how far each coordinator's clock is behind the controllers' clock, if that is a minute or more either way.
 	ClocksBehind map[kafka.NodeID]int64
 	// Testimony is empty if the state comes from files, or from a sidecar of an earlier release.
@@ -32,6 +34,7 @@ type ClusterState struct {
 	replication *replicationFacts
 	// lostReplicas is computed on demand: see diagnosis.lostReplicas.
 	lostReplicas map[kafka.NodeID]*lostReplicas
+	sight        *sight // see diagnosis.sight
 }
 
 // Stop is the outage of a broker that is down now.
@@ -50,6 +53,7 @@ func NewClusterState(v *pipeline.View, h *health.Health) *ClusterState {
 	s := &ClusterState{
 		Health: h, Quorum: QuorumOf(v), Stops: findStops(v.Changes(math.MaxInt64), h.Down), ClocksBehind: make(map[kafka.NodeID]int64),
 	}
+	s.Episodes = findEpisodes(v.Changes(math.MaxInt64), v.Image.Provenance().AppendTime, h.Down)
 	s.Brokers = v.Image.Cluster().NumBrokers()
 	s.hasNoTopics = v.Image.Topics().NumTopics() == 0
 	for _, p := range slices.Backward(v.Partitions) {

@@ -73,6 +73,9 @@ type Finding struct {
 	reach reach
 	// earliestEffect is when a fault of running brokers can first have affected clients, or 0.
 	earliestEffect int64
+	// blame is set if the leading cause lies in a broker's listener. suspectedBrokers lists the brokers for which that is possible.
+	blame            *blame
+	suspectedBrokers []kafka.NodeID
 	// numPartitions counts the unavailable partitions, for a finding that does not list them.
 	numPartitions int
 	// clause states the finding after "because", for the findings that it explains. cause is the finding that ExplainedBy identifies.

@@ -29,6 +29,9 @@ type testCluster struct {
 	*webtest.Cluster
 	// Testimony holds what the process has read about the brokers. It is empty at first.
 	Testimony *testimony.Registry
+	// Progress is the state of the metadata log from the next call of pass on.
+	Progress metadatalog.Progress
+	starts   int // see startAgain
 	// Revise, if set, changes the facts that the metadata records yield, for those that no record can express.
 	Revise func(*ClusterState)
 }
@@ -65,7 +68,7 @@ func jsonList[T any](list []T) string { return strings.ReplaceAll(fmt.Sprint(lis
 // pass advances the clock, while the sidecar keeps up with the metadata log.
 func (c *testCluster) pass(d time.Duration) {
 	c.Wait(d)
-	c.MetadataProgress(metadatalog.Progress{})
+	c.MetadataProgress(c.Progress)
 }
 
 // crash fences a broker, as the controller does when its session expires.
@@ -134,7 +137,7 @@ func testClusterRule(t *testing.T, kind Kind, all clusterCases) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		c := newTestCluster(t)
 		all[name].change(c)
-		c.pass(5 * time.Minute)
+		c.pass(untilChecked)
 		checker := c.checker()
 		require.NotPanics(t, func() { CheckState(checker.diagnoseCluster().state, 0) }, "a rule that reads the image must need Metadata")
 		found := slices.Clone(checker.diagnoseCluster().causes)

@@ -50,7 +50,7 @@ func healthy(c *webtest.Cluster) *diagnosis {
 		availability: newAvailability(brokerconfig.Configs{Log: c.View().Image.Configs()}),
 		rebalances:   []*rebalance.Rebalance{{Epoch: 1, StartedAt: now - 2*hour, CompletedAt: now - 2*hour}},
 		configs:      brokerconfig.Configs{Log: c.View().Image.Configs()}, baseline: established(),
-		surroundings: newSurroundings(c.View(), nil), skipsCauses: true,
+		surroundings: newSurroundings(c.View(), nil, 0), skipsCauses: true,
 		knowsCommits: true, tracksLag: true, lag: &lag.Group{At: now, Lag: lag.Lag{State: lag.KeepsUp}},
 	}
 	d.surroundings.connectors = nil // the cases share the cluster

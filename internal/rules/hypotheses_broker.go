@@ -1,7 +1,11 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
@@ -11,18 +15,81 @@ var brokerHypotheses = []hypothesis{{
 	// The broker's last record is a registration. A broker registers when it starts, and stays fenced until it has caught up with
 	// the metadata log and has recovered its logs (BrokerLifecycleManager).
 	Name: "brokerStarting", Title: "a slow or failed start", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: occasional,
-	Requires: questions{hasRegisteredAgain}, Proof: hasRegisteredAgain, Check: "Read the end of the broker's log.",
+	Only: isSingleOutage, Requires: questions{hasRegisteredAgain}, Proof: hasRegisteredAgain, Check: "Read the end of the broker's log.",
 	Fix: "Read the end of its log. If it is recovering its logs, let it finish.",
 }, {
 	// The outage began with a request for a controlled shutdown, which a broker sends on SIGTERM.
 	Name: "brokerShutdown", Title: "a shutdown", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: common,
-	Requires: questions{wasShutDown}, Proof: wasShutDown, Check: "Check whether the broker is running, and start it if it is not.",
+	Only: isSingleOutage, Requires: questions{wasShutDown}, Proof: wasShutDown, Check: "Check whether the broker is running, and start it if it is not.",
+}, {
+	// The broker is fenced, but has kept answering requests. Its heartbeats do not reach the active controller.
+	Name: "brokerCutOff", Title: "a lost connection to the controllers", Symptoms: symptoms{brokerIsDown}, Place: inCluster,
+	Only: respondsWhileFenced, Event: respondsWhileFenced, Check: checkControllerConnection, Fix: checkControllerConnection,
+}, {
+	// A listener that used to respond still accepts connections, which the kernel does, but no longer answers them.
+	Name: "brokerFrozen", Title: "a frozen process", Symptoms: symptoms{brokerIsDown}, Place: inCluster,
+	Only: acceptsSilently, Event: acceptsSilently, Check: "Check its garbage collection, swapping and disk latency.",
+	Fix: "Check its garbage collection, swapping and disk latency. If it stays frozen, kill it and start it again.",
+}, {
+	// The host of a listener that used to respond refuses connections, or has left DNS, and no new process has registered.
+	Name: "brokerExited", Title: "a process that has exited", Symptoms: symptoms{brokerIsDown}, Place: inCluster,
+	Only: refusesConnections, Event: refusesConnections, Check: "Check whether the broker is running, and start it if it is not.",
 }, {
 	// The broker was fenced while it led partitions, without a controlled shutdown. The controller does that once
 	// broker.session.timeout.ms has passed without a heartbeat.
 	Name: "brokerFailed", Title: "a crash, freeze or network fault", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: common,
-	Requires: questions{hasFailed}, Event: hasFailed, Check: "Check whether the broker is running, and start it if it is not.",
+	Only: isSingleOutage, Requires: questions{hasFailed}, Event: hasFailed, Check: "Check whether the broker is running, and start it if it is not.",
 	Fix: "Start it if it has exited, and read its log. If it is running, check its connection to the controllers.",
+}}
+
+const checkControllerConnection = "Check its network path, DNS and TLS to the controller listeners. It rejoins by itself once they work."
+
+// isSingleOutage is false for a broker that keeps failing, whose state at this moment is no cause.
+var isSingleOutage = &question{currentState, func(q *inquiry) fact { return observedIf(q.finding.Kind != brokerFlapping, "") }}
+
+// settleTime is how long a broker's contact must have lasted. A broker responds a moment before the metadata shows it as running.
+const settleTime = 5 * second
+
+// lastingContact returns a broker's contact if it has one of the given states, has lasted, and proves something. Otherwise it returns nil.
+func (s *ClusterState) lastingContact(id kafka.NodeID, states ...testimony.State) *testimony.Contact {
+	c := s.contactWith(id)
+	if c == nil || !c.HasWorked || !slices.Contains(states, c.State) || c.At-max(c.Since, s.Stops[id].Latest) < settleTime {
+		return nil
+	}
+	return c
+}
+
+func (s *ClusterState) isCutOff(id kafka.NodeID) bool {
+	stop := s.Stops[id]
+	return s.isDown(id) && !stop.wasControlled() && s.lastingContact(id, testimony.Responds) != nil
+}
+
+var respondsWhileFenced = &question{currentState, func(q *inquiry) fact {
+	if q.ask(isSingleOutage).is != isTrue || !q.cluster.isCutOff(q.broker()) {
+		return fact{}
+	}
+	return event("it is cut off from the controllers", "It still answers requests.")
+}}
+
+var acceptsSilently = &question{currentState, func(q *inquiry) fact {
+	c := q.cluster.lastingContact(q.broker(), testimony.Hangs)
+	if q.ask(isSingleOutage).is != isTrue || c == nil {
+		return fact{}
+	}
+	return event("its process is frozen", describeContact(c))
+}}
+
+var refusesConnections = &question{currentState, func(q *inquiry) fact {
+	c := q.cluster.lastingContact(q.broker(), testimony.Refuses, testimony.UnknownHost)
+	if q.ask(isSingleOutage).is != isTrue || c == nil {
+		return fact{}
+	}
+	// A broker opens its ports only once it is ready.
+	if q.ask(hasRegisteredAgain).is == isUnknown || q.outdatedMetadata {
+		return event("its process has exited, or is still starting", describeContact(c)).
+			fixedBy("Read the end of its log, and start it unless it is starting already.")
+	}
+	return event("its process has exited", describeContact(c)).fixedBy(joinSentences("Read the end of its log.", q.finding.Text.Remedy))
 }}
 
 // hasRecords is false for a stop that a sidecar of an earlier release has only dated.
@@ -61,7 +128,11 @@ var wasShutDown = &question{currentState, func(q *inquiry) fact {
 var hasFailed = &question{currentState, func(q *inquiry) fact {
 	switch stop := q.cluster.Stops[q.broker()]; {
 	case stop.wasFailure():
-		return event("it crashed, froze or lost its network", "Its heartbeats stopped without a controlled shutdown.")
+		f := event("it crashed, froze or lost its network", "Its heartbeats stopped without a controlled shutdown.")
+		if outage := q.cluster.outageOf(q.broker()); describeRecovery(&outage) != "" {
+			return f.fixedBy(q.finding.Text.Remedy)
+		}
+		return f
 	case stop.wasControlled():
 		return refuted("It requested a controlled shutdown")
 	}

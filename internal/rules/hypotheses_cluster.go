@@ -46,11 +46,24 @@ var clusterHypotheses = []hypothesis{{
 	Only: isClassic, Event: recordTooLarge, Proof: largeRecordLogged, Check: "Search the coordinator's log for RecordTooLargeException.",
 	Fix: "Raise max.message.bytes of __consumer_offsets, or use fewer members or topics in the group.",
 }, {
-	// A leader or the coordinator restarted with another advertised address or security protocol, and the group has not advanced
-	// on that broker since.
+	// A leader or the coordinator restarted with another advertised address or security protocol, and the group does not advance
+	// on that broker. It stopped with the restart, or the broker is the common factor, or only the old address responded.
 	Name: "listenerChanged", Title: "a listener change", Symptoms: stopping, Place: inCluster,
 	Requires: questions{mayBeDisconnected, listenerChanged}, Event: listenerChanged, Logs: "connection errors",
-	Fix: "Correct the broker's advertised.listeners, or make the new address reachable from the clients.",
+	Fix: correctListener,
+}, {
+	// A listener of a leader or the coordinator has shown an expired certificate, and the group does not advance on that broker.
+	// It stopped soon after the expiry, or the broker is the common factor.
+	Name: "certificateExpired", Title: "an expired certificate on a broker", Symptoms: stopping, Place: inCluster,
+	Only: certificateHasExpired, Requires: questions{mayBeDisconnected}, Event: certificateHasExpired, Logs: "SSL errors",
+}, {
+	// The broker that is the common factor has a connection limit of its own, or has logged that it rejects a member's host.
+	Name: "connectionLimit", Title: "a connection limit on a broker", Symptoms: stopping, Place: inCluster,
+	Only: connectionsAreLimited, Requires: questions{mayBeDisconnected}, Event: connectionsAreLimited, Logs: "connection errors",
+}, {
+	// The broker that is the common factor has a listener that used to respond to kraftside, and no longer does.
+	Name: "listenerFailed", Title: "a failed listener", Symptoms: stopping, Place: inCluster,
+	Only: listenerHasFailed, Requires: questions{mayBeDisconnected}, Event: listenerHasFailed, Logs: "connection errors",
 }, {
 	// Most of the symptoms coincide with a running follower leaving the ISR of the group's __consumer_offsets partition, or with
 	// logged write timeouts. Or two other groups on the coordinator stopped within a minute, while groups on other coordinators

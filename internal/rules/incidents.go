@@ -27,6 +27,8 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 	}
 	c.isSweep = true
 	var o incident.Observation
+	var blamed lockouts
+	defer blamed.testify(c)
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) {
 			continue
@@ -42,6 +44,7 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 				c.Check(g)
 			}
 			c.current.observe(&o)
+			blamed.add(&c.current)
 			o.IsSteady = c.remember(s)
 			if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {
 				v.Incidents.Reconstruct(c.current.past())

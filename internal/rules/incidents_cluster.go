@@ -14,15 +14,17 @@ import (
 const routineOutage = 2 * minute
 
 // ObserveCluster starts, continues and ends the incidents of the cluster and its brokers, once per Checker. It returns the diagnoses
-// of those that have or had a problem, and false if the metadata is not current.
+// of those that have or had a problem. isComplete is false if the metadata is not current: the diagnoses then have only the
+// findings that rest on testimony, and end no incident.
 //
 // Every sidecar has the whole metadata, so each keeps its own record of these incidents, and they outlive any one sidecar.
-func (c *Checker) ObserveCluster() (all []incident.Observation, isKnown bool) {
-	if c.freshness.Metadata() != pipeline.Current || c.diagnoseCluster().state == nil {
+func (c *Checker) ObserveCluster() (all []incident.Observation, isComplete bool) {
+	if c.diagnoseCluster().state == nil {
 		return nil, false
 	}
+	isComplete = c.freshness.Metadata() == pipeline.Current
 	if c.cluster.observations != nil {
-		return c.cluster.observations, true
+		return c.cluster.observations, isComplete
 	}
 	c.addVictims()
 	all, unsettled := []incident.Observation{}, c.view.Incidents.Unsettled()
@@ -33,7 +35,7 @@ func (c *Checker) ObserveCluster() (all []incident.Observation, isKnown bool) {
 		delete(unsettled, d.subject)
 	}
 	for id := range unsettled {
-		if id.Kind == subject.Broker {
+		if id.Kind == subject.Broker && isComplete {
 			all = append(all, incident.Observation{Subject: id, Partition: incident.NoPartition, At: c.now, Outcome: incident.Deleted})
 		}
 	}
@@ -41,13 +43,19 @@ func (c *Checker) ObserveCluster() (all []incident.Observation, isKnown bool) {
 		c.view.Incidents.Observe(&all[i])
 	}
 	c.cluster.observations = all
-	return all, true
+	return all, isComplete
 }
 
 // observeOther implements observe for a subject that is not a group.
 func (d *diagnosis) observeOther(o *incident.Observation) {
 	*o = incident.Observation{Subject: d.subject, Partition: incident.NoPartition, At: d.now, Outcome: incident.Recovered}
+	if d.outdatedMetadata {
+		o.Outcome = ""
+	}
 	for i := range d.Findings {
+		if d.outdatedMetadata && !d.Findings[i].rule.IsFirsthand {
+			continue
+		}
 		s := d.symptomOf(&d.Findings[i])
 		// An explained finding about the cluster only counts the partitions of its cause, unless it had an incident before.
 		if d.subject.Kind == subject.Cluster && !s.ExplainedBy.IsZero() {

@@ -17,13 +17,17 @@ import (
 
 // This file lets a finding explain findings about other subjects, which then become its impact instead of problems of their own.
 
-// reach says what a finding about a broker or the cluster can explain. Either field may be nil.
+// reach says what a finding about a broker or the cluster can explain. Any field may be nil.
 type reach struct {
 	// partition reports whether the finding accounts for a partition's missing leader or replicas. It thereby explains the findings
 	// about the partition's topic, and about the groups that depend on the partition.
 	partition func(topic string, p *image.Partition) bool
 	// finding reports whether it accounts for another finding about a broker or the cluster.
 	finding func(*Finding) bool
+	// group reports whether it accounts for a group's problem, although the metadata shows no unavailable partition.
+	group func(*diagnosis, *Finding) bool
+	// victim reports whether it blocks a group whose partitions the metadata shows as available.
+	victim func(*pipeline.Group) bool
 }
 
 // linkCauses sets ExplainedBy in findings that are sorted by severity and rank. Only an earlier finding can explain a later one,
@@ -115,6 +119,32 @@ func (d *diagnosis) explainByCluster() {
 			d.link(f, first)
 		}
 	}
+	if d.subject.IsGroup() && slices.ContainsFunc(d.Findings, isProblem) {
+		d.explainByRunningBrokers()
+	}
+}
+
+func isProblem(f Finding) bool { return f.Severity != Info }
+
+// explainByRunningBrokers links a group's problems to a broker that the metadata lists as running.
+func (d *diagnosis) explainByRunningBrokers() {
+	for _, cause := range d.checker.diagnoseCluster().causes {
+		if cause.reach.group == nil {
+			continue
+		}
+		// The problems that accompany the first one, such as a rebalance that cannot finish, have the same cause.
+		isReached := func(f Finding) bool { return isProblem(f) && f.rule.Symptom != "" && cause.reach.group(d, &f) }
+		if !slices.ContainsFunc(d.Findings, isReached) {
+			continue
+		}
+		for i := range d.Findings {
+			f := &d.Findings[i]
+			isBlamed := f.blame != nil && isReached(*f) && f.Severity.Compare(cause.Severity) >= 0
+			if f.cause == nil && (isBlamed || d.mayResultFrom(f, cause, nil) && (f.Since == 0 || f.Since >= cause.Since-lateCommitLimit)) {
+				d.link(f, cause)
+			}
+		}
+	}
 }
 
 // mayResultFrom reports whether a group's problem can be the effect of an outage of its partitions or its coordinator. A rule
@@ -198,6 +228,9 @@ func (d *diagnosis) leadWithOutage(f *Finding) {
 	}
 	reason := because + f.cause.clause + "."
 	f.Place, f.PlaceEvidence, f.placeDetail = inCluster, "", ""
+	if f.blame != nil && f.cause.reach.group != nil { // its own answer names the same cause, with more evidence
+		return
+	}
 	f.Differential, f.ClientEvent, f.Pods = nil, 0, nil
 	f.what, f.why, f.next, f.Text = "", nil, "", f.ruleText
 	f.why.Add(shortanswer.Why, shortanswer.Essential, reason)
@@ -226,7 +259,8 @@ const maxVictims = 200
 // It examines the groups that this sidecar follows too, so that the sender of an alert knows as many as possible.
 func (c *Checker) addVictims() {
 	cluster := c.diagnoseCluster()
-	if cluster.hasVictims || cluster.state == nil || cluster.state.UnderMinISR.Count == 0 {
+	hidden := slices.DeleteFunc(slices.Clone(cluster.causes), func(f *Finding) bool { return f.reach.victim == nil })
+	if cluster.hasVictims || cluster.state == nil || cluster.state.UnderMinISR.Count == 0 && len(hidden) == 0 {
 		return
 	}
 	cluster.hasVictims = true
@@ -237,6 +271,9 @@ func (c *Checker) addVictims() {
 			continue
 		}
 		cause := cluster.causeOf(c.view.Image.Topics(), c.unavailableTo(g), Critical)
+		if i := slices.IndexFunc(hidden, func(f *Finding) bool { return f.reach.victim(g) }); i >= 0 {
+			cause = hidden[i]
+		}
 		if cause == nil {
 			continue
 		}

@@ -41,6 +41,8 @@ type rule struct {
 	Needs input
 	// SurvivesUnknownMembers is set if the check also works on the commits alone. See diagnosis.hasOnlyCommits.
 	SurvivesUnknownMembers bool
+	// IsFirsthand is set if the findings rest on testimony, so that they are current even if the metadata is not.
+	IsFirsthand bool
 	// Uses lists further inputs that the check examines if they are available.
 	Uses input
 	// Overlaps says what else reports the same problem, if anything does.
@@ -143,6 +145,9 @@ func (k Kind) About() subject.Kind { return k.definition().About }
 
 // Overlaps returns what else reports the same problem as the kind's rule, or 0.
 func (k Kind) Overlaps() Overlap { return k.definition().Overlaps }
+
+// IsFirsthand reports whether findings of this kind are current even if the metadata is not.
+func (k Kind) IsFirsthand() bool { return k.definition().IsFirsthand }
 
 // Alerting returns how findings of this kind are sent.
 func (k Kind) Alerting() Alerting { return k.definition().Alert }

@@ -18,8 +18,7 @@ var _ = define(rule{
 		Meaning:  "A broker does not serve clients. This is critical if one of its partitions is offline or below `min.insync.replicas`.",
 		Evidence: "The broker is registered, but is fenced or shutting down.",
 		Confirm:  "`kafka-broker-api-versions.sh` does not list it.",
-		Fix:      "Start it, or unregister it if it was removed permanently.",
-		Limits:   "A running broker that cannot reach the controllers is fenced too.",
+		Fix:      "Depends on whether it has exited, is starting, is frozen or is cut off from the controllers.",
 	},
 })
 
@@ -36,14 +35,16 @@ func (d *diagnosis) checkBrokerDown() {
 		partition: func(_ string, p *image.Partition) bool { return health.Lacks(p, id) },
 		finding:   func(effect *Finding) bool { return d.isEffectOf(&outage, effect) },
 	}
-	if recovery := describeRecovery(&outage); recovery != "" { // whatever the cause
-		f.addendum.Remedy = joinSentences(recovery, checkBeforeRestart)
+	summary := d.subject.Title() + " " + d.describeDown("is", stop.Latest, stop.IsExact)
+	if d.cluster.isCutOff(id) {
+		f.clause = d.subject.String() + " is cut off from the controllers"
+		summary = d.subject.Title() + " is running, but has been fenced" + d.lasting(&f)
 	}
 	start := "Start " + d.subject.String() + ", or unregister it if it was removed permanently."
 	d.add(f, findingText{
-		Summary: withWorst(d.subject.Title()+" "+d.describeDown("is", stop.Latest, stop.IsExact), &outage),
+		Summary: withWorst(summary, &outage),
 		Impact:  cmp.Or(describeEffects(&outage), "None of its partitions is known to be unavailable."),
-		Remedy:  joinSentences(start, checkBeforeRestart),
+		Remedy:  joinSentences(cmp.Or(describeRecovery(&outage), start), checkBeforeRestart),
 	})
 }
 

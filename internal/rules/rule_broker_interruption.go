@@ -5,10 +5,8 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -36,44 +34,10 @@ const (
 	failoverTime       = 30 * second
 )
 
-// brokerStop is one outage of a broker.
-type brokerStop struct {
-	broker   kafka.NodeID
-	at, back int64 // back is 0 while the broker is down
-	isCrash  bool
-	isPolled bool
-}
-
 // recentBrokerStops returns the outages that began within interruptionWindow, oldest first. entries yields the newest first.
 func recentBrokerStops(entries iter.Seq[*history.Entry], now int64) []brokerStop {
 	all := brokerStopsSince(entries, now-2*interruptionWindow) // a controlled shutdown begins before its fencing
 	return slices.DeleteFunc(all, func(s brokerStop) bool { return now-s.at > interruptionWindow })
-}
-
-// brokerStopsSince returns the outages that the history shows from a time on, oldest first.
-func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brokerStop) {
-	var recent []*history.Entry
-	for e := range entries {
-		if e.Time < since {
-			break
-		}
-		recent = append(recent, e)
-	}
-	for _, e := range slices.Backward(recent) {
-		_, _, isPolled := e.Polled()
-		for i := 0; i < len(e.Changes) && !e.Snapshot; i++ {
-			c := &e.Changes[i]
-			open := slices.IndexFunc(all, func(s brokerStop) bool { return s.broker == c.Broker && s.back == 0 })
-			switch isStop := c.Kind == delta.BrokerShuttingDown || c.Kind == delta.BrokerFenced; {
-			case isStop && open < 0:
-				isCrash := c.Kind == delta.BrokerFenced && !isPolled && c.Partitions > 0
-				all = append(all, brokerStop{broker: c.Broker, at: e.Time, isCrash: isCrash, isPolled: isPolled})
-			case c.Kind == delta.BrokerUnfenced && open >= 0:
-				all[open].back = e.Time
-			}
-		}
-	}
-	return all
 }
 
 func (d *diagnosis) checkBrokerInterruption() {

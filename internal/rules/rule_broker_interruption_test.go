@@ -8,7 +8,7 @@ import (
 
 func TestBrokerInterruption(t *testing.T) {
 	const at = now - 5*minute
-	crash, restart := brokerStop{1, at, at + 10*second, true, false}, brokerStop{1, at, at + 10*second, false, false}
+	crash, restart := brokerStop{broker: 1, at: at, back: at + 10*second, isCrash: true}, brokerStop{broker: 1, at: at, back: at + 10*second}
 	after := func(timeLag int64, stops ...brokerStop) func(*diagnosis) {
 		return func(d *diagnosis) {
 			d.brokerStops = stops
@@ -20,7 +20,7 @@ func TestBrokerInterruption(t *testing.T) {
 	reported := []string{"info brokerInterruption"}
 	testRule(t, "brokerInterruption", cases{
 		"a leader crashed twice":    {after(0, crash, crash), reported},
-		"another broker crashed":    {after(0, brokerStop{2, at, 0, true, false}), nil},
+		"another broker crashed":    {after(0, brokerStop{broker: 2, at: at, back: 0, isCrash: true}), nil},
 		"a smooth restart":          {after(8*second, restart), nil},
 		"a restart with a backlog":  {after(90*second, restart), reported},
 		"the backlog is much older": {after(hour, restart), nil},

@@ -76,7 +76,7 @@ func (c *Checker) diagnoseCluster() *clusterDiagnosis {
 	var state *ClusterState
 	if h := c.health(); h != nil {
 		state = NewClusterState(c.view, h)
-		state.Testimony = c.view.Testimony.Snapshot(c.now)
+		state.Testimony = c.surroundings.testimony()
 	}
 	var brokers []kafka.NodeID
 	for b := range c.view.Image.Cluster().Brokers() {

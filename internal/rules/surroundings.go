@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
@@ -46,6 +47,7 @@ type surroundings struct {
 	changelogSize  func(group string, partitions []int32) int64
 	connectors     *connect.Statuses
 	brokerLog      *brokerlog.Log
+	testimony      func() testimony.Snapshot
 	client         *clientfacts.Facts
 	pods           *podfacts.Facts
 	loggedSubjects func() []string
@@ -64,13 +66,14 @@ func (c change) mayConcern(p lag.Partition) bool {
 	return c.Topic == p.Topic && (c.Partition == p.Number || c.Partitions > 1)
 }
 
-func newSurroundings(v *pipeline.View, tracker *lag.Tracker) *surroundings {
+func newSurroundings(v *pipeline.View, tracker *lag.Tracker, now int64) *surroundings {
 	s := &surroundings{
 		image: v.Image, source: v.Connection, historySince: v.ChangesSince, written: tracker.Written, lagHistory: tracker.History,
 		history:  sync.OnceValue(func() []*history.Entry { return slices.Collect(v.Changes(math.MaxInt64)) }),
 		settings: make(map[int]settings), acls: make(map[int]func() *aclset.Set),
 		neighbors:  sync.OnceValue(func() *neighbors { return findNeighbors(v, tracker) }),
 		rebalances: v.Rebalances, changelogSize: tracker.ChangelogSize, connectors: v.Connectors, brokerLog: v.BrokerLog,
+		testimony:   sync.OnceValue(func() testimony.Snapshot { return v.Testimony.Snapshot(now) }),
 		client:      v.ClientFacts,
 		pods:        v.PodFacts,
 		wasDeleted:  v.WasRemovedWithTopic,

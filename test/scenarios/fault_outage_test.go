@@ -51,7 +51,7 @@ func brokerOutages() []scenario {
 		truth.Subject, truth.PageWithin = subject, outageDeadline
 		return truth
 	}
-	crashed := []string{"brokerDown", "cause/brokerFailed"}
+	crashed := []string{"brokerDown", "cause/brokerFailed", "cause/brokerExited"}
 	return []scenario{
 		{
 			name: "broker-restart", batch: "outages", client: "franz-go",

@@ -59,6 +59,7 @@ var untried = map[string]string{
 		cause/processingSlowed cause/rareCommits cause/retryDelay cause/secondCommitter cause/securityFailure cause/seek
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
+		cause/brokerCutOff cause/brokerExited cause/brokerFrozen cause/certificateExpired cause/connectionLimit cause/listenerFailed
 		cause/brokerFailed cause/brokerShutdown cause/brokerStarting cause/replicationThrottle
 		cause/diskFailed cause/diskFull
 		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,

@@ -1,0 +1,200 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// This file combines what the witnesses say about whether brokers and controllers respond.
+
+// contactWith returns whether a broker responds, or nil if no witness is checking that.
+func (s *ClusterState) contactWith(id kafka.NodeID) *testimony.Contact {
+	return bestContact(s.Testimony[id], func(n *testimony.Node) *testimony.Contact { return n.Contact })
+}
+
+// bestContact prefers a response to any failure, because the failure may be the witness's own, and a proven failure to an unproven one.
+func bestContact(witnesses []testimony.Node, of func(*testimony.Node) *testimony.Contact) (best *testimony.Contact) {
+	weight := func(c *testimony.Contact) int {
+		switch {
+		case c == nil:
+			return 0
+		case c.State == testimony.Responds:
+			return 4
+		case c.Fails() && c.State.IsRemote():
+			return 3
+		case c.Fails():
+			return 2
+		}
+		return 1
+	}
+	for i := range witnesses {
+		c := of(&witnesses[i])
+		if witnesses[i].IsLocal() && c.Fails() && c.State.IsRemote() {
+			return c // it is the most recent, and no network is in between
+		}
+		if weight(c) > weight(best) {
+			best = c
+		}
+	}
+	return best
+}
+
+// isGone reports whether the other side says that no process has a node's address. No firewall that drops packets and no
+// wrong credential looks like that.
+func isGone(c *testimony.Contact) bool {
+	return c != nil && (c.State == testimony.Refuses || c.State == testimony.UnknownHost)
+}
+
+// sight is what the witnesses can tell about the cluster without its metadata.
+type sight struct {
+	// failing lists the brokers that no longer respond, and still those that do, but have not applied any metadata for minStill.
+	failing, still []kafka.NodeID
+	// isAllDown is set if no broker responds, and isQuorumLost if those that do have lost the controllers.
+	isAllDown, isQuorumLost bool
+	// since is the time from which either is known.
+	since int64
+	// goneVoters lists the voters whose listeners are known to have failed.
+	goneVoters []kafka.NodeID
+}
+
+// minStill is longer than a controller failover, which takes controller.quorum.fetch.timeout.ms and an election.
+const minStill = 10 * second
+
+// sight returns what the witnesses can tell, which is computed once.
+func (d *diagnosis) sight() *sight {
+	c := d.cluster
+	if c.sight != nil {
+		return c.sight
+	}
+	c.sight = new(sight)
+	if isInLog := !d.outdatedMetadata && !d.polledMetadata; isInLog || len(c.Testimony) == 0 {
+		return c.sight
+	}
+	s := c.sight
+	var lastFailure, firstStill int64
+	responding, undecided := 0, 0 // undecided counts the brokers that may be running behind a fault of the witness's network
+	unproven := 0
+	for b := range d.surroundings.image.Cluster().Brokers() {
+		contact := c.contactWith(b.ID)
+		switch {
+		case contact != nil && contact.State == testimony.Responds:
+			responding++
+			if contact.StillSince != 0 && contact.At-contact.StillSince >= minStill {
+				s.still = append(s.still, b.ID)
+				firstStill = min(cmp.Or(firstStill, never), contact.StillSince)
+			}
+		case contact.Fails() || isGone(contact):
+			s.failing = append(s.failing, b.ID)
+			lastFailure = max(lastFailure, contact.Since)
+			if !contact.State.IsRemote() && !c.isDown(b.ID) {
+				undecided++
+			}
+		case !c.isDown(b.ID):
+			unproven++
+		}
+	}
+	for _, voter := range c.Quorum.Voters {
+		contact := bestContact(c.Testimony[voter.ID], func(n *testimony.Node) *testimony.Contact { return n.Controller })
+		if contact.Fails() && contact.State.IsRemote() {
+			s.goneVoters = append(s.goneVoters, voter.ID)
+		}
+	}
+	// One broker that stands still may merely be cut off, together with its sidecar.
+	lacksMajority := len(s.goneVoters) > 0 && len(c.Quorum.Voters)-len(s.goneVoters) < c.Quorum.Majority()
+	isWidespread := len(s.still) >= 2 || len(s.still) == 1 && (responding == 1 && undecided+unproven == 0 || lacksMajority)
+	switch {
+	case d.outdatedMetadata && responding == 0 && unproven == 0 && len(s.failing) > 0:
+		s.isAllDown, s.since = true, lastFailure
+	case isWidespread && c.isQuorumSilent():
+		s.isQuorumLost, s.since = true, firstStill
+	}
+	return s
+}
+
+// isQuorumSilent reports whether a request to the controllers has timed out, and no witness sees any sign of them.
+func (s *ClusterState) isQuorumSilent() (isSilent bool) {
+	for _, witnesses := range s.Testimony {
+		for i := range witnesses {
+			c := cmp.Or(witnesses[i].Contact, new(testimony.Contact))
+			if witnesses[i].SeesQuorum || c.Advances || c.Quorum == testimony.Responds {
+				return false
+			}
+			isSilent = isSilent || c.Quorum == testimony.Hangs
+		}
+	}
+	return isSilent
+}
+
+// firstOccurrence returns when the running rule's problem began, given the start of its present occurrence. A fault that comes and
+// goes keeps the start of its incident.
+func (d *diagnosis) firstOccurrence(since int64) int64 {
+	for _, i := range d.checker.view.Incidents.About(d.subject) {
+		if i.Problem == d.rule.Kind.Problem() && (i.IsOpen() || since-i.End <= maxUptime) {
+			since = min(since, i.Start)
+		}
+	}
+	return since
+}
+
+// describeFailure returns the predicate for an address that fails. isPlural selects the form for several.
+func describeFailure(state testimony.State, isPlural bool) string {
+	forms := [2]string{"does not respond", "do not respond"}
+	switch state {
+	case testimony.Refuses:
+		forms = [2]string{"refuses connections", "refuse connections"}
+	case testimony.UnknownHost:
+		forms = [2]string{"is no longer in DNS", "are no longer in DNS"}
+	case testimony.Hangs:
+		forms = [2]string{"accepts connections, but does not respond", "accept connections, but do not respond"}
+	case testimony.Closes:
+		forms = [2]string{"closes connections without a response", "close connections without a response"}
+	}
+	if isPlural {
+		return forms[1]
+	}
+	return forms[0]
+}
+
+// describeContact returns the sentence on how an address fails.
+func describeContact(c *testimony.Contact) string {
+	return "Its address " + humanize.Escape(c.Address) + " " + describeFailure(c.State, false) + "."
+}
+
+// commonState returns the state that the given brokers share, or "".
+func (s *ClusterState) commonState(brokers []kafka.NodeID) testimony.State {
+	states := distinct(brokers, func(id kafka.NodeID) testimony.State { return s.contactWith(id).State })
+	if len(states) != 1 {
+		return ""
+	}
+	return states[0]
+}
+
+// listenersOf returns the last checks of a broker's listeners, from the first witness that has any.
+func listenersOf(witnesses []testimony.Node) []testimony.Listener {
+	if i := slices.IndexFunc(witnesses, func(n testimony.Node) bool { return len(n.Listeners) > 0 }); i >= 0 {
+		return witnesses[i].Listeners
+	}
+	return nil
+}
+
+// nameOf returns how to refer to a listener, whose name polled metadata lacks.
+func nameOf(l *testimony.Listener) string {
+	return "listener " + humanize.Escape(cmp.Or(l.Name, l.Address))
+}
+
+// BrokersRespond reports whether any witness gets a response from a broker.
+func BrokersRespond(all testimony.Snapshot) (respond, haveControllers bool) {
+	for _, witnesses := range all {
+		for i := range witnesses {
+			if c := witnesses[i].Contact; c != nil && c.State == testimony.Responds {
+				respond = true
+				haveControllers = haveControllers || c.Advances || c.Quorum == testimony.Responds
+			}
+		}
+	}
+	return respond, haveControllers
+}

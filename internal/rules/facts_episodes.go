@@ -1,0 +1,181 @@
+package rules
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// This file finds the brokers' outages in the history, and joins those of a fault that comes and goes.
+
+// brokerStop is one outage of a broker.
+type brokerStop struct {
+	broker   kafka.NodeID
+	at, back int64 // back is 0 while the broker is down
+	isCrash  bool
+	isPolled bool
+	// isControlled is set if the broker requested the shutdown, and hadImpact if partitions became unavailable.
+	isControlled bool
+	hadImpact    bool
+	// starts counts the processes that have registered during the outage.
+	starts int
+}
+
+// brokerStopsSince returns the outages that the history shows from a time on, oldest first.
+func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brokerStop) {
+	var recent []*history.Entry
+	for e := range entries {
+		if e.Time < since {
+			break
+		}
+		recent = append(recent, e)
+	}
+	open := make(map[kafka.NodeID]int) // indexes all
+	for _, e := range slices.Backward(recent) {
+		_, _, isPolled := e.Polled()
+		for i := 0; i < len(e.Changes) && !e.Snapshot; i++ {
+			c := &e.Changes[i]
+			if !c.OfBroker() {
+				continue
+			}
+			at, isOpen := open[c.Broker]
+			if isStop := c.Kind == delta.BrokerShuttingDown || c.Kind == delta.BrokerFenced; isStop && !isOpen {
+				at, isOpen = len(all), true
+				open[c.Broker] = at
+				all = append(all, brokerStop{
+					broker: c.Broker, at: e.Time, isPolled: isPolled, isControlled: c.Kind == delta.BrokerShuttingDown,
+					isCrash: c.Kind == delta.BrokerFenced && !isPolled && c.Partitions > 0,
+				})
+			}
+			if !isOpen {
+				continue
+			}
+			all[at].hadImpact = all[at].hadImpact || c.Leaderless+c.BelowMinISR > 0
+			switch c.Kind {
+			case delta.BrokerRestarted:
+				all[at].starts++
+			case delta.BrokerUnfenced:
+				all[at].back = e.Time
+				delete(open, c.Broker)
+			}
+		}
+	}
+	return all
+}
+
+const (
+	// maxUptime is how long a broker may run between two outages of one episode. The kubelet resets its restart back-off after
+	// the same time.
+	maxUptime = 10 * minute
+	// minUptime is how long a broker must run to end an episode, however quickly it failed before.
+	minUptime = minute
+	// minRecurrences is the number of outages, or of starts that never became ready, that no single restart or accident explains.
+	minRecurrences = 3
+)
+
+// episode is a series of outages of one broker, oldest first. It is empty if the history shows none.
+type episode []brokerStop
+
+// findEpisodes returns the latest episode of each broker that is down, or was within maxUptime of now.
+func findEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.NodeID) map[kafka.NodeID]episode {
+	stops := brokerStopsSince(entries, startOfEpisodes(entries, now, down))
+	all := make(map[kafka.NodeID]episode)
+	previous := make(map[kafka.NodeID]int) // indexes stops
+	for i, s := range stops {
+		if at, exists := previous[s.broker]; exists && !continues(stops[at], stops[at+1:i], s) {
+			delete(all, s.broker)
+		}
+		all[s.broker] = append(all[s.broker], s)
+		previous[s.broker] = i
+	}
+	return all
+}
+
+// startOfEpisodes returns a time before all outages that may belong to a current episode.
+func startOfEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.NodeID) int64 {
+	since, inOutage := now-maxUptime, slices.Clone(down)
+	for e := range entries {
+		if e.Time < since && len(inOutage) == 0 {
+			break
+		}
+		for i := range slices.Backward(e.Changes) {
+			c := &e.Changes[i]
+			at := slices.Index(inOutage, c.Broker)
+			switch isStart := c.Kind == delta.BrokerFenced || c.Kind == delta.BrokerRegistered; {
+			case c.Kind == delta.BrokerUnfenced && at < 0 && e.Time >= since:
+				inOutage = append(inOutage, c.Broker)
+			case isStart && at >= 0:
+				inOutage = slices.Delete(inOutage, at, at+1)
+				since = min(since, e.Time-maxUptime)
+			}
+		}
+	}
+	return since
+}
+
+// continues reports whether an outage belongs to the episode of the broker's previous one. between holds the outages of other
+// brokers that began in the meantime. A rolling restart returns to a broker only after it has restarted another one.
+func continues(previous brokerStop, between []brokerStop, next brokerStop) bool {
+	isRestart := func(s brokerStop) bool {
+		return (s.isControlled || s.isPolled) && s.at >= previous.back && s.back != 0 && s.back <= next.at
+	}
+	return next.at-previous.back <= maxUptime && !slices.ContainsFunc(between, isRestart)
+}
+
+func (e episode) last() brokerStop { return e[len(e)-1] }
+
+// starts counts the processes that have registered.
+func (e episode) starts() (n int) {
+	for _, s := range e {
+		n += s.starts
+	}
+	return n
+}
+
+// isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as
+// long as it did between any two outages.
+func (e episode) isRecurring(now int64) bool {
+	if len(e) == 0 {
+		return false
+	}
+	last := e.last()
+	if last.back == 0 {
+		// The longest delay between two restarts of a container is 5 min, so a broker that stays down for longer has been left alone.
+		isAbandoned := last.starts == 0 && now-last.at > maxUptime
+		return !isAbandoned && (len(e) >= minRecurrences || last.starts >= minRecurrences)
+	}
+	var uptime int64
+	for i := 1; i < len(e); i++ {
+		uptime = max(uptime, e[i].at-e[i-1].back)
+	}
+	return len(e) >= minRecurrences && now-last.back < min(max(2*uptime, minUptime), maxUptime)
+}
+
+// hadImpact reports whether one of the last few outages made partitions unavailable.
+func (e episode) hadImpact() bool {
+	return slices.ContainsFunc(e[max(0, len(e)-minRecurrences):], func(s brokerStop) bool { return s.hadImpact })
+}
+
+// BrokersDownAcross returns the brokers that the history shows to have been down, or failing repeatedly, from one time until
+// another, and when the last of them returned. That time is 0 if one is still down.
+func BrokersDownAcross(entries iter.Seq[*history.Entry], from, until int64) (brokers []kafka.NodeID, back int64) {
+	began, latest := make(map[kafka.NodeID]int64), make(map[kafka.NodeID]brokerStop)
+	isOver := true
+	for _, s := range brokerStopsSince(entries, from-24*hour) {
+		if previous, exists := latest[s.broker]; !exists || s.at-previous.back > minUptime {
+			began[s.broker] = s.at
+		}
+		latest[s.broker] = s
+		if began[s.broker] <= from && (s.back == 0 || s.back >= until) {
+			brokers = append(brokers, s.broker)
+			back, isOver = max(back, s.back), isOver && s.back != 0
+		}
+	}
+	if !isOver {
+		back = 0
+	}
+	return slices.Compact(slices.Sorted(slices.Values(brokers))), back
+}

@@ -1,0 +1,88 @@
+package rules
+
+import (
+	"cmp"
+
+	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+var brokerFlapping = define(rule{
+	Kind: "brokerFlapping", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 2, Problem: "brokerDown",
+	Symptom: brokerIsDown, Needs: Health, Replaces: []Kind{"brokerDown"}, Alert: Alerting{Kind: "brokerDown", IsAlwaysSent: true},
+	Was:   "kept failing{for}",
+	Check: (*diagnosis).checkBrokerFlapping,
+	Manual: manual{
+		Meaning:  "A broker is in a crash loop, or keeps freezing. It is sent as `brokerDown`.",
+		Evidence: "It has gone down three times, at most 10 min apart and not in a rolling restart.",
+		Confirm:  "`kraftside history` shows its outages.",
+		Fix:      "Find out why it fails. Another restart does not help.",
+	},
+})
+
+func (d *diagnosis) checkBrokerFlapping() {
+	id, c := d.broker(), d.cluster
+	e := c.Episodes[id]
+	if !e.isRecurring(d.now) {
+		return
+	}
+	outage := c.outageOf(id)
+	f := Finding{Severity: c.severityOfFlapping(id), Since: e[0].at, SinceIsBound: e[0].isPolled, numPartitions: outage.UnderMinISR.Count}
+	catchingUp := outage
+	if !c.isDown(id) {
+		catchingUp = c.allPartitions()
+	}
+	f.reach = reach{
+		partition: func(_ string, p *image.Partition) bool { return health.Lacks(p, id) },
+		finding:   func(effect *Finding) bool { return effect.Kind == underReplicated || d.isEffectOf(&catchingUp, effect) },
+	}
+	text := findingText{Impact: describeEffects(&outage)}
+	if text.Impact == "" && f.Severity == Critical {
+		text.Impact = "Partitions are unavailable whenever it is down."
+	}
+	outages := ", with " + humanize.Count(len(e), "outage")
+	switch {
+	case every(e, func(s brokerStop) bool { return s.isControlled }) && len(e) > 1:
+		f.clause = d.subject.String() + " keeps being restarted"
+		text.Summary = d.subject.Title() + " has kept being restarted" + d.lasting(&f) + ", with " + humanize.Count(len(e), "controlled shutdown")
+		text.Remedy = "Find out what stops it, such as a failing liveness probe."
+	case e.starts() >= minRecurrences-1:
+		f.clause = d.subject.String() + " is in a crash loop"
+		text.Summary = d.subject.Title() + " has been in a crash loop" + d.lasting(&f) + ", with " + humanize.Count(e.starts(), "restart")
+		text.Remedy = "Read the end of the log of its last run, and check whether it was killed for lack of memory."
+	case e[0].isPolled || e.starts() > 0:
+		f.clause = d.subject.String() + " keeps going down"
+		text.Summary = d.subject.Title() + " has kept going down" + d.lasting(&f) + outages
+		text.Remedy = "Check whether it restarts, and read its log."
+	default:
+		f.clause = d.subject.String() + " keeps being fenced"
+		text.Summary = d.subject.Title() + " has kept freezing or losing its network" + d.lasting(&f) + outages + " and no restart"
+		text.Remedy = "Check its garbage collection pauses, swapping, disk latency and connection to the controllers."
+	}
+	text.Summary = withWorst(text.Summary, &outage)
+	text.Impact = cmp.Or(text.Impact, "Clients are interrupted each time.")
+	text.Remedy = joinSentences(text.Remedy, "Do not restart another broker.")
+	d.add(f, text)
+}
+
+func (s *ClusterState) severityOfFlapping(id kafka.NodeID) Severity {
+	if outage := s.outageOf(id); !s.Episodes[id].hadImpact() {
+		return severityOfOutage(&outage)
+	}
+	return Critical
+}
+
+// lasting returns " for 5 min", or "" if the present may be long after the data.
+func (d *diagnosis) lasting(f *Finding) string {
+	if f.Since == 0 || d.offline || d.outdatedMetadata {
+		return ""
+	}
+	if f.SinceIsBound {
+		return " for " + roughly(measure.AtLeast(max(0, d.now-f.Since)))
+	}
+	return " for " + roughly(measure.Exact(max(0, d.now-f.Since)))
+}

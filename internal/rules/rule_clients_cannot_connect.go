@@ -1,0 +1,161 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// A group's own inquiry decides whether a broker locks it out. Its sidecar testifies to that, because the sidecar that reports the
+// cluster may not follow the group.
+
+var _ = define(rule{
+	Kind: "clientsCannotConnect", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 11,
+	Needs: Health | Metadata, Was: "locked clients out{for}",
+	Check: (*diagnosis).checkClientsCannotConnect,
+	Manual: manual{
+		Meaning:  "Groups have stopped on a running broker.",
+		Evidence: "Their root cause is its advertised listener, certificate or connection limit.",
+		Confirm:  "The clients log connection or TLS errors for it.",
+		Fix:      "Repair the listener. The clients need no change.",
+	},
+})
+
+// blame is a root cause of a group's finding that lies in one broker's listeners.
+type blame struct {
+	broker             kafka.NodeID
+	cause, clause, fix string
+}
+
+// noteBrokers records which brokers may lock the group out, and which one does according to the leading cause.
+func (q *inquiry) noteBrokers(lead *judgment) {
+	switch f := q.finding; {
+	case lead != nil && lead.blamed != nil:
+		f.blame = &blame{*lead.blamed, lead.Name, lead.clause, joinSentences(lead.fix, q.commandLine(lead.command))}
+	case q.subject.IsGroup() && slices.Contains(stopping, q.symptom) && (lead == nil || lead.Name == "brokerUnreachable"):
+		for _, on := range q.unreachedBrokers() {
+			f.suspectedBrokers = append(f.suspectedBrokers, on.broker)
+		}
+	}
+}
+
+// maxNamedVictims limits the groups that one sidecar names for one broker.
+const maxNamedVictims = 20
+
+// lockouts collects, during a sweep, what the groups' findings say about the brokers.
+type lockouts struct {
+	victims   map[kafka.NodeID]*testimony.Victims
+	suspected []kafka.NodeID
+}
+
+func (l *lockouts) add(d *diagnosis) {
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		for _, id := range f.suspectedBrokers {
+			if !slices.Contains(l.suspected, id) {
+				l.suspected = append(l.suspected, id)
+			}
+		}
+		if f.blame == nil || f.Severity == Info {
+			continue
+		}
+		if l.victims == nil {
+			l.victims = make(map[kafka.NodeID]*testimony.Victims)
+		}
+		v := cmp.Or(l.victims[f.blame.broker], &testimony.Victims{Cause: f.blame.cause, Clause: f.blame.clause, Fix: f.blame.fix})
+		l.victims[f.blame.broker] = v
+		v.IsCritical = v.IsCritical || f.Severity == Critical
+		v.Since = min(cmp.Or(v.Since, never), cmp.Or(f.Since, d.now))
+		if !slices.Contains(v.Groups, d.ID) {
+			v.Count++
+			v.Groups = append(v.Groups, d.ID)[:min(v.Count, maxNamedVictims)]
+		}
+	}
+}
+
+// testify replaces what this process says about the brokers' victims.
+func (l *lockouts) testify(c *Checker) {
+	if c.view.Testimony == nil {
+		return
+	}
+	for b := range c.view.Image.Cluster().Brokers() {
+		c.view.Testimony.Update(b.ID, func(n *testimony.Node) {
+			n.Victims = l.victims[b.ID]
+			n.HasStalls = slices.Contains(l.suspected, b.ID)
+		})
+	}
+}
+
+// victimsOf merges what the witnesses say about the groups that a broker locks out. It returns nil if there are none.
+func (s *ClusterState) victimsOf(id kafka.NodeID) (all *testimony.Victims) {
+	for _, n := range s.Testimony[id] {
+		switch v := n.Victims; {
+		case v == nil:
+		case all == nil:
+			all = new(*v)
+		default:
+			all.Groups, all.Count = slices.Concat(all.Groups, v.Groups), all.Count+v.Count
+			all.Since, all.IsCritical = min(all.Since, v.Since), all.IsCritical || v.IsCritical
+		}
+	}
+	return all
+}
+
+func (d *diagnosis) checkClientsCannotConnect() {
+	id := d.broker()
+	v := d.cluster.victimsOf(id)
+	if v == nil {
+		return
+	}
+	f := Finding{Severity: Warning, Confidence: rebalance.Likely, Since: v.Since, SinceIsBound: true, Brokers: []kafka.NodeID{id}}
+	if v.IsCritical {
+		f.Severity = Critical
+	}
+	f.Groups = slices.Compact(slices.Sorted(slices.Values(v.Groups)))
+	f.MoreGroups = v.Count > len(v.Groups)
+	for b := range d.surroundings.image.Cluster().Brokers() {
+		if other := d.cluster.victimsOf(b.ID); b.ID != id && other != nil && other.Cause == v.Cause {
+			f.Brokers = append(f.Brokers, b.ID)
+		}
+	}
+	f.clause = v.Clause
+	f.reach.finding = func(effect *Finding) bool {
+		isAlike := effect.Kind == "clientsCannotConnect" || effect.Kind == certificateExpiring && v.Cause == "certificateExpired"
+		return isAlike && slices.Contains(f.Brokers, effect.Subject.NodeID())
+	}
+	if d.isReporterInformed() {
+		f.reach.group = func(_ *diagnosis, effect *Finding) bool { return effect.blame != nil && effect.blame.broker == id }
+	}
+	text := findingText{
+		Summary: "Clients have been unable to connect to " + d.subject.String() + d.lasting(&f),
+		Impact:  "The broker is running, but groups that depend on it have stopped.", Evidence: "Probably because " + v.Clause + ".", Remedy: v.Fix,
+	}
+	if len(f.Brokers) > 1 {
+		text.Detail = "The same holds for " + someNodes("broker", f.Brokers[1:]) + "."
+	}
+	candidate := rootcause.Candidate{Cause: v.Cause, Title: v.Cause, Verdict: rootcause.Supported, Evidence: text.Evidence}
+	if i := slices.IndexFunc(catalog, func(h hypothesis) bool { return h.Name == v.Cause }); i >= 0 {
+		candidate.Title = catalog[i].Title
+	}
+	f.Differential = &rootcause.Result{Symptom: stalled, Candidates: []rootcause.Candidate{candidate}}
+	d.add(f, text)
+}
+
+// isReporterInformed reports whether the sidecar that should report the cluster exchanges testimony. Otherwise it may run an
+// earlier release, and the groups must keep their own notifications.
+func (d *diagnosis) isReporterInformed() bool {
+	v := d.checker.view
+	for b := range v.Image.Cluster().Brokers() {
+		if !d.cluster.isDown(b.ID) {
+			witnesses := d.cluster.Testimony[b.ID]
+			return v.Scope == pipeline.All || len(witnesses) > 0 && witnesses[0].IsLocal()
+		}
+	}
+	return false
+}

@@ -1,0 +1,60 @@
+package rules
+
+import (
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// ClusterUnreachable is the kind of the outage of all brokers, when that also hides the metadata.
+var ClusterUnreachable = define(rule{
+	Kind: "clusterUnreachable", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: -3, Problem: severalDown,
+	Needs: Health | Metadata, IsFirsthand: true, Was: "was unreachable{for}",
+	Check: (*diagnosis).checkClusterUnreachable,
+	Manual: manual{
+		Meaning:     "All brokers are down.",
+		Evidence:    "Each refuses or drops connections.",
+		Confirm:     "`kafka-broker-api-versions.sh` fails.",
+		Fix:         "Find out why the brokers stopped, and start them.",
+		FalseAlarms: "A standalone process whose own network drops all packets sees the same.",
+	},
+})
+
+func (d *diagnosis) checkClusterUnreachable() {
+	s := d.sight()
+	if !s.isAllDown {
+		return
+	}
+	f := Finding{Severity: Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Brokers: s.failing}
+	f.clause = "no broker responds"
+	f.reach.victim = func(*pipeline.Group) bool { return true }
+	f.reach.finding = isOfKind(
+		"brokersDown", "brokerDown", brokerFlapping, brokerUnresponsive, offlinePartitions, underMinISRPartitions, underReplicated)
+	lasted := roughly(measure.AtLeast(max(0, d.now-f.Since)))
+	text := findingText{
+		Summary: "Kafka is down: no broker has responded for " + lasted, Impact: "Clients can neither read nor write.",
+		Remedy: "Read the end of each broker's log, and start the brokers that have exited.",
+	}
+	if s.since-f.Since > fencingDelay {
+		text.Summary = "Kafka is down again: its brokers have kept failing for " + lasted
+	}
+	brokers, state := "All "+humanize.Count(len(s.failing), "broker"), d.cluster.commonState(s.failing)
+	if len(s.failing) < max(3, d.cluster.Brokers) {
+		brokers = capitalized(someNodes("broker", s.failing))
+	}
+	if state != "" && state != testimony.Unreachable {
+		text.Evidence = brokers + " " + describeFailure(state, len(s.failing) > 1) + "."
+	}
+	if state == testimony.Unreachable {
+		text.Evidence = "All connections to them time out or find no route."
+		f.Confidence = rebalance.Likely
+		text.Summary = "Kafka is unreachable: no broker has responded for " + lasted
+		text.Impact = "Unless only kraftside's own network has failed, clients can neither read nor write."
+		text.Remedy = "Check the brokers' hosts and the network."
+	}
+	d.addCauseOfOutages(&text, s.failing)
+	d.add(f, text)
+}

@@ -1,0 +1,122 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// A cluster without a quorum writes no record about it, and its brokers keep serving their last metadata.
+var _ = define(rule{
+	Kind: "quorumLost", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: -2,
+	Needs: Health | Metadata, IsFirsthand: true, Was: "had no controller quorum{for}",
+	Check: (*diagnosis).checkQuorumLost,
+	Manual: manual{
+		Meaning:  "The controllers have no leader that a broker can reach.",
+		Evidence: "No broker's metadata offset advances, and DescribeQuorum times out.",
+		Confirm:  "`kafka-metadata-quorum.sh describe --status` fails.",
+		Fix:      "Bring a majority of the controllers back. Do not restart a broker until then.",
+		Limits:   "A sidecar that reaches nothing but its own broker assumes that it is cut off.",
+	},
+})
+
+var brokerUnresponsive = define(rule{
+	Kind: "brokerUnresponsive", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: -1, Problem: "brokerDown",
+	Symptom: brokerIsDown, Needs: Health | Metadata, IsFirsthand: true, Alert: Alerting{Kind: "brokerDown"}, Was: "did not respond{for}",
+	Check: (*diagnosis).checkBrokerUnresponsive,
+	Manual: manual{
+		Meaning:  "A broker has failed while no controller can replace it as a leader. It is sent as `brokerDown`.",
+		Evidence: "It no longer responds.",
+		Confirm:  "`kafka-broker-api-versions.sh` fails on it.",
+		Fix:      "Restore the quorum, without which the broker cannot start.",
+	},
+})
+
+func (d *diagnosis) checkQuorumLost() {
+	s, q := d.sight(), d.cluster.Quorum
+	if !s.isQuorumLost {
+		return
+	}
+	f := Finding{Severity: Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Confidence: rebalance.Likely}
+	f.clause = "the controller quorum has no leader"
+	// A broker that fails later is a second outage, and deserves its own notification.
+	together := slices.DeleteFunc(slices.Clone(s.failing), func(id kafka.NodeID) bool {
+		return d.cluster.isDown(id) || d.cluster.contactWith(id).Since > s.since+fencingDelay
+	})
+	f.reach.finding = func(effect *Finding) bool {
+		isTogether := effect.Kind == brokerUnresponsive && slices.Contains(together, effect.Subject.NodeID())
+		return isTogether || effect.Kind == quorumDegraded
+	}
+	lasted := roughly(measure.AtLeast(max(0, d.now-f.Since)))
+	text := findingText{
+		Summary:  "The controller quorum has had no leader that the brokers can reach for " + lasted,
+		Impact:   "Clients still work, but a failed broker cannot be replaced as leader.",
+		Evidence: "No broker receives metadata, and requests to the controllers time out.",
+		Remedy:   "Check the controllers and their network, and bring a majority back.",
+	}
+	if len(s.failing) > 0 {
+		text.Impact = fmt.Sprintf("%s %s down too, and no leader can be replaced.", capitalized(someNodes("broker", s.failing)), isOrAre(len(s.failing)))
+	}
+	if missing := q.Majority() - (len(q.Voters) - len(s.goneVoters)); missing > 0 && len(s.goneVoters) > 0 {
+		f.Confidence = rebalance.Certain
+		controllers := someNodes("controller", s.goneVoters)
+		text.Summary = "The controller quorum has had no leader for " + lasted
+		text.Evidence = capitalized(controllers) + " " + describeFailure("", len(s.goneVoters) > 1) + "."
+		text.Remedy = "Bring " + controllers + " back."
+		if missing < len(s.goneVoters) {
+			text.Remedy = fmt.Sprintf("Bring at least %d of %s back.", missing, controllers)
+		}
+	}
+	text.Remedy += " Do not restart a running broker until then."
+	d.add(f, text)
+}
+
+func (d *diagnosis) checkBrokerUnresponsive() {
+	s, id := d.sight(), d.broker()
+	isBlind := s.isAllDown || s.isQuorumLost
+	if !isBlind || !slices.Contains(s.failing, id) || d.cluster.isDown(id) {
+		return
+	}
+	contact := d.cluster.contactWith(id)
+	f := Finding{Severity: Critical, Since: contact.Since, SinceIsBound: true}
+	f.clause = d.subject.String() + " does not respond"
+	f.reach.victim = func(g *pipeline.Group) bool { return d.needsBroker(g, id) }
+	f.reach.group = func(g *diagnosis, _ *Finding) bool { return d.needsBroker(g.Group, id) }
+	text := findingText{
+		Summary:  d.subject.Title() + " has not responded for " + roughly(measure.AtLeast(max(0, d.now-contact.Since))),
+		Impact:   "The partitions that it leads are unavailable.",
+		Evidence: describeContact(contact), Remedy: "Read the end of its log, and start it if it has exited.",
+	}
+	if s.isQuorumLost {
+		text.Impact = "Its partitions are unavailable, because no controller can replace it."
+		f.addendum.Remedy = "Restore the controller quorum first, without which the broker cannot start. Do not restart another broker."
+	}
+	d.add(f, text)
+}
+
+// needsBroker reports whether a group depends on a broker that the metadata still lists as running: as an in-sync replica of a
+// subscribed partition or of the group's own, without which the high watermark stands still.
+func (d *diagnosis) needsBroker(g *pipeline.Group, id kafka.NodeID) bool {
+	for _, p := range (partitions{kafka.OffsetsTopic: {g.Partition}}).in(d.topics) {
+		if slices.Contains(p.Isr, id) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(g.SubscribedTopics, func(name string) bool {
+		topic, exists := d.topics.ByName(name)
+		if !exists {
+			return false
+		}
+		for _, p := range topic.Partitions() {
+			if slices.Contains(p.Isr, id) {
+				return true
+			}
+		}
+		return false
+	})
+}

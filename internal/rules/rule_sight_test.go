@@ -1,0 +1,106 @@
+package rules
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+func TestClusterUnreachable(t *testing.T) {
+	const effect = " (effect of clusterUnreachable)"
+	outage := []string{
+		"critical clusterUnreachable: the cluster", "critical brokerUnresponsive: broker 1" + effect,
+		"critical brokerUnresponsive: broker 2" + effect, "critical brokerUnresponsive: broker 3" + effect,
+	}
+	blindWith := func(state testimony.State, revise func(*testimony.Contact)) func(*testCluster) {
+		return func(c *testCluster) {
+			c.goBlind()
+			c.contact(state, revise, 1, 2, 3)
+		}
+	}
+	testClusterRule(t, ClusterUnreachable, clusterCases{
+		"all refuse":                           {blindWith(testimony.Refuses, nil), outage},
+		"all refuse since kraftside restarted": {blindWith(testimony.Refuses, neverWorked), outage},
+		"all time out":                         {blindWith(testimony.Unreachable, nil), outage},
+		"all are frozen":                       {blindWith(testimony.Hangs, nil), outage},
+		"addresses that never worked":          {blindWith(testimony.Unreachable, neverWorked), nil},
+		"kraftside's credentials are rejected": {blindWith(testimony.Responds, nil), nil},
+		"only the local broker responds": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, advancing, 1)
+			c.contact(testimony.Unreachable, nil, 2, 3)
+		}, nil},
+		"only the local broker is known to fail": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Refuses, nil, 1)
+		}, nil},
+		"the controllers still hear from the brokers": {func(c *testCluster) { c.contact(testimony.Unreachable, nil, 1, 2, 3) }, nil},
+	})
+}
+
+func TestQuorumLost(t *testing.T) {
+	lost := []string{"critical quorumLost: the cluster"}
+	withVoters := func(c *testCluster, gone ...kafka.NodeID) {
+		for id := 7; id <= 9; id++ {
+			c.Metadata(fmt.Sprintf(`RegisterControllerRecord {"controllerId":%d}`, id))
+		}
+		for _, id := range gone {
+			c.Testimony.Update(id, func(n *testimony.Node) { n.Controller = &testimony.Contact{State: testimony.Refuses, HasWorked: true} })
+		}
+		c.goBlind()
+	}
+	testClusterRule(t, "quorumLost", clusterCases{
+		"no broker reaches a controller": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, withoutControllers, 1, 2, 3)
+		}, lost},
+		"two of three controllers refuse connections": {func(c *testCluster) {
+			withVoters(c, 8, 9)
+			c.contact(testimony.Responds, withoutControllers, 1)
+		}, lost},
+		"two combined nodes have exited": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, withoutControllers, 1)
+			c.contact(testimony.Refuses, nil, 2, 3)
+		}, append(lost[:1:1],
+			"critical brokerUnresponsive: broker 2 (effect of quorumLost)", "critical brokerUnresponsive: broker 3 (effect of quorumLost)")},
+		"this host is cut off": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, withoutControllers, 1)
+			c.contact(testimony.Unreachable, nil, 2, 3)
+		}, nil},
+		"two brokers are cut off, and the third has a controller": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, withoutControllers, 1, 2)
+			c.contact(testimony.Responds, advancing, 3)
+		}, nil},
+		"a peer reads the metadata log": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, withoutControllers, 1, 2)
+			c.Testimony.Update(3, func(n *testimony.Node) { n.SeesQuorum = true })
+		}, nil},
+		"the controllers are idle": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, func(c *testimony.Contact) { c.StillSince = c.Since }, 1, 2, 3)
+		}, nil},
+	})
+}
+
+func TestBrokerUnresponsive(t *testing.T) {
+	testClusterRule(t, brokerUnresponsive, clusterCases{
+		"a broker exits during a lost quorum": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Responds, withoutControllers, 1, 2)
+			c.pass(time.Minute)
+			c.contact(testimony.Refuses, nil, 3)
+		}, []string{"critical quorumLost: the cluster", "critical brokerUnresponsive: broker 3"}},
+		"a sidecar has lost its own broker, whose peers report that": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Refuses, nil, 3)
+			c.Testimony.Update(1, func(n *testimony.Node) { n.SeesQuorum = true })
+		}, nil},
+	})
+}

@@ -27,12 +27,16 @@ func (s PartitionSample) Describe(singular, plural string) string {
 
 // MetadataUnavailable reports that neither a sidecar nor the peers that it can reach have current metadata. what and do
 // are the reason and the advice that /readyz gives.
-func MetadataUnavailable(what, do string) Diagnosis {
+// isOwnFault is set if Kafka is known to work.
+func MetadataUnavailable(what, do string, isOwnFault bool) Diagnosis {
+	place := "It may be cut off or misconfigured, and cannot tell whether Kafka works."
+	if isOwnFault {
+		place = "Kafka responds, so this is kraftside's own problem."
+	}
 	return Diagnosis{
-		Summary: "kraftside cannot read current cluster metadata, so it cannot detect new problems",
-		Evidence: "The controller quorum may have no leader, or the sidecar may be cut off. Its status is: " +
-			humanize.Escape(what) + ".",
-		Remedy: "Run kraftside status. The sidecar suggests: " + humanize.Escape(do) + ".",
+		Summary:  "kraftside cannot read current cluster metadata, so it cannot detect new problems",
+		Evidence: place + " Its status is: " + humanize.Escape(what) + ".",
+		Remedy:   "Run kraftside status. The sidecar suggests: " + humanize.Escape(do) + ".",
 	}
 }
 

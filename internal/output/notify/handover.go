@@ -142,3 +142,27 @@ func (n *Notifier) TakeOver(isOwn func(Key) bool) (firing []Key) {
 	}
 	return append(firing, n.Firing()...)
 }
+
+// Presume continues cluster alerts that a predecessor whose state is lost has probably sent, so that they are resolved. It does
+// nothing if any record of a cluster alert has survived, or exists for the same key. It must be called from the goroutine that calls
+// Update.
+func (n *Notifier) Presume(alerts []Alert) {
+	records := n.Records()
+	hasSurvived := slices.ContainsFunc(records, func(r Record) bool {
+		return r.Class == Cluster && r.IsFiring() && r.changedAt().Before(n.started)
+	})
+	if hasSurvived {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, a := range alerts {
+		isKnown := slices.ContainsFunc(records, func(r Record) bool { return r.Key == a.Key && r.changedAt().After(a.Since) })
+		if !isKnown && n.firing[a.Key] == nil {
+			now := time.Now()
+			n.firing[a.Key] = &firingAlert{
+				Alert: a, Severities: []string{a.Severity}, Announced: a.Severity, FiredAt: a.Since, confirmed: now, posted: now,
+			}
+		}
+	}
+}

@@ -21,7 +21,9 @@ const (
 	// or a restart leaves in a diagnosis.
 	resolveAfter = 30 * time.Second
 	// forgetAfter is how long an alert keeps firing while its status is unknown.
-	forgetAfter    = time.Hour
+	forgetAfter = time.Hour
+	// dormantFor is how long a cluster alert is then kept without being posted, so that a webhook still gets its resolution.
+	dormantFor     = 7 * 24 * time.Hour
 	repostInterval = time.Minute
 	// maxAlerts limits the alerts that fire at the same time.
 	maxAlerts = 1000
@@ -270,8 +272,8 @@ func (n *Notifier) advance(i *firingAlert, status Status, now time.Time) bool {
 	case Continues:
 		i.confirmed = now
 	case Unknown:
-		if now.Sub(i.confirmed) >= forgetAfter {
-			return false
+		if unconfirmed := now.Sub(i.confirmed); unconfirmed >= forgetAfter {
+			return i.Class == Cluster && unconfirmed < dormantFor
 		}
 	}
 	if i.endedAt = (time.Time{}); now.Sub(i.posted) >= repostInterval {

@@ -45,8 +45,9 @@ type Rules struct {
 	Claims     *Claims
 	PeerClaims func(context.Context) [][]byte
 
-	exchange  exchange
-	histories map[notify.Key]*claimHistory // of the last observation's claims
+	exchange    exchange
+	hasPresumed bool                         // see resolveOrphans
+	histories   map[notify.Key]*claimHistory // of the last observation's claims
 	// confirmedByOwner holds, for each alert about a group that has moved, since when the new owner reports the finding.
 	// Each observation starts a new map, and copies the entries that still hold.
 	confirmedByOwner map[notify.Key]time.Time
@@ -76,7 +77,8 @@ type Observation struct {
 	// previouslyConfirmed is the previous observation's confirmedByOwner.
 	previouslyConfirmed map[notify.Key]time.Time
 	// clusterProblems holds the severity of each cluster problem, including those that another alert or sidecar reports.
-	// It is nil if they are unknown.
+	// Unless seesAllProblems is set, it has only those that show without current metadata.
+	seesAllProblems          bool
 	clusterProblems          map[notify.Key]findings.Severity
 	hasUnavailablePartitions bool
 	isReporter               *bool // see reportsCluster
@@ -99,6 +101,7 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	if found := o.clusterAlerts(); len(found) > 0 && o.reportsCluster(ctx) {
 		o.Active = found
 	}
+	o.resolveOrphans(ctx)
 	for _, key := range r.Sender.Firing() {
 		if key.Class == notify.Finding && key.Cluster == cluster {
 			o.firingKinds[groupProblem{key.Group, findings.Kind(key.Kind).Problem()}] = key.Kind

@@ -32,6 +32,7 @@ type world struct {
 	reports    bool
 	firing     []notify.Key
 	sent       map[notify.Key]notify.Alert // the firing alerts, if a test needs more than their keys
+	presumed   []notify.Alert
 	groupRules *grouprules.List
 	ceded      bool // another sidecar has taken over the groups
 }
@@ -55,6 +56,8 @@ func simulate(t *testing.T, test func(*world)) {
 func (w *world) Firing() []notify.Key { return w.firing }
 
 func (w *world) FiringAlert(key notify.Key) notify.Alert { return w.sent[key] }
+
+func (w *world) Presume(alerts []notify.Alert) { w.presumed = append(w.presumed, alerts...) }
 
 func (w *world) Learn([]notify.Record) {}
 

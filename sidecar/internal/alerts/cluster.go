@@ -12,10 +12,12 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/authority"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -23,13 +25,8 @@ import (
 // clusterAlerts returns the alerts for the findings about the cluster and its brokers, and sets o.clusterProblems. A finding that
 // another one explains has no alert.
 func (o *Observation) clusterAlerts() (all []notify.Alert) {
-	if o.freshness.Metadata() != pipeline.Current {
-		return o.blindnessAlerts()
-	}
-	observations, isKnown := o.checker.ObserveCluster()
-	if !isKnown {
-		return nil
-	}
+	observations, isComplete := o.checker.ObserveCluster()
+	o.seesAllProblems = isComplete
 	o.clusterProblems = make(map[notify.Key]findings.Severity)
 	for n := range observations {
 		d := &observations[n]
@@ -47,7 +44,18 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			}
 		}
 	}
+	if o.freshness.Metadata() != pipeline.Current && !o.isBlindedByOutage() {
+		all = append(all, o.blindnessAlerts()...)
+	}
 	return all
+}
+
+// isBlindedByOutage reports whether an outage accounts for the metadata not being current. While brokers keep failing, that shows only
+// from time to time.
+func (o *Observation) isBlindedByOutage() bool {
+	return o.hasUnavailablePartitions || slices.ContainsFunc(o.view.Incidents.About(subject.OfCluster()), func(i *incident.Incident) bool {
+		return i.Peak.Severity == string(findings.Critical) && o.now.UnixMilli()-i.SeenAt < recoveryTime
+	})
 }
 
 // blindnessAlerts returns the alert that the metadata is not current, unless it is still loading.
@@ -57,12 +65,15 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 	}
 	a := notify.Alert{
 		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: "metadataUnavailable"}, Severity: string(findings.Warning),
-		Confidence: string(rebalance.Certain), Place: string(rootcause.InCluster), URL: o.link("sidecars", nil),
+		Confidence: string(rebalance.Certain), Place: string(rootcause.UnknownPlace), URL: o.link("sidecars", nil),
 	}
 	if o.view.Image.Provenance().Polled() {
 		a.Confidence = string(rebalance.Likely)
 	}
-	text := wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do)
+	brokersRespond, haveControllers := rules.BrokersRespond(o.view.Testimony.Snapshot(o.now.UnixMilli()))
+	isRejected := o.view.Metadata.Problem != nil && o.view.Metadata.Problem.Kind == metadatalog.NotAuthorized
+	isOwnFault := haveControllers || isRejected || brokersRespond && o.view.Image.Provenance().Polled()
+	text := wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do, isOwnFault)
 	a.Answer.Add(shortanswer.What, shortanswer.Essential, text.Summary)
 	a.Answer.Add(shortanswer.Why, shortanswer.Evidence, text.Evidence)
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, text.Remedy)
@@ -79,11 +90,11 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 		Since: timeOf(s.Since), MinDuration: time.Duration(alerting.After) * time.Millisecond,
 	}
 	mayMissTopics := o.view.Metadata.TopicsHidden || o.view.Image.Provenance().Polled()
-	if mayMissTopics && s.Kind != "quorumDegraded" {
+	if mayMissTopics && s.Kind != "quorumDegraded" && !rules.Kind(s.Kind).IsFirsthand() {
 		a.Answer = slices.Clone(a.Answer)
 		a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+wording.PartitionCountsPartial(o.view.Metadata.TopicsHidden)+".")
 	}
-	if len(s.Brokers) > 0 {
+	if len(s.Brokers) > 0 && s.Kind != string(rules.ClusterUnreachable) {
 		a.Broker = fmt.Sprint(s.Brokers[0])
 	}
 	if s.Incident != nil {
@@ -98,11 +109,15 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 	return a
 }
 
+// outageKinds lists the alert kinds that one outage can alternate between, because it hides the metadata while all brokers are down.
+var outageKinds = []string{"brokerDown", string(rules.ClusterUnreachable)}
+
 // continueOutage gives a critical alert the key of a firing alert about one of its brokers. An outage is then one alert, although its
 // brokers fail and return at different times.
 func (o *Observation) continueOutage(a *notify.Alert) {
 	firing := slices.DeleteFunc(slices.Clone(o.Sender.Firing()), func(key notify.Key) bool {
-		return key.Class != a.Class || key.Cluster != a.Cluster || key.Kind != a.Kind
+		isSameOutage := key.Kind == a.Kind || slices.Contains(outageKinds, key.Kind) && slices.Contains(outageKinds, a.Kind)
+		return key.Class != a.Class || key.Cluster != a.Cluster || !isSameOutage
 	})
 	// Continuing a warning would escalate it, and page again for an outage that already has a critical alert.
 	severity := func(key notify.Key) findings.Severity { return findings.Severity(o.Sender.FiringAlert(key).Severity) }
@@ -117,7 +132,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 			continue
 		}
 		if a.Incident != "" {
-			o.view.Incidents.SetAlertKind(a.Subject, findings.Kind(a.CurrentKind).Problem(), a.Kind)
+			o.view.Incidents.SetAlertKind(a.Subject, findings.Kind(a.CurrentKind).Problem(), key.Kind)
 		}
 		if len(a.Brokers) < len(earlier.Brokers) && earlier.Incident != "" { // the resolution tells the whole outage
 			a.Subject, a.Incident = earlier.Subject, earlier.Incident
@@ -148,10 +163,10 @@ func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify
 		return notify.Transferred
 	}
 	switch severity, exists := o.clusterProblems[a.Key]; {
-	case o.clusterProblems == nil:
-		return notify.Unknown
 	case exists && severity.Compare(findings.Severity(a.Severity)) <= 0:
 		return notify.Continues
+	case !o.seesAllProblems:
+		return notify.Unknown
 	}
 	for _, i := range o.view.Incidents.About(a.Subject) {
 		isOwn := i.ID == a.Incident || i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End

@@ -21,6 +21,7 @@ type Sender interface {
 	Firing() []notify.Key
 	FiringAlert(notify.Key) notify.Alert
 	Learn([]notify.Record)
+	Presume([]notify.Alert)
 	TakeOver(isOwn func(notify.Key) bool) (firing []notify.Key)
 	ProgressOf(*notify.Alert) notify.Progress
 }

@@ -64,6 +64,11 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 	}
 	s.awaitConfigs(ctx)
 	s.readReplicaLag(ctx, new(replicalag.Meter))
+	if s.contacts != nil && c.Focus == "" && s.View().MetadataKnown() {
+		progress("checking the controllers")
+		awaitCondition(ctx, maxStall, s.contacts.IsSettled)
+	}
+	s.hasAnswered.Store(true)
 	s.pipeline.Tick(time.Now())
 	s.updateIncidents()
 	return s.server.handler, nil

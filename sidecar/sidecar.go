@@ -31,6 +31,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/sidecar/internal/alerts"
+	"github.com/kraftside/kraftside/sidecar/internal/contact"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
@@ -63,6 +64,7 @@ type Sidecar struct {
 	loadOrder    *loadorder.Order
 	brokerLog    *brokerLog
 	testimony    *testimony.Registry
+	contacts     *contact.Watcher // nil without bootstrap brokers
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]
@@ -85,6 +87,7 @@ type Sidecar struct {
 	follows      bool                // started by Follow, and therefore running in a container
 	listed       chan []kafka.NodeID // receives the first list of brokers; nil unless Look has a focus
 	askedAt      time.Time           // when Look was called, or zero
+	hasAnswered  atomic.Bool         // Look has returned
 	claims       alerts.Claims
 	notices      alerts.Notices
 	notifier     atomic.Pointer[notify.Notifier] // nil without notifications
@@ -186,6 +189,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 		return nil, err
 	}
 	if s.clients, err = newClients(c, version, s.meter); err == nil {
+		s.contacts = s.newContacts()
 		s.admin, err = s.newAdmin()
 	}
 	if err == nil {
@@ -267,6 +271,7 @@ func (s *Sidecar) openPipeline() {
 	p, lost := pipeline.New(pipeline.Options{
 		BrokerLog:  s.brokerLog.events(),
 		Testimony:  s.testimony,
+		Watches:    !s.isOneShot(),
 		Connection: s.toolConnection(),
 		NodeID:     s.node,
 		Scope:      s.scope,

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/pipeline"
 )
 
 const (
@@ -58,6 +59,9 @@ func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
 	if len(s.config.Kafka.Bootstrap) > 0 {
 		all["unreadable group polling"] = s.pollUnreadableGroups
 	}
+	if s.contacts != nil && s.config.Focus == "" {
+		all["the listener checks"] = s.contacts.Run
+	}
 	if len(s.config.Connect.StatusTopics) > 0 {
 		all["the Kafka Connect status tail"] = s.readConnectStatus
 	}
@@ -84,6 +88,9 @@ func (s *Sidecar) periodicTasks() tasks {
 	}
 	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {
 		all["topic offset polling"] = s.pollTopicOffsets
+	}
+	if s.scope == pipeline.Local {
+		all["the testimony exchange"] = s.exchangeTestimony
 	}
 	if s.notifies() {
 		maps.Copy(all, s.notifyTasks()) // which also maintain the incidents

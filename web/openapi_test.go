@@ -237,7 +237,7 @@ var recordedRequests = map[int][]string{
 		"/v1/offset-events", "/v1/offset-events?group=payments&topic=orders&since=2026-01-01T00:00:00Z",
 		`/v1/broker-log {"group":"payments","topics":["orders"],"offsetsPartition":0,"hosts":["10.0.0.1"]}`,
 		"/v1/diagnosis", "/v1/diagnosis?broker=2", "/v1/diagnosis?topic=orders", "/v1/incidents?subjects=all",
-		"/v1/alert-claims", "/v1/alert-records", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
+		"/v1/alert-claims", "/v1/alert-records", "/v1/testimony", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
 		"/v1/lag?group=payments", "/v1/report", "/v1/report?group=payments&since=2026-01-01T00:00:00Z", "/v1/summaries?keywords=true",
 		"/v1/coverage", "/v1/coverage?group=payments",
 		"/v1/changes?limit=1000", "/v1/changes?topic=returns&limit=1",

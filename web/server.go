@@ -202,6 +202,7 @@ func (s *Server) handlers() map[string]http.Handler {
 	all["/v1/whatif"] = poster(inV1(s.whatif))
 	v1("/v1/alert-claims", s.alertClaims)
 	v1("/v1/alert-records", s.alertRecords)
+	v1("/v1/testimony", s.testimony)
 	all["/v1/backfill"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.backfill))))
 	// This route has its own limiter, because all peers poll it constantly and their requests block while the broker
 	// hangs.

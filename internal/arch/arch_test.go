@@ -190,6 +190,8 @@ var layers = map[string]layer{
 		imports: []string{"findings", "health", "lag", "internal/answer/incident", "internal/process/pause", "internal/process/supervisor", "metadatalog", "groups/offsetslog", "image", "groups", "topichash", "rebalance", "store", "pipeline", "web/api"}},
 	"sidecar/internal/logtail": {
 		why: "follows a broker's application log in files or datagrams", imports: []string{"internal/process/pause"}},
+	"sidecar/internal/contact": {why: "checks whether brokers and controllers respond, and when their certificates expire",
+		imports: []string{"image", "pipeline", "internal/connection/inflight", "internal/connection/kafkaclient", "internal/connection/refusal", "internal/process/pause"}},
 	"sidecar/internal/connectstatus": {
 		why:     "reads a Kafka Connect status topic",
 		imports: []string{"internal/connection/backpressure", "internal/connection/inflight", "image", "internal/evidence/connect", "internal/recordbatch", "internal/connection/refusal"}},
@@ -209,10 +211,10 @@ var layers = map[string]layer{
 		why: "measures how far out-of-sync replicas are behind their leaders", imports: []string{"health"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
-		imports: []string{"image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
+		imports: []string{"metadatalog", "image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
 		imports: []string{"admin", "internal/recordbatch", "internal/evidence/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
@@ -242,7 +244,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/facts/authority", "internal/process/pause", "cmd/internal/cli", "internal/process/textfile", "web/api", "whatif"}},
 	"cmd/internal/answer": {
 		why:     "output of the query commands and the web UI: human-readable text and JSON values",
-		imports: []string{"cmd/internal/cli", "internal/evidence/applog", "internal/evidence/workload", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/rules/rootcause", "internal/output/display"}},
+		imports: []string{"internal/rules", "cmd/internal/cli", "internal/evidence/applog", "internal/evidence/workload", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/rules/rootcause", "internal/output/display"}},
 	"cmd/internal/target": {
 		why:     "stores the user's names for clusters",
 		imports: []string{"cmd/internal/cli", "internal/process/textfile"}},

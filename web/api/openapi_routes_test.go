@@ -354,6 +354,12 @@ func routes(s *schemas) []route {
 			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
 		},
 		{
+			pattern: "GET /v1/testimony", id: "getTestimony", tag: "Peers", summary: "Get what a peer has read about the brokers",
+			description: "Sidecars use this route to share the state of their brokers' disks, logs and listeners. The response is in an " +
+				"internal format.",
+			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
+		},
+		{
 			pattern: "POST /v1/backfill", id: "getBackfill", tag: "Peers", summary: "Get the history that a peer lacks",
 			description: "Sidecars use this route to copy history from each other. The request needs the " +
 				"`Kraftside-Peer` header. Both bodies are CBOR documents in an internal format.",

@@ -36,7 +36,9 @@ const (
 
 // Kafka configures connections to brokers.
 type Kafka struct {
-	Bootstrap []string // HOST:PORT
+	// ProbeListeners allows connections that only check a listener.
+	ProbeListeners bool
+	Bootstrap      []string // HOST:PORT
 	// CommandConfig is the path of a Kafka client's configuration file. IgnoredProperties lists its unused properties.
 	CommandConfig     string
 	IgnoredProperties []string
@@ -102,6 +104,8 @@ func (k *Kafka) settings() []setting {
 			"broker addresses; one reachable broker is enough to discover the rest; also --bootstrap-server"},
 		{"command-config", filePath(&k.CommandConfig), "client.properties file of Kafka's tools or librdkafka, " +
 			"which provides the kafka settings that are not set otherwise; also --command-config"},
+		{"probe-listeners", boolean(&k.ProbeListeners), "check that the advertised listeners respond, and when their " +
+			"certificates expire: hourly, and more often during a fault"},
 	}, k.Security.settings(), k.SASL.AWS.settings())
 }
 

@@ -9,6 +9,7 @@ metadata:
 kafka:
   bootstrap: ['a:1', 'b:2']
   command-config: ""
+  probe-listeners: true
   tls:
     enabled: true
     ca-file: ""

@@ -1,0 +1,85 @@
+package sidecar
+
+import (
+	"context"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/sidecar/internal/contact"
+)
+
+// newContacts returns the watcher of the brokers' and the controllers' listeners, or nil without bootstrap brokers.
+func (s *Sidecar) newContacts() *contact.Watcher {
+	if s.clients.brokers == nil {
+		return nil
+	}
+	c := contact.Config{
+		View: s.View, Testimony: s.testimony, Local: kafka.NoNode,
+		Brokers:     s.networkOf(s.clients.brokerAccess, s.clients.budget),
+		Controllers: s.networkOf(s.clients.controllerAccess, nil),
+		IsHurried:   func() bool { return s.isOneShot() && !s.hasAnswered.Load() },
+		Offset: func(ctx context.Context, id kafka.NodeID) (kafka.Offset, error) {
+			resp, err := kafkaclient.APIVersions(ctx, backpressure.Broker(s.clients.queries, id))
+			if err != nil {
+				return kafka.UnknownOffset, err
+			}
+			return kafka.Offset(resp.FinalizedFeaturesEpoch), nil
+		},
+		Quorum: func(ctx context.Context, via kafka.NodeID) error {
+			_, err := metadatalog.DescribeReplication(ctx, backpressure.Broker(s.clients.quorum, via))
+			return err
+		},
+	}
+	if s.scope == pipeline.Local {
+		c.Local = s.node
+	}
+	// A source that fetches from the controllers may need all connections that invariant 8 allows, and its attempts show the same.
+	m := &s.config.Metadata
+	if readsFiles := m.Dir != "" && (len(m.Controllers) == 0 || m.Source == config.SourceDir); !readsFiles {
+		c.Controllers.Probe = nil
+	}
+	return contact.New(c)
+}
+
+func (s *Sidecar) networkOf(access *kafkaclient.Access, budget *kafkaclient.Budget) contact.Network {
+	n := contact.Network{LastAttempt: access.LastAttempt, UsesTLS: access.UsesTLS()}
+	if s.config.Kafka.ProbeListeners {
+		n.Probe = func(ctx context.Context, address string, usesTLS bool) kafkaclient.Attempt {
+			return access.Probe(ctx, address, usesTLS, budget)
+		}
+	}
+	return n
+}
+
+// The testimony is exchanged every testimonyInterval, and more often while something is wrong.
+const (
+	testimonyInterval       = 15 * time.Second
+	urgentTestimonyInterval = 5 * time.Second
+)
+
+// exchangeTestimony fetches what the peers have read about their brokers, until ctx is done.
+func (s *Sidecar) exchangeTestimony(ctx context.Context) {
+	for last := (time.Time{}); pause.For(ctx, urgentTestimonyInterval) == nil; {
+		v := s.View()
+		isUrgent := v.Freshness(time.Now()).Metadata() != pipeline.Current || hasFencedBroker(v)
+		if v.MetadataKnown() && (isUrgent || time.Since(last) >= testimonyInterval-time.Second) {
+			last = time.Now()
+			s.testimony.Learn(s.server.handler.PeerTestimony(ctx), last.UnixMilli())
+		}
+	}
+}
+
+func hasFencedBroker(v *pipeline.View) bool {
+	for b := range v.Image.Cluster().Brokers() {
+		if b.Fenced {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,228 @@
+package contact
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+const (
+	// listenerInterval is the time between two probes of a healthy listener.
+	listenerInterval = time.Hour
+	// doubtInterval replaces it when groups have just stalled on the broker, its certificate is about to expire, or a listener that
+	// used to work has failed.
+	doubtInterval = 30 * time.Second
+	// renewalInterval replaces it while a renewal is overdue, and for a listener that has been in doubt for listenerInterval.
+	renewalInterval = 5 * time.Minute
+	maxListeners    = 8
+)
+
+// node is what is known about one role of a node.
+type node struct {
+	role
+	incarnation kafka.UUID
+	isFenced    bool
+	isSuspect   bool
+	listeners   []*listener
+	stallsSince time.Time // zero unless groups are stalled on the broker
+
+	contact   testimony.Contact // At is 0 if it has none
+	checkedAt time.Time         // when the last check of the contact began
+	offset    kafka.Offset      // valid if offsetAt is not 0
+	offsetAt  int64             // the first check that found it
+}
+
+// listener is an advertised listener.
+type listener struct {
+	testimony.Listener
+	usesTLS bool
+	// isStale is set if the node has restarted since the last check.
+	isStale bool
+	// probedAt is when the last probe began, and failingSince when a listener that has worked first failed.
+	probedAt     time.Time
+	failingSince int64
+}
+
+// register follows a node's registration. Polled metadata has no address for a fenced broker, which keeps its last one.
+func (n *node) register(endPoints []image.EndPoint, incarnation kafka.UUID, isFenced, defaultTLS bool) {
+	hasRestarted := incarnation != n.incarnation || n.isFenced && !isFenced
+	n.incarnation, n.isFenced = incarnation, isFenced
+	if len(endPoints) == 0 {
+		return
+	}
+	var next []*listener
+	for _, e := range endPoints[:min(len(endPoints), maxListeners)] {
+		l := &listener{Listener: testimony.Listener{Name: e.Name, Address: net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))}}
+		if i := slices.IndexFunc(n.listeners, func(old *listener) bool { return old.Name == e.Name }); i >= 0 {
+			if old := n.listeners[i]; old.Address == l.Address {
+				l = old
+			} else {
+				l.ReplacesWorking = old.HasWorked || old.ReplacesWorking
+			}
+		}
+		l.usesTLS = usesTLS(e.SecurityProtocol, defaultTLS)
+		l.isStale = l.isStale || hasRestarted
+		next = append(next, l)
+	}
+	n.listeners = next
+}
+
+// usesTLS takes the ID of a SecurityProtocol, which is negative if it is unknown.
+func usesTLS(protocol int16, byDefault bool) bool {
+	const ssl, saslSSL = 1, 3
+	return protocol == ssl || protocol == saslSSL || protocol < 0 && byDefault
+}
+
+// takeAttempts learns from the connections that kraftside has opened anyway.
+func (n *node) takeAttempts(network Network) {
+	for _, l := range n.listeners {
+		if a := network.LastAttempt(l.Address); a.State != "" && a.At.UnixMilli() > l.At {
+			l.take(a, n.isFenced)
+			l.IsRejected = a.IsRejected
+		}
+	}
+}
+
+func (l *listener) take(a kafkaclient.Attempt, isFenced bool) {
+	if a.State == "" {
+		return
+	}
+	l.State, l.At = a.State, a.At.UnixMilli()
+	if a.State != testimony.Responds {
+		l.failingSince = cmp.Or(l.failingSince, l.At)
+		l.isStale = l.isStale && isFenced
+		return
+	}
+	l.IsRejected = l.IsRejected && a.Certificate == l.Certificate
+	l.Certificate, l.failingSince = a.Certificate, 0
+	l.HasWorked, l.ReplacesWorking, l.isStale = true, false, false
+}
+
+// dueListeners returns the listeners to probe. hasStalls is set if groups are stalled on the broker.
+func (n *node) dueListeners(now time.Time, hasStalls bool) (due []*listener) {
+	if n.stallsSince = cmp.Or(n.stallsSince, now); !hasStalls {
+		n.stallsSince = time.Time{}
+	}
+	isInDoubt := hasStalls && now.Sub(n.stallsSince) < renewalInterval
+	for _, l := range n.listeners {
+		last := max(l.At, l.probedAt.UnixMilli())
+		isDue := now.UnixMilli()-last >= l.interval(now.UnixMilli(), isInDoubt).Milliseconds()
+		if isDue || l.isStale && now.Sub(l.probedAt) >= doubtInterval {
+			due = append(due, l)
+		}
+	}
+	return due
+}
+
+func (l *listener) interval(now int64, isInDoubt bool) time.Duration {
+	isRecent := func(at int64) bool { return max(now-at, at-now) < listenerInterval.Milliseconds() }
+	isFailing := l.failingSince != 0 && (l.HasWorked || l.ReplacesWorking)
+	isOverdue := l.Certificate.NotAfter != 0 && now >= l.Certificate.WarnsFrom()
+	switch {
+	case isInDoubt && (l.HasWorked || l.ReplacesWorking), isFailing && isRecent(l.failingSince), isOverdue && isRecent(l.Certificate.NotAfter):
+		return doubtInterval
+	case isFailing, isOverdue:
+		return renewalInterval
+	}
+	return listenerInterval
+}
+
+// bestListener returns the listener that says most about the node: one that kraftside uses, or else one that has worked. It is nil
+// if the node has none.
+func (n *node) bestListener(network Network) (best *listener) {
+	rank := func(l *listener) (points int) {
+		if l.HasWorked {
+			points += 2
+		}
+		if network.LastAttempt(l.Address).State != "" {
+			points++
+		}
+		return points
+	}
+	for _, l := range n.listeners {
+		if best == nil || rank(l) > rank(best) {
+			best = l
+		}
+	}
+	return best
+}
+
+func (n *node) isContactDue(now time.Time) bool {
+	c := &n.contact
+	isFailing := c.State != testimony.Responds
+	lasted := time.Duration(c.At-c.Since) * time.Millisecond
+	switch {
+	case n.isSuspect && isFailing && lasted >= listenerInterval:
+		return now.Sub(n.checkedAt) >= slowAfter
+	case n.isSuspect && lasted >= slowAfter:
+		return now.Sub(n.checkedAt) >= slowInterval
+	}
+	return true
+}
+
+func (n *node) compareWait(other *node) int {
+	return cmp.Or(n.checkedAt.Compare(other.checkedAt), cmp.Compare(n.id, other.id))
+}
+
+func (n *node) forgetContact() {
+	n.contact = testimony.Contact{}
+	n.offsetAt = 0
+}
+
+// takeState records the result of a check of the contact.
+func (n *node) takeState(state testimony.State, l *listener, at int64) {
+	c := &n.contact
+	// The accept queue of a frozen process fills up, and the kernel then drops further connections.
+	if state == testimony.Unreachable && c.State == testimony.Hangs {
+		state = testimony.Hangs
+	}
+	if c.At == 0 || (state == testimony.Responds) != (c.State == testimony.Responds) {
+		c.Since = at
+	}
+	c.State, c.At = state, at
+	c.HasWorked = c.HasWorked || state == testimony.Responds
+	if l != nil {
+		c.Address = l.Address
+		c.HasWorked = c.HasWorked || l.HasWorked
+	}
+}
+
+// takeOffset records the metadata offset that a broker has applied, which is negative if it is unknown.
+func (n *node) takeOffset(offset kafka.Offset, at int64) {
+	c := &n.contact
+	c.Advances = offset >= 0 && n.offsetAt != 0 && offset > n.offset
+	switch {
+	case offset < 0 && c.State == testimony.Responds: // one request has failed
+	case offset < 0:
+		c.StillSince, c.Quorum = 0, ""
+	case n.offsetAt == 0 || offset != n.offset:
+		n.offset, n.offsetAt = offset, at
+		c.StillSince, c.Quorum = 0, ""
+	default:
+		c.StillSince = n.offsetAt
+	}
+}
+
+// testify returns the node's contact, or nil if nothing is wrong or nothing is known.
+func (n *node) testify() *testimony.Contact {
+	if !n.isSuspect || n.contact.State == "" {
+		return nil
+	}
+	return new(n.contact)
+}
+
+func (n *node) checkedListeners() (all []testimony.Listener) {
+	for _, l := range n.listeners {
+		if l.At != 0 && !l.isStale {
+			all = append(all, l.Listener)
+		}
+	}
+	return all
+}

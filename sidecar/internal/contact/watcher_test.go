@@ -1,0 +1,225 @@
+package contact
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/webtest"
+)
+
+// world has brokers 1 to 3, each with the listeners INTERNAL and EXTERNAL.
+type world struct {
+	*webtest.Cluster
+	registry *testimony.Registry
+
+	mu          sync.Mutex
+	states      map[string]testimony.State // by address; the default is Responds
+	certificate testimony.Validity
+	hasNoQuorum bool
+	probes      map[string]int
+	requests    int
+	questions   int
+}
+
+func internalAddress(id kafka.NodeID) string { return fmt.Sprintf("kafka-%d:9091", id) }
+
+func simulate(t *testing.T, local kafka.NodeID, mayProbe bool, test func(*world)) {
+	synctest.Test(t, func(t *testing.T) {
+		<-time.After(time.Until(time.Unix(1_700_000_000, 0))) // the time at which the cluster's clock starts
+		w := &world{registry: testimony.NewRegistry(local), states: make(map[string]testimony.State), probes: make(map[string]int)}
+		w.Cluster = webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Testimony: w.registry})
+		for id := range kafka.NodeID(3) {
+			w.register(id+1, 1, 9092)
+		}
+		w.MetadataProgress(metadatalog.Progress{})
+		c := Config{
+			View: w.View, Testimony: w.registry, Local: local, Offset: w.offset, Quorum: w.quorum, IsHurried: func() bool { return false },
+			Brokers: Network{LastAttempt: func(string) kafkaclient.Attempt { return kafkaclient.Attempt{} }},
+		}
+		if mayProbe {
+			c.Brokers.Probe = w.probe
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		running.Go(func() { New(c).Run(ctx) })
+		defer running.Wait()
+		defer cancel()
+		pass(time.Minute)
+		test(w)
+	})
+}
+
+func pass(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
+
+func (w *world) register(id kafka.NodeID, incarnation, externalPort int) {
+	w.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"incarnationId":"$%d","fenced":false,"endPoints":[`+
+		`{"name":"EXTERNAL","host":"kafka-%[1]d","port":%[3]d,"securityProtocol":1},{"name":"INTERNAL","host":"kafka-%[1]d","port":9091}]}`,
+		id, incarnation, externalPort))
+}
+
+func (w *world) change(f func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f()
+}
+
+func (w *world) probe(_ context.Context, address string, usesTLS bool) kafkaclient.Attempt {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.probes[address]++
+	a := kafkaclient.Attempt{At: time.Now(), State: w.states[address]}
+	if a.State == "" {
+		a.State = testimony.Responds
+		if usesTLS {
+			a.Certificate = w.certificate
+		}
+	}
+	return a
+}
+
+func (w *world) offset(_ context.Context, id kafka.NodeID) (kafka.Offset, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch w.requests++; {
+	case w.states[internalAddress(id)] != "":
+		return 0, errors.New("no response")
+	case w.hasNoQuorum:
+		return 100, nil
+	}
+	return kafka.Offset(time.Now().Unix()), nil
+}
+
+func (w *world) quorum(context.Context, kafka.NodeID) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.questions++
+	return kerr.RequestTimedOut
+}
+
+func (w *world) own(id kafka.NodeID) testimony.Node {
+	return w.registry.Reports(0)[0].Nodes[id-1]
+}
+
+func (w *world) goBlind() { w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()}) }
+
+func (w *world) stop(id kafka.NodeID, state testimony.State) {
+	w.change(func() { w.states[internalAddress(id)], w.states[fmt.Sprintf("kafka-%d:9092", id)] = state, state })
+}
+
+func (w *world) fence(id kafka.NodeID) {
+	w.Metadata(fmt.Sprintf(`BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":1,"fenced":1}`, id))
+	w.MetadataProgress(metadatalog.Progress{})
+}
+
+func TestHealthyClusterIsProbedHourly(t *testing.T) {
+	simulate(t, 2, true, func(w *world) {
+		pass(10 * time.Hour)
+		assert.Equal(t, map[string]int{"kafka-2:9091": 11, "kafka-2:9092": 11}, w.probes, "a sidecar probes only its own broker")
+		assert.Zero(t, w.requests+w.questions)
+		assert.Nil(t, w.own(2).Contact)
+		assert.True(t, w.own(2).SeesQuorum)
+	})
+}
+
+func TestFencedBrokerIsCheckedWithBackoff(t *testing.T) {
+	simulate(t, kafka.NoNode, true, func(w *world) {
+		w.stop(3, testimony.Hangs)
+		w.fence(3)
+		pass(20 * time.Second)
+		w.stop(3, testimony.Unreachable) // its accept queue is full
+		pass(2 * time.Hour)
+		c := w.own(3).Contact
+		require.True(t, c.Fails())
+		assert.Equal(t, testimony.Hangs, c.State)
+		assert.Less(t, w.probes["kafka-3:9091"]+w.probes["kafka-3:9092"], 15+4*60+60)
+		assert.Nil(t, w.own(1).Contact)
+	})
+}
+
+func TestProbesCanBeTurnedOff(t *testing.T) {
+	simulate(t, kafka.NoNode, false, func(w *world) {
+		w.hasNoQuorum = true
+		w.stop(3, testimony.Refuses)
+		w.goBlind()
+		pass(time.Minute)
+		assert.Nil(t, w.own(3).Contact, "a failed request may be kraftside's own fault")
+		assert.NotZero(t, w.own(1).Contact.StillSince)
+	})
+}
+
+func TestLostQuorum(t *testing.T) {
+	simulate(t, kafka.NoNode, true, func(w *world) {
+		w.change(func() { w.hasNoQuorum = true })
+		w.goBlind()
+		pass(10 * time.Minute)
+		var states []testimony.State
+		for id := range kafka.NodeID(3) {
+			c := w.own(id + 1).Contact
+			assert.Greater(t, c.At-c.StillSince, (9 * time.Minute).Milliseconds())
+			states = append(states, c.Quorum)
+		}
+		assert.Contains(t, states, testimony.Hangs)
+		assert.LessOrEqual(t, w.questions, 30, "one broker is asked at most every 20 s")
+
+		w.change(func() { w.hasNoQuorum = false })
+		pass(slowInterval + roundInterval)
+		assert.True(t, w.own(1).Contact.Advances)
+		w.MetadataProgress(metadatalog.Progress{})
+		pass(roundInterval)
+		assert.Nil(t, w.own(1).Contact)
+	})
+}
+
+func TestSidecarLeavesABrokerToItsOwnSidecar(t *testing.T) {
+	simulate(t, 1, true, func(w *world) {
+		w.stop(2, testimony.Refuses)
+		w.stop(3, testimony.Refuses)
+		w.registry.Learn([]testimony.Report{{Witness: 2, Nodes: []testimony.Node{{ID: 2}}}}, time.Now().UnixMilli())
+		w.fence(2)
+		w.fence(3)
+		pass(30 * time.Second)
+		assert.Nil(t, w.own(2).Contact)
+		assert.Equal(t, testimony.Refuses, w.own(3).Contact.State)
+		assert.False(t, w.own(3).Contact.Fails(), "that address has never worked from here")
+	})
+}
+
+func TestChangedListener(t *testing.T) {
+	simulate(t, 1, true, func(w *world) {
+		w.change(func() { w.states["kafka-1:9999"] = testimony.Refuses })
+		w.register(1, 2, 9999)
+		w.MetadataProgress(metadatalog.Progress{})
+		pass(2 * roundInterval)
+		l := w.own(1).Listeners[0]
+		assert.Equal(t, []any{"kafka-1:9999", testimony.Refuses, true}, []any{l.Address, l.State, l.ReplacesWorking})
+	})
+}
+
+func TestRenewedCertificateIsNoticed(t *testing.T) {
+	simulate(t, 1, true, func(w *world) {
+		now := time.Now()
+		w.change(func() { w.certificate = testimony.Validity{NotBefore: now.AddDate(-1, 0, 0).UnixMilli(), NotAfter: now.AddDate(0, 0, 2).UnixMilli()} })
+		pass(listenerInterval)
+		renewed := testimony.Validity{NotBefore: now.UnixMilli(), NotAfter: now.AddDate(1, 0, 0).UnixMilli()}
+		w.change(func() { w.certificate = renewed })
+		pass(renewalInterval + roundInterval)
+		assert.Equal(t, renewed, w.own(1).Listeners[0].Certificate)
+	})
+}

@@ -1,0 +1,50 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// testimonyReports is the response of /v1/testimony.
+type testimonyReports struct {
+	Reports []testimony.Report `json:"reports,omitempty"`
+}
+
+// testimony serves /v1/testimony: what this sidecar has read about the brokers and, with relay=true, what its peers have.
+func (s *Server) testimony(w http.ResponseWriter, r *http.Request) error {
+	reports := viewOf(r).Testimony.Reports(s.o.Now().UnixMilli())
+	if r.URL.Query().Get("relay") != "true" {
+		reports = reports[:min(len(reports), 1)]
+	}
+	writeJSON(w, http.StatusOK, testimonyReports{reports})
+	return nil
+}
+
+// PeerTestimony returns the peers' reports. The sidecars that may report the cluster query every peer, and the others query one of
+// those, so the number of requests grows linearly with the cluster. It may block for Peers.Timeout.
+func (s *Server) PeerTestimony(ctx context.Context) (all []testimony.Report) {
+	v := s.o.View()
+	request := peerRequest{path: "/v1/testimony", omitsMetadata: true}
+	hubs := likelyReporters(v.Image)
+	isRelayed := !slices.Contains(hubs, v.NodeID) && summarize(v, s.o.Now()).Current
+	if isRelayed {
+		request.query = url.Values{"relay": {"true"}}
+		request.only = hubs
+		request.first = []kafka.NodeID{hubs[len(hubs)-1]}
+	}
+	s.peers.send(ctx, v, request).each(func(a answer) (more bool, _ error) {
+		var got testimonyReports
+		if a.err != nil || json.Unmarshal(a.body, &got) != nil {
+			return true, nil
+		}
+		all = append(all, got.Reports...)
+		return !isRelayed, nil
+	})
+	return all
+}

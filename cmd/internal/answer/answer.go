@@ -30,6 +30,8 @@ type Scope struct {
 	// CompleteSince is the time before which the history may be incomplete. It is omitted if nothing is missing, and
 	// for results that do not depend on older history.
 	CompleteSince *api.Time `json:"completeSince,omitempty"`
+	// WatchedSince is as in api.Coverage, for a list of incidents.
+	WatchedSince *api.Time `json:"watchedSince,omitempty"`
 	// From is the start of the requested period, or zero if the period is unbounded.
 	From time.Time `json:"-"`
 }
@@ -85,6 +87,9 @@ func (s *Scope) predatesHistory() bool {
 func (s *Scope) historyNote(t *display.Text) {
 	if s.predatesHistory() {
 		t.Printf("\n%s\n", t.Dim("events before "+t.Format(int64(*s.CompleteSince))+" may be missing from the history"))
+	}
+	if since := s.WatchedSince; since != nil && s.From.Before(time.UnixMilli(int64(*since))) {
+		t.Printf("\n%s\n", t.Dim("kraftside's own records begin at "+t.Format(int64(*since))+", so earlier incidents may be missing"))
 	}
 }
 

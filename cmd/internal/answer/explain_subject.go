@@ -21,6 +21,13 @@ func NewSubjectExplanation(d *api.SubjectDiagnosis, s Scope) *SubjectExplanation
 	return &SubjectExplanation{Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Scope: s}
 }
 
+// Warn implements Qualified, like Status.Warn.
+func (e *SubjectExplanation) Warn(t *display.Text) {
+	if !isBlinding(e.Diagnosis.Findings) || t.Wide {
+		e.Scope.Warn(t)
+	}
+}
+
 // Text prints the answer. With -o wide, it prints every finding with its evidence and its affected groups, and the incidents.
 func (e *SubjectExplanation) Text(t *display.Text) {
 	common := &Explanation{Incidents: e.Incidents, Scope: e.Scope}

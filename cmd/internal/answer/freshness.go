@@ -87,21 +87,29 @@ func sidecarsText(all []api.NotCurrent, r api.Reason) string {
 
 // consequence returns a message that explains how the outdated data listed in all affects the output.
 func consequence(t *display.Text, all []api.NotCurrent) string {
-	var oldest *api.Time
 	for i := range all {
 		switch n := &all[i]; {
 		case n.State == api.StateUnknown && n.Log == api.LogMetadata:
 			return "The output is incomplete: the cluster metadata is not known yet."
 		case n.State == api.StateUnknown:
 			return "The output is incomplete: not all groups are known yet."
-		case n.Since != nil && (oldest == nil || *n.Since < *oldest):
-			oldest = n.Since
+		}
+	}
+	return "The output is not current: it shows the last known state" + fromText(t, all) + "."
+}
+
+// fromText returns a suffix with the time of the oldest data in all, or "".
+func fromText(t *display.Text, all []api.NotCurrent) string {
+	var oldest *api.Time
+	for i := range all {
+		if since := all[i].Since; since != nil && (oldest == nil || *since < *oldest) {
+			oldest = since
 		}
 	}
 	if oldest == nil {
-		return "The output is not current: it shows the last known state."
+		return ""
 	}
-	return "The output is not current: it shows the last known state, from " + t.Format(int64(*oldest)) + "."
+	return ", from " + t.Format(int64(*oldest))
 }
 
 // notCurrentError returns an error that explains why the data is not current, using the first reason in all. The error

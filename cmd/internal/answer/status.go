@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -25,6 +26,8 @@ type Status struct {
 	EndedIncidents []api.Incident `json:"endedIncidents,omitempty"`
 	// EndedClusterIncidents is the same for brokers and the cluster.
 	EndedClusterIncidents []api.Incident `json:"endedClusterIncidents,omitempty"`
+	// LastKnownIncidents lists the open incidents of groups that no sidecar can diagnose now, because its data is not current.
+	LastKnownIncidents []api.Incident `json:"lastKnownIncidents,omitempty"`
 	// OneShot is set if the command read the cluster itself, so that there is no sidecar to describe.
 	OneShot bool `json:"-"`
 }
@@ -52,8 +55,17 @@ func (a *Status) Lacking() error {
 	return err
 }
 
-// Warn implements Qualified.
-func (a *Status) Warn(t *display.Text) { a.scope().Warn(t) }
+// Warn implements Qualified. If an outage is why the data is not current, the outage must be the first thing that the user reads.
+func (a *Status) Warn(t *display.Text) {
+	if !isBlinding(a.Findings) || t.Wide {
+		a.scope().Warn(t)
+	}
+}
+
+// isBlinding reports whether the first of some findings about the cluster explains why the metadata is not current.
+func isBlinding(all []api.Finding) bool {
+	return len(all) > 0 && all[0].Severity == "critical" && rules.Kind(all[0].Kind).IsFirsthand()
+}
 
 func (a *Status) scope() *Scope {
 	s := &Scope{Missing: a.Missing, NotCurrent: a.NotCurrent}
@@ -93,7 +105,13 @@ func (a *Status) Text(t *display.Text) {
 		reported = a.attention(t)
 		a.faults(t)
 	}
-	if a.hasSidecars() {
+	isBlinded := isBlinding(a.Findings) && len(a.NotCurrent) > 0 && !t.Wide
+	if isBlinded {
+		paragraph(t)
+		t.Sentence("", "The rest is the last known state"+fromText(t, a.NotCurrent)+".", 2)
+	}
+	a.lastKnown(t)
+	if a.hasSidecars() && !isBlinded {
 		a.reasons(t)
 		a.rollout(t)
 	}
@@ -285,6 +303,22 @@ func (a *Status) busiest(t *display.Text) {
 	for _, g := range a.Busiest[:min(len(a.Busiest), humanize.MaxListed)] {
 		rows = append(rows, []string{t.Bold(humanize.Name(g.Group)), g.Type, fmt.Sprint(g.Bumps)})
 	}
+	t.Fit("  ", rows)
+}
+
+// lastKnown prints the problems of groups that cannot be diagnosed now, because the data is not current.
+func (a *Status) lastKnown(t *display.Text) {
+	var rows [][]string
+	for at := range min(len(a.LastKnownIncidents), humanize.MaxListed) {
+		i := &a.LastKnownIncidents[at]
+		seen := "since " + t.Minute(int64(i.Start)) + ", last seen " + t.Ago(int64(i.LastSeen))
+		rows = append(rows, []string{humanize.Name(i.Finding.Severity), t.Bold(i.About().String()), kindText(i.Finding.Kind), seen})
+	}
+	if rows == nil {
+		return
+	}
+	paragraph(t)
+	t.Printf("%s\n", t.Yellow(humanize.Count(len(a.LastKnownIncidents), "last known problem")))
 	t.Fit("  ", rows)
 }
 

@@ -85,7 +85,12 @@ func listIncidents(
 		got.Incidents = slices.DeleteFunc(got.Incidents, func(i api.Incident) bool { return i.Start > until })
 	}
 	list := answer.NewIncidentList(got.Incidents, p.text(out), a.scope(&got.Completeness))
-	return list, a.addCoverage(ctx, &list.Scope, which.Since, group, false)
+	coverage, err := a.Coverage(ctx, group)
+	if err != nil {
+		return nil, err
+	}
+	list.CompleteSince, list.WatchedSince, list.From = coverage.RebalancesSince, coverage.WatchedSince, which.Since
+	return list, nil
 }
 
 // checkGroup returns a NotFound error if the group neither exists nor has any recorded rebalances or incidents.

@@ -63,6 +63,7 @@ With several targets, status prints one line per cluster, as soon as that cluste
 				shown := answer.NewStatus(status, a.files != nil)
 				shown.OneShot = a.isOneShot
 				shown.EndedIncidents, shown.EndedClusterIncidents = a.endedIncidents(ctx, a.now(out).Add(-time.Hour))
+				shown.LastKnownIncidents = a.lastKnownIncidents(ctx, status)
 				return shown, nil
 			}
 			if watch {
@@ -89,4 +90,17 @@ func (a *openSource) endedIncidents(ctx context.Context, since time.Time) (ofGro
 	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true, Ended: true, AllSubjects: true})
 	all = slices.DeleteFunc(all, func(i api.Incident) bool { return !i.HasEnded() || *i.End < api.Time(since.UnixMilli()) })
 	return api.SplitIncidents(all)
+}
+
+// lastKnownIncidents returns the open incidents of the groups that the status cannot diagnose, because its data is not current.
+func (a *openSource) lastKnownIncidents(ctx context.Context, status *api.Status) []api.Incident {
+	if len(status.NotCurrent) == 0 || a.files != nil {
+		return nil
+	}
+	all, _ := a.Incidents(ctx, ask.Incidents{}) // as in endedIncidents
+	return slices.DeleteFunc(all, func(i api.Incident) bool {
+		isDiagnosed := status.Attention != nil &&
+			slices.ContainsFunc(status.Attention.Groups, func(g api.GroupFinding) bool { return g.Group == i.Group })
+		return i.End != nil || isDiagnosed
+	})
 }

@@ -123,6 +123,15 @@ var certificateHasExpired = &question{currentState, func(q *inquiry) (result fac
 var connectionsAreLimited = &question{currentState, func(q *inquiry) (result fact) {
 	for _, on := range q.unreachedBrokers() {
 		c, isLimited := q.connectionLimitOf(on.broker)
+		if rejected, isOwn := q.rejectionsBy(on.broker); isOwn {
+			clause := fmt.Sprintf("broker %d rejects connections from %s, which has reached its limit of %d",
+				on.broker, humanize.Name(rejected.Address), rejected.Limit)
+			f := on.lockedOut(clause, "Its log says so.", raiseConnectionLimit)
+			if isLimited {
+				f.command = q.restoreConfig(c)
+			}
+			return f
+		}
 		if !isLimited {
 			continue
 		}
@@ -139,6 +148,16 @@ var connectionsAreLimited = &question{currentState, func(q *inquiry) (result fac
 }}
 
 const raiseConnectionLimit = "Raise the limit, or find the client that opens too many connections. Do not restart clients until then."
+
+// rejectionsBy returns the connections that a broker's log shows it to reject, and whether they are recent and from a member's host.
+func (q *inquiry) rejectionsBy(id kafka.NodeID) (r testimony.Rejections, isOwn bool) {
+	if q.surroundings.distrustsLogs {
+		return r, false
+	}
+	r = testimony.LogOf(q.surroundings.testimony()[id]).Rejected
+	isCurrent := r.At >= q.now-lateCommitLimit && r.Since <= q.onset.until+lateCommitLimit
+	return r, isCurrent && slices.Contains(q.hosts(), r.Address)
+}
 
 // connectionLimitOf returns the change that last set a connection limit on one broker alone, if that still holds.
 func (q *inquiry) connectionLimitOf(id kafka.NodeID) (change, bool) {

@@ -74,6 +74,7 @@ func (d *diagnosis) inquire(f *Finding) *inquiry {
 func (d *diagnosis) probeCause(f Finding, withNeighbors bool) string {
 	probe, around := *d, *d.surroundings
 	around.brokerLog, around.client, around.pods = nil, nil, nil // a line can be forged, so it must not raise a severity
+	around.distrustsLogs = true
 	if probe.surroundings = &around; !withNeighbors {
 		around.neighbors = newNeighbors
 	}

@@ -47,6 +47,7 @@ type surroundings struct {
 	changelogSize  func(group string, partitions []int32) int64
 	connectors     *connect.Statuses
 	brokerLog      *brokerlog.Log
+	distrustsLogs  bool // see probeCause
 	testimony      func() testimony.Snapshot
 	client         *clientfacts.Facts
 	pods           *podfacts.Facts

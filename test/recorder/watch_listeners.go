@@ -48,7 +48,7 @@ func (w *Watcher) watchListener(id int32, address string, hasTLS bool) {
 		at := time.Now()
 		offset, err := probe(address, hasTLS, &listener)
 		listener.Reaction = reactionOf(err)
-		if listener.Reaction != simcluster.IsSilent { // a silence began with the request
+		if !listener.Reaction.Hangs() { // a timeout began with the request
 			at = time.Now()
 		}
 		w.mu.Lock()
@@ -62,13 +62,16 @@ func (w *Watcher) watchListener(id int32, address string, hasTLS bool) {
 
 func reactionOf(err error) simcluster.Reaction {
 	var failed *net.OpError
+	isDial := errors.As(err, &failed) && failed.Op == "dial"
 	switch {
 	case err == nil:
 		return simcluster.Responds
+	case isDial && failed.Timeout():
+		return simcluster.Drops
+	case isDial:
+		return simcluster.Refuses
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return simcluster.IsSilent
-	case errors.As(err, &failed) && failed.Op == "dial":
-		return simcluster.Refuses
 	}
 	return simcluster.Closes
 }

@@ -91,6 +91,7 @@ func replicationFaults() []scenario {
 				[]string{"reassignmentStuck", "cause/replicationThrottle"}, "replicaLagging"),
 			play: func(s *reproduction) {
 				topic := s.runApplication([]int32{2})
+				s.configureTopic(topic, "min.insync.replicas", "1") // the new replica would otherwise be required at once
 				s.fill(topic, 20)
 				s.flood(topic, floodRate)
 				s.at(reassignmentBegins)

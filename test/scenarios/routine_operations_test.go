@@ -43,7 +43,11 @@ const (
 // routineOperations returns changes to a cluster that deserve no notification.
 func routineOperations() []scenario {
 	routine := func(name, operation string, subject score.Subject, play func(*reproduction)) scenario {
-		return scenario{name: name, batch: "routine", client: "franz-go", truth: score.Truth{Fault: operation, Subject: subject}, play: play}
+		truth := score.Truth{Fault: operation, Subject: subject}
+		if subject == score.WholeCluster { // a server that is restarting may be shown, but not notified
+			truth.Causes = []string{"brokerDown", "cause/brokerShutdown", "cause/brokerStarting", "underReplicated", "quorumDegraded"}
+		}
+		return scenario{name: name, batch: "routine", client: "franz-go", truth: truth, play: play}
 	}
 	// operate performs one operation at a time. The question is asked during the operation.
 	operate := func(s *reproduction, m minute, operation func()) {
@@ -93,6 +97,7 @@ func routineOperations() []scenario {
 			s.mu.Lock() // a restart would take the only replica offline
 			topic := s.runApplication([]int32{1})
 			s.mu.Unlock()
+			s.configureTopic(topic, "min.insync.replicas", "1")
 			s.fill(topic, 50)
 			s.begin()
 			s.throttle(topic, 2*throttleRate, "0:1", "0:3", 1, 3)

@@ -12,6 +12,7 @@ import (
 var readTerms = map[string]func(*state) bool{
 	"clusterUnreachable": func(s *state) bool { return s.IsSilent },
 	"quorumLost":         func(s *state) bool { return !s.recording.HasQuorum(s.at) },
+	"quorumDegraded":     func(s *state) bool { return s.recording.LacksVoter(s.at) },
 	"brokerFlapping":     func(s *state) bool { return s.registration().Fencings > 1 },
 	"replicaLagging":     (*state).lacksReplica,
 	"cause/logRecovery":  func(s *state) bool { return s.registration().IsStarting },
@@ -19,7 +20,7 @@ var readTerms = map[string]func(*state) bool{
 
 	"brokerUnresponsive": ofBroker(func(r *simcluster.Readings) bool { return r.Reaction != simcluster.Responds }),
 	"cause/brokerExited": ofBroker(func(r *simcluster.Readings) bool { return r.Reaction == simcluster.Refuses }),
-	"cause/brokerFrozen": ofBroker(func(r *simcluster.Readings) bool { return r.Reaction == simcluster.IsSilent }),
+	"cause/brokerFrozen": ofBroker(func(r *simcluster.Readings) bool { return r.Reaction.Hangs() }),
 	"cause/brokerCutOff": ofBroker(func(r *simcluster.Readings) bool { return r.Reaction == simcluster.Responds && r.IsBehind }),
 
 	"clientsCannotConnect": ofListener(func(l simcluster.Listener, at time.Time) bool {

@@ -257,8 +257,9 @@ func (j *judge) judgeSubject() verdict {
 		return right
 	}
 	first := &problems[0]
+	isRoll := j.Subject == WholeCluster && !j.Pages && !j.Warns // it concerns each broker in turn
 	switch cause := first.leadingCause(); {
-	case first.Subject != j.Subject, !j.isTrue(first.Kind), cause != "" && !j.isTrue(cause), first.Severity == "critical" && !j.Pages:
+	case first.Subject != j.Subject && !isRoll, !j.isTrue(first.Kind), cause != "" && !j.isTrue(cause), first.Severity == "critical" && !j.Pages:
 		return wrong
 	case j.isCause(first.Kind) || j.isCause(cause):
 		return right

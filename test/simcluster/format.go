@@ -68,13 +68,17 @@ const (
 // Reaction is what a client observes when it connects to a listener and sends an ApiVersions request.
 type Reaction string
 
-// These are the reactions. A dial cannot time out on the loopback interface.
+// These are the reactions.
 const (
 	Refuses  Reaction = "refuses"
+	Drops    Reaction = "drops"  // the dial times out, as it does once the accept queue of a frozen broker is full
 	Closes   Reaction = "closes" // it accepts the connection, and closes it without a response
 	IsSilent Reaction = "silent" // it accepts the connection, and does not respond
 	Responds Reaction = "responds"
 )
+
+// Hangs reports whether the client waits until its timeout.
+func (r Reaction) Hangs() bool { return r == IsSilent || r == Drops }
 
 // Listener is the state of one advertised address.
 type Listener struct {

@@ -67,6 +67,12 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 		return nil, err
 	}
 	listener := n.broker(id).listener(address)
+	if listener.Reaction == Drops {
+		var err error
+		if listener, err = n.retransmit(ctx, id, address); err != nil {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+		}
+	}
 	if listener.Reaction == Refuses {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}
@@ -126,12 +132,26 @@ func (n *Network) transmit(id int32, sent time.Time) {
 	}
 }
 
-// awaitReaction waits while a listener is silent, and returns its state afterward.
+// retransmit repeats a dial every second until the listener no longer drops it, or until ctx or the operating system times out.
+func (n *Network) retransmit(ctx context.Context, id int32, address string) (Listener, error) {
+	const attempts = 127 // the seconds that Linux takes by default
+	for range attempts {
+		if err := pause.For(ctx, time.Second); err != nil {
+			return Listener{}, err
+		}
+		if listener := n.broker(id).listener(address); listener.Reaction != Drops {
+			return listener, nil
+		}
+	}
+	return Listener{}, syscall.ETIMEDOUT
+}
+
+// awaitReaction waits while a listener hangs, and returns its state afterward.
 func (n *Network) awaitReaction(id int32, address string) Listener {
 	for {
 		b := n.broker(id)
 		listener := b.listener(address)
-		if listener.Reaction != IsSilent {
+		if !listener.Reaction.Hangs() {
 			return listener
 		}
 		next, changes := b.nextChange(Listeners, address)

@@ -40,6 +40,11 @@ func (r *Recording) HasQuorum(at time.Time) bool {
 	})
 }
 
+// LacksVoter reports whether a controller did not respond at the given time.
+func (r *Recording) LacksVoter(at time.Time) bool {
+	return slices.ContainsFunc(r.controllersAt(at.UnixMilli()), func(c *broker) bool { return c.reaction() != Responds })
+}
+
 // leadership returns a controller's view of the quorum.
 func (b *broker) leadership() Leadership {
 	written, _ := b.written(metadataLog, b.now)

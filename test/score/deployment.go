@@ -118,6 +118,10 @@ func (p *peers) start(t *testing.T, shared *config.Config) (stop func()) {
 		if p.recording.HasReadings() {
 			c.BrokerLog.Files = shared.BrokerLog.Files[i : i+1]
 			c.Volumes = p.recording.VolumesOf(id)
+			// The directories are read only through Volumes.
+			c.Offsets.Dirs = p.recording.LogDirs(id)
+			c.Offsets.Source = config.OffsetsKafka
+			c.Lag.Source = config.LagKafka
 		}
 		supervising.Go(func() {
 			for p.await(ctx, id, true) {

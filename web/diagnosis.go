@@ -3,8 +3,10 @@ package web
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -54,8 +56,22 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	}
 	// The diagnosis needs only this sidecar's metadata. Every peer keeps the same incidents, so a missing one hides nothing.
 	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, notCurrent
-	writeJSON(w, http.StatusOK, api.NewSubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents))
+	d := api.NewSubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
+	if id.Kind == subject.Broker {
+		d.Hosts = advertisedHosts(v.Image, id.NodeID())
+	}
+	writeJSON(w, http.StatusOK, d)
 	return nil
+}
+
+func advertisedHosts(m *image.MetadataImage, id kafka.NodeID) (hosts []string) {
+	b, exists := m.Cluster().Broker(id)
+	for i := 0; exists && i < len(b.EndPoints); i++ {
+		if host := b.EndPoints[i].Host; !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
 }
 
 // parseSubject returns the subject that the parameter group, broker, topic or cluster selects, if there is one.

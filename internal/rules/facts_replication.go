@@ -24,7 +24,7 @@ type replica struct {
 	isBelowMinISR, isAlone, isThrottled bool // isAlone is set if only the leader is in sync
 }
 
-// replicationFacts holds the replicas that running brokers lack. Those of one partition are adjacent in each list.
+// replicationFacts holds the replicas that running brokers lack. A partition's replicas are adjacent in each list.
 type replicationFacts struct {
 	// lagging holds the established replicas, and adding those that a reassignment is adding.
 	lagging, adding []replica

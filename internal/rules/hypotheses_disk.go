@@ -20,13 +20,14 @@ var diskHypotheses = []hypothesis{{
 }}
 
 var hasReadDisks = &question{currentState, func(q *inquiry) fact {
-	return observedIf(q.lastDisks() != nil, "")
+	hasLogged := q.loggedDiskFailure(testimony.NoSpace) != "" || q.loggedDiskFailure(testimony.DiskError) != ""
+	return observedIf(q.lastDisks() != nil || hasLogged, "")
 }}
 
 // stoppedOnRequest rules out the disk for a broker that was shut down, and has not tried to start since. Its disk only matters
 // for the next step.
 func (q *inquiry) stoppedOnRequest() (f fact, is bool) {
-	is = q.ask(wasShutDown).is == isTrue && q.ask(hasRegisteredAgain).is != isTrue
+	is = q.ask(wasShutDown).is == isTrue && q.ask(hasRegisteredAgain).is != isTrue && !q.loggedFailure().IsFatal
 	return refuted("It requested a controlled shutdown"), is
 }
 
@@ -47,6 +48,9 @@ var ranOutOfDisk = &question{currentState, func(q *inquiry) fact {
 	}
 	if disk := q.fatalDisk(disks, wasFull); disk != nil && disk.Fault == "" {
 		return event("its disk was full", humanize.Size(disk.Available)+" is free again.").fixedBy("Start it if it has exited.")
+	}
+	if logged := q.loggedDiskFailure(testimony.NoSpace); logged != "" {
+		return event("its disk was full", logged).fixedBy("Make sure that its volumes have free space and inodes, and then start it. " + keepSegments)
 	}
 	hasRoom := func(disk testimony.Disk) bool { return disk.Total > 0 && !disk.IsFull() }
 	if disks != nil && disks.At > stoppedAt && every(disks.Dirs, hasRoom) {
@@ -69,6 +73,10 @@ var lostDisk = &question{currentState, func(q *inquiry) fact {
 	}
 	if disk := q.failedDisk(); disk != nil {
 		return event("its log directory "+humanize.Name(disk.Dir)+" "+describeFault(disk), "").fixedBy(q.describeDiskRepair(disk))
+	}
+	if logged := q.loggedDiskFailure(testimony.DiskError); logged != "" {
+		return event("a log directory has failed", logged).
+			fixedBy("Repair its volume, and then start it. Replace the disk only if its partitions have in-sync replicas elsewhere.")
 	}
 	if disks := q.lastDisks(); disks != nil && slices.ContainsFunc(disks.Dirs, func(disk testimony.Disk) bool { return disk.Fault != "" }) {
 		return hinted("One of its log directories has failed.")

@@ -81,7 +81,7 @@ const (
 )
 
 // catalog holds all hypotheses. Its order breaks ties.
-var catalog = slices.Concat(diskHypotheses, brokerHypotheses, replicationHypotheses, clusterHypotheses, trafficHypotheses, inApplicationCatalog)
+var catalog = slices.Concat(diskHypotheses, brokerLogHypotheses, brokerHypotheses, replicationHypotheses, clusterHypotheses, trafficHypotheses, inApplicationCatalog)
 
 var inApplicationCatalog = slices.Concat(frameworkHypotheses, applicationHypotheses, podHypotheses)
 

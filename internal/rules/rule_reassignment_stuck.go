@@ -3,11 +3,13 @@ package rules
 import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
-var _ = define(rule{
+var reassignmentStuck = define(rule{
 	Kind: "reassignmentStuck", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 8,
+	Symptom: rootcause.OutOfSync, NamesCause: true,
 	Needs: Health | Metadata, Was: "had a stuck reassignment{for}",
 	Check: (*diagnosis).checkReassignmentStuck,
 	Manual: manual{
@@ -19,11 +21,11 @@ var _ = define(rule{
 })
 
 func (d *diagnosis) checkReassignmentStuck() {
-	id, lag := d.broker(), d.replicaReading().Adding
+	lag := d.replicaReading().Adding
 	if lag == nil || lag.Span < testimony.TrendSpan || lag.Lag == 0 || lag.Copied > lag.Written {
 		return
 	}
-	adding := filterReplicas(d.replicas().adding, func(one replica) bool { return one.Follower == id })
+	adding := d.addingReplicas()
 	// A follower's bandwidth may all go to the replicas that were not measured.
 	if len(adding) == 0 || lag.IsPartial {
 		return
@@ -37,12 +39,22 @@ func (d *diagnosis) checkReassignmentStuck() {
 		Remedy:   joinSentences(checkFetches, "If that cannot be repaired, cancel the reassignment."),
 	}
 	if every(adding, func(one replica) bool { return one.isThrottled }) {
-		text.Evidence = "Probably because replication is throttled to " + d.describeThrottle(adding) + ", which is no more than producers write."
-		text.Remedy = "Raise the throttle: run kafka-reassign-partitions.sh --execute with the same plan, --additional and a higher --throttle."
-		if lag.Copied == 0 { // even the lowest rate lets some fetches through
-			text.Evidence = "Replication is throttled to " + d.describeThrottle(adding) + ", but that rarely stops it completely."
-			text.Remedy = joinSentences(checkFetches, "If it has none, raise the throttle.")
-		}
+		text.Evidence = "Replication is throttled to " + d.describeThrottle(adding) + "."
+		text.Remedy = joinSentences(checkFetches, "If it has none, raise the throttle.")
 	}
 	d.add(Finding{Severity: Warning, Confidence: rebalance.Likely}, text)
+}
+
+// reassignmentIsThrottled answers isThrottled for a stuck reassignment. Even the lowest rate lets some fetches through.
+func (q *inquiry) reassignmentIsThrottled() fact {
+	adding := q.addingReplicas()
+	if q.replicaReading().Adding.Copied == 0 || !every(adding, func(one replica) bool { return one.isThrottled }) {
+		return unknown("No throttle is known to hold back its new replicas.")
+	}
+	return event("replication is throttled to "+q.describeThrottle(adding), "Producers write at least as fast as it copies.").
+		fixedBy("Raise the throttle: run kafka-reassign-partitions.sh --execute with the same plan, --additional and a higher --throttle.")
+}
+
+func (d *diagnosis) addingReplicas() []replica {
+	return filterReplicas(d.replicas().adding, func(one replica) bool { return one.Follower == d.broker() })
 }

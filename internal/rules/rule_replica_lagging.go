@@ -146,6 +146,9 @@ var replicationHypotheses = []hypothesis{{
 }}
 
 var isThrottled = &question{currentState, func(q *inquiry) fact {
+	if q.finding.Kind == reassignmentStuck {
+		return q.reassignmentIsThrottled()
+	}
 	r := q.replicas()
 	fault := r.faults[q.broker()]
 	if !fault.isThrottled() {

@@ -61,6 +61,7 @@ var untried = map[string]string{
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
 		cause/brokerCutOff cause/brokerExited cause/brokerFrozen cause/certificateExpired cause/connectionLimit cause/listenerFailed
 		cause/brokerFailed cause/brokerShutdown cause/brokerStarting cause/replicationThrottle
+		cause/logRecovery cause/outOfMemory cause/startupFailed cause/fatalError
 		cause/diskFailed cause/diskFull
 		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,
 	inKubernetes: `cause/oomKilled cause/probeFailed cause/hung cause/imagePull cause/cannotStart cause/unschedulable cause/nodeDown

@@ -105,6 +105,8 @@ func addAffectedGroups(to, others []Finding) {
 type SubjectDiagnosis struct {
 	// Subject is the broker, the topic or the cluster.
 	Subject Subject `json:"subject"`
+	// Hosts lists the host names that a broker advertises. Older sidecars omit it.
+	Hosts []string `json:"hosts,omitempty"`
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
 	// Diagnosis holds the findings. For the cluster, it includes the findings about its brokers, but none that another one explains.
@@ -133,6 +135,9 @@ func (d *SubjectDiagnosis) SetAnswer(clock humanize.Clock) {
 		}
 	} else {
 		a.What = describeHealthy(id)
+		for i := 0; i < min(len(d.Diagnosis.Findings), maxAlso); i++ {
+			a.Also = append(a.Also, humanize.Escape(d.Diagnosis.Findings[i].short().What)+".")
+		}
 	}
 	if lead == nil && len(d.Diagnosis.Unchecked) > 0 {
 		a.NotChecked = humanize.Escape(strings.Join(d.Diagnosis.Unchecked, "; "))

@@ -3,6 +3,7 @@ package answer
 import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/evidence/workload"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -13,12 +14,15 @@ type SubjectExplanation struct {
 	Answer    api.Answer     `json:"answer"`
 	Diagnosis api.Diagnosis  `json:"diagnosis"`
 	Incidents []api.Incident `json:"incidents"`
+	Hosts     []string       `json:"hosts,omitempty"`
+	// Pod is present for a broker with --pods.
+	Pod *workload.BrokerPod `json:"pod,omitempty"`
 	Scope
 }
 
 // NewSubjectExplanation wraps d for printing.
 func NewSubjectExplanation(d *api.SubjectDiagnosis, s Scope) *SubjectExplanation {
-	return &SubjectExplanation{Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Scope: s}
+	return &SubjectExplanation{Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Hosts: d.Hosts, Scope: s}
 }
 
 // Warn implements Qualified, like Status.Warn.
@@ -49,6 +53,13 @@ func (e *SubjectExplanation) Text(t *display.Text) {
 		if f.AffectedGroups != nil {
 			t.Sentence("", "affected groups: "+humanize.And(humanize.Names(f.AffectedGroups.Groups)), 2)
 		}
+	}
+	if len(e.Diagnosis.Findings) > 0 && e.Answer.Pods+e.Answer.Log != "" {
+		paragraph(t)
+		p := parts{t: t}
+		p.add("Pods", e.Answer.Pods)
+		p.add("Log", e.Answer.Log)
+		p.quote(e.Answer.Quote...)
 	}
 	common.incidents(t)
 }

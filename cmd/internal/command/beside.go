@@ -4,15 +4,19 @@ package command
 
 import (
 	"context"
+	"io"
 	"net/http"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/cmd/internal/target"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/internal/evidence/workload"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/display"
 )
 
@@ -45,6 +49,16 @@ func pinContext(*target.Kubernetes) error { return noKubernetes("resolve the Kub
 func connectToPods(target.Pods) (*workload.Cluster, error) { return nil, noKubernetes("--pods") }
 
 const hasKubernetes = false
+
+func (*podsFlags) addBrokerPod(context.Context, *answer.SubjectExplanation, humanize.Clock) error {
+	return noKubernetes("--pods")
+}
+
+func (*podsFlags) withBrokerPod(_ context.Context, err error, _ subject.ID) error { return err }
+
+func (*brokerLogFlags) addStatus(io.Reader, *answer.SubjectExplanation) error {
+	return cli.Errorf(cli.Failed, "--broker-log: this binary is the sidecar build, which reads it only for groups; run the binary from `make build`")
+}
 
 // recordedKubernetes responds to every request as an API server reports an error.
 func recordedKubernetes(*recording.Snapshot) http.Handler {

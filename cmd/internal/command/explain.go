@@ -56,6 +56,7 @@ From the brokers, a poison pill, a hung handler and a rejected commit look alike
 with --client-log to tell them apart. They are read on this machine, and none of their text is sent to a sidecar.
 
 On Kubernetes, --pods finds the group's workload, and adds its crashes, probes, rollouts and logs. It only reads.
+With --broker, it adds the restarts, OOM kills and last exception of that broker's pod.
 
 With --at, it describes that time, and lists the incidents and rebalances within 15 minutes of it. With --until, it describes
 the period that ends then. An incident is always listed as a whole, so its figures may be from another time.
@@ -112,7 +113,10 @@ or as unsettled until the metadata log has been read far enough.
 func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, args []string) (err error) {
 	var other subject.ID
 	if f.subject.isGiven(c) {
-		groupFlags := []string{"all", "last", "epoch", "since", "until", "at", "pods", "client-log", "broker-log"}
+		groupFlags := []string{"all", "last", "epoch", "since", "until", "at", "workload", "client-log"}
+		if !c.Flags().Changed("broker") {
+			groupFlags = append(groupFlags, "pods", "broker-log")
+		}
 		if other, err = f.subject.selected(c, args, groupFlags...); err != nil {
 			return err
 		}
@@ -126,11 +130,19 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	if !f.all && !f.watch && other.IsGroup() {
 		s.onlyGroup = args[0]
 	}
+	isAnswered := false
+	if f.pods.isOn && !other.IsGroup() {
+		defer func() {
+			if !isAnswered && err != nil {
+				err = f.pods.withBrokerPod(c.Context(), err, other)
+			}
+		}()
+	}
 	a, err := s.openFor(out, other.IsGroup())
 	if err != nil {
 		return err
 	}
-	if len(f.brokerLog.paths) > 0 {
+	if len(f.brokerLog.paths) > 0 && other.IsGroup() {
 		f.brokerLog.paths = append(f.brokerLog.paths, args[1:]...)
 		if err := f.brokerLog.apply(c, a, a.groupID(c.Context(), args[0])); err != nil {
 			return err
@@ -138,7 +150,7 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	}
 	question := func(ctx context.Context) (answer.Answer, error) {
 		if !other.IsGroup() {
-			return explainSubject(ctx, out, a, other)
+			return f.explainOther(ctx, c, out, a, other)
 		}
 		if f.all {
 			return f.explainAll(ctx, out, a)
@@ -160,7 +172,20 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	if err != nil {
 		return a.failed(err)
 	}
+	isAnswered = true
 	return a.print(out, e, e.Text)
+}
+
+// explainOther returns the answer about a subject that is not a group, with a broker's pod and log if they are requested.
+func (f *explainFlags) explainOther(ctx context.Context, c *cobra.Command, out *display.Output, a *openSource, id subject.ID) (answer.Answer, error) {
+	e, err := explainSubject(ctx, out, a, id)
+	if err == nil && f.pods.isOn {
+		err = f.pods.addBrokerPod(ctx, e, a.clock(out))
+	}
+	if err == nil && len(f.brokerLog.paths) > 0 {
+		err = f.brokerLog.addStatus(c.InOrStdin(), e)
+	}
+	return e, err
 }
 
 // check validates the flag values and their combinations.
@@ -178,6 +203,8 @@ func (f *explainFlags) check(c *cobra.Command, out *display.Output, files bool) 
 		return cli.Errorf(cli.BadUsage, "explain: --at applies to a single group; with --all, use --since and --until")
 	case f.all && given("broker-log"):
 		return cli.Errorf(cli.BadUsage, "explain: --broker-log applies to a single group, and cannot be combined with --all")
+	case given("broker") && given("broker-log") && f.watch:
+		return cli.Errorf(cli.BadUsage, "explain: a broker's --broker-log is read once, so it cannot be combined with -w")
 	case given("client-log") && (f.all || f.watch):
 		return cli.Errorf(cli.BadUsage, "explain: --client-log is read once and for one group, so it cannot be combined with --all or -w")
 	case f.pods.isOn && (f.all || f.watch):

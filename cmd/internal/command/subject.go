@@ -66,7 +66,7 @@ func (f *subjectFlags) selected(c *cobra.Command, args []string, groupFlags ...s
 }
 
 // explainSubject returns the answer about a broker, a topic or the cluster.
-func explainSubject(ctx context.Context, out *display.Output, a *openSource, id subject.ID) (answer.Answer, error) {
+func explainSubject(ctx context.Context, out *display.Output, a *openSource, id subject.ID) (*answer.SubjectExplanation, error) {
 	d, err := a.Diagnosis(ctx, id)
 	if id.Kind == subject.Topic {
 		err = a.suggest(ctx, err, topicNames, id.Name)

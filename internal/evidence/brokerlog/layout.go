@@ -164,7 +164,8 @@ func startsWithException(b []byte) bool {
 	}
 	class := b[:n]
 	isThrowable := bytes.HasSuffix(class, []byte("Exception")) || bytes.HasSuffix(class, []byte("Error"))
-	return isThrowable && bytes.Contains(class, []byte(".")) && (n == len(b) || b[n] == ':' || b[n] == ' ')
+	isWholeWord := n == len(b) || b[n] == ':' || b[n] == ' '
+	return isThrowable && isWholeWord && bytes.Contains(class, []byte("."))
 }
 
 // cutLogger removes the suffix " (LOGGER)" or " (LOGGER) [THREAD]". A line without it is only the first part of an entry.

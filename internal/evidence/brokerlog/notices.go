@@ -3,13 +3,14 @@ package brokerlog
 import (
 	"bytes"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/evidence/logline"
 )
 
-// This file reads the messages about the broker itself. The formats are those of Kafka 3.3 to 4.4.
+// This file reads the messages about the broker itself. It knows the formats of Kafka 3.3 to 4.4.
 
 // These are the kinds of notices. They are not events, and not API.
 const (
@@ -48,11 +49,11 @@ type source struct {
 }
 
 var sources = []source{
-	{"BrokerServer", join(
+	{"BrokerServer", slices.Concat(
 		compile(runStarted, "Transition from SHUTDOWN to STARTING"),
 		compile(runReady, "Transition from STARTING to STARTED"),
 		compile(startFailed, "Fatal error during broker startup{}"))},
-	{"LogManager", join(
+	{"LogManager", slices.Concat(
 		compile(recoveryStarted,
 			"Recovering {total} logs from {name} since no clean shutdown file was found",
 			"Attempting recovery for all logs in {name} since no clean shutdown file was found"),
@@ -67,16 +68,9 @@ var sources = []source{
 	{"TerminatingFaultHandler", compile(halted, "Encountered fatal fault: {}")},
 	{"ExitingFaultHandler", compile(halted, "Encountered fatal fault: {}")},
 	{"LogCleaner", compile(cleanerGaveUp, "Unexpected exception thrown when cleaning log {}. Marking its partition ({name}) as uncleanable")},
-	{"Acceptor", join(
+	{"Acceptor", slices.Concat(
 		compile(connectionRefused, "Rejected connection from {name}, address already has the configured maximum of {total} connections."),
 		compile(acceptFailed, "Error while accepting connection"))},
-}
-
-func join(lists ...[]*template) (all []*template) {
-	for _, list := range lists {
-		all = append(all, list...)
-	}
-	return all
 }
 
 // noticeParser extracts the notices from one stream of log entries.
@@ -161,7 +155,8 @@ func (p *noticeParser) parseEntry(line []byte, emit func(*Notice)) bool {
 				return true
 			}
 			n.exception = string(thrown[:min(len(thrown), maxException)])
-			if p.last = n; n.hasTrace() && !l.IsObject {
+			p.last = n
+			if n.hasTrace() && !l.IsObject {
 				p.traceLines = maxTraceLines
 			}
 			emit(&p.last)
@@ -172,7 +167,7 @@ func (p *noticeParser) parseEntry(line []byte, emit func(*Notice)) bool {
 }
 
 func (n *Notice) hasTrace() bool {
-	return n.kind == directoryFailed || n.kind == acceptFailed || n.kind == halted || n.kind == startFailed || n.kind == cleanerGaveUp
+	return slices.Contains([]Kind{directoryFailed, acceptFailed, halted, startFailed, cleanerGaveUp}, n.kind)
 }
 
 // findMessage returns an entry's message if it is from a logger, and starts with some text after an optional context. thrown is the

@@ -27,7 +27,7 @@ const (
 // Reading returns what is known. Later notices do not modify the result.
 func (s *Status) Reading() testimony.Log { return s.log }
 
-// Add applies a notice. Notices of different files may be out of order, so those of an earlier run are ignored.
+// Add applies a notice. Notices of different files may be out of order, so an earlier run's notices are ignored.
 func (s *Status) Add(n *Notice) {
 	log := &s.log
 	if n.At < log.StartedAt {
@@ -99,7 +99,7 @@ func (s *Status) addFailure(n *Notice) {
 	isStarting := s.log.StartedAt != 0 && s.log.ReadyAt == 0
 	f := testimony.Failure{Kind: kind, At: n.At, IsFatal: n.kind == halted || n.kind == startFailed, IsAtStartup: isStarting || n.kind == startFailed}
 	isSame := earlier.At >= s.log.StartedAt && n.At-earlier.At <= sameFailure
-	// After a run has announced its exit, another exit is that of a run that failed before it could log its start.
+	// After a run has announced its exit, another exit belongs to a run that failed before it could log its start.
 	if isLaterRun := earlier.IsFatal && n.kind == startFailed && !earlier.IsAtStartup; isLaterRun {
 		isSame = false
 	}

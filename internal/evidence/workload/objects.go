@@ -143,6 +143,7 @@ func (t *template) UnmarshalJSON(text []byte) error {
 }
 
 type podSpec struct {
+	Subdomain                     string
 	HostNetwork                   bool
 	TerminationGracePeriodSeconds *int64
 	Containers, InitContainers    []container

@@ -83,11 +83,12 @@ type update struct {
 }
 
 func (u *update) compare(s *delta.Source, before, after *image.Partition) {
+	isByLeader := after.Leader == before.Leader && u.runs(after.Leader)
 	for _, id := range after.Replicas {
 		switch was, is := slices.Contains(before.Isr, id), slices.Contains(after.Isr, id); {
 		case is && !was && !slices.Contains(u.rejoined, id):
 			u.rejoined = append(u.rejoined, id)
-		case was && !is && after.Leader == before.Leader && u.runs(id) && u.runs(after.Leader):
+		case was && !is && isByLeader && u.runs(id):
 			u.shrink(Link{after.Leader, id}, s, len(after.Isr) == 1)
 		}
 	}

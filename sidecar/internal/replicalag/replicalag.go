@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxReplicas limits the replicas that are measured per broker and kind, and maxTotal those of all brokers.
+	// maxReplicas limits the replicas that are measured per broker and kind, and maxTotal limits their sum.
 	maxReplicas = 500
 	maxTotal    = 5000
 	// maxExamined limits the search for those replicas.

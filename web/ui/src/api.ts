@@ -1226,6 +1226,7 @@ export interface Subject {
 
 export interface SubjectDiagnosis {
   subject: Subject;
+  hosts?: Array<string>;
   answer: Answer;
   diagnosis: Diagnosis;
   incidents: Array<Incident>;

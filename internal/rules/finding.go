@@ -71,6 +71,8 @@ type Finding struct {
 	rule *rule
 	// reach says which findings about other subjects this one can explain.
 	reach reach
+	// isEntrenched is set if the problem is known not to end by itself, so that its rule's Alert.After does not apply.
+	isEntrenched bool
 	// earliestEffect is when a fault of running brokers can first have affected clients, or 0.
 	earliestEffect int64
 	// blame is set if the leading cause lies in a broker's listener. suspectedBrokers lists the brokers for which that is possible.

@@ -71,6 +71,9 @@ func (d *diagnosis) opensAfterInCluster(f *Finding) int64 {
 	if f.Severity == Critical && f.Since != 0 {
 		return 0
 	}
+	if f.isEntrenched {
+		return routineOutage
+	}
 	return max(routineOutage, f.rule.Alert.For(f.Severity).After)
 }
 

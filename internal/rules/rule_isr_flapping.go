@@ -30,7 +30,7 @@ func (d *diagnosis) checkISRFlapping() {
 	if links == nil {
 		return
 	}
-	f := Finding{Severity: Warning, Confidence: rebalance.Likely, Since: never}
+	f := Finding{Severity: Warning, Confidence: rebalance.Likely, Since: never, isEntrenched: true}
 	impact := "Writes with acks=all stall before each shrink, for up to 45 s by default."
 	var count int
 	var last int64

@@ -1,19 +1,21 @@
 package rules
 
 import (
+	"slices"
+
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
 var reassignmentStuck = define(rule{
-	Kind: "reassignmentStuck", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 8,
+	Kind: "reassignmentStuck", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 4,
 	Symptom: rootcause.OutOfSync, NamesCause: true,
-	Needs: Health | Metadata, Was: "had a stuck reassignment{for}",
+	Needs: Health | Metadata, Alert: Alerting{IsAlwaysSent: true, CriticalKind: "underMinIsr"}, Was: "had a stuck reassignment{for}",
 	Check: (*diagnosis).checkReassignmentStuck,
 	Manual: manual{
-		Meaning:  "A reassignment to a broker cannot finish.",
+		Meaning:  "A reassignment to a broker cannot finish. It is always sent.",
 		Evidence: "The new replicas have not gained on their leaders for 5 min.",
 		Confirm:  "`kafka-reassign-partitions.sh --list` keeps showing them.",
 		Fix:      "Raise the throttle above the write rate, or cancel the reassignment.",
@@ -21,20 +23,32 @@ var reassignmentStuck = define(rule{
 })
 
 func (d *diagnosis) checkReassignmentStuck() {
-	lag := d.replicaReading().Adding
-	if lag == nil || lag.Span < testimony.TrendSpan || lag.Lag == 0 || lag.Copied > lag.Written {
+	reading := d.replicaReading()
+	if !isNotGaining(reading.Adding) {
 		return
 	}
-	adding := d.addingReplicas()
-	// A follower's bandwidth may all go to the replicas that were not measured.
-	if len(adding) == 0 || lag.IsPartial {
+	lag, adding := reading.Adding, d.addingReplicas()
+	if len(adding) == 0 {
 		return
 	}
-	moving := outageOfReplicas(adding).UnderReplicated
+	outage := outageOfReplicas(adding)
+	f := Finding{
+		Severity: severityOfOutage(&outage), Confidence: rebalance.Likely, Since: reading.At - lag.Span, SinceIsBound: true,
+		clause: "the reassignment to " + d.subject.String() + " is stuck", numPartitions: outage.UnderMinISR.Count,
+	}
+	if f.Severity == Critical { // a new replica counts toward min.insync.replicas immediately (Partition.effectiveMinIsr)
+		f.Since = 0
+		f.reach = reach{
+			partition: func(_ string, p *image.Partition) bool { return slices.Contains(p.AddingReplicas, d.broker()) },
+			finding: func(effect *Finding) bool {
+				return effect.Kind == underMinISRPartitions && outage.UnderMinISR.Count >= d.cluster.UnderMinISR.Count
+			},
+		}
+	}
 	checkFetches := "Check its log for errors in fetching from " + someNodes("broker", leadersOf(adding)) + "."
 	text := findingText{
-		Summary:  "The reassignment to " + d.subject.String() + " is stuck, and " + describePartitions(&moving, "is waiting", "are waiting"),
-		Impact:   describeReplicaLag(lag),
+		Summary:  capitalized(f.clause) + ", and " + describePartitions(&outage.UnderReplicated, "is waiting", "are waiting"),
+		Impact:   joinSentences(describeEffects(&outage), describeReplicaLag(lag)),
 		Evidence: joinSentences("No throttle is known to cover all of them.", d.describeLastChange(0)),
 		Remedy:   joinSentences(checkFetches, "If that cannot be repaired, cancel the reassignment."),
 	}
@@ -42,7 +56,7 @@ func (d *diagnosis) checkReassignmentStuck() {
 		text.Evidence = "Replication is throttled to " + d.describeThrottle(adding) + "."
 		text.Remedy = joinSentences(checkFetches, "If it has none, raise the throttle.")
 	}
-	d.add(Finding{Severity: Warning, Confidence: rebalance.Likely}, text)
+	d.add(f, text)
 }
 
 // reassignmentIsThrottled answers isThrottled for a stuck reassignment. Even the lowest rate lets some fetches through.

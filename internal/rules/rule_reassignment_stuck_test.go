@@ -24,6 +24,10 @@ func TestReassignmentStuck(t *testing.T) {
 		"slower than producers":     {reassign(true, replicaTrend(9000, 100, 500)), stuck},
 		"throttled, and no fetches": {reassign(true, replicaTrend(9000, 0, 0)), stuck},
 		"no fetches":                {reassign(false, replicaTrend(9000, 0, 0)), stuck},
+		"the new replica is required": {func(c *testCluster) {
+			c.Metadata(`ConfigRecord {"resourceType":2,"resourceName":"solo","name":"min.insync.replicas","value":"2"}`)
+			reassign(true, replicaTrend(9000, 100, 500))(c)
+		}, []string{"critical reassignmentStuck: broker 1", "critical underMinIsrPartitions: the cluster (effect of reassignmentStuck)"}},
 		"it has finished since": {
 			func(c *testCluster) { c.measured(1, testimony.Replicas{Adding: replicaTrend(9000, 0, 0)}) }, nil,
 		},

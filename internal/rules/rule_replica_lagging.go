@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
@@ -53,6 +54,10 @@ func (d *diagnosis) checkReplicaLagging() {
 	lag := d.replicaReading().Lagging
 	isStalled := lag != nil && lag.Span >= minForecastSpan && lag.Copied <= lag.Written
 	isGaining := lag != nil && lag.Span >= minForecastSpan && lag.Copied > lag.Written
+	if isNotGaining(lag) {
+		f.isEntrenched = true
+		f.Since = cmp.Or(f.Since, fault.returnedAt)
+	}
 	if fault.returnedAt != 0 {
 		evidence = "It has not caught up since it came back " + ago(fault.returnedAt) + "."
 	}
@@ -66,6 +71,13 @@ func (d *diagnosis) checkReplicaLagging() {
 		Summary: withWorst(summary, &outage), Impact: joinSentences(describeReplicationImpact(&outage), describeReplicaLag(lag)),
 		Evidence: evidence, Remedy: joinSentences(next, warnOfRestart(fault.replicas)),
 	})
+}
+
+// isNotGaining reports whether some replicas have long been no faster than their leaders. A follower's bandwidth may all go to replicas
+// that were not measured, so a partial reading proves nothing. lag may be nil.
+func isNotGaining(lag *testimony.ReplicaLag) bool {
+	isConclusive := lag != nil && lag.Span >= testimony.TrendSpan && !lag.IsPartial
+	return isConclusive && lag.Lag > 0 && lag.Copied <= lag.Written
 }
 
 func (fault *replicationFault) isThrottled() bool {

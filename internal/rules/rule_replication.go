@@ -69,9 +69,13 @@ func (d *diagnosis) checkUnderMinISRPartitions() {
 	f := Finding{Severity: Critical}
 	f.clause = describePartitions(&all.UnderMinISR, "is below min.insync.replicas", "are below min.insync.replicas")
 	f.reach = reach{partition: d.isBelowMinISR, finding: isOfKind("underReplicated")}
-	d.add(f, findingText{
-		Summary: f.clause, Impact: describeEffects(&all), Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas(),
-	})
+	text := findingText{Summary: f.clause, Impact: describeEffects(&all), Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas()}
+	awaited := filterReplicas(d.replicas().adding, func(one replica) bool { return one.isBelowMinISR })
+	if all.UnderReplicated.Count == 0 && len(awaited) > 0 {
+		text.Evidence = "A reassignment is adding replicas to " + someNodes("broker", followersOf(awaited)) + ", which already count toward the minimum."
+		text.Remedy = joinSentences("Cancel the reassignment, or raise its throttle if it has one.", warnOfRestart(awaited))
+	}
+	d.add(f, text)
 }
 
 func (d *diagnosis) checkUnderReplicated() {

@@ -12,6 +12,10 @@ func TestOfflinePartitions(t *testing.T) {
 
 func TestUnderMinISRPartitions(t *testing.T) {
 	testClusterRule(t, underMinISRPartitions, clusterCases{
+		"a new replica is required": {func(c *testCluster) {
+			c.Metadata(`ConfigRecord {"resourceType":2,"resourceName":"solo","name":"min.insync.replicas","value":"2"}`)
+			c.reassignSolo()
+		}, []string{"critical underMinIsrPartitions: the cluster"}},
 		"two followers lag": {func(c *testCluster) {
 			c.dropFromISR(1, "orders", "__consumer_offsets")
 			c.dropFromISR(3, "orders", "__consumer_offsets")

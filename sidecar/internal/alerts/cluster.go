@@ -87,7 +87,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
 		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
-		Since: timeOf(s.Since), MinDuration: time.Duration(alerting.After) * time.Millisecond,
+		Since: timeOf(s.Since), MinDuration: time.Duration(min(alerting.After, s.OpensAfter)) * time.Millisecond,
 	}
 	mayMissTopics := o.view.Metadata.TopicsHidden || o.view.Image.Provenance().Polled()
 	if mayMissTopics && s.Kind != "quorumDegraded" && !rules.Kind(s.Kind).IsFirsthand() {

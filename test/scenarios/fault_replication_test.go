@@ -51,10 +51,7 @@ func replicationFaults() []scenario {
 			truth: warnsOf(score.Broker(1), "a broker returns with an empty disk, and an old throttle is below the write rate",
 				[]string{"cause/replicationThrottle", "throttleLeftOver"}, "replicaLagging", "underReplicated", "topicReplicasMissing"),
 			play: func(s *reproduction) {
-				topic := s.runApplication([]int32{3, 1})
-				s.configureTopic(topic, "min.insync.replicas", "1")
-				s.fill(topic, 20)
-				s.flood(topic, floodRate)
+				topic := s.runFloodedApplication(3, 1)
 				s.throttle(topic, throttleRate, "0:3,0:1", "0:1", 3, 1)
 				s.at(diskIsReplaced)
 				s.begin()
@@ -90,10 +87,7 @@ func replicationFaults() []scenario {
 			truth: warnsOf(score.Broker(3), "a reassignment is throttled below the partition's write rate",
 				[]string{"reassignmentStuck", "cause/replicationThrottle"}, "replicaLagging"),
 			play: func(s *reproduction) {
-				topic := s.runApplication([]int32{2})
-				s.configureTopic(topic, "min.insync.replicas", "1") // the new replica would otherwise be required at once
-				s.fill(topic, 20)
-				s.flood(topic, floodRate)
+				topic := s.runFloodedApplication(2)
 				s.at(reassignmentBegins)
 				s.begin()
 				s.throttle(topic, throttleRate, "0:2", "0:3", 2, 3)
@@ -104,6 +98,16 @@ func replicationFaults() []scenario {
 			},
 		},
 	}
+}
+
+// runFloodedApplication is like runApplication, for one partition that has 20 MB and grows by floodRate. One in-sync replica
+// is enough for it, because even a replica that is being added counts toward min.insync.replicas.
+func (s *reproduction) runFloodedApplication(replicas ...int32) (topic string) {
+	topic = s.runApplication(replicas)
+	s.configureTopic(topic, "min.insync.replicas", "1")
+	s.fill(topic, 20)
+	s.flood(topic, floodRate)
+	return topic
 }
 
 func (s *reproduction) configureTopic(topic, key, value string) {

@@ -148,7 +148,8 @@ func (r printed) number(expression string) int {
 
 var toolClasses = map[string]string{
 	"kafka-acls.sh": "AclCommand", "kafka-consumer-groups.sh": "consumer.group.ConsumerGroupCommand",
-	"kafka-streams-application-reset.sh": "StreamsResetter",
+	"kafka-streams-application-reset.sh": "StreamsResetter", "kafka-configs.sh": "ConfigCommand",
+	"kafka-reassign-partitions.sh": "reassign.ReassignPartitionsCommand", "kafka-transactions.sh": "TransactionsCommand",
 }
 
 // runCommand runs the command line in the remedy as it is printed, with only the bootstrap servers added.
@@ -160,11 +161,12 @@ func (r printed) runCommand() {
 	r.runTool(words...)
 }
 
-func (p *patient) runTool(words ...string) {
+func (p *patient) runTool(words ...string) (output string) {
 	p.together("tools", func() { p.tools = (&reproduction{testCluster: p.testCluster, t: p.batch}).start("Tools", "tools") })
 	output, err := p.tools.Ask(slices.Concat([]string{toolClasses[words[0]], "--bootstrap-server", p.Bootstrap()[0]}, words[1:])...)
 	p.must(err)
 	require.NotContains(p.t, output, "Error", words)
+	return output
 }
 
 // cured checks that the group commits all messages that are now in the given topics, and that it then stays without a problem.

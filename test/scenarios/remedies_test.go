@@ -35,6 +35,7 @@ func wards() []ward {
 		{"offsets", expiringCluster, 3 * time.Second, offsetTrials()},
 		{"retention", expiringCluster, 0, []trial{longerRetention}},
 		{"clients", matrixCluster, time.Second, clientTrials()},
+		{"brokers", replicationCluster, time.Second, brokerTrials()},
 		{"racks", defaultTimeouts, 0, []trial{withoutRacks}},
 	}
 }
@@ -44,8 +45,7 @@ const (
 	noChange     = "These say where to look, or describe a state. They ask for no change that could be tested."
 	outsideKafka = "These ask for a change outside Kafka and its clients, such as recovering data or repairing a host, which cannot be tested here."
 	inKubernetes = "These ask for a check or a change in Kubernetes, in which the trials do not run."
-	// A trial passes when its group recovers, which says nothing about another subject.
-	otherSubjects = "The trials cover only groups, so the remedies of findings about a broker, a topic or the cluster are untested."
+	otherSubjects = "Most findings about a broker, a topic or the cluster have no trial. The [recorded broker faults](README.md#broker-faults) end with their repairs."
 )
 
 // untried lists the terms without a trial, by reason.
@@ -60,7 +60,7 @@ var untried = map[string]string{
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
 		cause/brokerCutOff cause/brokerExited cause/brokerFrozen cause/certificateExpired cause/connectionLimit cause/listenerFailed
-		cause/brokerFailed cause/brokerShutdown cause/brokerStarting cause/replicationThrottle
+		cause/brokerFailed cause/brokerShutdown cause/brokerStarting
 		cause/logRecovery cause/outOfMemory cause/startupFailed cause/fatalError
 		cause/diskFailed cause/diskFull
 		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,

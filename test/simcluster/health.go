@@ -19,9 +19,10 @@ func (r *Recording) Topics() []string {
 	return slices.Sorted(slices.Values(r.names[Subject{API: kmsg.Metadata, Broker: r.Brokers()[0]}]))
 }
 
-// Responds reports whether a broker accepted connections at the given time. A frozen broker does.
+// Responds reports whether a broker was listening at the given time. A frozen broker is.
 func (r *Recording) Responds(id int32, at time.Time) bool {
-	return (&broker{Recording: r, id: id, now: at.UnixMilli()}).isUp()
+	b := &broker{Recording: r, id: id, now: at.UnixMilli()}
+	return b.isUp() || b.HasReadings() && b.reaction().Hangs()
 }
 
 // Health is what the brokers reported at one time. They may disagree, so it includes the problems that any of them reported.

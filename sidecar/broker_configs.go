@@ -159,7 +159,7 @@ func describeBroker(
 		"group.consumer.assignors", "group.share.assignors", "group.streams.assignors",
 		"replica.selector.class", "follower.fetch.last.tiered.offset.enable")
 	if polled {
-		names = append(names, "advertised.listeners") // polled metadata does not name the listener of the peers
+		names = append(names, "advertised.listeners", "listener.security.protocol.map") // polled metadata shows only one listener
 		names = append(names, "follower.replication.throttled.rate", "leader.replication.throttled.rate")
 	}
 	req := kmsg.NewPtrDescribeConfigsRequest()

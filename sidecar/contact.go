@@ -2,8 +2,10 @@ package sidecar
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/connection/backpressure"
 	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -67,7 +69,8 @@ const (
 func (s *Sidecar) exchangeTestimony(ctx context.Context) {
 	for last := (time.Time{}); pause.For(ctx, urgentTestimonyInterval) == nil; {
 		v := s.View()
-		isUrgent := v.Freshness(time.Now()).Metadata() != pipeline.Current || hasFencedBroker(v)
+		isUrgent := v.Freshness(time.Now()).Metadata() != pipeline.Current || hasFencedBroker(v) ||
+			slices.ContainsFunc(v.Incidents.AllOpen(), func(i *incident.Incident) bool { return !i.Subject.IsGroup() })
 		if v.MetadataKnown() && (isUrgent || time.Since(last) >= testimonyInterval-time.Second) {
 			last = time.Now()
 			s.testimony.Learn(s.server.handler.PeerTestimony(ctx), last.UnixMilli())

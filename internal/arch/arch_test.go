@@ -191,7 +191,7 @@ var layers = map[string]layer{
 	"sidecar/internal/logtail": {
 		why: "follows a broker's application log in files or datagrams", imports: []string{"internal/process/pause"}},
 	"sidecar/internal/contact": {why: "checks whether brokers and controllers respond, and when their certificates expire",
-		imports: []string{"image", "pipeline", "internal/connection/inflight", "internal/connection/kafkaclient", "internal/connection/refusal", "internal/process/pause"}},
+		imports: []string{"delta", "image", "pipeline", "internal/connection/inflight", "internal/connection/kafkaclient", "internal/connection/refusal", "internal/process/pause"}},
 	"sidecar/internal/connectstatus": {
 		why:     "reads a Kafka Connect status topic",
 		imports: []string{"internal/connection/backpressure", "internal/connection/inflight", "image", "internal/evidence/connect", "internal/recordbatch", "internal/connection/refusal"}},

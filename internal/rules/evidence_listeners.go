@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/delta"
@@ -78,6 +79,12 @@ var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
 	result := refuted("No broker that the group depends on and has not reached since has changed a listener")
 	for _, on := range q.unreachedBrokers() {
 		c, hasChanged := q.lastListenerChange(on.broker)
+		moved := slices.IndexFunc(q.listenersOf(on.broker), func(l testimony.Listener) bool { return l.ReplacesWorking })
+		if !hasChanged && moved >= 0 && on.isCommonFactor { // polls show no such change
+			l := &q.listenersOf(on.broker)[moved]
+			clause := fmt.Sprintf("broker %d now advertises its %s as %s", on.broker, nameOf(l), humanize.Escape(l.Address))
+			return on.lockedOut(clause, "The old address responded, and the new one does not.", correctListener)
+		}
 		if !hasChanged {
 			continue
 		}
@@ -136,16 +143,28 @@ var connectionsAreLimited = &question{currentState, func(q *inquiry) (result fac
 			continue
 		}
 		summary := humanize.Escape(c.Summary())
-		if on.isCommonFactor {
+		// No record shows whether the limit has been reached, so any fault that does show is the better explanation.
+		hasRival := q.ask(listenerChanged).is == isTrue || q.ask(certificateHasExpired).is == isTrue
+		if hasRival || isRaised(c) {
+			continue
+		}
+		if on.isCommonFactor && c.at >= q.onset.from-longestFuse {
 			return on.lockedOut(fmt.Sprintf("broker %d limits connections: %s", on.broker, summary),
 				"That was "+ago(c.at)+". A limit affects only new connections.", raiseConnectionLimit).with(q.restoreConfig(c))
 		}
-		if c.at >= q.onset.from-longestFuse {
+		if on.isCommonFactor || c.at >= q.onset.from-longestFuse {
 			result = hinted(ago(c.at) + ", " + summary + ".")
 		}
 	}
 	return result
 }}
+
+// isRaised reports whether a change has replaced a number with a higher one.
+func isRaised(c change) bool {
+	old, oldErr := strconv.Atoi(strings.Trim(c.Old, `"`))
+	value, err := strconv.Atoi(strings.Trim(c.New, `"`))
+	return oldErr == nil && err == nil && value >= old
+}
 
 const raiseConnectionLimit = "Raise the limit, or find the client that opens too many connections. Do not restart clients until then."
 

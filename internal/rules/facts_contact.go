@@ -99,7 +99,7 @@ func (d *diagnosis) sight() *sight {
 	}
 	for _, voter := range c.Quorum.Voters {
 		contact := bestContact(c.Testimony[voter.ID], func(n *testimony.Node) *testimony.Contact { return n.Controller })
-		if contact.Fails() && contact.State.IsRemote() {
+		if contact.Fails() && contact.State.IsRemote() || isGone(contact) {
 			s.goneVoters = append(s.goneVoters, voter.ID)
 		}
 	}

@@ -47,7 +47,8 @@ func (d *diagnosis) takeStock() (available input) {
 	}
 	// Almost every finding compares the two logs, so outdated data would produce false findings.
 	if d.outdated {
-		d.notChecked("most conditions", d.whyOutdated())
+		d.notChecked("most conditions", "the sidecar's data is not current")
+		d.noteOutage()
 		return available
 	}
 	if d.noMetadata {
@@ -74,16 +75,17 @@ func (d *diagnosis) takeStock() (available input) {
 	return available | d.commitInputs() | d.lagInputs()
 }
 
-// whyOutdated returns why a group's data is not current, which is an outage if that hides the metadata.
-func (d *diagnosis) whyOutdated() string {
-	if d.outdatedMetadata && d.checker != nil && !d.skipsCauses {
-		for _, f := range d.checker.diagnoseCluster().causes {
-			if f.rule.IsFirsthand && f.Severity == Critical && f.clause != "" {
-				return f.clause + " (see kraftside explain --cluster)"
-			}
+// noteOutage adds the outage that hides the metadata, if there is one.
+func (d *diagnosis) noteOutage() {
+	if !d.outdatedMetadata || d.checker == nil || d.skipsCauses {
+		return
+	}
+	for _, f := range d.checker.diagnoseCluster().causes {
+		if f.rule.IsFirsthand && f.Severity == Critical && f.clause != "" {
+			d.notChecked(shortanswer.DuringOutage, f.clause)
+			return
 		}
 	}
-	return "the sidecar's data is not current"
 }
 
 func (d *diagnosis) commitInputs() input {

@@ -121,6 +121,7 @@ func (d *diagnosis) explainByCluster() {
 	}
 	if d.subject.IsGroup() && slices.ContainsFunc(d.Findings, isProblem) {
 		d.explainByRunningBrokers()
+		d.explainByHiddenOutage()
 	}
 }
 

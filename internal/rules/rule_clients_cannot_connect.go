@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -38,7 +39,7 @@ func (q *inquiry) noteBrokers(lead *judgment) {
 	switch f := q.finding; {
 	case lead != nil && lead.blamed != nil:
 		f.blame = &blame{*lead.blamed, lead.Name, lead.clause, joinSentences(lead.fix, q.commandLine(lead.command))}
-	case q.subject.IsGroup() && slices.Contains(stopping, q.symptom) && (lead == nil || lead.Name == "brokerUnreachable"):
+	case q.subject.IsGroup() && slices.Contains(stopping, q.symptom) && lead == nil && len(q.healthy) == 0:
 		for _, on := range q.unreachedBrokers() {
 			f.suspectedBrokers = append(f.suspectedBrokers, on.broker)
 		}
@@ -51,16 +52,55 @@ const maxNamedVictims = 20
 // lockouts collects, during a sweep, what the groups' findings say about the brokers.
 type lockouts struct {
 	victims   map[kafka.NodeID]*testimony.Victims
-	suspected []kafka.NodeID
+	stalledAt map[kafka.NodeID]int64
+}
+
+// probeAfter is how long a group must be stalled on one broker for its listeners to be probed. The result then arrives before the
+// stall is a finding.
+const probeAfter = 45 * second
+
+func (l *lockouts) suspect(broker kafka.NodeID, at int64) {
+	if l.stalledAt == nil {
+		l.stalledAt = make(map[kafka.NodeID]int64)
+	}
+	l.stalledAt[broker] = max(l.stalledAt[broker], at)
+}
+
+// addPartialStall suspects the leaders on which a group is stalled in every partition, while it keeps up on another one.
+func (l *lockouts) addPartialStall(d *diagnosis) {
+	var stalled map[kafka.NodeID]int64
+	for p := range d.lagging {
+		if p.State == lag.Stalled && min(p.Age.Least, d.now-p.CommittedAt) >= probeAfter {
+			if stalled == nil {
+				stalled = make(map[kafka.NodeID]int64)
+			}
+			leader := leaderOf(d.topics, p.Partition)
+			stalled[leader] = max(stalled[leader], p.CommittedAt+probeAfter)
+		}
+	}
+	if stalled == nil {
+		return
+	}
+	keepsUp := false
+	for p := range d.lagging {
+		if p.State == lag.KeepsUp {
+			keepsUp = true
+			delete(stalled, leaderOf(d.topics, p.Partition))
+		}
+	}
+	for leader, at := range stalled {
+		if keepsUp {
+			l.suspect(leader, at)
+		}
+	}
 }
 
 func (l *lockouts) add(d *diagnosis) {
+	l.addPartialStall(d)
 	for i := range d.Findings {
 		f := &d.Findings[i]
 		for _, id := range f.suspectedBrokers {
-			if !slices.Contains(l.suspected, id) {
-				l.suspected = append(l.suspected, id)
-			}
+			l.suspect(id, f.Since+probeAfter)
 		}
 		if f.blame == nil || f.Severity == Info {
 			continue
@@ -87,7 +127,7 @@ func (l *lockouts) testify(c *Checker) {
 	for b := range c.view.Image.Cluster().Brokers() {
 		c.view.Testimony.Update(b.ID, func(n *testimony.Node) {
 			n.Victims = l.victims[b.ID]
-			n.HasStalls = slices.Contains(l.suspected, b.ID)
+			n.StalledAt = l.stalledAt[b.ID]
 		})
 	}
 }

@@ -28,6 +28,9 @@ func (d *diagnosis) checkCommitsOneShort() {
 	if d.Type == groups.Share || len(s.at) < 2 || len(s.at) < len(slices.Collect(d.lagging)) {
 		return
 	}
+	if d.isExplainedAnywhere() {
+		return
+	}
 	f := s.finding(d.byDuration("the stall", s.lasted, stallWarning, never))
 	f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the messages may have been processed
 	d.add(f, describeCommitsOneShort(d.ID, len(s.at)))

@@ -4,7 +4,7 @@ import "github.com/kraftside/kraftside/internal/answer/humanize"
 
 var _ = define(rule{
 	Kind: "partitionsOffline", Stage: Availability, Place: inCluster, Rank: 20, Problem: progress,
-	Needs: State | Metadata, Overlaps: Cluster, Explains: missingCommits,
+	Needs: State | Metadata, Overlaps: Cluster, Explains: append([]Kind{"commitsOneShort"}, missingCommits...),
 	Check: (*diagnosis).checkPartitionsOffline,
 	Manual: manual{
 		Meaning:  "The group cannot consume a partition, because no broker serves it.",

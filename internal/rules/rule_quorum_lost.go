@@ -56,8 +56,8 @@ func (d *diagnosis) checkQuorumLost() {
 	text := findingText{
 		Summary:  "The controller quorum has had no leader that the brokers can reach for " + lasted,
 		Impact:   "Clients still work, but a failed broker cannot be replaced as leader.",
-		Evidence: "No broker receives metadata, and requests to the controllers time out.",
-		Remedy:   "Check the controllers and their network, and bring a majority back.",
+		Evidence: "Requests to the controllers time out.",
+		Remedy:   "Bring a majority of the controllers back.",
 	}
 	if len(s.failing) > 0 {
 		text.Impact = fmt.Sprintf("%s %s down too, and no leader can be replaced.", capitalized(someNodes("broker", s.failing)), isOrAre(len(s.failing)))
@@ -72,7 +72,7 @@ func (d *diagnosis) checkQuorumLost() {
 			text.Remedy = fmt.Sprintf("Bring at least %d of %s back.", missing, controllers)
 		}
 	}
-	text.Remedy += " Do not restart a running broker until then."
+	text.Remedy += " Do not restart a running broker."
 	d.add(f, text)
 }
 

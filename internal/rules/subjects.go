@@ -22,9 +22,10 @@ type clusterDiagnosis struct {
 	// all starts with the cluster, followed by the brokers.
 	all []*diagnosis
 	// causes holds the findings of all of them, most severe first.
-	causes       []*Finding
-	hasVictims   bool                   // see Checker.addVictims
-	observations []incident.Observation // see Checker.ObserveCluster
+	causes        []*Finding
+	hasVictims    bool                   // see Checker.addVictims
+	hiddenOutages []*incident.Incident   // see Checker.hiddenOutages
+	observations  []incident.Observation // see Checker.ObserveCluster
 }
 
 // CheckCluster returns the findings about the cluster and its brokers, except for those that another of them explains.

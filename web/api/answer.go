@@ -141,6 +141,7 @@ func NewAnswer(clock humanize.Clock, facts *AnswerFacts) *Answer {
 		a.Also = otherProblems(lead, g.Diagnosis.Findings[1:], date)
 	case state == isNotCurrent:
 		a.What = "The current state of " + name + " is not known."
+		a.describeLastKnown(clock, g)
 	case state == isUndiagnosed:
 		a.What, a.NotChecked = "The health of "+name+" is not known.", "the sidecar is too old to diagnose groups"
 	default:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
 	"github.com/kraftside/kraftside/internal/evidence/workload"
@@ -58,6 +59,14 @@ func (e *Explanation) SetGroup(g *api.Group) {
 	if e.Now = g; g != nil {
 		e.Diagnosis, e.Labels = g.Diagnosis, g.Labels
 		e.Diagnosis.OmitTuningAdvice(e.Episodes, e.Rebalances)
+	}
+}
+
+// Warn implements Qualified. The answer names an outage that keeps the data from being current, which says more.
+func (e *Explanation) Warn(t *display.Text) {
+	isOutage := func(u api.UncheckedCondition) bool { return u.Condition == shortanswer.DuringOutage }
+	if t.Wide || e.Diagnosis == nil || !slices.ContainsFunc(e.Diagnosis.UncheckedConditions, isOutage) {
+		e.Scope.Warn(t)
 	}
 }
 

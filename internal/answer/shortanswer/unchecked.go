@@ -13,6 +13,9 @@ type Unchecked struct {
 // ConsumerLag is the condition that stands for all that depend on the lag.
 const ConsumerLag = "consumer lag"
 
+// DuringOutage is the condition whose reason is an outage of Kafka that keeps the metadata from being current.
+const DuringOutage = "progress during the outage"
+
 // Name returns the condition and its scope.
 func (u Unchecked) Name() string {
 	if u.Scope == "" {

@@ -55,7 +55,9 @@ func TestProbeTellsFailuresApart(t *testing.T) {
 			&net.DNSError{IsNotFound: true}: testimony.UnknownHost, &net.DNSError{IsTimeout: true}: testimony.Unreachable,
 		} {
 			a := New("kafka", config.Security{}, "test")
-			a.Connect = func(context.Context, string, string) (net.Conn, error) { return nil, &net.OpError{Op: "dial", Err: err} }
+			a.Connect = func(context.Context, string, string) (net.Conn, error) {
+				return nil, &net.OpError{Op: "dial", Err: err}
+			}
 			assert.Equal(t, want, a.Probe(t.Context(), "kafka-1:9092", false, nil).State, err)
 		}
 	})

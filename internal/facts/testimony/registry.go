@@ -27,14 +27,17 @@ type Node struct {
 	Replicas *Replicas `json:"replicas,omitempty"`
 	// Disks is the state of the broker's log directories.
 	Disks *Disks `json:"disks,omitempty"`
+	// IsOverdue is set if the witness has missed its reports. Whether the node responds is then omitted.
+	IsOverdue bool `json:"-"`
 	// Contact concerns the node as a broker, and Controller as a controller.
 	Contact    *Contact   `json:"contact,omitempty"`
 	Controller *Contact   `json:"controller,omitempty"`
 	Listeners  []Listener `json:"listeners,omitempty"`
 	// SeesQuorum is set on a sidecar's own broker while that sidecar's metadata log is current.
 	SeesQuorum bool `json:"seesQuorum,omitempty"`
-	// HasStalls is set while groups of the witness are stalled in all of the broker's partitions. Victims is set once a cause is known.
-	HasStalls bool     `json:"hasStalls,omitempty"`
+	// StalledAt is when a group of the witness was last found stalled in all of the broker's partitions, or 0 if none is. Victims is
+	// set once a cause is known.
+	StalledAt int64    `json:"stalledAt,omitempty"`
 	Victims   *Victims `json:"victims,omitempty"`
 }
 
@@ -51,6 +54,9 @@ type Report struct {
 
 // MaxAge is how long a peer's report counts. It covers two relays and a failed request.
 const MaxAge = 60_000
+
+// overdueAfter is the same for whether a node responds. Reports are exchanged every 5 s while that matters.
+const overdueAfter = 17_000
 
 // Registry holds this process's own readings and the reports of its peers. It is safe for concurrent use. A nil Registry has no
 // readings.
@@ -134,6 +140,9 @@ func (r *Registry) Snapshot(now int64) Snapshot {
 	all := make(Snapshot)
 	for _, report := range r.Reports(now) {
 		for _, n := range report.Nodes {
+			if n.IsOverdue = report.Age > overdueAfter; n.IsOverdue {
+				n.Contact, n.Controller, n.SeesQuorum = nil, nil, false
+			}
 			if n.IsLocal() {
 				all[n.ID] = slices.Insert(all[n.ID], 0, n)
 			} else {

@@ -402,3 +402,32 @@ func TestRetries(t *testing.T) {
 		})
 	}
 }
+
+func brokerDown(since time.Time) Alert {
+	return Alert{Key: Key{Class: Cluster, Cluster: "prod", Kind: "brokerDown", Broker: "1"}, Severity: "critical", Summary: "It is down.", Since: since}
+}
+
+func TestClusterAlertIsResolvedAfterLongBlindness(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.active = []Alert{brokerDown(time.Time{})}
+		w.run(3 * time.Minute)
+		w.active, w.status = nil, Unknown
+		w.run(forgetAfter + 20*time.Minute)
+		require.Empty(t, w.firing(), "it expires in Alertmanager")
+		w.status = Ended
+		w.run(time.Minute)
+		require.Equal(t, []string{"firing critical", "resolved critical"}, w.received())
+	})
+}
+
+func TestPresumedAlertIsOnlyResolved(t *testing.T) {
+	simulate(t, func(w *world) {
+		presumed := []Alert{brokerDown(time.Now().Add(-time.Hour))}
+		w.status = Ended
+		for range 2 { // the second time, there is a record of its resolution
+			w.n.Presume(presumed)
+			w.run(time.Minute)
+		}
+		require.Equal(t, []string{"resolved critical"}, w.received())
+	})
+}

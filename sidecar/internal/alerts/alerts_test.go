@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/process/config"
@@ -33,6 +34,7 @@ type world struct {
 	firing     []notify.Key
 	sent       map[notify.Key]notify.Alert // the firing alerts, if a test needs more than their keys
 	presumed   []notify.Alert
+	testimony  *testimony.Registry
 	groupRules *grouprules.List
 	ceded      bool // another sidecar has taken over the groups
 }
@@ -66,7 +68,8 @@ func (w *world) TakeOver(func(notify.Key) bool) []notify.Key { return w.firing }
 func (w *world) ProgressOf(*notify.Alert) notify.Progress { return notify.Progress{} }
 
 func (w *world) observe() *Observation {
-	v := w.View()
+	v := new(*w.View())
+	v.Testimony = w.testimony
 	if w.ceded {
 		local := *v
 		local.Scope, local.NodeID = pipeline.Local, 1

@@ -16,11 +16,12 @@ import (
 const (
 	// listenerInterval is the time between two probes of a healthy listener.
 	listenerInterval = time.Hour
-	// doubtInterval replaces it when groups have just stalled on the broker, its certificate is about to expire, or a listener that
-	// used to work has failed.
+	// doubtInterval replaces it within an hour of a certificate's expiry, and after a listener that used to work has failed.
 	doubtInterval = 30 * time.Second
 	// renewalInterval replaces it while a renewal is overdue, and for a listener that has been in doubt for listenerInterval.
 	renewalInterval = 5 * time.Minute
+	// minProbeSpacing limits the probes that restarts, config changes and stalls cause.
+	minProbeSpacing = 10 * time.Second
 	maxListeners    = 8
 )
 
@@ -31,9 +32,9 @@ type node struct {
 	isFenced    bool
 	isSuspect   bool
 	listeners   []*listener
-	stallsSince time.Time // zero unless groups are stalled on the broker
 
 	contact   testimony.Contact // At is 0 if it has none
+	hasHung   bool              // the node has hung since it last responded
 	checkedAt time.Time         // when the last check of the contact began
 	offset    kafka.Offset      // valid if offsetAt is not 0
 	offsetAt  int64             // the first check that found it
@@ -43,7 +44,7 @@ type node struct {
 type listener struct {
 	testimony.Listener
 	usesTLS bool
-	// isStale is set if the node has restarted since the last check.
+	// isStale is set if the node has restarted, or was reconfigured, since the last check.
 	isStale bool
 	// probedAt is when the last probe began, and failingSince when a listener that has worked first failed.
 	probedAt     time.Time
@@ -54,25 +55,32 @@ type listener struct {
 func (n *node) register(endPoints []image.EndPoint, incarnation kafka.UUID, isFenced, defaultTLS bool) {
 	hasRestarted := incarnation != n.incarnation || n.isFenced && !isFenced
 	n.incarnation, n.isFenced = incarnation, isFenced
-	if len(endPoints) == 0 {
+	if hasRestarted {
+		n.forgetListeners()
+	}
+	isKnown := func(l *listener) bool { return l.Address == addressOf(endPoints[0]) }
+	if len(endPoints) == 0 || endPoints[0].Name == "" && slices.ContainsFunc(n.listeners, isKnown) {
 		return
 	}
 	var next []*listener
 	for _, e := range endPoints[:min(len(endPoints), maxListeners)] {
-		l := &listener{Listener: testimony.Listener{Name: e.Name, Address: net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))}}
-		if i := slices.IndexFunc(n.listeners, func(old *listener) bool { return old.Name == e.Name }); i >= 0 {
-			if old := n.listeners[i]; old.Address == l.Address {
-				l = old
-			} else {
-				l.ReplacesWorking = old.HasWorked || old.ReplacesWorking
-			}
+		l := &listener{Listener: testimony.Listener{Name: e.Name, Address: addressOf(e)}}
+		same := slices.IndexFunc(n.listeners, func(old *listener) bool { return old.Address == l.Address })
+		replaced := slices.IndexFunc(n.listeners, func(old *listener) bool { return old.Name == e.Name })
+		switch {
+		case same >= 0 && !slices.Contains(next, n.listeners[same]):
+			l = n.listeners[same]
+			l.Name = e.Name
+		case replaced >= 0:
+			l.ReplacesWorking = n.listeners[replaced].HasWorked || n.listeners[replaced].ReplacesWorking
 		}
 		l.usesTLS = usesTLS(e.SecurityProtocol, defaultTLS)
-		l.isStale = l.isStale || hasRestarted
 		next = append(next, l)
 	}
 	n.listeners = next
 }
+
+func addressOf(e image.EndPoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
 // usesTLS takes the ID of a SecurityProtocol, which is negative if it is unknown.
 func usesTLS(protocol int16, byDefault bool) bool {
@@ -105,28 +113,32 @@ func (l *listener) take(a kafkaclient.Attempt, isFenced bool) {
 	l.HasWorked, l.ReplacesWorking, l.isStale = true, false, false
 }
 
-// dueListeners returns the listeners to probe. hasStalls is set if groups are stalled on the broker.
-func (n *node) dueListeners(now time.Time, hasStalls bool) (due []*listener) {
-	if n.stallsSince = cmp.Or(n.stallsSince, now); !hasStalls {
-		n.stallsSince = time.Time{}
+// forgetListeners makes the listeners due for a probe.
+func (n *node) forgetListeners() {
+	for _, l := range n.listeners {
+		l.isStale = true
 	}
-	isInDoubt := hasStalls && now.Sub(n.stallsSince) < renewalInterval
+}
+
+// dueListeners returns the listeners to probe. Each stall of a group on the broker is a reason for one probe.
+func (n *node) dueListeners(now time.Time, stalledAt int64) (due []*listener) {
 	for _, l := range n.listeners {
 		last := max(l.At, l.probedAt.UnixMilli())
-		isDue := now.UnixMilli()-last >= l.interval(now.UnixMilli(), isInDoubt).Milliseconds()
-		if isDue || l.isStale && now.Sub(l.probedAt) >= doubtInterval {
+		isDue := now.UnixMilli()-last >= l.interval(now.UnixMilli()).Milliseconds()
+		isInDoubt := l.isStale || l.HasWorked && last < min(stalledAt, now.UnixMilli())
+		if isDue || isInDoubt && now.Sub(l.probedAt) >= minProbeSpacing {
 			due = append(due, l)
 		}
 	}
 	return due
 }
 
-func (l *listener) interval(now int64, isInDoubt bool) time.Duration {
+func (l *listener) interval(now int64) time.Duration {
 	isRecent := func(at int64) bool { return max(now-at, at-now) < listenerInterval.Milliseconds() }
 	isFailing := l.failingSince != 0 && (l.HasWorked || l.ReplacesWorking)
 	isOverdue := l.Certificate.NotAfter != 0 && now >= l.Certificate.WarnsFrom()
 	switch {
-	case isInDoubt && (l.HasWorked || l.ReplacesWorking), isFailing && isRecent(l.failingSince), isOverdue && isRecent(l.Certificate.NotAfter):
+	case isFailing && isRecent(l.failingSince), isOverdue && isRecent(l.Certificate.NotAfter):
 		return doubtInterval
 	case isFailing, isOverdue:
 		return renewalInterval
@@ -134,12 +146,20 @@ func (l *listener) interval(now int64, isInDoubt bool) time.Duration {
 	return listenerInterval
 }
 
+// mayListen reports whether a probe of the listener can still show that its process exists.
+func (l *listener) mayListen() bool {
+	return l.State == "" || l.State == testimony.Hangs || l.HasWorked && l.State != testimony.Refuses
+}
+
 // bestListener returns the listener that says most about the node: one that kraftside uses, or else one that has worked. It is nil
 // if the node has none.
 func (n *node) bestListener(network Network) (best *listener) {
 	rank := func(l *listener) (points int) {
 		if l.HasWorked {
-			points += 2
+			points += 4
+		}
+		if n.contact.State == testimony.Hangs && l.mayListen() {
+			points += 6
 		}
 		if network.LastAttempt(l.Address).State != "" {
 			points++
@@ -174,15 +194,22 @@ func (n *node) compareWait(other *node) int {
 func (n *node) forgetContact() {
 	n.contact = testimony.Contact{}
 	n.offsetAt = 0
+	n.hasHung = false
 }
 
 // takeState records the result of a check of the contact.
 func (n *node) takeState(state testimony.State, l *listener, at int64) {
 	c := &n.contact
-	// The accept queue of a frozen process fills up, and the kernel then drops further connections.
-	if state == testimony.Unreachable && c.State == testimony.Hangs {
+	// The accept queue of a frozen process fills up. The kernel then drops further connections, or with tcp_abort_on_overflow refuses
+	// them, so only another listener shows that the process has exited.
+	isAmbiguous := state == testimony.Refuses && n.hasHung
+	switch {
+	case c.State == testimony.Hangs && (state == testimony.Unreachable || isAmbiguous && slices.ContainsFunc(n.listeners, (*listener).mayListen)):
 		state = testimony.Hangs
+	case isAmbiguous && len(n.listeners) == 1:
+		state = testimony.Unreachable
 	}
+	n.hasHung = state == testimony.Hangs || n.hasHung && state != testimony.Responds
 	if c.At == 0 || (state == testimony.Responds) != (c.State == testimony.Responds) {
 		c.Since = at
 	}

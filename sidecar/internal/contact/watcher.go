@@ -7,12 +7,15 @@ package contact
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
@@ -60,11 +63,12 @@ type Config struct {
 // Watcher checks the nodes.
 type Watcher struct {
 	Config
-	nodes     map[role]*node
-	checks    inflight.Set[role]
-	inFlight  int
-	quorum    quorum
-	isSettled atomic.Bool
+	nodes        map[role]*node
+	checks       inflight.Set[role]
+	inFlight     int
+	quorum       quorum
+	newestChange kafka.Offset // the place of the last history entry that noteChanges has seen
+	isSettled    atomic.Bool
 }
 
 // role is a broker or a controller. A combined node has both roles.
@@ -106,7 +110,8 @@ func (w *Watcher) Run(ctx context.Context) {
 
 // round starts the checks that are due.
 func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
-	w.track(v.Image.Cluster())
+	w.track(v)
+	w.noteChanges(v)
 	isInDoubt := w.quorum.begin(v, now)
 	others := v.Testimony.Snapshot(now.UnixMilli())
 	// The nodes that have waited longest go first, in case there are more than maxChecks.
@@ -114,7 +119,7 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 	for _, n := range slices.SortedFunc(maps.Values(w.nodes), byLastCheck) {
 		n.takeAttempts(w.networkOf(n))
 		witnesses := others[n.id]
-		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal()
+		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal() && !witnesses[0].IsOverdue
 		isResponsible := w.Local == kafka.NoNode || n.id == w.Local || n.isController
 		n.isSuspect = (isInDoubt || n.isFenced) && (isResponsible || !hasOwnSidecar)
 		isSentinel := !n.isController && w.quorum.follows(n.id)
@@ -124,18 +129,44 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 		p := plan{checksContact: (n.isSuspect || isSentinel) && n.isContactDue(now)}
 		p.asksQuorum = p.checksContact && w.inFlight < maxChecks && w.quorum.mayAsk(n, now)
 		if isResponsible && !n.isFenced && !w.IsHurried() {
-			p.listeners = n.dueListeners(now, hasStalls(witnesses))
+			p.listeners = n.dueListeners(now, lastStall(witnesses))
 		}
 		w.start(ctx, n, p)
 	}
 }
 
-func hasStalls(witnesses []testimony.Node) bool {
-	return slices.ContainsFunc(witnesses, func(n testimony.Node) bool { return n.HasStalls })
+func lastStall(witnesses []testimony.Node) (at int64) {
+	for i := range witnesses {
+		at = max(at, witnesses[i].StalledAt)
+	}
+	return at
+}
+
+// noteChanges makes a broker's listeners due when its dynamic config changes, which is how a keystore is reloaded.
+func (w *Watcher) noteChanges(v *pipeline.View) {
+	previous := w.newestChange
+	for e := range v.Changes(math.MaxInt64) {
+		w.newestChange = max(w.newestChange, e.Place())
+		if e.Place() <= previous || previous == 0 {
+			return
+		}
+		for i := range e.Changes {
+			c := &e.Changes[i]
+			if c.Kind != delta.ConfigChanged || !strings.HasPrefix(c.Name, "listener.") {
+				continue
+			}
+			for r, n := range w.nodes {
+				if !r.isController && (c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", r.id)) {
+					n.forgetListeners()
+				}
+			}
+		}
+	}
 }
 
 // track follows the registrations.
-func (w *Watcher) track(c *image.ClusterImage) {
+func (w *Watcher) track(v *pipeline.View) {
+	c := v.Image.Cluster()
 	registered := make(map[role]bool)
 	find := func(r role) *node {
 		if registered[r] = true; w.nodes[r] == nil {
@@ -145,7 +176,7 @@ func (w *Watcher) track(c *image.ClusterImage) {
 	}
 	for b := range c.Brokers() {
 		n := find(role{id: b.ID})
-		n.register(b.EndPoints, b.IncarnationID, b.Fenced, w.Brokers.UsesTLS)
+		n.register(endPointsOf(v, b), b.IncarnationID, b.Fenced, w.Brokers.UsesTLS)
 	}
 	for controller := range c.Controllers() {
 		n := find(role{id: controller.ID, isController: true})

@@ -194,10 +194,12 @@ func TestSidecarLeavesABrokerToItsOwnSidecar(t *testing.T) {
 		w.registry.Learn([]testimony.Report{{Witness: 2, Nodes: []testimony.Node{{ID: 2}}}}, time.Now().UnixMilli())
 		w.fence(2)
 		w.fence(3)
-		pass(30 * time.Second)
+		pass(15 * time.Second)
 		assert.Nil(t, w.own(2).Contact)
 		assert.Equal(t, testimony.Refuses, w.own(3).Contact.State)
 		assert.False(t, w.own(3).Contact.Fails(), "that address has never worked from here")
+		pass(15 * time.Second)
+		assert.NotNil(t, w.own(2).Contact, "its sidecar has stopped reporting")
 	})
 }
 
@@ -215,7 +217,9 @@ func TestChangedListener(t *testing.T) {
 func TestRenewedCertificateIsNoticed(t *testing.T) {
 	simulate(t, 1, true, func(w *world) {
 		now := time.Now()
-		w.change(func() { w.certificate = testimony.Validity{NotBefore: now.AddDate(-1, 0, 0).UnixMilli(), NotAfter: now.AddDate(0, 0, 2).UnixMilli()} })
+		w.change(func() {
+			w.certificate = testimony.Validity{NotBefore: now.AddDate(-1, 0, 0).UnixMilli(), NotAfter: now.AddDate(0, 0, 2).UnixMilli()}
+		})
 		pass(listenerInterval)
 		renewed := testimony.Validity{NotBefore: now.UnixMilli(), NotAfter: now.AddDate(1, 0, 0).UnixMilli()}
 		w.change(func() { w.certificate = renewed })

@@ -1,0 +1,93 @@
+package alerts
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/metadatalog"
+)
+
+// withTestimony returns a function that gives brokers 1 and 2 the same contact, or none if it is nil.
+func (w *world) withTestimony() func(*testimony.Contact) {
+	w.testimony = testimony.NewRegistry(kafka.NoNode)
+	return func(c *testimony.Contact) {
+		for _, id := range []kafka.NodeID{1, 2} {
+			w.testimony.Update(id, func(n *testimony.Node) { n.Contact = c })
+		}
+	}
+}
+
+func TestOutageThatComesAndGoesIsOneAlert(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 10)
+		w.moveTo(2, "$10")
+		contact := w.withTestimony()
+		w.watch(time.Minute)
+		began, keys := time.Now(), make(map[notify.Key]bool)
+		for range 4 {
+			w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+			contact(&testimony.Contact{State: testimony.Refuses, HasWorked: true, Since: time.Now().UnixMilli()})
+			w.watch(time.Minute)
+			require.Len(t, w.firing, 1)
+			keys[w.firing[0]] = true
+			assert.WithinDuration(t, began, w.sent[w.firing[0]].Since, time.Second, "the clock does not restart")
+
+			// The brokers return just long enough to show that one of them is fenced.
+			contact(nil)
+			w.MetadataProgress(metadatalog.Progress{})
+			w.setRunning(2, "$10", false)
+			w.watch(10 * time.Second)
+			require.Len(t, w.firing, 1)
+			keys[w.firing[0]] = true
+			w.setRunning(2, "$10", true)
+		}
+		assert.Equal(t, map[notify.Key]bool{{Class: notify.Cluster, Cluster: "prod", Kind: "clusterUnreachable"}: true}, keys)
+	})
+}
+
+func TestOwnProblemIsNoOutage(t *testing.T) {
+	simulate(t, func(w *world) {
+		contact := w.withTestimony()
+		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+		contact(&testimony.Contact{State: testimony.Responds, HasWorked: true, Advances: true})
+		w.Run(time.Minute)
+		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
+		assert.Contains(t, w.observe().Active[0].Evidence, "kraftside's own problem")
+
+		contact(&testimony.Contact{State: testimony.Unreachable})
+		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
+		assert.Contains(t, w.observe().Active[0].Evidence, "cannot tell whether Kafka works")
+	})
+}
+
+func TestAlertsOfALostStateAreResolved(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after time.Duration // the outage before and after the state began
+		want          int
+	}{"the outage was due": {5 * time.Minute, time.Minute, 1}, "it was not due yet": {time.Minute, 5 * time.Minute, 0}} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(w *world) {
+				w.Topic("orders", 10)
+				w.moveTo(2, "$10")
+				w.setRunning(2, "$10", false)
+				w.Run(c.before)
+				w.rules.Started = time.Now()
+				w.watch(c.after)
+				require.Empty(t, w.presumed, "the outage lasts")
+				w.setRunning(2, "$10", true)
+				w.watch(time.Minute)
+				require.Len(t, w.presumed, c.want)
+				for _, a := range w.presumed {
+					assert.Equal(t, notify.Key{Class: notify.Cluster, Cluster: "prod", Kind: "brokerDown", Broker: "2"}, a.Key)
+					assert.Equal(t, notify.Ended, w.status(a))
+				}
+			})
+		})
+	}
+}

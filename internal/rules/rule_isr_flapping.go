@@ -86,7 +86,7 @@ func (d *diagnosis) checkISRFlapping() {
 	}
 	text.Evidence = joinSentences(text.Evidence, d.describeLastChange(f.Since))
 	text.Remedy = joinSentences(text.Remedy, warnOfRestart(current))
-	d.add(f, text)
+	d.addWithOptionalEvidence(f, text)
 }
 
 // fellBelowMinISR reports whether a recent shrink is known to have made a partition reject writes.

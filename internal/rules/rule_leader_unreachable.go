@@ -36,9 +36,9 @@ func (d *diagnosis) checkLeaderUnreachable() {
 	if f.Since != 0 {
 		summary = "Followers have been out of sync with " + d.subject.String() + d.describeLasted(f.Since, f.SinceIsBound)
 	}
-	d.add(f, findingText{
+	d.addWithOptionalEvidence(f, findingText{
 		Summary:  withWorst(summary, &outage),
-		Impact:   describeReplicationImpact(&outage),
+		Impact:   describeReplicationImpact(&outage, nil),
 		Evidence: joinSentences(evidence, d.describeLastChange(f.Since)),
 		Remedy:   fmt.Sprintf("Check that %s can reach %s. %s", followers, d.describeListener(id), warnOfRestart(fault.replicas)),
 	})

@@ -56,7 +56,7 @@ func (d *diagnosis) checkReassignmentStuck() {
 		text.Evidence = "Replication is throttled to " + d.describeThrottle(adding) + "."
 		text.Remedy = joinSentences(checkFetches, "If it has none, raise the throttle.")
 	}
-	d.add(f, text)
+	d.addWithOptionalEvidence(f, text)
 }
 
 // reassignmentIsThrottled answers isThrottled for a stuck reassignment. Even the lowest rate lets some fetches through.

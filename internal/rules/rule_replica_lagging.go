@@ -67,8 +67,8 @@ func (d *diagnosis) checkReplicaLagging() {
 	if !fault.isThrottled() { // otherwise the cause has it
 		evidence = joinSentences(evidence, d.describeLastChange(f.Since))
 	}
-	d.add(f, findingText{
-		Summary: withWorst(summary, &outage), Impact: joinSentences(describeReplicationImpact(&outage), describeReplicaLag(lag)),
+	d.addWithOptionalEvidence(f, findingText{
+		Summary: withWorst(summary, &outage), Impact: describeReplicationImpact(&outage, lag),
 		Evidence: evidence, Remedy: joinSentences(next, warnOfRestart(fault.replicas)),
 	})
 }
@@ -147,8 +147,8 @@ func (d *diagnosis) isEffectOfReplication(effect *Finding) bool {
 	return attributed > 0 && attributed+down >= count(d.cluster.allPartitions())
 }
 
-func describeReplicationImpact(o *health.Outage) string {
-	return cmp.Or(describeEffects(o), "Such partitions tolerate fewer broker failures.")
+func describeReplicationImpact(o *health.Outage, lag *testimony.ReplicaLag) string {
+	return cmp.Or(joinSentences(describeEffects(o), describeReplicaLag(lag)), "Such partitions tolerate fewer broker failures.")
 }
 
 var replicationHypotheses = []hypothesis{{
@@ -175,5 +175,5 @@ var isThrottled = &question{currentState, func(q *inquiry) fact {
 		return event(clause, evidence).fixedBy(joinSentences(fix, warning))
 	}
 	command, omitted := q.removeThrottle(topics)
-	return event(clause, evidence).fixedBy(joinSentences(warning, "Remove the throttle, which no reassignment needs.", omitted)).with(command)
+	return event(clause, evidence).fixedBy(joinSentences(warning, "Remove the throttle.", omitted)).with(command)
 }}

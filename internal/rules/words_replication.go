@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -42,6 +43,12 @@ func (d *diagnosis) describeLastChange(before int64) (text string) {
 		}
 	}
 	return text
+}
+
+// addWithOptionalEvidence is like add, and lets a notification omit the evidence, which is longer and less urgent than the next step.
+func (d *diagnosis) addWithOptionalEvidence(f Finding, text findingText) {
+	f.why.Add(shortanswer.Why, shortanswer.Evidence, text.Evidence)
+	d.add(f, text)
 }
 
 // isChangeOfBroker omits the throttle rates, which have their own findings.
@@ -124,7 +131,7 @@ func describeReplicaLag(lag *testimony.ReplicaLag) string {
 	case lag.Copied == 0:
 		return behind + ", and has copied nothing for " + roughly(measure.AtLeast(lag.Span)) + "."
 	case gained <= 0:
-		return behind + ", and will not catch up at the current rates."
+		return behind + ", and is not catching up."
 	}
 	const week = 7 * 24 * hour
 	needs := float64(lag.Lag) / float64(gained) * float64(lag.Span)

@@ -38,7 +38,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			}
 			o.hasUnavailablePartitions = o.hasUnavailablePartitions || severity == findings.Critical
 			isWanted := rules.Kind(s.Kind).Alerting().IsAlwaysSent || o.isSevereEnough(s.Severity)
-			isRepeated := isAboutReplication(&a) && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
+			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			if isWanted && s.ExplainedBy.IsZero() && !isRepeated {
 				all = append(all, a)
 			}
@@ -127,7 +127,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	for _, key := range firing {
 		earlier := o.Sender.FiringAlert(key)
 		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
-		isSameOutage := sharesBroker && a.Severity == string(findings.Critical) || isAboutReplication(a)
+		isSameOutage := sharesBroker && a.Severity == string(findings.Critical) || isSameReplicationProblem(key, a.Key)
 		if key != a.Key && !isSameOutage {
 			continue
 		}
@@ -142,10 +142,13 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	}
 }
 
-// isAboutReplication reports whether an alert is about replicas that running brokers lack. A cluster has one such alert of each kind,
-// because the broker at fault may become known only later, or change while the partitions recover.
-func isAboutReplication(a *notify.Alert) bool {
-	return a.Kind == "underMinIsr" || a.Kind == "underReplicated"
+// underMinISR is the kind of the page for replicas that running brokers lack. A cluster has only one.
+const underMinISR = "underMinIsr"
+
+// isSameReplicationProblem compares two keys of one kind. The broker at fault may become known only later, or change while the
+// partitions recover. Warnings about two brokers stay apart, because either may last for days.
+func isSameReplicationProblem(a, b notify.Key) bool {
+	return a.Kind == underMinISR || a.Kind == "underReplicated" && (a.Broker == "" || b.Broker == "")
 }
 
 // reportsCluster is like Rules.ReportsCluster, but queries the peers once per observation.

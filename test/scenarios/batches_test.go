@@ -49,7 +49,7 @@ var batches = map[string]batch{
 	"power-loss":  {cluster: witnessedCluster(everyBroker), ends: powerLossEnds},
 	"flapping":    {cluster: witnessedCluster(everyBroker), ends: flappingEnds},
 	"isolation":   {cluster: isolationCluster, ends: isolationEnds},
-	"listeners":   {cluster: listenersCluster, ends: listenersEnd},
+	"listeners":   {cluster: listenersCluster(), ends: listenersEnd},
 	"replication": {cluster: replicationCluster, ends: replicationEnds},
 	"disks":       {cluster: disksCluster(), ends: disksEnd},
 	"routine":     {cluster: operationsCluster(), ends: operationsEnd},

@@ -17,16 +17,22 @@ import (
 // connectionLimit is max.connections.per.ip for every host but that of the brokers.
 const connectionLimit = 50
 
-// listenersCluster has one client listener for each fault.
-var listenersCluster = witnessedCluster(everyBroker, withTLS, withSite(remoteListener, "127.0.0.2"), withSite(sharedListener, "127.0.0.3"),
-	func(_ *testCluster, config *realkafka.Config) {
+// listenersCluster has one client listener for each fault. Broker 2's certificate is about to expire.
+func listenersCluster() cluster {
+	limitConnections := func(_ *testCluster, config *realkafka.Config) {
 		config.Properties["max.connections.per.ip"] = fmt.Sprint(connectionLimit)
 		config.Properties["max.connections.per.ip.overrides"] = "127.0.0.1:10000"
-	})
+	}
+	c := witnessedCluster(everyBroker, withTLS, withSite(remoteListener, "127.0.0.2"), withSite(sharedListener, "127.0.0.3"), limitConnections)
+	c.preload = func(s *reproduction) {
+		s.origin = time.Now() // the timetable starts a few seconds later
+		s.rotateCertificate(2, s.timeOf(certificateExpires))
+	}
+	return c
+}
 
 // This is the timetable of the listeners batch.
 const (
-	shortCertificate   minute = 0.5
 	connectionsLeak    minute = 1
 	limitRaised        minute = 4.4
 	certificateExpires minute = 4.8
@@ -48,12 +54,10 @@ func listenerFaults() []scenario {
 	}
 	all := []scenario{{
 		name: "certificate-expiring", batch: "listeners", client: "franz-go",
-		truth: warnsOf(score.Broker(2), "a broker's certificate expires in 4 minutes", []string{"certificateExpiring"}),
+		truth: warnsOf(score.Broker(2), "a broker's certificate expires in 5 minutes", []string{"certificateExpiring"}),
 		play: func(s *reproduction) {
-			topic := s.runApplication([]int32{3, 2, 1})
-			s.at(shortCertificate)
 			s.begin()
-			s.rotateCertificate(2, s.timeOf(certificateExpires))
+			topic := s.runApplication(everyBroker)
 			s.askAt(certificateExpires - 0.7)
 			s.repairBrokerAt(certificateRenewed, topic, s.renewCertificate)
 		},
@@ -61,7 +65,8 @@ func listenerFaults() []scenario {
 	for _, group := range []string{".a", ".b"} {
 		all = append(all, scenario{
 			name: "connection-limit" + group, batch: "listeners", client: "franz-go",
-			truth: blocks(1, "a process on the clients' host uses up max.connections.per.ip on one broker", "connectionLimit"),
+			truth: blocks(1, "a process on the clients' host uses up max.connections.per.ip on one broker", "connectionLimit",
+				"cause/listenerFailed"),
 			play: func(s *reproduction) {
 				topic := s.runApplicationWith(s.through(sharedListener), []int32{1, 2, 3}, everyBroker)
 				s.at(connectionsLeak)
@@ -77,7 +82,7 @@ func listenerFaults() []scenario {
 			truth: blocks(2, "a broker's certificate expires, and the clients reconnect", "certificateExpired", "certificateExpiring"),
 			play: func(s *reproduction) {
 				topic := s.runApplicationWith(s.through(tlsListener), []int32{2, 3, 1}, everyBroker)
-				s.at(certificateExpires + 0.02)
+				s.at(certificateExpires)
 				s.beginIn(topic, 0)
 				s.together("reconnect", func() { s.sites[tlsListener].proxies[1].Reset()() })
 				s.askAt(certificateRenewed - 0.6)
@@ -85,7 +90,7 @@ func listenerFaults() []scenario {
 			},
 		}, scenario{
 			name: "wrong-listener" + group, batch: "listeners", client: "franz-go",
-			truth: blocks(1, "a broker restarts with a wrong advertised address, and then leads again", "wrongListener", "cause/listenerChanged"),
+			truth: blocks(1, "a broker restarts with a wrong advertised address, and then leads again", "listenerChanged"),
 			play: func(s *reproduction) {
 				topic := s.runApplicationWith(s.through(remoteListener), []int32{1, 2, 3}, everyBroker)
 				correct := s.sites[remoteListener].advertised[0]

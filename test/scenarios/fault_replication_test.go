@@ -28,10 +28,10 @@ var replicationCluster = witnessedCluster([]int32{3, 1}, withProxiedReplication,
 const (
 	diskIsReplaced     minute = 0.9
 	isrFlaps           minute = 2
-	transactionHangs   minute = 3
+	transactionHangs   minute = 5.5 // its group has a habit by then
 	throttleRemoved    minute = 7.3
-	transactionAborted minute = 7.3
-	replicationEnds    minute = 9.9
+	transactionAborted minute = 9.8
+	replicationEnds    minute = 12.1
 
 	reassignmentBegins minute = 0.8
 	throttleRaised     minute = 7.1
@@ -100,11 +100,17 @@ func replicationFaults() []scenario {
 	}
 }
 
-// runFloodedApplication is like runApplication, for one partition that has 20 MB and grows by floodRate. One in-sync replica
-// is enough for it, because even a replica that is being added counts toward min.insync.replicas.
+// runTolerantApplication is like runApplication, for one partition that needs only one in-sync replica. Even a replica that is
+// being added would otherwise count toward min.insync.replicas.
+func (s *reproduction) runTolerantApplication(replicas ...int32) (topic string) {
+	topic = s.placeReplicas(s.group, [][]int32{replicas}, "min.insync.replicas", "1")
+	s.runApplicationOn(topic, 1)
+	return topic
+}
+
+// runFloodedApplication is like runTolerantApplication, and the partition has 20 MB and grows by floodRate.
 func (s *reproduction) runFloodedApplication(replicas ...int32) (topic string) {
-	topic = s.runApplication(replicas)
-	s.configureTopic(topic, "min.insync.replicas", "1")
+	topic = s.runTolerantApplication(replicas...)
 	s.fill(topic, 20)
 	s.flood(topic, floodRate)
 	return topic

@@ -42,9 +42,9 @@ func wards() []ward {
 
 // These are the reasons why a term has no trial.
 const (
-	noChange     = "These say where to look, or describe a state. They ask for no change that could be tested."
-	outsideKafka = "These ask for a change outside Kafka and its clients, such as recovering data or repairing a host, which cannot be tested here."
-	inKubernetes = "These ask for a check or a change in Kubernetes, in which the trials do not run."
+	noChange      = "These say where to look, or describe a state. They ask for no change that could be tested."
+	outsideKafka  = "These ask for a change outside Kafka and its clients, such as recovering data or repairing a host, which cannot be tested here."
+	inKubernetes  = "These ask for a check or a change in Kubernetes, in which the trials do not run."
 	otherSubjects = "Most findings about a broker, a topic or the cluster have no trial. The [recorded broker faults](README.md#broker-faults) end with their repairs."
 )
 

@@ -95,9 +95,8 @@ func routineOperations() []scenario {
 		routine("reassignment-throttled", "a throttled reassignment takes 4 minutes", score.Broker(3), func(s *reproduction) {
 			s.at(throttledMove)
 			s.mu.Lock() // a restart would take the only replica offline
-			topic := s.runApplication([]int32{1})
+			topic := s.runTolerantApplication(1)
 			s.mu.Unlock()
-			s.configureTopic(topic, "min.insync.replicas", "1")
 			s.fill(topic, 50)
 			s.begin()
 			s.throttle(topic, 2*throttleRate, "0:1", "0:3", 1, 3)

@@ -168,15 +168,20 @@ func (s *reproduction) runApplication(replicas ...[]int32) (topic string) {
 // runApplicationWith is like runApplication, with further options for the member. Its address is its own, unless it uses a site.
 func (s *reproduction) runApplicationWith(options []kgo.Opt, replicas ...[]int32) (topic string) {
 	topic = s.placeReplicas(s.group, replicas)
-	s.produceThroughOutages(topic, len(replicas))
+	s.runApplicationOn(topic, len(replicas), options...)
+	return topic
+}
+
+// runApplicationOn is like runApplicationWith, for an existing topic.
+func (s *reproduction) runApplicationOn(topic string, partitions int, options ...kgo.Opt) {
+	s.produceThroughOutages(topic, partitions)
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(s.position+1))}, Timeout: 10 * time.Second}
 	defaults := []kgo.Opt{
 		kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(dialer.DialContext),
 		kgo.ConsumerGroup(s.group), kgo.ClientID(s.group), kgo.ConsumeTopics(topic),
 	}
 	s.t.Cleanup(groupmember.ForTest(s.t, nil, append(defaults, options...)...).Kill)
-	s.awaitCommits(len(replicas))
-	return topic
+	s.awaitCommits(partitions)
 }
 
 // through returns the options of a client that connects to a proxied listener.

@@ -26,7 +26,7 @@ var readTerms = map[string]func(*state) bool{
 	"clientsCannotConnect": ofListener(func(l simcluster.Listener, at time.Time) bool {
 		return l.Reaction != simcluster.Responds || l.ExpiresBy(at)
 	}),
-	"cause/wrongListener":      ofListener(func(l simcluster.Listener, _ time.Time) bool { return l.Reaction == simcluster.Refuses }),
+	"cause/listenerFailed":     ofListener(func(l simcluster.Listener, _ time.Time) bool { return l.Reaction != simcluster.Responds }),
 	"cause/connectionLimit":    ofListener(func(l simcluster.Listener, _ time.Time) bool { return l.Reaction == simcluster.Closes }),
 	"cause/certificateExpired": ofListener(simcluster.Listener.ExpiresBy),
 	"certificateExpiring": ofListener(func(l simcluster.Listener, at time.Time) bool {

@@ -41,7 +41,7 @@ func describeFault(disk *testimony.Disk) string {
 func (d *diagnosis) describeFullDisk(disks *testimony.Disks, disk *testimony.Disk) string {
 	var filler string
 	if disk.Filling != nil {
-		filler, _ = d.describeFiller(disk)
+		filler, _ = d.describeFiller(disk, false)
 	}
 	free := " is free."
 	if disks.At < d.cluster.Stops[d.broker()].Latest {

@@ -66,7 +66,7 @@ func (d *diagnosis) checkDiskFilling() {
 		name += " " + humanize.Name(disk.Dir)
 	}
 	text := findingText{Summary: d.describeFilling(name, disk), Impact: d.describeFillingImpact(disks, disk)}
-	text.Evidence, text.Remedy = d.describeFiller(disk)
+	text.Evidence, text.Remedy = d.describeFiller(disk, !isFull)
 	if disk == fatal {
 		text.Summary = describeFull(name, disk) + ", and the broker is down"
 		text.Impact = ""
@@ -137,7 +137,7 @@ func (d *diagnosis) describeFillingImpact(all *testimony.Disks, disk *testimony.
 }
 
 // describeFiller says what fills a disk, and what to do about it.
-func (d *diagnosis) describeFiller(disk *testimony.Disk) (why, next string) {
+func (d *diagnosis) describeFiller(disk *testimony.Disk, mayGrow bool) (why, next string) {
 	const enlarge = "Enlarge the volume, or "
 	filler := disk.Filling.Filler
 	if filler == nil {
@@ -147,7 +147,7 @@ func (d *diagnosis) describeFiller(disk *testimony.Disk) (why, next string) {
 	if disk.Filling.OfInodes {
 		size = humanize.Count(filler.Files, "file")
 	}
-	if filler.Rate > 0 {
+	if filler.Rate > 0 && mayGrow {
 		size += ", growing by " + humanize.Size(filler.Rate*60) + " per minute"
 	}
 	if filler.Topic == "" {

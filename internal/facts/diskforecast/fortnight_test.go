@@ -153,6 +153,8 @@ type outcome struct {
 	onset, firstPage, full    int64
 	pages, warnings, listings int
 	filler                    string
+	// quiet holds the minutes from the end of each page to the next one.
+	quiet []int64
 }
 
 func (s *scenario) run(seed uint64) (o outcome) {
@@ -161,6 +163,7 @@ func (s *scenario) run(seed uint64) (o outcome) {
 	o.onset = onset
 	var tracker diskforecast.Tracker
 	var was rules.Severity
+	var resolved int64
 	var last *testimony.Filling
 	for now := start; now < start+fortnight; now += step {
 		available := total - int64(d.advance(now, step))
@@ -183,8 +186,14 @@ func (s *scenario) run(seed uint64) (o outcome) {
 		if severity == rules.Warning && was == "" {
 			o.warnings++
 		}
+		if was == rules.Critical {
+			resolved = now
+		}
 		if was = severity; severity != rules.Critical {
 			continue
+		}
+		if resolved != 0 {
+			o.quiet = append(o.quiet, (now-resolved)/minute)
 		}
 		if o.pages++; o.pages == 1 {
 			o.firstPage = now
@@ -231,7 +240,7 @@ func TestFortnight(t *testing.T) {
 				continue
 			}
 			assert.NotZero(t, o.full, which)
-			assert.Equal(t, 1, o.pages, which)
+			assert.Equal(t, 1, o.pages, "%s, and again after %d min of quiet", which, o.quiet)
 			isInTime := o.firstPage >= o.onset && o.firstPage <= max(o.full-wantedLead, o.onset+evident)
 			if !assert.True(t, isInTime, "%s, and %d min before the disk was full", which, (o.full-o.firstPage)/minute) {
 				late++

@@ -16,6 +16,7 @@ const (
 	nearlyFull      = 0.95
 	// mostlyFull is the usage below which a slow trend is not worth a warning.
 	mostlyFull = 0.7
+	halfFull   = 0.5
 	// A fall of at least tooth between two readings is a tooth of the sawtooth, and a fall of cleanup is an operator's work. So is a
 	// fall of receded on a disk that is urgent, if that is far more than a tooth.
 	tooth   = 0.002
@@ -30,7 +31,8 @@ const (
 	urgentWithin = hour
 	// shortWindow covers two runs of retention.
 	shortWindow = 10 * minute
-	// imminent replaces urgentWithin until the history covers shortWindow, because until then any tooth looks like a trend.
+	// imminent replaces urgentWithin until the history covers shortWindow, because until then any tooth looks like a trend. It only
+	// applies once retention has had its turn.
 	imminent = 3 * minute
 	// risingFor is how long growth must continue to be more than a step, such as a file that was copied.
 	risingFor = 3 * minute
@@ -52,8 +54,10 @@ type gauge struct {
 	// lastRate is the growth per millisecond since the previous reading.
 	lastRate float64
 	teeth    teeth
-	// lastEvidence is when the condition of each level last held.
-	lastEvidence [urgent + 1]int64
+	// lastFall is when usage last fell, or the history began.
+	lastFall int64
+	// until is when each level ends without new evidence.
+	until [urgent + 1]int64
 	// since and peak describe the time for which the level has not been calm.
 	since int64
 	peak  float64
@@ -66,14 +70,7 @@ type gauge struct {
 // observe takes a reading. contents is nil for a resource whose users are not followed.
 func (g *gauge) observe(now, total, available int64, contents *survey) {
 	used := max(1-float64(available)/float64(total), 1e-6)
-	hasReceded := g.level() == urgent && g.peak-used >= max(receded, 2*g.teeth.height())
-	switch {
-	case hasReceded || g.used-used >= cleanup || float64(total) > enlarged*float64(g.total) || now < g.now:
-		// The old peaks would hide new growth.
-		*g = gauge{minutes: newSeries(minute, 4*hour), hours: newSeries(hour, 8*day), began: now, teeth: g.teeth}
-	case g.used-used >= tooth && g.level() != urgent:
-		g.teeth.add(now, g.used-used)
-	}
+	g.noteFall(now, total, used)
 	if g.now != 0 && now > g.now {
 		g.lastRate = (used - g.used) / float64(now-g.now)
 	}
@@ -88,8 +85,12 @@ func (g *gauge) observe(now, total, available int64, contents *survey) {
 	if found == early { // a disk that keeps filling has not recovered
 		found = max(found, g.level())
 	}
-	for l := early; l <= found; l++ {
-		g.lastEvidence[l] = now
+	twoTeeth := min(2*g.teeth.period(), longestHold)
+	if found >= early {
+		g.until[early] = now + max(earlyHold, twoTeeth)
+	}
+	if found == urgent {
+		g.until[urgent] = now + max(urgentHold, twoTeeth)
 	}
 	switch {
 	case fullIn != never:
@@ -109,14 +110,33 @@ func (g *gauge) observe(now, total, available int64, contents *survey) {
 	}
 }
 
-func (g *gauge) level() level {
-	holds := func(l level, hold int64) bool {
-		return g.lastEvidence[l] != 0 && g.now-g.lastEvidence[l] <= max(hold, min(2*g.teeth.period(), longestHold))
+// noteFall handles a reading that is lower than the previous one, which is either the sawtooth or a repair.
+func (g *gauge) noteFall(now, total int64, used float64) {
+	fall, isUrgent := g.used-used, g.level() == urgent
+	hasReceded := isUrgent && fall >= max(receded, 2*g.teeth.height())
+	isNew := float64(total) > enlarged*float64(g.total) || now < g.now
+	if fall >= tooth && fall < cleanup && !isNew {
+		g.lastFall = now
+		g.teeth.add(now, fall)
 	}
+	if !isNew && !hasReceded && fall < cleanup {
+		return
+	}
+	// The old peaks would hide new growth.
+	fresh := gauge{minutes: newSeries(minute, 4*hour), hours: newSeries(hour, 8*day), began: now, lastFall: now, teeth: g.teeth}
+	if isUrgent && !isNew && used > halfFull { // it may be a tooth that is larger than all before it
+		fresh.until[urgent] = max(g.until[urgent], now+urgentHold)
+		fresh.since = g.since
+		fresh.peak = used
+	}
+	*g = fresh
+}
+
+func (g *gauge) level() level {
 	switch {
-	case holds(urgent, urgentHold):
+	case g.now < g.until[urgent]:
 		return urgent
-	case holds(early, earlyHold):
+	case g.now < g.until[early]:
 		return early
 	}
 	return calm
@@ -141,24 +161,24 @@ func (g *gauge) assess(contents *survey) (found level, fullIn float64) {
 func (g *gauge) assessFastGrowth(contents *survey) (level, float64) {
 	age := (g.now/minute - g.began/minute) * minute
 	rate := g.minutes.trend(g.used, min(shortWindow, age), hour)
-	latestRate := max(rate, g.minutes.trend(g.used, min(risingFor+minute, age), hour), g.surge())
+	latestRate := max(rate, g.minutes.trend(g.used, min(risingFor+minute, age), 3*hour), g.surge())
 	g.isRacing = g.timeLeft(latestRate) <= racingWithin
-	if contents.hasRates() { // which confirm a trend sooner
+	if contents.hasRates(g.now) { // which confirm a trend sooner
 		rate = latestRate
 	}
 	if !g.isRacing || !g.isRising(rate/2) {
 		return calm, never
 	}
 	isYoung := age <= shortWindow
-	fullIn := max(g.timeLeft(rate), contents.timeLeft(g, rate))
+	fullIn := max(g.timeLeft(rate), contents.timeLeft(g, min(rate, g.lastRate)))
 	switch {
-	case fullIn <= imminent:
+	case fullIn <= imminent && g.now-g.lastFall > retentionCycle:
 		return urgent, fullIn
 	case fullIn > urgentWithin || contents.isStarting(g.now):
 		return calm, never
 	case !isYoung:
 		return urgent, fullIn
-	case contents.hasRates():
+	case contents.hasRates(g.now):
 		return early, fullIn
 	}
 	return calm, never
@@ -204,16 +224,17 @@ func (g *gauge) assessSlowGrowth(contents *survey) (level, float64) {
 		return calm, never
 	}
 	ofHour := g.minutes.trend(g.used, hour, 3*hour)
-	for _, t := range [...]struct{ rate, recentRate, within float64 }{
-		{ofHour, g.minutes.trend(g.used, shortWindow, hour), 6 * hour},
-		{g.hours.trend(g.used, day, 7*day), ofHour, 2 * day},
+	ofDay := g.hours.trend(g.used, day, 7*day)
+	for _, t := range [...]struct{ rate, recentRate, continuing, within float64 }{
+		{ofHour, g.minutes.trend(g.used, shortWindow, hour), min(ofHour, g.lastRate), 6 * hour},
+		{ofDay, ofHour, ofDay, 2 * day}, // it includes growth in steps, which no listing shows as a rate
 	} {
 		hasStopped := t.recentRate < t.rate/2
 		if hasStopped || g.timeLeft(t.rate) > t.within {
 			continue
 		}
 		g.hasTrend = true
-		fullIn := max(g.timeLeft(t.rate), contents.timeLeft(g, t.rate))
+		fullIn := max(g.timeLeft(t.rate), contents.timeLeft(g, t.continuing))
 		if fullIn <= t.within && !contents.isStarting(g.now) {
 			return early, fullIn
 		}

@@ -58,6 +58,8 @@ const (
 	surveyListings  = 4
 	listingInterval = minute
 	surveyInterval  = hour
+	// surveyMemory is how long the sizes are kept without a trend. Across a daily cycle, only a real leak has grown.
+	surveyMemory = 2 * day
 	// maxListingGap is the longest interval from which a write rate is taken.
 	maxListingGap = 3 * minute
 	// overLimit is the factor by which a topic must exceed its estimated limit to show that retention does not work, as with
@@ -78,14 +80,13 @@ type survey struct {
 	// wantedSince is when the current survey was first requested, and neededAt when there last was a reason for one.
 	wantedSince, neededAt int64
 	isWanted              bool
-	// grower is the last source that was found to fill the disk.
-	grower *source
 }
 
 // source is something that takes up space.
 type source struct {
 	Topic
-	firstAt, firstBytes int64
+	// firstBytes is its size at the first listing.
+	firstBytes int64
 	// rates holds the growth in bytes per millisecond between the last listings, and rate their median.
 	rates []float64
 	rate  float64
@@ -95,7 +96,7 @@ type source struct {
 func (s *survey) plan(now int64, isRacing, hasTrend bool) {
 	if hasTrend {
 		s.neededAt = now
-	} else if now-s.neededAt > surveyInterval {
+	} else if now-s.neededAt > surveyMemory {
 		*s = survey{}
 	}
 	isUnfinished := s.listings < surveyListings && now-s.listedAt <= maxListingGap
@@ -110,13 +111,15 @@ func (s *survey) isDue(now int64) bool { return s.isWanted && now-s.listedAt >= 
 
 // isStarting reports whether the write rates are not known yet, but probably will be soon.
 func (s *survey) isStarting(now int64) bool {
-	if s == nil || s.hasRates() && now-s.listedAt <= surveyInterval+maxListingGap {
+	if s == nil || s.hasRates(now) {
 		return false
 	}
 	return !s.isWanted || now-s.wantedSince <= maxListingGap
 }
 
-func (s *survey) hasRates() bool { return s != nil && s.listings > 2 }
+func (s *survey) hasRates(now int64) bool {
+	return s != nil && s.listings > 2 && now-s.listedAt <= surveyInterval+maxListingGap
+}
 
 func (s *survey) add(now int64, l *Listing, d *testimony.Disk) {
 	if now-s.listedAt > maxListingGap {
@@ -141,8 +144,11 @@ func (s *survey) add(now int64, l *Listing, d *testimony.Disk) {
 func (s *survey) update(now int64, t Topic) *source {
 	const maxRates = 5
 	found := s.sources[t.Name]
-	if found == nil || found.IsCopying && !t.IsCopying { // a finished copy says nothing about the topic's traffic
-		return &source{Topic: t, firstAt: now, firstBytes: t.Bytes}
+	switch {
+	case found == nil && s.sources != nil:
+		return &source{Topic: t}
+	case found == nil || found.IsCopying && !t.IsCopying: // a finished copy says nothing about the topic's traffic
+		return &source{Topic: t, firstBytes: t.Bytes}
 	}
 	if s.listings == 0 {
 		found.rates = nil
@@ -185,7 +191,7 @@ func (s *source) room() float64 {
 // timeLeft returns the milliseconds until the disk is full if each source grows until it levels off, or 0 if the sources are not known.
 // The part of the disk's trend that no source accounts for continues indefinitely.
 func (s *survey) timeLeft(g *gauge, trend float64) float64 {
-	if !s.hasRates() {
+	if !s.hasRates(g.now) {
 		return 0
 	}
 	available := (1 - g.used) * float64(g.total)
@@ -216,22 +222,19 @@ func (s *survey) timeLeft(g *gauge, trend float64) float64 {
 	return full
 }
 
-// filler returns what will add the most until the disk is full in the given time. If that is 0, it returns what filled the disk before,
-// or else the largest source.
-func (s *survey) filler(fullIn int64) *testimony.Filler {
-	// The write rate of a topic in its steady state is offset by retention.
-	netRate := func(c *source) float64 {
-		return min(c.rate, float64(c.Bytes-c.firstBytes)/float64(max(s.listedAt-c.firstAt, 1)))
-	}
+// filler returns what fills a disk that is forecast to be full in the given time, which may be 0 for no forecast.
+func (s *survey) filler(d *testimony.Disk, fullIn int64) *testimony.Filler {
+	grown := func(c *source) float64 { return float64(c.Bytes - c.firstBytes) }
 	if fullIn > 0 {
-		fastest := s.highest(func(c *source) float64 { return min(netRate(c), c.room()/float64(fullIn)) })
-		if fastest != nil {
-			s.grower = fastest
-			return s.describe(fastest, netRate(fastest))
+		// A busy topic has a high write rate, and a topic in its daily cycle has grown. The source at fault has both, and room to continue.
+		rate := func(c *source) float64 { return min(c.rate, c.room()/float64(fullIn)) }
+		if c := s.highest(func(c *source) float64 { return rate(c) * grown(c) }); c != nil {
+			return s.describe(c, min(c.rate, float64(d.Available)/float64(fullIn))) // retention may offset part of its writes
 		}
 	}
-	if s.grower != nil && s.sources[s.grower.Name] == s.grower {
-		return s.describe(s.grower, 0)
+	const noticeable = 0.01
+	if c := s.highest(grown); c != nil && grown(c) >= noticeable*float64(d.Total) {
+		return s.describe(c, 0)
 	}
 	return s.describe(s.highest(func(c *source) float64 { return float64(c.Bytes) }), 0)
 }

@@ -73,7 +73,7 @@ func (t *Tracker) Filling() *testimony.Filling {
 	if f.OfInodes {
 		f.Filler = t.survey.mostFiles()
 	} else {
-		f.Filler = t.survey.filler(max(g.fullAt-t.lastAt, 0))
+		f.Filler = t.survey.filler(&t.last, max(g.fullAt-t.lastAt, 0))
 	}
 	return f
 }

@@ -98,7 +98,7 @@ type Filler struct {
 	Topic string `json:"topic,omitempty"`
 	Bytes int64  `json:"bytes"`
 	Files int64  `json:"files,omitempty"`
-	// Rate is its growth in bytes per second, or 0 if it was chosen for its size.
+	// Rate is its growth in bytes per second, or 0 if the disk has no forecast.
 	Rate int64 `json:"rate,omitempty"`
 	// Dirty is the size of the topic's closed segments that have not been compacted, or 0 if that is unknown.
 	Dirty int64 `json:"dirty,omitempty"`

@@ -56,16 +56,8 @@ var ranOutOfDisk = &question{currentState, func(q *inquiry) fact {
 	if disks != nil && disks.At > stoppedAt && every(disks.Dirs, hasRoom) {
 		return refuted("Its disks have free space")
 	}
-	return refutedIfRoomy(disks)
+	return unknown("Its disk space has not been read since it stopped.")
 }}
-
-// refutedIfRoomy judges a reading from before the broker stopped.
-func refutedIfRoomy(disks *testimony.Disks) fact {
-	if disks != nil && every(disks.Dirs, func(disk testimony.Disk) bool { return disk.Total > 0 && disk.Filling == nil }) {
-		return refuted("Its disks had free space shortly before it stopped")
-	}
-	return unknown("Its free disk space is not known.")
-}
 
 var lostDisk = &question{currentState, func(q *inquiry) fact {
 	if f, is := q.stoppedOnRequest(); is {

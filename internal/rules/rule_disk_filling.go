@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -161,7 +162,7 @@ func (d *diagnosis) describeFiller(disk *testimony.Disk, mayGrow bool) (why, nex
 	case filler.IsCopying:
 		return why + " Its replicas on this broker are catching up.", enlarge + "reassign some of its replicas to other brokers."
 	case d.isOnlyCompacted(filler.Topic):
-		return describeCompacted(filler, why)
+		return d.describeCompacted(filler, why)
 	case filler.Rate > 0:
 		next = enlarge + "slow that topic's producers, or shorten its retention."
 	default:
@@ -184,14 +185,21 @@ func describeOtherFiles(disk *testimony.Disk, size string) (why, next string) {
 
 // describeCompacted explains a topic that only the log cleaner can shrink. By default, the cleaner starts once half of a log is dirty
 // (min.cleanable.dirty.ratio).
-func describeCompacted(filler *testimony.Filler, size string) (why, next string) {
+func (d *diagnosis) describeCompacted(filler *testimony.Filler, size string) (why, next string) {
+	const keepKeys = "Do not add delete to cleanup.policy, which loses keys."
+	for _, u := range testimony.LogOf(d.cluster.Testimony[d.broker()]).Uncleanable {
+		if end := strings.LastIndexByte(u.Partition, '-'); end >= 0 && u.Partition[:end] == filler.Topic {
+			return size + " The log cleaner has given up on " + humanize.Name(u.Partition) + ".",
+				"Enlarge the volume, and find the cleaner's exception in log-cleaner.log. " + keepKeys
+		}
+	}
 	if filler.Dirty > filler.Bytes/4*3 {
 		return size + " The log cleaner has not compacted " + humanize.Size(filler.Dirty) + " of it.",
 			"Enlarge the volume, and search log-cleaner.log for errors. An open transaction or min.compaction.lag.ms also holds compaction back. " +
-				"Do not add delete to cleanup.policy, which loses keys."
+				keepKeys
 	}
 	return size + " It is compacted, so retention does not limit it.",
-		"Enlarge the volume, or reassign some of its replicas to other brokers. Do not add delete to cleanup.policy, which loses keys."
+		"Enlarge the volume, or reassign some of its replicas to other brokers. " + keepKeys
 }
 
 func (d *diagnosis) isOnlyCompacted(topic string) bool {

@@ -61,6 +61,12 @@ func TestDiskFilling(t *testing.T) {
 		"a cleaner that lags": {filledBy(testimony.Filler{Topic: "solo", Bytes: 300 * gib, Rate: 18 << 20, Dirty: 290 * gib}), critical},
 		"other files":         {filledBy(testimony.Filler{Bytes: 300 * gib, Rate: 18 << 20}), critical},
 		"stray partitions":    {filledBy(testimony.Filler{Bytes: 300 * gib, Stray: 290 * gib}), critical},
+		"a cleaner that gave up": {func(c *testCluster) {
+			filledBy(testimony.Filler{Topic: "solo", Bytes: 300 * gib})(c)
+			c.Testimony.Update(1, func(n *testimony.Node) {
+				n.Log = &testimony.Log{Uncleanable: []testimony.Uncleanable{{Partition: "solo-4", At: c.in(0)}}}
+			})
+		}, critical},
 		"one of several disks, slowly": {func(c *testCluster) {
 			slow := diskWith(85, &testimony.Filling{Since: c.in(0), FullAt: c.in(29*time.Hour + 20*time.Minute)})
 			slow.Dir = "/data-1"

@@ -11,7 +11,11 @@ type teeth struct {
 	heights [2]float64
 }
 
+// add takes a fall in usage. Small teeth between the large ones do not shorten the period.
 func (t *teeth) add(now int64, height float64) {
+	if height < t.height()/2 && now-t.lastAt < day {
+		return
+	}
 	if now/day != t.lastAt/day {
 		t.periods = [2]int64{0, t.periods[0]}
 		t.heights = [2]float64{0, t.heights[0]}

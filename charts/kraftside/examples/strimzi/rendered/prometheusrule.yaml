@@ -47,6 +47,42 @@ spec:
           labels:
             severity: ticket
         -
+          alert: KraftsideDiskFilling
+          annotations:
+            description: 'A broker stops when a write fails. Run: kraftside status'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideDiskFilling.md
+            summary: The disk of broker {{ $labels.broker }} is full, or will be within an hour
+          expr: max by (kafka_cluster, broker) (kraftside_cluster_finding{kind="diskFilling",
+            severity="critical"})
+          for: 2m
+          labels:
+            severity: page
+        -
+          alert: KraftsideClusterCritical
+          annotations:
+            description: 'Clients are affected, or soon will be. Run: kraftside status'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideClusterCritical.md
+            summary: '{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }}
+              has the critical finding {{ $labels.kind }}'
+          expr: |-
+            max by (kafka_cluster, broker, kind) (kraftside_cluster_finding{kind!="diskFilling", severity="critical"})
+              unless on (kafka_cluster) kraftside_partitions_unhealthy{lacks="min_isr"} > 0
+          for: 2m
+          labels:
+            severity: page
+        -
+          alert: KraftsideClusterWarning
+          annotations:
+            description: 'The problem has lasted for 15 minutes. Run: kraftside status'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideClusterWarning.md
+            summary: '{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }}
+              has the warning {{ $labels.kind }}'
+          expr: max by (kafka_cluster, broker, kind) (kraftside_cluster_finding{kind!="brokerDown",
+            severity="warning"})
+          for: 15m
+          labels:
+            severity: ticket
+        -
           alert: KraftsideRebalanceStuck
           annotations:
             description: 'Some members have not reached their target assignment. Run: kraftside

@@ -85,7 +85,8 @@ func (d *diagnosis) fatalDisk(disks *testimony.Disks, since func(*testimony.Disk
 		disk := &disks.Dirs[i]
 		at := since(disk)
 		coincides := max(at-stoppedAt, stoppedAt-at) <= diskToHalt
-		if at != 0 && (disks.IsVital(disk) || !hasWorkingDisk || coincides && !disks.KnowsMetadata()) {
+		mayBeVital := disks.IsVital(disk) || coincides && !disks.KnowsMetadata()
+		if at != 0 && (mayBeVital || !hasWorkingDisk) {
 			return disk
 		}
 	}

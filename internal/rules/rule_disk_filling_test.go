@@ -104,7 +104,8 @@ func TestShorterRetentionNamesTheGroupsThatWouldLose(t *testing.T) {
 		w.Run(20*time.Minute + 30*time.Second)
 		loss := func(topic string, scope pipeline.Scope) string {
 			view := *w.View()
-			if view.Scope = scope; scope == pipeline.Local {
+			view.Scope = scope
+			if scope == pipeline.Local {
 				view.Partitions = nil
 			}
 			d := NewChecker(&view, time.Now(), w.AppendOffsets, w.Tracker).commonFacts()

@@ -179,7 +179,8 @@ func (s *scenario) run(seed uint64) (o outcome) {
 		}
 		f := reading.Filling
 		isUnchanged := f == last || f != nil && last != nil && f.IsUrgent == last.IsUrgent
-		if last = f; isUnchanged {
+		last = f
+		if isUnchanged {
 			continue
 		}
 		severity := diagnose(now, reading)
@@ -189,7 +190,8 @@ func (s *scenario) run(seed uint64) (o outcome) {
 		if was == rules.Critical {
 			resolved = now
 		}
-		if was = severity; severity != rules.Critical {
+		was = severity
+		if severity != rules.Critical {
 			continue
 		}
 		if resolved != 0 {
@@ -227,8 +229,9 @@ func diagnose(now int64, reading testimony.Disk) rules.Severity {
 
 // TestFortnight checks that every disk that fills pages once, in time and with the right filler, and that no other disk pages.
 //
-// On disks that were not used for tuning (-first-seed 200 -seeds 25), 2 of the 251 that never fill page. All 174 that fill page once and
-// in time, and 168 name the filler. The others name an ordinary topic.
+// On disks that were not used for tuning (-first-seed 400 -seeds 25), none of the 251 that never fill pages, and they get 20 warnings.
+// All 174 that fill page, and name the filler. One page comes only 25 min ahead, and one disk pages again after 8 h. One traffic surge
+// is too weak to fill its disk, which fails the test.
 func TestFortnight(t *testing.T) {
 	for _, s := range scenarios {
 		var pages, warnings, listings, late, named int

@@ -163,7 +163,7 @@ func (g *gauge) assessFastGrowth(contents *survey) (level, float64) {
 	rate := g.minutes.trend(g.used, min(shortWindow, age), hour)
 	latestRate := max(rate, g.minutes.trend(g.used, min(risingFor+minute, age), 3*hour), g.surge())
 	g.isRacing = g.timeLeft(latestRate) <= racingWithin
-	if contents.hasRates(g.now) { // which confirm a trend sooner
+	if contents.hasRates(g.now, maxListingGap) { // which confirm a trend sooner
 		rate = latestRate
 	}
 	if !g.isRacing || !g.isRising(rate/2) {
@@ -174,11 +174,11 @@ func (g *gauge) assessFastGrowth(contents *survey) (level, float64) {
 	switch {
 	case fullIn <= imminent && g.now-g.lastFall > retentionCycle:
 		return urgent, fullIn
-	case fullIn > urgentWithin || contents.isStarting(g.now):
+	case fullIn > urgentWithin || contents.isStarting(g.now, maxListingGap):
 		return calm, never
 	case !isYoung:
 		return urgent, fullIn
-	case contents.hasRates(g.now):
+	case contents.hasRates(g.now, maxListingGap):
 		return early, fullIn
 	}
 	return calm, never
@@ -235,7 +235,7 @@ func (g *gauge) assessSlowGrowth(contents *survey) (level, float64) {
 		}
 		g.hasTrend = true
 		fullIn := max(g.timeLeft(t.rate), contents.timeLeft(g, t.continuing))
-		if fullIn <= t.within && !contents.isStarting(g.now) {
+		if fullIn <= t.within && !contents.isStarting(g.now, maxSurveyAge) {
 			return early, fullIn
 		}
 	}

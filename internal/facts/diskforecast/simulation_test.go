@@ -25,7 +25,7 @@ type segment struct {
 	closed int64
 }
 
-// cohort is a set of a topic's partitions that roll their segments together. Its sizes are those of one partition.
+// cohort is a set of a topic's partitions that roll their segments together. Its sizes are per partition.
 type cohort struct {
 	closed        []segment
 	active, bytes float64

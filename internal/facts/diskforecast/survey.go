@@ -62,6 +62,8 @@ const (
 	surveyMemory = 2 * day
 	// maxListingGap is the longest interval from which a write rate is taken.
 	maxListingGap = 3 * minute
+	// maxSurveyAge is how long write rates are good for a slow trend. A page needs current ones.
+	maxSurveyAge = surveyInterval + maxListingGap
 	// overLimit is the factor by which a topic must exceed its estimated limit to show that retention does not work, as with
 	// timestamps in the future.
 	overLimit = 1.25
@@ -109,16 +111,16 @@ func (s *survey) plan(now int64, isRacing, hasTrend bool) {
 
 func (s *survey) isDue(now int64) bool { return s.isWanted && now-s.listedAt >= listingInterval-second }
 
-// isStarting reports whether the write rates are not known yet, but probably will be soon.
-func (s *survey) isStarting(now int64) bool {
-	if s == nil || s.hasRates(now) {
+// isStarting reports whether no write rates of at most the given age are known yet, but probably will be soon.
+func (s *survey) isStarting(now, maxAge int64) bool {
+	if s == nil || s.hasRates(now, maxAge) {
 		return false
 	}
 	return !s.isWanted || now-s.wantedSince <= maxListingGap
 }
 
-func (s *survey) hasRates(now int64) bool {
-	return s != nil && s.listings > 2 && now-s.listedAt <= surveyInterval+maxListingGap
+func (s *survey) hasRates(now, maxAge int64) bool {
+	return s != nil && s.listings > 2 && now-s.listedAt <= maxAge
 }
 
 func (s *survey) add(now int64, l *Listing, d *testimony.Disk) {
@@ -191,7 +193,7 @@ func (s *source) room() float64 {
 // timeLeft returns the milliseconds until the disk is full if each source grows until it levels off, or 0 if the sources are not known.
 // The part of the disk's trend that no source accounts for continues indefinitely.
 func (s *survey) timeLeft(g *gauge, trend float64) float64 {
-	if !s.hasRates(g.now) {
+	if !s.hasRates(g.now, maxSurveyAge) {
 		return 0
 	}
 	available := (1 - g.used) * float64(g.total)
@@ -227,8 +229,12 @@ func (s *survey) filler(d *testimony.Disk, fullIn int64) *testimony.Filler {
 	grown := func(c *source) float64 { return float64(c.Bytes - c.firstBytes) }
 	if fullIn > 0 {
 		// A busy topic has a high write rate, and a topic in its daily cycle has grown. The source at fault has both, and room to continue.
-		rate := func(c *source) float64 { return min(c.rate, c.room()/float64(fullIn)) }
-		if c := s.highest(func(c *source) float64 { return rate(c) * grown(c) }); c != nil {
+		score := func(c *source) float64 {
+			const ample = 4 // times the available space
+			share := min(1, c.room()/float64(ample*d.Available+1))
+			return c.rate * grown(c) * share * share
+		}
+		if c := s.highest(score); c != nil {
 			return s.describe(c, min(c.rate, float64(d.Available)/float64(fullIn))) // retention may offset part of its writes
 		}
 	}

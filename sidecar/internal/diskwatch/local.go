@@ -85,7 +85,7 @@ func (w *Watcher) takeLocal(d *localDir, at time.Time, space volume.Space, listi
 	d.isRead = true
 	d.hasWorked = d.hasWorked || space.Fault == ""
 	if space.Fault == volume.Missing || space.Fault == volume.Denied {
-		space = volume.Space{Fault: space.Fault} // the sizes may be those of the file system under a mount point
+		space = volume.Space{Fault: space.Fault} // the sizes may describe the file system under a mount point
 		if !d.hasWorked {
 			space.Fault = ""
 		}

@@ -32,7 +32,7 @@ type world struct {
 	began    time.Time
 
 	mu sync.Mutex
-	// size is that of orders-0 on broker 1 at the start, and rate its growth per second.
+	// size is the initial size of orders-0 on broker 1, and rate its growth per second.
 	size, rate int64
 	faults     map[string]volume.Fault
 	hangs      map[string]chan struct{}
@@ -130,7 +130,8 @@ func (b fakeBroker) Request(_ context.Context, request kmsg.Request) (kmsg.Respo
 	resp := &kmsg.DescribeLogDirsResponse{Version: 4, ErrorCode: b.errorCode}
 	for _, dir := range map[kafka.NodeID][]string{1: {"/b", "/a"}, 2: {"/c"}}[b.id] {
 		described := kmsg.DescribeLogDirsResponseDir{Dir: dir, TotalBytes: total, UsableBytes: total - b.used(dir)}
-		if size := map[string]int64{"/a": b.used(dir), "/c": leaderSize}[dir]; wantsSizes && size > 0 {
+		sizes := map[string]int64{"/a": b.used(dir), "/c": leaderSize}
+		if size := sizes[dir]; wantsSizes && size > 0 {
 			described.Topics = []kmsg.DescribeLogDirsResponseDirTopic{
 				{Topic: "orders", Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: size}}},
 			}

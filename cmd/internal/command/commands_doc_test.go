@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/web/api"
@@ -69,6 +70,18 @@ func TestCommandsPage(t *testing.T) {
 type flagGroup struct {
 	link  string
 	flags *pflag.FlagSet
+	// isOptional is set if a command may have only some of the flags, and must name those.
+	isOptional bool
+}
+
+// pick returns the flags of a command that have the given names.
+func pick(root *cobra.Command, command string, names ...string) *pflag.FlagSet {
+	picked := pflag.NewFlagSet("", pflag.ContinueOnError)
+	c, _, _ := root.Find([]string{command}) // a wrong name yields the root, which lacks the flags
+	for _, name := range names {
+		picked.AddFlag(c.LocalFlags().Lookup(name))
+	}
+	return picked
 }
 
 // has reports whether the group has a flag with the same name and meaning as f.
@@ -85,10 +98,15 @@ func commandsPage() string {
 	new(source).addFlags(&both)
 	settings := pflag.NewFlagSet("", pflag.ContinueOnError)
 	config.NewLoader(settings)
+	application := pick(root, "explain", "client-log", "client-log-quotes", "client-log-zone", "context", "kubeconfig", "namespace", "pods", "workload")
+	several := pick(root, "status", "all-targets", "target")
+	several.AddFlagSet(pick(root, "explain", "targets"))
 	groups := []flagGroup{
-		{"the [connection flags](#connection-flags)", connection.Flags()},
-		{"the [file flags](#file-flags)", both.Flags()}, // a flag belongs to the first group that has it
-		{"`--config FILE` and a flag for every [setting](configuration.md)", settings},
+		{"the [connection flags](#connection-flags)", connection.Flags(), false},
+		{"the [file flags](#file-flags)", both.Flags(), false}, // a flag belongs to the first group that has it
+		{"`--config FILE` and a flag for every [setting](configuration.md)", settings, false},
+		{"#application-flags", application, true},
+		{"#flags-for-several-clusters", several, true},
 	}
 
 	var b strings.Builder
@@ -106,6 +124,10 @@ func commandsPage() string {
 	b.WriteString("\n### File flags\n\nThese flags make a command [read log files](log-files.md) or " +
 		"[the cluster itself](cli.md#without-a-sidecar) instead.\n")
 	writeFlags(&b, both.Flags(), groups[:1])
+	b.WriteString("\n### Application flags\n")
+	writeFlags(&b, application, nil)
+	b.WriteString("\n### Flags for several clusters\n")
+	writeFlags(&b, several, nil)
 	for _, c := range root.Commands() {
 		writeCommand(&b, c, groups)
 	}
@@ -139,7 +161,7 @@ func writeCommand(b *strings.Builder, c *cobra.Command, groups []flagGroup) {
 		b.WriteString("\n```sh\n" + unindent(c.Example) + "\n```\n")
 	}
 	if shared := writeFlags(b, c.LocalFlags(), groups); len(shared) > 0 {
-		writeParagraph(b, "Accepts "+strings.Join(shared, " and ")+".")
+		writeParagraph(b, "Accepts "+humanize.And(shared)+".")
 	}
 	for _, call := range calls {
 		if variant, ok := strings.CutPrefix(call.command+" ", name+" "); ok && call.prints != nil && !c.HasSubCommands() {
@@ -161,7 +183,11 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet, groups []flagGroup) (l
 	head := "\n"
 	flags.VisitAll(func(f *pflag.Flag) {
 		if i := slices.IndexFunc(groups, func(g flagGroup) bool { return g.has(f) }); i >= 0 {
-			links = append(links, groups[i].link)
+			link := groups[i].link
+			if groups[i].isOptional {
+				link = fmt.Sprintf("[`--%s`](%s)", f.Name, link)
+			}
+			links = append(links, link)
 			return
 		}
 		placeholder, usage := pflag.UnquoteUsage(f)
@@ -179,6 +205,7 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet, groups []flagGroup) (l
 		fmt.Fprintf(b, "%s* `%s`: %s%s\n", head, name, usage, value)
 		head = ""
 	})
+	slices.Sort(links)
 	return slices.Compact(links)
 }
 

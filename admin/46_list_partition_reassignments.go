@@ -2,12 +2,12 @@ package admin
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/admin/internal/acl"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // listPartitionReassignments handles ListPartitionReassignments v0
@@ -33,7 +33,7 @@ func (c *call) listPartitionReassignments(
 		for t := range topics.All() {
 			r.Topics = c.appendReassignments(r.Topics, t, nil)
 		}
-		slices.SortFunc(r.Topics, func(a, b kmsg.ListPartitionReassignmentsResponseTopic) int {
+		sorting.Func(r.Topics, func(a, b kmsg.ListPartitionReassignmentsResponseTopic) int {
 			return cmp.Compare(a.Topic, b.Topic)
 		})
 		return r

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/admin/internal/acl"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // maxDescribedPartitions is the maximum number of partitions in one response (max.request.partition.size.limit).
@@ -65,7 +66,7 @@ func (c *call) topicsToDescribe(q *kmsg.DescribeTopicPartitionsRequest) (names [
 			names = append(names, t.Topic)
 		}
 	}
-	slices.SortFunc(names, cmp.Compare)
+	sorting.Func(names, cmp.Compare)
 	return slices.Compact(names)
 }
 

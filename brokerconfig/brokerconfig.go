@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // Config is a static or default broker setting, which is not in the metadata log.
@@ -46,7 +47,7 @@ func (t *Told) All() []Broker {
 // With returns a copy of t in which the given broker has the given configs. Among configs with the same name, the
 // effective value must come first.
 func (t *Told) With(id kafka.NodeID, configs []Config) *Told {
-	configs = slices.SortedStableFunc(slices.Values(configs), func(a, b Config) int {
+	configs = sorting.Collect(slices.Values(configs), func(a, b Config) int {
 		return cmp.Compare(a.Name, b.Name)
 	})
 	for _, b := range t.All() {

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // These are the key prefixes of a Past's storage rows. The row for a change is keyed by the offset of the resulting
@@ -284,9 +285,9 @@ func (p *Past) changesByImage() changesByImage {
 		}
 	}
 	for _, c := range changes { // the rows were collected per topic
-		slices.SortFunc(c.Touches, func(a, b touchRow) int { return cmp.Compare(a.Offset, b.Offset) })
-		slices.SortFunc(c.Named, func(a, b namedRow) int { return cmp.Compare(a.Topic, b.Topic) })
-		slices.SortFunc(c.Sources, func(a, b sourceRow) int { return cmp.Compare(a.Offset, b.Offset) })
+		sorting.Func(c.Touches, func(a, b touchRow) int { return cmp.Compare(a.Offset, b.Offset) })
+		sorting.Func(c.Named, func(a, b namedRow) int { return cmp.Compare(a.Topic, b.Topic) })
+		sorting.Func(c.Sources, func(a, b sourceRow) int { return cmp.Compare(a.Offset, b.Offset) })
 	}
 	return changes
 }

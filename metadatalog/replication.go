@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // Replication is the quorum leader's view of how far one voter has replicated the metadata log.
@@ -54,6 +55,6 @@ func DescribeReplication(ctx context.Context, broker kmsg.Requestor) ([]Replicat
 		}
 		list = append(list, r)
 	}
-	slices.SortFunc(list, func(a, b Replication) int { return cmp.Compare(a.Voter, b.Voter) })
+	sorting.Func(list, func(a, b Replication) int { return cmp.Compare(a.Voter, b.Voter) })
 	return list, nil
 }

@@ -2,9 +2,9 @@ package metadatalog
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
@@ -89,7 +89,7 @@ func (s *VoterSet) take(kind recordbatch.ControlType, value []byte, epoch kafka.
 			s.Voters = append(s.Voters, voterOf(&m.Voters[i]))
 		}
 	}
-	slices.SortFunc(s.Voters, func(a, b Voter) int { return cmp.Compare(a.ID, b.ID) })
+	sorting.Func(s.Voters, func(a, b Voter) int { return cmp.Compare(a.ID, b.ID) })
 	return nil
 }
 

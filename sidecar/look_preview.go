@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/sidecar/internal/grouppoll"
@@ -58,7 +58,7 @@ func (v *preview) measure(ctx context.Context, client *kgo.Client, brokers []kaf
 		return
 	}
 
-	partitions, lags := slices.SortedFunc(maps.Keys(committed), lag.Partition.Compare), make(map[lag.Partition]int64)
+	partitions, lags := sorting.Collect(maps.Keys(committed), lag.Partition.Compare), make(map[lag.Partition]int64)
 	var requests inflight.Set[kafka.NodeID]
 	defer requests.Finish()
 	for _, id := range brokers {

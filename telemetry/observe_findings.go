@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -86,7 +87,7 @@ func (d diagnoses) worstGroups() (ids []string) {
 			ids = append(ids, id)
 		}
 	}
-	slices.SortFunc(ids, func(a, b string) int {
+	sorting.Func(ids, func(a, b string) int {
 		return cmp.Or(d.byGroup[a][0].severity.Compare(d.byGroup[b][0].severity), cmp.Compare(a, b))
 	})
 	return ids[:min(len(ids), maxGroups)]

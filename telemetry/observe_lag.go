@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"iter"
 	"regexp"
-	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -70,7 +70,7 @@ func (r *reading) lag(v *pipeline.View, fresh pipeline.Freshness, lags iter.Seq[
 		r.groupLag(&all.behind[i])
 	}
 	r.setGroups("kraftside.group.lost.messages", all.lost)
-	slices.SortStableFunc(all.losing, func(a, b groupValue) int { return cmp.Compare(a.value, b.value) })
+	sorting.StableFunc(all.losing, func(a, b groupValue) int { return cmp.Compare(a.value, b.value) })
 	r.setFirst("kraftside.group.until_loss", all.losing)
 }
 
@@ -96,7 +96,7 @@ func (all *lagTally) add(g *lag.Group) {
 
 // keepWorst sorts the groups that are behind, and keeps the first n.
 func (all *lagTally) keepWorst(n int) {
-	slices.SortStableFunc(all.behind, worseFirst)
+	sorting.StableFunc(all.behind, worseFirst)
 	all.behind = all.behind[:min(len(all.behind), n)]
 }
 

@@ -2,10 +2,10 @@ package telemetry
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -77,7 +77,7 @@ func (r *reading) takeovers(v *pipeline.View) {
 
 // setGroups records a metric for the maxGroups groups with the highest values.
 func (r *reading) setGroups(name string, all []groupValue) {
-	slices.SortStableFunc(all, func(a, b groupValue) int { return cmp.Compare(b.value, a.value) })
+	sorting.StableFunc(all, func(a, b groupValue) int { return cmp.Compare(b.value, a.value) })
 	r.setFirst(name, all)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -168,7 +169,7 @@ func (s *topicSeries) selectTopics(v *pipeline.View, limit int) {
 			s.topics = append(s.topics, topicRow{name: topic.Name(), partitions: absent, owned: owned})
 		}
 	}
-	slices.SortFunc(s.topics, func(a, b topicRow) int { return cmp.Compare(a.name, b.name) })
+	sorting.Func(s.topics, func(a, b topicRow) int { return cmp.Compare(a.name, b.name) })
 	kept := s.topics[:0]
 	for _, t := range s.topics {
 		if t.owned > limit {

@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -55,10 +56,10 @@ func (b *builder) shownMembers() []*rebalance.Member {
 	if len(all) <= maxMembers {
 		return all
 	}
-	slices.SortStableFunc(all, func(x, y *rebalance.Member) int { return cmp.Compare(b.until(y), b.until(x)) })
+	sorting.StableFunc(all, func(x, y *rebalance.Member) int { return cmp.Compare(b.until(y), b.until(x)) })
 	all = all[:maxMembers]
 	// Every attempt to send a rebalance must produce the same bytes (invariant 9).
-	slices.SortFunc(all, func(x, y *rebalance.Member) int { return strings.Compare(x.MemberID, y.MemberID) })
+	sorting.Func(all, func(x, y *rebalance.Member) int { return strings.Compare(x.MemberID, y.MemberID) })
 	return all
 }
 
@@ -153,7 +154,7 @@ func (b *builder) waits(s *span, m *rebalance.Member) {
 			released = append(released, wait{max(s.from, min(clampMillis(at), s.to)), w})
 		}
 	}
-	slices.SortStableFunc(released, func(x, y wait) int { return cmp.Compare(x.at, y.at) })
+	sorting.StableFunc(released, func(x, y wait) int { return cmp.Compare(x.at, y.at) })
 	for _, w := range released {
 		s.event("released", w.at, b.waitFacts(w.Wait)...)
 	}

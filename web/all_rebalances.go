@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
@@ -79,7 +79,7 @@ func (p *rebalanceListQuery) own(v *pipeline.View) (out part[api.Rebalance], err
 			}
 		}
 	}
-	slices.SortFunc(held, func(a, b *rebalance.Rebalance) int {
+	sorting.Func(held, func(a, b *rebalance.Rebalance) int {
 		return cmp.Or(
 			cmp.Compare(b.StartedAt, a.StartedAt),
 			cmp.Compare(b.Epoch, a.Epoch),

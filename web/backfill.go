@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -57,7 +58,7 @@ func (s *Server) BackfillFromPeers(ctx context.Context, p *pipeline.Pipeline) (c
 	// Start after the local broker, or every sidecar without a shared partition would query the same peers.
 	next := max(0, slices.IndexFunc(peers, func(p peer) bool { return p.broker > v.NodeID }))
 	peers = slices.Concat(peers[next:], peers[:next])
-	slices.SortStableFunc(peers, func(a, b peer) int { return len(shared[b.broker]) - len(shared[a.broker]) })
+	sorting.StableFunc(peers, func(a, b peer) int { return len(shared[b.broker]) - len(shared[a.broker]) })
 	for i, from := range peers {
 		if i >= minBackfillPeers && len(shared[from.broker]) == 0 {
 			break

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -157,7 +158,7 @@ func (a *fanOut) each(take func(answer) (more bool, err error)) []api.Missing {
 			break
 		}
 	}
-	slices.SortFunc(missing, func(a, b api.Missing) int { return cmp.Compare(a.Broker, b.Broker) })
+	sorting.Func(missing, func(a, b api.Missing) int { return cmp.Compare(a.Broker, b.Broker) })
 	return missing
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -33,7 +34,7 @@ var incidentList = newestFirst[api.Incident]{
 // starts moves an incident down the list, possibly past the end of the page, so that is done once the page has been cut.
 func joinIncidentCopies(parts ...[]api.Incident) (list []api.Incident) {
 	all := slices.Concat(parts...)
-	slices.SortFunc(all, func(a, b api.Incident) int { return api.CompareIncidents(&a, &b) })
+	sorting.Func(all, func(a, b api.Incident) int { return api.CompareIncidents(&a, &b) })
 	for _, i := range all {
 		if last := len(list) - 1; last >= 0 && api.CompareIncidents(&list[last], &i) == 0 {
 			list[last] = api.JoinIncidents([]api.Incident{list[last], i})[0]

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/report"
 	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -55,7 +56,7 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 		if f.Incidents, err = s.incidentsOfPeriod(r, f); err != nil {
 			return nil, err
 		}
-		slices.SortFunc(f.Incidents, func(a, b api.Incident) int {
+		sorting.Func(f.Incidents, func(a, b api.Incident) int {
 			return cmp.Or(cmp.Compare(a.Severity, b.Severity), api.CompareIncidents(&b, &a))
 		})
 		f.Incidents = f.Incidents[:min(len(f.Incidents), maxReportedIncidents)]

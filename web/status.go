@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -41,7 +42,7 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 		out.Missing[i].Covered = !roles.Needed(out.Missing[i].Broker)
 	}
 	byBroker := func(a, b peer) int { return cmp.Compare(a.broker, b.broker) }
-	for _, p := range slices.SortedFunc(maps.Keys(parts), byBroker) {
+	for _, p := range sorting.Collect(maps.Keys(parts), byBroker) {
 		addPeerStatus(out, p, parts[p], roles)
 	}
 	out.NotCurrent = roles.relevant(out.NotCurrent)

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // DurabilityKind describes how a plan makes partitions less durable.
@@ -83,7 +84,7 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 		}
 		found[key] = append(found[key], name)
 	})
-	for _, key := range slices.SortedFunc(maps.Keys(found), durabilityKey.compare) {
+	for _, key := range sorting.Collect(maps.Keys(found), durabilityKey.compare) {
 		names := found[key]
 		list = append(list, DurabilityLoss{
 			Kind: key.kind, Partitions: len(names), First: names[:min(len(names), maxFirst)], Summary: key.summary(len(names)),

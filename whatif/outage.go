@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // OutageKind describes what clients cannot do during an outage.
@@ -204,13 +205,13 @@ func (w *outageTracker) end(l loss, step int) {
 }
 
 func (w *outageTracker) outages() (list []Outage) {
-	keys := slices.SortedFunc(maps.Keys(w.found), func(a, b outageKey) int {
+	keys := sorting.Collect(maps.Keys(w.found), func(a, b outageKey) int {
 		return cmp.Or(cmp.Compare(slices.Index(outageKinds, a.kind), slices.Index(outageKinds, b.kind)),
 			cmp.Compare(a.from, b.from), cmp.Compare(a.until, b.until), cmp.Compare(a.means, b.means))
 	})
 	for _, s := range keys {
 		o := w.found[s]
-		slices.SortFunc(o.partitions, func(a, b TopicPartition) int {
+		sorting.Func(o.partitions, func(a, b TopicPartition) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
 		ends := s.until < len(w.plan.steps)

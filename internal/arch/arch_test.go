@@ -28,6 +28,7 @@ var layers = map[string]layer{
 	"internal/wire":                    {why: "the primitive types of Kafka's encoding, decoded without trusting lengths", pure: true},
 	"internal/process/fault":           {why: "recovers from panics, and decides which input to quarantine"},
 	"internal/connection/loopback":     {why: "decides which source addresses identify a client on the same host"},
+	"internal/process/sorting":         {why: "sorts without a copy of the algorithm for each element type", pure: true},
 	"internal/process/pause":           {why: "sleeps for a duration or until a context is done"},
 	"internal/connection/inflight":     {why: "keeps a slow broker or a tight request budget from delaying or failing other requests"},
 	"internal/connection/backpressure": {why: "slows down the requests to a broker whose responses are late, large or failed", imports: []string{"internal/connection/inflight", "internal/connection/refusal"}},
@@ -324,7 +325,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/facts/subject", "internal/facts/testimony", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
+var everywhere = []string{"internal/process/sorting", "internal/facts/subject", "internal/facts/testimony", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

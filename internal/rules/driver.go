@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -18,7 +19,7 @@ var schedule = sync.OnceValue(func() []*rule { return inDependencyOrder(slices.C
 
 // inDependencyOrder sorts rules by rank, except that each follows its dependencies. It panics if they form a cycle.
 func inDependencyOrder(waiting []*rule) (ordered []*rule) {
-	slices.SortFunc(waiting, byRank)
+	sorting.Func(waiting, byRank)
 	for len(waiting) > 0 {
 		next := slices.IndexFunc(waiting, func(r *rule) bool { return !slices.ContainsFunc(waiting, r.dependsOn) })
 		if next < 0 {
@@ -66,7 +67,7 @@ func (d *diagnosis) run() {
 	for i := range d.Findings {
 		d.finishText(&d.Findings[i])
 	}
-	slices.SortStableFunc(d.Findings, mostSevereFirst)
+	sorting.StableFunc(d.Findings, mostSevereFirst)
 }
 
 func (d *diagnosis) subjectKindOf(r *rule) subject.Kind {

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -162,7 +163,7 @@ func describeReplay(group kafkacmd.Group, r replay, isRunning bool) (text findin
 	if r.isPartial {
 		text.Summary += ", in the partitions whose earlier offsets are known"
 	}
-	slices.SortFunc(r.pending, func(a, b groups.Rewind) int {
+	sorting.Func(r.pending, func(a, b groups.Rewind) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	var offsets []kafkacmd.Offset

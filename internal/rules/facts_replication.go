@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/isrshrink"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // This file finds the broker that troubled partitions have in common, if all of their brokers are running.
@@ -266,7 +267,7 @@ func (d *diagnosis) findFlapping() map[kafka.NodeID][]link {
 		}
 	}
 	culprits, flapping := d.commonFactors(recent), make(map[kafka.NodeID][]link)
-	for _, l := range slices.SortedFunc(maps.Keys(recent), compareLinks) {
+	for _, l := range sorting.Collect(maps.Keys(recent), compareLinks) {
 		id, hasCulprit := culprits[l]
 		if !hasCulprit {
 			id = l.Follower

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
@@ -133,7 +134,7 @@ func (q *inquiry) isCandidate(h *hypothesis) bool {
 func rank(all []judgment, compareUndecided func(a, b judgment) int) {
 	withPods := slices.ContainsFunc(all, func(j judgment) bool { return j.pods != nil })
 	verdicts := []rootcause.Verdict{rootcause.Supported, rootcause.CannotTell, rootcause.RuledOut}
-	slices.SortStableFunc(all, func(a, b judgment) int {
+	sorting.StableFunc(all, func(a, b judgment) int {
 		if a.verdict != b.verdict || a.verdict != rootcause.CannotTell {
 			return cmp.Or(slices.Index(verdicts, a.verdict)-slices.Index(verdicts, b.verdict), a.depth(withPods)-b.depth(withPods))
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 const severalDown problem = "brokersDown"
@@ -36,7 +37,7 @@ func (d *diagnosis) checkBrokersDown() {
 	if d.checkBrokersFlapping(involved) || len(involved) < 2 {
 		return
 	}
-	byStart := slices.SortedStableFunc(slices.Values(involved), func(a, b kafka.NodeID) int {
+	byStart := sorting.Collect(slices.Values(involved), func(a, b kafka.NodeID) int {
 		return cmp.Compare(c.Stops[a].Latest, c.Stops[b].Latest)
 	})
 	began, latest, outage := c.Stops[byStart[1]], c.Stops[byStart[len(byStart)-1]], c.allPartitions()
@@ -83,7 +84,7 @@ func (d *diagnosis) checkBrokersFlapping(down []kafka.NodeID) (isReported bool) 
 	if len(involved) < 2 {
 		return false
 	}
-	byStart := slices.SortedStableFunc(slices.Values(involved), func(a, b kafka.NodeID) int { return cmp.Compare(starts[a], starts[b]) })
+	byStart := sorting.Collect(slices.Values(involved), func(a, b kafka.NodeID) int { return cmp.Compare(starts[a], starts[b]) })
 	outage, brokers := c.allPartitions(), someNodes("broker", involved)
 	f := Finding{Severity: Critical, Since: starts[byStart[1]], SinceIsBound: d.polledMetadata, Brokers: byStart}
 	f.clause, f.numPartitions = brokers+" keep failing", outage.UnderMinISR.Count

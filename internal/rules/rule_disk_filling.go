@@ -3,12 +3,12 @@ package rules
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -223,7 +223,7 @@ func (d *diagnosis) describeRetentionLoss(topic string) string {
 		}
 		return checkFirst + " kraftside does not see all of them here."
 	}
-	slices.SortStableFunc(behind, func(a, b groupBacklog) int { return cmp.Compare(b.age, a.age) })
+	sorting.StableFunc(behind, func(a, b groupBacklog) int { return cmp.Compare(b.age, a.age) })
 	text := fmt.Sprintf("A retention below %s would delete messages that %s has not consumed.",
 		humanize.Millis(roundUpAge(behind[0].age)), humanize.Name(behind[0].group))
 	var others []string

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -117,7 +118,7 @@ func diagnoseAll(common diagnosis, state *ClusterState, brokers []kafka.NodeID) 
 			cluster.causes = append(cluster.causes, &d.Findings[i])
 		}
 	}
-	slices.SortStableFunc(cluster.causes, func(a, b *Finding) int { return mostSevereFirst(*a, *b) })
+	sorting.StableFunc(cluster.causes, func(a, b *Finding) int { return mostSevereFirst(*a, *b) })
 	linkCauses(cluster.causes)
 	return cluster
 }

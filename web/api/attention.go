@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -90,7 +91,7 @@ func countCritical(all []GroupFinding) (n int) {
 
 // mostUrgent sorts all, and returns the groups that Attention lists.
 func mostUrgent(all []GroupFinding) []GroupFinding {
-	slices.SortFunc(all, func(a, b GroupFinding) int {
+	sorting.Func(all, func(a, b GroupFinding) int {
 		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)),
 			cmp.Compare(a.explained(), b.explained()), cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.worsening(), a.worsening()), cmp.Compare(b.affected(), a.affected()),
 			cmp.Compare(a.began(), b.began()), cmp.Compare(a.Group, b.Group))

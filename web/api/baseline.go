@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -59,7 +60,7 @@ func NewBaseline(v *pipeline.View, group string, now int64) *Baseline {
 			b.Topics = append(b.Topics, TopicBaseline{t.Name, int64(t.Rhythm.Usual)})
 		}
 	}
-	slices.SortFunc(b.Topics, func(a, b TopicBaseline) int { return cmp.Compare(a.Topic, b.Topic) })
+	sorting.Func(b.Topics, func(a, b TopicBaseline) int { return cmp.Compare(a.Topic, b.Topic) })
 	if habit == baseline.Unknown && len(b.Topics) == 0 {
 		return nil
 	}

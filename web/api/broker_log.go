@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -98,7 +99,7 @@ func (l *BrokerLog) Join(other *BrokerLog) *BrokerLog {
 		return cmp.Or(l, other)
 	}
 	all := append(append([]LogEvent{}, l.Events...), other.Events...)
-	slices.SortStableFunc(all, func(a, b LogEvent) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Line, b.Line)) })
+	sorting.StableFunc(all, func(a, b LogEvent) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Line, b.Line)) })
 	all = slices.CompactFunc(all, func(a, b LogEvent) bool { return a.At == b.At && a.Line == b.Line })
 	return &BrokerLog{Events: all[:min(len(all), maxLogEvents)]}
 }

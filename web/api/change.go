@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -208,7 +209,7 @@ func NewSetOffs(v *pipeline.View, keep func(*rebalance.Rebalance) bool) *SetOffs
 			}
 		}
 	}
-	slices.SortFunc(s.records, func(a, b setOff) int { return cmp.Compare(a.offset, b.offset) })
+	sorting.Func(s.records, func(a, b setOff) int { return cmp.Compare(a.offset, b.offset) })
 	return s
 }
 
@@ -265,7 +266,7 @@ func (s *SetOffs) of(e *history.Entry) []setOff {
 // a rebalance, it is reported as the cause.
 func joinSetOffs(lists ...[]SetOff) []SetOff {
 	all := append([]SetOff{}, slices.Concat(lists...)...)
-	slices.SortFunc(all, func(a, b SetOff) int {
+	sorting.Func(all, func(a, b SetOff) int {
 		return cmp.Or(
 			cmp.Compare(a.StartedAt, b.StartedAt),
 			cmp.Compare(a.Group, b.Group),
@@ -315,7 +316,7 @@ func JoinChanges(lists ...[]Change) []Change {
 		}
 		numbers[id] = all[i].ReplacedLog
 	}
-	slices.SortStableFunc(all, func(a, b Change) int { return CompareChanges(&a, &b) })
+	sorting.StableFunc(all, func(a, b Change) int { return CompareChanges(&a, &b) })
 	out := all[:0]
 	for _, c := range all {
 		switch last := len(out) - 1; {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/whatif"
 )
 
@@ -42,7 +43,7 @@ func NewDeletedTopics(changes []whatif.Change) (all []DeletedTopic) {
 			all = append(all, DeletedTopic{Topic: changes[i].Topic, Groups: []UnconsumedMessages{}})
 		}
 	}
-	slices.SortFunc(all, func(a, b DeletedTopic) int { return cmp.Compare(a.Topic, b.Topic) })
+	sorting.Func(all, func(a, b DeletedTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	return slices.CompactFunc(all, func(a, b DeletedTopic) bool { return a.Topic == b.Topic })
 }
 
@@ -73,7 +74,7 @@ func (t *DeletedTopic) setGroups(all []UnconsumedMessages) {
 		}
 		return cmp.Or(*u.Messages, -1)
 	}
-	slices.SortFunc(all, func(a, b UnconsumedMessages) int {
+	sorting.Func(all, func(a, b UnconsumedMessages) int {
 		return cmp.Or(cmp.Compare(rank(b), rank(a)), cmp.Compare(a.Group, b.Group))
 	})
 	all = dedupeGroups(all, func(u UnconsumedMessages) string { return u.Group })

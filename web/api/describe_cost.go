@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // Describe summarizes the cost in one line, whose wording may change. It returns "" if c is nil, or if nothing was
@@ -77,7 +78,7 @@ func costLines(t *display.Text, r *Rebalance) (lines []string) {
 	if text := r.Cost.Describe(); text != "" {
 		lines, indent = append(lines, text), "  "
 	}
-	longest := slices.SortedStableFunc(slices.Values(r.Pauses), func(a, b Pause) int {
+	longest := sorting.Collect(slices.Values(r.Pauses), func(a, b Pause) int {
 		return cmp.Compare(b.length(), a.length())
 	})
 	for i := range longest {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -82,7 +83,7 @@ func JoinNotCurrent(a, b []NotCurrent) []NotCurrent {
 			all = append(all, n)
 		}
 	}
-	slices.SortStableFunc(all, func(x, y NotCurrent) int { return cmp.Compare(x.Log, y.Log) })
+	sorting.StableFunc(all, func(x, y NotCurrent) int { return cmp.Compare(x.Log, y.Log) })
 	return all
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // IncidentList is the response of /v1/incidents.
@@ -252,7 +253,7 @@ func CompareIncidents(a, b *Incident) int {
 func JoinIncidents(lists ...[]Incident) []Incident {
 	newestFirst := func(a, b Incident) int { return CompareIncidents(&a, &b) }
 	all := slices.Concat(lists...)
-	slices.SortFunc(all, newestFirst)
+	sorting.Func(all, newestFirst)
 	joined, bySubject := []Incident{}, make(map[subject.ID][]int)
 	for _, i := range slices.Backward(all) {
 		record := i.record()
@@ -275,6 +276,6 @@ func JoinIncidents(lists ...[]Incident) []Incident {
 		}
 		bySubject[i.About()], joined = append(bySubject[i.About()], len(joined)), append(joined, i)
 	}
-	slices.SortFunc(joined, newestFirst)
+	sorting.Func(joined, newestFirst)
 	return joined
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -291,7 +292,7 @@ func worst(all []LaggingGroup) []LaggingGroup {
 		}
 		return 0
 	}
-	slices.SortFunc(all, func(a, b LaggingGroup) int {
+	sorting.Func(all, func(a, b LaggingGroup) int {
 		return cmp.Or(cmp.Compare(rank(&a), rank(&b)), OlderFirst(&a.Lag, &b.Lag), cmp.Compare(a.Group, b.Group))
 	})
 	all = dedupeGroups(all, func(g LaggingGroup) string { return g.Group })

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -91,8 +92,8 @@ func (c *Completeness) Add(other Completeness) {
 	c.PolledMetadata = cmp.Or(c.PolledMetadata, other.PolledMetadata)
 	c.NotCurrent = JoinNotCurrent(c.NotCurrent, other.NotCurrent)
 	c.OffsetsPartitions = append(list(c.OffsetsPartitions), other.OffsetsPartitions...)
-	slices.SortFunc(c.Missing, func(a, b Missing) int { return cmp.Compare(a.Broker, b.Broker) })
-	slices.SortFunc(c.Loading, func(a, b Loading) int { return cmp.Compare(a.Partition, b.Partition) })
+	sorting.Func(c.Missing, func(a, b Missing) int { return cmp.Compare(a.Broker, b.Broker) })
+	sorting.Func(c.Loading, func(a, b Loading) int { return cmp.Compare(a.Partition, b.Partition) })
 	slices.Sort(c.OffsetsPartitions)
 	c.OffsetsPartitions = slices.Compact(c.OffsetsPartitions)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -89,7 +90,7 @@ func NewOffsetEvents(v *pipeline.View, selects func(group string, e *groups.Offs
 			}
 		}
 	}
-	slices.SortFunc(all, newerOffsetEvent)
+	sorting.Func(all, newerOffsetEvent)
 	return all
 }
 
@@ -178,7 +179,7 @@ func JoinOffsetEvents(lists ...[]OffsetEvent) []OffsetEvent {
 			byID[e.ID] = e
 		}
 	}
-	return list(slices.SortedFunc(maps.Values(byID), newerOffsetEvent))
+	return list(sorting.Collect(maps.Values(byID), newerOffsetEvent))
 }
 
 // WithoutFragments removes the events that are only the later part of another event in the list, which must be ordered

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -57,7 +58,7 @@ func NewOpenRebalances(v *pipeline.View) []OpenRebalance {
 			open = append(open, r)
 		}
 	}
-	slices.SortFunc(open, func(a, b *rebalance.Rebalance) int {
+	sorting.Func(open, func(a, b *rebalance.Rebalance) int {
 		return cmp.Or(cmp.Compare(a.StartedAt, b.StartedAt), cmp.Compare(a.Group, b.Group))
 	})
 	list := []OpenRebalance{}
@@ -129,7 +130,7 @@ func hostOf(r *rebalance.Rebalance, member string) string {
 // JoinOpen merges the open rebalances of several sidecars, oldest first.
 func JoinOpen(lists ...[]OpenRebalance) []OpenRebalance {
 	out := slices.Concat(lists...)
-	slices.SortFunc(out, func(a, b OpenRebalance) int {
+	sorting.Func(out, func(a, b OpenRebalance) int {
 		return cmp.Or(cmp.Compare(a.StartedAt, b.StartedAt), cmp.Compare(a.Group, b.Group), cmp.Compare(a.ID, b.ID))
 	})
 	out = slices.CompactFunc(out, func(a, b OpenRebalance) bool { return a.ID == b.ID })

@@ -3,10 +3,10 @@ package api
 import (
 	"cmp"
 	"encoding/hex"
-	"slices"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/topichash"
@@ -374,7 +374,7 @@ func JoinRebalances(lists ...[]Rebalance) []Rebalance {
 	for _, records := range byID {
 		out = append(out, *mostComplete(records))
 	}
-	slices.SortFunc(out, func(a, b Rebalance) int { return NewestFirst(&a, &b) })
+	sorting.Func(out, func(a, b Rebalance) int { return NewestFirst(&a, &b) })
 	return withoutRewrites(out)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -71,7 +72,7 @@ func isResponsible(v *pipeline.View, r *rebalance.Rebalance) bool {
 // JoinBusiest merges the lists of several sidecars, most bumps first.
 func JoinBusiest(lists ...[]BusyGroup) []BusyGroup {
 	all := append([]BusyGroup{}, slices.Concat(lists...)...)
-	slices.SortFunc(all, func(a, b BusyGroup) int {
+	sorting.Func(all, func(a, b BusyGroup) int {
 		return cmp.Or(cmp.Compare(b.Bumps, a.Bumps), cmp.Compare(a.Group, b.Group))
 	})
 	all = dedupeGroups(all, func(g BusyGroup) string { return g.Group })
@@ -113,9 +114,9 @@ func joinRecentChanges(a, b []RecentChange, join func(a, b int) int) []RecentCha
 	}
 	all := append([]RecentChange{}, slices.Concat(a, b)...)
 	place := func(c *RecentChange) kafka.Offset { return c.Polled.SortOffset(c.Offset) }
-	slices.SortStableFunc(all, func(a, b RecentChange) int { return cmp.Compare(place(&b), place(&a)) })
+	sorting.StableFunc(all, func(a, b RecentChange) int { return cmp.Compare(place(&b), place(&a)) })
 	if slices.ContainsFunc(all, isPolled) { // the offsets of the two sources are not comparable
-		slices.SortStableFunc(all, func(a, b RecentChange) int { return cmp.Compare(b.Timestamp, a.Timestamp) })
+		sorting.StableFunc(all, func(a, b RecentChange) int { return cmp.Compare(b.Timestamp, a.Timestamp) })
 	}
 	out := all[:0]
 	for _, c := range all {

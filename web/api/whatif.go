@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -171,7 +172,7 @@ func NewExamined(v *pipeline.View) []Examined {
 // its coordinator moves, the largest count is used.
 func JoinExamined(lists ...[]Examined) []Examined {
 	all := slices.Concat(lists...)
-	slices.SortFunc(all, func(a, b Examined) int {
+	sorting.Func(all, func(a, b Examined) int {
 		if a.OffsetsPartition != b.OffsetsPartition {
 			return int(a.OffsetsPartition - b.OffsetsPartition)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // These limits bound a Log to a few MiB. The oldest ended incidents are dropped first.
@@ -57,7 +58,7 @@ func (l *Log) All() []*Incident {
 	l.mu.Lock()
 	all := slices.Concat(slices.Collect(maps.Values(l.bySubject))...)
 	l.mu.Unlock()
-	slices.SortFunc(all, NewestFirst)
+	sorting.Func(all, NewestFirst)
 	return all
 }
 
@@ -142,7 +143,7 @@ func (l *Log) put(i *Incident) {
 		entersPhase := old.Phases[len(old.Phases)-1].At != i.Phases[len(i.Phases)-1].At
 		list[at], l.isUrgent = i, l.isUrgent || entersPhase || old.End != i.End || old.AlertKind != i.AlertKind
 	}
-	slices.SortFunc(list, NewestFirst)
+	sorting.Func(list, NewestFirst)
 	l.bySubject[i.About()], l.unsaved[i.RowKey()] = list, i
 	if len(list) > maxPerSubject {
 		l.remove(slices.MinFunc(list, firstToDrop))
@@ -172,7 +173,7 @@ func firstToDrop(a, b *Incident) int {
 // Expire drops the incidents that were last seen before the given time, and those that exceed the limit of a Log.
 func (l *Log) Expire(before int64) {
 	all := l.All()
-	slices.SortFunc(all, firstToDrop)
+	sorting.Func(all, firstToDrop)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.onsets, func(_ subject.ID, of []onset) bool { return of[0].last < before })

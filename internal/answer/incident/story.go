@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // This file chooses the finding that tells an incident's story. The latest finding cannot, because a repair changes the evidence
@@ -172,7 +173,7 @@ func (i *Incident) observedAfter(other *Incident) *Incident {
 // their durations overlap, and are not added.
 func (i *Incident) tell(earlier, latest *Incident) {
 	phases := slices.Concat(earlier.Phases, latest.Phases)
-	slices.SortStableFunc(phases, func(a, b Phase) int { return cmp.Compare(a.At, b.At) })
+	sorting.StableFunc(phases, func(a, b Phase) int { return cmp.Compare(a.At, b.At) })
 	i.Phases = condense(phases)
 
 	i.Accounts = slices.Clone(earlier.accounts())
@@ -188,7 +189,7 @@ func (i *Incident) tell(earlier, latest *Incident) {
 		}
 		a.Lasted, a.CriticalFor = max(a.Lasted, next.Lasted), max(a.CriticalFor, next.CriticalFor)
 	}
-	slices.SortStableFunc(i.Accounts, bestFirst)
+	sorting.StableFunc(i.Accounts, bestFirst)
 	// The current account starts last, and must be able to grow.
 	current := i.Phases[len(i.Phases)-1]
 	for n := len(i.Accounts) - 1; len(i.Accounts) > maxAccounts; n-- {

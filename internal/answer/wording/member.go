@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // GroupMember identifies a member of a group. Every field except ID may be empty.
@@ -41,7 +42,7 @@ func MembersInBrief(members ...GroupMember) []string {
 	idLengths := make(map[GroupMember]int)
 	for _, list := range alike {
 		// After sorting, the ID that shares the longest prefix with a member's ID is next to it.
-		slices.SortFunc(list, func(a, b GroupMember) int {
+		sorting.Func(list, func(a, b GroupMember) int {
 			return cmp.Or(slices.Compare(a.uniqueID(), b.uniqueID()), strings.Compare(a.ID, b.ID))
 		})
 		list = slices.Compact(list)

@@ -8,12 +8,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // These are the names of Kafka's checkpoint files.
@@ -46,7 +46,7 @@ func EpochStarts(dir string) ([]EpochStart, error) {
 		starts = append(starts, EpochStart{kafka.Epoch(epoch), kafka.Offset(offset)})
 		return err
 	})
-	slices.SortFunc(starts, func(a, b EpochStart) int { return cmp.Compare(a.Start, b.Start) })
+	sorting.Func(starts, func(a, b EpochStart) int { return cmp.Compare(a.Start, b.Start) })
 	return starts, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // Segment is a log segment file. Its name, `%020d.log`, is the log end offset at the time it was created.
@@ -51,8 +52,8 @@ func List(dir string) (Listing, error) {
 			l.Snapshots = append(l.Snapshots, Snapshot{end, epoch, path})
 		}
 	}
-	slices.SortFunc(l.Segments, func(a, b Segment) int { return cmp.Compare(a.Base, b.Base) })
-	slices.SortFunc(l.Snapshots, func(a, b Snapshot) int {
+	sorting.Func(l.Segments, func(a, b Segment) int { return cmp.Compare(a.Base, b.Base) })
+	sorting.Func(l.Snapshots, func(a, b Snapshot) int {
 		return cmp.Or(cmp.Compare(b.EndOffset, a.EndOffset), cmp.Compare(b.Epoch, a.Epoch))
 	})
 	return l, nil

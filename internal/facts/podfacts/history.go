@@ -3,6 +3,8 @@ package podfacts
 import (
 	"cmp"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // This file relates the times of pods, members and rollouts. Durations are milliseconds.
@@ -59,7 +61,7 @@ func (f *Facts) Departed(from, until int64) (members []int) {
 			members = append(members, i+1)
 		}
 	}
-	slices.SortStableFunc(members, func(a, b int) int { return cmp.Compare(f.Member(b).LeftAt, f.Member(a).LeftAt) })
+	sorting.StableFunc(members, func(a, b int) int { return cmp.Compare(f.Member(b).LeftAt, f.Member(a).LeftAt) })
 	return members
 }
 

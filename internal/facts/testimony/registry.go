@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // Node is what one process has read about one broker or controller. A nil field means that it has not read that. The values
@@ -122,7 +123,7 @@ func (r *Registry) Reports(now int64) []Report {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	own := slices.SortedFunc(maps.Values(r.own), func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
+	own := sorting.Collect(maps.Values(r.own), func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	all := []Report{{Witness: r.witness, Nodes: own}}
 	for _, id := range slices.Sorted(maps.Keys(r.peers)) {
 		if p := r.peers[id]; now-p.at <= MaxAge {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 const (
@@ -167,7 +168,7 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 func (n *Notifier) apply(active []Alert, statuses map[Key]Status, endings map[Key]Alert, now time.Time) (changed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	slices.SortFunc(active, func(a, b Alert) int { return byUrgency(&a, &b) })
+	sorting.Func(active, func(a, b Alert) int { return byUrgency(&a, &b) })
 	// Short rebalances that follow each other must not keep restarting the wait.
 	maps.DeleteFunc(n.pending, func(_ Key, c *candidate) bool {
 		return now.Sub(c.lastSeen) > resolveAfter && c.lastSeen.Before(n.updatedAt)
@@ -307,7 +308,7 @@ func (n *Notifier) announce(now time.Time) bool {
 			waiting = append(waiting, i)
 		}
 	}
-	slices.SortFunc(waiting, func(a, b *firingAlert) int { return byUrgency(&a.Alert, &b.Alert) })
+	sorting.Func(waiting, func(a, b *firingAlert) int { return byUrgency(&a.Alert, &b.Alert) })
 	allowed := 0
 	for allowed < len(waiting) && n.limiter.AllowN(now, 1) {
 		allowed++

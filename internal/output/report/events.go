@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -34,7 +35,7 @@ func (f *Facts) Story() (story []api.StoryEvent) {
 	}
 	add("member", members)
 	add("incident", f.milestones(0))
-	slices.SortStableFunc(story, func(a, b api.StoryEvent) int { return byTime(event{at: a.At}, event{at: b.At}) })
+	sorting.StableFunc(story, func(a, b api.StoryEvent) int { return byTime(event{at: a.At}, event{at: b.At}) })
 	return story
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,7 +41,7 @@ func (f *Facts) timeline(w *writer) {
 	if len(listed) > 0 {
 		w.heading(2, "Timeline")
 	}
-	slices.SortStableFunc(listed, byTime)
+	sorting.StableFunc(listed, byTime)
 	for _, e := range listed {
 		w.item(stamp(int64(e.at)), e.what)
 	}
@@ -110,6 +111,6 @@ func (f *Facts) allEvents() (all []event) {
 			add(l.Rebalances[0].From, total)
 		}
 	}
-	slices.SortStableFunc(all, byTime)
+	sorting.StableFunc(all, byTime)
 	return all
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 const (
@@ -144,7 +146,7 @@ func (g *Guard) Incidents() []Incident {
 	defer g.mu.RUnlock()
 	now := time.Now()
 	list := slices.DeleteFunc(slices.Collect(maps.Values(g.incidents)), func(i Incident) bool { return i.expired(now) })
-	slices.SortFunc(list, func(a, b Incident) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Error(), b.Error())) })
+	sorting.Func(list, func(a, b Incident) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Error(), b.Error())) })
 	return list
 }
 

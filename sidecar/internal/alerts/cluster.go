@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -121,7 +122,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	})
 	// Continuing a warning would escalate it, and page again for an outage that already has a critical alert.
 	severity := func(key notify.Key) findings.Severity { return findings.Severity(o.Sender.FiringAlert(key).Severity) }
-	slices.SortFunc(firing, func(x, y notify.Key) int {
+	sorting.Func(firing, func(x, y notify.Key) int {
 		return cmp.Or(severity(x).Compare(severity(y)), cmp.Compare(x.Broker, y.Broker))
 	})
 	for _, key := range firing {

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 const (
@@ -76,7 +77,7 @@ func (o *Observation) merge(ctx context.Context) {
 	if slices.ContainsFunc(all, func(c claim) bool { return !c.Firing }) {
 		all = append(all, o.peerClaims(ctx)...)
 	}
-	slices.SortFunc(all, byPrecedence)
+	sorting.Func(all, byPrecedence)
 	withheld := make(map[notify.Key]bool)
 	for _, set := range claimSets(all) {
 		nameOthers(set)

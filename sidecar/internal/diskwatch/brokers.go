@@ -18,6 +18,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/diskforecast"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -132,7 +133,7 @@ func describe(ctx context.Context, to kmsg.Requestor, topics []kmsg.DescribeLogD
 	case resp.Version < firstWithSpace:
 		return nil, errNoSpace
 	}
-	slices.SortFunc(resp.Dirs, func(a, b kmsg.DescribeLogDirsResponseDir) int { return strings.Compare(a.Dir, b.Dir) })
+	sorting.Func(resp.Dirs, func(a, b kmsg.DescribeLogDirsResponseDir) int { return strings.Compare(a.Dir, b.Dir) })
 	return resp.Dirs[:min(len(resp.Dirs), maxDirs)], nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/evidence/volume"
 	"github.com/kraftside/kraftside/internal/facts/diskforecast"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -47,7 +48,7 @@ func (w *Watcher) isDenied() bool { return time.Now().UnixMilli() < w.deniedUnti
 
 // list sums up replicas by topic.
 func (l lister) list(ctx context.Context, replicas []volume.Partition) *diskforecast.Listing {
-	slices.SortFunc(replicas, func(a, b volume.Partition) int { return strings.Compare(a.Topic, b.Topic) })
+	sorting.Func(replicas, func(a, b volume.Partition) int { return strings.Compare(a.Topic, b.Topic) })
 	listing := new(diskforecast.Listing)
 	copies := make(map[kafka.NodeID][]volume.Partition) // by leader
 	for _, r := range replicas {

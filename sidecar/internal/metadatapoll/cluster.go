@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -51,7 +52,7 @@ func newCluster(resp *kmsg.MetadataResponse, base *image.MetadataImage) *cluster
 			c.topics = append(c.topics, t)
 		}
 	}
-	slices.SortFunc(c.topics, func(a, b topic) int { return cmp.Compare(a.name, b.name) })
+	sorting.Func(c.topics, func(a, b topic) int { return cmp.Compare(a.name, b.name) })
 	return c
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/image"
@@ -12,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -87,7 +87,7 @@ func (d *details) features(
 			Name: f.Name, MinSupportedVersion: f.MinVersion, MaxSupportedVersion: f.MaxVersion,
 		})
 	}
-	slices.SortFunc(supported, func(a, b record.BrokerFeature) int { return cmp.Compare(a.Name, b.Name) })
+	sorting.Func(supported, func(a, b record.BrokerFeature) int { return cmp.Compare(a.Name, b.Name) })
 	finalized = make(map[string]int16)
 	for _, f := range resp.FinalizedFeatures {
 		finalized[f.Name] = f.MaxVersionLevel

@@ -3,8 +3,8 @@ package timeline
 import (
 	"cmp"
 	"maps"
-	"slices"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -61,7 +61,7 @@ func (g *grid) fit(until int64) bool {
 func (b *builder) addCounts(tallies Tallies) {
 	g := &grid{origin: b.q.Since - b.q.Since%rebalance.Minute, step: rebalance.Minute, cells: make(map[cell]sum)}
 	b.CountedSince = g.fill(tallies, b.q)
-	for _, c := range slices.SortedFunc(maps.Keys(g.cells), func(a, b cell) int { return cmp.Or(cmp.Compare(a.column, b.column), cmp.Compare(a.kind, b.kind)) }) {
+	for _, c := range sorting.Collect(maps.Keys(g.cells), func(a, b cell) int { return cmp.Or(cmp.Compare(a.column, b.column), cmp.Compare(a.kind, b.kind)) }) {
 		s := g.cells[c]
 		b.FirstAt = earlier(b.FirstAt, new(api.Time(s.from)))
 		l := b.lane(c.group, s.rebalances, s.unread)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -55,7 +56,7 @@ func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 	events = api.WithoutFragments(api.JoinOffsetEvents(events))
 	out.OffsetEvents = truncateToSize(events, bytes/8, eventSize)
 	out.MoreOffsetEvents = max(out.MoreOffsetEvents, len(events)-len(out.OffsetEvents))
-	out.Lanes = truncateToSize(slices.SortedFunc(maps.Values(lanes), worstFirst), bytes-bytes/8, laneSize)
+	out.Lanes = truncateToSize(sorting.Collect(maps.Values(lanes), worstFirst), bytes-bytes/8, laneSize)
 	out.Changes = chooseChanges(changes, out.Lanes, bytes/8)
 	out.MoreLanes, out.MoreChanges = max(out.MoreLanes, len(lanes)-len(out.Lanes)), max(out.MoreChanges, len(changes)-len(out.Changes))
 	return out
@@ -154,11 +155,11 @@ func chooseChanges(all map[api.ChangeID]api.TimelineChange, lanes []api.Lane, by
 	older := func(a, b api.TimelineChange) int {
 		return cmp.Or(cmp.Compare(a.Timestamp, b.Timestamp), cmp.Compare(a.Offset, b.Offset))
 	}
-	list := slices.SortedFunc(maps.Values(all), func(a, b api.TimelineChange) int {
+	list := sorting.Collect(maps.Values(all), func(a, b api.TimelineChange) int {
 		return cmp.Or(setOff[b.ChangeID]-setOff[a.ChangeID], older(b, a))
 	})
 	list = truncateToSize(list, bytes, func(c *api.TimelineChange) int { return changeBytes + len(c.Summary) })
-	slices.SortFunc(list, older)
+	sorting.Func(list, older)
 	return list
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -60,7 +61,7 @@ func joinSpans(out *api.Timeline, parts []*api.Timeline, bytes int) {
 		out.MoreIncidents = max(out.MoreIncidents, p.MoreIncidents)
 	}
 	incidents = api.JoinIncidents(incidents)
-	slices.SortStableFunc(incidents, func(a, b api.Incident) int {
+	sorting.StableFunc(incidents, func(a, b api.Incident) int {
 		isOver := map[bool]int{false: 1}
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), isOver[a.Ongoing]-isOver[b.Ongoing])
 	})
@@ -71,7 +72,7 @@ func joinSpans(out *api.Timeline, parts []*api.Timeline, bytes int) {
 
 	// A sidecar that is behind has not seen the end, so an outage that has one goes first.
 	end := func(o api.BrokerOutage) api.Time { return *cmp.Or(o.Until, new(api.Time)) }
-	slices.SortFunc(out.Outages, func(a, b api.BrokerOutage) int {
+	sorting.Func(out.Outages, func(a, b api.BrokerOutage) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Broker, b.Broker), cmp.Compare(end(b), end(a)))
 	})
 	out.Outages = slices.CompactFunc(out.Outages, func(a, b api.BrokerOutage) bool { return a.Broker == b.Broker && a.From == b.From })

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/delta"
@@ -12,11 +13,14 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
+// keptACL is the only noise that is never removed.
+const keptACL = `AccessControlEntryRecord {"id":"bm9pc2UtZ3JvdXAtYWNsAA","resourceType":3,"resourceName":"noise","patternType":3,` +
+	`"principal":"User:noise","host":"*","operation":3,"permissionType":3}`
+
 // noise lists metadata records about a user, a client, a topic, a group and a broker that no scenario uses. It can repeat.
 var noise = []string{
 	`RegisterBrokerRecord {"brokerId":99,"brokerEpoch":1,"fenced":false,"endPoints":[{"name":"PLAINTEXT","host":"noise","port":9092}]}`,
-	`AccessControlEntryRecord {"id":"bm9pc2UtZ3JvdXAtYWNsAA","resourceType":3,"resourceName":"noise","patternType":3,` +
-		`"principal":"User:noise","host":"*","operation":3,"permissionType":3}`,
+	keptACL,
 	`TopicRecord {"name":"noise","topicId":"bm9pc2UtdG9waWMtaWQAAA"}`,
 	`PartitionRecord {"topicId":"bm9pc2UtdG9waWMtaWQAAA","partitionId":0,"replicas":[99],"isr":[99],"leader":99}`,
 	`AccessControlEntryRecord {"id":"bm9pc2UtdG9waWMtYWNsAA","resourceType":2,"resourceName":"noise","patternType":3,` +
@@ -46,6 +50,7 @@ func (r *Recording) WithNoise() (*Recording, error) {
 	noisy, log := *r, slices.Clone(r.logs[metadataLog])
 	noisy.logs = maps.Clone(r.logs)
 	noisy.logs[metadataLog] = log
+	noise := r.unrelatedNoise()
 	count, due := 0, r.Start().UnixMilli()
 	for i := 0; i < len(log) && err == nil; i++ {
 		var b recordbatch.Batch
@@ -59,7 +64,7 @@ func (r *Recording) WithNoise() (*Recording, error) {
 			continue
 		}
 		line := noise[count%len(noise)]
-		if count++; count > len(noise) && line == noise[1] { // that ACL stays, because it ties the user to its own group
+		if count++; count > len(noise) && line == keptACL { // that ACL stays, because it ties the user to its own group
 			continue
 		}
 		var value []byte
@@ -72,6 +77,16 @@ func (r *Recording) WithNoise() (*Recording, error) {
 		err = fmt.Errorf("the metadata log has room for only %d noise records", count)
 	}
 	return &noisy, err
+}
+
+// unrelatedNoise omits the noise's broker if a recorded broker keeps failing. The two would together be a problem of the cluster.
+func (r *Recording) unrelatedNoise() []string {
+	const routineFencings = 2 // an upgrade and a restart
+	hasFlapping := slices.ContainsFunc(r.registrations, func(c registrationChange) bool { return c.Fencings > routineFencings })
+	if !hasFlapping || !r.HasReadings() {
+		return noise
+	}
+	return slices.DeleteFunc(slices.Clone(noise), func(line string) bool { return strings.Contains(line, "99") })
 }
 
 // fallsSilent reports whether all brokers are down within two rounds of the noise from the given time on. The noise's broker

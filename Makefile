@@ -175,10 +175,10 @@ many-producers: ## measure the write latency of a partition with 200,000 produce
 notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (31 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
-scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (153 minutes; BATCH=name for one batch)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 3h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/scenarios $(RECORD)
+scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (needs root; 250 minutes; BATCH=name for one batch)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 5h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/scenarios $(RECORD)
 
-remedies: ## follow the printed remedies with real clients on real Kafka, and check that each problem ends (60 minutes; WARD=name for one cluster)
+remedies: ## follow the printed remedies with real clients on real Kafka, and check that each problem ends (needs root; 70 minutes; WARD=name for one cluster)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v -run '^TestRemedies$$/^$(or $(WARD),.*)$$' ./test/scenarios
 
 routine: ## check that deployments, scaling, new partitions and a rolling restart send nothing and record no incident (26 minutes)

@@ -14,7 +14,7 @@ import (
 	"github.com/kraftside/kraftside/test/score"
 )
 
-// connectionLimit is max.connections.per.ip for every host but that of the brokers.
+// connectionLimit is max.connections.per.ip for every host except the brokers' own.
 const connectionLimit = 50
 
 // listenersCluster has one client listener for each fault. Broker 2's certificate is about to expire.

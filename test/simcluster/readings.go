@@ -21,7 +21,7 @@ func (r *Recording) HasReadings() bool { return len(r.listeners) > 0 }
 
 // Readings is what could be read about one broker at one time.
 type Readings struct {
-	// Reaction is that of the listener that the recorder polled.
+	// Reaction is the reaction of the listener that the recorder polled.
 	Reaction Reaction
 	// IsBehind is set if the broker had stopped applying the metadata log.
 	IsBehind bool

@@ -176,7 +176,7 @@ func (g *gauge) assessFastGrowth(contents *survey) (level, float64) {
 		return urgent, fullIn
 	case fullIn > urgentWithin || contents.isStarting(g.now, maxListingGap):
 		return calm, never
-	case !isYoung:
+	case !isYoung || fullIn <= shortWindow && contents.fillsUnchecked(g, shortWindow): // which cannot wait for more history
 		return urgent, fullIn
 	case contents.hasRates(g.now, maxListingGap):
 		return early, fullIn

@@ -67,6 +67,8 @@ const (
 	// overLimit is the factor by which a topic must exceed its estimated limit to show that retention does not work, as with
 	// timestamps in the future.
 	overLimit = 1.25
+	// ample is how many times the available space a source must have room for to be beyond the error of that estimate.
+	ample = 4
 	// blindCopyLimit is the usage up to which copies of an unknown size are assumed to fit.
 	blindCopyLimit = 0.9
 )
@@ -224,13 +226,27 @@ func (s *survey) timeLeft(g *gauge, trend float64) float64 {
 	return full
 }
 
+// fillsUnchecked reports whether the sources that are far from leveling off are enough to fill the disk within a time.
+func (s *survey) fillsUnchecked(g *gauge, within float64) bool {
+	if !s.hasRates(g.now, maxListingGap) {
+		return false
+	}
+	available := (1 - g.used) * float64(g.total)
+	var rate float64
+	for _, source := range s.sources {
+		if !source.IsCopying && source.room() >= ample*available {
+			rate += source.rate
+		}
+	}
+	return rate*within >= available
+}
+
 // filler returns what fills a disk that is forecast to be full in the given time, which may be 0 for no forecast.
 func (s *survey) filler(d *testimony.Disk, fullIn int64) *testimony.Filler {
 	grown := func(c *source) float64 { return float64(c.Bytes - c.firstBytes) }
 	if fullIn > 0 {
 		// A busy topic has a high write rate, and a topic in its daily cycle has grown. The source at fault has both, and room to continue.
 		score := func(c *source) float64 {
-			const ample = 4 // times the available space
 			share := min(1, c.room()/float64(ample*d.Available+1))
 			return c.rate * grown(c) * share * share
 		}

@@ -16,7 +16,7 @@ var brokerHypotheses = []hypothesis{{
 	// the metadata log and has recovered its logs (BrokerLifecycleManager).
 	Name: "brokerStarting", Title: "a slow or failed start", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: occasional,
 	Only: isSingleOutage, Requires: questions{hasRegisteredAgain}, Proof: hasRegisteredAgain, Check: "Read the end of the broker's log.",
-	Fix: "Read the end of its log. If it is recovering its logs, let it finish.",
+	Fix: "Read the end of its log. Let a log recovery finish, and start it again if it has exited.",
 }, {
 	// The outage began with a request for a controlled shutdown, which a broker sends on SIGTERM.
 	Name: "brokerShutdown", Title: "a shutdown", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: common,

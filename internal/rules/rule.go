@@ -102,6 +102,8 @@ type Alerting struct {
 	Kind Kind
 	// IsAlwaysSent is set if a warning is sent whatever notify.severity says.
 	IsAlwaysSent bool
+	// SparesPartitions is set if a critical finding does not mean that partitions are unavailable, so that it holds back no group's alert.
+	SparesPartitions bool
 	// After is how long the condition must last to be an incident or an alert, if that is longer than usual.
 	After int64
 	// CriticalKind, if set, is the alert kind of a critical finding. The other fields then apply only to warnings.

@@ -149,9 +149,12 @@ func (d *diagnosis) addCauseOfOutages(text *findingText, brokers []kafka.NodeID)
 		cause += " The same holds for " + someNodes("broker", alike[1:]) + "."
 	}
 	text.Evidence, text.Detail = cause, text.Evidence
-	if fix := cmp.Or(first.fix, first.Fix); len(alike) == min(len(brokers), humanize.MaxListed) {
+	switch fix := cmp.Or(first.fix, first.Fix); {
+	case first.Name == "brokerStarting": // no record shows whether it has exited again, so the step still applies
+		text.Remedy += " Do not interrupt a log recovery."
+	case len(alike) == min(len(brokers), humanize.MaxListed):
 		text.Remedy = "For each broker: " + fix
-	} else {
+	default:
 		text.Remedy = "For " + someNodes("broker", alike) + ": " + fix + " Run kraftside explain --broker ID for the others."
 	}
 }

@@ -11,7 +11,8 @@ import (
 
 var certificateExpiring = define(rule{
 	Kind: "certificateExpiring", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 12,
-	Needs: Health | Metadata, IsFirsthand: true, Alert: Alerting{IsAlwaysSent: true}, Was: "had an expiring certificate{for}",
+	Needs: Health | Metadata, IsFirsthand: true, Alert: Alerting{IsAlwaysSent: true, SparesPartitions: true},
+	Was:   "had an expiring certificate{for}",
 	Check: (*diagnosis).checkCertificateExpiring,
 	Manual: manual{
 		Meaning:  "A listener's certificate has expired, or soon will. This is critical if it locks kraftside out.",

@@ -18,7 +18,7 @@ import (
 
 var _ = define(rule{
 	Kind: "clientsCannotConnect", About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 11,
-	Needs: Health | Metadata, Was: "locked clients out{for}",
+	Needs: Health | Metadata, Alert: Alerting{SparesPartitions: true}, Was: "locked clients out{for}",
 	Check: (*diagnosis).checkClientsCannotConnect,
 	Manual: manual{
 		Meaning:  "Groups have stopped on a running broker.",

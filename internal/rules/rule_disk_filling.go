@@ -16,7 +16,7 @@ const diskFilling Kind = "diskFilling"
 
 var _ = define(rule{
 	Kind: diskFilling, About: subject.Broker, Stage: Infrastructure, Place: inCluster, Rank: 8,
-	Needs: Health, Alert: Alerting{IsAlwaysSent: true}, Was: "was running out of disk space{for}",
+	Needs: Health, Alert: Alerting{IsAlwaysSent: true, SparesPartitions: true}, Was: "was running out of disk space{for}",
 	Check: (*diagnosis).checkDiskFilling,
 	Manual: manual{
 		Meaning:     "A disk is running out of space or inodes. This is critical at 98%, or an hour before it is full.",

@@ -14,7 +14,7 @@ import (
 // A cluster without a quorum writes no record about it, and its brokers keep serving their last metadata.
 var _ = define(rule{
 	Kind: "quorumLost", About: subject.Cluster, Stage: Infrastructure, Place: inCluster, Rank: -2,
-	Needs: Health | Metadata, IsFirsthand: true, Was: "had no controller quorum{for}",
+	Needs: Health | Metadata, IsFirsthand: true, Alert: Alerting{SparesPartitions: true}, Was: "had no controller quorum{for}",
 	Check: (*diagnosis).checkQuorumLost,
 	Manual: manual{
 		Meaning:  "The controllers have no leader that a broker can reach.",

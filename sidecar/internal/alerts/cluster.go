@@ -29,6 +29,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	observations, isComplete := o.checker.ObserveCluster()
 	o.seesAllProblems = isComplete
 	o.clusterProblems = make(map[notify.Key]findings.Severity)
+	hasOutage := false
 	for n := range observations {
 		d := &observations[n]
 		for i := range d.Symptoms {
@@ -37,24 +38,26 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			if known, exists := o.clusterProblems[a.Key]; !exists || severity.Compare(known) < 0 {
 				o.clusterProblems[a.Key] = severity
 			}
-			o.hasUnavailablePartitions = o.hasUnavailablePartitions || severity == findings.Critical
-			isWanted := rules.Kind(s.Kind).Alerting().IsAlwaysSent || o.isSevereEnough(s.Severity)
+			alerting, isCritical := rules.Kind(s.Kind).Alerting(), severity == findings.Critical
+			o.hasUnavailablePartitions = o.hasUnavailablePartitions || isCritical && !alerting.SparesPartitions
+			hasOutage = hasOutage || isCritical
+			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			if isWanted && s.ExplainedBy.IsZero() && !isRepeated {
 				all = append(all, a)
 			}
 		}
 	}
-	if o.freshness.Metadata() != pipeline.Current && !o.isBlindedByOutage() {
+	if o.freshness.Metadata() != pipeline.Current && !hasOutage && !o.hadOutage() {
 		all = append(all, o.blindnessAlerts()...)
 	}
 	return all
 }
 
-// isBlindedByOutage reports whether an outage accounts for the metadata not being current. While brokers keep failing, that shows only
+// hadOutage reports whether a recent outage may account for the metadata not being current. While brokers keep failing, it shows only
 // from time to time.
-func (o *Observation) isBlindedByOutage() bool {
-	return o.hasUnavailablePartitions || slices.ContainsFunc(o.view.Incidents.About(subject.OfCluster()), func(i *incident.Incident) bool {
+func (o *Observation) hadOutage() bool {
+	return slices.ContainsFunc(o.view.Incidents.About(subject.OfCluster()), func(i *incident.Incident) bool {
 		return i.Peak.Severity == string(findings.Critical) && o.now.UnixMilli()-i.SeenAt < recoveryTime
 	})
 }

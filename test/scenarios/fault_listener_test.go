@@ -54,7 +54,7 @@ func listenerFaults() []scenario {
 	}
 	all := []scenario{{
 		name: "certificate-expiring", batch: "listeners", client: "franz-go",
-		truth: warnsOf(score.Broker(2), "a broker's certificate expires in 5 minutes", []string{"certificateExpiring"}),
+		truth: warnsOf(score.Broker(2), "a broker's certificate expires in 5 minutes", []string{"certificateExpiring"}, joined),
 		play: func(s *reproduction) {
 			s.begin()
 			topic := s.runApplication(everyBroker)

@@ -2,6 +2,7 @@ package answer
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/health"
@@ -28,11 +29,15 @@ func (a *Status) faults(t *display.Text) {
 		if f.Answer == nil || f.Severity != "critical" && !t.Wide {
 			continue
 		}
-		effects := f.Answer.Effects
+		effects, why := f.Answer.Effects, f.Answer.Why
 		if t.Wide {
-			effects = f.Evidence // which begins with the effects
+			effects, why = f.Evidence, "" // the evidence has both
 		}
-		for _, text := range []string{shortanswer.Join(effects, f.AffectedGroups.Describe()), f.Answer.Next} {
+		isGuess := func(p api.AnswerPart) bool { return p.Role == string(shortanswer.Suspect) }
+		if why == shortanswer.UnknownCause || slices.ContainsFunc(f.Parts, isGuess) {
+			why = ""
+		}
+		for _, text := range []string{shortanswer.Join(effects, f.AffectedGroups.Describe()), why, f.Answer.Next} {
 			if text != "" {
 				rows = append(rows, []string{"", humanize.Escape(text)})
 			}

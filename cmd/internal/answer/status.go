@@ -64,7 +64,14 @@ func (a *Status) Warn(t *display.Text) {
 
 // isBlinding reports whether the first of some findings about the cluster explains why the metadata is not current.
 func isBlinding(all []api.Finding) bool {
-	return len(all) > 0 && all[0].Severity == "critical" && rules.Kind(all[0].Kind).IsFirsthand()
+	if len(all) == 0 || all[0].Severity != "critical" {
+		return false
+	}
+	kind := all[0].Kind
+	if cause := all[0].ExplainedBy; cause != nil {
+		kind = cause.Kind
+	}
+	return rules.Kind(kind).IsFirsthand()
 }
 
 func (a *Status) scope() *Scope {
@@ -118,7 +125,9 @@ func (a *Status) Text(t *display.Text) {
 	if len(t.Bytes()) == before {
 		a.calm(t)
 	}
-	a.cautions(t)
+	if !isBlinded { // the brokers that they call running may be down
+		a.cautions(t)
+	}
 	a.ignored(t)
 	a.open(t)
 	a.lagging(t, reported)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/image"
@@ -16,12 +17,19 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
+// outrankedFor is longer than the time between two requests for testimony.
+const outrankedFor = 45 * time.Second
+
 // ReportsCluster reports whether this sidecar is the one that sends notifications about the cluster. It queries the
 // peers, and may block for Peers.Timeout. A peer that does not respond is ignored, so a message may be repeated but is
 // not lost.
 func (s *Server) ReportsCluster(ctx context.Context) bool {
 	v := s.o.View()
 	own, outranked := s.summarize(v), false
+	// Without metadata, this sidecar cannot find its peers. One that fetches its testimony has metadata, and reports instead.
+	if asked := s.outrankedAt.Load(); asked != nil && !v.MetadataKnown() && s.o.Now().Sub(*asked) < outrankedFor {
+		return false
+	}
 	// One peer that takes precedence settles the question, and the running broker with the next lower ID usually does.
 	request := peerRequest{path: "/v1/brokers"}
 	for b := range v.Image.Cluster().Brokers() {

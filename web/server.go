@@ -17,6 +17,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/kraftside/kraftside/findings"
@@ -110,6 +111,8 @@ type Server struct {
 	peers  *client
 	survey survey
 	routes *http.ServeMux
+	// outrankedAt is when another sidecar last had the better claim to report on the cluster.
+	outrankedAt atomic.Pointer[time.Time]
 }
 
 // maxRequests limits concurrent /v1 requests, because each may hold a response of maxPageBytes. Requests from peers

@@ -18,6 +18,9 @@ type testimonyReports struct {
 
 // testimony serves /v1/testimony: what this sidecar has read about the brokers and, with relay=true, what its peers have.
 func (s *Server) testimony(w http.ResponseWriter, r *http.Request) error {
+	if r.Header.Get(peerHeader) != "" {
+		s.outrankedAt.Store(new(s.o.Now()))
+	}
 	reports := viewOf(r).Testimony.Reports(s.o.Now().UnixMilli())
 	if r.URL.Query().Get("relay") != "true" {
 		reports = reports[:min(len(reports), 1)]

@@ -48,6 +48,8 @@ func (m *Metadata) Fresher(o *Metadata) bool {
 	return m.Broker < o.Broker
 }
 
+func (m *Metadata) hasMetadata() bool { return m.Polled || m.Offset != kafka.UnknownOffset }
+
 func (m *Metadata) pollsCurrently() bool { return m.Polled && m.Current }
 
 // ReportsBefore reports whether m's sidecar takes precedence over o's in sending notifications about the cluster. Unlike
@@ -61,6 +63,8 @@ func (m *Metadata) ReportsBefore(o *Metadata) bool {
 		return m.Current
 	case m.Current && m.BrokerUp != o.BrokerUp:
 		return m.BrokerUp
+	case !m.Current && m.hasMetadata() != o.hasMetadata(): // outdated metadata still shows which brokers must respond
+		return m.hasMetadata()
 	}
 	return m.Broker < o.Broker
 }

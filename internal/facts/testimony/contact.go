@@ -77,6 +77,8 @@ type Victims struct {
 	// Groups lists some of them, and Count counts all.
 	Groups []string `json:"groups"`
 	Count  int      `json:"count"`
+	// Firm counts those for which the broker is also the common factor of the stalled partitions.
+	Firm int `json:"firm,omitempty"`
 	// Since is when the first one stopped. IsCritical is set if that is critical for any of them.
 	Since      int64 `json:"since"`
 	IsCritical bool  `json:"isCritical,omitempty"`

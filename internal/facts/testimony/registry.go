@@ -28,8 +28,6 @@ type Node struct {
 	Replicas *Replicas `json:"replicas,omitempty"`
 	// Disks is the state of the broker's log directories.
 	Disks *Disks `json:"disks,omitempty"`
-	// IsOverdue is set if the witness has missed its reports. Whether the node responds is then omitted.
-	IsOverdue bool `json:"-"`
 	// Contact concerns the node as a broker, and Controller as a controller.
 	Contact    *Contact   `json:"contact,omitempty"`
 	Controller *Contact   `json:"controller,omitempty"`
@@ -141,7 +139,7 @@ func (r *Registry) Snapshot(now int64) Snapshot {
 	all := make(Snapshot)
 	for _, report := range r.Reports(now) {
 		for _, n := range report.Nodes {
-			if n.IsOverdue = report.Age > overdueAfter; n.IsOverdue {
+			if report.Age > overdueAfter {
 				n.Contact, n.Controller, n.SeesQuorum = nil, nil, false
 			}
 			if n.IsLocal() {

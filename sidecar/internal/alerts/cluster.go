@@ -70,6 +70,7 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 	a := notify.Alert{
 		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: "metadataUnavailable"}, Severity: string(findings.Warning),
 		Confidence: string(rebalance.Certain), Place: string(rootcause.UnknownPlace), URL: o.link("sidecars", nil),
+		Explain: "kraftside status",
 	}
 	if o.view.Image.Provenance().Polled() {
 		a.Confidence = string(rebalance.Likely)

@@ -120,6 +120,14 @@ func (n *node) forgetListeners() {
 	}
 }
 
+// awaitReload is like forgetListeners, but gives the broker a round to apply a change of its config.
+func (n *node) awaitReload(now time.Time) {
+	n.forgetListeners()
+	for _, l := range n.listeners {
+		l.probedAt = now.Add(roundInterval/2 - minProbeSpacing)
+	}
+}
+
 // dueListeners returns the listeners to probe. Each stall of a group on the broker is a reason for one probe.
 func (n *node) dueListeners(now time.Time, stalledAt int64) (due []*listener) {
 	for _, l := range n.listeners {

@@ -111,7 +111,7 @@ func (w *Watcher) Run(ctx context.Context) {
 // round starts the checks that are due.
 func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 	w.track(v)
-	w.noteChanges(v)
+	w.noteChanges(v, now)
 	isInDoubt := w.quorum.begin(v, now)
 	others := v.Testimony.Snapshot(now.UnixMilli())
 	// The nodes that have waited longest go first, in case there are more than maxChecks.
@@ -119,7 +119,8 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 	for _, n := range slices.SortedFunc(maps.Values(w.nodes), byLastCheck) {
 		n.takeAttempts(w.networkOf(n))
 		witnesses := others[n.id]
-		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal() && !witnesses[0].IsOverdue
+		// A sidecar that has never read the metadata cannot check its broker.
+		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal() && (witnesses[0].Contact != nil || witnesses[0].SeesQuorum)
 		isResponsible := w.Local == kafka.NoNode || n.id == w.Local || n.isController
 		n.isSuspect = (isInDoubt || n.isFenced) && (isResponsible || !hasOwnSidecar)
 		isSentinel := !n.isController && w.quorum.follows(n.id)
@@ -143,7 +144,7 @@ func lastStall(witnesses []testimony.Node) (at int64) {
 }
 
 // noteChanges makes a broker's listeners due when its dynamic config changes, which is how a keystore is reloaded.
-func (w *Watcher) noteChanges(v *pipeline.View) {
+func (w *Watcher) noteChanges(v *pipeline.View, now time.Time) {
 	previous := w.newestChange
 	for e := range v.Changes(math.MaxInt64) {
 		w.newestChange = max(w.newestChange, e.Place())
@@ -157,7 +158,7 @@ func (w *Watcher) noteChanges(v *pipeline.View) {
 			}
 			for r, n := range w.nodes {
 				if !r.isController && (c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", r.id)) {
-					n.forgetListeners()
+					n.awaitReload(now)
 				}
 			}
 		}

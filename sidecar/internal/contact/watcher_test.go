@@ -191,7 +191,7 @@ func TestSidecarLeavesABrokerToItsOwnSidecar(t *testing.T) {
 	simulate(t, 1, true, func(w *world) {
 		w.stop(2, testimony.Refuses)
 		w.stop(3, testimony.Refuses)
-		w.registry.Learn([]testimony.Report{{Witness: 2, Nodes: []testimony.Node{{ID: 2}}}}, time.Now().UnixMilli())
+		w.registry.Learn([]testimony.Report{{Witness: 2, Nodes: []testimony.Node{{ID: 2, SeesQuorum: true}}}}, time.Now().UnixMilli())
 		w.fence(2)
 		w.fence(3)
 		pass(15 * time.Second)

@@ -139,7 +139,7 @@ func describeSuspects(kind Kind, named []judgment) (why shortanswer.Parts) {
 		}
 	}
 	if why == nil {
-		why.Add(shortanswer.Why, priority, "Unknown.")
+		why.Add(shortanswer.Why, priority, shortanswer.UnknownCause)
 	}
 	return why
 }

@@ -26,7 +26,7 @@ func (q *inquiry) conclude() {
 	if lead != nil {
 		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isAfterRepair
 	}
-	q.noteBrokers(lead)
+	q.noteBrokers(all)
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return
 	}
@@ -135,7 +135,7 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 	f.next = ""
 	if !q.subject.IsGroup() { // its summary has no room for the cause, because it states the impact
 		f.Text.LeadWith(lead.describe())
-		f.Text.Remedy, f.Text.Command = remedy, command
+		f.Text.Remedy, f.Text.Command = joinSentences(remedy, f.caution), command
 		return
 	}
 	f.Text = findingText{

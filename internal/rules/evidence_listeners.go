@@ -53,7 +53,7 @@ func (q *inquiry) isCommonFactor(id kafka.NodeID, isCoordinator bool) bool {
 // lockedOut returns the event for a fault of a broker's listener.
 func (on *dependence) lockedOut(clause, text, fix string) fact {
 	f := event(clause, text).in(on.led).sharedAs(fmt.Sprint(on.broker)).fixedBy(fix)
-	f.blamed = &on.broker
+	f.blamed, f.isCommonFactor = &on.broker, on.isCommonFactor
 	return f
 }
 
@@ -108,7 +108,31 @@ var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
 			result = unknown(ago(c.at) + ", " + summary + ".")
 		}
 	}
+	// The restart that repairs a listener moves the leaders away, and the group needs a moment to resume.
+	for _, c := range q.changesBetween(q.now-resumeTime, q.now, delta.BrokerRestarted) {
+		if result.is == isFalse && c.Name != "" && q.usuallyNeeds(c.Broker) {
+			return hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
+		}
+	}
 	return result
+}}
+
+// usuallyNeeds reports whether a broker is the coordinator, or the current or preferred leader of an affected partition.
+func (q *inquiry) usuallyNeeds(id kafka.NodeID) bool {
+	return id == q.Coordinator || slices.ContainsFunc(q.affected, func(p partition) bool { return usuallyLeads(q.topics, p.Partition, id) })
+}
+
+// A renewed certificate or a raised limit removes the evidence before the group has resumed.
+var listenerReconfigured = &question{metadataLog, func(q *inquiry) fact {
+	for _, c := range q.changesBetween(q.now-resumeTime, q.now, delta.ConfigChanged) {
+		isNeeded := func(on dependence) bool {
+			return c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", on.broker)
+		}
+		if limitsConnections(c.Name) && slices.ContainsFunc(q.unreachedBrokers(), isNeeded) {
+			return hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ", which may have ended a fault.")
+		}
+	}
+	return refuted("No listener that the group needs has just been reconfigured")
 }}
 
 // Open connections survive an expiry. Clients reconnect after connections.max.idle.ms, or when the broker restarts.
@@ -134,6 +158,7 @@ var connectionsAreLimited = &question{currentState, func(q *inquiry) (result fac
 			clause := fmt.Sprintf("broker %d rejects connections from %s, which has reached its limit of %d",
 				on.broker, humanize.Name(rejected.Address), rejected.Limit)
 			f := on.lockedOut(clause, "Its log says so.", raiseConnectionLimit)
+			f.isCommonFactor = false // a line can be forged
 			if isLimited {
 				f.command = q.restoreConfig(c)
 			}

@@ -68,7 +68,9 @@ type fact struct {
 	partitions []partition
 	sharedID   string // see rootcause.Candidate.SharedID
 	// blamed is the broker whose listener is at fault, or nil. That broker then gets the notification.
-	blamed *kafka.NodeID
+	// isCommonFactor is set if the comparison of partitions and groups points to it too, and no log line is needed for that.
+	blamed         *kafka.NodeID
+	isCommonFactor bool
 	// isAfterRepair is set if the event has been reversed, but its effect lasts.
 	isAfterRepair bool
 	// check replaces the check of a hypothesis that the fact hints at.

@@ -88,6 +88,10 @@ func findEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.Node
 		if at, exists := previous[s.broker]; exists && !continues(stops[at], stops[at+1:i], s) {
 			delete(all, s.broker)
 		}
+		// The restart that has applied a bad change was no failure itself.
+		if e := all[s.broker]; len(e) == 1 && e[0].isControlled && e[0].starts <= 1 && !s.isControlled {
+			delete(all, s.broker)
+		}
 		all[s.broker] = append(all[s.broker], s)
 		previous[s.broker] = i
 	}

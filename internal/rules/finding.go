@@ -89,6 +89,8 @@ type Finding struct {
 	what, next string
 	why        shortanswer.Parts
 	command    kafkacmd.Command
+	// caution follows the fix of the leading cause, for a subject that is not a group.
+	caution string
 	// placeDetail follows PlaceEvidence, except in the short answer.
 	placeDetail string
 	// ruleText is Text before an inquiry has rewritten it.

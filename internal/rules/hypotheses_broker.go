@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftside/kraftside/delta"
@@ -48,12 +49,19 @@ const checkControllerConnection = "Check its network path, DNS and TLS to the co
 var isSingleOutage = &question{currentState, func(q *inquiry) fact { return observedIf(q.finding.Kind != brokerFlapping, "") }}
 
 // settleTime is how long a broker's contact must have lasted. A broker responds a moment before the metadata shows it as running.
-const settleTime = 5 * second
+const settleTime = 10 * second
 
 // lastingContact returns a broker's contact if it has one of the given states, has lasted, and proves something. Otherwise it returns nil.
 func (s *ClusterState) lastingContact(id kafka.NodeID, states ...testimony.State) *testimony.Contact {
 	c := s.contactWith(id)
-	if c == nil || !c.HasWorked || !slices.Contains(states, c.State) || c.At-max(c.Since, s.Stops[id].Latest) < settleTime {
+	if c == nil || !c.HasWorked || !slices.Contains(states, c.State) {
+		return nil
+	}
+	since := cmp.Or(s.Stops[id].Latest, c.Since)
+	if c.State == testimony.Responds {
+		since = max(since, c.Since)
+	}
+	if c.At-since < settleTime {
 		return nil
 	}
 	return c

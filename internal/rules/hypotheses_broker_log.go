@@ -145,7 +145,7 @@ var ranOutOfMemory = &question{brokerLog, func(q *inquiry) fact {
 	f := q.loggedFailure()
 	if f.Kind == testimony.OutOfMemory {
 		return event("its JVM ran out of memory", quoteFailure(f)).
-			fixedBy("Raise the limit that the error names, such as the heap size, and restart it. Do not restart another broker.")
+			fixedBy("Raise the limit that the error names, such as the heap size, and restart it.")
 	}
 	if f.IsFatal || q.oomKills() == nil || !q.mayHaveBeenKilled() {
 		return fact{}
@@ -158,8 +158,8 @@ var ranOutOfMemory = &question{brokerLog, func(q *inquiry) fact {
 	if all > 1 {
 		evidence = fmt.Sprintf("The kernel killed a process on its host just before %d of its %d outages.", killed, all)
 	}
-	return event("it was killed for lack of memory", evidence).
-		fixedBy("Confirm that with --pods or the kernel's log. Then raise its memory limit, or lower its heap size. Do not restart another broker.")
+	return event("it was killed for lack of memory", evidence).noting("kraftside explain --broker ID --pods, or the kernel's log, confirms that.").
+		fixedBy("Raise its memory limit, or lower its heap size.")
 }}
 
 const raiseFileLimit = "Raise its limit on open files (LimitNOFILE, ulimit -n), and then restart it."

@@ -12,7 +12,8 @@ var diskHypotheses = []hypothesis{{
 	// A write that fails takes its directory offline, and the broker halts (LogDirFailureChannel). A restart on the full disk fails
 	// too, often without mentioning space.
 	Name: "diskFull", Title: "a full disk", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: common,
-	Only: hasReadDisks, Requires: questions{ranOutOfDisk}, Event: ranOutOfDisk, Check: "Run df and df -i on its log directories.",
+	Only: hasReadDisks, Requires: questions{ranOutOfDisk}, Scope: wasNearlyFull, Event: ranOutOfDisk,
+	Check: "Run df and df -i on its log directories.",
 }, {
 	// The sidecar's own reads of the directory fail or hang, or the kernel has made the file system read-only.
 	Name: "diskFailed", Title: "a failed disk", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: rare,
@@ -22,6 +23,15 @@ var diskHypotheses = []hypothesis{{
 var hasReadDisks = &question{currentState, func(q *inquiry) fact {
 	hasLogged := q.loggedDiskFailure(testimony.NoSpace) != "" || q.loggedDiskFailure(testimony.DiskError) != ""
 	return observedIf(q.lastDisks() != nil || hasLogged, "")
+}}
+
+// A disk can fill between two readings, but that is no suspect without a sign.
+var wasNearlyFull = &question{currentState, func(q *inquiry) fact {
+	isRoomy := func(disk testimony.Disk) bool { return disk.Total > 0 && disk.Filling == nil }
+	if disks := q.lastDisks(); disks != nil && every(disks.Dirs, isRoomy) {
+		return refuted("Its disks had free space at the last reading")
+	}
+	return fact{}
 }}
 
 // stoppedOnRequest rules out the disk for a broker that was shut down, and has not tried to start since. Its disk only matters

@@ -21,7 +21,7 @@ var (
 	// clusterIsWell lists the faults of the cluster that can hold up any group.
 	clusterIsWell = questions{coordinatorFails, lacksReplicas, accessLost, quotaTightened, brokerRestarted}
 	// acceptsClients adds the faults that affect only new connections.
-	acceptsClients = slices.Concat(clusterIsWell, questions{credentialChanged, listenerChanged})
+	acceptsClients = slices.Concat(clusterIsWell, questions{credentialChanged, listenerChanged, listenerReconfigured})
 )
 
 const servesGroup = "The coordinator accepts writes, and no ACL or quota change affects the group."

@@ -65,7 +65,8 @@ func (d *diagnosis) checkBrokerFlapping() {
 	}
 	text.Summary = withWorst(text.Summary, &outage)
 	text.Impact = cmp.Or(text.Impact, "Clients are interrupted each time.")
-	text.Remedy = joinSentences(text.Remedy, "Do not restart another broker.")
+	f.caution = "Do not restart another broker."
+	text.Remedy = joinSentences(text.Remedy, f.caution)
 	d.add(f, text)
 }
 

@@ -144,11 +144,11 @@ func (d *diagnosis) addCauseOfOutages(text *findingText, brokers []kafka.NodeID)
 	if first == nil {
 		return
 	}
-	cause := fmt.Sprintf("Broker %d is probably down because %s.", alike[0], first.clause)
-	if len(alike) > 1 {
-		cause += " The same holds for " + someNodes("broker", alike[1:]) + "."
+	cause := fmt.Sprintf("Broker %d is probably down because %s", alike[0], first.clause)
+	if others := alike[1:]; len(others) > 0 {
+		cause += ", as " + isOrAre(len(others)) + " " + someNodes("broker", others)
 	}
-	text.Evidence, text.Detail = cause, text.Evidence
+	text.Evidence, text.Detail = cause+".", text.Evidence
 	switch fix := cmp.Or(first.fix, first.Fix); {
 	case first.Name == "brokerStarting": // no record shows whether it has exited again, so the step still applies
 		text.Remedy += " Do not interrupt a log recovery."

@@ -32,13 +32,18 @@ var _ = define(rule{
 type blame struct {
 	broker             kafka.NodeID
 	cause, clause, fix string
+	isCommonFactor     bool // see fact
 }
 
 // noteBrokers records which brokers may lock the group out, and which one does according to the leading cause.
-func (q *inquiry) noteBrokers(lead *judgment) {
-	switch f := q.finding; {
+func (q *inquiry) noteBrokers(all []judgment) {
+	switch f, lead := q.finding, leader(all); {
 	case lead != nil && lead.blamed != nil:
-		f.blame = &blame{*lead.blamed, lead.Name, lead.clause, joinSentences(lead.fix, q.commandLine(lead.command))}
+		isFirm := func(j judgment) bool {
+			return j.verdict == rootcause.Supported && j.isCommonFactor && *j.blamed == *lead.blamed
+		}
+		fix := joinSentences(lead.fix, q.commandLine(lead.command))
+		f.blame = &blame{*lead.blamed, lead.Name, lead.clause, fix, slices.ContainsFunc(all, isFirm)}
 	case q.subject.IsGroup() && slices.Contains(stopping, q.symptom) && lead == nil && len(q.healthy) == 0:
 		for _, on := range q.unreachedBrokers() {
 			f.suspectedBrokers = append(f.suspectedBrokers, on.broker)
@@ -114,6 +119,9 @@ func (l *lockouts) add(d *diagnosis) {
 		v.Since = min(cmp.Or(v.Since, never), cmp.Or(f.Since, d.now))
 		if !slices.Contains(v.Groups, d.ID) {
 			v.Count++
+			if f.blame.isCommonFactor {
+				v.Firm++
+			}
 			v.Groups = append(v.Groups, d.ID)[:min(v.Count, maxNamedVictims)]
 		}
 	}
@@ -141,6 +149,7 @@ func (s *ClusterState) victimsOf(id kafka.NodeID) (all *testimony.Victims) {
 			all = new(*v)
 		default:
 			all.Groups, all.Count = slices.Concat(all.Groups, v.Groups), all.Count+v.Count
+			all.Firm += v.Firm
 			all.Since, all.IsCritical = min(all.Since, v.Since), all.IsCritical || v.IsCritical
 		}
 	}
@@ -154,7 +163,7 @@ func (d *diagnosis) checkClientsCannotConnect() {
 		return
 	}
 	f := Finding{Severity: Warning, Confidence: rebalance.Likely, Since: v.Since, SinceIsBound: true, Brokers: []kafka.NodeID{id}}
-	if v.IsCritical {
+	if v.IsCritical || v.Firm >= 2 { // a group without a baseline may be pausing, but not two on the same broker
 		f.Severity = Critical
 	}
 	f.Groups = slices.Compact(slices.Sorted(slices.Values(v.Groups)))

@@ -28,7 +28,7 @@ func (d *diagnosis) checkClusterUnreachable() {
 	if !s.isAllDown {
 		return
 	}
-	f := Finding{Severity: Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Brokers: s.failing}
+	f := Finding{Severity: Critical, Since: d.firstOccurrence(d.firstCriticalFailure(s)), SinceIsBound: true, Brokers: s.failing}
 	f.clause = "no broker responds"
 	f.reach.victim = func(*pipeline.Group) bool { return true }
 	f.reach.finding = isOfKind(
@@ -38,8 +38,11 @@ func (d *diagnosis) checkClusterUnreachable() {
 		Summary: "Kafka is down: no broker has responded for " + lasted, Impact: "Clients can neither read nor write.",
 		Remedy: "Read the end of each broker's log, and start the brokers that have exited.",
 	}
+	if len(s.goneVoters) > 0 {
+		text.Remedy = "Start the controllers, and then the brokers. If one fails again, read the end of its log."
+	}
 	if s.since-f.Since > fencingDelay {
-		text.Summary = "Kafka is down again: its brokers have kept failing for " + lasted
+		text.Summary = "Kafka is down: no broker responds, after failures for " + lasted
 	}
 	brokers, state := "All "+humanize.Count(len(s.failing), "broker"), d.cluster.commonState(s.failing)
 	if len(s.failing) < max(3, d.cluster.Brokers) {
@@ -51,10 +54,24 @@ func (d *diagnosis) checkClusterUnreachable() {
 	if state == testimony.Unreachable {
 		text.Evidence = "All connections to them time out or find no route."
 		f.Confidence = rebalance.Likely
-		text.Summary = "Kafka is unreachable: no broker has responded for " + lasted
+		text.Summary = "Kafka is unreachable: no broker has responded for " + roughly(measure.AtLeast(max(0, d.now-s.since)))
 		text.Impact = "Unless only kraftside's own network has failed, clients can neither read nor write."
 		text.Remedy = "Check the brokers' hosts and the network."
 	}
 	d.addCauseOfOutages(&text, s.failing)
 	d.add(f, text)
+}
+
+// firstCriticalFailure returns the start of the outage, which may have begun shortly before with one of the brokers.
+func (d *diagnosis) firstCriticalFailure(s *sight) int64 {
+	since := s.since
+	for _, id := range s.failing {
+		for _, i := range d.checker.view.Incidents.About(subject.OfBroker(id)) {
+			isCritical := i.IsOpen() && i.Problem == "brokerDown" && i.Peak.Severity == string(Critical)
+			if isCritical && i.Peak.Kind != string(brokerUnresponsive) && s.since-i.Start <= maxUptime {
+				since = min(since, i.Start)
+			}
+		}
+	}
+	return since
 }

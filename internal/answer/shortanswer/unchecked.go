@@ -13,6 +13,9 @@ type Unchecked struct {
 // ConsumerLag is the condition that stands for all that depend on the lag.
 const ConsumerLag = "consumer lag"
 
+// UnknownCause is the reason of a finding that has neither a cause nor a suspect.
+const UnknownCause = "Unknown."
+
 // DuringOutage is the condition whose reason is an outage of Kafka that keeps the metadata from being current.
 const DuringOutage = "progress during the outage"
 

@@ -45,7 +45,10 @@ func routineOperations() []scenario {
 	routine := func(name, operation string, subject score.Subject, play func(*reproduction)) scenario {
 		truth := score.Truth{Fault: operation, Subject: subject}
 		if subject == score.WholeCluster { // a server that is restarting may be shown, but not notified
-			truth.Causes = []string{"brokerDown", "cause/brokerShutdown", "cause/brokerStarting", "underReplicated", "replicaLagging", "quorumDegraded"}
+			truth.Causes = []string{
+				"brokerDown", "cause/brokerShutdown", "cause/brokerExited", "cause/brokerStarting", "underReplicated", "replicaLagging",
+				"quorumDegraded",
+			}
 		}
 		return scenario{name: name, batch: "routine", client: "franz-go", truth: truth, play: play}
 	}

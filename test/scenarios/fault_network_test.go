@@ -61,8 +61,9 @@ func networkFaults() []scenario {
 		},
 		fault{
 			name: "listener-changed", batch: "causes-cluster", clients: mainClients("classic", "consumer", "classic"),
-			truth: halts("a broker restarts with a wrong advertised address", because("listenerChanged"),
-				"stuck", "partitionsOffline", "cause/brokerUnreachable"),
+			truth: causedBy(score.Broker(restarted), "clientsCannotConnect",
+				halts("a broker restarts with a wrong advertised address", because("listenerChanged"),
+					"stuck", "partitionsOffline", "cause/brokerUnreachable")),
 			play: func(c *cell) {
 				c.seeds = c.network.remote.seeds()
 				c.startTeam(1, c.newTraffic([]int32{witness, restarted, restarted, witness}).topic)

@@ -75,3 +75,9 @@ func asDecoy(t score.Truth) score.Truth {
 	t.Cohort = "decoys"
 	return t
 }
+
+// causedBy lets the group's findings be explained by a broker's finding of the given kind.
+func causedBy(broker score.Subject, kind string, t score.Truth) score.Truth {
+	t.Culprit, t.CulpritKind = broker, kind
+	return t
+}

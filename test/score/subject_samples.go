@@ -236,10 +236,15 @@ func (j *judge) checkSubjectSamples() {
 	}
 }
 
-// checkExplainedBy checks a group's finding that is attributed to another subject. That subject must have an outage.
-// A group's own fault is never attributed.
+// checkExplainedBy checks a group's finding that is attributed to another subject. That subject must have an outage, or
+// be the Truth.Culprit. A group's own fault is never attributed.
 func (j *judge) checkExplainedBy(f *finding, at time.Time) {
 	if f.ExplainedBy == nil {
+		return
+	}
+	// A broker's fault that is never repaired outlasts the workload.
+	isDuringFault := at.After(j.Began) && (j.Recovered.IsZero() || at.Before(j.Recovered.Add(staleness)))
+	if isDuringFault && *f.ExplainedBy == (findingID{j.Culprit, j.CulpritKind}) {
 		return
 	}
 	other := subjectJudge{f.ExplainedBy.Subject, j.recording, j.faults}

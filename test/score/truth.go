@@ -25,6 +25,10 @@ type Truth struct {
 	// Subject is the broker, the topic or the cluster that deserves the notification. It is zero if the scenario's group does.
 	// Several scenarios can share a subject, each with a group that the fault affects in another way.
 	Subject Subject
+	// Culprit is the broker at fault in a scenario that is graded by its group, and CulpritKind is the finding that is true of it.
+	// That finding may explain the group's findings during the fault.
+	Culprit     Subject
+	CulpritKind string
 	// Causes lists the terms that name the fault. One of them is enough. It is empty for a healthy group, and for a fault
 	// that kraftside has no term for.
 	Causes []string

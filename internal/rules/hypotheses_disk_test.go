@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 )
@@ -75,4 +76,38 @@ func TestDiskCauses(t *testing.T) {
 		writeAnswer(&golden, f)
 	}
 	requireFile(t, "testdata/disk-causes.txt", golden.String())
+}
+
+func TestDiskWithRoomIsNoSuspect(t *testing.T) {
+	small := testimony.Disk{Dir: "/data", Total: 100 << 20, Available: 99 << 20, Rate: 2 << 10}
+	for _, outages := range []int{1, 5} {
+		for name, test := range map[string]struct {
+			disk         testimony.Disk
+			isNearlyFull bool
+		}{
+			"large":       {diskWith(1, nil), false},
+			"small":       {small, false},
+			"nearly full": {diskWith(96, &testimony.Filling{Peak: 96}), true},
+		} {
+			c := newTestCluster(t)
+			for i := range outages - 1 {
+				c.cycle(3, c.crash, true, 10*time.Second)
+				if i == 1 {
+					c.readDisksAt(c.in(-5*time.Second), 3, test.disk)
+				}
+			}
+			if outages == 1 {
+				c.readDisksAt(c.in(-15*time.Second), 3, test.disk)
+			}
+			c.crash(3)
+			c.pass(30 * time.Second)
+			found := c.checker().CheckCluster().Findings
+			require.NotEmpty(t, found)
+			f := &found[0]
+			assert.Equal(t, outages > 1, f.Kind == brokerFlapping)
+			// A single outage has the cause brokerFailed, and therefore no suspects.
+			isSuspect := strings.Contains(f.Answer.Why, "full disk") || strings.Contains(f.Answer.Next, "df -i")
+			assert.Equal(t, test.isNearlyFull && outages > 1, isSuspect, "%s, %d outages: %s", name, outages, f.Answer.Why)
+		}
+	}
 }

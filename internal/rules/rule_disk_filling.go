@@ -3,11 +3,14 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -27,32 +30,83 @@ var _ = define(rule{
 	},
 })
 
-func (d *diagnosis) checkDiskFilling() {
-	disks := testimony.DisksOf(d.cluster.Testimony[d.broker()], d.now)
+// fillingDisk is the disk of a broker that needs attention most urgently.
+type fillingDisk struct {
+	disk *testimony.Disk
+	all  *testimony.Disks
+	// isFatal is set if the disk keeps its broker down.
+	isFatal bool
+}
+
+func (f fillingDisk) isFull() bool { return f.isFatal || f.disk.IsFull() }
+
+// topic returns the topic that fills the disk, or "".
+func (f fillingDisk) topic() string {
+	if f.disk == nil || f.disk.Filling.Filler == nil {
+		return ""
+	}
+	return f.disk.Filling.Filler.Topic
+}
+
+// findFillingDisk returns a value without a disk if none of the broker's disks needs attention.
+func (d *diagnosis) findFillingDisk() (found fillingDisk) {
+	found.all = testimony.DisksOf(d.cluster.Testimony[d.broker()], d.now)
 	var fatal *testimony.Disk
 	if d.cluster.isDown(d.broker()) {
 		fatal = d.fullDisk()
 	}
 	if fatal != nil { // without a sidecar, there is no newer reading until the broker is back
-		disks = d.lastDisks()
+		found.all = d.lastDisks()
 	}
-	if disks == nil {
-		return
-	}
-	var disk *testimony.Disk
-	for i := range disks.Dirs {
-		if other := &disks.Dirs[i]; other.Filling != nil && other.Total > 0 && (disk == nil || fillsBefore(other, disk)) {
-			disk = other
+	for i := 0; found.all != nil && i < len(found.all.Dirs); i++ {
+		disk := &found.all.Dirs[i]
+		if disk.Filling != nil && disk.Total > 0 && (found.disk == nil || fillsBefore(disk, found.disk)) {
+			found.disk, found.isFatal = disk, disk == fatal
 		}
 	}
-	if disk == nil {
+	return found
+}
+
+// filledAlike returns the other brokers whose disks the same topic fills, and a sentence that names them. A topic fills the disks of
+// all its replicas, which is one problem. Disks that are already full are a problem of their own, so that a forecast never hides them.
+func (d *diagnosis) filledAlike(own fillingDisk) (brokers []kafka.NodeID, text string) {
+	if own.topic() == "" {
+		return nil, ""
+	}
+	var soonest string
+	other, fullAt := *d, cmp.Or(own.disk.Filling.FullAt, never/2)
+	for _, id := range slices.Sorted(maps.Keys(d.cluster.Testimony)) {
+		other.subject = subject.OfBroker(id)
+		found := other.findFillingDisk()
+		if id == d.broker() || found.topic() != own.topic() || found.isFull() != own.isFull() {
+			continue
+		}
+		brokers = append(brokers, id)
+		if at := found.disk.Filling.FullAt; at > d.now && roundForecast(at-d.now) < roundForecast(fullAt-d.now) {
+			fullAt = at
+			soonest = other.subject.Title() + " has only about " + humanize.Millis(roundForecast(at-d.now)) + " left."
+		}
+	}
+	switch {
+	case brokers == nil:
+		return nil, ""
+	case own.isFull():
+		return brokers, "The same topic has filled " + someNodes("broker", brokers) + "."
+	}
+	return brokers, joinSentences("The same topic is filling "+someNodes("broker", brokers)+".", soonest)
+}
+
+func (d *diagnosis) checkDiskFilling() {
+	own := d.findFillingDisk()
+	if own.disk == nil {
 		return
 	}
-	f := Finding{Severity: Warning, Since: disk.Filling.Since}
+	disks, disk, isFull := own.all, own.disk, own.isFull()
+	others, alike := d.filledAlike(own)
+	f := Finding{Severity: Warning, Since: disk.Filling.Since, Brokers: append([]kafka.NodeID{d.broker()}, others...)}
 	if disk.Filling.IsUrgent {
 		f.Severity = Critical
 	}
-	isFull := disk.IsFull() || disk == fatal
 	if !disk.IsFull() && (isFull || disk.Filling.FullAt > d.now) {
 		f.Confidence = rebalance.Likely
 	}
@@ -60,7 +114,8 @@ func (d *diagnosis) checkDiskFilling() {
 	// A broker that is down without an impact is only a warning, and must not become a second alert.
 	f.reach.finding = func(effect *Finding) bool {
 		isOutage := effect.rule.Symptom == brokerIsDown || effect.Kind == logDirectoryOffline
-		return isOutage && effect.Subject == d.subject && isFull
+		isAlike := effect.Kind == diskFilling && slices.Contains(others, effect.Subject.NodeID())
+		return isAlike || isOutage && effect.Subject == d.subject && isFull
 	}
 	name := d.subject.Title() + "'s disk"
 	if len(disks.Dirs) > 1 {
@@ -68,12 +123,13 @@ func (d *diagnosis) checkDiskFilling() {
 	}
 	text := findingText{Summary: d.describeFilling(name, disk), Impact: d.describeFillingImpact(disks, disk)}
 	text.Evidence, text.Remedy = d.describeFiller(disk, !isFull)
-	if disk == fatal {
+	if own.isFatal {
 		text.Summary = describeFull(name, disk) + ", and the broker is down"
 		text.Impact = ""
 		text.Evidence = d.describeFullDisk(disks, disk)
 		text.Remedy = d.describeMakingRoom(disk)
 	}
+	text.Impact = joinSentences(text.Impact, alike)
 	d.add(f, text)
 }
 

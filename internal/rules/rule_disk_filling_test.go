@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag/lagtest"
@@ -90,6 +92,34 @@ func TestDiskFilling(t *testing.T) {
 		}, crashed},
 		"the broker has crashed without an impact": {func(c *testCluster) { c.crash(1); c.readDisks(1, fullDisk(c)) }, crashed},
 	})
+}
+
+func TestOneTopicThatFillsSeveralBrokersIsOneProblem(t *testing.T) {
+	c := newTestCluster(t)
+	fill := func(id kafka.NodeID, topic string, left time.Duration) {
+		filler := &testimony.Filler{Topic: topic, Bytes: 300 * gib, Rate: 18 << 20}
+		c.readDisksAt(c.in(0), id, diskWith(91, &testimony.Filling{IsUrgent: left < time.Hour, Since: c.in(0), FullAt: c.in(left), Filler: filler}))
+	}
+	roots := func() (brokers [][]kafka.NodeID) {
+		for _, f := range c.checker().CheckCluster().Findings {
+			brokers = append(brokers, f.Brokers)
+		}
+		return brokers
+	}
+	fill(1, "orders", 45*time.Minute)
+	fill(2, "orders", 46*time.Minute)
+	fill(3, "orders", 10*time.Minute)
+	require.Equal(t, [][]kafka.NodeID{{1, 2, 3}}, roots())
+	assert.Contains(t, c.checker().CheckCluster().Findings[0].Answer.Effects,
+		"The same topic is filling brokers 2 and 3. Broker 3 has only about 10 min left.")
+	assert.Equal(t, []string{"critical diskFilling: broker 3 (effect of diskFilling)"}, c.outlines(subject.OfBroker(3)))
+
+	fill(1, "orders", 5*time.Hour)
+	assert.Equal(t, [][]kafka.NodeID{{2, 1, 3}}, roots(), "a warning hides no page")
+	fill(3, "solo", 10*time.Minute)
+	assert.Equal(t, [][]kafka.NodeID{{2, 1}, {3}}, roots(), "another topic is another problem")
+	c.readDisksAt(c.in(0), 3, fullDisk(c))
+	assert.Equal(t, [][]kafka.NodeID{{2, 1}, {3}}, roots(), "a forecast hides no full disk")
 }
 
 func TestShorterRetentionNamesTheGroupsThatWouldLose(t *testing.T) {

@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -53,7 +54,7 @@ func (d *diagnosis) checkLogDirectoryOffline() {
 // explainLostDirectory adds what is known about the broker's directory.
 func (d *diagnosis) explainLostDirectory(f *Finding, text *findingText) {
 	broker, _ := d.surroundings.image.Cluster().Broker(d.broker())
-	f.reach.partition = func(_ string, p *image.Partition) bool { return hasLostReplica(broker, p) }
+	f.reach.partition = func(_ string, p *image.Partition) bool { return d.hasLostReplica(broker, p) }
 	text.Remedy = "Repair or replace the disk, and then restart " + d.subject.String() + "."
 	disk := lostDirectory(broker, testimony.DisksOf(d.cluster.Testimony[broker.ID], d.now))
 	if disk == nil {
@@ -108,7 +109,7 @@ type lostReplicas struct {
 func (d *diagnosis) lostReplicas() *lostReplicas {
 	c := d.cluster
 	switch {
-	case c.OfflineDirectory.Count == 0:
+	case c.OfflineDirectory.Count == 0 && (d.subject.Kind == subject.Cluster || !d.reportsOfflineDirectory(d.broker())):
 		return nil
 	case d.subject.Kind == subject.Cluster:
 		return &lostReplicas{c.OfflineDirectory, c.UnderMinISR.Count > 0}
@@ -126,7 +127,7 @@ func (d *diagnosis) lostReplicas() *lostReplicas {
 func (d *diagnosis) countLostReplicas(topic string, number int32, p *image.Partition) {
 	for _, id := range p.Replicas {
 		broker, exists := d.surroundings.image.Cluster().Broker(id)
-		if !exists || d.cluster.isDown(id) || !hasLostReplica(broker, p) {
+		if !exists || d.cluster.isDown(id) || !d.hasLostReplica(broker, p) {
 			continue
 		}
 		lost := d.cluster.lostReplicas[id]
@@ -140,7 +141,29 @@ func (d *diagnosis) countLostReplicas(topic string, number int32, p *image.Parti
 	}
 }
 
-func hasLostReplica(broker *image.Broker, p *image.Partition) bool {
+// hasLostReplica reports whether a broker's replica is in a failed directory. Polled metadata has no directories, so every replica
+// that such a broker lacks counts.
+func (d *diagnosis) hasLostReplica(broker *image.Broker, p *image.Partition) bool {
 	i := slices.Index(p.Replicas, broker.ID)
+	if d.polledMetadata {
+		return i >= 0 && health.Lacks(p, broker.ID) && d.reportsOfflineDirectory(broker.ID)
+	}
 	return i >= 0 && i < len(p.Directories) && broker.HasLost(p.Directories[i])
+}
+
+// reportsOfflineDirectory reports whether the metadata is polled, and a running broker's DescribeLogDirs response has a storage error.
+func (d *diagnosis) reportsOfflineDirectory(id kafka.NodeID) bool {
+	if !d.polledMetadata || d.cluster.isDown(id) {
+		return false
+	}
+	disks := testimony.DisksOf(d.cluster.Testimony[id], d.now)
+	if disks == nil || !slices.ContainsFunc(disks.Dirs, func(disk testimony.Disk) bool { return disk.Fault == testimony.DiskOffline }) {
+		return false
+	}
+	for _, c := range d.surroundings.changes() {
+		if c.Kind == delta.BrokerUnfenced && c.Broker == id && c.at > disks.At {
+			return false // a restart may have brought the directory back
+		}
+	}
+	return true
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -50,6 +51,30 @@ func TestLogDirectoryOffline(t *testing.T) {
 			"critical logDirectoryOffline: broker 3", "critical offlinePartitions: the cluster (effect of logDirectoryOffline)",
 		}},
 	})
+}
+
+func TestLogDirectoryOfflineInPolledMetadata(t *testing.T) {
+	c := newTestCluster(t)
+	roots := func() (all []string) {
+		checker := c.checker()
+		polled := checker.commonFacts()
+		polled.polledMetadata = true
+		for _, f := range diagnoseAll(polled, checker.diagnoseCluster().state, []kafka.NodeID{1, 2, 3}).roots().Findings {
+			all = append(all, outline(&f))
+		}
+		return all
+	}
+	c.pass(time.Hour)
+	c.dropFromISR(3, "orders", "solo")
+	c.pass(5 * time.Minute)
+	assert.NotContains(t, roots(), "critical logDirectoryOffline: broker 3")
+	c.readDisksAt(c.in(0), 3, diskWith(50, nil), testimony.Disk{Dir: "/data-1", Fault: testimony.DiskOffline, FaultSince: c.in(0)})
+	assert.Equal(t, []string{"critical logDirectoryOffline: broker 3"}, roots())
+
+	c.Metadata(`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":1,"fenced":1}`)
+	c.pass(20 * time.Second)
+	c.unfence(3)
+	assert.NotContains(t, roots(), "critical logDirectoryOffline: broker 3", "the reading predates the restart")
 }
 
 // A sidecar of an earlier release reports only how many partitions are affected.

@@ -100,7 +100,7 @@ func (s *Sidecar) watchAccess(ctx context.Context) error {
 	for {
 		report, err := access.Probe(ctx, s.clients.queries, access.Options{
 			Quorum: s.quorumToProbe(), OnBrokers: s.foundBrokers, LevelOnly: s.config.Focus != "",
-			SeparatePrincipal: access.HasSeparatePrincipal(s.config),
+			SeparatePrincipal: access.HasSeparatePrincipal(s.config), Forwards: s.clients.forwards,
 		})
 		old, delay := s.sources.Load(), accessInterval
 		switch {

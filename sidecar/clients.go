@@ -28,6 +28,9 @@ type clients struct {
 	shares  *kgo.Client // sends the requests about share groups, for which a broker waits on other brokers
 	quorum  *kgo.Client // queries the voters, for which a broker waits on the active controller
 
+	// forwards sends the first requests that a broker forwards to the active controller. It is one of the other clients.
+	forwards *kgo.Client
+
 	budget *kafkaclient.Budget // nil unless the process may poll
 
 	brokerAccess      *kafkaclient.Access
@@ -60,6 +63,7 @@ func newClients(c *config.Config, version string, meter *telemetry.Meter) (*clie
 			return made, err
 		}
 	}
+	made.forwards = made.quorum
 	return made, nil
 }
 
@@ -84,7 +88,7 @@ func (c *clients) shareConnections() {
 	if c.queries != nil {
 		c.queries.Close()
 		c.shares.Close()
-		c.queries, c.shares = c.brokers, c.brokers
+		c.queries, c.shares, c.forwards = c.brokers, c.brokers, c.brokers
 	}
 }
 

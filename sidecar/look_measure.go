@@ -214,6 +214,6 @@ func (s *Sidecar) lookAtVoters(ctx context.Context) []metadatalog.Replication {
 	if chosen := s.sources.Load(); chosen != nil {
 		via = chosen.report.Broker
 	}
-	voters, _ := metadatalog.DescribeReplication(ctx, s.clients.queries.Broker(int(runningBroker(s.View(), via))))
+	voters, _ := metadatalog.DescribeReplication(ctx, s.clients.forwards.Broker(int(runningBroker(s.View(), via))))
 	return voters
 }

@@ -90,7 +90,7 @@ func (p *probe) findControllers(ctx context.Context) (addresses []string, err er
 	req.Topics = []kmsg.DescribeQuorumRequestTopic{
 		{Topic: kafka.MetadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}
-	quorum, err := req.RequestWith(ctx, p.broker)
+	quorum, err := req.RequestWith(ctx, p.forwarder)
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func refusedMetadataLog(t *testing.T, c *config.Config, describeQuorum int16) (c
 		client, err := kgo.NewClient(kgo.SeedBrokers(fake.ListenAddrs()...), kgo.Dialer(network.DialContext), kgo.DisableClientMetrics())
 		require.NoError(t, err)
 		defer client.Close()
-		p := &probe{broker: client.SeedBrokers()[0], separatePrincipal: HasSeparatePrincipal(c)}
+		p := &probe{broker: client.SeedBrokers()[0], forwarder: client.SeedBrokers()[0], separatePrincipal: HasSeparatePrincipal(c)}
 		check = p.checkMetadataLog(t.Context(), metadatalog.QuorumConfig{Dial: network.DialContext, Dir: t.TempDir()})
 	})
 	return check

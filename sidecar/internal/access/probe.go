@@ -36,6 +36,7 @@ type probe struct {
 	Report
 	client    *kgo.Client
 	broker    *kgo.Broker
+	forwarder *kgo.Broker // the same broker, for the request that it forwards
 	levelOnly bool
 	all       []kmsg.MetadataResponseBroker
 	topic     *kmsg.MetadataResponseTopic // __consumer_offsets, or nil if it is not listed
@@ -51,6 +52,8 @@ type Options struct {
 	Quorum *metadatalog.QuorumConfig
 	// SeparatePrincipal is set if Quorum authenticates with different credentials from the broker client.
 	SeparatePrincipal bool
+	// Forwards, if not nil, sends the request that waits for the active controller, which blocks its connection without a quorum.
+	Forwards *kgo.Client
 	// LevelOnly omits the checks that do not determine the access level.
 	LevelOnly bool
 	// OnBrokers, if not nil, is called with the brokers before any request goes to one of them.
@@ -77,6 +80,7 @@ func Probe(ctx context.Context, client *kgo.Client, o Options) (*Report, error) 
 	if err := p.connect(ctx, cluster); err != nil {
 		return nil, err
 	}
+	p.forwarder = cmp.Or(o.Forwards, client).Broker(int(p.Broker))
 	required, cancel := inflight.WithTimeout(ctx, requiredTimeout)
 	defer cancel()
 	if o.LevelOnly {

@@ -135,6 +135,6 @@ func (w *Watcher) take(n *node, l *listener, p plan, r *result) {
 		n.contact.Quorum = w.quorum.takeResponse(r.quorumErr, now)
 	}
 	if !n.isController {
-		w.quorum.takeProgress(n, now)
+		w.quorum.takeProgress(n, r.probe.State != "", now)
 	}
 }

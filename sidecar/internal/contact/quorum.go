@@ -90,8 +90,8 @@ func (q *quorum) takeResponse(err error, now time.Time) testimony.State {
 	return state
 }
 
-// takeProgress follows the result of a check of a broker.
-func (q *quorum) takeProgress(n *node, now time.Time) {
+// takeProgress follows the result of a check of a broker. wasProbed is set if the request for its offset has failed.
+func (q *quorum) takeProgress(n *node, wasProbed bool, now time.Time) {
 	c := &n.contact
 	switch {
 	case c.Advances:
@@ -104,7 +104,7 @@ func (q *quorum) takeProgress(n *node, now time.Time) {
 			q.nextQuestion = now.Add(askAfterSilence)
 		}
 	case n.id != q.sentinel || now.Before(q.trustedUntil):
-	case c.StillSince != 0, c.State != testimony.Responds:
+	case c.StillSince != 0, c.State != testimony.Responds, wasProbed:
 		q.isStalled = true
 	case n.offsetAt == 0: // the broker reports no offset
 		q.trustedUntil, q.isConfirmed = now.Add(askAfterDenial), true

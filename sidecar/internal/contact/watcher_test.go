@@ -187,6 +187,13 @@ func TestLostQuorum(t *testing.T) {
 	})
 }
 
+func TestFailedRequestDoesNotConfirmTheQuorum(t *testing.T) {
+	q, n := &quorum{sentinel: 1}, &node{role: role{id: 1}, contact: testimony.Contact{State: testimony.Responds}}
+	q.takeProgress(n, true, time.Now())
+	assert.False(t, q.isConfirmed)
+	assert.True(t, q.isStalled, "the other brokers must be checked")
+}
+
 func TestSidecarLeavesABrokerToItsOwnSidecar(t *testing.T) {
 	simulate(t, 1, true, func(w *world) {
 		w.stop(2, testimony.Refuses)

@@ -25,6 +25,9 @@ func (s *Server) testimony(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.Query().Get("relay") != "true" {
 		reports = reports[:min(len(reports), 1)]
 	}
+	if len(reports) > 0 { // the peers have done the same
+		reports[0].Nodes = slices.DeleteFunc(reports[0].Nodes, func(n testimony.Node) bool { return n.IsEmpty() })
+	}
 	writeJSON(w, http.StatusOK, testimonyReports{reports})
 	return nil
 }

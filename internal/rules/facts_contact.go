@@ -55,6 +55,8 @@ type sight struct {
 	failing, still []kafka.NodeID
 	// isAllDown is set if no broker responds, and isQuorumLost if those that do have lost the controllers.
 	isAllDown, isQuorumLost bool
+	// areRunning is set if none responds, although the controllers still hear from them.
+	areRunning bool
 	// since is the time from which either is known.
 	since int64
 	// goneVoters lists the voters whose listeners are known to have failed.
@@ -71,10 +73,14 @@ func (d *diagnosis) sight() *sight {
 		return c.sight
 	}
 	c.sight = new(sight)
-	if isInLog := !d.outdatedMetadata && !d.polledMetadata; isInLog || len(c.Testimony) == 0 {
-		return c.sight
-	}
 	s := c.sight
+	if len(c.Testimony) == 0 {
+		return s
+	}
+	if isInLog := !d.outdatedMetadata && !d.polledMetadata; isInLog {
+		d.findRefusalByAll(s)
+		return s
+	}
 	var lastFailure, firstStill int64
 	responding, undecided := 0, 0 // undecided counts the brokers that may be running behind a fault of the witness's network
 	unproven := 0
@@ -113,6 +119,42 @@ func (d *diagnosis) sight() *sight {
 		s.isQuorumLost, s.since = true, firstStill
 	}
 	return s
+}
+
+// minRefusal is how long a broker must refuse connections to show that it is running. The controller would have fenced a dead one.
+const minRefusal = 30 * second
+
+// isRefusingWhileRunning reports whether the metadata lists a broker as running, although it has long refused connections.
+func (s *ClusterState) isRefusingWhileRunning(id kafka.NodeID) bool {
+	c := s.contactWith(id)
+	return !s.isDown(id) && c.Fails() && c.State == testimony.Refuses && c.At-c.Since >= minRefusal
+}
+
+// refusesWhileRunning reports whether that applies to any broker.
+func (s *ClusterState) refusesWhileRunning() bool {
+	for id := range s.Testimony {
+		if s.isRefusingWhileRunning(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// findRefusalByAll notices that every running broker refuses connections, as when the load balancer in front of them has failed.
+func (d *diagnosis) findRefusalByAll(s *sight) {
+	var failing []kafka.NodeID
+	var since int64
+	for b := range d.surroundings.image.Cluster().Brokers() {
+		if b.Fenced {
+			continue
+		}
+		if !d.cluster.isRefusingWhileRunning(b.ID) {
+			return
+		}
+		failing, since = append(failing, b.ID), max(since, d.cluster.contactWith(b.ID).Since)
+	}
+	s.failing, s.since = failing, since
+	s.isAllDown, s.areRunning = len(failing) > 0, len(failing) > 0
 }
 
 // isQuorumSilent reports whether a request to the controllers has timed out, and no witness sees any sign of them.
@@ -186,15 +228,14 @@ func nameOf(l *testimony.Listener) string {
 	return "listener " + humanize.Escape(cmp.Or(l.Name, l.Address))
 }
 
-// BrokersRespond reports whether any witness gets a response from a broker.
-func BrokersRespond(all testimony.Snapshot) (respond, haveControllers bool) {
+// ControllersRespond reports whether any witness has reached the controllers through a broker.
+func ControllersRespond(all testimony.Snapshot) bool {
 	for _, witnesses := range all {
 		for i := range witnesses {
-			if c := witnesses[i].Contact; c != nil && c.State == testimony.Responds {
-				respond = true
-				haveControllers = haveControllers || c.Advances || c.Quorum == testimony.Responds
+			if c := witnesses[i].Contact; c != nil && c.State == testimony.Responds && (c.Advances || c.Quorum == testimony.Responds) {
+				return true
 			}
 		}
 	}
-	return respond, haveControllers
+	return false
 }

@@ -20,8 +20,9 @@ type brokerStop struct {
 	// isControlled is set if the broker requested the shutdown, and hadImpact if partitions became unavailable.
 	isControlled bool
 	hadImpact    bool
-	// starts counts the processes that have registered during the outage.
-	starts int
+	// starts counts the processes that have registered during the outage, and startedAt is when the last one did.
+	starts    int
+	startedAt int64
 }
 
 // brokerStopsSince returns the outages that the history shows from a time on, oldest first.
@@ -57,6 +58,7 @@ func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brok
 			switch c.Kind {
 			case delta.BrokerRestarted:
 				all[at].starts++
+				all[at].startedAt = e.Time
 			case delta.BrokerUnfenced:
 				all[at].back = e.Time
 				delete(open, c.Broker)
@@ -86,6 +88,10 @@ func findEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.Node
 	previous := make(map[kafka.NodeID]int) // indexes stops
 	for i, s := range stops {
 		if at, exists := previous[s.broker]; exists && !continues(stops[at], stops[at+1:i], s) {
+			delete(all, s.broker)
+		}
+		// A restart that may be planned does not revive an episode that has ended.
+		if e := all[s.broker]; (s.isControlled || s.isPolled) && len(e) >= minRecurrences && !e.isRecurring(s.at) {
 			delete(all, s.broker)
 		}
 		// The restart that has applied a bad change was no failure itself.
@@ -148,7 +154,7 @@ func (e episode) isRecurring(now int64) bool {
 	last := e.last()
 	if last.back == 0 {
 		// The longest delay between two restarts of a container is 5 min, so a broker that stays down for longer has been left alone.
-		isAbandoned := last.starts == 0 && now-last.at > maxUptime
+		isAbandoned := now-max(last.at, last.startedAt) > maxUptime
 		return !isAbandoned && (len(e) >= minRecurrences || last.starts >= minRecurrences)
 	}
 	var uptime int64

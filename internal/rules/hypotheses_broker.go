@@ -76,12 +76,12 @@ var respondsWhileFenced = &question{currentState, func(q *inquiry) fact {
 	if q.ask(isSingleOutage).is != isTrue || !q.cluster.isCutOff(q.broker()) {
 		return fact{}
 	}
-	return event("it is cut off from the controllers", "It still answers requests.")
+	return event("it is cut off from the controllers", "Its listener still responds.")
 }}
 
 var acceptsSilently = &question{currentState, func(q *inquiry) fact {
 	c := q.cluster.lastingContact(q.broker(), testimony.Hangs)
-	if q.ask(isSingleOutage).is != isTrue || c == nil {
+	if q.ask(isSingleOutage).is != isTrue || c == nil || c.HasRefused { // a proxy, or a broker that binds its port before it is ready
 		return fact{}
 	}
 	return event("its process is frozen", describeContact(c))
@@ -90,6 +90,9 @@ var acceptsSilently = &question{currentState, func(q *inquiry) fact {
 var refusesConnections = &question{currentState, func(q *inquiry) fact {
 	c := q.cluster.lastingContact(q.broker(), testimony.Refuses, testimony.UnknownHost)
 	if q.ask(isSingleOutage).is != isTrue || c == nil {
+		return fact{}
+	}
+	if !q.outdatedMetadata && q.cluster.refusesWhileRunning() { // so a refusal may come from a proxy
 		return fact{}
 	}
 	// A broker opens its ports only once it is ready.

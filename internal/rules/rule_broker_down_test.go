@@ -9,15 +9,20 @@ import (
 func TestBrokerDown(t *testing.T) {
 	harmless := []string{"warning brokerDown: broker 2", "warning underReplicated: the cluster (effect of brokerDown)"}
 	testClusterRule(t, "brokerDown", clusterCases{
-		"healthy":                  {func(*testCluster) {}, nil},
-		"crashed":                  {func(c *testCluster) { c.crash(2) }, harmless},
-		"shut down":                {func(c *testCluster) { c.shutDown(2) }, harmless},
-		"starting again":           {func(c *testCluster) { c.crash(2); c.restart(2) }, harmless},
-		"it led nothing":           {func(c *testCluster) { c.dropFromISR(2, "orders", "__consumer_offsets"); c.crash(2) }, harmless},
-		"it has exited":            {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 2) }, harmless},
-		"it is frozen":             {func(c *testCluster) { c.crash(2); c.contact(testimony.Hangs, nil, 2) }, harmless},
-		"it is cut off":            {func(c *testCluster) { c.crash(2); c.contact(testimony.Responds, nil, 2) }, harmless},
-		"its address never worked": {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, neverWorked, 2) }, harmless},
+		"healthy":        {func(*testCluster) {}, nil},
+		"crashed":        {func(c *testCluster) { c.crash(2) }, harmless},
+		"shut down":      {func(c *testCluster) { c.shutDown(2) }, harmless},
+		"starting again": {func(c *testCluster) { c.crash(2); c.restart(2) }, harmless},
+		"it led nothing": {func(c *testCluster) { c.dropFromISR(2, "orders", "__consumer_offsets"); c.crash(2) }, harmless},
+		"it has exited":  {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 2) }, harmless},
+		"it is frozen":   {func(c *testCluster) { c.crash(2); c.contact(testimony.Hangs, nil, 2) }, harmless},
+		"a new process holds its port": {func(c *testCluster) {
+			c.crash(2)
+			c.contact(testimony.Hangs, func(c *testimony.Contact) { c.HasRefused = true }, 2)
+		}, harmless},
+		"a running broker refuses too": {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 1, 2) }, harmless},
+		"it is cut off":                {func(c *testCluster) { c.crash(2); c.contact(testimony.Responds, nil, 2) }, harmless},
+		"its address never worked":     {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, neverWorked, 2) }, harmless},
 		"it has the only replica": {func(c *testCluster) { c.crash(3) }, []string{
 			"critical brokerDown: broker 3", "critical offlinePartitions: the cluster (effect of brokerDown)",
 			"warning underReplicated: the cluster (effect of brokerDown)",

@@ -48,10 +48,24 @@ func TestBrokerFlapping(t *testing.T) {
 			}
 			c.cycle(2, c.crash, false, 0)
 		}, []string{"warning brokerFlapping: broker 2"}},
+		"a broker that was left alone after its failed starts": {func(c *testCluster) {
+			c.crash(1)
+			for range 3 {
+				c.startAgain(1)
+			}
+			c.pass(time.Hour)
+		}, []string{"warning brokerDown: broker 1", "warning underReplicated: the cluster (effect of brokerDown)"}},
 		"a crash loop that has ended": {func(c *testCluster) {
 			for range 4 {
 				c.cycle(3, c.crash, true, 10*time.Second)
 			}
+		}, nil},
+		"a restart after the repair": {func(c *testCluster) {
+			for range 3 {
+				c.cycle(3, c.crash, true, 10*time.Second)
+			}
+			c.pass(2 * time.Minute)
+			c.cycle(3, c.shutDown, true, 0)
 		}, nil},
 		"crashes that are far apart": {func(c *testCluster) {
 			for range 2 {

@@ -1,7 +1,10 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
@@ -36,9 +39,9 @@ func (d *diagnosis) checkClusterUnreachable() {
 	lasted := roughly(measure.AtLeast(max(0, d.now-f.Since)))
 	text := findingText{
 		Summary: "Kafka is down: no broker has responded for " + lasted, Impact: "Clients can neither read nor write.",
-		Remedy: "Read the end of each broker's log, and start the brokers that have exited.",
+		Remedy: "Read the end of each broker's log, and start those that have exited. If none has, check any proxy in between.",
 	}
-	if len(s.goneVoters) > 0 {
+	if len(s.goneVoters) > 0 || d.hadLostQuorum(s.since) {
 		text.Remedy = "Start the controllers, and then the brokers. If one fails again, read the end of its log."
 	}
 	if s.since-f.Since > fencingDelay {
@@ -53,13 +56,31 @@ func (d *diagnosis) checkClusterUnreachable() {
 	}
 	if state == testimony.Unreachable {
 		text.Evidence = "All connections to them time out or find no route."
+	}
+	// A lost VPN takes its name server with it.
+	if state == testimony.Unreachable || state == testimony.UnknownHost {
 		f.Confidence = rebalance.Likely
 		text.Summary = "Kafka is unreachable: no broker has responded for " + roughly(measure.AtLeast(max(0, d.now-s.since)))
 		text.Impact = "Unless only kraftside's own network has failed, clients can neither read nor write."
 		text.Remedy = "Check the brokers' hosts and the network."
 	}
-	d.addCauseOfOutages(&text, s.failing)
+	if s.areRunning {
+		f.Confidence = rebalance.Likely
+		text.Summary = "Kafka is unreachable: its brokers are running, but have refused connections for " + lasted
+		text.Impact = "Clients of that listener can neither read nor write."
+		text.Evidence = "One such address is " + humanize.Escape(d.cluster.contactWith(s.failing[0]).Address) + "."
+		text.Remedy = "Check the load balancer, proxy or firewall in front of them. Do not restart the brokers."
+	} else {
+		d.addCauseOfOutages(&text, s.failing)
+	}
 	d.add(f, text)
+}
+
+// hadLostQuorum reports whether the quorum was lost when the last broker failed. Only a running broker can show that.
+func (d *diagnosis) hadLostQuorum(at int64) bool {
+	return slices.ContainsFunc(d.checker.view.Incidents.About(d.subject), func(i *incident.Incident) bool {
+		return i.Problem == "quorumLost" && i.SeenAt >= at-fencingDelay
+	})
 }
 
 // firstCriticalFailure returns the start of the outage, which may have begun shortly before with one of the brokers.

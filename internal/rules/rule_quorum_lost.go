@@ -78,7 +78,7 @@ func (d *diagnosis) checkQuorumLost() {
 
 func (d *diagnosis) checkBrokerUnresponsive() {
 	s, id := d.sight(), d.broker()
-	isBlind := s.isAllDown || s.isQuorumLost
+	isBlind := s.isAllDown && !s.areRunning || s.isQuorumLost
 	if !isBlind || !slices.Contains(s.failing, id) || d.cluster.isDown(id) {
 		return
 	}

@@ -35,9 +35,17 @@ func MetadataUnavailable(what, do string, isOwnFault bool) Diagnosis {
 	}
 	return Diagnosis{
 		Summary:  "kraftside cannot read current cluster metadata, so it cannot detect new problems",
-		Evidence: place + " Its status is: " + humanize.Escape(what) + ".",
+		Evidence: place,
+		Detail:   "Its status is: " + humanize.Escape(what) + ".",
 		Remedy:   "Run kraftside status. The sidecar suggests: " + humanize.Escape(do) + ".",
 	}
+}
+
+// GroupsUnavailable reports that the brokers reject kraftside, which still reads the metadata from the controllers or from disk.
+func GroupsUnavailable(what, do string) Diagnosis {
+	text := MetadataUnavailable(what, do, true)
+	text.Summary = "kraftside cannot read the groups, so it cannot detect their problems"
+	return text
 }
 
 // AffectedGroups returns a sentence that counts the groups that a problem of the cluster affects, or "" if none is known. hasMore

@@ -57,7 +57,7 @@ func (a *Access) LastAttempt(address string) Attempt {
 // UsesTLS reports whether Dial starts a TLS handshake.
 func (a *Access) UsesTLS() bool { return a.security.TLS.Enabled == config.On }
 
-// probeTimeout limits each of a probe's two steps. A broker answers ApiVersions on its network thread, without queuing it.
+// probeTimeout limits each of a probe's two steps.
 const probeTimeout = 4 * time.Second
 
 // errProbed ends a probe's connection once it has shown what it can.

@@ -25,6 +25,8 @@ type Contact struct {
 	Since int64 `json:"since"`
 	// HasWorked is set if the address has responded to the witness before. Otherwise, a firewall may explain any failure.
 	HasWorked bool `json:"hasWorked,omitempty"`
+	// HasRefused is set if the address has refused a connection since it last responded. A process that listens there is a new one.
+	HasRefused bool `json:"hasRefused,omitempty"`
 
 	// Advances is set if the broker has applied metadata between the last two checks. Otherwise, StillSince is the first check that
 	// found its present metadata offset, or 0 if there has been only one.

@@ -8,6 +8,7 @@ package testimony
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -42,6 +43,13 @@ type Node struct {
 
 // IsLocal reports whether the witness runs beside the node.
 func (n *Node) IsLocal() bool { return n.ID == n.Witness }
+
+// IsEmpty reports whether the witness has read nothing about another sidecar's node.
+func (n *Node) IsEmpty() bool {
+	readings := *n
+	readings.ID, readings.Witness = 0, 0
+	return !n.IsLocal() && reflect.ValueOf(readings).IsZero()
+}
 
 // Report is everything that one sidecar has read.
 type Report struct {

@@ -1,12 +1,14 @@
 package alerts
 
 import (
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
@@ -51,6 +53,27 @@ func TestOutageThatComesAndGoesIsOneAlert(t *testing.T) {
 	})
 }
 
+func TestEachFailureDuringALostQuorumIsSent(t *testing.T) {
+	simulate(t, func(w *world) {
+		contact := w.withTestimony()
+		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+		now := time.Now().UnixMilli()
+		contact(&testimony.Contact{State: testimony.Responds, HasWorked: true, StillSince: now, At: now + 60_000, Quorum: testimony.Hangs})
+		w.watch(time.Minute)
+		require.Equal(t, []string{"quorumLost critical"}, w.active())
+		exit := func(id kafka.NodeID) {
+			failure := &testimony.Contact{State: testimony.Refuses, HasWorked: true, Since: time.Now().UnixMilli()}
+			w.testimony.Update(id, func(n *testimony.Node) { n.Contact = failure })
+			w.watch(time.Minute)
+		}
+		exit(2)
+		require.ElementsMatch(t, []string{"quorumLost critical", "brokerDown critical 2"}, w.active())
+		exit(1)
+		require.Equal(t, []string{"clusterUnreachable critical"}, w.active())
+		assert.Contains(t, w.observe().Active[0].Remedy, "Start the controllers")
+	})
+}
+
 func TestOwnProblemIsNoOutage(t *testing.T) {
 	simulate(t, func(w *world) {
 		contact := w.withTestimony()
@@ -63,6 +86,34 @@ func TestOwnProblemIsNoOutage(t *testing.T) {
 		contact(&testimony.Contact{State: testimony.Unreachable})
 		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
 		assert.Contains(t, w.observe().Active[0].Evidence, "cannot tell whether Kafka works")
+	})
+}
+
+func TestRejectionByTheBrokersIsReported(t *testing.T) {
+	simulate(t, func(w *world) {
+		problem := &offsetslog.Problem{Kind: offsetslog.NotAuthorized, Err: errors.New("authentication failed"), Since: time.Now()}
+		w.Assigned(offsetslog.Assignment{Problem: problem})
+		w.Run(time.Minute)
+		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
+		assert.Contains(t, w.observe().Active[0].Summary, "cannot read the groups")
+	})
+}
+
+func TestRepairedCrashLoopDoesNotPageAgain(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 10)
+		w.moveTo(2, "$10")
+		for range 3 {
+			w.setRunning(2, "$10", false)
+			w.Run(time.Minute)
+			w.setRunning(2, "$10", true)
+			w.Run(10 * time.Second)
+		}
+		require.Equal(t, []string{"brokerDown critical 2"}, w.active())
+		w.rules.Started, w.firing = time.Now(), nil
+		assert.Empty(t, w.active())
+		w.setRunning(2, "$10", false)
+		assert.Equal(t, []string{"brokerDown critical 2"}, w.active())
 	})
 }
 

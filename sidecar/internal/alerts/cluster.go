@@ -12,15 +12,10 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/authority"
-	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/rules"
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
-	"github.com/kraftside/kraftside/metadatalog"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/rebalance"
 )
 
 // clusterAlerts returns the alerts for the findings about the cluster and its brokers, and sets o.clusterProblems. A finding that
@@ -43,46 +38,26 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			hasOutage = hasOutage || isCritical
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
-			if isWanted && s.ExplainedBy.IsZero() && !isRepeated {
+			if isWanted && s.ExplainedBy.IsZero() && !isRepeated && !o.mayBeRepaired(&a) {
 				all = append(all, a)
 			}
 		}
 	}
-	if o.freshness.Metadata() != pipeline.Current && !hasOutage && !o.hadOutage() {
+	if !hasOutage && !o.hadOutage() {
 		all = append(all, o.blindnessAlerts()...)
 	}
 	return all
 }
 
-// hadOutage reports whether a recent outage may account for the metadata not being current. While brokers keep failing, it shows only
-// from time to time.
-func (o *Observation) hadOutage() bool {
-	return slices.ContainsFunc(o.view.Incidents.About(subject.OfCluster()), func(i *incident.Incident) bool {
-		return i.Peak.Severity == string(findings.Critical) && o.now.UnixMilli()-i.SeenAt < recoveryTime
-	})
-}
-
-// blindnessAlerts returns the alert that the metadata is not current, unless it is still loading.
-func (o *Observation) blindnessAlerts() []notify.Alert {
-	if v := o.view; !v.MetadataKnown() && v.Metadata.Problem == nil {
-		return nil
+// mayBeRepaired reports whether an alert would be the first that this state sends about brokers that failed before it began, and
+// that are running now. Their pods were probably deleted as the repair, after the page. Another failure sends it at once.
+func (o *Observation) mayBeRepaired(a *notify.Alert) bool {
+	isDown := func(id kafka.NodeID) bool {
+		b, isRegistered := o.view.Image.Cluster().Broker(id)
+		return !isRegistered || b.Fenced
 	}
-	a := notify.Alert{
-		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: "metadataUnavailable"}, Severity: string(findings.Warning),
-		Confidence: string(rebalance.Certain), Place: string(rootcause.UnknownPlace), URL: o.link("sidecars", nil),
-		Explain: "kraftside status",
-	}
-	if o.view.Image.Provenance().Polled() {
-		a.Confidence = string(rebalance.Likely)
-	}
-	brokersRespond, haveControllers := rules.BrokersRespond(o.view.Testimony.Snapshot(o.now.UnixMilli()))
-	isRejected := o.view.Metadata.Problem != nil && o.view.Metadata.Problem.Kind == metadatalog.NotAuthorized
-	isOwnFault := haveControllers || isRejected || brokersRespond && o.view.Image.Provenance().Polled()
-	text := wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do, isOwnFault)
-	a.Answer.Add(shortanswer.What, shortanswer.Essential, text.Summary)
-	a.Answer.Add(shortanswer.Why, shortanswer.Evidence, text.Evidence)
-	a.Answer.Add(shortanswer.Next, shortanswer.Essential, text.Remedy)
-	return []notify.Alert{a}
+	isOld := a.Kind == "brokerDown" && !rules.Kind(a.CurrentKind).IsFirsthand() && a.Since.Add(o.Config.For).Before(o.Started)
+	return isOld && !slices.ContainsFunc(a.Brokers, isDown) && !slices.Contains(o.Sender.Firing(), a.Key)
 }
 
 func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom) notify.Alert {
@@ -129,11 +104,14 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	sorting.Func(firing, func(x, y notify.Key) int {
 		return cmp.Or(severity(x).Compare(severity(y)), cmp.Compare(x.Broker, y.Broker))
 	})
+	isQuorumLost := slices.ContainsFunc(o.Sender.Firing(), func(key notify.Key) bool { return key.Kind == "quorumLost" })
 	for _, key := range firing {
 		earlier := o.Sender.FiringAlert(key)
 		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
 		isSameOutage := sharesBroker && a.Severity == string(findings.Critical) || isSameReplicationProblem(key, a.Key)
-		if key != a.Key && !isSameOutage {
+		// Without a quorum, no broker takes over from another, so each one that fails is a further outage.
+		hasSpread := isQuorumLost && len(a.Brokers) > len(earlier.Brokers)
+		if key != a.Key && (!isSameOutage || hasSpread) {
 			continue
 		}
 		if a.Incident != "" {
@@ -177,7 +155,8 @@ func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify
 		return notify.Unknown
 	}
 	for _, i := range o.view.Incidents.About(a.Subject) {
-		isOwn := i.ID == a.Incident || i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End
+		isAtSameTime := i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End
+		isOwn := i.ID == a.Incident || isAtSameTime && (i.Problem == "quorumLost") == (a.Kind == "quorumLost")
 		if a.Incident != "" && isOwn && !i.IsOpen() {
 			a.Others = "" // the story counts the groups
 			tell(a, i)

@@ -51,6 +51,7 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 	}
 	if len(brokers) == o.view.Image.Cluster().NumBrokers() {
 		add(string(rules.ClusterUnreachable), "", "The brokers are running again", brokers)
+		add(metadataUnavailable, "", "kraftside reads current cluster metadata again", nil)
 	}
 	o.Sender.Presume(presumed)
 }

@@ -32,6 +32,8 @@ type node struct {
 	isFenced    bool
 	isSuspect   bool
 	listeners   []*listener
+	// isLeftToPeer is set if another sidecar runs beside the node, and checks it.
+	isLeftToPeer bool
 
 	contact   testimony.Contact // At is 0 if it has none
 	hasHung   bool              // the node has hung since it last responded
@@ -111,6 +113,13 @@ func (l *listener) take(a kafkaclient.Attempt, isFenced bool) {
 	l.IsRejected = l.IsRejected && a.Certificate == l.Certificate
 	l.Certificate, l.failingSince = a.Certificate, 0
 	l.HasWorked, l.ReplacesWorking, l.isStale = true, false, false
+}
+
+// isLockedOut reports whether a broker refuses kraftside's regular connections to a listener that has worked.
+func (n *node) isLockedOut(network Network) bool {
+	return !n.isController && slices.ContainsFunc(n.listeners, func(l *listener) bool {
+		return l.HasWorked && l.State == testimony.Refuses && network.LastAttempt(l.Address).State == testimony.Refuses
+	})
 }
 
 // forgetListeners makes the listeners due for a probe.
@@ -221,6 +230,7 @@ func (n *node) takeState(state testimony.State, l *listener, at int64) {
 	if c.At == 0 || (state == testimony.Responds) != (c.State == testimony.Responds) {
 		c.Since = at
 	}
+	c.HasRefused = state == testimony.Refuses || c.HasRefused && state != testimony.Responds
 	c.State, c.At = state, at
 	c.HasWorked = c.HasWorked || state == testimony.Responds
 	if l != nil {

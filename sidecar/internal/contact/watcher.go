@@ -122,7 +122,8 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 		// A sidecar that has never read the metadata cannot check its broker.
 		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal() && (witnesses[0].Contact != nil || witnesses[0].SeesQuorum)
 		isResponsible := w.Local == kafka.NoNode || n.id == w.Local || n.isController
-		n.isSuspect = (isInDoubt || n.isFenced) && (isResponsible || !hasOwnSidecar)
+		n.isLeftToPeer = hasOwnSidecar && !isResponsible
+		n.isSuspect = (isInDoubt || n.isFenced || n.isLockedOut(w.networkOf(n))) && !n.isLeftToPeer
 		isSentinel := !n.isController && w.quorum.follows(n.id)
 		if !n.isSuspect && !isSentinel {
 			n.forgetContact()
@@ -203,7 +204,10 @@ func (w *Watcher) publish() {
 				return
 			}
 			to.Contact = contact
-			to.Listeners = n.checkedListeners()
+			to.Listeners = nil
+			if !n.isLeftToPeer { // otherwise, the reports would grow with the square of the cluster
+				to.Listeners = n.checkedListeners()
+			}
 			to.SeesQuorum = n.id == w.Local && w.quorum.isInLog
 		})
 	}

@@ -109,8 +109,10 @@ var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
 		}
 	}
 	// The restart that repairs a listener moves the leaders away, and the group needs a moment to resume.
-	for _, c := range q.changesBetween(q.now-resumeTime, q.now, delta.BrokerRestarted) {
-		if result.is == isFalse && c.Name != "" && q.usuallyNeeds(c.Broker) {
+	for _, restart := range q.changesBetween(q.now-resumeTime, q.now, brokerStopping...) {
+		c, hasChanged := q.lastListenerChange(restart.Broker)
+		isRecent := hasChanged && c.at >= q.onset.from-longestFuse
+		if result.is == isFalse && isRecent && q.usuallyNeeds(c.Broker) {
 			return hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ".")
 		}
 	}
@@ -130,6 +132,13 @@ var listenerReconfigured = &question{metadataLog, func(q *inquiry) fact {
 		}
 		if limitsConnections(c.Name) && slices.ContainsFunc(q.unreachedBrokers(), isNeeded) {
 			return hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ", which may have ended a fault.")
+		}
+	}
+	for _, on := range q.unreachedBrokers() {
+		for _, l := range q.listenersOf(on.broker) {
+			if q.now-l.RenewedAt <= resumeTime {
+				return hinted(fmt.Sprintf("The expired certificate of broker %d's %s has just been renewed.", on.broker, nameOf(&l)))
+			}
 		}
 	}
 	return refuted("No listener that the group needs has just been reconfigured")

@@ -53,6 +53,8 @@ type Listener struct {
 	ReplacesWorking bool `json:"replacesWorking,omitempty"`
 	// Certificate is the last one that the listener has shown. It is zero without TLS.
 	Certificate Validity `json:"certificate,omitzero"`
+	// RenewedAt is the first check that found a certificate in place of an expired one, or 0.
+	RenewedAt int64 `json:"renewedAt,omitempty"`
 	// IsRejected is set if kraftside's own connections to the listener fail because that certificate has expired.
 	IsRejected bool `json:"isRejected,omitempty"`
 }

@@ -55,6 +55,8 @@ func TestOutageThatComesAndGoesIsOneAlert(t *testing.T) {
 
 func TestEachFailureDuringALostQuorumIsSent(t *testing.T) {
 	simulate(t, func(w *world) {
+		w.Topic("orders", 10)
+		w.moveTo(2, "$10")
 		contact := w.withTestimony()
 		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
 		now := time.Now().UnixMilli()

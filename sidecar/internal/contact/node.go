@@ -110,6 +110,10 @@ func (l *listener) take(a kafkaclient.Attempt, isFenced bool) {
 		l.isStale = l.isStale && isFenced
 		return
 	}
+	hadExpired := l.Certificate.NotAfter != 0 && l.Certificate.NotAfter < l.At
+	if hadExpired && a.Certificate != l.Certificate {
+		l.RenewedAt = l.At
+	}
 	l.IsRejected = l.IsRejected && a.Certificate == l.Certificate
 	l.Certificate, l.failingSince = a.Certificate, 0
 	l.HasWorked, l.ReplacesWorking, l.isStale = true, false, false

@@ -70,8 +70,8 @@ type transaction struct {
 func describeBlockedByTransaction(group string, partitions map[string][]int32, lasted measure.Value, open *transaction) findingText {
 	d := findingText{
 		Summary: humanize.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
-		Evidence: "It has waited at the last stable offset for " + lasted.Seconds() +
-			", as read_committed consumers do.",
+		Evidence: "It has waited " + lasted.Seconds() +
+			" at the last stable offset, as read_committed consumers do.",
 		Remedy: "Find the producer. If its transaction is hanging, abort it, which discards its messages.",
 	}
 	if open == nil {

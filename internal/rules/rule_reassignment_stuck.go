@@ -2,7 +2,9 @@ package rules
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
@@ -64,6 +66,10 @@ func (q *inquiry) reassignmentIsThrottled() fact {
 	adding := q.addingReplicas()
 	if q.replicaReading().Adding.Copied == 0 || !every(adding, func(one replica) bool { return one.isThrottled }) {
 		return unknown("No throttle is known to hold back its new replicas.")
+	}
+	isRate := func(c change) bool { return strings.HasSuffix(c.Name, "replication.throttled.rate") }
+	if slices.ContainsFunc(q.changesBetween(q.now-maxReadingAge, q.now, delta.ConfigChanged), isRate) {
+		return unknown("The throttle has changed since its progress was measured.")
 	}
 	return event("replication is throttled to "+q.describeThrottle(adding), "Producers write at least as fast as it copies.").
 		fixedBy("Raise the throttle: run kafka-reassign-partitions.sh --execute with the same plan, --additional and a higher --throttle.")

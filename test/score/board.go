@@ -120,7 +120,7 @@ func (m *mode) grade(
 	observed, grades := r.observe(t, &manifest), make(Board)
 	if isCompared {
 		for subject, samples := range r.subjects {
-			j := subjectJudge{subject, recording, faults}
+			j := subjectJudge{subject, recording, slices.Concat(faults, culpritFaults(manifest.Runs, truths))}
 			grades[fmt.Sprint(batch, ": ", subject)] = map[string]grade{m.name: j.grade(samples)}
 		}
 	}
@@ -143,6 +143,7 @@ func (m *mode) grade(
 		}
 		checkScreen(t, run.name(), string(j.inMode(ClientLogMode).explanation))
 	}
+	grades.omitReconnects(recording)
 	return grades
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kraftside/kraftside/test/simcluster"
 )
 
 // This file compares the replays of one recording with different inputs.
@@ -65,6 +67,24 @@ func (d *diagnosis) assertions() map[string][]string {
 		all[f.Kind] = said
 	}
 	return all
+}
+
+// reconnectTime covers a sidecar's longest back-off, and the controllers' first decisions after they have regained their quorum.
+const reconnectTime = 30 * time.Second
+
+// omitReconnects exempts the samples just after a lost quorum from the comparison between modes. They have been graded already, but
+// each replay reconnects after a random delay, and so sees different states of the recovery.
+func (b Board) omitReconnects(r *simcluster.Recording) {
+	isReconnecting := func(s sample) bool {
+		before := s.at.Add(-reconnectTime)
+		return r.HasReadings() && before.After(r.Start()) && r.HasQuorum(s.at) && !r.HasQuorum(before)
+	}
+	for _, grades := range b {
+		for name, g := range grades {
+			g.samples = slices.DeleteFunc(slices.Clone(g.samples), isReconnecting)
+			grades[name] = g
+		}
+	}
 }
 
 // exceeds returns the assertions in some samples that the other samples lack, each with the time of its first occurrence. More

@@ -363,8 +363,12 @@ func (m *replay) startSampled(t *testing.T, sidecars deployment, c *config.Confi
 	stopSidecars, client := sidecars.start(t, c), sidecars.client()
 	stopSampling := inBackground(t, func(ctx context.Context) {
 		for m.samples && pause.For(ctx, time.Until(betweenTicks(time.Now().Truncate(sampleInterval).Add(sampleInterval)))) == nil {
+			began := time.Now()
 			m.sampleGroups(t, client, all)
-			if m.subjects != nil && time.Since(time.Now().Truncate(subjectInterval)) < sampleInterval {
+			isDue := began.Sub(began.Truncate(subjectInterval)) < sampleInterval
+			// An outage can be shorter than subjectInterval.
+			hasChanged := len(m.recording.RegistrationChanges(began.Add(-sampleInterval), began)) > 0
+			if m.subjects != nil && (isDue || hasChanged) {
 				m.sampleSubjects(t, client)
 			}
 		}

@@ -170,6 +170,7 @@ func (j *subjectJudge) has(term string, at time.Time) bool {
 		return true
 	}
 	// Between two failures, a reading does not show the cause of a fault that recurs.
+	isRead = isRead && j.recording.HasReadings()
 	return j.inTruth(at, func(t *Truth) bool { return t.isTrue(term) && (!isRead || t.Recurs) })
 }
 

@@ -85,6 +85,17 @@ func subjectFaults(runs []Run, truths map[string]Truth) (all []subjectFault) {
 	return all
 }
 
+// culpritFaults returns what is true of each Truth.Culprit.
+func culpritFaults(runs []Run, truths map[string]Truth) (all []subjectFault) {
+	for _, run := range runs {
+		if truth := truths[run.name()]; truth.CulpritKind != "" {
+			ofBroker := Truth{Subject: truth.Culprit, Causes: append([]string{truth.CulpritKind}, truth.Causes...), Pages: truth.Pages}
+			all = append(all, subjectFault{&ofBroker, run.faultPeriod(staleness), run.faultPeriod(0).Until})
+		}
+	}
+	return all
+}
+
 func subjectsByGroup(runs []Run, truths map[string]Truth) map[string]Subject {
 	all := make(map[string]Subject)
 	for _, run := range runs {

@@ -127,7 +127,14 @@ const minRefusal = 30 * second
 // isRefusingWhileRunning reports whether the metadata lists a broker as running, although it has long refused connections.
 func (s *ClusterState) isRefusingWhileRunning(id kafka.NodeID) bool {
 	c := s.contactWith(id)
-	return !s.isDown(id) && c.Fails() && c.State == testimony.Refuses && c.At-c.Since >= minRefusal
+	if s.isDown(id) || !c.Fails() || c.State != testimony.Refuses {
+		return false
+	}
+	since := max(c.Since, c.InLogSince)
+	if e := s.Episodes[id]; len(e) > 0 {
+		since = max(since, e.last().back)
+	}
+	return c.At-since >= minRefusal
 }
 
 // refusesWhileRunning reports whether that applies to any broker.
@@ -148,7 +155,7 @@ func (d *diagnosis) findRefusalByAll(s *sight) {
 		if b.Fenced {
 			continue
 		}
-		if !d.cluster.isRefusingWhileRunning(b.ID) {
+		if !d.cluster.isRefusingWhileRunning(b.ID) || d.cluster.contactWith(b.ID).InLogSince == 0 {
 			return
 		}
 		failing, since = append(failing, b.ID), max(since, d.cluster.contactWith(b.ID).Since)

@@ -31,6 +31,8 @@ func (c *testCluster) contact(state testimony.State, revise func(*testimony.Cont
 
 func neverWorked(c *testimony.Contact) { c.HasWorked = false }
 
+func whileInLog(c *testimony.Contact) { c.InLogSince = c.Since }
+
 func advancing(c *testimony.Contact) { c.Advances = true }
 
 func withoutControllers(c *testimony.Contact) {

@@ -57,11 +57,20 @@ func (d *diagnosis) explainByHiddenOutage() {
 			reason := "It began when " + what + " " + ago(outage.Start) + "."
 			f.Place, f.PlaceEvidence, f.placeDetail = rootcause.UnknownPlace, "", ""
 			if d.now-ended < resumeTime {
-				f.IsRoutine, f.Differential, f.why = true, nil, nil
+				f.IsRoutine, f.Differential, f.why = true, exclusionsOf(f.Differential), nil
 				f.next, f.command = "Wait for the members to resume.", kafkacmd.Command{}
 			}
 			f.why.Add(shortanswer.Why, shortanswer.Essential, reason)
 			f.Text.LeadWith(reason)
 		}
 	}
+}
+
+// exclusionsOf returns a result with only the causes that are ruled out, or nil for nil.
+func exclusionsOf(r *rootcause.Result) *rootcause.Result {
+	if r == nil {
+		return nil
+	}
+	isPossible := func(c rootcause.Candidate) bool { return c.Verdict != rootcause.RuledOut }
+	return &rootcause.Result{Symptom: r.Symptom, Candidates: slices.DeleteFunc(slices.Clone(r.Candidates), isPossible)}
 }

@@ -57,6 +57,9 @@ func TestOldOutageHidesNoUnderReplication(t *testing.T) {
 	c.Metadata(`RegisterBrokerRecord {"brokerId":4,"brokerEpoch":1,"fenced":true}`)
 	c.dropFromISR(1, "orders")
 	c.pass(time.Minute)
+	require.Len(t, c.outlines(subject.OfCluster()), 2, "a broker without replicas explains none")
+	c.Metadata(`TopicRecord {"name":"other","topicId":"$77"}`,
+		`PartitionRecord {"topicId":"$77","partitionId":0,"replicas":[2,3,4],"isr":[2,3],"leader":2}`)
 	require.Equal(t, []string{"warning brokerDown: broker 4"}, c.outlines(subject.OfCluster()), "as in a rolling restart")
 	c.pass(time.Hour)
 	require.Equal(t, []string{"warning brokerDown: broker 4", "warning underReplicated: the cluster"}, c.outlines(subject.OfCluster()))

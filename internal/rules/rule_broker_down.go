@@ -57,7 +57,9 @@ func (d *diagnosis) isEffectOf(o *health.Outage, effect *Finding) bool {
 		return o.UnderMinISR.Count-o.Leaderless.Count >= d.cluster.UnderMinISR.Count-d.cluster.Leaderless.Count
 	case underReplicated:
 		// In a rolling restart, the previous broker is still catching up.
-		isRecent := func(id kafka.NodeID) bool { return d.now-d.cluster.Stops[id].Latest < catchUpTime }
+		isRecent := func(id kafka.NodeID) bool {
+			return d.now-d.cluster.Stops[id].Latest < catchUpTime && d.cluster.outageOf(id).UnderReplicated.Count > 0
+		}
 		count := func(o health.Outage) int { return o.UnderReplicated.Count }
 		return slices.ContainsFunc(d.cluster.Down, isRecent) || d.cluster.mayLackDownBrokers(count)
 	case diskFilling:

@@ -32,13 +32,19 @@ func (d *diagnosis) checkBrokerFlapping() {
 	}
 	outage := c.outageOf(id)
 	f := Finding{Severity: c.severityOfFlapping(id), Since: e[0].at, SinceIsBound: e[0].isPolled, numPartitions: outage.UnderMinISR.Count}
+	lagsAlone := every(d.replicas().lagging, func(one replica) bool { return one.Follower == id })
 	catchingUp := outage
-	if !c.isDown(id) {
+	if !c.isDown(id) && lagsAlone {
 		catchingUp = c.allPartitions()
 	}
 	f.reach = reach{
 		partition: func(_ string, p *image.Partition) bool { return health.Lacks(p, id) },
-		finding:   func(effect *Finding) bool { return effect.Kind == underReplicated || d.isEffectOf(&catchingUp, effect) },
+		finding: func(effect *Finding) bool {
+			if effect.Kind == underReplicated {
+				return lagsAlone || c.isDown(id) && d.isEffectOf(&outage, effect)
+			}
+			return d.isEffectOf(&catchingUp, effect)
+		},
 	}
 	text := findingText{Impact: describeEffects(&outage)}
 	if text.Impact == "" && f.Severity == Critical {

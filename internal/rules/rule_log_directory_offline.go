@@ -105,15 +105,27 @@ type lostReplicas struct {
 	hasUnavailable bool
 }
 
-// lostReplicas returns the subject's lost replicas, or nil. It scans the partitions once for all brokers.
+// lostReplicas returns the subject's lost replicas, or nil.
 func (d *diagnosis) lostReplicas() *lostReplicas {
 	c := d.cluster
 	switch {
 	case c.OfflineDirectory.Count == 0 && (d.subject.Kind == subject.Cluster || !d.reportsOfflineDirectory(d.broker())):
 		return nil
-	case d.subject.Kind == subject.Cluster:
-		return &lostReplicas{c.OfflineDirectory, c.UnderMinISR.Count > 0}
-	case c.lostReplicas == nil:
+	case d.subject.Kind == subject.Broker:
+		return d.lostReplicasByBroker()[d.broker()]
+	}
+	for id := range c.Episodes {
+		if d.hasJustReturned(id) && len(d.lostReplicasByBroker()) == 0 {
+			return nil
+		}
+	}
+	return &lostReplicas{c.OfflineDirectory, c.UnderMinISR.Count > 0}
+}
+
+// lostReplicasByBroker scans the partitions once for all brokers.
+func (d *diagnosis) lostReplicasByBroker() map[kafka.NodeID]*lostReplicas {
+	c := d.cluster
+	if c.lostReplicas == nil {
 		c.lostReplicas = make(map[kafka.NodeID]*lostReplicas)
 		for topic := range d.topics.All() {
 			for number, p := range topic.Partitions() {
@@ -121,13 +133,19 @@ func (d *diagnosis) lostReplicas() *lostReplicas {
 			}
 		}
 	}
-	return c.lostReplicas[d.broker()]
+	return c.lostReplicas
+}
+
+// hasJustReturned reports whether a broker that has a new disk may have yet to assign its replicas to it (AssignReplicasToDirs).
+func (d *diagnosis) hasJustReturned(id kafka.NodeID) bool {
+	e := d.cluster.Episodes[id]
+	return len(e) > 0 && d.now-e.last().back < settleTime
 }
 
 func (d *diagnosis) countLostReplicas(topic string, number int32, p *image.Partition) {
 	for _, id := range p.Replicas {
 		broker, exists := d.surroundings.image.Cluster().Broker(id)
-		if !exists || d.cluster.isDown(id) || !d.hasLostReplica(broker, p) {
+		if !exists || d.cluster.isDown(id) || d.hasJustReturned(id) || !d.hasLostReplica(broker, p) {
 			continue
 		}
 		lost := d.cluster.lostReplicas[id]

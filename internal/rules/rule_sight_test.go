@@ -37,8 +37,11 @@ func TestClusterUnreachable(t *testing.T) {
 			c.goBlind()
 			c.contact(testimony.Refuses, nil, 1)
 		}, nil},
-		"the load balancer has failed":                {func(c *testCluster) { c.contact(testimony.Refuses, nil, 1, 2, 3) }, outage[:1]},
-		"one running broker refuses":                  {func(c *testCluster) { c.contact(testimony.Refuses, nil, 1) }, nil},
+		"the load balancer has failed": {func(c *testCluster) { c.contact(testimony.Refuses, whileInLog, 1, 2, 3) }, outage[:1]},
+		"the controllers have yet to fence the dead brokers": {func(c *testCluster) {
+			c.contact(testimony.Refuses, func(c *testimony.Contact) { c.InLogSince = c.At }, 1, 2, 3)
+		}, nil},
+		"one running broker refuses":                  {func(c *testCluster) { c.contact(testimony.Refuses, whileInLog, 1) }, nil},
 		"the name server is gone":                     {blindWith(testimony.UnknownHost, nil), outage},
 		"the controllers still hear from the brokers": {func(c *testCluster) { c.contact(testimony.Unreachable, nil, 1, 2, 3) }, nil},
 	})

@@ -27,6 +27,8 @@ type Contact struct {
 	HasWorked bool `json:"hasWorked,omitempty"`
 	// HasRefused is set if the address has refused a connection since it last responded. A process that listens there is a new one.
 	HasRefused bool `json:"hasRefused,omitempty"`
+	// InLogSince is since when the witness's metadata log has been current, or 0. Only then do the controllers fence a dead broker.
+	InLogSince int64 `json:"inLogSince,omitempty"`
 
 	// Advances is set if the broker has applied metadata between the last two checks. Otherwise, StillSince is the first check that
 	// found its present metadata offset, or 0 if there has been only one.

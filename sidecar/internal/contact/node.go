@@ -16,7 +16,7 @@ import (
 const (
 	// listenerInterval is the time between two probes of a healthy listener.
 	listenerInterval = time.Hour
-	// doubtInterval replaces it within an hour of a certificate's expiry, and after a listener that used to work has failed.
+	// doubtInterval replaces it in the hour before a certificate's expiry, and after a listener that used to work has failed.
 	doubtInterval = 30 * time.Second
 	// renewalInterval replaces it while a renewal is overdue, and for a listener that has been in doubt for listenerInterval.
 	renewalInterval = 5 * time.Minute
@@ -159,6 +159,8 @@ func (l *listener) interval(now int64) time.Duration {
 	isFailing := l.failingSince != 0 && (l.HasWorked || l.ReplacesWorking)
 	isOverdue := l.Certificate.NotAfter != 0 && now >= l.Certificate.WarnsFrom()
 	switch {
+	case isOverdue && now >= l.Certificate.NotAfter && isRecent(l.Certificate.NotAfter): // no record need show the renewal
+		return minProbeSpacing
 	case isFailing && isRecent(l.failingSince), isOverdue && isRecent(l.Certificate.NotAfter):
 		return doubtInterval
 	case isFailing, isOverdue:

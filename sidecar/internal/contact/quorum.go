@@ -1,6 +1,7 @@
 package contact
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -24,7 +25,9 @@ const (
 // quorum decides whether the controllers are in doubt. The metadata log shows that they work. Polls do not, because brokers keep
 // serving their last metadata, so one broker's metadata offset is followed instead.
 type quorum struct {
-	isInLog bool // the metadata log is current
+	// isInLog is set while the metadata log is current, and inLogSince is then the first round in which it was.
+	isInLog    bool
+	inLogSince int64
 	// sentinel is the broker whose offset is followed, or kafka.NoNode. isStalled is set while no offset advances.
 	sentinel    kafka.NodeID
 	hasAdvanced bool
@@ -43,6 +46,9 @@ func (q *quorum) begin(v *pipeline.View, now time.Time) (isInDoubt bool) {
 	}
 	isCurrent, isPolled := v.Freshness(now).Metadata() == pipeline.Current, v.Image.Provenance().Polled()
 	q.isInLog = isCurrent && !isPolled
+	if q.inLogSince = cmp.Or(q.inLogSince, now.UnixMilli()); !q.isInLog {
+		q.inLogSince = 0
+	}
 	if !isPolled || now.Before(q.trustedUntil) && !q.hasAdvanced {
 		q.sentinel = kafka.NoNode
 		return !isCurrent

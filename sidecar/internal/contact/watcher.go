@@ -197,6 +197,7 @@ func (w *Watcher) networkOf(n *node) Network {
 
 func (w *Watcher) publish() {
 	for _, n := range w.nodes {
+		n.contact.InLogSince = w.quorum.inLogSince
 		contact := n.testify()
 		w.Testimony.Update(n.id, func(to *testimony.Node) {
 			if n.isController {

@@ -109,7 +109,7 @@ func (d *diagnosis) sight() *sight {
 			s.goneVoters = append(s.goneVoters, voter.ID)
 		}
 	}
-	// One broker that stands still may merely be cut off, together with its sidecar.
+	// One broker whose offset does not advance may merely be cut off, together with its sidecar.
 	lacksMajority := len(s.goneVoters) > 0 && len(c.Quorum.Voters)-len(s.goneVoters) < c.Quorum.Majority()
 	isWidespread := len(s.still) >= 2 || len(s.still) == 1 && (responding == 1 && undecided+unproven == 0 || lacksMajority)
 	switch {

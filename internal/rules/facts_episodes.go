@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// This file finds the brokers' outages in the history, and joins those of a fault that comes and goes.
+// This file finds the brokers' outages in the history, and joins the ones that one recurring fault causes.
 
 // brokerStop is one outage of a broker.
 type brokerStop struct {
@@ -130,7 +130,8 @@ func startOfEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.N
 // brokers that began in the meantime. A rolling restart returns to a broker only after it has restarted another one.
 func continues(previous brokerStop, between []brokerStop, next brokerStop) bool {
 	isRestart := func(s brokerStop) bool {
-		return (s.isControlled || s.isPolled) && s.at >= previous.back && s.back != 0 && s.back <= next.at
+		isBetween := s.at >= previous.back && s.back != 0 && s.back <= next.at
+		return isBetween && (s.isControlled || s.isPolled)
 	}
 	return next.at-previous.back <= maxUptime && !slices.ContainsFunc(between, isRestart)
 }
@@ -146,7 +147,7 @@ func (e episode) starts() (n int) {
 }
 
 // isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as
-// long as it did between any two outages.
+// long as it did between any two of its last outages.
 func (e episode) isRecurring(now int64) bool {
 	if len(e) == 0 {
 		return false
@@ -158,7 +159,7 @@ func (e episode) isRecurring(now int64) bool {
 		return !isAbandoned && (len(e) >= minRecurrences || last.starts >= minRecurrences)
 	}
 	var uptime int64
-	for i := 1; i < len(e); i++ {
+	for i := max(1, len(e)-minRecurrences); i < len(e); i++ {
 		uptime = max(uptime, e[i].at-e[i-1].back)
 	}
 	return len(e) >= minRecurrences && now-last.back < min(max(2*uptime, minUptime), maxUptime)

@@ -141,7 +141,8 @@ func (d *diagnosis) explainByRunningBrokers() {
 		for i := range d.Findings {
 			f := &d.Findings[i]
 			isBlamed := f.blame != nil && isReached(*f) && f.Severity.Compare(cause.Severity) >= 0
-			if f.cause == nil && (isBlamed || d.mayResultFrom(f, cause, nil) && (f.Since == 0 || f.Since >= cause.Since-lateCommitLimit)) {
+			beganLater := f.Since == 0 || f.Since >= cause.Since-lateCommitLimit
+			if f.cause == nil && (isBlamed || beganLater && d.mayResultFrom(f, cause, nil)) {
 				d.link(f, cause)
 			}
 		}

@@ -60,6 +60,12 @@ func TestBrokerFlapping(t *testing.T) {
 				c.cycle(3, c.crash, true, 10*time.Second)
 			}
 		}, nil},
+		"a quick crash loop has ended, which followed another outage": {func(c *testCluster) {
+			c.cycle(3, c.crash, true, 7*time.Minute)
+			for range 4 {
+				c.cycle(3, c.crash, true, 10*time.Second)
+			}
+		}, nil},
 		"a restart after the repair": {func(c *testCluster) {
 			for range 3 {
 				c.cycle(3, c.crash, true, 10*time.Second)

@@ -18,7 +18,7 @@ var ClusterUnreachable = define(rule{
 	Needs: Health | Metadata, IsFirsthand: true, Was: "was unreachable{for}",
 	Check: (*diagnosis).checkClusterUnreachable,
 	Manual: manual{
-		Meaning:     "All brokers are down.",
+		Meaning:     "All brokers are down or unreachable.",
 		Evidence:    "Each refuses or drops connections.",
 		Confirm:     "`kafka-broker-api-versions.sh` fails.",
 		Fix:         "Find out why the brokers stopped, and start them.",

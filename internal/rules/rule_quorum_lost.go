@@ -100,7 +100,7 @@ func (d *diagnosis) checkBrokerUnresponsive() {
 }
 
 // needsBroker reports whether a group depends on a broker that the metadata still lists as running: as an in-sync replica of a
-// subscribed partition or of the group's own, without which the high watermark stands still.
+// subscribed partition or of the group's own, without which the high watermark cannot advance.
 func (d *diagnosis) needsBroker(g *pipeline.Group, id kafka.NodeID) bool {
 	for _, p := range (partitions{kafka.OffsetsTopic: {g.Partition}}).in(d.topics) {
 		if slices.Contains(p.Isr, id) {

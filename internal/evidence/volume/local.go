@@ -52,7 +52,7 @@ type partitionKey struct {
 	index int32
 }
 
-// listing is one pass over a log directory.
+// listing is one scan of a log directory.
 type listing struct {
 	Contents
 	filesLeft int

@@ -50,7 +50,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 }
 
 // mayBeRepaired reports whether an alert would be the first that this state sends about brokers that failed before it began, and
-// that are running now. Their pods were probably deleted as the repair, after the page. Another failure sends it at once.
+// that are running now. Their pods were probably deleted as the repair, after an earlier alert. Another failure sends it immediately.
 func (o *Observation) mayBeRepaired(a *notify.Alert) bool {
 	isDown := func(id kafka.NodeID) bool {
 		b, isRegistered := o.view.Image.Cluster().Broker(id)
@@ -125,7 +125,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	}
 }
 
-// underMinISR is the kind of the page for replicas that running brokers lack. A cluster has only one.
+// underMinISR is the kind of the critical alert for replicas that running brokers lack. A cluster has only one.
 const underMinISR = "underMinIsr"
 
 // isSameReplicationProblem compares two keys of one kind. The broker at fault may become known only later, or change while the

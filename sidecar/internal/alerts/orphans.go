@@ -32,7 +32,8 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 	if back == 0 || o.hasUnavailablePartitions {
 		return
 	}
-	if o.hasPresumed = true; !o.reportsCluster(ctx) {
+	o.hasPresumed = true
+	if !o.reportsCluster(ctx) {
 		return
 	}
 	var presumed []notify.Alert

@@ -32,7 +32,7 @@ type quorum struct {
 	sentinel    kafka.NodeID
 	hasAdvanced bool
 	isStalled   bool
-	// trustedUntil is set if the offset stands still for a reason that is no fault, as with metadata.max.idle.interval.ms=0.
+	// trustedUntil is set if the offset does not advance for a reason that is no fault, as with metadata.max.idle.interval.ms=0.
 	trustedUntil time.Time
 	nextQuestion time.Time
 	began        time.Time
@@ -46,7 +46,8 @@ func (q *quorum) begin(v *pipeline.View, now time.Time) (isInDoubt bool) {
 	}
 	isCurrent, isPolled := v.Freshness(now).Metadata() == pipeline.Current, v.Image.Provenance().Polled()
 	q.isInLog = isCurrent && !isPolled
-	if q.inLogSince = cmp.Or(q.inLogSince, now.UnixMilli()); !q.isInLog {
+	q.inLogSince = cmp.Or(q.inLogSince, now.UnixMilli())
+	if !q.isInLog {
 		q.inLogSince = 0
 	}
 	if !isPolled || now.Before(q.trustedUntil) && !q.hasAdvanced {
@@ -68,7 +69,7 @@ func (q *quorum) begin(v *pipeline.View, now time.Time) (isInDoubt bool) {
 func (q *quorum) follows(id kafka.NodeID) bool { return id == q.sentinel }
 
 // mayAsk reports whether the next check of a broker includes a request to the controllers. It does so only after the offset has
-// stood still once, and on one broker at a time.
+// failed to advance once, and on one broker at a time.
 func (q *quorum) mayAsk(n *node, now time.Time) bool {
 	return n.contact.StillSince != 0 && !now.Before(q.nextQuestion)
 }

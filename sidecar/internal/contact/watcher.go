@@ -171,7 +171,8 @@ func (w *Watcher) track(v *pipeline.View) {
 	c := v.Image.Cluster()
 	registered := make(map[role]bool)
 	find := func(r role) *node {
-		if registered[r] = true; w.nodes[r] == nil {
+		registered[r] = true
+		if w.nodes[r] == nil {
 			w.nodes[r] = &node{role: r}
 		}
 		return w.nodes[r]

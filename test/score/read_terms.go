@@ -15,6 +15,7 @@ var readTerms = map[string]func(*state) bool{
 	"quorumDegraded":     func(s *state) bool { return s.recording.LacksVoter(s.at) },
 	"brokerFlapping":     func(s *state) bool { return s.registration().Fencings > 1 },
 	"replicaLagging":     (*state).lacksReplica,
+	"isrFlapping":        (*state).keepsLeavingISRs,
 	"cause/logRecovery":  func(s *state) bool { return s.registration().IsStarting },
 	"cause/diskFailed":   recordedTerms["logDirectoryOffline"],
 
@@ -38,6 +39,21 @@ var readTerms = map[string]func(*state) bool{
 		lastsForADay := float64(v.GrowthPerMinute)*(24*time.Hour).Minutes() < float64(v.Usable)
 		return !lastsForADay || isFull(v)
 	}),
+}
+
+// keepsLeavingISRs reports whether the broker has lacked a replica in three separate periods of the last 15 min.
+func (s *state) keepsLeavingISRs() bool {
+	const minPeriods = 3
+	periods, wasMissing := 0, false
+	for at := s.at; periods < minPeriods && s.at.Sub(at) < 15*time.Minute; at = at.Add(-time.Second) {
+		then := state{s.recording.HealthAt(at), s.subject, s.recording, at}
+		isMissing := !then.IsSilent && then.lacksReplica()
+		if isMissing && !wasMissing {
+			periods++
+		}
+		wasMissing = isMissing
+	}
+	return periods == minPeriods
 }
 
 func isFull(v simcluster.VolumeTrend) bool { return v.Usable < v.Total/100 }

@@ -49,7 +49,8 @@ const checkControllerConnection = "Check its network path, DNS and TLS to the co
 var isSingleOutage = &question{currentState, func(q *inquiry) fact { return observedIf(q.finding.Kind != brokerFlapping, "") }}
 
 // settleTime is how long a broker's contact must have lasted. A broker responds a moment before the metadata shows it as running.
-const settleTime = 10 * second
+// It is clearly less than two rounds of checks, so that their jitter does not matter.
+const settleTime = 8 * second
 
 // lastingContact returns a broker's contact if it has one of the given states, has lasted, and proves something. Otherwise it returns nil.
 func (s *ClusterState) lastingContact(id kafka.NodeID, states ...testimony.State) *testimony.Contact {

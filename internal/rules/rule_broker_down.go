@@ -58,7 +58,8 @@ func (d *diagnosis) isEffectOf(o *health.Outage, effect *Finding) bool {
 	case underReplicated:
 		// In a rolling restart, the previous broker is still catching up.
 		isRecent := func(id kafka.NodeID) bool {
-			return d.now-d.cluster.Stops[id].Latest < catchUpTime && d.cluster.outageOf(id).UnderReplicated.Count > 0
+			isRelated := d.cluster.outageOf(id).UnderReplicated.Count > 0 || len(d.cluster.Down) == d.cluster.Brokers
+			return isRelated && d.now-d.cluster.Stops[id].Latest < catchUpTime
 		}
 		count := func(o health.Outage) int { return o.UnderReplicated.Count }
 		return slices.ContainsFunc(d.cluster.Down, isRecent) || d.cluster.mayLackDownBrokers(count)

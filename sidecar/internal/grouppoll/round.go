@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -119,9 +120,16 @@ func (s *Source) updateBrokers(ctx context.Context) {
 	s.requests.Collect(s.patience / 2)
 }
 
+// hedgeAfter is how long the first list of brokers may take before another broker is asked too. No group is polled without it.
+const hedgeAfter = 3 * time.Second
+
 func (s *Source) requestBrokers(ctx context.Context) {
+	attempts := []func(context.Context) ([]kafka.NodeID, error){s.findBrokers}
+	if len(s.brokers) == 0 {
+		attempts = append(attempts, s.findBrokers, s.findBrokers)
+	}
 	s.requests.Start(kafka.NoNode, func() func() {
-		ids, err := s.findBrokers(ctx)
+		ids, err := inflight.Hedge(ctx, hedgeAfter, attempts...)
 		return func() {
 			if err == nil {
 				s.brokers, s.noBrokers = ids, nil

@@ -114,11 +114,11 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		if key != a.Key && (!isSameOutage || hasSpread) {
 			continue
 		}
-		if a.Incident != "" {
-			o.view.Incidents.SetAlertKind(a.Subject, findings.Kind(a.CurrentKind).Problem(), key.Kind)
-		}
-		if len(a.Brokers) < len(earlier.Brokers) && earlier.Incident != "" { // the resolution tells the whole outage
+		switch {
+		case len(a.Brokers) < len(earlier.Brokers) && earlier.Incident != "": // the resolution tells the whole outage
 			a.Subject, a.Incident = earlier.Subject, earlier.Incident
+		case a.Incident != "":
+			o.view.Incidents.SetAlertKind(a.Subject, findings.Kind(a.CurrentKind).Problem(), key.Kind)
 		}
 		a.Key, a.Brokers = key, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Brokers, earlier.Brokers))))
 		return

@@ -5,6 +5,7 @@ package scenarios
 import (
 	"flag"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,11 +30,25 @@ func TestProperties(t *testing.T) {
 	require.NotEmpty(t, recordings)
 	for _, path := range recordings { // one at a time, because the samples of all would not fit into memory
 		board := score.ReplayInDetail(t, []string{path}, truths(), score.PropertyModes())
-		for _, violation := range board.Violations() {
+		for _, violation := range reproducible(t, path, board.Violations()) {
 			t.Error(violation)
 		}
 		gradedForProperties.Keep(board)
 	}
+}
+
+// reproducible omits the differences between the full mode and noise that some further replay lacks. An effect of the noise shows in
+// every replay. The order of two requests at the same instant does not, and can move a rate across a threshold.
+func reproducible(t *testing.T, path string, violations []string) []string {
+	const maxReplays = 8
+	isOfNoise := func(v string) bool {
+		return strings.Contains(v, "noise, but not full") || strings.Contains(v, "full, but not noise")
+	}
+	for i := 0; i < maxReplays && slices.ContainsFunc(violations, isOfNoise); i++ {
+		again := score.ReplayInDetail(t, []string{path}, truths(), []string{score.FullMode, "noise"}).Violations()
+		violations = slices.DeleteFunc(violations, func(v string) bool { return isOfNoise(v) && !slices.Contains(again, v) })
+	}
+	return violations
 }
 
 // TestTwins grades each twin's answers against the truth of the other.

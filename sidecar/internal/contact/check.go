@@ -131,6 +131,7 @@ func (w *Watcher) take(n *node, l *listener, p plan, r *result) {
 	}
 	n.takeState(r.state, l, now.UnixMilli())
 	n.takeOffset(r.offset, now.UnixMilli())
+	w.quorum.isAsking = w.quorum.isAsking && !p.asksQuorum
 	if p.asksQuorum && n.contact.StillSince != 0 {
 		n.contact.Quorum = w.quorum.takeResponse(r.quorumErr, now)
 	}

@@ -37,6 +37,8 @@ type quorum struct {
 	nextQuestion time.Time
 	began        time.Time
 	isConfirmed  bool
+	// isAsking is set while a request to the controllers has no result. It may first have to wait until its broker has rested.
+	isAsking bool
 }
 
 // begin starts a round, and reports whether all nodes must be checked.
@@ -74,7 +76,10 @@ func (q *quorum) mayAsk(n *node, now time.Time) bool {
 	return n.contact.StillSince != 0 && !now.Before(q.nextQuestion)
 }
 
-func (q *quorum) asking(now time.Time) { q.nextQuestion = now.Add(askAfterSilence) }
+func (q *quorum) asking(now time.Time) {
+	q.nextQuestion = now.Add(askAfterSilence)
+	q.isAsking = true
+}
 
 // takeResponse returns what the result of a request to the controllers says about them. The active controller authorizes a
 // forwarded request, so a denial is a response.
@@ -119,5 +124,5 @@ func (q *quorum) takeProgress(n *node, wasProbed bool, now time.Time) {
 }
 
 func (q *quorum) isSettled(now time.Time) bool {
-	return q.isInLog || q.isConfirmed || now.Sub(q.began) >= settleTime
+	return q.isInLog || q.isConfirmed || !q.isAsking && now.Sub(q.began) >= settleTime
 }

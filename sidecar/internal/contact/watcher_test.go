@@ -194,6 +194,13 @@ func TestFailedRequestDoesNotConfirmTheQuorum(t *testing.T) {
 	assert.True(t, q.isStalled, "the other brokers must be checked")
 }
 
+func TestOneShotQueryAwaitsTheControllersResponse(t *testing.T) {
+	now := time.Now()
+	q := &quorum{began: now}
+	q.asking(now)
+	assert.False(t, q.isSettled(now.Add(settleTime)))
+}
+
 func TestSidecarLeavesABrokerToItsOwnSidecar(t *testing.T) {
 	simulate(t, 1, true, func(w *world) {
 		w.stop(2, testimony.Refuses)

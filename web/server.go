@@ -111,7 +111,7 @@ type Server struct {
 	peers  *client
 	survey survey
 	routes *http.ServeMux
-	// outrankedAt is when another sidecar last had the better claim to report on the cluster.
+	// outrankedAt is when a peer last fetched this sidecar's testimony, which only a sidecar with metadata does.
 	outrankedAt atomic.Pointer[time.Time]
 }
 

@@ -79,9 +79,10 @@ var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
 	result := refuted("No broker that the group depends on and has not reached since has changed a listener")
 	for _, on := range q.unreachedBrokers() {
 		c, hasChanged := q.lastListenerChange(on.broker)
-		moved := slices.IndexFunc(q.listenersOf(on.broker), func(l testimony.Listener) bool { return l.ReplacesWorking })
+		listeners := q.listenersOf(on.broker)
+		moved := slices.IndexFunc(listeners, func(l testimony.Listener) bool { return l.ReplacesWorking })
 		if !hasChanged && moved >= 0 && on.isCommonFactor { // polls show no such change
-			l := &q.listenersOf(on.broker)[moved]
+			l := &listeners[moved]
 			clause := fmt.Sprintf("broker %d now advertises its %s as %s", on.broker, nameOf(l), humanize.Escape(l.Address))
 			return on.lockedOut(clause, "The old address responded, and the new one does not.", correctListener)
 		}
@@ -90,7 +91,7 @@ var listenerChanged = &question{metadataLog, func(q *inquiry) fact {
 		}
 		stoppedWithIt := slices.ContainsFunc(q.restartsAtOnset(brokerStopping...), func(stop change) bool { return stop.Broker == on.broker }) &&
 			c.at >= q.onset.from && every(on.led, func(p partition) bool { return p.CommittedAt <= c.at })
-		isBroken := slices.ContainsFunc(q.listenersOf(on.broker), func(l testimony.Listener) bool {
+		isBroken := slices.ContainsFunc(listeners, func(l testimony.Listener) bool {
 			return l.Name == c.Name && l.ReplacesWorking
 		})
 		isRecent := c.at >= q.onset.from-longestFuse
@@ -126,15 +127,16 @@ func (q *inquiry) usuallyNeeds(id kafka.NodeID) bool {
 
 // A renewed certificate or a raised limit removes the evidence before the group has resumed.
 var listenerReconfigured = &question{metadataLog, func(q *inquiry) fact {
+	unreached := q.unreachedBrokers()
 	for _, c := range q.changesBetween(q.now-resumeTime, q.now, delta.ConfigChanged) {
 		isNeeded := func(on dependence) bool {
 			return c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", on.broker)
 		}
-		if limitsConnections(c.Name) && slices.ContainsFunc(q.unreachedBrokers(), isNeeded) {
+		if limitsConnections(c.Name) && slices.ContainsFunc(unreached, isNeeded) {
 			return hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ", which may have ended a fault.")
 		}
 	}
-	for _, on := range q.unreachedBrokers() {
+	for _, on := range unreached {
 		for _, l := range q.listenersOf(on.broker) {
 			if q.now-l.RenewedAt <= resumeTime {
 				return hinted(fmt.Sprintf("The expired certificate of broker %d's %s has just been renewed.", on.broker, nameOf(&l)))

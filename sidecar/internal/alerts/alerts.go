@@ -78,8 +78,8 @@ type Observation struct {
 	previouslyConfirmed map[notify.Key]time.Time
 	// clusterProblems holds the severity of each cluster problem, including those that another alert or sidecar reports.
 	// Unless seesAllProblems is set, it has only those that show without current metadata.
-	seesAllProblems          bool
 	clusterProblems          map[notify.Key]findings.Severity
+	seesAllProblems          bool
 	hasUnavailablePartitions bool
 	isReporter               *bool // see reportsCluster
 }

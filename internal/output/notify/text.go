@@ -15,8 +15,8 @@ func (a *Alert) Words() int {
 }
 
 // Word sets the alert's text from its Answer. It omits the least important parts until the text has at most MaxWords, because the
-// alert's link leads to all of them. It exceeds that length rather than omit an essential part, such as the cause. It keeps or replaces
-// the step as a whole, because any of its sentences may be a warning.
+// alert's link leads to all of them. It exceeds that length rather than omit the cause. It keeps or replaces the step as a whole,
+// because any of its sentences may be a warning.
 func (a *Alert) Word(date shortanswer.Dating) {
 	parts := a.Answer.Only(shortanswer.What, shortanswer.Lag, shortanswer.Remark, shortanswer.Impact, shortanswer.Suspect, shortanswer.Why)
 	others := a.Others
@@ -44,6 +44,12 @@ func (a *Alert) Word(date shortanswer.Dating) {
 	omitBeyond(shortanswer.BestGuess)
 	refer(a.Remedy, a.Explain+" # prints the command")
 	omitBeyond(shortanswer.Essential) // the step matters more than a guess
+	// The first sentence about a broker counts the unavailable partitions, so its impact only spells out what that means.
+	impact := shortanswer.Words(parts.Text(shortanswer.Impact, date))
+	if excess := a.Words() - MaxWords; a.Class == Cluster && 0 < excess && excess <= impact {
+		parts = parts.Only(shortanswer.What, shortanswer.Lag, shortanswer.Remark, shortanswer.Suspect, shortanswer.Why)
+		omitBeyond(shortanswer.Essential)
+	}
 	refer(runExplain, "")
 	if a.Class == Cluster && a.Words() > MaxWords { // unlike the groups of a merged alert, these are only its impact
 		others = ""

@@ -47,8 +47,12 @@ func TestWordOmitsTheLeastImportantPartsFirst(t *testing.T) {
 			why.Add(shortanswer.Why, shortanswer.Evidence, "One is slow.")
 			why.Add(shortanswer.Why, shortanswer.Detail, "Two are not.")
 		})
-		assert.Contains(t, a.Summary, "end. Writes fail. 5 groups are waiting.")
-		if state := a.Evidence + "|" + a.Command[:min(len(a.Command), 9)]; got == nil || got[len(got)-1] != state {
+		state := a.Evidence + "|" + a.Command[:min(len(a.Command), 9)]
+		if !strings.HasSuffix(a.Summary, "end. Writes fail. 5 groups are waiting.") {
+			assert.Equal(t, restore, a.Remedy, "only the step displaces the impact")
+			state += "|no impact"
+		}
+		if got == nil || got[len(got)-1] != state {
 			got = append(got, state)
 		}
 	}
@@ -59,6 +63,7 @@ func TestWordOmitsTheLeastImportantPartsFirst(t *testing.T) {
 		"Unknown, but possibly a pause or a hang.|kafka-acl",
 		"Unknown, but possibly a pause or a hang.|kraftside",
 		"|kraftside",
+		"|kraftside|no impact",
 		"|",
 	}, got)
 }

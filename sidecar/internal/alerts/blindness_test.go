@@ -76,6 +76,35 @@ func TestEachFailureDuringALostQuorumIsSent(t *testing.T) {
 	})
 }
 
+func TestLaterLossOfAllBrokersIsASecondOutage(t *testing.T) {
+	for after, want := range map[time.Duration]string{5 * time.Minute: "brokerDown critical 2", time.Hour: "clusterUnreachable critical"} {
+		t.Run(after.String(), func(t *testing.T) {
+			simulate(t, func(w *world) {
+				w.Topic("orders", 10)
+				w.moveTo(2, "$10")
+				contact := w.withTestimony()
+				w.setRunning(2, "$10", false)
+				w.watch(after)
+				require.Equal(t, []string{"brokerDown critical 2"}, w.active())
+				first := w.sent[w.firing[0]]
+
+				w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+				contact(&testimony.Contact{State: testimony.Refuses, HasWorked: true, Since: time.Now().UnixMilli()})
+				w.watch(time.Minute)
+				require.Equal(t, []string{want}, w.active())
+
+				// The notifier keeps an alert whose status is unknown.
+				w.firing = append(w.firing, first.Key)
+				w.sent[first.Key] = first
+				contact(nil)
+				w.MetadataProgress(metadatalog.Progress{})
+				w.watch(time.Minute)
+				assert.Equal(t, []string{"brokerDown critical 2"}, w.active())
+			})
+		})
+	}
+}
+
 func TestOwnProblemIsNoOutage(t *testing.T) {
 	simulate(t, func(w *world) {
 		contact := w.withTestimony()

@@ -102,7 +102,15 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	// Continuing a warning would escalate it, and page again for an outage that already has a critical alert.
 	severity := func(key notify.Key) findings.Severity { return findings.Severity(o.Sender.FiringAlert(key).Severity) }
 	sorting.Func(firing, func(x, y notify.Key) int {
-		return cmp.Or(severity(x).Compare(severity(y)), cmp.Compare(x.Broker, y.Broker))
+		switch bySeverity := severity(x).Compare(severity(y)); {
+		case bySeverity != 0:
+			return bySeverity
+		case x == a.Key:
+			return -1
+		case y == a.Key:
+			return 1
+		}
+		return cmp.Compare(x.Broker, y.Broker)
 	})
 	isQuorumLost := slices.ContainsFunc(o.Sender.Firing(), func(key notify.Key) bool { return key.Kind == "quorumLost" })
 	for _, key := range firing {
@@ -110,7 +118,9 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
 		isSameOutage := sharesBroker && a.Severity == string(findings.Critical) || isSameReplicationProblem(key, a.Key)
 		// Without a quorum, no broker takes over from another, so each one that fails is a further outage.
-		hasSpread := isQuorumLost && len(a.Brokers) > len(earlier.Brokers)
+		// So is the loss of the whole cluster long after a part of it, whose alert may have been acknowledged.
+		isLaterBlackout := a.Kind == string(rules.ClusterUnreachable) && a.Since.Sub(earlier.Since).Milliseconds() > maxMute
+		hasSpread := (isQuorumLost || isLaterBlackout) && len(a.Brokers) > len(earlier.Brokers)
 		if key != a.Key && (!isSameOutage || hasSpread) {
 			continue
 		}

@@ -24,7 +24,15 @@ type dependence struct {
 }
 
 // unreachedBrokers returns the running brokers that may account for the finding.
-func (q *inquiry) unreachedBrokers() (all []dependence) {
+func (q *inquiry) unreachedBrokers() []dependence {
+	if q.unreached == nil {
+		q.unreached = q.findUnreachedBrokers()
+	}
+	return q.unreached
+}
+
+func (q *inquiry) findUnreachedBrokers() []dependence {
+	all := []dependence{}
 	for b := range q.surroundings.image.Cluster().Brokers() {
 		id := b.ID
 		blocksAll := id == q.Coordinator && len(q.healthy) == 0

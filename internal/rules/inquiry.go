@@ -27,6 +27,7 @@ type inquiry struct {
 	users        map[string]bool       // see mayUse
 	placeholders *strings.Replacer     // see fill
 	departed     []departure.Departure // see recentDepartures
+	unreached    []dependence          // see unreachedBrokers
 	pods         *podInquiry           // nil unless the request has supplied the pods
 }
 

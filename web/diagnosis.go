@@ -47,6 +47,8 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist, or ACLs hide it", id.Name)
 	case id.Kind == subject.Topic:
 		return fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist", id.Name)
+	case isController(v.Image, id.NodeID()):
+		return fail(http.StatusNotFound, codeNotFound, "node %s is a controller, and no problem is known with the quorum", id.Name)
 	default:
 		return fail(http.StatusNotFound, codeNotFound, "%s is not registered", id)
 	}
@@ -64,11 +66,21 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+func isController(m *image.MetadataImage, id kafka.NodeID) bool {
+	_, exists := m.Cluster().Controller(id)
+	return exists
+}
+
 func advertisedHosts(m *image.MetadataImage, id kafka.NodeID) (hosts []string) {
-	b, exists := m.Cluster().Broker(id)
-	for i := 0; exists && i < len(b.EndPoints); i++ {
-		if host := b.EndPoints[i].Host; !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
+	var endPoints []image.EndPoint
+	if b, exists := m.Cluster().Broker(id); exists {
+		endPoints = b.EndPoints
+	} else if c, exists := m.Cluster().Controller(id); exists {
+		endPoints = c.EndPoints
+	}
+	for _, e := range endPoints {
+		if !slices.Contains(hosts, e.Host) {
+			hosts = append(hosts, e.Host)
 		}
 	}
 	return hosts

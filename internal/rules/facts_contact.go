@@ -61,6 +61,8 @@ type sight struct {
 	since int64
 	// goneVoters lists the voters whose listeners are known to have failed.
 	goneVoters []kafka.NodeID
+	// unreachedVoters lists those that used to respond, and whose failure may also be the witness's own.
+	unreachedVoters []kafka.NodeID
 }
 
 // minStill is longer than a controller failover, which takes controller.quorum.fetch.timeout.ms and an election.
@@ -105,8 +107,11 @@ func (d *diagnosis) sight() *sight {
 	}
 	for _, voter := range c.Quorum.Voters {
 		contact := bestContact(c.Testimony[voter.ID], func(n *testimony.Node) *testimony.Contact { return n.Controller })
-		if contact.Fails() && contact.State.IsRemote() || isGone(contact) {
+		switch {
+		case contact.Fails() && contact.State.IsRemote() || isGone(contact):
 			s.goneVoters = append(s.goneVoters, voter.ID)
+		case contact.Fails():
+			s.unreachedVoters = append(s.unreachedVoters, voter.ID)
 		}
 	}
 	// One broker whose offset does not advance may merely be cut off, together with its sidecar.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -57,7 +58,10 @@ func (d *diagnosis) checkQuorumLost() {
 		Summary:  "The controller quorum has had no leader that the brokers can reach for " + lasted,
 		Impact:   "Clients still work, but a failed broker cannot be replaced as leader.",
 		Evidence: "Requests to the controllers time out.",
-		Remedy:   "Bring a majority of the controllers back.",
+		Remedy:   describeQuorumRepair(q),
+	}
+	if len(s.unreachedVoters) > 0 {
+		text.Evidence += " kraftside can no longer reach " + someNodes("controller", s.unreachedVoters) + "."
 	}
 	if len(s.failing) > 0 {
 		text.Impact = fmt.Sprintf("%s %s down too, and no leader can be replaced.", capitalized(someNodes("broker", s.failing)), isOrAre(len(s.failing)))
@@ -74,6 +78,21 @@ func (d *diagnosis) checkQuorumLost() {
 	}
 	text.Remedy += " Do not restart a running broker."
 	d.add(f, text)
+}
+
+// describeQuorumRepair returns the step for a quorum of which no voter is known to have failed.
+func describeQuorumRepair(q health.Quorum) string {
+	var voters []kafka.NodeID
+	for _, voter := range q.Voters {
+		voters = append(voters, voter.ID)
+	}
+	switch len(voters) {
+	case 0:
+		return "Bring a majority of the controllers back."
+	case q.Majority():
+		return "Bring " + someNodes("controller", voters) + " back."
+	}
+	return fmt.Sprintf("Make sure that at least %d of %s are running.", q.Majority(), someNodes("controller", voters))
 }
 
 func (d *diagnosis) checkBrokerUnresponsive() {

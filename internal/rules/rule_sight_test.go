@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
@@ -93,6 +96,29 @@ func TestQuorumLost(t *testing.T) {
 			c.contact(testimony.Responds, func(c *testimony.Contact) { c.StillSince = c.Since }, 1, 2, 3)
 		}, nil},
 	})
+}
+
+func TestLostQuorumIsTheAnswerAboutEveryNode(t *testing.T) {
+	c := newTestCluster(t)
+	for id := 7; id <= 9; id++ {
+		c.Metadata(fmt.Sprintf(`RegisterControllerRecord {"controllerId":%d}`, id))
+	}
+	_, exists := c.checker().CheckSubject(subject.OfBroker(8))
+	assert.False(t, exists, "a dedicated controller of a healthy quorum")
+
+	c.Testimony.Update(8, func(n *testimony.Node) {
+		n.Controller = &testimony.Contact{State: testimony.Unreachable, HasWorked: true}
+	})
+	c.goBlind()
+	c.contact(testimony.Responds, withoutControllers, 1, 2, 3)
+	c.pass(untilChecked)
+	for _, id := range []subject.ID{subject.OfBroker(1), subject.OfBroker(8), subject.OfTopic("orders")} {
+		assert.Equal(t, []string{"critical quorumLost: the cluster"}, c.outlines(id), "%v", id)
+	}
+	assert.Empty(t, c.outlines(subject.OfBroker(5)))
+	answer := c.checker().CheckCluster().Findings[0].Answer
+	assert.Equal(t, "Requests to the controllers time out. kraftside can no longer reach controller 8.", answer.Why)
+	assert.Equal(t, "Make sure that at least 2 of controllers 7, 8 and 9 are running. Do not restart a running broker.", answer.Next)
 }
 
 func TestBrokerUnresponsive(t *testing.T) {

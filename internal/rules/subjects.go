@@ -44,7 +44,8 @@ func CheckState(state *ClusterState, now int64) Report {
 	return diagnoseAll(common, state, slices.Compact(brokers)).roots()
 }
 
-// CheckSubject diagnoses a broker or a topic, and reports whether it exists. For the cluster, it is CheckCluster.
+// CheckSubject diagnoses a broker or a topic, and reports whether it exists. For the cluster, it is CheckCluster. A dedicated
+// controller counts as a broker only while the quorum has a problem.
 func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
 	c.addVictims()
 	cluster := c.diagnoseCluster()
@@ -53,11 +54,11 @@ func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
 		return cluster.roots(), true
 	case subject.Topic:
 		_, exists = c.view.Image.Topics().ByName(id.Name)
-		return diagnoseSubject(c.commonFacts(), cluster.state, id).Report, exists
+		return cluster.withBlindingOutage(diagnoseSubject(c.commonFacts(), cluster.state, id).Report), exists
 	}
 	i := slices.IndexFunc(cluster.all, func(d *diagnosis) bool { return d.subject == id })
 	if i < 0 {
-		return Report{}, false
+		return cluster.aboutVoter(id.NodeID())
 	}
 	r = cluster.all[i].Report
 	if slices.ContainsFunc(cluster.all[0].Findings, isUnattributed) {
@@ -65,11 +66,36 @@ func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
 			Condition: "whether it causes the cluster's problem", Reason: "see kraftside explain --cluster",
 		})
 	}
-	return r, true
+	return cluster.withBlindingOutage(r), true
+}
+
+// withBlindingOutage adds the outage that hides the metadata to a report without a problem, which would otherwise say only
+// that nothing is known.
+func (cluster *clusterDiagnosis) withBlindingOutage(r Report) Report {
+	i := slices.IndexFunc(cluster.all[0].Findings, func(f Finding) bool { return f.rule.IsFirsthand })
+	if i >= 0 && !slices.ContainsFunc(r.Findings, isProblem) {
+		r.Findings = slices.Concat(cluster.all[0].Findings[i:i+1], r.Findings)
+	}
+	return r
+}
+
+// aboutVoter returns the problems of the quorum, and reports whether it has any and the node is one of its voters.
+func (cluster *clusterDiagnosis) aboutVoter(id kafka.NodeID) (r Report, exists bool) {
+	if cluster.state == nil || !slices.ContainsFunc(cluster.state.Quorum.Voters, func(v health.Voter) bool { return v.ID == id }) {
+		return r, false
+	}
+	for _, f := range cluster.all[0].Findings {
+		if f.rule.IsFirsthand || f.Kind == quorumDegraded {
+			r.Findings = append(r.Findings, f)
+		}
+	}
+	return r, len(r.Findings) > 0
 }
 
 // isUnattributed reports whether any running broker may be at fault for a finding about the cluster.
-func isUnattributed(f Finding) bool { return f.ExplainedBy.IsZero() && f.Brokers == nil }
+func isUnattributed(f Finding) bool {
+	return f.ExplainedBy.IsZero() && f.Brokers == nil && !f.rule.IsFirsthand
+}
 
 func (c *Checker) diagnoseCluster() *clusterDiagnosis {
 	if c.cluster != nil {

@@ -55,7 +55,7 @@ func (m *replay) sampleSubjects(t *testing.T, client *http.Client) {
 	}
 	for _, topic := range topicsToSample(m.recording, time.Now().Truncate(topicTurn)) {
 		if d := diagnose(t, client, Topic(topic)); d != nil {
-			add(Topic(topic), *d)
+			add(Topic(topic), d.about(Topic(topic))) // it may also repeat a finding about the cluster, which was sampled above
 		}
 	}
 }

@@ -110,6 +110,7 @@ type SubjectDiagnosis struct {
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
 	// Diagnosis holds the findings. For the cluster, it includes the findings about its brokers, but none that another one explains.
+	// For a subject without a problem, it includes an outage of the cluster that hides the metadata.
 	Diagnosis Diagnosis `json:"diagnosis"`
 	// Incidents lists the subject's incidents, latest start first.
 	Incidents []Incident `json:"incidents"`

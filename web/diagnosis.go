@@ -38,7 +38,7 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	report, exists := s.checker(v).CheckSubject(id)
-	notCurrent := api.MetadataNotCurrent(v, now)
+	notCurrent := subjectNotCurrent(v, id, now)
 	switch {
 	case exists:
 	case len(notCurrent) > 0:

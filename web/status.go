@@ -76,7 +76,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		Metadata:       api.NewMetadataStatus(v, call(s.o.MetadataSource), now),
 		Groups:         api.NewGroupsStatus(v, s.o.GroupsSource, now),
 		Kafka:          api.NewKafkaStatus(v.Image),
-		NotCurrent:     api.NewNotCurrent(v, v.Freshness(now)),
+		NotCurrent:     attributedNotCurrent(v, now),
 		Peers:          []api.PeerStatus{},
 		OpenRebalances: api.NewOpenRebalances(v),
 		Busiest:        api.NewBusiest(v, now),

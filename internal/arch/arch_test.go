@@ -154,6 +154,10 @@ var layers = map[string]layer{
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
 		imports: []string{"internal/facts/isrshrink", "internal/facts/lagarchive", "internal/evidence/connect", "brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/facts/baseline", "internal/answer/incident", "internal/process/rowvalue", "internal/evidence/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
 
+	"internal/answer/ownproblem": {
+		why:     "decides whether outdated data is kraftside's own problem",
+		imports: []string{"groups/offsetslog", "internal/answer/incident", "metadatalog", "pipeline"}},
+
 	"lag": {
 		why:     "tracks consumer lag in messages and in time, and forecasts its consequences",
 		imports: []string{"internal/facts/steady", "internal/answer/incident", "internal/evidence/pollreport", "internal/connection/inflight", "internal/facts/lagarchive", "internal/facts/baseline", "brokerconfig", "image", "groups", "rebalance", "pipeline"}},
@@ -184,7 +188,7 @@ var layers = map[string]layer{
 	"web/ui": {why: "embeds and serves the web UI", imports: []string{"docs"}},
 	"web": {
 		why:     "HTTP server: health, metrics, and the JSON API for one sidecar or, through its peers, for all",
-		imports: []string{"brokerconfig", "internal/facts/lagarchive", "internal/output/report", "internal/facts/authority", "internal/connection/loopback", "internal/process/pause", "findings", "health", "lag", "internal/process/reload", "web/api", "internal/process/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/output/display", "internal/answer/incident"}},
+		imports: []string{"brokerconfig", "internal/facts/lagarchive", "internal/answer/ownproblem", "internal/output/report", "internal/facts/authority", "internal/connection/loopback", "internal/process/pause", "findings", "health", "lag", "internal/process/reload", "web/api", "internal/process/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/output/display", "internal/answer/incident"}},
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
@@ -192,7 +196,7 @@ var layers = map[string]layer{
 	"sidecar/internal/logtail": {
 		why: "follows a broker's application log in files or datagrams", imports: []string{"internal/process/pause"}},
 	"sidecar/internal/contact": {why: "checks whether brokers and controllers respond, and when their certificates expire",
-		imports: []string{"delta", "image", "pipeline", "internal/connection/inflight", "internal/connection/kafkaclient", "internal/connection/refusal", "internal/process/pause"}},
+		imports: []string{"delta", "groups/offsetslog", "image", "pipeline", "internal/connection/inflight", "internal/connection/kafkaclient", "internal/connection/refusal", "internal/process/pause"}},
 	"sidecar/internal/connectstatus": {
 		why:     "reads a Kafka Connect status topic",
 		imports: []string{"internal/connection/backpressure", "internal/connection/inflight", "image", "internal/evidence/connect", "internal/recordbatch", "internal/connection/refusal"}},
@@ -212,7 +216,7 @@ var layers = map[string]layer{
 		why: "measures how far out-of-sync replicas are behind their leaders", imports: []string{"health"}},
 	"sidecar/internal/alerts": {
 		why:     "decides which findings, rebalances and cluster problems a sidecar sends notifications about",
-		imports: []string{"metadatalog", "groups/offsetslog", "image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
+		imports: []string{"internal/answer/ownproblem", "image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
 		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
@@ -384,7 +388,7 @@ func TestNoUnusedImports(t *testing.T) {
 
 // readersOfState lists the packages under the top-level internal directory that examine the cluster's state, or its API form.
 var readersOfState = []string{
-	"internal/facts/isrshrink",
+	"internal/facts/isrshrink", "internal/answer/ownproblem",
 	"internal/evidence/applog", "internal/evidence/serverlog", "internal/evidence/workload", "internal/rules", "internal/output/report",
 }
 

@@ -33,6 +33,9 @@ type NotCurrent struct {
 	Since *Time `json:"since"`
 	// Partitions are the affected partitions of __consumer_offsets. The field is absent if all are affected.
 	Partitions []int32 `json:"partitions,omitempty"`
+	// OwnProblem is true if the cause is known to be kraftside's credentials, permissions, settings or network. Only /v1/status and
+	// /v1/diagnosis set it.
+	OwnProblem bool `json:"ownProblem,omitempty"`
 }
 
 // NewNotCurrent returns the reasons why the data in v is not current, or nil if it is current.

@@ -39,6 +39,9 @@ func (s *Scope) Warn(t *display.Text) {
 	}
 	all := distinctReasons(s.NotCurrent)
 	shown := shownReasons(t, all)
+	if s.isOwnProblem() {
+		t.Sentence("", t.Bold(ownProblem), 2)
+	}
 	for _, r := range shown {
 		t.Printf("%s%s\n", t.Yellow(humanize.Escape(r.What)), sidecarsText(s.NotCurrent, r))
 		t.Sentence("  ", humanize.Escape(r.Do), 2)
@@ -48,6 +51,22 @@ func (s *Scope) Warn(t *display.Text) {
 	}
 	t.Sentence("", t.Bold(consequence(t, s.NotCurrent)), 2)
 	t.Printf("\n")
+}
+
+const ownProblem = "This is kraftside's own problem, not a sign of a Kafka outage:"
+
+// isOwnProblem reports whether the first reason of every affected sidecar is kraftside's own problem. Later reasons are usually its
+// effects.
+func (s *Scope) isOwnProblem() bool {
+	for i, n := range s.NotCurrent {
+		isSameSidecar := func(other api.NotCurrent) bool {
+			return other.Broker == n.Broker || other.Broker != nil && n.Broker != nil && *other.Broker == *n.Broker
+		}
+		if !n.OwnProblem && !slices.ContainsFunc(s.NotCurrent[:i], isSameSidecar) {
+			return false
+		}
+	}
+	return true
 }
 
 func distinctReasons(all []api.NotCurrent) (reasons []api.Reason) {

@@ -1,10 +1,13 @@
 package command
 
 import (
+	"cmp"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -344,6 +347,43 @@ func TestShortInterruptionsAreCurrent(t *testing.T) {
 		status, body := requestRoute(t, url, route)
 		assert.NotEqual(t, http.StatusServiceUnavailable, status, route)
 		assert.NotContains(t, body, "notCurrent", route)
+	}
+}
+
+func TestOwnProblemIsNamed(t *testing.T) {
+	metadataFails := func(kind metadatalog.ProblemKind, err error) func(*webtest.Cluster) {
+		return func(c *webtest.Cluster) {
+			p := controllerProblem(kind, c.Now())
+			p.Err = cmp.Or(err, p.Err)
+			c.MetadataProgress(metadatalog.Progress{Problem: p})
+		}
+	}
+	groupsFail := func(kind offsetslog.ProblemKind) func(*webtest.Cluster) {
+		return func(c *webtest.Cluster) { c.GroupsProgress(partitionProblem(kind, c.Now())) }
+	}
+	expired := &net.OpError{Op: "remote error", Err: errors.New("tls: expired certificate")}
+	for name, test := range map[string]struct {
+		fail  func(*webtest.Cluster)
+		isOwn bool
+	}{
+		"the controllers reject kraftside":   {metadataFails(metadatalog.NotAuthorized, nil), true},
+		"the client certificate has expired": {metadataFails(metadatalog.Unreachable, expired), true},
+		"the address is another cluster's":   {metadataFails(metadatalog.WrongCluster, nil), true},
+		"the brokers reject kraftside":       {groupsFail(offsetslog.NotAuthorized), true},
+		"the server has a new CA":            {metadataFails(metadatalog.Unreachable, x509.UnknownAuthorityError{}), false},
+		"the controllers do not respond":     {metadataFails(metadatalog.Unreachable, nil), false},
+		"a broker does not respond":          {groupsFail(offsetslog.Unreachable), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := billingCluster(t, forAllGroups(t))
+			test.fail(c)
+			c.Wait(time.Minute)
+			url := serveCluster(t, c)
+			for _, command := range []string{"status", "explain --cluster"} {
+				o := runLine(command + " --server " + url)
+				assert.Equal(t, test.isOwn, strings.Contains(o.stdout, "kraftside's own problem"), "%s\n%s", command, o.stdout)
+			}
+		})
 	}
 }
 

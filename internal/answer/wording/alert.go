@@ -27,11 +27,11 @@ func (s PartitionSample) Describe(singular, plural string) string {
 
 // MetadataUnavailable reports that neither a sidecar nor the peers that it can reach have current metadata. what and do
 // are the reason and the advice that /readyz gives.
-// isOwnFault is set if Kafka is known to work.
+// isOwnFault is set if the cause is known to be on kraftside's side.
 func MetadataUnavailable(what, do string, isOwnFault bool) Diagnosis {
 	place := "It may be cut off or misconfigured, and cannot tell whether Kafka works."
 	if isOwnFault {
-		place = "Kafka responds, so this is kraftside's own problem."
+		place = "This is kraftside's own problem, not a sign of a Kafka outage."
 	}
 	return Diagnosis{
 		Summary:  "kraftside cannot read current cluster metadata, so it cannot detect new problems",

@@ -28,6 +28,12 @@ func (e *fileError) Error() string { return e.settings + ": " + e.err.Error() }
 
 func (e *fileError) Unwrap() error { return e.err }
 
+// LacksCredential marks the errors that are kraftside's own problem, for package ownproblem.
+func (*fileError) LacksCredential()     {}
+func (*tokenError) LacksCredential()    {}
+func (*awsError) LacksCredential()      {}
+func (*kerberosError) LacksCredential() {}
+
 func (a *Access) fileError(err error, settings ...string) error {
 	for i := range settings {
 		settings[i] = a.set(settings[i])

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/ownproblem"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/authority"
@@ -43,7 +44,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			}
 		}
 	}
-	if !hasOutage && !o.hadOutage() {
+	if !hasOutage && !ownproblem.HadOutage(o.view, o.now) {
 		all = append(all, o.blindnessAlerts()...)
 	}
 	return all

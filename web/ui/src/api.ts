@@ -816,6 +816,7 @@ export interface NotCurrent {
   state: string;
   since: string | null;
   partitions?: Array<number>;
+  ownProblem?: boolean;
 }
 
 export interface Notification {

@@ -22,7 +22,7 @@ func (s *Sidecar) newContacts() *contact.Watcher {
 		return nil
 	}
 	c := contact.Config{
-		View: s.View, Testimony: s.testimony, Local: kafka.NoNode,
+		View: s.View, Testimony: s.testimony, Local: kafka.NoNode, Bootstrap: s.config.Kafka.Bootstrap,
 		Brokers:     s.networkOf(s.clients.brokerAccess, s.clients.budget),
 		Controllers: s.networkOf(s.clients.controllerAccess, nil),
 		IsHurried:   func() bool { return s.isOneShot() && !s.hasAnswered.Load() },

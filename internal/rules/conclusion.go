@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -39,8 +40,12 @@ func (q *inquiry) conclude() {
 		isSuspect := slices.ContainsFunc(named, func(j judgment) bool { return j.hypothesis == all[i].hypothesis })
 		f.Differential.Candidates = append(f.Differential.Candidates, q.candidate(&all[i], isSuspect))
 	}
+	if lead == nil && f.rule.IsFirsthand { // what the witness has seen says more than a list of suspects
+		return
+	}
 	if lead == nil {
 		f.what, f.why = cmp.Or(f.Text.Headline, f.Text.Summary), describeSuspects(f.Kind, named)
+		q.addFailedContact()
 	}
 	switch {
 	case lead == nil && len(named) > 0 && named[0].condition != "":
@@ -66,6 +71,16 @@ func (q *inquiry) conclude() {
 		}
 	case lead != nil && lead.clause != "":
 		q.leadWith(lead, all)
+	}
+}
+
+// addFailedContact says how the address of a broker fails, if that supports no cause.
+func (q *inquiry) addFailedContact() {
+	if q.finding.Kind != "brokerDown" {
+		return
+	}
+	if c := q.cluster.lastingContact(q.broker(), testimony.Closes, testimony.Hangs); c != nil {
+		q.finding.why.AddMomentary(shortanswer.Why, shortanswer.Evidence, describeContact(c))
 	}
 }
 

@@ -247,7 +247,7 @@ var listenerHasFailed = &question{currentState, func(q *inquiry) (result fact) {
 	for _, on := range q.unreachedBrokers() {
 		listeners := q.listenersOf(on.broker)
 		failed := slices.IndexFunc(listeners, func(l testimony.Listener) bool {
-			return l.HasWorked && l.State != testimony.Responds && l.At >= q.onset.from
+			return l.HasWorked && l.State.IsFailure() && l.At >= q.onset.from
 		})
 		if failed < 0 {
 			continue

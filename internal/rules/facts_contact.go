@@ -55,8 +55,10 @@ type sight struct {
 	failing, still []kafka.NodeID
 	// isAllDown is set if no broker responds, and isQuorumLost if those that do have lost the controllers.
 	isAllDown, isQuorumLost bool
-	// areRunning is set if none responds, although the controllers still hear from them.
+	// areRunning is set if none responds, although the controllers still hear from them, or Kafka responds at another address.
 	areRunning bool
+	// respondsAt is that address, or "".
+	respondsAt string
 	// since is the time from which either is known.
 	since int64
 	// goneVoters lists the voters whose listeners are known to have failed.
@@ -120,19 +122,32 @@ func (d *diagnosis) sight() *sight {
 	switch {
 	case d.outdatedMetadata && responding == 0 && unproven == 0 && len(s.failing) > 0:
 		s.isAllDown, s.since = true, lastFailure
+		s.respondsAt = c.respondingAddress(s.failing, lastFailure)
+		s.areRunning = s.respondsAt != ""
 	case isWidespread && c.isQuorumSilent():
 		s.isQuorumLost, s.since = true, firstStill
 	}
 	return s
 }
 
+// respondingAddress returns an address at which Kafka has responded since the given time, while the brokers' listeners failed, or "".
+func (s *ClusterState) respondingAddress(brokers []kafka.NodeID, since int64) string {
+	for _, id := range brokers {
+		c := s.contactWith(id)
+		if address := cmp.Or(c.Bootstrap, c.OtherListener); address != "" && c.At >= since {
+			return address
+		}
+	}
+	return ""
+}
+
 // minRefusal is how long a broker must refuse connections to show that it is running. The controller would have fenced a dead one.
 const minRefusal = 30 * second
 
-// isRefusingWhileRunning reports whether the metadata lists a broker as running, although it has long refused connections.
+// isRefusingWhileRunning reports whether the metadata lists a broker as running, although it has long refused or closed connections.
 func (s *ClusterState) isRefusingWhileRunning(id kafka.NodeID) bool {
 	c := s.contactWith(id)
-	if s.isDown(id) || !c.Fails() || c.State != testimony.Refuses {
+	if s.isDown(id) || !c.Fails() || c.State != testimony.Refuses && c.State != testimony.Closes {
 		return false
 	}
 	since := max(c.Since, c.InLogSince)
@@ -215,7 +230,14 @@ func describeFailure(state testimony.State, isPlural bool) string {
 
 // describeContact returns the sentence on how an address fails.
 func describeContact(c *testimony.Contact) string {
-	return "Its address " + humanize.Escape(c.Address) + " " + describeFailure(c.State, false) + "."
+	failure := "Its address " + humanize.Escape(c.Address) + " " + describeFailure(c.State, false)
+	switch {
+	case c.OtherListener != "":
+		return failure + ", but it responds at " + humanize.Escape(c.OtherListener) + "."
+	case c.State == testimony.Closes:
+		return failure + ", as a proxy does if it cannot reach the broker."
+	}
+	return failure + "."
 }
 
 // commonState returns the state that the given brokers share, or "".
@@ -238,16 +260,4 @@ func listenersOf(witnesses []testimony.Node) []testimony.Listener {
 // nameOf returns how to refer to a listener, whose name polled metadata lacks.
 func nameOf(l *testimony.Listener) string {
 	return "listener " + humanize.Escape(cmp.Or(l.Name, l.Address))
-}
-
-// ControllersRespond reports whether any witness has reached the controllers through a broker.
-func ControllersRespond(all testimony.Snapshot) bool {
-	for _, witnesses := range all {
-		for i := range witnesses {
-			if c := witnesses[i].Contact; c != nil && c.State == testimony.Responds && (c.Advances || c.Quorum == testimony.Responds) {
-				return true
-			}
-		}
-	}
-	return false
 }

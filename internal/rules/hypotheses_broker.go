@@ -82,7 +82,10 @@ var respondsWhileFenced = &question{currentState, func(q *inquiry) fact {
 
 var acceptsSilently = &question{currentState, func(q *inquiry) fact {
 	c := q.cluster.lastingContact(q.broker(), testimony.Hangs)
-	if q.ask(isSingleOutage).is != isTrue || c == nil || c.HasRefused { // a proxy, or a broker that binds its port before it is ready
+	if q.ask(isSingleOutage).is != isTrue || c == nil || c.OtherListener != "" {
+		return fact{}
+	}
+	if c.HasRefused { // a proxy, or a broker that binds its port before it is ready
 		return fact{}
 	}
 	return event("its process is frozen", describeContact(c))
@@ -90,7 +93,7 @@ var acceptsSilently = &question{currentState, func(q *inquiry) fact {
 
 var refusesConnections = &question{currentState, func(q *inquiry) fact {
 	c := q.cluster.lastingContact(q.broker(), testimony.Refuses, testimony.UnknownHost)
-	if q.ask(isSingleOutage).is != isTrue || c == nil {
+	if q.ask(isSingleOutage).is != isTrue || c == nil || c.OtherListener != "" {
 		return fact{}
 	}
 	if !q.outdatedMetadata && q.cluster.refusesWhileRunning() { // so a refusal may come from a proxy

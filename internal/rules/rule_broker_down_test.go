@@ -20,9 +20,10 @@ func TestBrokerDown(t *testing.T) {
 			c.crash(2)
 			c.contact(testimony.Hangs, func(c *testimony.Contact) { c.HasRefused = true }, 2)
 		}, harmless},
-		"a running broker refuses too": {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 1, 2) }, harmless},
-		"it is cut off":                {func(c *testCluster) { c.crash(2); c.contact(testimony.Responds, nil, 2) }, harmless},
-		"its address never worked":     {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, neverWorked, 2) }, harmless},
+		"a running broker refuses too":      {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 1, 2) }, harmless},
+		"its proxy completes the handshake": {func(c *testCluster) { c.crash(2); c.contact(testimony.Accepts, nil, 2) }, harmless},
+		"it is cut off":                     {func(c *testCluster) { c.crash(2); c.contact(testimony.Responds, nil, 2) }, harmless},
+		"its address never worked":          {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, neverWorked, 2) }, harmless},
 		"it has the only replica": {func(c *testCluster) { c.crash(3) }, []string{
 			"critical brokerDown: broker 3", "critical offlinePartitions: the cluster (effect of brokerDown)",
 			"warning underReplicated: the cluster (effect of brokerDown)",

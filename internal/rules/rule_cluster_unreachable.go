@@ -41,9 +41,6 @@ func (d *diagnosis) checkClusterUnreachable() {
 		Summary: "Kafka is down: no broker has responded for " + lasted, Impact: "Clients can neither read nor write.",
 		Remedy: "Read the end of each broker's log, and start those that have exited. If none has, check any proxy in between.",
 	}
-	if len(s.goneVoters) > 0 || d.hadLostQuorum(s.since) {
-		text.Remedy = "Start the controllers, and then the brokers. If one fails again, read the end of its log."
-	}
 	if s.since-f.Since > fencingDelay {
 		text.Summary = "Kafka is down: no broker responds, after failures for " + lasted
 	}
@@ -64,16 +61,59 @@ func (d *diagnosis) checkClusterUnreachable() {
 		text.Impact = "Unless only kraftside's own network has failed, clients can neither read nor write."
 		text.Remedy = "Check the brokers' hosts and the network."
 	}
+	// Something accepts the connections: a proxy that has lost the brokers, or brokers at a connection limit.
+	if state == testimony.Closes {
+		f.Confidence = rebalance.Likely
+		text.Summary = "Kafka is unreachable: no broker has responded for " + lasted
+		text.Impact = probableImpact
+		text.Remedy = "Start the brokers that have exited. If none has, check any proxy in between, and their connection limits."
+	}
+	if len(s.goneVoters) > 0 || d.hadLostQuorum(s.since) {
+		text.Remedy = describeRestart(state)
+	}
 	if s.areRunning {
 		f.Confidence = rebalance.Likely
-		text.Summary = "Kafka is unreachable: its brokers are running, but have refused connections for " + lasted
-		text.Impact = "Clients of that listener can neither read nor write."
-		text.Evidence = "One such address is " + humanize.Escape(d.cluster.contactWith(s.failing[0]).Address) + "."
-		text.Remedy = "Check the load balancer, proxy or firewall in front of them. Do not restart the brokers."
+		f.clause = "no broker responds at its advertised address"
+		text = d.describeBlockedListener(s, lasted)
 	} else {
 		d.addCauseOfOutages(&text, s.failing)
 	}
 	d.add(f, text)
+}
+
+// probableImpact allows for a fault that affects only kraftside's connections.
+const probableImpact = "Clients of that listener can probably neither read nor write."
+
+// describeRestart returns the step for an outage that includes the controllers, without which no broker can start.
+func describeRestart(state testimony.State) string {
+	if state == testimony.Unreachable || state == testimony.UnknownHost {
+		return "Check the hosts and the network. Restore the controllers first, and then the brokers."
+	}
+	return "Start the controllers, and then the brokers. If one fails again, read the end of its log."
+}
+
+// describeBlockedListener returns the text for a cluster that is running, although one listener fails on all brokers.
+func (d *diagnosis) describeBlockedListener(s *sight, lasted string) findingText {
+	first := d.cluster.contactWith(s.failing[0])
+	address := humanize.Escape(first.Address)
+	text := findingText{
+		Summary:  "Kafka is unreachable: its brokers are running, but have refused connections for " + lasted,
+		Impact:   "Clients of that listener can neither read nor write.",
+		Evidence: "One such address is " + address + ".",
+		Remedy:   "Check the load balancer, proxy or firewall in front of them. Do not restart the brokers.",
+	}
+	if first.State == testimony.Closes {
+		text.Summary = "Kafka is unreachable: its brokers are running, but connections to them have been closed for " + lasted
+		text.Impact = probableImpact
+		text.Remedy = "Check the proxy in front of them, and their connection limits. Do not restart the brokers."
+	}
+	if s.respondsAt != "" {
+		text.Summary = "Kafka is running, but its advertised addresses have not responded for " + lasted
+		text.Impact = probableImpact
+		text.Evidence = address + " " + describeFailure(first.State, false) + ", but " + humanize.Escape(s.respondsAt) + " responds."
+		text.Remedy = "Check the proxy or firewall in front of the brokers. Do not restart them."
+	}
+	return text
 }
 
 // hadLostQuorum reports whether the quorum was lost when the last broker failed. Only a running broker can show that.

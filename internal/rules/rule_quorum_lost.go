@@ -111,7 +111,11 @@ func (d *diagnosis) checkBrokerUnresponsive() {
 		Impact:   "The partitions that it leads are unavailable.",
 		Evidence: describeContact(contact), Remedy: "Read the end of its log, and start it if it has exited.",
 	}
-	if s.isQuorumLost {
+	if contact.OtherListener != "" {
+		text.Summary += " on one listener"
+		text.Impact = "Clients of that listener cannot use the partitions that it leads."
+		text.Remedy = "Check the load balancer, proxy or firewall in front of it. Do not restart the broker."
+	} else if s.isQuorumLost {
 		text.Impact = "Its partitions are unavailable, because no controller can replace it."
 		f.addendum.Remedy = "Restore the controller quorum first, without which the broker cannot start. Do not restart another broker."
 	}

@@ -31,6 +31,15 @@ func TestClusterUnreachable(t *testing.T) {
 		"all are frozen":                       {blindWith(testimony.Hangs, nil), outage},
 		"addresses that never worked":          {blindWith(testimony.Unreachable, neverWorked), nil},
 		"kraftside's credentials are rejected": {blindWith(testimony.Responds, nil), nil},
+		"only a proxy is known to respond":     {blindWith(testimony.Accepts, nil), nil},
+		"a proxy closes all connections":       {blindWith(testimony.Closes, nil), outage},
+		"the bootstrap address responds":       {blindWith(testimony.Refuses, func(c *testimony.Contact) { c.Bootstrap = "kafka:9092" }), outage[:1]},
+		"the bootstrap address responded before the last failure": {func(c *testCluster) {
+			c.goBlind()
+			c.contact(testimony.Refuses, func(c *testimony.Contact) { c.Bootstrap, c.At = "kafka-3:9092", c.Since }, 1, 2)
+			c.pass(time.Second)
+			c.contact(testimony.Refuses, nil, 3)
+		}, outage},
 		"only the local broker responds": {func(c *testCluster) {
 			c.goBlind()
 			c.contact(testimony.Responds, advancing, 1)
@@ -40,7 +49,13 @@ func TestClusterUnreachable(t *testing.T) {
 			c.goBlind()
 			c.contact(testimony.Refuses, nil, 1)
 		}, nil},
-		"the load balancer has failed": {func(c *testCluster) { c.contact(testimony.Refuses, whileInLog, 1, 2, 3) }, outage[:1]},
+		"the load balancer has failed":         {func(c *testCluster) { c.contact(testimony.Refuses, whileInLog, 1, 2, 3) }, outage[:1]},
+		"a proxy has lost the running brokers": {func(c *testCluster) { c.contact(testimony.Closes, whileInLog, 1, 2, 3) }, outage[:1]},
+		"the controllers have left DNS too": {func(c *testCluster) {
+			c.Metadata(`RegisterControllerRecord {"controllerId":7}`)
+			c.Testimony.Update(7, func(n *testimony.Node) { n.Controller = &testimony.Contact{State: testimony.UnknownHost} })
+			blindWith(testimony.UnknownHost, nil)(c)
+		}, outage},
 		"the controllers have yet to fence the dead brokers": {func(c *testCluster) {
 			c.contact(testimony.Refuses, func(c *testimony.Contact) { c.InLogSince = c.At }, 1, 2, 3)
 		}, nil},
@@ -122,13 +137,19 @@ func TestLostQuorumIsTheAnswerAboutEveryNode(t *testing.T) {
 }
 
 func TestBrokerUnresponsive(t *testing.T) {
-	testClusterRule(t, brokerUnresponsive, clusterCases{
-		"a broker exits during a lost quorum": {func(c *testCluster) {
+	twoOutages := []string{"critical quorumLost: the cluster", "critical brokerUnresponsive: broker 3"}
+	duringLostQuorum := func(state testimony.State, revise func(*testimony.Contact)) func(*testCluster) {
+		return func(c *testCluster) {
 			c.goBlind()
 			c.contact(testimony.Responds, withoutControllers, 1, 2)
 			c.pass(time.Minute)
-			c.contact(testimony.Refuses, nil, 3)
-		}, []string{"critical quorumLost: the cluster", "critical brokerUnresponsive: broker 3"}},
+			c.contact(state, revise, 3)
+		}
+	}
+	testClusterRule(t, brokerUnresponsive, clusterCases{
+		"a broker exits during a lost quorum": {duringLostQuorum(testimony.Refuses, nil), twoOutages},
+		"its proxy closes connections":        {duringLostQuorum(testimony.Closes, nil), twoOutages},
+		"its other listener responds":         {duringLostQuorum(testimony.Refuses, func(c *testimony.Contact) { c.OtherListener = "kafka-3:9091" }), twoOutages},
 		"a sidecar has lost its own broker, whose peers report that": {func(c *testCluster) {
 			c.goBlind()
 			c.contact(testimony.Refuses, nil, 3)

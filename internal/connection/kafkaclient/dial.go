@@ -34,7 +34,7 @@ func (a *Access) dial(ctx context.Context, network, address string) (net.Conn, e
 	if !a.UsesTLS() {
 		conn, err := a.connect(ctx, network, address)
 		if err == nil {
-			a.attempts.note(address, Attempt{State: testimony.Responds})
+			a.attempts.note(address, Attempt{State: testimony.Accepts})
 		}
 		return conn, err
 	}

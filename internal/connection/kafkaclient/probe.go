@@ -46,8 +46,8 @@ func (a *attempts) note(address string, result Attempt) {
 	a.byAddress[address] = result
 }
 
-// LastAttempt returns the result of the last call of Dial for an address, or zero. Without TLS, Responds only means that the
-// connection was accepted.
+// LastAttempt returns the result of the last call of Dial for an address, or zero. Its state is never Responds, because Dial
+// sends no request.
 func (a *Access) LastAttempt(address string) Attempt {
 	a.attempts.mu.Lock()
 	defer a.attempts.mu.Unlock()
@@ -60,11 +60,14 @@ func (a *Access) UsesTLS() bool { return a.security.TLS.Enabled == config.On }
 // probeTimeout limits each of a probe's two steps.
 const probeTimeout = 4 * time.Second
 
-// errProbed ends a probe's connection once it has shown what it can.
-var errProbed = errors.New("the probe is complete")
+var (
+	// errProbed ends a probe's connection once it has shown what it can.
+	errProbed   = errors.New("the probe is complete")
+	errNotKafka = errors.New("the response is not a Kafka response")
+)
 
-// Probe checks whether a listener responds, with one connection that carries no credentials. With TLS, it ends after the server's
-// certificate. Otherwise it sends ApiVersions, which needs no authentication. limit may be nil.
+// Probe checks whether a listener responds, with one connection. It sends ApiVersions, which needs no SASL authentication.
+// limit may be nil.
 func (a *Access) Probe(ctx context.Context, address string, usesTLS bool, limit *Budget) Attempt {
 	var result Attempt
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -93,31 +96,51 @@ func (a *Access) probe(ctx context.Context, address string, usesTLS bool) (resul
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(probeTimeout)) // if the connection is closed, the next call fails too
 	if usesTLS {
-		result.Certificate, err = readCertificate(conn, address)
-	} else {
-		err = exchangeVersions(conn)
+		return a.probeTLS(conn, address)
 	}
-	result.State = stateOfExchange(err)
-	return result
+	return Attempt{State: stateOfExchange(exchangeVersions(conn))}
 }
 
-// readCertificate closes the connection as soon as the server has sent its chain. A broker logs an alert or a missing client
-// certificate as a failed authentication, but not a closed connection (SslTransportLayer.handshake).
-func readCertificate(conn net.Conn, address string) (v testimony.Validity, err error) {
+// probeTLS closes the connection if the server requests a client certificate that the probe must not present. A broker logs an alert
+// or a missing client certificate as a failed authentication, but not a closed connection (SslTransportLayer.handshake).
+func (a *Access) probeTLS(conn net.Conn, address string) Attempt {
 	host, _, _ := net.SplitHostPort(address) // Connect has accepted the address
-	err = tls.Client(conn, &tls.Config{
+	var server tls.ConnectionState
+	needsCertificate := false
+	secured := tls.Client(conn, &tls.Config{
 		MinVersion: tls.VersionTLS12, ServerName: host,
-		InsecureSkipVerify: true, // nothing is sent, and the listener may be meant for clients that trust another CA
+		InsecureSkipVerify: true, // ApiVersions holds no secret, and the listener may be meant for clients that trust another CA
 		VerifyConnection: func(s tls.ConnectionState) error {
-			v = validityOf(s.PeerCertificates)
-			conn.Close()
-			return errProbed
+			server = s
+			return nil
 		},
-	}).Handshake()
-	if errors.Is(err, errProbed) {
-		return v, nil
+		GetClientCertificate: func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			needsCertificate = true
+			if regular := a.regularTLS(address); regular != nil && regular.VerifyConnection(server) == nil {
+				return regular.GetClientCertificate(request)
+			}
+			conn.Close()
+			return nil, errProbed
+		},
+	})
+	state := stateOfExchange(exchangeVersions(secured))
+	if needsCertificate && state == testimony.Closes { // the server may have rejected the certificate
+		state = testimony.Accepts
 	}
-	return v, err
+	return Attempt{State: state, Certificate: validityOf(server.PeerCertificates)}
+}
+
+// regularTLS returns the configuration with which Dial presents a client certificate at an address. It returns nil if there is no such
+// certificate, or if kraftside does not use that address.
+func (a *Access) regularTLS(address string) *tls.Config {
+	if !a.UsesTLS() || a.LastAttempt(address).At.IsZero() {
+		return nil
+	}
+	c, err := a.clientTLS(address)
+	if err != nil || c.GetClientCertificate == nil {
+		return nil
+	}
+	return c
 }
 
 // validityOf ignores the expiry of a CA certificate in the chain. A client may know another path to a root, as during the renewal of a CA.
@@ -136,13 +159,15 @@ func exchangeVersions(conn net.Conn) error {
 	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(softwareName)).AppendRequest(nil, req, 0)); err != nil {
 		return err
 	}
-	var size uint32
+	var size, correlationID uint32
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
 		return err
 	}
-	if size <= maxAPIVersionsSize {
-		_, _ = io.CopyN(io.Discard, conn, int64(size)) // the server has responded, whatever follows
+	if size > maxAPIVersionsSize || binary.Read(conn, binary.BigEndian, &correlationID) != nil || correlationID != 0 {
+		return errNotKafka
 	}
+	const correlationIDSize = 4
+	_, _ = io.CopyN(io.Discard, conn, int64(size)-correlationIDSize) // the server has responded, whatever follows
 	return nil
 }
 
@@ -165,12 +190,14 @@ func stateOfExchange(err error) testimony.State {
 	timeout, isNet := errors.AsType[net.Error](err)
 	isEOF := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.ErrClosedPipe)
 	switch {
+	case err == nil:
+		return testimony.Responds
 	case isNet && timeout.Timeout():
 		return testimony.Hangs
 	case isEOF, errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return testimony.Closes
 	}
-	return testimony.Responds
+	return testimony.Accepts // such as a TLS alert, which a proxy may have sent
 }
 
 // attemptOf describes a regular TLS handshake, in which the server has shown the given certificate.
@@ -178,7 +205,7 @@ func attemptOf(certificate testimony.Validity, err error) Attempt {
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	hasExpired := certificate.NotAfter != 0 && certificate.NotAfter < time.Now().UnixMilli()
 	return Attempt{
-		State: testimony.Responds, Certificate: certificate,
+		State: testimony.Accepts, Certificate: certificate,
 		IsRejected: isInvalid && invalid.Reason == x509.Expired && hasExpired,
 	}
 }

@@ -24,7 +24,20 @@ import (
 
 // probeOf probes an in-memory server.
 func probeOf(t *testing.T, usesTLS bool, serve func(net.Conn)) Attempt {
-	a, served := New("kafka", config.Security{}, "test"), make(chan struct{})
+	return probeWith(t, New("kafka", config.Security{}, "test"), usesTLS, serve)
+}
+
+func respond(with string) func(net.Conn) {
+	return func(c net.Conn) {
+		_, _ = c.Read(make([]byte, 1024))
+		_, _ = io.WriteString(c, with)
+	}
+}
+
+const emptyResponse = "\x00\x00\x00\x04\x00\x00\x00\x00"
+
+func probeWith(t *testing.T, a *Access, usesTLS bool, serve func(net.Conn)) Attempt {
+	served := make(chan struct{})
 	a.Connect = func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()
 		go func() {
@@ -45,10 +58,8 @@ func TestProbeTellsFailuresApart(t *testing.T) {
 			assert.Equal(t, testimony.Closes, probeOf(t, usesTLS, func(net.Conn) {}).State)
 			assert.Equal(t, testimony.Hangs, probeOf(t, usesTLS, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }).State)
 		}
-		assert.Equal(t, testimony.Responds, probeOf(t, false, func(c net.Conn) {
-			_, _ = c.Read(make([]byte, 1024))
-			_, _ = c.Write([]byte{0, 0, 0, 4, 0, 0, 0, 0})
-		}).State)
+		assert.Equal(t, testimony.Responds, probeOf(t, false, respond(emptyResponse)).State)
+		assert.Equal(t, testimony.Accepts, probeOf(t, false, respond("HTTP/1.1 503 Service Unavailable\r\n\r\n")).State)
 
 		for err, want := range map[error]testimony.State{
 			syscall.ECONNREFUSED: testimony.Refuses, syscall.EHOSTUNREACH: testimony.Unreachable, syscall.EMFILE: "",
@@ -77,8 +88,56 @@ func TestProbeReadsACertificateWithoutFailingAuthentication(t *testing.T) {
 				ClientAuth:   tls.RequireAnyClientCert, MaxVersion: version,
 			}).Handshake()
 		})
-		assert.Equal(t, testimony.Responds, got.State)
+		assert.Equal(t, testimony.Accepts, got.State)
 		assert.Equal(t, testimony.Validity{NotBefore: 1_000_000, NotAfter: 2_000_000}, got.Certificate)
 		assert.Equal(t, testimony.Closes, stateOfExchange(serverErr), "the server sees a closed connection, and no alert: %v", serverErr)
+	}
+}
+
+func TestOnlyAKafkaResponseCountsBehindTLS(t *testing.T) {
+	certificate, _, _ := newAuthority(t).sign(nil)
+	for want, backend := range map[testimony.State]func(net.Conn){
+		testimony.Responds: respond(emptyResponse), testimony.Closes: respond(""), testimony.Accepts: respond("HTTP/1.1 503"),
+	} {
+		got := probeOf(t, true, func(c net.Conn) {
+			backend(tls.Server(c, &tls.Config{Certificates: []tls.Certificate{certificate}, SessionTicketsDisabled: true}))
+		})
+		assert.Equal(t, want, got.State)
+		assert.NotZero(t, got.Certificate)
+	}
+}
+
+func TestProbePresentsTheClientCertificateOnlyWhereDialDoes(t *testing.T) {
+	ca, f := newAuthority(t), newFiles(t)
+	_, cert, key := ca.sign(nil)
+	settings := config.TLS{
+		Enabled: config.On, CAText: config.Secret(ca.pem()), ServerName: "kafka", CertFile: f.write("cert", cert), KeyFile: f.write("key", key),
+	}
+	for name, c := range map[string]struct {
+		signer   *authority
+		isDialed bool
+		response string
+		want     testimony.State
+		isShown  bool
+	}{
+		"an address that kraftside uses":  {ca, true, emptyResponse, testimony.Responds, true},
+		"another address":                 {ca, false, emptyResponse, testimony.Accepts, false},
+		"an untrusted server":             {newAuthority(t), true, emptyResponse, testimony.Accepts, false},
+		"the certificate may be rejected": {ca, true, "", testimony.Accepts, true},
+	} {
+		a, isShown := New("kafka", config.Security{TLS: settings}, "test"), false
+		if c.isDialed {
+			a.attempts.note("kafka-1:9092", Attempt{State: testimony.Accepts})
+		}
+		certificate, _, _ := c.signer.sign(nil)
+		got := probeWith(t, a, true, func(conn net.Conn) {
+			server := tls.Server(conn, &tls.Config{
+				Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
+			})
+			respond(c.response)(server)
+			isShown = len(server.ConnectionState().PeerCertificates) > 0
+		})
+		assert.Equal(t, c.want, got.State, name)
+		assert.Equal(t, c.isShown, isShown, name)
 	}
 }

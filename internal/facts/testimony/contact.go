@@ -5,13 +5,17 @@ type State string
 
 // These are the states. The empty state means that the attempt showed nothing about the server.
 const (
-	Responds    State = "responds"    // it answered a request or a TLS handshake, even if only to reject kraftside
+	Responds    State = "responds"    // it answered a Kafka request, even if only to reject kraftside
+	Accepts     State = "accepts"     // it accepted a connection or a TLS handshake, which a proxy also does for a dead broker
 	Refuses     State = "refuses"     // its host has no process on the port
 	UnknownHost State = "unknownHost" // a name server says that its host name does not exist
 	Unreachable State = "unreachable" // the connection timed out, or found no route or no name server
 	Hangs       State = "hangs"       // it accepted the connection, which the kernel does by itself, and then sent nothing
 	Closes      State = "closes"      // it accepted the connection, and closed it without a response
 )
+
+// IsFailure reports whether the state shows that a listener does not serve the witness.
+func (s State) IsFailure() bool { return s != "" && s != Responds && s != Accepts }
 
 // IsRemote reports whether the state comes from the other side, so that a fault of the witness's own network cannot produce it.
 func (s State) IsRemote() bool { return s != "" && s != Unreachable }
@@ -25,8 +29,12 @@ type Contact struct {
 	Since int64 `json:"since"`
 	// HasWorked is set if the address has responded to the witness before. Otherwise, a firewall may explain any failure.
 	HasWorked bool `json:"hasWorked,omitempty"`
-	// HasRefused is set if the address has refused a connection since it last responded. A process that listens there is a new one.
+	// HasRefused is set if the address has refused or closed a connection since it last responded. A process that listens there is a new one.
 	HasRefused bool `json:"hasRefused,omitempty"`
+	// OtherListener is another address of the broker, and Bootstrap a bootstrap address, at which Kafka responded while Address failed
+	// in the last check. Each is empty if there is none. The bootstrap address may belong to any broker.
+	OtherListener string `json:"otherListener,omitempty"`
+	Bootstrap     string `json:"bootstrap,omitempty"`
 	// InLogSince is since when the witness's metadata log has been current, or 0. Only then do the controllers fence a dead broker.
 	InLogSince int64 `json:"inLogSince,omitempty"`
 
@@ -40,7 +48,7 @@ type Contact struct {
 
 // Fails reports whether a node that used to respond no longer does. c may be nil.
 func (c *Contact) Fails() bool {
-	return c != nil && c.HasWorked && c.State != Responds && c.State != ""
+	return c != nil && c.HasWorked && c.State.IsFailure()
 }
 
 // Listener is the last check of one of a broker's advertised listeners.

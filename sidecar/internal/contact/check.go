@@ -22,6 +22,7 @@ const (
 // plan says what one check of a node includes.
 type plan struct {
 	checksContact, asksQuorum bool
+	triesDetours              bool
 	listeners                 []*listener
 }
 
@@ -29,6 +30,7 @@ type plan struct {
 type result struct {
 	state     testimony.State
 	probe     kafkaclient.Attempt
+	detours   detours // those that responded while the probe failed
 	offset    kafka.Offset
 	quorumErr error
 }
@@ -52,6 +54,10 @@ func (w *Watcher) start(ctx context.Context, n *node, p plan) {
 	for i, l := range p.listeners {
 		targets[i] = *l
 	}
+	var alternatives detours
+	if p.triesDetours && network.Probe != nil {
+		alternatives = w.chooseDetours(n, best, time.Now())
+	}
 	hasSession, isSuspect := !n.isController && !n.isFenced, n.isSuspect
 	hasStarted := w.checks.Start(n.role, func() func() {
 		r := result{offset: kafka.UnknownOffset}
@@ -59,7 +65,7 @@ func (w *Watcher) start(ctx context.Context, n *node, p plan) {
 			r = w.query(ctx, n.id, p.asksQuorum)
 		}
 		if p.checksContact && isSuspect && r.state == "" && target.Address != "" {
-			r.probe = network.attempt(ctx, &target)
+			r.probe, r.detours = network.attemptWith(ctx, &target, alternatives)
 			r.state = r.probe.State
 		}
 		probes := make([]kafkaclient.Attempt, len(targets))
@@ -69,7 +75,7 @@ func (w *Watcher) start(ctx context.Context, n *node, p plan) {
 		return func() {
 			w.inFlight--
 			for i, l := range p.listeners {
-				l.take(probes[i], n.isFenced)
+				l.takeProbe(probes[i], n.isFenced)
 			}
 			if p.checksContact && ctx.Err() == nil {
 				w.take(n, best, p, &r)
@@ -118,7 +124,7 @@ func (n Network) attempt(ctx context.Context, l *listener) kafkaclient.Attempt {
 	if n.Probe != nil {
 		return n.Probe(ctx, l.Address, l.usesTLS)
 	}
-	if last := n.LastAttempt(l.Address); last.State != testimony.Responds && time.Since(last.At) <= attemptMaxAge {
+	if last := n.LastAttempt(l.Address); last.State.IsFailure() && time.Since(last.At) <= attemptMaxAge {
 		return last
 	}
 	return kafkaclient.Attempt{}
@@ -127,9 +133,10 @@ func (n Network) attempt(ctx context.Context, l *listener) kafkaclient.Attempt {
 func (w *Watcher) take(n *node, l *listener, p plan, r *result) {
 	now := time.Now()
 	if l != nil {
-		l.take(r.probe, n.isFenced)
+		l.takeProbe(r.probe, n.isFenced)
 	}
 	n.takeState(r.state, l, now.UnixMilli())
+	n.contact.OtherListener, n.contact.Bootstrap = r.detours.other, r.detours.seed
 	n.takeOffset(r.offset, now.UnixMilli())
 	w.quorum.isAsking = w.quorum.isAsking && !p.asksQuorum
 	if p.asksQuorum && n.contact.StillSince != 0 {

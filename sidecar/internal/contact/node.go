@@ -40,17 +40,24 @@ type node struct {
 	checkedAt time.Time         // when the last check of the contact began
 	offset    kafka.Offset      // valid if offsetAt is not 0
 	offsetAt  int64             // the first check that found it
+	seedTurn  int               // selects the bootstrap address to probe if the node's listener fails
 }
 
 // listener is an advertised listener.
 type listener struct {
 	testimony.Listener
 	usesTLS bool
+	// hasTLSProxy is set if kraftside's regular connections use TLS, although the broker has registered a plaintext protocol.
+	hasTLSProxy bool
+	// isOpaque is set if the last probe could not show whether Kafka is behind the listener, as without a client certificate.
+	isOpaque bool
 	// isStale is set if the node has restarted, or was reconfigured, since the last check.
 	isStale bool
 	// probedAt is when the last probe began, and failingSince when a listener that has worked first failed.
 	probedAt     time.Time
 	failingSince int64
+	// triedAt is when the listener was last probed in place of another one.
+	triedAt time.Time
 }
 
 // register follows a node's registration. Polled metadata has no address for a fenced broker, which keeps its last one.
@@ -76,7 +83,7 @@ func (n *node) register(endPoints []image.EndPoint, incarnation kafka.UUID, isFe
 		case replaced >= 0:
 			l.ReplacesWorking = n.listeners[replaced].HasWorked || n.listeners[replaced].ReplacesWorking
 		}
-		l.usesTLS = usesTLS(e.SecurityProtocol, defaultTLS)
+		l.usesTLS = usesTLS(e.SecurityProtocol, defaultTLS) || l.hasTLSProxy
 		next = append(next, l)
 	}
 	n.listeners = next
@@ -93,11 +100,25 @@ func usesTLS(protocol int16, byDefault bool) bool {
 // takeAttempts learns from the connections that kraftside has opened anyway.
 func (n *node) takeAttempts(network Network) {
 	for _, l := range n.listeners {
-		if a := network.LastAttempt(l.Address); a.State != "" && a.At.UnixMilli() > l.At {
+		a := network.LastAttempt(l.Address)
+		if a.Certificate.NotAfter != 0 && !l.usesTLS {
+			l.usesTLS, l.hasTLSProxy = true, true
+		}
+		// A listener that hangs or closes connections accepts them first, so only a probe can show that it has recovered.
+		failsLater := l.HasWorked && (l.State == testimony.Hangs || l.State == testimony.Closes)
+		isInconclusive := a.State == "" || a.State == testimony.Accepts && failsLater
+		if !isInconclusive && a.At.UnixMilli() > l.At {
 			l.take(a, n.isFenced)
 			l.IsRejected = a.IsRejected
 		}
 	}
+}
+
+func (l *listener) takeProbe(a kafkaclient.Attempt, isFenced bool) {
+	if a.State != "" && !a.State.IsFailure() {
+		l.isOpaque = a.State == testimony.Accepts
+	}
+	l.take(a, isFenced)
 }
 
 func (l *listener) take(a kafkaclient.Attempt, isFenced bool) {
@@ -105,7 +126,7 @@ func (l *listener) take(a kafkaclient.Attempt, isFenced bool) {
 		return
 	}
 	l.State, l.At = a.State, a.At.UnixMilli()
-	if a.State != testimony.Responds {
+	if a.State.IsFailure() {
 		l.failingSince = cmp.Or(l.failingSince, l.At)
 		l.isStale = l.isStale && isFenced
 		return
@@ -174,15 +195,18 @@ func (l *listener) mayListen() bool {
 	return l.State == "" || l.State == testimony.Hangs || l.HasWorked && l.State != testimony.Refuses
 }
 
-// bestListener returns the listener that says most about the node: one that kraftside uses, or else one that has worked. It is nil
-// if the node has none.
+// bestListener returns the listener that says most about the node: one that kraftside uses, or else one that has worked, unless
+// it is opaque. It is nil if the node has none.
 func (n *node) bestListener(network Network) (best *listener) {
 	rank := func(l *listener) (points int) {
 		if l.HasWorked {
 			points += 4
 		}
+		if !l.isOpaque {
+			points += 2
+		}
 		if n.contact.State == testimony.Hangs && l.mayListen() {
-			points += 6
+			points += 8
 		}
 		if network.LastAttempt(l.Address).State != "" {
 			points++
@@ -232,11 +256,13 @@ func (n *node) takeState(state testimony.State, l *listener, at int64) {
 	case isAmbiguous && len(n.listeners) == 1:
 		state = testimony.Unreachable
 	}
-	n.hasHung = state == testimony.Hangs || n.hasHung && state != testimony.Responds
-	if c.At == 0 || (state == testimony.Responds) != (c.State == testimony.Responds) {
+	hasRecovered := state == testimony.Responds || state == testimony.Accepts
+	n.hasHung = state == testimony.Hangs || n.hasHung && !hasRecovered
+	hasChanged := (state == testimony.Responds) != (c.State == testimony.Responds) || (state == testimony.Accepts) != (c.State == testimony.Accepts)
+	if c.At == 0 || hasChanged {
 		c.Since = at
 	}
-	c.HasRefused = state == testimony.Refuses || c.HasRefused && state != testimony.Responds
+	c.HasRefused = state == testimony.Refuses || state == testimony.Closes || c.HasRefused && !hasRecovered
 	c.State, c.At = state, at
 	c.HasWorked = c.HasWorked || state == testimony.Responds
 	if l != nil {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
@@ -52,6 +53,8 @@ type Config struct {
 	// Local is the broker that this sidecar is responsible for, or kafka.NoNode if that applies to all brokers.
 	Local                kafka.NodeID
 	Brokers, Controllers Network
+	// Bootstrap lists the configured addresses of brokers.
+	Bootstrap []string
 	// Offset returns the metadata offset that a broker has applied, over an existing connection.
 	Offset func(context.Context, kafka.NodeID) (kafka.Offset, error)
 	// Quorum asks a broker to forward a request to the active controller.
@@ -113,6 +116,7 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 	w.track(v)
 	w.noteChanges(v, now)
 	isInDoubt := w.quorum.begin(v, now)
+	isBlind := reachesNoGroup(v)
 	others := v.Testimony.Snapshot(now.UnixMilli())
 	// The nodes that have waited longest go first, in case there are more than maxChecks.
 	byLastCheck := func(a, b *node) int { return a.compareWait(b) }
@@ -123,18 +127,29 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal() && (witnesses[0].Contact != nil || witnesses[0].SeesQuorum)
 		isResponsible := w.Local == kafka.NoNode || n.id == w.Local || n.isController
 		n.isLeftToPeer = hasOwnSidecar && !isResponsible
-		n.isSuspect = (isInDoubt || n.isFenced || n.isLockedOut(w.networkOf(n))) && !n.isLeftToPeer
+		isLockedOut := isBlind && !n.isController || n.isLockedOut(w.networkOf(n))
+		n.isSuspect = (isInDoubt || n.isFenced || isLockedOut) && !n.isLeftToPeer
 		isSentinel := !n.isController && w.quorum.follows(n.id)
 		if !n.isSuspect && !isSentinel {
 			n.forgetContact()
 		}
 		p := plan{checksContact: (n.isSuspect || isSentinel) && n.isContactDue(now)}
+		p.triesDetours = p.checksContact && isInDoubt && !n.isController && !n.isFenced
 		p.asksQuorum = p.checksContact && w.inFlight < maxChecks && w.quorum.mayAsk(n, now)
 		if isResponsible && !n.isFenced && !w.IsHurried() {
 			p.listeners = n.dueListeners(now, lastStall(witnesses))
 		}
 		w.start(ctx, n, p)
 	}
+}
+
+// reachesNoGroup reports whether all connections on which kraftside reads the groups fail. Connection attempts do not show that if a proxy
+// accepts them.
+func reachesNoGroup(v *pipeline.View) bool {
+	isUnreachable := func(p *offsetslog.Problem) bool { return p != nil && p.Kind == offsetslog.Unreachable }
+	isOtherwise := func(p pipeline.Partition) bool { return !isUnreachable(p.Problem) }
+	partitions := v.FollowedPartitions()
+	return isUnreachable(v.Assignment.Problem) || len(partitions) > 0 && !slices.ContainsFunc(partitions, isOtherwise)
 }
 
 func lastStall(witnesses []testimony.Node) (at int64) {

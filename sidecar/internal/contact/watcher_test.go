@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/connection/kafkaclient"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -48,7 +51,8 @@ func simulate(t *testing.T, local kafka.NodeID, mayProbe bool, test func(*world)
 		w.MetadataProgress(metadatalog.Progress{})
 		c := Config{
 			View: w.View, Testimony: w.registry, Local: local, Offset: w.offset, Quorum: w.quorum, IsHurried: func() bool { return false },
-			Brokers: Network{LastAttempt: func(string) kafkaclient.Attempt { return kafkaclient.Attempt{} }},
+			Bootstrap: []string{"kafka-1:9092", "gone:9092", "bootstrap:9092"},
+			Brokers:   Network{LastAttempt: func(string) kafkaclient.Attempt { return kafkaclient.Attempt{} }},
 		}
 		if mayProbe {
 			c.Brokers.Probe = w.probe
@@ -239,5 +243,63 @@ func TestRenewedCertificateIsNoticed(t *testing.T) {
 		w.change(func() { w.certificate = renewed })
 		pass(renewalInterval + roundInterval)
 		assert.Equal(t, renewed, w.own(1).Listeners[0].Certificate)
+	})
+}
+
+func TestFailedProxyIsDistinguishedFromDeadBrokers(t *testing.T) {
+	simulate(t, kafka.NoNode, true, func(w *world) {
+		for id := range kafka.NodeID(3) {
+			w.stop(id+1, testimony.Refuses)
+		}
+		w.change(func() { w.states["gone:9092"] = testimony.Refuses })
+		w.goBlind()
+		pass(30 * time.Second)
+		assert.Equal(t, "bootstrap:9092", w.own(1).Contact.Bootstrap)
+		assert.Empty(t, w.own(1).Contact.OtherListener)
+
+		w.change(func() { w.states["bootstrap:9092"] = testimony.Accepts })
+		pass(roundInterval)
+		assert.Empty(t, w.own(1).Contact.Bootstrap, "only a Kafka response counts")
+
+		w.change(func() { w.states[internalAddress(1)] = testimony.Responds }) // requests to the broker still fail
+		pass(roundInterval)
+		assert.Equal(t, internalAddress(1), w.own(1).Contact.OtherListener)
+	})
+}
+
+func TestBrokersAreCheckedWhileNoGroupCanBeRead(t *testing.T) {
+	simulate(t, kafka.NoNode, true, func(w *world) {
+		w.stop(1, testimony.Closes)
+		w.Assigned(offsetslog.Assignment{Problem: &offsetslog.Problem{Kind: offsetslog.Unreachable, Err: io.EOF, Since: time.Now()}})
+		pass(2 * roundInterval)
+		assert.True(t, w.own(1).Contact.Fails())
+		assert.NotZero(t, w.own(1).Contact.InLogSince)
+	})
+}
+
+func TestRegularConnectionsBehindAProxy(t *testing.T) {
+	at := time.Now()
+	attempt := kafkaclient.Attempt{At: at, State: testimony.Accepts, Certificate: testimony.Validity{NotAfter: 1}}
+	network := Network{LastAttempt: func(string) kafkaclient.Attempt { return attempt }}
+	n, plaintext := new(node), []image.EndPoint{{Name: "EXTERNAL", Host: "proxy", Port: 9092}}
+	n.register(plaintext, kafka.UUID{}, false, true)
+	n.takeAttempts(network)
+	n.register(plaintext, kafka.UUID{}, false, true)
+	l := n.listeners[0]
+	assert.True(t, l.usesTLS, "the proxy terminates TLS")
+
+	l.takeProbe(kafkaclient.Attempt{At: at.Add(time.Second), State: testimony.Closes}, false)
+	attempt.At = at.Add(2 * time.Second)
+	n.takeAttempts(network)
+	assert.Equal(t, testimony.Closes, l.State, "the proxy accepts connections for a dead broker too")
+}
+
+func TestOpaqueListenerIsReplacedByAnother(t *testing.T) {
+	simulate(t, kafka.NoNode, true, func(w *world) {
+		w.change(func() { w.states["kafka-3:9092"] = testimony.Accepts })
+		w.fence(3)
+		pass(3 * roundInterval)
+		c := w.own(3).Contact
+		assert.Equal(t, []any{internalAddress(3), testimony.Responds}, []any{c.Address, c.State})
 	})
 }

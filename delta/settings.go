@@ -182,6 +182,11 @@ func (c *Change) OfQuota(q *image.ClientQuota) bool {
 	return c.Kind == QuotaChanged && c.Name == q.Key && c.Resource == entityText(q.Entity)
 }
 
+// OfBrokerConfig reports whether the change concerns the dynamic config of broker id, or the default for all brokers.
+func (c *Change) OfBrokerConfig(id kafka.NodeID) bool {
+	return c.Kind == ConfigChanged && (c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", id))
+}
+
 func entityText(entity []image.QuotaEntity) string {
 	var parts []string
 	for _, e := range entity {

@@ -64,7 +64,13 @@ const logStatusInterval = time.Second
 
 // publishLogStatus keeps the testimony about the local broker's log up to date.
 func (s *Sidecar) publishLogStatus(ctx context.Context) {
+	published := -1
 	for pause.For(ctx, logStatusInterval) == nil {
+		notices := s.brokerLog.Notices()
+		if notices == published {
+			continue
+		}
+		published = notices
 		status := s.brokerLog.Status()
 		s.testimony.Update(s.node, func(n *testimony.Node) { n.Log = &status })
 	}

@@ -185,8 +185,8 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 	since := min(q.onset.from, max(q.now-dormantChange, q.lastJoin()))
 	result := refuted("No setting of the group, its topics or the brokers has changed")
 	for _, c := range q.changesBetween(since, q.now, delta.ConfigChanged) {
-		isOfBroker := c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", q.Coordinator) ||
-			slices.ContainsFunc(q.affected, func(p partition) bool { return c.Resource == fmt.Sprint("broker ", p.leader) })
+		isOfBroker := c.OfBrokerConfig(q.Coordinator) ||
+			slices.ContainsFunc(q.affected, func(p partition) bool { return c.OfBrokerConfig(p.leader) })
 		isOurs := isOfBroker || slices.Contains(q.affectedTopics(), c.Topic) || q.finding.Partitions[c.Topic] != nil ||
 			c.Resource == image.ConfigResource{Type: image.GroupConfig, Name: q.ID}.String()
 		if !isOurs {

@@ -137,9 +137,7 @@ func (q *inquiry) usuallyNeeds(id kafka.NodeID) bool {
 var listenerReconfigured = &question{metadataLog, func(q *inquiry) fact {
 	unreached := q.unreachedBrokers()
 	for _, c := range q.changesBetween(q.now-resumeTime, q.now, delta.ConfigChanged) {
-		isNeeded := func(on dependence) bool {
-			return c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", on.broker)
-		}
+		isNeeded := func(on dependence) bool { return c.OfBrokerConfig(on.broker) }
 		if limitsConnections(c.Name) && slices.ContainsFunc(unreached, isNeeded) {
 			return hinted(ago(c.at) + ", " + humanize.Escape(c.Summary()) + ", which may have ended a fault.")
 		}

@@ -8,6 +8,9 @@ import (
 	"github.com/kraftside/kraftside/internal/process/fault"
 )
 
+// HedgeAfter is how long a broker may take to respond to a small request before another broker is asked too.
+const HedgeAfter = 3 * time.Second
+
 // Hedge sends a request that any broker can serve. While an attempt is running, it starts the next one after each period of
 // patience. It returns the first success, or the first error once no attempt is running.
 func Hedge[T any](ctx context.Context, patience time.Duration, attempts ...func(context.Context) (T, error)) (T, error) {

@@ -27,8 +27,6 @@ const (
 	// requiredTimeout limits each step without which no level can be chosen, and optionalTimeout each other check.
 	requiredTimeout = 15 * time.Second
 	optionalTimeout = 3 * time.Second
-	// hedgeAfter is how long a broker may take before another one is asked too.
-	hedgeAfter = 3 * time.Second
 )
 
 // probe holds the state of one call to Probe.
@@ -132,10 +130,10 @@ func (p *probe) listBrokers(ctx context.Context) (*kmsg.MetadataResponse, error)
 		return req.RequestWith(ctx, p.client)
 	}
 	// The client does not retry, but sends each request to the next bootstrap address.
-	attempts := slices.Repeat([]func(context.Context) (*kmsg.MetadataResponse, error){ask}, int(requiredTimeout/hedgeAfter))
-	cluster, err := inflight.Hedge(ctx, hedgeAfter, attempts...)
+	attempts := slices.Repeat([]func(context.Context) (*kmsg.MetadataResponse, error){ask}, int(requiredTimeout/inflight.HedgeAfter))
+	cluster, err := inflight.Hedge(ctx, inflight.HedgeAfter, attempts...)
 	for tried := 1; err != nil && !refusal.IsLogin(err) && tried < len(p.client.SeedBrokers()); tried++ {
-		cluster, err = inflight.Hedge(ctx, hedgeAfter, attempts...)
+		cluster, err = inflight.Hedge(ctx, inflight.HedgeAfter, attempts...)
 	}
 	return cluster, err
 }
@@ -154,7 +152,7 @@ func (p *probe) connect(ctx context.Context, cluster *kmsg.MetadataResponse) (er
 	}
 	for i := range attempts {
 		var versions offer
-		if versions, err = inflight.Hedge(ctx, hedgeAfter, attempts[i:]...); err != nil {
+		if versions, err = inflight.Hedge(ctx, inflight.HedgeAfter, attempts[i:]...); err != nil {
 			continue
 		}
 		p.Broker, p.broker, p.Address = kafka.NodeID(versions.broker), p.client.Broker(int(versions.broker)), versions.address

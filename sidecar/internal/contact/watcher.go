@@ -7,7 +7,6 @@ package contact
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -173,7 +172,7 @@ func (w *Watcher) noteChanges(v *pipeline.View, now time.Time) {
 				continue
 			}
 			for r, n := range w.nodes {
-				if !r.isController && (c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", r.id)) {
+				if !r.isController && c.OfBrokerConfig(r.id) {
 					n.awaitReload(now)
 				}
 			}

@@ -120,16 +120,13 @@ func (s *Source) updateBrokers(ctx context.Context) {
 	s.requests.Collect(s.patience / 2)
 }
 
-// hedgeAfter is how long the first list of brokers may take before another broker is asked too. No group is polled without it.
-const hedgeAfter = 3 * time.Second
-
 func (s *Source) requestBrokers(ctx context.Context) {
 	attempts := []func(context.Context) ([]kafka.NodeID, error){s.findBrokers}
-	if len(s.brokers) == 0 {
+	if len(s.brokers) == 0 { // no group is polled without the first list
 		attempts = append(attempts, s.findBrokers, s.findBrokers)
 	}
 	s.requests.Start(kafka.NoNode, func() func() {
-		ids, err := inflight.Hedge(ctx, hedgeAfter, attempts...)
+		ids, err := inflight.Hedge(ctx, inflight.HedgeAfter, attempts...)
 		return func() {
 			if err == nil {
 				s.brokers, s.noBrokers = ids, nil

@@ -21,6 +21,7 @@ type Tail struct {
 	// lastLine is when the coordinator's last line was understood.
 	lastLine time.Time
 	status   brokerlog.Status
+	notices  int // counts those that status has taken
 }
 
 // New returns a Tail with an empty log.
@@ -45,6 +46,13 @@ func (t *Tail) Status() testimony.Log {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.status.Reading()
+}
+
+// Notices returns how many lines about the broker itself have been read. Status changes only when this number does.
+func (t *Tail) Notices() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.notices
 }
 
 // input is the state of one file or socket.
@@ -90,6 +98,7 @@ func (in *input) addNotice(n *brokerlog.Notice) {
 		in.tail.mu.Lock()
 		defer in.tail.mu.Unlock()
 		in.tail.status.Add(&notice)
+		in.tail.notices++
 	}
 }
 

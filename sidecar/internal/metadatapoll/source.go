@@ -61,9 +61,7 @@ type Hurry struct {
 
 const (
 	requestTimeout = 10 * time.Second
-	// hedgeAfter is how long a broker may take before another one is asked too.
-	hedgeAfter = 3 * time.Second
-	maxBackoff = 15 * time.Second
+	maxBackoff     = 15 * time.Second
 	// partitionSpacing is the minimum interval per partition. A broker builds every response from scratch.
 	partitionSpacing = time.Second / 2500
 	// maxGap is the longest time without a poll, beyond the interval, across which changes still explain rebalances.
@@ -211,8 +209,8 @@ func (s *Source) listWithStandIn(ctx context.Context, base *image.MetadataImage,
 		return s.listTopics(s.broker)(ctx)
 	}
 	asked := time.Now()
-	listed, err := inflight.Hedge(ctx, max(hedgeAfter, s.interval(base)), s.listTopics(s.broker), s.listTopics(s.standIn))
-	if hasStopped := err != nil && time.Since(asked) < hedgeAfter; hasStopped && !switched {
+	listed, err := inflight.Hedge(ctx, max(inflight.HedgeAfter, s.interval(base)), s.listTopics(s.broker), s.listTopics(s.standIn))
+	if hasStopped := err != nil && time.Since(asked) < inflight.HedgeAfter; hasStopped && !switched {
 		return s.listTopics(s.standIn)(ctx)
 	}
 	return listed, err
@@ -239,7 +237,7 @@ func (s *Source) chooseBroker(ctx context.Context) (switched bool, err error) {
 	askAny := func(ctx context.Context) (*kmsg.MetadataResponse, error) {
 		return s.metadata(ctx, backpressure.AnyBroker(s.config.Client), []kmsg.MetadataRequestTopic{})
 	}
-	resp, err := inflight.Hedge(ctx, hedgeAfter, askAny, askAny)
+	resp, err := inflight.Hedge(ctx, inflight.HedgeAfter, askAny, askAny)
 	if err != nil && s.broker != kafka.NoNode && !errors.Is(err, errWrongCluster) {
 		return false, nil // another broker is down
 	}

@@ -43,6 +43,7 @@ func (d *diagnosis) checkClusterUnreachable() {
 	}
 	if s.since-f.Since > fencingDelay {
 		text.Summary = "Kafka is down: no broker responds, after failures for " + lasted
+		lasted = roughly(measure.AtLeast(max(0, d.now-s.since))) + ", after failures for " + lasted
 	}
 	brokers, state := "All "+humanize.Count(len(s.failing), "broker"), d.cluster.commonState(s.failing)
 	if len(s.failing) < max(3, d.cluster.Brokers) {

@@ -34,12 +34,22 @@ func HidesMetadata(v *pipeline.View, now time.Time) bool {
 
 // HidesGroups reports whether a credential, a permission or a setting keeps kraftside from reading every group.
 func HidesGroups(v *pipeline.View) bool {
-	isOwn := func(p *offsetslog.Problem) bool {
-		return p != nil && (p.Kind == offsetslog.NotAuthorized || p.Kind == offsetslog.WrongCluster || isOwnCredential(p.Err))
-	}
 	isOtherwise := func(p pipeline.Partition) bool { return !isOwn(p.Problem) }
 	partitions := v.FollowedPartitions()
 	return isOwn(v.Assignment.Problem) || len(partitions) > 0 && !slices.ContainsFunc(partitions, isOtherwise)
+}
+
+// GroupsObstacle returns the reason to report if HidesGroups applies. f must have an obstacle that makes the groups outdated.
+func GroupsObstacle(v *pipeline.View, f pipeline.Freshness) pipeline.Obstacle {
+	f = slices.DeleteFunc(slices.Clone(f), func(o pipeline.Obstacle) bool { return o.Effect == pipeline.Current })
+	if isOwn(v.Assignment.Problem) {
+		return f[0]
+	}
+	return f[len(f)-1] // the first may be the closed connection that preceded the rejection
+}
+
+func isOwn(p *offsetslog.Problem) bool {
+	return p != nil && (p.Kind == offsetslog.NotAuthorized || p.Kind == offsetslog.WrongCluster || isOwnCredential(p.Err))
 }
 
 // HadOutage reports whether a recent outage may account for the metadata not being current. While brokers keep failing, it shows only

@@ -70,7 +70,7 @@ type Alert struct {
 	Remedy   string `json:"remedy,omitempty"`
 	// Command carries out the remedy. It is one line for a POSIX shell.
 	Command string `json:"command,omitempty"`
-	// Place is a rootcause.Place. It is empty for a pause and for an informational finding.
+	// Place is a rootcause.Place. It is empty for a pause, an informational finding and kraftside's own problem.
 	Place string `json:"place,omitempty"`
 	URL   string `json:"url"`
 	// ManualURL links to the manual section of a finding, and is empty for a pause.

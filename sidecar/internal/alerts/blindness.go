@@ -1,8 +1,6 @@
 package alerts
 
 import (
-	"slices"
-
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/ownproblem"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
@@ -18,13 +16,15 @@ const metadataUnavailable = "metadataUnavailable"
 // blindnessAlerts returns the alert that the metadata is not current, unless it is still loading, or that the groups cannot be read.
 func (o *Observation) blindnessAlerts() []notify.Alert {
 	var text wording.Diagnosis
+	isOwn := true
 	switch v := o.view; {
 	case !v.MetadataKnown() && v.Metadata.Problem == nil:
 		return nil
 	case o.freshness.Metadata() != pipeline.Current:
-		text = wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do, ownproblem.HidesMetadata(v, o.now))
+		isOwn = ownproblem.HidesMetadata(v, o.now)
+		text = wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do, isOwn)
 	case o.freshness.Offsets() != pipeline.Current && ownproblem.HidesGroups(v):
-		first := o.freshness[slices.IndexFunc(o.freshness, func(p pipeline.Obstacle) bool { return p.Effect != pipeline.Current })]
+		first := ownproblem.GroupsObstacle(v, o.freshness)
 		text = wording.GroupsUnavailable(first.What, first.Do)
 	default:
 		return nil
@@ -33,6 +33,9 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: metadataUnavailable}, Severity: string(findings.Warning),
 		Confidence: string(rebalance.Certain), Place: string(rootcause.UnknownPlace), URL: o.link("sidecars", nil),
 		Explain: "kraftside status",
+	}
+	if isOwn { // the evidence says where the problem is
+		a.Place = ""
 	}
 	if o.view.Image.Provenance().Polled() {
 		a.Confidence = string(rebalance.Likely)

@@ -53,6 +53,21 @@ func TestOutageThatComesAndGoesIsOneAlert(t *testing.T) {
 	})
 }
 
+func TestRecurringOutageStatesItsPresentDuration(t *testing.T) {
+	simulate(t, func(w *world) {
+		contact := w.withTestimony()
+		for range 2 {
+			contact(nil)
+			w.MetadataProgress(metadatalog.Progress{})
+			w.watch(3 * time.Minute)
+			w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+			contact(&testimony.Contact{State: testimony.Closes, HasWorked: true, Since: time.Now().UnixMilli()})
+			w.watch(time.Minute)
+		}
+		assert.Contains(t, w.observe().Active[0].Summary, "for at least 1 min, after failures for at least 5 min")
+	})
+}
+
 func TestEachFailureDuringALostQuorumIsSent(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.Topic("orders", 10)
@@ -127,6 +142,13 @@ func TestRejectionByTheBrokersIsReported(t *testing.T) {
 		w.Run(time.Minute)
 		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
 		assert.Contains(t, w.observe().Active[0].Summary, "cannot read the groups")
+		assert.Empty(t, w.observe().Active[0].Place)
+
+		closed := &offsetslog.Problem{Kind: offsetslog.Unreachable, Err: errors.New("EOF"), Since: time.Now()}
+		w.Assigned(offsetslog.Assignment{Known: true, Partitions: []int32{0}, Problem: closed})
+		w.GroupsProgress(offsetslog.Progress{Partition: 0, Problem: problem})
+		w.Run(time.Minute)
+		assert.Contains(t, w.observe().Active[0].Evidence, "authentication failed")
 	})
 }
 

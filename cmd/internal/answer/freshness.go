@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
@@ -39,9 +40,6 @@ func (s *Scope) Warn(t *display.Text) {
 	}
 	all := distinctReasons(s.NotCurrent)
 	shown := shownReasons(t, all)
-	if s.isOwnProblem() {
-		t.Sentence("", t.Bold(ownProblem), 2)
-	}
 	for _, r := range shown {
 		t.Printf("%s%s\n", t.Yellow(humanize.Escape(r.What)), sidecarsText(s.NotCurrent, r))
 		t.Sentence("  ", humanize.Escape(r.Do), 2)
@@ -49,11 +47,12 @@ func (s *Scope) Warn(t *display.Text) {
 	if more := len(all) - len(shown); more > 0 {
 		t.Printf("and %s (use -o wide to show all)\n", humanize.Count(more, "more reason"))
 	}
+	if s.isOwnProblem() {
+		t.Sentence("", t.Bold(wording.OwnProblem), 2)
+	}
 	t.Sentence("", t.Bold(consequence(t, s.NotCurrent)), 2)
 	t.Printf("\n")
 }
-
-const ownProblem = "This is kraftside's own problem, not a sign of a Kafka outage:"
 
 // isOwnProblem reports whether the first reason of every affected sidecar is kraftside's own problem. Later reasons are usually its
 // effects.

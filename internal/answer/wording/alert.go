@@ -25,13 +25,16 @@ func (s PartitionSample) Describe(singular, plural string) string {
 	return fmt.Sprintf("%d partitions %s, including %s", s.Count, plural, first)
 }
 
+// OwnProblem follows a reason for outdated data that is known to be on kraftside's side.
+const OwnProblem = "This is kraftside's own problem, not a sign of a Kafka outage."
+
 // MetadataUnavailable reports that neither a sidecar nor the peers that it can reach have current metadata. what and do
 // are the reason and the advice that /readyz gives.
 // isOwnFault is set if the cause is known to be on kraftside's side.
 func MetadataUnavailable(what, do string, isOwnFault bool) Diagnosis {
 	place := "It may be cut off or misconfigured, and cannot tell whether Kafka works."
 	if isOwnFault {
-		place = "This is kraftside's own problem, not a sign of a Kafka outage."
+		place = OwnProblem
 	}
 	return Diagnosis{
 		Summary:  "kraftside cannot read current cluster metadata, so it cannot detect new problems",

@@ -11,6 +11,7 @@ func TestAlertGolden(t *testing.T) {
 			AffectedGroups([]string{"a", "b", "c", "d"}, false),
 		},
 		"GroupsUnavailable":   {GroupsUnavailable("authentication failed", "check the password")},
+		"OwnProblem":          {OwnProblem},
 		"MetadataUnavailable": {MetadataUnavailable("no controller is reachable", "check metadata.controllers", false), MetadataUnavailable("authentication failed", "check the password", true)},
 	})
 }

@@ -57,8 +57,8 @@ const (
 const Unreadable ProblemKind = "unreadable"
 
 // Dir is a read-only source that follows the on-disk metadata log of a local broker or controller, up to the offset
-// that a Bound reports as committed. It reads nothing until the first bound is known, and does not advance past the
-// last known bound while the Bound is unavailable.
+// that a Bound reports as committed. It does not advance past the last known bound while the Bound is unavailable. If it has no
+// position, and the broker stays unreachable, it reads only what the files themselves prove to be committed.
 //
 // Dir resumes from its previous position. Without one, or if the log no longer reaches back that far, it starts at the
 // oldest point on disk, to recover as much history as possible. If a record that a snapshot covers is corrupt, or is
@@ -81,6 +81,8 @@ type Dir struct {
 	brokerDown  bool // the last bound query failed
 	needsVerify bool // the broker was down and may have come back with a different log
 	unpublished int  // bytes appended since the last Progress call
+	// hasSoughtProof is set once boundByProof has read the files.
+	hasSoughtProof bool
 
 	problem  *Problem
 	stalled  time.Time // when the log first ended below the bound
@@ -147,6 +149,7 @@ func (d *Dir) round(ctx context.Context) error {
 	// Committed records stay committed, so keep reading up to the last known bound.
 	d.trackSilence(ctx, end, err)
 	d.end, d.lastBound = max(d.end, end), end
+	d.boundByProof(ctx)
 	if d.end < 0 {
 		return nil
 	}

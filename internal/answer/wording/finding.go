@@ -80,3 +80,7 @@ func Rate(perSecond float64) string {
 	}
 	return fmt.Sprintf("%.2g", perSecond)
 }
+
+// StrimziAppliesLate follows a step that changes a failing broker's pod. The operator first waits for that pod for its operation
+// timeout (KafkaRoller), and a pod that is deleted meanwhile returns unchanged.
+const StrimziAppliesLate = "Then wait: Strimzi can take 5 min to apply that."

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/evidence/serverlog"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -42,6 +43,9 @@ type BrokerPod struct {
 	State string `json:"state,omitempty"`
 	// LastRun is absent if Kubernetes knows of no run that has ended.
 	LastRun *BrokerRun `json:"lastRun,omitempty"`
+
+	isRunning bool
+	isStrimzi bool
 }
 
 // BrokerRun is a run of a broker's container that has ended.
@@ -65,8 +69,13 @@ func FindBroker(ctx context.Context, c *Cluster, b Broker) *BrokerPod {
 	}
 	s := p.brokerStatus()
 	out := &BrokerPod{Namespace: p.Metadata.Namespace, Name: p.name(), Link: link, Restarts: s.RestartCount}
-	out.State = fmt.Sprintf("Pod %s is %s, with %s.",
-		humanize.Name(out.Namespace+"/"+out.Name), p.describeBrokerState(&s), humanize.Count(s.RestartCount, "restart"))
+	out.isRunning = s.State.Running != nil
+	out.isStrimzi = p.Metadata.Labels["strimzi.io/cluster"] != ""
+	restarts := humanize.Count(s.RestartCount, "restart")
+	if created := int64(p.Metadata.CreationTimestamp); created != 0 { // the count starts over with each pod
+		restarts += " since its creation at " + b.Clock.Second(created)
+	}
+	out.State = fmt.Sprintf("Pod %s is %s, with %s.", humanize.Name(out.Namespace+"/"+out.Name), p.describeBrokerState(&s), restarts)
 	ends := s.terminations()
 	if len(ends) == 0 {
 		return out
@@ -231,20 +240,29 @@ func (b *BrokerPod) AddTo(a *api.Answer, f *api.Finding) {
 	if run == nil {
 		return
 	}
-	if run.Exception != "" {
+	isOutage := f != nil && f.Differential != nil && f.Differential.Symptom == "brokerDown" && f.Since != nil
+	isInOutage := isOutage && int64(run.EndedAt) >= int64(*f.Since)-errorToExit
+	if run.Exception != "" && (isInOutage || !b.isRunning) {
 		a.Log = "The pod's last run logged:"
 		a.Quote = []string{run.Exception}
 	}
-	isOutage := f != nil && f.Differential != nil && f.Differential.Symptom == "brokerDown" && f.Since != nil
-	if !isOutage || int64(run.EndedAt) < int64(*f.Since)-errorToExit {
+	if !isInOutage {
 		return
 	}
 	cause := *cmp.Or(f.Differential.Cause, new(string))
-	isVague := slices.Contains(vagueCauses, cause)
+	// A shutdown does not explain why a later run has ended.
+	isVague := slices.Contains(vagueCauses, cause) || cause == "brokerShutdown" && run.EndedAt > *f.Since && run.IsOOMKilled
 	switch {
 	case run.IsOOMKilled && (isVague || cause == "outOfMemory"):
-		a.Why = "Probably because its container " + run.predicate + "."
-		a.Next = "Raise its memory limit, or lower its heap size. Do not restart another broker."
+		a.Why = "Because its container " + run.predicate + "."
+		if b.isRunning && run.EndedAt < *f.Since && f.Kind != "brokerFlapping" { // the run after it may have another problem
+			a.Why = "Probably because its container " + run.predicate + "."
+		}
+		a.Next = "Raise its memory limit, or lower its heap size."
+		if b.isStrimzi {
+			a.Next += " " + wording.StrimziAppliesLate + " A pod that you delete sooner keeps the old limit."
+		}
+		a.Next += " Do not restart another broker."
 	case run.Exception != "" && isVague:
 		a.Why = "Probably because of the error that ended its last run."
 		a.Next = "Fix that error. Do not restart another broker."

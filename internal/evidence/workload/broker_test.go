@@ -75,9 +75,12 @@ func TestBrokerPodIsFound(t *testing.T) {
 func TestBrokerWasOOMKilled(t *testing.T) {
 	c := serveBrokers(t, "", brokerPod("kafka", "prod-pool-2", "OOMKilled", 137))
 	_, a := brokerAnswer(t, c, "brokerFailed", 500)
-	require.Equal(t, "Probably because its container was OOM-killed with a memory limit of 512Mi.", a.Why)
+	require.Equal(t, "Because its container was OOM-killed with a memory limit of 512Mi.", a.Why)
+	require.Contains(t, a.Next, "Strimzi can take 5 min")
 	require.Contains(t, a.Pods, "Pod kafka/prod-pool-2 is in the state CrashLoopBackOff, with 6 restarts. Its last run was OOM-killed")
 
+	_, a = brokerAnswer(t, c, "brokerShutdown", 500)
+	require.Contains(t, a.Why, "OOM-killed", "the shutdown applied the limit")
 	_, a = brokerAnswer(t, c, "logRecovery", 500)
 	require.Equal(t, "Unchanged.", a.Why)
 	_, a = brokerAnswer(t, c, "brokerFailed", -100)
@@ -96,4 +99,12 @@ func TestBrokerException(t *testing.T) {
 
 	_, a = brokerAnswer(t, serveBrokers(t, logAt(3600), pod), "", 50)
 	require.Empty(t, a.Quote, "the broker outlived the error")
+
+	pod["status"].(dict)["containerStatuses"].(array)[1].(dict)["state"] = dict{"running": dict{"startedAt": stamp(50)}}
+	running, a := brokerAnswer(t, serveBrokers(t, strings.Replace(logAt(61), "11:00:00", "11:58:59", 1), pod), "", 50)
+	require.NotEmpty(t, a.Quote, "the outage lasts")
+	var healthy api.Answer
+	running.AddTo(&healthy, nil)
+	require.Empty(t, healthy.Log)
+	require.Empty(t, healthy.Quote)
 }

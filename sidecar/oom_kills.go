@@ -20,14 +20,18 @@ const (
 // A container sees neither the broker's cgroup nor the kernel's log. It ends if the counter is missing, as it is before Linux 4.13.
 func (s *Sidecar) watchOOMKills(ctx context.Context) {
 	var times []int64
+	since := time.Now().UnixMilli()
 	for before := readOOMKills(); before != "" && pause.For(ctx, oomKillsInterval) == nil; {
 		count := readOOMKills()
 		if count == "" || count == before {
 			continue
 		}
 		before = count
-		times = slices.Concat(times[max(0, len(times)+1-maxOOMKills):], []int64{time.Now().UnixMilli()})
-		s.testimony.Update(s.node, func(n *testimony.Node) { n.OOMKills = &testimony.OOMKills{Times: times} })
+		if len(times) == maxOOMKills {
+			since, times = times[0]+1, times[1:]
+		}
+		times = slices.Concat(times, []int64{time.Now().UnixMilli()})
+		s.testimony.Update(s.node, func(n *testimony.Node) { n.OOMKills = &testimony.OOMKills{Times: times, Since: since} })
 	}
 }
 

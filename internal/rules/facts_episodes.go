@@ -146,6 +146,18 @@ func (e episode) starts() (n int) {
 	return n
 }
 
+// restartsAfterFailures is like starts, but omits the start that follows a controlled shutdown. It is a lower bound, because a process
+// may die before it registers.
+func (e episode) restartsAfterFailures() int {
+	n := e.starts()
+	for _, s := range e {
+		if s.isControlled && s.starts > 0 {
+			n--
+		}
+	}
+	return n
+}
+
 // isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as
 // long as it did between any two of its last outages.
 func (e episode) isRecurring(now int64) bool {

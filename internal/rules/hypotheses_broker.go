@@ -126,6 +126,8 @@ var hasRegisteredAgain = &question{currentState, func(q *inquiry) fact {
 		return unknown(stopIsUnknown)
 	case stop.last.Kind != delta.BrokerRestarted && stop.last.Kind != delta.BrokerRegistered:
 		return refuted("It has not registered again")
+	case q.outdatedMetadata:
+		return unknown("The metadata is not current, so the broker may have become ready since.")
 	}
 	return event("it has started, but has not become ready", "")
 }}

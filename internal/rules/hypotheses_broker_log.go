@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 )
 
@@ -106,10 +107,12 @@ var recoversLogs = &question{brokerLog, func(q *inquiry) fact {
 	return event("it is recovering its logs after an unclean shutdown", progress)
 }}
 
-func (q *inquiry) oomKills() []int64 {
+func (q *inquiry) oomKillReading() *testimony.OOMKills {
 	kills := testimony.Best(q.cluster.Testimony[q.broker()], func(n *testimony.Node) *testimony.OOMKills { return n.OOMKills })
-	return cmp.Or(kills, new(testimony.OOMKills)).Times
+	return cmp.Or(kills, new(testimony.OOMKills))
 }
+
+func (q *inquiry) oomKills() []int64 { return q.oomKillReading().Times }
 
 func (q *inquiry) wasKilledAfter(at int64) bool {
 	return slices.ContainsFunc(q.oomKills(), func(kill int64) bool { return kill > at })
@@ -118,11 +121,17 @@ func (q *inquiry) wasKilledAfter(at int64) bool {
 // killToFencing covers broker.session.timeout.ms, which is 9 s by default, and 18 s in some distributions.
 const killToFencing = 20 * second
 
-// killsAtFailures returns how many of the finding's outages directly followed an OOM kill on its host.
+// killsAtFailures returns how many of the finding's outages directly followed an OOM kill on its host. Of several outages, it counts
+// only the failures that the broker's sidecar has witnessed.
 func (q *inquiry) killsAtFailures() (killed, all int) {
 	failures := []int64{q.finding.Since}
 	if q.isRecurring() {
-		failures = distinct(q.cluster.Episodes[q.broker()], func(s brokerStop) int64 { return s.at })
+		failures = nil
+		for _, s := range q.cluster.Episodes[q.broker()] {
+			if !s.isControlled && s.at-killToFencing >= q.oomKillReading().Since {
+				failures = append(failures, s.at)
+			}
+		}
 	}
 	for _, at := range failures {
 		if slices.ContainsFunc(q.oomKills(), period{at - killToFencing, at}.has) {
@@ -132,13 +141,32 @@ func (q *inquiry) killsAtFailures() (killed, all int) {
 	return killed, len(failures)
 }
 
+// killsAmongStarts returns the number of OOM kills during the outage if they alternate with the broker's starts, and otherwise 0. A
+// broker that is killed before it is ready causes no further outage, and may not even register.
+func (q *inquiry) killsAmongStarts() int {
+	kills := slices.DeleteFunc(slices.Clone(q.oomKills()), func(at int64) bool { return at < q.finding.Since })
+	startedAt := q.logReading().StartedAt
+	if e := q.cluster.Episodes[q.broker()]; len(e) > 0 {
+		startedAt = max(startedAt, e.last().startedAt)
+	}
+	hasStartedAgain := len(kills) >= 2 && startedAt > kills[0]
+	hasSurvived := !q.wasKilledAfter(startedAt) && q.now-startedAt > minUptime
+	if !hasStartedAgain || hasSurvived || q.isProcessAlive() {
+		return 0
+	}
+	return len(kills)
+}
+
+func (q *inquiry) isProcessAlive() bool {
+	return q.cluster.lastingContact(q.broker(), testimony.Responds, testimony.Hangs) != nil
+}
+
 // mayHaveBeenKilled is false for a broker that was shut down, or whose process has outlived its outages.
 func (q *inquiry) mayHaveBeenKilled() bool {
 	if q.isRecurring() {
 		return q.cluster.Episodes[q.broker()].starts() > 0
 	}
-	isAlive := q.cluster.lastingContact(q.broker(), testimony.Responds, testimony.Hangs) != nil
-	return !isAlive && q.ask(wasShutDown).is != isTrue
+	return !q.isProcessAlive() && q.ask(wasShutDown).is != isTrue
 }
 
 var ranOutOfMemory = &question{brokerLog, func(q *inquiry) fact {
@@ -147,20 +175,35 @@ var ranOutOfMemory = &question{brokerLog, func(q *inquiry) fact {
 		return event("its JVM ran out of memory", quoteFailure(f)).
 			fixedBy("Raise the limit that the error names, such as the heap size, and restart it.")
 	}
-	if f.IsFatal || q.oomKills() == nil || !q.mayHaveBeenKilled() {
+	if f.IsFatal || q.oomKills() == nil {
 		return fact{}
 	}
-	killed, all := q.killsAtFailures()
-	if 2*killed <= all {
+	evidence := q.describeKills()
+	if evidence == "" {
 		return fact{}
 	}
-	evidence := "The kernel killed a process on its host just before it went down."
-	if all > 1 {
-		evidence = fmt.Sprintf("The kernel killed a process on its host just before %d of its %d outages.", killed, all)
+	fix := "Raise its memory limit, or lower its heap size."
+	if q.surroundings.runsOnStrimzi() {
+		fix += " " + wording.StrimziAppliesLate
 	}
 	return event("it was killed for lack of memory", evidence).noting("kraftside explain --broker ID --pods, or the kernel's log, confirms that.").
-		fixedBy("Raise its memory limit, or lower its heap size.")
+		fixedBy(fix)
 }}
+
+// describeKills returns the evidence that the OOM kills on the broker's host have hit the broker, or "".
+func (q *inquiry) describeKills() string {
+	killed, all := q.killsAtFailures()
+	precedeFailures := 2*killed > all && q.mayHaveBeenKilled()
+	switch kills := q.killsAmongStarts(); {
+	case precedeFailures && all > 1:
+		return fmt.Sprintf("The kernel killed a process on its host just before %d of its last %d failures.", killed, all)
+	case precedeFailures:
+		return "The kernel killed a process on its host just before it went down."
+	case kills > 0:
+		return fmt.Sprintf("The kernel killed at least %d processes on its host while it kept restarting.", kills)
+	}
+	return ""
+}
 
 const raiseFileLimit = "Raise its limit on open files (LimitNOFILE, ulimit -n), and then restart it."
 

@@ -95,6 +95,29 @@ func TestBrokerLogCauses(t *testing.T) {
 			c.crash(2)
 			c.oomKilled(2, kills...)
 		}, "outOfMemory"},
+		"it is killed at each start after a shutdown": {func(c *testCluster) {
+			c.shutDown(2)
+			c.logged(2, testimony.Log{StartedAt: c.in(30 * time.Second)})
+			c.oomKilled(2, c.in(15*time.Second), c.in(35*time.Second))
+		}, "outOfMemory"},
+		"other processes were killed while it was stopped": {func(c *testCluster) {
+			c.logged(2, testimony.Log{StartedAt: c.in(-time.Hour)})
+			c.shutDown(2)
+			c.oomKilled(2, c.in(15*time.Second), c.in(35*time.Second))
+		}, "brokerShutdown"},
+		"a loop of OOM kills that began before its sidecar": {func(c *testCluster) {
+			for i := range 3 {
+				c.crash(2)
+				c.pass(20 * time.Second)
+				c.comeBack(2, 50+i)
+				c.setISR("orders", 1, 2, 3)
+				c.setISR(kafka.OffsetsTopic, 1, 2, 3)
+				c.pass(30 * time.Second)
+			}
+			kills := &testimony.OOMKills{Times: []int64{c.in(-8 * time.Second)}, Since: c.in(-40 * time.Second)}
+			c.Testimony.Update(2, func(n *testimony.Node) { n.OOMKills = kills })
+			c.crash(2)
+		}, "outOfMemory"},
 		"another process was killed earlier": {func(c *testCluster) {
 			c.oomKilled(2, c.in(-time.Minute))
 			c.crash(2)

@@ -56,9 +56,10 @@ func (d *diagnosis) checkBrokerFlapping() {
 		f.clause = d.subject.String() + " keeps being restarted"
 		text.Summary = d.subject.Title() + " has kept being restarted" + d.lasting(&f) + ", with " + humanize.Count(len(e), "controlled shutdown")
 		text.Remedy = "Find out what stops it, such as a failing liveness probe."
-	case e.starts() >= minRecurrences-1:
+	case e.restartsAfterFailures() >= minRecurrences-1:
 		f.clause = d.subject.String() + " is in a crash loop"
-		text.Summary = d.subject.Title() + " has been in a crash loop" + d.lasting(&f) + ", with " + humanize.Count(e.starts(), "restart")
+		text.Summary = d.subject.Title() + " has been in a crash loop" + d.lasting(&f) + ", with at least " +
+			humanize.Count(e.restartsAfterFailures(), "restart")
 		text.Remedy = "Read the end of the log of its last run, and check whether it was killed for lack of memory."
 	case e[0].isPolled || e.starts() > 0:
 		f.clause = d.subject.String() + " keeps going down"

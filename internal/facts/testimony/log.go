@@ -75,4 +75,6 @@ func LogOf(witnesses []Node) Log {
 // OOMKills holds the last few times at which the kernel of a broker's host killed any process for lack of memory, oldest first.
 type OOMKills struct {
 	Times []int64 `json:"times"`
+	// Since is the time from which Times is complete.
+	Since int64 `json:"since,omitempty"`
 }

@@ -84,7 +84,13 @@ func (c *Checker) reconstructOutages() {
 	stops = slices.DeleteFunc(stops, func(s brokerStop) bool { return s.isPolled || s.back == 0 })
 	causes := make(map[brokerStop]subject.Finding)
 	var down []brokerStop
+	var blackouts []Finding
+	var lastBack, healthyUntil int64 // healthyUntil is when all brokers had last been running for minUptime
 	for _, last := range stops {
+		if last.at-lastBack >= minUptime {
+			healthyUntil = last.at
+		}
+		lastBack = max(lastBack, last.back)
 		down = append(slices.DeleteFunc(down, func(s brokerStop) bool { return s.back <= last.at }), last)
 		if len(down) < max(2, c.view.Image.Cluster().NumBrokers()) {
 			continue
@@ -94,6 +100,14 @@ func (c *Checker) reconstructOutages() {
 			f.Brokers, f.Until = append(f.Brokers, s.broker), min(f.Until, s.back)
 			causes[s] = subject.Finding{Subject: subject.OfCluster(), Kind: "brokersDown"}
 		}
+		// In a crash loop, a broker that returns for a moment does not end the outage.
+		if n := len(blackouts) - 1; n >= 0 && healthyUntil < blackouts[n].Until && f.Since-blackouts[n].Until <= maxUptime {
+			blackouts[n].Until = f.Until
+		} else {
+			blackouts = append(blackouts, f)
+		}
+	}
+	for _, f := range blackouts {
 		c.reconstructOutage(subject.OfCluster(), "brokersDown", f, capitalized(someNodes("broker", f.Brokers))+" were down")
 	}
 	for _, s := range stops {

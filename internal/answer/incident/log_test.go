@@ -194,3 +194,19 @@ func TestRows(t *testing.T) {
 	require.NotContains(t, rows, "incident/corrupt")
 	require.Len(t, rows, 1)
 }
+
+func TestRecurringOutageAbsorbsItsFragments(t *testing.T) {
+	for lasted, want := range map[int64]int{766: 1, 3 * minute: 2} {
+		var l Log
+		outage := func(after int64, symptoms ...Symptom) {
+			l.Observe(&Observation{Subject: subject.OfCluster(), At: start + after, Symptoms: symptoms, Outcome: Recovered})
+		}
+		s := Symptom{Finding: Finding{Kind: "brokersDown", Severity: critical}, Problem: "brokersDown", Since: start}
+		outage(lasted-1, s)
+		outage(lasted)
+		outage(lasted+minute, s)
+		require.Len(t, l.All(), want)
+		require.True(t, l.All()[0].IsOpen())
+		require.Equal(t, int64(start), l.All()[want-1].Start)
+	}
+}

@@ -123,12 +123,29 @@ func (l *Log) admit(s *Symptom, o *Observation) {
 	if s.IsAftermath = slices.ContainsFunc(list, func(i *Incident) bool { return i.leaves(s, o.At) }); s.IsAftermath || !hasImpact {
 		return
 	}
-	i := o.record(s, began)
-	if last := newest(list, s.Problem); last != nil && IsSame(last, i) { // the finding reaches back into an incident that has ended
+	i := l.absorbFragments(o.record(s, began))
+	if last := newest(l.bySubject[o.About()], s.Problem); last != nil && IsSame(last, i) { // the finding reaches back into an incident that has ended
 		i.Start, i.StartIsBound = min(max(last.SeenAt, last.End)+reopenWithin+1, o.At), true
 		i.ID = newID(i.About(), i.Problem, i.Start)
 	}
 	l.put(i)
+}
+
+// absorbFragments merges a new incident of a broker or the cluster with the ended incidents that it reaches back to, if they were
+// only glimpses of it. The first outages of a crash loop look like separate ones, and may last less than a second.
+func (l *Log) absorbFragments(i *Incident) *Incident {
+	for _, earlier := range l.bySubject[i.About()] {
+		if i.Subject.IsGroup() || !IsSame(earlier, i) {
+			continue
+		}
+		isFragment := !earlier.IsOpen() && earlier.AlertKind == "" && (earlier.Reconstructed || earlier.End-earlier.Start < recoveryTime)
+		if !isFragment {
+			break
+		}
+		l.remove(earlier)
+		i = Merge(earlier, i)
+	}
+	return i
 }
 
 // accepts reports whether a symptom that began at the given time is part of the incident.

@@ -1,12 +1,15 @@
 package rules
 
 import (
+	"cmp"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // This file finds the brokers' outages in the history, and joins the ones that one recurring fault causes.
@@ -182,10 +185,18 @@ func (e episode) hadImpact() bool {
 	return slices.ContainsFunc(e[max(0, len(e)-minRecurrences):], func(s brokerStop) bool { return s.hadImpact })
 }
 
-// BrokersDownAcross returns the brokers that the history shows to have been down, or failing repeatedly, from one time until
-// another, and when the last of them returned. That time is 0 if one is still down.
-func BrokersDownAcross(entries iter.Seq[*history.Entry], from, until int64) (brokers []kafka.NodeID, back int64) {
+// PastOutage is an outage of some brokers, as the history shows it.
+type PastOutage struct {
+	// Brokers is in the order in which they first failed. It is empty if there was no outage.
+	Brokers []kafka.NodeID
+	// Began is when the first of them failed, and Back when the last returned, or 0 if one is still down.
+	Began, Back int64
+}
+
+// OutageAcross returns the outage of the brokers that were down, or failing repeatedly, from one time until another.
+func OutageAcross(entries iter.Seq[*history.Entry], from, until int64) (o PastOutage) {
 	began, latest := make(map[kafka.NodeID]int64), make(map[kafka.NodeID]brokerStop)
+	failedAt := make(map[kafka.NodeID]int64) // of the result's brokers
 	isOver := true
 	for _, s := range brokerStopsSince(entries, from-24*hour) {
 		if previous, exists := latest[s.broker]; !exists || s.at-previous.back > minUptime {
@@ -193,12 +204,18 @@ func BrokersDownAcross(entries iter.Seq[*history.Entry], from, until int64) (bro
 		}
 		latest[s.broker] = s
 		if began[s.broker] <= from && (s.back == 0 || s.back >= until) {
-			brokers = append(brokers, s.broker)
-			back, isOver = max(back, s.back), isOver && s.back != 0
+			failedAt[s.broker] = began[s.broker]
+			o.Back, isOver = max(o.Back, s.back), isOver && s.back != 0
 		}
 	}
 	if !isOver {
-		back = 0
+		o.Back = 0
 	}
-	return slices.Compact(slices.Sorted(slices.Values(brokers))), back
+	o.Brokers = sorting.Collect(maps.Keys(failedAt), func(a, b kafka.NodeID) int {
+		return cmp.Or(cmp.Compare(failedAt[a], failedAt[b]), cmp.Compare(a, b))
+	})
+	if len(o.Brokers) > 0 {
+		o.Began = failedAt[o.Brokers[0]]
+	}
+	return o
 }

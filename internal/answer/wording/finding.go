@@ -83,4 +83,4 @@ func Rate(perSecond float64) string {
 
 // StrimziAppliesLate follows a step that changes a failing broker's pod. The operator first waits for that pod for its operation
 // timeout (KafkaRoller), and a pod that is deleted meanwhile returns unchanged.
-const StrimziAppliesLate = "Then wait: Strimzi can take 5 min to apply that."
+const StrimziAppliesLate = "Give Strimzi 5 min to apply that."

@@ -76,7 +76,7 @@ func TestBrokerWasOOMKilled(t *testing.T) {
 	c := serveBrokers(t, "", brokerPod("kafka", "prod-pool-2", "OOMKilled", 137))
 	_, a := brokerAnswer(t, c, "brokerFailed", 500)
 	require.Equal(t, "Because its container was OOM-killed with a memory limit of 512Mi.", a.Why)
-	require.Contains(t, a.Next, "Strimzi can take 5 min")
+	require.Contains(t, a.Next, "Give Strimzi 5 min")
 	require.Contains(t, a.Pods, "Pod kafka/prod-pool-2 is in the state CrashLoopBackOff, with 6 restarts. Its last run was OOM-killed")
 
 	_, a = brokerAnswer(t, c, "brokerShutdown", 500)

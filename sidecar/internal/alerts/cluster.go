@@ -57,7 +57,7 @@ func (o *Observation) mayBeRepaired(a *notify.Alert) bool {
 		b, isRegistered := o.view.Image.Cluster().Broker(id)
 		return !isRegistered || b.Fenced
 	}
-	isOld := a.Kind == "brokerDown" && !rules.Kind(a.CurrentKind).IsFirsthand() && a.Since.Add(o.Config.For).Before(o.Started)
+	isOld := slices.Contains(outageKinds, a.Kind) && !rules.Kind(a.CurrentKind).IsFirsthand() && a.Since.Add(o.Config.For).Before(o.Started)
 	return isOld && !slices.ContainsFunc(a.Brokers, isDown) && !slices.Contains(o.Sender.Firing(), a.Key)
 }
 
@@ -86,6 +86,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 	}
 	if s.ExplainedBy.IsZero() {
 		o.continueOutage(&a)
+		o.inheritKey(&a)
 	}
 	return a
 }
@@ -165,15 +166,7 @@ func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify
 	case !o.seesAllProblems:
 		return notify.Unknown
 	}
-	for _, i := range o.view.Incidents.About(a.Subject) {
-		isAtSameTime := i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End
-		isOwn := i.ID == a.Incident || isAtSameTime && (i.Problem == "quorumLost") == (a.Kind == "quorumLost")
-		if a.Incident != "" && isOwn && !i.IsOpen() {
-			a.Others = "" // the story counts the groups
-			tell(a, i)
-			break
-		}
-	}
+	o.describeEnd(a)
 	return notify.Ended
 }
 

@@ -51,7 +51,9 @@ func (o *Observation) takeOver(ctx context.Context) {
 		return !i.Subject.IsGroup() || o.isSevereEnough(i.Peak.Severity) && o.selects(i.Group)
 	})
 	last := &o.exchange
-	isDue := mayFire || last.isUrgent || !slices.Equal(owned, last.owned) || o.now.Sub(last.at).Abs() >= quietExchange
+	// In a new pod, the first exchange precedes the metadata, and the peers' pods may be re-created next.
+	seeksPeers := len(last.senders) == 0 && o.now.Sub(o.Started).Milliseconds() < recoveryTime
+	isDue := mayFire || seeksPeers || last.isUrgent || !slices.Equal(owned, last.owned) || o.now.Sub(last.at).Abs() >= quietExchange
 	if isDue && o.PeerRecords != nil {
 		*last = exchange{at: o.now, owned: owned, senders: make(map[kafka.NodeID][]notify.Key)}
 		for broker, encoded := range o.PeerRecords(ctx) {

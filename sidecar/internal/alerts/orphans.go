@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
@@ -12,8 +13,43 @@ import (
 	"github.com/kraftside/kraftside/internal/rules"
 )
 
+// This file continues the alerts that were lost with a sidecar's state, as far as the metadata log shows them.
+
 // orphanHorizon is how long after its state began a sidecar looks for alerts that were lost with the previous state.
 const orphanHorizon = 24 * 60 * minute
+
+// outageAcross returns the outage that lasted from one time until another.
+func (o *Observation) outageAcross(from, until int64) rules.PastOutage {
+	return rules.OutageAcross(o.view.Changes(math.MaxInt64), from, until)
+}
+
+// inheritedOutage returns the outage that was due for an alert when this sidecar's state began.
+func (o *Observation) inheritedOutage() rules.PastOutage {
+	return o.outageAcross(o.Started.Add(-o.Config.For).UnixMilli(), o.Started.UnixMilli())
+}
+
+// inheritKey gives a new alert about an inherited outage the key under which the lost state has probably sent it, so that receivers
+// see a repetition. That key depends on whether all brokers were down when the outage became due, which hid the metadata log's files.
+func (o *Observation) inheritKey(a *notify.Alert) {
+	isOutage := slices.Contains(outageKinds, a.Kind) && a.Severity == string(findings.Critical)
+	isNewState := o.now.Sub(o.Started).Milliseconds() <= maxMute
+	// A process that fetches or polls the metadata derives the same key again, or has lost the history too.
+	readsFiles := o.view.Metadata.Address == "" && !o.view.Image.Provenance().Polled()
+	if !isOutage || !isNewState || !readsFiles || !o.seesAllProblems || slices.Contains(o.Sender.Firing(), a.Key) {
+		return
+	}
+	outage := o.inheritedOutage()
+	if !slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(outage.Brokers, id) }) {
+		return
+	}
+	due := outage.Began + o.Config.For.Milliseconds()
+	switch {
+	case len(o.outageAcross(due, due).Brokers) == o.view.Image.Cluster().NumBrokers():
+		a.Kind, a.Broker = string(rules.ClusterUnreachable), ""
+	case o.Started.UnixMilli()-outage.Began <= maxMute: // a later loss of all brokers is a further outage
+		a.Kind, a.Broker = "brokerDown", fmt.Sprint(outage.Brokers[0])
+	}
+}
 
 // resolveOrphans resolves the alerts of an outage that began before this sidecar's state did, once that outage has ended. Deleting
 // the brokers' pods is a common repair, and may take every record of those alerts with it. A webhook's receiver would then never
@@ -24,12 +60,12 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 		return
 	}
 	since := started - o.Config.For.Milliseconds()
-	brokers, back := rules.BrokersDownAcross(o.view.Changes(math.MaxInt64), since, started)
-	if len(brokers) == 0 || now-started > orphanHorizon {
+	outage := o.inheritedOutage()
+	if len(outage.Brokers) == 0 || now-started > orphanHorizon {
 		o.hasPresumed = true
 		return
 	}
-	if back == 0 || o.hasUnavailablePartitions {
+	if outage.Back == 0 || o.hasUnavailablePartitions {
 		return
 	}
 	o.hasPresumed = true
@@ -47,6 +83,8 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 		a.Word(shortanswer.Absolute)
 		presumed = append(presumed, a)
 	}
+	// An operator re-creates one pod after another, so the other brokers may have returned just before this state began.
+	brokers := o.outageAcross(since, since).Brokers
 	for _, id := range brokers {
 		add("brokerDown", fmt.Sprint(id), fmt.Sprintf("Broker %d is running again", id), []kafka.NodeID{id})
 	}

@@ -1,0 +1,53 @@
+package alerts
+
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/rules"
+)
+
+// describeEnd replaces the text of an alert about the cluster with that of its resolution.
+func (o *Observation) describeEnd(a *notify.Alert) {
+	if i := o.endedIncidentOf(a); i != nil {
+		a.Others = "" // the story counts the groups
+		tell(a, i)
+		if a.Evidence != "" { // a broker's causes are in the present tense
+			a.Evidence = "At the time: " + a.Evidence
+		}
+		return
+	}
+	// The problem has had no incident, or its incident continues with another problem or a lower severity.
+	var summary string
+	switch {
+	case a.Kind == metadataUnavailable && a.Remedy != "":
+		summary = "kraftside could not read the cluster metadata or the groups"
+	case a.CurrentKind != "" && !a.Subject.IsGroup():
+		summary = a.Subject.Title() + " " + rules.Kind(a.CurrentKind).Was("")
+	default: // a presumed alert is a resolution already, and that of an earlier release has no subject
+		return
+	}
+	a.Answer, a.Others, a.Explain = nil, "", ""
+	a.Answer.Add(shortanswer.What, shortanswer.Essential, summary)
+	if _, remains := o.clusterProblems[a.Key]; remains {
+		a.Answer.Add(shortanswer.Remark, shortanswer.Essential, "That is now less severe, but has not ended.")
+	}
+	a.Word(shortanswer.Absolute)
+}
+
+// endedIncidentOf returns an alert's incident if that has ended, and otherwise nil. A merge with a peer's record may have changed
+// its ID. The loss of the quorum can coincide with another incident of the cluster.
+func (o *Observation) endedIncidentOf(a *notify.Alert) *incident.Incident {
+	all := o.view.Incidents.About(a.Subject)
+	at := slices.IndexFunc(all, func(i *incident.Incident) bool {
+		isAtSameTime := i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End
+		isOwn := i.ID == a.Incident || isAtSameTime && (i.Problem == "quorumLost") == (a.Kind == "quorumLost")
+		return a.Incident != "" && isOwn && !i.IsOpen()
+	})
+	if at < 0 {
+		return nil
+	}
+	return all[at]
+}

@@ -260,7 +260,7 @@ func (b *BrokerPod) AddTo(a *api.Answer, f *api.Finding) {
 		}
 		a.Next = "Raise its memory limit, or lower its heap size."
 		if b.isStrimzi {
-			a.Next += " " + wording.StrimziAppliesLate + " A pod that you delete sooner keeps the old limit."
+			a.Next += " " + wording.StrimziAppliesLate + " A pod that you delete sooner may keep the old limit."
 		}
 		a.Next += " Do not restart another broker."
 	case run.Exception != "" && isVague:

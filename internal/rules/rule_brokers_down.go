@@ -149,10 +149,13 @@ func (d *diagnosis) addCauseOfOutages(text *findingText, brokers []kafka.NodeID)
 		cause += ", as " + isOrAre(len(others)) + " " + someNodes("broker", others)
 	}
 	text.Evidence, text.Detail = cause+".", text.Evidence
+	areAllAlike := len(alike) == min(len(brokers), humanize.MaxListed)
 	switch fix := cmp.Or(first.fix, first.Fix); {
-	case first.Name == "brokerStarting": // no record shows whether it has exited again, so the step still applies
+	case first.Name == "brokerStarting" && areAllAlike: // no record shows whether they have exited again
+		text.Remedy = "Read each broker's log, and check for OOM kills. Do not interrupt a log recovery."
+	case first.Name == "brokerStarting":
 		text.Remedy += " Do not interrupt a log recovery."
-	case len(alike) == min(len(brokers), humanize.MaxListed):
+	case areAllAlike:
 		text.Remedy = "For each broker: " + fix
 	default:
 		text.Remedy = "For " + someNodes("broker", alike) + ": " + fix + " Run kraftside explain --broker ID for the others."

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/rules"
 )
 
-// describeEnd replaces the text of an alert about the cluster with that of its resolution.
+// describeEnd rewrites an alert about the cluster as its resolution.
 func (o *Observation) describeEnd(a *notify.Alert) {
 	if i := o.endedIncidentOf(a); i != nil {
 		a.Others = "" // the story counts the groups
@@ -26,7 +26,7 @@ func (o *Observation) describeEnd(a *notify.Alert) {
 		summary = "kraftside could not read the cluster metadata or the groups"
 	case a.CurrentKind != "" && !a.Subject.IsGroup():
 		summary = a.Subject.Title() + " " + rules.Kind(a.CurrentKind).Was("")
-	default: // a presumed alert is a resolution already, and that of an earlier release has no subject
+	default: // a presumed alert is a resolution already, and an alert from an earlier release has no subject
 		return
 	}
 	a.Answer, a.Others, a.Explain = nil, "", ""

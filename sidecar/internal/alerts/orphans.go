@@ -35,7 +35,8 @@ func (o *Observation) inheritKey(a *notify.Alert) {
 	isNewState := o.now.Sub(o.Started).Milliseconds() <= maxMute
 	// A process that fetches or polls the metadata derives the same key again, or has lost the history too.
 	readsFiles := o.view.Metadata.Address == "" && !o.view.Image.Provenance().Polled()
-	if !isOutage || !isNewState || !readsFiles || !o.seesAllProblems || slices.Contains(o.Sender.Firing(), a.Key) {
+	mayInherit := isNewState && readsFiles && o.seesAllProblems
+	if !isOutage || !mayInherit || slices.Contains(o.Sender.Firing(), a.Key) {
 		return
 	}
 	outage := o.inheritedOutage()

@@ -9,6 +9,7 @@ func TestFindingGolden(t *testing.T) {
 		"SeparateInstanceIDs":   {SeparateInstanceIDs},
 		"ProcessingIsInvisible": {ProcessingIsInvisible},
 		"Healthy":               {Healthy(false), Healthy(true)},
+		"StrimziAppliesLate":    {StrimziAppliesLate},
 		"Rate":                  {Rate(0.25), Rate(1234.5)},
 	})
 }

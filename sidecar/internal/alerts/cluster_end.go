@@ -19,7 +19,7 @@ func (o *Observation) describeEnd(a *notify.Alert) {
 		}
 		return
 	}
-	// The problem has had no incident, or its incident continues with another problem or a lower severity.
+	// The problem has had no incident, or its incident is about another problem, or continues with a lower severity.
 	var summary string
 	switch {
 	case a.Kind == metadataUnavailable && a.Remedy != "":
@@ -44,7 +44,9 @@ func (o *Observation) endedIncidentOf(a *notify.Alert) *incident.Incident {
 	at := slices.IndexFunc(all, func(i *incident.Incident) bool {
 		isAtSameTime := i.Start <= a.Since.UnixMilli() && a.Since.UnixMilli() <= i.End
 		isOwn := i.ID == a.Incident || isAtSameTime && (i.Problem == "quorumLost") == (a.Kind == "quorumLost")
-		return a.Incident != "" && isOwn && !i.IsOpen()
+		// A full disk and the outage that it causes are one incident, but two alerts.
+		hasOwnStory := (i.Peak.Kind == "diskFilling") == (a.Kind == "diskFilling")
+		return a.Incident != "" && isOwn && hasOwnStory && !i.IsOpen()
 	})
 	if at < 0 {
 		return nil

@@ -71,3 +71,25 @@ func TestResolutionTellsItsOwnIncident(t *testing.T) {
 		}
 	})
 }
+
+func TestDiskAndOutageResolveWithTheirOwnText(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.Topic("orders", 0)
+		now, broker := time.Now().UnixMilli(), subject.OfBroker(1)
+		w.View().Incidents.Adopt(&incident.Incident{
+			ID: "both", Subject: broker, Problem: "diskFilling", Others: []string{"brokerDown"}, Start: now - 9*minute, SeenAt: now, End: now,
+			Outcome: incident.Recovered, Peak: incident.Finding{Kind: "diskFilling", Severity: "critical"},
+			Phases: []incident.Phase{{At: now - 9*minute, Kind: "diskFilling", Severity: "critical"}},
+		})
+		for kind, want := range map[string]string{
+			"diskFilling": "Broker 1 was running out of disk space for 9 min.", "brokerDown": "Broker 1 was down.",
+		} {
+			a := notify.Alert{
+				Key: notify.Key{Class: notify.Cluster, Cluster: "prod", Kind: kind, Broker: "1"}, CurrentKind: kind, Subject: broker,
+				Severity: "critical", Incident: "both",
+			}
+			require.Equal(t, notify.Ended, w.observe().Status(t.Context(), &a))
+			assert.Equal(t, want, a.Summary)
+		}
+	})
+}

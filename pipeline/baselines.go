@@ -150,12 +150,15 @@ func (s *state) remember(force bool) {
 		}) {
 			s.saveBaseline(group)
 		}
+		s.Traffic.Save(force, s.now.UnixMilli(), s.saveRow)
 	}
-	s.incidents.Save(endsCycle, func(key string, row []byte) {
-		if s.Store != nil {
-			s.Store.Model(key, row)
-		}
-	})
+	s.incidents.Save(endsCycle, s.saveRow)
+}
+
+func (s *state) saveRow(key string, row []byte) {
+	if s.Store != nil {
+		s.Store.Model(key, row)
+	}
 }
 
 // oldestRemembered returns the time before which incidents and lag expire, in Unix milliseconds, or 0.
@@ -195,6 +198,9 @@ func (s *state) restoreMemory(model map[string][]byte) {
 		if group, isBaseline := strings.CutPrefix(key, baselineModel); isBaseline && !s.learner.Restore(group, row) {
 			s.Store.Model(key, nil)
 		}
+		if !s.Traffic.Restore(key, row) {
+			s.Store.Model(key, nil)
+		}
 		s.incidents.Restore(key, row)
 	}
 	s.lagArchive.Restore(model)
@@ -218,5 +224,6 @@ func (s *state) memoryRows(yield func(string, []byte) bool) bool {
 	}
 	more := len(s.learner.since) == 0 || yield(learnedModel, rowvalue.Encode(s.learner.since))
 	s.lagArchive.Save(true, func(name string, row []byte) { more = more && yield(name, row) })
+	s.Traffic.Save(true, s.now.UnixMilli(), func(name string, row []byte) { more = more && (row == nil || yield(name, row)) })
 	return more
 }

@@ -41,6 +41,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/rebalance"
@@ -76,6 +77,8 @@ type Options struct {
 	Watches bool
 	// Testimony becomes View.Testimony. It may be nil.
 	Testimony *testimony.Registry
+	// Traffic becomes View.Traffic, and is stored. It may be nil.
+	Traffic *traffic.Registry
 	// Connection becomes View.Connection. The pipeline does not use it either.
 	Connection kafkacmd.Source
 	// Store persists the state, and may be nil. The pipeline becomes its writer. The caller closes it after the last

@@ -27,6 +27,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -77,6 +78,8 @@ type View struct {
 	BrokerLog *brokerlog.Log
 	// Testimony holds what the sidecars have read about the brokers beyond the metadata. It keeps changing too, and may be nil.
 	Testimony *testimony.Registry
+	// Traffic holds the write rates and the baselines of the topics. It keeps changing too, and is nil if they are not watched.
+	Traffic *traffic.Registry
 	// ClientFacts is what one request has supplied about a group's application. It is nil in a published view.
 	ClientFacts *clientfacts.Facts
 	// PodFacts is what one request has supplied about a group's pods. It is nil in a published view.
@@ -175,6 +178,7 @@ func (s *state) newView() *View {
 		Connectors:   s.connectors,
 		BrokerLog:    s.BrokerLog,
 		Testimony:    s.Testimony,
+		Traffic:      s.Traffic,
 		Connection:   s.Connection,
 		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),
 		WatchedSince: s.horizons().Watched,

@@ -59,6 +59,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	}
 	o.Tallies = func(since, until int64) iter.Seq2[*rebalance.Tally, error] { return s.pipeline.Tallies(since, until) } // the pipeline is opened later
 	o.Lag, o.Ends, o.Commits = s.Lag, s.answerPeer, s.commits
+	o.Traffic = s.serveTraffic
 	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
 		return s.pipeline.ServeBackfill(broker, request, now)
 	}

@@ -32,6 +32,7 @@ import (
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/sidecar/internal/alerts"
 	"github.com/kraftside/kraftside/sidecar/internal/contact"
+	"github.com/kraftside/kraftside/sidecar/internal/trafficwatch"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
@@ -64,7 +65,8 @@ type Sidecar struct {
 	loadOrder    *loadorder.Order
 	brokerLog    *brokerLog
 	testimony    *testimony.Registry
-	contacts     *contact.Watcher // nil without bootstrap brokers
+	contacts     *contact.Watcher      // nil without bootstrap brokers
+	traffic      *trafficwatch.Watcher // nil unless the topics' traffic is watched
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]
@@ -268,9 +270,11 @@ func (s *Sidecar) toolConnection() kafkacmd.Source {
 func (s *Sidecar) openPipeline() {
 	rebalances := s.newRebalances()
 	s.brokerLog = newBrokerLog(&s.config.BrokerLog)
+	s.traffic = s.newTrafficWatcher()
 	p, lost := pipeline.New(pipeline.Options{
 		BrokerLog:  s.brokerLog.events(),
 		Testimony:  s.testimony,
+		Traffic:    s.trafficRegistry(),
 		Watches:    !s.isOneShot(),
 		Connection: s.toolConnection(),
 		NodeID:     s.node,

@@ -89,6 +89,9 @@ func (s *Sidecar) periodicTasks() tasks {
 	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {
 		all["topic offset polling"] = s.pollTopicOffsets
 	}
+	if s.traffic != nil {
+		all["topic traffic polling"] = s.traffic.Run
+	}
 	if s.scope == pipeline.Local {
 		all["the testimony exchange"] = s.exchangeTestimony
 	}

@@ -43,10 +43,14 @@ func (s *Server) backfill(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return fail(http.StatusBadRequest, codeBadRequest, "%v", err)
 	}
+	writeCBOR(w, response)
+	return nil
+}
+
+func writeCBOR(w http.ResponseWriter, body []byte) {
 	w.Header().Set("Content-Type", "application/cbor")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	_, _ = w.Write(response) // a write error means that the peer is gone
-	return nil
+	_, _ = w.Write(body) // a write error means that the peer is gone
 }
 
 // BackfillFromPeers copies the history that p lacks from the peers, one at a time. It returns the number of rebalances

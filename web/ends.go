@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
 )
 
 // ends serves /v1/ends, through which peers fetch the log end offsets of the partitions that the local broker leads.
@@ -61,13 +62,17 @@ func (s *Server) AskPeer(ctx context.Context, leader kafka.NodeID, q *lag.Questi
 	return a, nil
 }
 
+func (s *Server) peerOf(v *pipeline.View, broker kafka.NodeID) (peer, error) {
+	b, ok := v.Image.Cluster().Broker(broker)
+	if !ok {
+		return peer{}, errNoBroker
+	}
+	return s.peers.sidecarOf(v, b)
+}
+
 func (s *Server) postEnds(ctx context.Context, leader kafka.NodeID, q *lag.Question) ([]byte, error) {
 	v := s.o.View()
-	b, ok := v.Image.Cluster().Broker(leader)
-	if !ok {
-		return nil, errNoBroker
-	}
-	p, err := s.peers.sidecarOf(v, b)
+	p, err := s.peerOf(v, leader)
 	if err != nil {
 		return nil, err
 	}

@@ -62,6 +62,8 @@ type Options struct {
 	Lag func() *lag.Tracker
 	// Commits returns a group's committed offsets. If it is nil, diagnoses report commits as unchecked.
 	Commits findings.Commits
+	// Traffic responds to a peer's request for the topics' high watermarks or baselines, in an internal format. It may be nil.
+	Traffic func(ctx context.Context, request []byte) ([]byte, error)
 	// GroupRules returns the rules in groups.rules. Both the function and its result may be nil.
 	GroupRules func() *grouprules.List
 	// Ends serves peers' requests about the partitions that the local broker leads. It may be nil.
@@ -207,9 +209,10 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/alert-records", s.alertRecords)
 	v1("/v1/testimony", s.testimony)
 	all["/v1/backfill"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.backfill))))
-	// This route has its own limiter, because all peers poll it constantly and their requests block while the broker
+	// These routes have their own limiters, because all peers poll them constantly and their requests block while the broker
 	// hangs.
 	all["/v1/ends"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends))))
+	all["/v1/traffic"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.traffic))))
 	// This one too, because the requests that cause it may occupy all slots for peers.
 	all["/v1/broker-log"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
 	return all

@@ -41,7 +41,7 @@ var layers = map[string]layer{
 	"internal/process/textfile":        {why: "reads hand-edited text files, including files saved on Windows"},
 	"internal/process/reload":          {why: "reloads parsed files when they are replaced", imports: []string{"internal/process/textfile"}},
 	"internal/process/rowvalue":        {why: "encodes struct values in the store as CBOR", pure: true},
-	"internal/facts/baseline":          {why: "learns what is normal for each group, and derives the limits for its findings", imports: []string{"internal/process/rowvalue"}},
+	"internal/facts/baseline":          {why: "learns what is normal for each group and topic, and derives the limits for its findings", imports: []string{"internal/process/rowvalue"}},
 	"internal/answer/incident":         {why: "remembers the problems of groups from start to recovery, and merges the sidecars' records", imports: []string{"internal/process/rowvalue"}},
 	"internal/recordgen":               {why: "generates record codecs from field tables (make generate)"},
 	"internal/recordgen/vectors":       {why: "codec test vectors encoded by Kafka's own classes", testing: true},
@@ -54,6 +54,7 @@ var layers = map[string]layer{
 	"internal/evidence/transactionrecord": {why: "records of the transaction coordinator, for dump", imports: []string{"internal/wire"}, pure: true},
 	"internal/answer/humanize":            {why: "formats names, counts, lists, durations and times for people, and parses durations and times", pure: true, imports: []string{"internal/wire"}},
 	"internal/facts/isrshrink":            {why: "when leaders removed running followers from their ISRs", imports: []string{"delta", "image"}, pure: true},
+	"internal/facts/traffic":              {why: "follows the high watermarks of all topics, and holds their baselines", imports: []string{"image", "internal/facts/baseline", "internal/process/rowvalue"}},
 	"internal/facts/measure":              {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/facts/aclset":               {why: "matches requests against a set of ACLs"},
 	"internal/evidence/volume":            {why: "reads the free space and the partition sizes of a log directory", imports: []string{"internal/evidence/logdir"}},
@@ -212,6 +213,9 @@ var layers = map[string]layer{
 	"sidecar/internal/grouppoll": {
 		why:     "polls the group coordinators, and converts the differences to __consumer_offsets records",
 		imports: []string{"internal/connection/backpressure", "lag", "internal/evidence/loadorder", "internal/connection/inflight", "internal/process/pause", "internal/evidence/pollreport", "internal/recordbatch", "internal/connection/refusal", "image", "groups", "groups/record", "groups/offsetslog"}},
+	"sidecar/internal/trafficwatch": {
+		why:     "reads the high watermarks of all partitions, from the brokers and the peers",
+		imports: []string{"brokerconfig", "image", "internal/connection/inflight", "internal/connection/refusal", "internal/process/pause", "internal/process/rowvalue", "lag", "lag/logends", "pipeline"}},
 	"sidecar/internal/replicalag": {
 		why: "measures how far out-of-sync replicas are behind their leaders", imports: []string{"health"}},
 	"sidecar/internal/alerts": {
@@ -219,7 +223,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/answer/ownproblem", "image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/trafficwatch", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
 		imports: []string{"admin", "internal/recordbatch", "internal/evidence/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
@@ -329,7 +333,7 @@ var layers = map[string]layer{
 }
 
 // everywhere are the packages that any package may import.
-var everywhere = []string{"internal/process/sorting", "internal/facts/subject", "internal/facts/testimony", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
+var everywhere = []string{"internal/process/sorting", "internal/facts/subject", "internal/facts/testimony", "internal/facts/traffic", "internal/answer/shortanswer", "internal/answer/kafkacmd", "internal/evidence/brokerlog", "internal/evidence/logline", "internal/facts/clientfacts", "internal/facts/podfacts", "internal/facts/clients", "internal/facts/departure", "internal/kafka", "internal/process/fault", "internal/rules/grouprules", "internal/answer/humanize", "internal/answer/wording"}
 
 // layerOf returns the layer of dir: its own entry, or else the wildcard entry of its parent directory.
 func layerOf(dir string) (l layer, known bool) {

@@ -77,6 +77,7 @@ var routes = []struct {
 	{"POST /v1/ends", lag.Answer{}, nil},                             // only served in sidecar mode
 	{"POST /v1/backfill", new(any), nil},                             // only for peers
 	{"POST /v1/broker-log", api.BrokerLog{}, nil},                    // only for peers
+	{"POST /v1/traffic", new(any), nil},                              // only for peers
 	{"GET /v1/testimony", new(any), nil},                             // only for peers
 	{"GET /v1/alert-records", new(any), nil},                         // only for peers
 	{"GET /v1/alert-claims", new(any), nil},                          // only for peers

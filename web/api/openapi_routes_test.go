@@ -360,6 +360,15 @@ func routes(s *schemas) []route {
 			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
 		},
 		{
+			pattern: "POST /v1/traffic", id: "getTraffic", tag: "Peers", summary: "Get a peer's high watermarks or topic baselines",
+			description: "Sidecars use this route to learn the traffic of all topics. Both bodies are CBOR documents in an internal format.",
+			content:     textContent("application/cbor"),
+			failures: map[int]string{
+				400: "`badRequest`: the body is malformed, or the sidecar does not watch the traffic.",
+				404: "`notFound`: the sidecar has no local broker.",
+			},
+		},
+		{
 			pattern: "POST /v1/backfill", id: "getBackfill", tag: "Peers", summary: "Get the history that a peer lacks",
 			description: "Sidecars use this route to copy history from each other. The request needs the " +
 				"`Kraftside-Peer` header. Both bodies are CBOR documents in an internal format.",

@@ -1,5 +1,5 @@
 // Package baseline learns what is normal for each group: how often it commits, how far behind it runs, and whether it
-// empties and returns. README.md describes the statistics, and the limits that follow from them.
+// empties and returns. It also learns when and how fast each topic is written. README.md describes the statistics, and the limits that follow from them.
 //
 // The package reads no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
 package baseline

@@ -13,6 +13,19 @@ type Log struct {
 	// Uncleanable lists the first partitions that the latest run's log cleaner has given up on.
 	Uncleanable []Uncleanable `json:"uncleanable,omitempty"`
 	Rejected    Rejections    `json:"rejected,omitzero"`
+	// RefusedWrites lists the latest kinds of produce requests that the broker has refused.
+	RefusedWrites []RefusedWrite `json:"refusedWrites,omitempty"`
+}
+
+// RefusedWrite describes the produce requests for one topic that a broker has refused for one reason. No text is escaped.
+type RefusedWrite struct {
+	Topic string `json:"topic"`
+	// Principal is set if the authorizer has denied it WRITE. Otherwise an append has failed, and Exception is as in Failure.
+	Principal string `json:"principal,omitempty"`
+	Exception string `json:"exception,omitempty"`
+	// Since is the time of the first line, and At of the last.
+	Since int64 `json:"since"`
+	At    int64 `json:"at"`
 }
 
 // FailureKind classifies an error that can stop a broker.

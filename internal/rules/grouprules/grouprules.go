@@ -21,6 +21,8 @@ type Settings struct {
 	// MaxLag is the group's time lag objective: the greatest acceptable age of its oldest uncommitted message. It is 0 if
 	// the group has no objective.
 	MaxLag time.Duration
+	// MaxSilence is a topic's objective: the longest acceptable time without a message. It is 0 if the topic has none.
+	MaxSilence time.Duration
 	// Ignore means that the group never needs attention.
 	Ignore bool
 }
@@ -28,10 +30,10 @@ type Settings struct {
 // Rule is one entry of groups.rules. A nil field, like an absent label, leaves the decision to later rules. A zero
 // value, like an empty label value, exempts the group from them.
 type Rule struct {
-	Match  *regexp.Regexp // unanchored; never nil
-	Labels map[string]string
-	MaxLag *time.Duration
-	Ignore *bool
+	Match              *regexp.Regexp // unanchored; never nil
+	Labels             map[string]string
+	MaxLag, MaxSilence *time.Duration
+	Ignore             *bool
 }
 
 // The cache holds about 40,000 groups with names of typical length. Group names are untrusted, and short-lived groups
@@ -43,7 +45,8 @@ const (
 
 // List is an immutable, ordered list of rules. It is safe for concurrent use, and a nil List has no rules.
 type List struct {
-	rules []Rule
+	rules  []Rule
+	topics *List // the rules in topics.rules
 
 	mu        sync.RWMutex
 	byGroup   map[string]*Settings
@@ -59,10 +62,26 @@ func New(rules []Rule) *List {
 	return &List{rules: rules}
 }
 
+// NewWithTopics is like New, and adds the rules for topics.
+func NewWithTopics(groups, topics []Rule) *List {
+	if len(topics) == 0 {
+		return New(groups)
+	}
+	return &List{rules: groups, topics: New(topics)}
+}
+
+// ForTopic is like For, for a topic.
+func (l *List) ForTopic(topic string) Settings {
+	if l == nil {
+		return Settings{}
+	}
+	return l.topics.For(topic)
+}
+
 // For returns the settings of a group. For each label and field, the first matching rule that sets it wins. Results are
 // cached, so a repeated call neither allocates nor evaluates regular expressions.
 func (l *List) For(group string) Settings {
-	if l == nil {
+	if l == nil || len(l.rules) == 0 {
 		return Settings{}
 	}
 	l.mu.RLock()
@@ -107,6 +126,9 @@ func combine(rules []*Rule) *Settings {
 		maps.Copy(labels, r.Labels)
 		if r.MaxLag != nil {
 			s.MaxLag = *r.MaxLag
+		}
+		if r.MaxSilence != nil {
+			s.MaxSilence = *r.MaxSilence
 		}
 		if r.Ignore != nil {
 			s.Ignore = *r.Ignore

@@ -1,0 +1,293 @@
+package baseline
+
+import (
+	"math"
+	"slices"
+)
+
+const (
+	// window is the shortest time over which a rate is measured.
+	window = 2 * minute
+	// keptHours reaches the hours around the same time last week.
+	keptHours = 7*24 + 2
+	// minWindowMessages is the number of messages that a window must usually have for their absence not to be chance.
+	minWindowMessages = 50
+	// A drop is a rate below the lowest usual one divided by dropFactor, and a surge one above surgeFactor times the highest.
+	dropFactor  = 4
+	surgeFactor = 5
+	// minSurge is the lowest rate of a surge, in messages per second.
+	minSurge = 10
+	// minWindows is the number of windows that must have been learned before any is unusual.
+	minWindows = 2
+	// messagesPerPartition is the number of messages per partition at which random keys miss none of them.
+	messagesPerPartition = 20
+)
+
+// Rates holds the range of a topic's write rate in each hour of the last week.
+type Rates struct {
+	// Start is when the open window began, or 0, and Messages counts its messages.
+	Start    int64 `cbor:"1,keyasint,omitempty"`
+	Messages int64 `cbor:"2,keyasint,omitempty"`
+	// Pending is the last window. It is learned only after the next, because a shift may have begun within it.
+	Pending Window `cbor:"3,keyasint,omitempty"`
+	// Hours is a ring with the lowest and the highest level of each hour, up to Hour since 1970. It is empty until the first write.
+	Hours []byte `cbor:"4,keyasint,omitempty"`
+	Hour  int64  `cbor:"5,keyasint,omitempty"`
+	// Spread is the number of partitions that were written in each of the last SpreadHeld windows.
+	Spread     int32 `cbor:"6,keyasint,omitempty"`
+	SpreadHeld int32 `cbor:"7,keyasint,omitempty"`
+	Learned    int32 `cbor:"8,keyasint,omitempty"` // counts the windows, up to minWindows
+	Shift      Shift `cbor:"9,keyasint,omitempty"`
+	// ShiftsEnded holds when the last two shifts that lasted ended, newest first.
+	ShiftsEnded [2]int64 `cbor:"10,keyasint"`
+}
+
+// Window is the traffic from Start to End. Rate is in messages per second, and Spread counts the partitions that were written.
+type Window struct {
+	Start  int64   `cbor:"1,keyasint,omitempty"`
+	End    int64   `cbor:"2,keyasint,omitempty"`
+	Rate   float32 `cbor:"3,keyasint,omitempty"`
+	Spread int32   `cbor:"4,keyasint,omitempty"`
+}
+
+// ShiftKind says how a topic's traffic differs from its normal.
+type ShiftKind uint8
+
+// These are the kinds. They are stored.
+const (
+	Dropped ShiftKind = iota + 1
+	Surged
+	Narrowed // it reaches fewer partitions
+)
+
+// Shift is a sudden change of a topic's traffic that has not ended. The zero value is none.
+type Shift struct {
+	Kind ShiftKind `cbor:"1,keyasint,omitempty"`
+	// It began between From and Until, and shows in every window from Since on, of which there are Windows.
+	From    int64 `cbor:"2,keyasint,omitempty"`
+	Since   int64 `cbor:"3,keyasint,omitempty"`
+	Until   int64 `cbor:"4,keyasint,omitempty"`
+	Windows int32 `cbor:"5,keyasint,omitempty"`
+	// Usual is the nearest usual rate or, for Narrowed, the usual number of partitions.
+	Usual float32 `cbor:"6,keyasint,omitempty"`
+}
+
+// Lasts reports whether the shift has outlasted a rolling restart of the producers, or a flush of their backlog.
+func (s Shift) Lasts() bool { return s.Windows >= 2 }
+
+// level is a rate on a logarithmic scale, with steps of 9% from one message per hour.
+type level = byte
+
+const (
+	unknownLevel level = iota
+	silentLevel
+	lowestLevel
+	stepsPerDoubling = 8
+)
+
+func levelOf(rate float32) level {
+	if rate <= 0 {
+		return silentLevel
+	}
+	steps := math.Round(stepsPerDoubling * math.Log2(float64(rate)*hour/second))
+	return lowestLevel + level(min(max(steps, 0), math.MaxUint8-float64(lowestLevel)))
+}
+
+func rateOf(l level) float32 {
+	if l < lowestLevel {
+		return 0
+	}
+	return float32(math.Exp2(float64(l-lowestLevel)/stepsPerDoubling) * second / hour)
+}
+
+// add counts the messages since the previous reading. filledSince is as in Traffic.
+func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
+	if r.Hours == nil {
+		if reading.Messages > 0 {
+			r.begin(reading.At, filledSince)
+		}
+		return // the first write may have come at the end of the interval
+	}
+	if r.Start == 0 {
+		r.Start = previous
+	}
+	r.Messages += reading.Messages
+	if reading.At-r.Start < window {
+		return
+	}
+	w := Window{Start: r.Start, End: reading.At, Rate: float32(r.Messages) * second / float32(reading.At-r.Start)}
+	if r.Messages > 0 {
+		w.Spread = reading.Spread(r.Start)
+	}
+	r.follow(w)
+	r.learn(r.Pending)
+	r.Pending, r.Start, r.Messages = w, reading.At, 0
+}
+
+// begin creates the hours at the first write. A topic that had older messages was silent until then.
+func (r *Rates) begin(at, filledSince int64) {
+	r.Hours, r.Hour = make([]byte, 2*keptHours), at/hour
+	for h := max(filledSince/hour, r.Hour-keptHours+1); at-filledSince >= 2*window && h <= r.Hour; h++ {
+		slot := r.slot(h)
+		slot[0], slot[1] = silentLevel, silentLevel
+	}
+}
+
+// Skip discards the open window.
+func (r *Rates) Skip() { r.Start, r.Messages = 0, 0 }
+
+func (r *Rates) slot(h int64) []byte { return r.Hours[2*(h%keptHours):][:2] }
+
+// levels returns the lowest and the highest level of an hour since 1970.
+func (r *Rates) levels(h int64) (low, high level) {
+	if r.Hours == nil || h < 0 || h > r.Hour || h <= r.Hour-keptHours {
+		return unknownLevel, unknownLevel
+	}
+	return r.slot(h)[0], r.slot(h)[1]
+}
+
+func (r *Rates) learn(w Window) {
+	h := w.Start / hour
+	if w.Start == 0 || h < r.Hour {
+		return
+	}
+	for next := max(r.Hour+1, h-keptHours+1); next <= h; next++ {
+		clear(r.slot(next))
+	}
+	r.Hour, r.Learned = h, min(r.Learned+1, minWindows)
+	slot, l := r.slot(h), levelOf(w.Rate)
+	if slot[0] == unknownLevel || l < slot[0] {
+		slot[0] = l
+	}
+	slot[1] = max(slot[1], l)
+	if w.Spread != r.Spread {
+		r.Spread, r.SpreadHeld = w.Spread, 0
+	}
+	r.SpreadHeld++
+}
+
+// lowestIn returns the lowest level in a range of hours, or unknownLevel.
+func (r *Rates) lowestIn(first, last int64) (lowest level) {
+	for h := first; h <= last; h++ {
+		if low, _ := r.levels(h); low != unknownLevel && (lowest == unknownLevel || low < lowest) {
+			lowest = low
+		}
+	}
+	return lowest
+}
+
+// onEarlierDays returns the lowest usual level at this time of day, and the number of days that it rests on. It is the median of the
+// days, so that one outage has no effect, but no higher than a week ago, which has the weekends. The adjacent hours count too, because
+// schedules slip and daylight saving time moves them.
+func (r *Rates) onEarlierDays(at int64) (usual level, days int, knowsLastWeek bool) {
+	var buffer [7]level
+	known := buffer[:0]
+	var lastWeek level
+	for ago := int64(1); ago <= 7; ago++ {
+		h := at/hour - 24*ago
+		if lastWeek = r.lowestIn(h-1, h+1); lastWeek != unknownLevel {
+			known = append(known, lastWeek)
+		}
+	}
+	if len(known) == 0 {
+		return unknownLevel, 0, false
+	}
+	slices.Sort(known)
+	usual = known[(len(known)-1)/2]
+	if lastWeek != unknownLevel {
+		usual = min(usual, lastWeek)
+	}
+	return usual, len(known), lastWeek != unknownLevel
+}
+
+// UsualLow returns the lowest rate that is usual at a time of the day and the week, and reports whether any earlier day shows that.
+func (r *Rates) UsualLow(at int64) (rate float32, isKnown bool) {
+	usual, days, _ := r.onEarlierDays(at)
+	return rateOf(usual), days > 0
+}
+
+func isSubstantial(rate float32) bool { return rate*window >= minWindowMessages*second }
+
+// expectsMessages reports whether the topic has had messages in every window around this time on earlier days.
+func (r *Rates) expectsMessages(at int64) bool {
+	usual, days, knowsLastWeek := r.onEarlierDays(at)
+	mayBeWeekend := mayStartWeekend(at) || mayStartWeekend(at-day)
+	hasDropped := r.Shift.Kind == Dropped && r.Shift.Lasts()
+	return hasDropped || days >= 2 && isSubstantial(rateOf(usual)) && (knowsLastWeek || !mayBeWeekend)
+}
+
+// wasSilentLastWeek reports whether the topic was silent for an hour around this time a week ago.
+func (r *Rates) wasSilentLastWeek(at int64) bool {
+	lastWeek := (at - week) / hour
+	for h := lastWeek - 1; h <= lastWeek+1; h++ {
+		if _, high := r.levels(h); high == silentLevel {
+			return true
+		}
+	}
+	return false
+}
+
+// follow begins, continues or ends a shift.
+func (r *Rates) follow(w Window) {
+	s := &r.Shift
+	if s.Kind != 0 && r.continues(w) {
+		s.Windows++
+		return
+	}
+	if s.Lasts() {
+		r.ShiftsEnded = [2]int64{w.End, r.ShiftsEnded[0]}
+	}
+	*s = Shift{}
+	if isHabit := w.End-r.ShiftsEnded[1] < RetiredAfter; isHabit || r.Learned < minWindows {
+		return
+	}
+	if kind, usual := r.classify(w); kind != 0 {
+		*s = Shift{Kind: kind, From: max(r.Pending.Start, w.Start-2*window), Since: w.Start, Until: w.End, Windows: 1, Usual: usual}
+	}
+}
+
+// classify compares a window with the earlier days and with the last hours. A shift differs from both, so neither the evening nor a
+// gradual trend is one.
+func (r *Rates) classify(w Window) (kind ShiftKind, usual float32) {
+	recent := rateOf(r.lowestIn(r.Hour-1, r.Hour))
+	if !isSubstantial(recent) {
+		return 0, 0
+	}
+	earlier, isKnown := r.UsualLow(w.Start)
+	if !isKnown {
+		earlier = rateOf(r.lowestIn(r.Hour-24, r.Hour))
+	}
+	low, high := min(recent, earlier), rateOf(slices.Max(r.Hours))
+	// A sticky partitioner at a low rate writes a varying number of partitions.
+	hasFixedSpread := r.SpreadHeld >= minWindows && w.Rate*window >= float32(messagesPerPartition*r.Spread)*second
+	switch {
+	case isSubstantial(low) && w.Rate < low/dropFactor:
+		return Dropped, low
+	case w.Rate > max(minSurge, surgeFactor*high):
+		return Surged, high
+	case hasFixedSpread && w.Rate >= recent/2 && isNarrow(w.Spread, float32(r.Spread)):
+		return Narrowed, float32(r.Spread)
+	}
+	return 0, 0
+}
+
+// isNarrow reports whether a quarter of the usual partitions were not written, which one leader in four would cause.
+func isNarrow(spread int32, usual float32) bool { return spread > 0 && float32(spread) <= 0.75*usual }
+
+// continues reports whether a window still shows the shift. After a day, the new traffic is the normal.
+func (r *Rates) continues(w Window) bool {
+	s := &r.Shift
+	if w.End-s.Since >= FadeAfter {
+		return false
+	}
+	switch s.Kind {
+	case Dropped:
+		if earlier, isKnown := r.UsualLow(w.Start); isKnown && s.Lasts() && w.Rate >= earlier && earlier > 0 {
+			return false
+		}
+		return w.Rate < s.Usual/2
+	case Surged:
+		return w.Rate > 2*s.Usual
+	}
+	return isNarrow(w.Spread, s.Usual)
+}

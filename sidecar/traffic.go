@@ -1,0 +1,41 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kraftside/kraftside/internal/facts/traffic"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/sidecar/internal/trafficwatch"
+)
+
+// newTrafficWatcher returns nil if the topics' traffic is not watched. A one-shot query is too short to learn a baseline.
+func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
+	source := s.config.EndsSource()
+	if s.isOneShot() || source != config.LagDir && source != config.LagKafka {
+		return nil
+	}
+	return trafficwatch.New(trafficwatch.Config{
+		View: s.View, Registry: traffic.NewRegistry(), Rules: s.groupRules, NewReader: s.endsReader,
+		AskPeer: func(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error) {
+			return s.server.handler.AskPeerForTraffic(ctx, broker, request)
+		},
+	})
+}
+
+func (s *Sidecar) trafficRegistry() *traffic.Registry {
+	if s.traffic == nil {
+		return nil
+	}
+	return s.traffic.Registry
+}
+
+var errNoTraffic = errors.New("this sidecar does not watch the topics' traffic")
+
+func (s *Sidecar) serveTraffic(ctx context.Context, request []byte) ([]byte, error) {
+	if s.traffic == nil {
+		return nil, errNoTraffic
+	}
+	return s.traffic.Serve(ctx, request)
+}

@@ -36,6 +36,7 @@ var observed = []instrument{
 	{"kraftside.brokers.restart_blocked", "", false, "Running brokers that cannot be stopped now without taking a partition offline or below min.insync.replicas, or costing the controller quorum its majority."},
 	{"kraftside.partitions.unhealthy", "", false, "Unhealthy partitions in the cluster, by problem: leader (leaderless), min_isr (below min.insync.replicas), replica (under-replicated), directory (replica in a failed log directory), reassignment (target broker is down)."},
 	{"kraftside.cluster.finding", "", false, "1 for each finding about a broker or the cluster that no other finding explains. broker is empty for the cluster."},
+	{"kraftside.topic.finding", "", false, "The same for a topic's traffic."},
 	{"kraftside.disk.size", "By", false, "Size of a log directory's file system. A sidecar reports only its own broker."},
 	{"kraftside.disk.available", "By", false, "Free space on that file system."},
 	{"kraftside.disk.inodes.used_ratio", "", false, "Share of its inodes in use; absent if not known."},

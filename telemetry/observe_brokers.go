@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// clusterFindings records the findings about the cluster and its brokers, one per problem.
+// clusterFindings records the findings about the cluster, its brokers and its topics, one per problem.
 func (r *reading) clusterFindings(v *pipeline.View, checker *findings.Checker) {
 	o := &r.meter.o
 	checker = checker.WithoutCauses().WithHealth(func() *health.Health { return o.Health.Of(v.Image, v.BrokerConfigs) })
@@ -18,6 +18,10 @@ func (r *reading) clusterFindings(v *pipeline.View, checker *findings.Checker) {
 	o.Guard.Retry(fault.Subject{Component: fault.Health}, func() { report, _ = checker.CheckSubject(subject.OfCluster()) })
 	for i := range report.Findings {
 		f := &report.Findings[i]
+		if f.Subject.Kind == subject.Topic {
+			r.set("kraftside.topic.finding", 1, "topic", humanize.Escape(f.Subject.Name), "kind", string(f.Kind), "severity", string(f.Severity))
+			continue
+		}
 		broker := ""
 		if f.Subject.Kind == subject.Broker {
 			broker = nodeText(f.Subject.NodeID())

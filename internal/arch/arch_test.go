@@ -392,7 +392,7 @@ func TestNoUnusedImports(t *testing.T) {
 
 // readersOfState lists the packages under the top-level internal directory that examine the cluster's state, or its API form.
 var readersOfState = []string{
-	"internal/facts/isrshrink", "internal/answer/ownproblem",
+	"internal/facts/isrshrink", "internal/facts/traffic", "internal/answer/ownproblem",
 	"internal/evidence/applog", "internal/evidence/serverlog", "internal/evidence/workload", "internal/rules", "internal/output/report",
 }
 

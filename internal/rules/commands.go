@@ -40,18 +40,18 @@ func (d *diagnosis) commandGroup() kafkacmd.Group {
 func restoreQuota(quota image.ClientQuota, c change) kafkacmd.Command {
 	var of []kafkacmd.Entity
 	for _, e := range quota.Entity {
-		of = append(of, kafkacmd.Entity{Type: map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}[e.Type], Name: e.Name})
+		of = append(of, quotaEntityOf(e.Type, e.Name))
 	}
 	return kafkacmd.SetConfig(quota.Key, c.Old, of...)
 }
 
 // restoreConfig returns the command that undoes a change to a config of a topic, a broker or the group.
-func (q *inquiry) restoreConfig(c change) kafkacmd.Command {
+func (d *diagnosis) restoreConfig(c change) kafkacmd.Command {
 	old, err := strconv.Unquote(cmp.Or(c.Old, `""`))
 	if isUnusable := err != nil || old == "" && c.Old != ""; isUnusable { // a secret, or a value that the tool cannot express
 		return kafkacmd.Command{}
 	}
-	of := kafkacmd.Entity{Type: "groups", Name: &q.ID}
+	of := kafkacmd.Entity{Type: "groups", Name: &d.ID}
 	if id, isOfBroker := strings.CutPrefix(c.Resource, "broker "); isOfBroker {
 		of = kafkacmd.Entity{Type: "brokers", Name: &id}
 	} else if c.Resource == "default broker" {
@@ -106,4 +106,9 @@ func (s *surroundings) runsOnStrimzi() bool {
 		}
 	}
 	return false
+}
+
+// quotaEntityOf converts a component of a quota's entity, as a record has it. A nil name means the default.
+func quotaEntityOf(entityType string, name *string) kafkacmd.Entity {
+	return kafkacmd.Entity{Type: map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}[entityType], Name: name}
 }

@@ -169,7 +169,7 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 	// Kafka's authorizer checks every request, heartbeats included.
 	stillWorks := slices.ContainsFunc(q.healthy, needsIt) || p.kind == aclset.Group && slices.ContainsFunc(q.Members, q.isAlive)
 	isOwnTopic := q.isStreams() && strings.HasPrefix(p.name, q.ID)
-	clause, fix, command := describeLoss(p, c, lost[0])
+	clause, fix, command := describeLoss(p, c, lost[0], "members")
 	switch hasConsumers := len(ownersOf(q.affected)) > 0 || len(q.Members) > 0 && (q.symptom == rebalancing || q.Type == groups.Share); {
 	case stillWorks && !isRestored && p.operation != aclset.Write, isRestored && c.at < q.onset.from:
 		return fact{}
@@ -186,10 +186,11 @@ func (q *inquiry) lossOf(p permission, c change) fact {
 	return f
 }
 
-func describeLoss(p permission, c change, principal string) (clause, fix string, command kafkacmd.Command) {
+// describeLoss words an ACL change that took a permission away. clients is the plural noun for those that needed it.
+func describeLoss(p permission, c change, principal, clients string) (clause, fix string, command kafkacmd.Command) {
 	flags := aclset.ACL(*c.Acl).Flags()
 	undo := func(verb string) string {
-		return "If that was unintended, " + verb + " the ACL, and restart the members that have stopped."
+		return "If that was unintended, " + verb + " the ACL, and restart the " + clients + " that have stopped."
 	}
 	switch {
 	case c.Kind == delta.AclDeleted:
@@ -198,7 +199,7 @@ func describeLoss(p permission, c change, principal string) (clause, fix string,
 		return "a new ACL denies " + humanize.Name(c.Acl.Principal) + " " + p.String(), undo("remove"), kafkacmd.RemoveACL(flags)
 	}
 	return aclset.ResourceName(p.kind) + " " + humanize.Name(p.name) + " got its first ACL, which ends the access that " +
-		"allow.everyone.if.no.acl.found gave to other principals", "Add an ACL that allows the group's principal " + p.String() + ".", command
+		"allow.everyone.if.no.acl.found gave to other principals", "Add an ACL that allows the " + clients + "' principal " + p.String() + ".", command
 }
 
 var denialLogged = &question{brokerLog, func(q *inquiry) fact {

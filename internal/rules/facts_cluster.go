@@ -34,7 +34,8 @@ type ClusterState struct {
 	replication *replicationFacts
 	// lostReplicas is computed on demand: see diagnosis.lostReplicas.
 	lostReplicas map[kafka.NodeID]*lostReplicas
-	sight        *sight // see diagnosis.sight
+	sight        *sight           // see diagnosis.sight
+	traffic      *trafficProblems // see diagnosis.trafficProblems
 }
 
 // Stop is the outage of a broker that is down now.

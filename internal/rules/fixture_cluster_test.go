@@ -14,7 +14,9 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/webtest"
@@ -32,6 +34,11 @@ type testCluster struct {
 	// Progress is the state of the metadata log from the next call of pass on.
 	Progress metadatalog.Progress
 	starts   int // see startAgain
+	// Traffic is read every 15 s while time passes, once a test has called produce.
+	Traffic   *traffic.Registry
+	producers map[string]*producer
+	// GroupRules may be nil.
+	GroupRules *grouprules.List
 	// Revise, if set, changes the facts that the metadata records yield, for those that no record can express.
 	Revise func(*ClusterState)
 }
@@ -39,8 +46,8 @@ type testCluster struct {
 var testTopics = map[string]string{kafka.OffsetsTopic: "$9", "orders": "$1", "solo": "$2"}
 
 func newTestCluster(t testing.TB) *testCluster {
-	c := &testCluster{Testimony: testimony.NewRegistry(kafka.NoNode)}
-	c.Cluster = webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Testimony: c.Testimony})
+	c := &testCluster{Testimony: testimony.NewRegistry(kafka.NoNode), Traffic: traffic.NewRegistry()}
+	c.Cluster = webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Testimony: c.Testimony, Traffic: c.Traffic})
 	for id := 1; id <= 3; id++ {
 		c.Metadata(fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"rack":null,"fenced":false,"logDirs":["$10%[1]d"]}`, id))
 	}
@@ -67,7 +74,11 @@ func jsonList[T any](list []T) string { return strings.ReplaceAll(fmt.Sprint(lis
 
 // pass advances the clock, while the sidecar keeps up with the metadata log.
 func (c *testCluster) pass(d time.Duration) {
-	c.Wait(d)
+	for ; c.producers != nil && d >= readingInterval; d -= readingInterval {
+		c.write(readingInterval)
+		c.readTraffic()
+	}
+	c.write(d)
 	c.MetadataProgress(c.Progress)
 }
 
@@ -115,6 +126,7 @@ func (c *testCluster) restart(id kafka.NodeID) {
 
 func (c *testCluster) checker() *Checker {
 	checker := NewChecker(c.View(), c.Now(), c.AppendOffsets, nil)
+	checker.GroupRules = c.GroupRules
 	if c.Revise != nil {
 		state := checker.diagnoseCluster().state
 		c.Revise(state)

@@ -13,7 +13,7 @@ import (
 // incident. A restart or a leader election takes less.
 const routineOutage = 2 * minute
 
-// ObserveCluster starts, continues and ends the incidents of the cluster and its brokers, once per Checker. It returns the diagnoses
+// ObserveCluster starts, continues and ends the incidents of the cluster, its brokers and its topics, once per Checker. It returns the diagnoses
 // of those that have or had a problem. isComplete is false if the metadata is not current: the diagnoses then have only the
 // findings that rest on testimony, and end no incident.
 //
@@ -35,7 +35,12 @@ func (c *Checker) ObserveCluster() (all []incident.Observation, isComplete bool)
 		delete(unsettled, d.subject)
 	}
 	for id := range unsettled {
-		if id.Kind == subject.Broker && isComplete {
+		_, isTopic := c.view.Image.Topics().ByName(id.Name)
+		switch {
+		case id.IsGroup() || !isComplete:
+		case id.Kind == subject.Topic && isTopic:
+			all = append(all, diagnoseSubject(c.commonFacts(), c.cluster.state, id).observation())
+		default:
 			all = append(all, incident.Observation{Subject: id, Partition: incident.NoPartition, At: c.now, Outcome: incident.Deleted})
 		}
 	}
@@ -49,11 +54,18 @@ func (c *Checker) ObserveCluster() (all []incident.Observation, isComplete bool)
 // observeOther implements observe for a subject that is not a group.
 func (d *diagnosis) observeOther(o *incident.Observation) {
 	*o = incident.Observation{Subject: d.subject, Partition: incident.NoPartition, At: d.now, Outcome: incident.Recovered}
-	if d.outdatedMetadata {
+	isTopic := d.subject.Kind == subject.Topic
+	switch {
+	case d.outdatedMetadata, isTopic && len(d.Unchecked) > 0:
 		o.Outcome = ""
+	case isTopic && d.checker.GroupRules.ForTopic(d.subject.Name).Ignore:
+		o.Outcome = incident.Ignored
+	case isTopic && d.isRetiredTopic():
+		o.Outcome = incident.Retired
 	}
 	for i := range d.Findings {
-		if d.outdatedMetadata && !d.Findings[i].rule.IsFirsthand {
+		isOfBrokers := d.Findings[i].rule.Overlaps == Cluster // their incident has it
+		if d.outdatedMetadata && !d.Findings[i].rule.IsFirsthand || isTopic && isOfBrokers {
 			continue
 		}
 		s := d.symptomOf(&d.Findings[i])
@@ -68,7 +80,7 @@ func (d *diagnosis) observeOther(o *incident.Observation) {
 
 // opensAfterInCluster implements opensAfter for a broker or the cluster.
 func (d *diagnosis) opensAfterInCluster(f *Finding) int64 {
-	if f.Severity == Critical && f.Since != 0 {
+	if (f.Severity == Critical || d.subject.Kind == subject.Topic) && f.Since != 0 {
 		return 0
 	}
 	if f.isEntrenched {

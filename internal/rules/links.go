@@ -266,8 +266,7 @@ func (c *Checker) addVictims() {
 		return
 	}
 	cluster.hasVictims = true
-	offsets, hasOffsets := c.view.Image.Topics().ByName(kafka.OffsetsTopic)
-	seesAll := c.view.Scope == pipeline.All || hasOffsets && len(c.view.Partitions) >= offsets.NumPartitions()
+	seesAll := c.seesAllGroups()
 	for g := range c.view.GroupsFrom("") {
 		if len(g.Members) == 0 || c.GroupRules.For(g.ID).Ignore {
 			continue
@@ -286,6 +285,11 @@ func (c *Checker) addVictims() {
 			root.Groups = append(root.Groups, g.ID)
 		}
 	}
+}
+
+func (c *Checker) seesAllGroups() bool {
+	offsets, hasOffsets := c.view.Image.Topics().ByName(kafka.OffsetsTopic)
+	return c.view.Scope == pipeline.All || hasOffsets && len(c.view.Partitions) >= offsets.NumPartitions()
 }
 
 // unavailableTo returns the unavailable partitions that a group subscribes to or is stored in.

@@ -20,7 +20,7 @@ import (
 // clusterDiagnosis holds the diagnoses of the cluster and its brokers at one time.
 type clusterDiagnosis struct {
 	state *ClusterState // nil if the health is not known
-	// all starts with the cluster, followed by the brokers.
+	// all starts with the cluster, followed by the brokers, and by one topic for each problem with the traffic.
 	all []*diagnosis
 	// causes holds the findings of all of them, most severe first.
 	causes        []*Finding
@@ -29,7 +29,7 @@ type clusterDiagnosis struct {
 	observations  []incident.Observation // see Checker.ObserveCluster
 }
 
-// CheckCluster returns the findings about the cluster and its brokers, except for those that another of them explains.
+// CheckCluster returns the findings about the cluster, its brokers and the topics' traffic, except for those that another of them explains.
 func (c *Checker) CheckCluster() Report {
 	c.addVictims()
 	return c.diagnoseCluster().roots()
@@ -111,7 +111,28 @@ func (c *Checker) diagnoseCluster() *clusterDiagnosis {
 		brokers = append(brokers, b.ID)
 	}
 	c.cluster = diagnoseAll(c.commonFacts(), state, brokers)
+	if state != nil {
+		c.cluster.addTopics(c.commonFacts())
+	}
 	return c.cluster
+}
+
+// addTopics adds the problems with the topics' traffic. A topic's other findings are effects of those about the brokers.
+func (cluster *clusterDiagnosis) addTopics(common diagnosis) {
+	common.cluster, common.Group = cluster.state, noGroup
+	for _, p := range common.trafficProblems().firsts {
+		d := diagnoseSubject(common, cluster.state, subject.OfTopic(p.Topic))
+		cluster.all = append(cluster.all, d)
+		i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Kind == p.kind })
+		if i < 0 {
+			continue
+		}
+		at := len(cluster.causes)
+		for at > 0 && d.Findings[i].Severity.Compare(cluster.causes[at-1].Severity) < 0 {
+			at--
+		}
+		cluster.causes = slices.Insert(cluster.causes, at, &d.Findings[i])
+	}
 }
 
 func (c *Checker) health() *health.Health {

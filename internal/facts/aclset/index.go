@@ -128,7 +128,7 @@ func (x *Set) add(a ACL) (understood bool) {
 		in, at.name, understood = x.prefixed, "", false
 	}
 	e.ignored = !understood && !e.deny
-	if in[at] = append(in[at], e); a.ResourceType == Group && e.allowsRead() {
+	if in[at] = append(in[at], e); a.ResourceType == Group && e.allows(opRead) {
 		x.groupReaders[e.principal] = true
 	}
 	return understood

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
-// This file answers questions about consumers, whose principal is unknown.
+// This file answers questions about clients, whose principal is unknown.
 
 // Of returns the set of the given ACLs. Like New, it lets an ACL that it cannot interpret only deny.
 func Of(acls ...ACL) *Set {
@@ -38,15 +38,20 @@ func (x *Set) Read(principal, host string, kind int8, name string) Decision {
 	return x.Permits(principal, host, opRead, kind, name)
 }
 
-func (e *aclEntry) allowsRead() bool {
-	return !e.deny && !e.ignored && (e.operation == opRead || e.operation == opAll)
+func (e *aclEntry) allows(op int8) bool {
+	return !e.deny && !e.ignored && (e.operation == op || e.operation == opAll)
 }
 
 // Readers returns the sorted principals that an ACL allows to read a resource from some host. It may include "User:*".
-func (x *Set) Readers(kind int8, name string) (principals []string) {
+func (x *Set) Readers(kind int8, name string) []string { return x.allowed(opRead, kind, name) }
+
+// Writers is like Readers, for writing a topic.
+func (x *Set) Writers(topic string) []string { return x.allowed(opWrite, Topic, topic) }
+
+func (x *Set) allowed(op, kind int8, name string) (principals []string) {
 	for list := range x.applying(kind, name) {
 		for _, e := range list {
-			if e.allowsRead() {
+			if e.allows(op) {
 				principals = append(principals, e.principal)
 			}
 		}

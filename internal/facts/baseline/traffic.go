@@ -30,8 +30,10 @@ type Traffic struct {
 	WrittenAt int64 `cbor:"4,keyasint,omitempty"`
 	StopFrom  int64 `cbor:"5,keyasint,omitempty"`
 	StopUntil int64 `cbor:"6,keyasint,omitempty"`
-	// BlockedAt is the last time at which a partition was offline or below min.insync.replicas, or 0.
-	BlockedAt int64 `cbor:"7,keyasint,omitempty"`
+	// BlockedAt is the last time at which a partition was offline or below min.insync.replicas, or 0. BlockedFrom is the first such
+	// time since the last write.
+	BlockedFrom int64 `cbor:"15,keyasint,omitempty"`
+	BlockedAt   int64 `cbor:"7,keyasint,omitempty"`
 	// Smoothed is the messages per second over about a window, and RateBefore its value before WrittenAt.
 	Smoothed   float32 `cbor:"8,keyasint,omitempty"`
 	RateBefore float32 `cbor:"9,keyasint,omitempty"`
@@ -86,6 +88,9 @@ func (t *Traffic) Read(r Reading) {
 
 // Block records that a partition is unavailable. Its high watermark then stops whatever the producers do, so nothing is learned.
 func (t *Traffic) Block(at int64) {
+	if t.BlockedAt <= t.StopFrom {
+		t.BlockedFrom = at
+	}
 	t.BlockedAt = at
 	t.Rates.Skip()
 	t.Rates.Shift = Shift{}
@@ -106,6 +111,9 @@ func (t *Traffic) write(at, elapsed, messages int64) {
 	if elapsed <= maxReadingGap {
 		pause += elapsed
 	}
+	if t.BlockedAt > t.WrittenAt { // an outage is no habit of the producers
+		pause = 0
+	}
 	if t.Silence() >= MinSilence {
 		t.Rates.Shift = Shift{}
 	}
@@ -120,15 +128,25 @@ func (t *Traffic) write(at, elapsed, messages int64) {
 	// At a steady rate, the number of messages shows when they stopped within the interval.
 	const enoughMessages, margin = 20, 2 * second
 	t.RateBefore, t.StopFrom, t.StopUntil = t.Smoothed, t.ReadAt, at
-	if t.Smoothed*float32(elapsed) >= enoughMessages*second {
+	if elapsed <= maxReadingGap && t.Smoothed*float32(elapsed) >= enoughMessages*second {
 		t.StopUntil = min(at, t.ReadAt+2*int64(float32(messages)*second/t.Smoothed)+margin)
 	}
 	t.WrittenAt, t.IsUnusual = at, false
 }
 
-// SilentSince returns the time from which the topic is known to have been writable, and to have received no message.
+// SilentSince returns the time from which the topic is known to have received no message. After an outage that stopped the writes,
+// it is the end of that outage.
 func (t *Traffic) SilentSince() int64 {
-	return max(t.WatchedSince, t.FilledSince, t.WrittenAt, t.BlockedAt)
+	since := max(t.WatchedSince, t.FilledSince, t.WrittenAt)
+	if t.WasBlocked() {
+		return max(since, t.BlockedAt)
+	}
+	return since
+}
+
+// WasBlocked reports whether a partition was unavailable when the writes stopped.
+func (t *Traffic) WasBlocked() bool {
+	return t.WrittenAt != 0 && t.StopFrom < t.BlockedAt && t.BlockedFrom <= t.WrittenAt+minInterruption
 }
 
 // Silence returns the time from SilentSince to the last reading.
@@ -146,11 +164,13 @@ func (t *Traffic) Interruption() (from, until int64, isInterrupted bool) {
 	const skew = 6 * second
 	pause := int64(t.RecentPause)
 	wasArriving := t.WrittenAt-t.Runs.RunStart >= max(minute, 2*pause)
-	if t.WrittenAt == 0 || !wasArriving || t.Silence() < max(minInterruption, pauseFactor*pause) || t.ReadAt-t.WrittenAt >= RetiredAfter {
-		return 0, 0, false
-	}
-	if isSteady := t.RateBefore >= 1 && pause < 2*(t.WrittenAt-t.StopFrom); isSteady {
+	if isSteady := t.RateBefore >= 1 && pause < 2*(t.WrittenAt-t.StopFrom); isSteady { // every reading found messages
 		pause = 0
+	}
+	isDated := t.WrittenAt-t.StopFrom <= maxReadingGap && !t.WasBlocked()
+	hasStopped := t.Silence() >= max(minInterruption, pauseFactor*pause) && t.ReadAt-t.WrittenAt < RetiredAfter
+	if !wasArriving || !isDated || !hasStopped {
+		return 0, 0, false
 	}
 	return t.StopFrom - skew, t.StopUntil + pause + skew, true
 }

@@ -26,10 +26,10 @@ type Status struct {
 	WatchedSince       int64
 	// Rate is the recent write rate, or -1 before the second reading. RateBefore is the rate before the last write.
 	Rate, RateBefore float64
-	// WrittenAt is an upper bound on the time of the last write. It is 0 if there was none since WatchedSince.
+	// WrittenAt is about the time of the last write. It is 0 if there was none since WatchedSince.
 	WrittenAt int64
-	// SilentSince is the time from which the topic has been writable, and has received no message. WasBlocked is set if its partitions
-	// were unavailable between the last write and then.
+	// SilentSince is the time from which the topic has certainly received no message. WasBlocked is set if the writes stopped during
+	// an outage of its partitions, and SilentSince is then the end of that outage.
 	SilentSince int64
 	WasBlocked  bool
 	// IsUnusual is set if the baseline does not explain the silence.
@@ -102,7 +102,7 @@ func (t *topic) status(name string, maxAge int64) Status {
 	s := Status{
 		Topic: name, ReadAt: b.ReadAt, problem: t.problem, WatchedSince: b.WatchedSince,
 		Rate: b.Rate(), RateBefore: float64(b.RateBefore), WrittenAt: b.StopUntil,
-		SilentSince: b.SilentSince(), WasBlocked: b.WrittenAt != 0 && b.BlockedAt > b.WrittenAt, IsUnusual: b.IsUnusual && !b.IsRetired(),
+		SilentSince: b.SilentSince(), WasBlocked: b.WasBlocked(), IsUnusual: b.IsUnusual && !b.IsRetired(),
 		LongestPause: b.LongestPause(), Period: b.Period(), Shift: b.Rates.Shift,
 	}
 	if t.ends != nil { // otherwise the baseline is from the store or a peer

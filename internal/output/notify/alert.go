@@ -38,6 +38,7 @@ type Key struct {
 	Kind    string `json:"kind"`
 	Group   string `json:"group,omitempty"`
 	Broker  string `json:"broker,omitempty"`
+	Topic   string `json:"topic,omitempty"`
 }
 
 // Alert describes a problem as it was last observed. It is stored as JSON.
@@ -56,7 +57,7 @@ type Alert struct {
 	Others string `json:"others,omitempty"`
 	// Outcome says why the incident ended. A status function sets it together with Ended, and may then also replace the text.
 	Outcome string `json:"outcome,omitempty"`
-	// Labels holds the labels that group rules give the group. It is shared and must not be modified.
+	// Labels holds the labels that rules give the group or the topic. It is shared and must not be modified.
 	Labels map[string]string `json:"labels,omitempty"`
 	// Severity is "critical", "warning" or "info".
 	Severity   string `json:"severity"`
@@ -86,7 +87,11 @@ type Alert struct {
 
 // id returns the ID of the alert's messages.
 func (a *Alert) id() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", []string{a.Cluster, a.Kind, a.Group, a.Broker, a.Episode}))
+	fields := []string{a.Cluster, a.Kind, a.Group, a.Broker, a.Episode}
+	if a.Topic != "" { // other alerts keep the IDs of earlier releases
+		fields = append(fields, a.Topic)
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", fields))
 	return hex.EncodeToString(sum[:12])
 }
 

@@ -38,6 +38,9 @@ func alertmanagerBody(batch []*message, expiry time.Time) (alerts []postableAler
 				"alertname": string(m.Class), "cluster": m.Cluster, "kind": m.Kind, "severity": severity,
 				"group": m.Group, "broker": m.Broker,
 			})
+			if m.Topic != "" { // a group may have a label with this name
+				labels["topic"] = m.Topic
+			}
 			alert.Labels = asText(labels)
 			alerts = append(alerts, alert)
 		}

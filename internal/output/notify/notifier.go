@@ -206,7 +206,7 @@ func byUrgency(a, b *Alert) int {
 	case a.Class != Cluster && b.Class == Cluster:
 		return 1
 	}
-	return cmp.Or(rank(b.Severity)-rank(a.Severity), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Broker, b.Broker),
+	return cmp.Or(rank(b.Severity)-rank(a.Severity), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.Topic, b.Topic),
 		cmp.Compare(a.Kind, b.Kind))
 }
 

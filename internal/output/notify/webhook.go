@@ -21,6 +21,7 @@ type webhookMessage struct {
 	Cluster    string     `json:"cluster"`
 	Group      string     `json:"group,omitempty"`
 	Broker     string     `json:"broker,omitempty"`
+	Topic      string     `json:"topic,omitempty"`
 	Kind       string     `json:"kind"`
 	Severity   string     `json:"severity"`
 	Confidence string     `json:"confidence,omitempty"`
@@ -44,7 +45,7 @@ func (m *message) highestSeverity() string { return m.Severities[len(m.Severitie
 
 func jsonBody(m *message) webhookMessage {
 	body := webhookMessage{
-		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Kind: m.Kind,
+		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Topic: m.Topic, Kind: m.Kind,
 		Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary, Evidence: m.Evidence,
 		Remedy: m.fullRemedy(), Place: m.Place, URL: m.URL, ManualURL: m.ManualURL,
 		StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,

@@ -22,6 +22,7 @@ const (
 	Skipping    Symptom = "skipping"    // messages are never consumed
 	BrokerDown  Symptom = "brokerDown"  // a broker is fenced or shutting down
 	OutOfSync   Symptom = "outOfSync"   // a running broker's replicas are outside their ISRs
+	FewerWrites Symptom = "fewerWrites" // a topic receives few messages or none
 )
 
 // Verdict is the outcome of a test. Released names are API.

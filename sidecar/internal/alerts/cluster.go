@@ -13,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/authority"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/process/sorting"
@@ -36,7 +37,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			}
 			alerting, isCritical := rules.Kind(s.Kind).Alerting(), severity == findings.Critical
 			o.hasUnavailablePartitions = o.hasUnavailablePartitions || isCritical && !alerting.SparesPartitions
-			hasOutage = hasOutage || isCritical
+			hasOutage = hasOutage || isCritical && a.Topic == ""
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			if isWanted && s.ExplainedBy.IsZero() && !isRepeated && !o.mayBeRepaired(&a) {
@@ -70,8 +71,12 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
 		Since: timeOf(s.Since), MinDuration: time.Duration(min(alerting.After, s.OpensAfter)) * time.Millisecond,
 	}
+	if d.Subject.Kind == subject.Topic {
+		a.Topic, a.Labels = d.Subject.Name, o.GroupRules().ForTopic(d.Subject.Name).Labels
+	}
 	mayMissTopics := o.view.Metadata.TopicsHidden || o.view.Image.Provenance().Polled()
-	if mayMissTopics && s.Kind != "quorumDegraded" && !rules.Kind(s.Kind).IsFirsthand() {
+	countsPartitions := a.Topic == "" && s.Kind != "quorumDegraded" && !rules.Kind(s.Kind).IsFirsthand()
+	if mayMissTopics && countsPartitions {
 		a.Answer = slices.Clone(a.Answer)
 		a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+wording.PartitionCountsPartial(o.view.Metadata.TopicsHidden)+".")
 	}
@@ -163,11 +168,17 @@ func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify
 	switch severity, exists := o.clusterProblems[a.Key]; {
 	case exists && severity.Compare(findings.Severity(a.Severity)) <= 0:
 		return notify.Continues
-	case !o.seesAllProblems:
+	case !o.seesAllProblems, a.Topic != "" && !o.seesTraffic(a.Topic):
 		return notify.Unknown
 	}
 	o.describeEnd(a)
 	return notify.Ended
+}
+
+// seesTraffic reports whether the absence of a finding about a topic shows that its problem has ended.
+func (o *Observation) seesTraffic(topic string) bool {
+	report, exists := o.checker.CheckSubject(subject.OfTopic(topic))
+	return !exists || len(report.Unchecked) == 0
 }
 
 // expectedReporter returns the broker that the authority rule prefers, among this sidecar's and those whose sidecars have responded.

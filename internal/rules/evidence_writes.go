@@ -1,0 +1,305 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
+	"github.com/kraftside/kraftside/internal/facts/aclset"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
+)
+
+// This file answers why a topic receives fewer messages. No record says who writes a topic, so a change is a cause only if it can
+// stop a producer of that topic, and happened when the writes stopped.
+
+// writeCause is a reason for which a topic's producers cannot write.
+type writeCause struct {
+	// name is a rootcause.Candidate.Cause, and sharedID is equal for the topics that one change has affected.
+	name, sharedID string
+	// clause follows "because". evidence and fix are complete sentences.
+	clause, evidence, fix string
+	command               kafkacmd.Command
+	place                 rootcause.Place
+	// isRecorded is set if the metadata log has the change. Otherwise only the broker's log shows it, which any client can forge.
+	isRecorded bool
+	// isProven is set if both agree.
+	isProven bool
+}
+
+// These are the names of the causes.
+const (
+	writeDenied       = "writeDenied"
+	credentialRevoked = "producerCredential"
+	producerQuota     = "producerQuota"
+	topicSetting      = "topicSetting"
+	topicRecreated    = "topicRecreated"
+	appendFails       = "appendFails"
+)
+
+// maxChangesExamined limits the changes around one topic's onset, because it is expensive to rebuild the settings around each.
+const maxChangesExamined = 20
+
+func (d *diagnosis) changesForProducers() []change {
+	return d.changesBetween(0, never, delta.AclCreated, delta.AclDeleted, delta.CredentialChanged, delta.QuotaChanged,
+		delta.ConfigChanged, delta.TopicRecreated, delta.TopicCreated)
+}
+
+// findWriteCause returns the change in a period that accounts for a problem of the given kind, or else what the brokers' logs say.
+func (d *diagnosis) findWriteCause(s *traffic.Status, onset period, kind Kind) *writeCause {
+	changes := d.cluster.traffic.changes
+	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].at <= onset.until }):]
+	examined := 0
+	for _, c := range changes {
+		if c.at < onset.from || examined == maxChangesExamined {
+			break
+		}
+		if !mayAffectWrites(c, s.Topic) {
+			continue
+		}
+		examined++
+		if cause := d.effectOnWrites(c, s, kind); cause != nil {
+			cause.isRecorded, cause.place = true, inCluster
+			cause.evidence = joinSentences("That was "+ago(c.at)+", when the writes "+verbFor(kind)+".", cause.evidence)
+			return cause
+		}
+	}
+	return d.refusedWrites(s.Topic, onset.from)
+}
+
+func verbFor(kind Kind) string {
+	if kind == topicSilent {
+		return "stopped"
+	}
+	return "dropped"
+}
+
+func mayAffectWrites(c change, topic string) bool {
+	switch c.Kind {
+	case delta.AclCreated, delta.AclDeleted:
+		return c.Acl != nil && aclset.Of(aclset.ACL(*c.Acl)).Covers(aclset.Topic, topic)
+	case delta.ConfigChanged:
+		return writeSettings[c.Name] != nil && (c.Topic == topic || isBrokerResource(c.Resource))
+	case delta.TopicCreated, delta.TopicRecreated:
+		return c.Topic == topic
+	case delta.QuotaChanged:
+		return c.Name == "producer_byte_rate"
+	}
+	return c.New == "" // operators rewrite an unchanged password with a new salt
+}
+
+func isBrokerResource(resource string) bool {
+	return resource == "default broker" || strings.HasPrefix(resource, "broker ")
+}
+
+func (d *diagnosis) effectOnWrites(c change, s *traffic.Status, kind Kind) *writeCause {
+	switch c.Kind {
+	case delta.AclCreated, delta.AclDeleted:
+		return d.writeRevokedBy(c, s.Topic)
+	case delta.CredentialChanged:
+		return d.writerDeletedBy(c, s.Topic)
+	case delta.QuotaChanged:
+		return d.writerThrottledBy(c, s, kind)
+	case delta.ConfigChanged:
+		return d.writesRejectedBy(c, s.Topic)
+	}
+	if c.at <= s.WatchedSince || c.Kind == delta.TopicCreated && c.at <= s.WrittenAt-minute {
+		return nil
+	}
+	return &writeCause{
+		name: topicRecreated, clause: "the topic was deleted and created again",
+		fix: "Compare its partitions and settings with the old ones, and restart the producers that have stopped.",
+	}
+}
+
+// writeRevokedBy returns nil unless an ACL change took WRITE from a principal that had it. Kafka's authorizer checks every request.
+func (d *diagnosis) writeRevokedBy(c change, topic string) *writeCause {
+	before, after := d.surroundings.around(c)
+	host := strings.TrimPrefix(c.Acl.Host, "*")
+	// A topic without ACLs is open only with allow.everyone.if.no.acl.found, which was set if it was written without them.
+	wasOpen := !before.acls().Covers(aclset.Topic, topic)
+	may := func(s settings, principal string) bool {
+		decision := s.acls().Permits(principal, host, aclset.Write, aclset.Topic, topic)
+		return decision == aclset.Allowed || decision == aclset.NoACL && wasOpen
+	}
+	principal := c.Acl.Principal
+	if isGrant := c.Kind == delta.AclCreated && c.Acl.PermissionType != aclset.Deny; isGrant {
+		principal = "" // a principal that no ACL names
+	}
+	candidates := []string{principal}
+	if principal == aclset.Everyone {
+		candidates = append(candidates, before.acls().Writers(topic)...)
+	}
+	lost := slices.IndexFunc(candidates, func(name string) bool { return may(before, name) && !may(after, name) })
+	if lost < 0 {
+		return nil
+	}
+	needed := permission{aclset.Write, aclset.Topic, topic}
+	cause := &writeCause{name: writeDenied, sharedID: c.Acl.Principal}
+	cause.clause, cause.fix, cause.command = describeLoss(needed, c, principal, "producers")
+	if denial := d.refusedWrites(topic, c.at-skewOfLogs); denial != nil && denial.name == writeDenied {
+		cause.evidence = denial.evidence
+		cause.isProven = principal == "" || principal == aclset.Everyone || denial.sharedID == principal
+	}
+	if may(d.surroundings.settingsAt(d.now), candidates[lost]) {
+		cause.clause, cause.command = "its producers stopped while "+needed.String()+" was revoked", kafkacmd.Command{}
+		cause.fix = "Access has been restored, so restart the producers that have stopped."
+	}
+	return cause
+}
+
+// skewOfLogs is how much earlier than the controller's clock a broker's may be.
+const skewOfLogs = 10 * second
+
+// writerDeletedBy returns nil unless an ACL allows the user of a deleted credential to write the topic. Open connections keep working
+// until they must authenticate again, so most such changes take effect too late to be found here.
+func (d *diagnosis) writerDeletedBy(c change, topic string) *writeCause {
+	if !slices.Contains(d.surroundings.settingsAt(c.at-1).acls().Writers(topic), "User:"+c.Resource) {
+		return nil
+	}
+	return &writeCause{
+		name: credentialRevoked, sharedID: c.Resource, clause: describeCredential(c), evidence: "An ACL allows that user to write the topic.",
+		fix: "If that was unintended, create the credential again, and restart the producers that have stopped.",
+	}
+}
+
+// writerThrottledBy returns nil unless a producer quota was lowered for a user that may write the topic. A throttled producer still
+// writes, so a quota explains a silence only if it allows less than one batch in that time.
+func (d *diagnosis) writerThrottledBy(c change, s *traffic.Status, kind Kind) *writeCause {
+	const batchSize = 16 << 10 // the default batch.size of the Java client
+	rate, err := strconv.ParseFloat(c.New, 64)
+	old, hadNone := strconv.ParseFloat(c.Old, 64)
+	isLowered := err == nil && (hadNone != nil || rate < old)
+	if !isLowered || kind == topicSilent && rate*float64(s.Silence())/second > batchSize {
+		return nil
+	}
+	writers := d.surroundings.settingsAt(c.at).acls().Writers(s.Topic)
+	var of []kafkacmd.Entity
+	for _, part := range quotaEntity.FindAllStringSubmatch(c.Resource, -1) {
+		name := unquoted(part[2])
+		isRestricted := len(writers) > 0 && !slices.Contains(writers, aclset.Everyone)
+		if part[1] == "user" && name != nil && isRestricted && !slices.Contains(writers, "User:"+*name) {
+			return nil
+		}
+		of = append(of, quotaEntityOf(part[1], name))
+	}
+	return &writeCause{
+		name: producerQuota, sharedID: c.Resource,
+		clause: fmt.Sprintf("the producer quota of %s was set to %s per second", humanize.Escape(c.Resource), humanize.Size(int64(rate))),
+		fix:    "If that was unintended, undo the change.", command: kafkacmd.SetConfig(c.Name, c.Old, of...),
+	}
+}
+
+// writeSettings holds, for each setting with which a broker rejects messages, whether a change makes it stricter. An empty value is
+// the default, which is not known here.
+var writeSettings = map[string]func(before, after string) bool{
+	"max.message.bytes": isLowered, "message.max.bytes": isLowered, "segment.bytes": isLowered,
+	"message.timestamp.before.max.ms": isLowered, "message.timestamp.after.max.ms": isLowered,
+	"message.timestamp.difference.max.ms": isLowered,
+	"min.insync.replicas":                 func(before, after string) bool { return after != "" && !isLowered(cmp.Or(before, "0"), after) },
+	"cleanup.policy": func(before, after string) bool { // a compacted topic rejects messages without a key
+		return strings.Contains(after, "compact") && !strings.Contains(before, "compact")
+	},
+}
+
+func isLowered(before, after string) bool {
+	old, hadNone := strconv.ParseInt(before, 10, 64)
+	value, hasNone := strconv.ParseInt(after, 10, 64)
+	return hadNone != nil || hasNone != nil || value < old
+}
+
+// writesRejectedBy returns nil unless a setting of the topic, or a broker's default for it, became stricter.
+func (d *diagnosis) writesRejectedBy(c change, topic string) *writeCause {
+	before, after := *cmp.Or(unquoted(c.Old), new(string)), *cmp.Or(unquoted(c.New), new(string))
+	if !writeSettings[c.Name](before, after) || !d.canRejectWrites(c, topic, after) {
+		return nil
+	}
+	return &writeCause{
+		name: topicSetting, sharedID: c.Name, clause: humanize.Escape(c.Summary()), command: d.restoreConfig(c),
+		fix: "If that was unintended, restore the setting, and restart the producers that have stopped.",
+	}
+}
+
+// defaultMessageBytes is the default of message.max.bytes.
+const defaultMessageBytes = 1048588
+
+// canRejectWrites excludes the values that reject nothing that the default accepts, and a minimum ISR that the topic has.
+func (d *diagnosis) canRejectWrites(c change, topic, value string) bool {
+	limit, err := strconv.ParseInt(value, 10, 64)
+	switch c.Name {
+	case "min.insync.replicas": // older brokers reject writes even if it exceeds the number of replicas
+		t, _ := d.topics.ByName(topic)
+		for _, p := range t.Partitions() {
+			if int64(len(p.Isr)) < limit {
+				return true
+			}
+		}
+		return false
+	case "max.message.bytes", "message.max.bytes", "segment.bytes":
+		return c.Old != "" && c.Name != "segment.bytes" || err == nil && limit < defaultMessageBytes
+	}
+	return value != ""
+}
+
+// refusedWrites returns what the brokers have logged about a topic's produce requests since a time, or nil. Only a refusal that lasts
+// shows why nothing arrives, and one that began long before did not stop the producers that worked.
+func (d *diagnosis) refusedWrites(topic string, since int64) *writeCause {
+	var last *testimony.RefusedWrite
+	for _, witnesses := range d.cluster.Testimony {
+		all := testimony.LogOf(witnesses).RefusedWrites
+		for i := range all {
+			r := &all[i]
+			isAtOnset := r.Topic == topic && r.Since >= since-togetherWithin && r.At >= since
+			if isAtOnset && (last == nil || cmp.Or(cmp.Compare(r.At, last.At), strings.Compare(r.Principal, last.Principal)) > 0) {
+				last = r
+			}
+		}
+	}
+	switch {
+	case last == nil:
+		return nil
+	case last.Principal != "":
+		principal := humanize.Name(last.Principal)
+		return &writeCause{
+			name: writeDenied, sharedID: last.Principal, place: inCluster,
+			clause:   "the brokers deny " + principal + " WRITE on topic " + humanize.Name(topic),
+			evidence: "A broker last denied " + principal + " a write " + ago(last.At) + ".",
+			fix:      "If its producers should use that principal, allow it to write the topic. Otherwise, correct their credentials.",
+		}
+	}
+	cause := &writeCause{
+		name: appendFails, clause: "the brokers reject its messages", evidence: "An append last failed " + ago(last.At) + ".",
+		fix: "Search the brokers' logs for \"Error processing append operation\", and fix the exception that follows.",
+	}
+	if last.Exception != "" {
+		cause.clause += " with " + humanize.Name(last.Exception)
+		cause.fix = "Change the producers, or the topic setting that the error names."
+	}
+	return cause
+}
+
+// lastDeletedWriter returns a sentence about the latest deleted credential of a user that may write the topic, or "".
+func (d *diagnosis) lastDeletedWriter(topic string, before int64) string {
+	examined := 0
+	for _, c := range d.cluster.traffic.changes {
+		if c.Kind != delta.CredentialChanged || c.New != "" || c.at > before {
+			continue
+		}
+		if examined++; c.at < before-dormantChange || examined > maxChangesExamined {
+			break
+		}
+		_, hasSHA256 := d.surroundings.image.Scram().Get(1, c.Resource)
+		_, hasSHA512 := d.surroundings.image.Scram().Get(2, c.Resource)
+		if !hasSHA256 && !hasSHA512 && d.writerDeletedBy(c, topic) != nil {
+			return ago(c.at) + ", " + describeCredential(c) + ", which stops its producers when they reconnect."
+		}
+	}
+	return ""
+}

@@ -1,0 +1,216 @@
+package rules
+
+import (
+	"fmt"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
+)
+
+const (
+	grantWrite = `AccessControlEntryRecord {"id":"$70","resourceType":2,"resourceName":"pay","patternType":4,` +
+		`"principal":"User:checkout","host":"*","operation":4,"permissionType":3}`
+	grantRead = `AccessControlEntryRecord {"id":"$71","resourceType":2,"resourceName":"pay","patternType":4,` +
+		`"principal":"User:ledger","host":"*","operation":3,"permissionType":3}`
+	revokeWrite = `RemoveAccessControlEntryRecord {"id":"$70"}`
+	revokeRead  = `RemoveAccessControlEntryRecord {"id":"$71"}`
+)
+
+func topicConfig(name, value string) string {
+	return fmt.Sprintf(`ConfigRecord {"resourceType":2,"resourceName":"payments","name":%q,"value":%q}`, name, value)
+}
+
+func producerQuotaOf(user string, rate int) string {
+	return fmt.Sprintf(`ClientQuotaRecord {"entity":[{"entityType":"user","entityName":%q}],"key":"producer_byte_rate","value":%d}`, user, rate)
+}
+
+// afterSteadyTraffic writes 40 messages per second to payments for 20 minutes, and then applies a change between two readings.
+func afterSteadyTraffic(change func(*testCluster)) func(*testCluster) {
+	return func(c *testCluster) {
+		c.Metadata(grantWrite, grantRead, credential("checkout", 4096))
+		c.produce("payments", 10, 10, 10, 10)
+		c.pass(20*time.Minute + 3*time.Second)
+		change(c)
+	}
+}
+
+// stoppedBy stops the producer at the moment of some records.
+func stoppedBy(records ...string) func(*testCluster) {
+	return afterSteadyTraffic(func(c *testCluster) {
+		if records != nil {
+			c.Metadata(records...)
+		}
+		c.produce("payments")
+	})
+}
+
+func then(changes ...func(*testCluster)) func(*testCluster) {
+	return func(c *testCluster) {
+		for _, change := range changes {
+			change(c)
+		}
+	}
+}
+
+func later(d time.Duration, records ...string) func(*testCluster) {
+	return func(c *testCluster) {
+		c.pass(d)
+		if records != nil {
+			c.Metadata(records...)
+		}
+	}
+}
+
+func logsRefusal(r testimony.RefusedWrite) func(*testCluster) {
+	return func(c *testCluster) {
+		r.Topic, r.Since, r.At = "payments", c.Now().UnixMilli(), c.Now().Add(untilChecked).UnixMilli()
+		c.Testimony.Update(1, func(n *testimony.Node) { n.Log = &testimony.Log{RefusedWrites: []testimony.RefusedWrite{r}} })
+	}
+}
+
+func withTopicRule(r grouprules.Rule) func(*testCluster) {
+	r.Match = regexp.MustCompile("^pay")
+	return func(c *testCluster) { c.GroupRules = grouprules.NewWithTopics(nil, []grouprules.Rule{r}) }
+}
+
+func TestTopicSilent(t *testing.T) {
+	warns, pages := []string{"warning topicSilent: topic payments"}, []string{"critical topicSilent: topic payments"}
+	denial := logsRefusal(testimony.RefusedWrite{Principal: "User:checkout"})
+	testClusterRule(t, topicSilent, clusterCases{
+		"the producer continues":                 {afterSteadyTraffic(later(0, revokeWrite)), nil},
+		"the producer has stopped":               {stoppedBy(), warns},
+		"its ACL was deleted":                    {stoppedBy(revokeWrite), pages},
+		"its ACL was deleted, as the log shows":  {then(stoppedBy(revokeWrite), denial), pages},
+		"its ACL was restored":                   {then(stoppedBy(revokeWrite), later(time.Minute, grantWrite)), pages},
+		"its ACL was replaced":                   {stoppedBy(revokeWrite, grantWrite), warns},
+		"a consumer's ACL was deleted":           {stoppedBy(revokeRead), warns},
+		"it was retired before its ACL":          {then(stoppedBy(), later(16*time.Second, revokeWrite)), warns},
+		"only the log shows a denial":            {then(stoppedBy(), denial), warns},
+		"max.message.bytes was lowered":          {stoppedBy(topicConfig("max.message.bytes", "1000")), pages},
+		"max.message.bytes was raised":           {stoppedBy(topicConfig("max.message.bytes", "9000000")), warns},
+		"the retention was changed":              {stoppedBy(topicConfig("retention.ms", "1000")), warns},
+		"the topic became compacted":             {stoppedBy(topicConfig("cleanup.policy", "compact")), pages},
+		"min.insync.replicas exceeds the copies": {stoppedBy(topicConfig("min.insync.replicas", "4")), pages},
+		"min.insync.replicas is met":             {stoppedBy(topicConfig("min.insync.replicas", "3")), warns},
+		"a quota allows nothing":                 {stoppedBy(producerQuotaOf("checkout", 1)), pages},
+		"a quota allows much":                    {stoppedBy(producerQuotaOf("checkout", 1<<20)), warns},
+		"its credential was deleted":             {stoppedBy(`RemoveUserScramCredentialRecord {"name":"checkout","mechanism":1}`), pages},
+		"its credential was deleted earlier": {afterSteadyTraffic(func(c *testCluster) {
+			c.Metadata(`RemoveUserScramCredentialRecord {"name":"checkout","mechanism":1}`)
+			c.pass(10 * time.Minute)
+			c.produce("payments")
+		}), warns},
+		"appends fail": {then(stoppedBy(), logsRefusal(testimony.RefusedWrite{Exception: "InvalidRecordException: no key"})), warns},
+		"the topic was re-created": {then(stoppedBy(`RemoveTopicRecord {"topicId":"$20"}`), func(c *testCluster) {
+			c.producers["payments"] = &producer{id: "$30", ends: make([]float64, 2)}
+			c.createWrittenTopic("payments")
+		}), pages},
+		"it has an objective":          {then(withTopicRule(grouprules.Rule{MaxSilence: new(4 * time.Minute)}), stoppedBy()), pages},
+		"it is within its objective":   {then(withTopicRule(grouprules.Rule{MaxSilence: new(time.Hour)}), stoppedBy()), warns},
+		"it is ignored":                {then(withTopicRule(grouprules.Rule{Ignore: new(true)}), stoppedBy(revokeWrite)), []string{"info topicSilent: topic payments"}},
+		"it has never had a message":   {func(c *testCluster) { c.produce("payments", 0) }, nil},
+		"an empty topic has objective": {then(withTopicRule(grouprules.Rule{MaxSilence: new(time.Minute)}), func(c *testCluster) { c.produce("payments", 0) }), pages},
+		"it was loaded once":           {then(stoppedBy(), later(5*time.Hour)), nil},
+		"three topics lose one ACL": {func(c *testCluster) {
+			c.produce("payouts", 1)
+			c.produce("payroll", 5)
+			stoppedBy(revokeWrite)(c)
+			c.produce("payouts")
+			c.produce("payroll")
+		}, pages},
+		"two topics stop an hour apart": {func(c *testCluster) {
+			c.produce("clicks", 5)
+			stoppedBy()(c)
+			c.pass(time.Hour)
+			c.produce("clicks")
+		}, []string{"warning topicSilent: topic payments", "warning topicSilent: topic clicks"}},
+		"a partition is offline": {stoppedBy(revokeWrite, `PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":-1}`),
+			[]string{"critical offlinePartitions: the cluster"}},
+		"the producer has not survived an outage": {then(
+			stoppedBy(`PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":-1}`),
+			later(10*time.Minute, `PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":1}`),
+		), warns},
+		"the metadata is not current": {then(stoppedBy(revokeWrite), (*testCluster).goBlind), nil},
+	})
+}
+
+func writes(rates ...float64) func(*testCluster) {
+	return func(c *testCluster) { c.produce("payments", rates...) }
+}
+
+func TestTrafficDropped(t *testing.T) {
+	warns := []string{"warning trafficDropped: topic payments"}
+	slows := func(records ...string) func(*testCluster) {
+		return afterSteadyTraffic(then(later(0, records...), writes(1, 1, 1, 1), later(time.Minute)))
+	}
+	testClusterRule(t, trafficDropped, clusterCases{
+		"it has lost nine tenths":        {slows(), warns},
+		"it has lost half":               {afterSteadyTraffic(writes(5, 5, 5, 5)), nil},
+		"its user got a quota":           {slows(producerQuotaOf("checkout", 1024)), warns},
+		"another user got a quota":       {slows(producerQuotaOf("ledger", 1024)), warns},
+		"its largest producer is denied": {slows(revokeWrite), warns},
+		"its producers were restarted":   {afterSteadyTraffic(then(writes(), later(150*time.Second), writes(10, 10, 10, 10))), nil},
+		"it has recovered":               {then(slows(), later(10*time.Minute), writes(10, 10, 10, 10)), nil},
+	})
+}
+
+func TestTrafficSurged(t *testing.T) {
+	testClusterRule(t, trafficSurged, clusterCases{
+		"it has grown tenfold": {afterSteadyTraffic(then(writes(100, 100, 100, 100), later(time.Minute))), []string{"warning trafficSurged: topic payments"}},
+		"it has tripled":       {afterSteadyTraffic(writes(30, 30, 30, 30)), nil},
+		"a backlog is flushed": {afterSteadyTraffic(then(writes(900, 900, 900, 900), later(15*time.Second), writes(10, 10, 10, 10))), nil},
+	})
+}
+
+func TestPartitionsIdle(t *testing.T) {
+	warns := []string{"warning partitionsIdle: topic payments"}
+	testClusterRule(t, partitionsIdle, clusterCases{
+		"all messages have one key":  {afterSteadyTraffic(then(writes(40), later(2*time.Minute))), warns},
+		"one leader gets no message": {afterSteadyTraffic(then(writes(0, 20, 20, 0), later(2*time.Minute))), warns},
+		"one partition was always empty": {func(c *testCluster) {
+			c.produce("payments", 20, 20, 0)
+			c.pass(time.Hour)
+		}, nil},
+	})
+}
+
+func TestSilenceIsOneIncidentForItsTopics(t *testing.T) {
+	c := newTestCluster(t)
+	c.produce("payouts", 5)
+	stoppedBy(revokeWrite)(c)
+	c.produce("payouts")
+	stoppedAt := c.Now()
+	observe := func(d time.Duration) {
+		for range d / readingInterval {
+			c.pass(readingInterval)
+			c.checker().ObserveCluster()
+		}
+	}
+	observe(90 * time.Second)
+	open := c.View().Incidents.AllOpen()
+	require.Len(t, open, 1)
+	assert.Equal(t, subject.OfTopic("payments"), open[0].Subject)
+	assert.WithinDuration(t, stoppedAt, time.UnixMilli(open[0].Start), 10*time.Second)
+	assert.Equal(t, []string{"critical topicSilent: topic payouts (effect of topicSilent)"}, c.outlines(subject.OfTopic("payouts")))
+
+	// Without readings, nothing shows that it has ended.
+	c.Wait(time.Hour)
+	c.MetadataProgress(c.Progress)
+	c.checker().ObserveCluster()
+	require.Len(t, c.View().Incidents.AllOpen(), 1)
+
+	c.produce("payments", 10, 10, 10, 10)
+	c.produce("payouts", 5)
+	observe(10 * time.Minute)
+	all := c.View().Incidents.All()
+	require.Len(t, all, 1)
+	assert.Equal(t, incident.Recovered, all[0].Outcome)
+}

@@ -104,6 +104,9 @@ func (w *follower) load(replacing bool) (*config.Config, string, error) {
 	if c.Groups.RulesFile != "" {
 		fixed.Groups.Rules = nil // the running sidecar reloads them
 	}
+	if c.Topics.RulesFile != "" {
+		fixed.Topics.Rules = nil
+	}
 	if !reflect.DeepEqual(&fixed, w.loaded) {
 		fingerprint, err := fixed.Fingerprint()
 		if err != nil {

@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"strings"
@@ -16,7 +17,7 @@ import (
 // rulesInterval is how often the configuration file is checked for changed rules. A change takes two checks.
 const rulesInterval = 2 * time.Second
 
-// liveRules holds the group rules that are in effect. They are the only setting that changes while a sidecar runs,
+// liveRules holds the group and topic rules that are in effect. They are the only settings that change while a sidecar runs,
 // because teams edit them often, and a restart would drop the lag samples.
 type liveRules struct {
 	list    atomic.Pointer[grouprules.List]
@@ -24,12 +25,12 @@ type liveRules struct {
 
 	// Only the reloading task uses these fields.
 	file  config.RulesFile
-	rules []grouprules.Rule
+	rules config.Rules
 }
 
-func newLiveRules(g *config.Groups) *liveRules {
-	r := &liveRules{file: config.RulesFile{Path: g.RulesFile}, rules: g.Rules}
-	r.list.Store(grouprules.New(g.Rules))
+func newLiveRules(c *config.Config) *liveRules {
+	r := &liveRules{file: config.RulesFile{Path: cmp.Or(c.Groups.RulesFile, c.Topics.RulesFile)}, rules: c.Rules()}
+	r.list.Store(r.rules.List())
 	return r
 }
 
@@ -49,21 +50,28 @@ func (s *Sidecar) reloadRules() {
 	if !isNew {
 		return
 	}
+	// A flag or an environment variable may override one of the two lists.
+	if s.config.Groups.RulesFile == "" {
+		rules.Groups = r.rules.Groups
+	}
+	if s.config.Topics.RulesFile == "" {
+		rules.Topics = r.rules.Topics
+	}
 	var problem *api.Reason
 	switch {
 	case err != nil && s.follows && !config.OnlyRulesInvalid(err): // Follow reports it
 	case err != nil:
-		s.log.Error("cannot reload groups.rules, keeping the previous rules", "error", err)
+		s.log.Error("cannot reload groups.rules and topics.rules, keeping the previous rules", "error", err)
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		problem = &api.Reason{
-			What: "groups.rules cannot be reloaded, so the previous rules stay in effect: " + first,
+			What: "groups.rules and topics.rules cannot be reloaded, so the previous rules stay in effect: " + first,
 			Do: "fix the file, because no change to it is applied and kraftside cannot start with it; " +
 				"kraftside config check lists every error",
 		}
 	case !reflect.DeepEqual(rules, r.rules):
 		r.rules = rules
-		r.list.Store(grouprules.New(rules))
-		s.log.Info("reloaded groups.rules", "rules", len(rules))
+		r.list.Store(rules.List())
+		s.log.Info("reloaded groups.rules and topics.rules", "rules", len(rules.Groups)+len(rules.Topics))
 	}
 	r.problem.Store(problem)
 }

@@ -21,12 +21,12 @@ import (
 )
 
 // rulesFile returns a loader for a configuration file, and a function that replaces the file's rules.
-func rulesFile(t *testing.T, listen string) (load func() (*config.Config, error), write func(rules string)) {
+func rulesFile(t *testing.T, listen string, args ...string) (load func() (*config.Config, error), write func(rules string)) {
 	path, c := filepath.Join(t.TempDir(), "kraftside.yaml"), reachable(t, listen)
 	flags := pflag.NewFlagSet("run", pflag.ContinueOnError)
 	loader := config.NewLoader(flags)
-	require.NoError(t, flags.Parse([]string{"--config", path, "--kafka.bootstrap", c.Kafka.Bootstrap[0],
-		"--http.listen", listen, "--admin.listen="}))
+	require.NoError(t, flags.Parse(append(args, "--config", path, "--kafka.bootstrap", c.Kafka.Bootstrap[0],
+		"--http.listen", listen, "--admin.listen=")))
 	return func() (*config.Config, error) { return loader.Load(nil) }, func(rules string) {
 		require.NoError(t, os.WriteFile(path+".new", fmt.Appendf(nil, "groups:\n  rules: %s\n", rules), 0o600))
 		require.NoError(t, os.Rename(path+".new", path))
@@ -60,6 +60,25 @@ func TestRulesAreReloaded(t *testing.T) {
 	require.Empty(t, s.warnings())
 }
 
+func TestTopicRulesAreReloadedWhileAFlagSetsGroupRules(t *testing.T) {
+	load, write := rulesFile(t, freeAddress(t), "--groups.rules=[{match: g, ignore: true}]")
+	write("[]")
+	c, err := load()
+	require.NoError(t, err)
+	s, err := prepare(c, "", "test", slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	defer s.close()
+	write("[]\ntopics: {rules: [{match: t, max-silence: 1h}]}")
+	s.reloadRules()
+	s.reloadRules()
+	require.Equal(t, time.Hour, s.groupRules().ForTopic("t").MaxSilence)
+	require.True(t, s.groupRules().For("g").Ignore)
+
+	require.NotNil(t, s.newTrafficWatcher())
+	s.config.Topics.Traffic = false
+	require.Nil(t, s.newTrafficWatcher())
+}
+
 func TestFollowDoesNotRestartForRules(t *testing.T) {
 	address := freeAddress(t)
 	load, write := rulesFile(t, address)
@@ -78,7 +97,7 @@ func TestFollowDoesNotRestartForRules(t *testing.T) {
 	defer func() { stop(); <-ended }()
 	await.True(t, "the sidecar", func() bool { return healthy(address) })
 	started := loggers.Load()
-	for _, rules := range []string{"[{match: g, ignore: true}]", "[{match: g}]"} {
+	for _, rules := range []string{"[{match: g, ignore: true}]", "[]\ntopics: {rules: [{match: t, ignore: true}]}", "[{match: g}]"} {
 		write(rules)
 		before := loads.Load()
 		await.True(t, "a reload", func() bool { return loads.Load() > before+2 })

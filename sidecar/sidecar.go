@@ -180,7 +180,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
 		backfilled: make(chan struct{}), sourcesChosen: make(chan struct{}), guard: fault.NewGuard(log),
 	}
-	s.rules, s.loadOrder = newLiveRules(&c.Groups), loadorder.New(nil)
+	s.rules, s.loadOrder = newLiveRules(c), loadorder.New(nil)
 	s.source.Store(new(string))
 	s.applied.Store(-1)
 	s.clusterID.Store(&clusterID)

@@ -13,7 +13,7 @@ import (
 // newTrafficWatcher returns nil if the topics' traffic is not watched. A one-shot query is too short to learn a baseline.
 func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
 	source := s.config.EndsSource()
-	if s.isOneShot() || source != config.LagDir && source != config.LagKafka {
+	if s.isOneShot() || !s.config.Topics.Traffic || source != config.LagDir && source != config.LagKafka {
 		return nil
 	}
 	return trafficwatch.New(trafficwatch.Config{

@@ -11,5 +11,8 @@ config:
         labels: {team: payments, tier: 1}
         max-lag: 5m
       - {match: ^load-test-, ignore: true, max-lag: 0}
+  topics:
+    rules:
+      - {match: ^payments$, labels: {team: payments}, max-silence: 10m}
 image: {repository: registry.example.com/kraftside}
 monitoring: {rules: {enabled: true}}

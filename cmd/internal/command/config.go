@@ -130,11 +130,7 @@ func noteFiles(out *display.Output, c *config.Config) {
 	if ignored := c.Kafka.IgnoredProperties; len(ignored) > 0 {
 		notes = append(notes, c.Kafka.CommandConfig+": ignored "+humanize.And(ignored))
 	}
-	for i, rule := range c.Groups.Rules {
-		if hint := rule.Hint(); hint != "" {
-			notes = append(notes, fmt.Sprintf("groups.rules: rule %d (%s): %s", i+1, rule.Match, hint))
-		}
-	}
+	notes = append(notes, c.RuleHints()...)
 	for _, note := range notes {
 		fmt.Fprintf(out.Err, "kraftside: note: %s\n", humanize.Escape(note))
 	}

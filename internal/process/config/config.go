@@ -33,6 +33,7 @@ type Config struct {
 	// Controllers holds the security settings for controllers, including those inherited from Kafka.
 	Controllers Security
 	Groups      Groups
+	Topics      Topics
 	Offsets     Offsets
 	Poll        Poll
 	Lag         Lag
@@ -71,6 +72,7 @@ func Default() *Config {
 			TLS: TLS{Enabled: Auto}, SASL: SASL{Mechanism: Inherit},
 		},
 		Groups:  Groups{MaxBytesPerSecond: 10 * MiB},
+		Topics:  Topics{Traffic: true},
 		Offsets: Offsets{Source: OffsetsKafka},
 		Poll:    Poll{Interval: 2 * time.Second},
 		Lag: Lag{Source: LagAuto, Interval: 2 * time.Second, Metrics: LagMetrics{
@@ -114,6 +116,7 @@ func (c *Config) sections() []section {
 		{"controllers", "How to connect to controllers. Unset values are inherited from `kafka`. A username and its " +
 			"password are inherited only as a pair, as are a certificate and its key.", c.Controllers.settings()},
 		{"groups", "Which groups to follow, and their labels and objectives: see [group-rules.md](group-rules.md).", c.Groups.settings()},
+		{"topics", "See [topic rules](group-rules.md#topics).", c.Topics.settings()},
 		{"offsets", "Where to read the offsets topic, `__consumer_offsets`.", c.Offsets.settings()},
 		{"poll", "Polling, for clusters whose logs cannot be read: see [access-levels.md](access-levels.md). The limits " +
 			"apply unless both logs are configured as sources.", c.Poll.settings()},

@@ -18,7 +18,22 @@ import (
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
 )
 
-const rulesKey = "groups.rules"
+// ruleKind holds what differs between the rules for groups and the rules for topics.
+type ruleKind struct {
+	section string
+	// objectiveKey is the key of the objective, and objective returns its field.
+	objectiveKey string
+	objective    func(*grouprules.Rule) **time.Duration
+	// reservedLabel is reserved in addition to reservedLabels. Released group rules may have a label named topic.
+	reservedLabel string
+}
+
+var (
+	groupRules = &ruleKind{"groups", "max-lag", func(r *grouprules.Rule) **time.Duration { return &r.MaxLag }, ""}
+	topicRules = &ruleKind{"topics", "max-silence", func(r *grouprules.Rule) **time.Duration { return &r.MaxSilence }, "topic"}
+)
+
+func (k *ruleKind) settingKey() string { return k.section + ".rules" }
 
 // These limits bound the time to match a new group, and the size of every series and notification that carries labels.
 // internal/rules/grouprules/README.md states them.
@@ -30,17 +45,17 @@ const (
 	maxValueBytes = 256
 )
 
-var (
-	ruleKeys = []string{"match", "labels", "max-lag", "ignore"}
-	// reservedLabels are the labels of notifications, of kraftside_group_info and of every Prometheus target, and the
-	// labels that Prometheus reserves for histograms and summaries.
-	reservedLabels = []string{
-		"alertname", "broker", "cluster", "group", "instance", "job", "kafka_cluster", "kind", "le", "quantile", "severity",
-	}
-)
+// reservedLabels are the labels of notifications, of kraftside_group_info and of every Prometheus target, and the
+// labels that Prometheus reserves for histograms and summaries.
+var reservedLabels = []string{
+	"alertname", "broker", "cluster", "group", "instance", "job", "kafka_cluster", "kind", "le", "quantile", "severity",
+}
 
-// ruleList is the value of groups.rules. In a flag or an environment variable, it is YAML or JSON text.
-type ruleList struct{ target *[]grouprules.Rule }
+// ruleList is the value of groups.rules or topics.rules. In a flag or an environment variable, it is YAML or JSON text.
+type ruleList struct {
+	target *[]grouprules.Rule
+	kind   *ruleKind
+}
 
 func (l *ruleList) form() string { return "RULES" }
 
@@ -62,7 +77,7 @@ func (l *ruleList) set(texts []string) error {
 
 // parse sets the rules from a YAML sequence, unless it finds problems.
 func (l *ruleList) parse(n *yaml.Node) []ruleProblem {
-	p := ruleParser{labelNames: map[string]bool{}}
+	p := ruleParser{kind: l.kind, labelNames: map[string]bool{}}
 	var rules []grouprules.Rule
 	switch {
 	case isNull(n):
@@ -101,8 +116,8 @@ func (l *ruleList) node() *yaml.Node {
 			}
 			add(rule, "labels", labels)
 		}
-		if r.MaxLag != nil {
-			add(rule, "max-lag", textNode(durationText(*r.MaxLag)))
+		if objective := *l.kind.objective(&r); objective != nil {
+			add(rule, l.kind.objectiveKey, textNode(durationText(*objective)))
 		}
 		if r.Ignore != nil {
 			add(rule, "ignore", &yaml.Node{Kind: yaml.ScalarNode, Value: strconv.FormatBool(*r.Ignore)})
@@ -130,6 +145,7 @@ type ruleProblem struct {
 
 // ruleParser collects the problems of one list of rules.
 type ruleParser struct {
+	kind       *ruleKind
 	where      string // prefix that names the current rule
 	labelNames map[string]bool
 	problems   []ruleProblem
@@ -153,6 +169,7 @@ func (p *ruleParser) entries(mapping *yaml.Node, visit func(key, value *yaml.Nod
 }
 
 func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
+	ruleKeys, objective := []string{"match", "labels", p.kind.objectiveKey, "ignore"}, p.kind.objective(&r)
 	if n.Kind != yaml.MappingNode {
 		p.fail(n, "expected a mapping with the keys %s", humanize.And(ruleKeys))
 		return r
@@ -173,11 +190,8 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 			p.fail(value, "%s is a list or a mapping; expected one value, in quotes if it starts with [ or {", key.Value)
 		case key.Value == "match":
 			r.Match = p.match(value)
-		case key.Value == "max-lag":
-			r.MaxLag = new(time.Duration)
-			if p.scalar(key, value, duration(r.MaxLag)); *r.MaxLag > 0 && *r.MaxLag < time.Second {
-				p.fail(value, "max-lag is %q; expected at least 1s, or 0 for no objective", value.Value)
-			}
+		case key.Value == p.kind.objectiveKey:
+			*objective = p.objective(key, value)
 		default:
 			r.Ignore = new(bool)
 			p.scalar(key, value, boolean(r.Ignore))
@@ -186,11 +200,20 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 	switch {
 	case len(p.problems) > before: // the problem may explain what is missing
 	case r.Match == nil:
-		p.fail(n, "match is required; use .* to match all groups")
-	case len(r.Labels) == 0 && r.MaxLag == nil && r.Ignore == nil:
-		p.fail(n, "the rule has no effect; set labels, max-lag or ignore")
+		p.fail(n, "match is required; use .* to match all %s", p.kind.section)
+	case len(r.Labels) == 0 && *objective == nil && r.Ignore == nil:
+		p.fail(n, "the rule has no effect; set labels, %s or ignore", p.kind.objectiveKey)
 	}
 	return r
+}
+
+func (p *ruleParser) objective(key, n *yaml.Node) *time.Duration {
+	d := new(time.Duration)
+	p.scalar(key, n, duration(d))
+	if *d > 0 && *d < time.Second {
+		p.fail(n, "%s is %q; expected at least 1s, or 0 for no objective", key.Value, n.Value)
+	}
+	return d
 }
 
 func (p *ruleParser) scalar(key, n *yaml.Node, v value) {
@@ -232,7 +255,7 @@ func (p *ruleParser) labels(n *yaml.Node) map[string]string {
 		case !grouprules.IsLabelName(name) || len(name) > maxNameBytes:
 			p.fail(key, "%s is not a valid label name; expected up to %d ASCII letters, digits and underscores, "+
 				"not starting with a digit", quoteName(name), maxNameBytes)
-		case strings.HasPrefix(name, "__") || slices.Contains(reservedLabels, name):
+		case strings.HasPrefix(name, "__") || slices.Contains(reservedLabels, name) || name == p.kind.reservedLabel:
 			p.fail(key, "the label name %s is reserved for notifications and metrics; choose another name", name)
 		case value.Kind != yaml.ScalarNode || isNull(value):
 			p.fail(key, "label %s has no text value; use '' to keep later rules from setting it", name)
@@ -250,10 +273,10 @@ func (p *ruleParser) labels(n *yaml.Node) map[string]string {
 	return labels
 }
 
-// rulesError is a problem with the value of groups.rules.
+// rulesError is a problem with the value of groups.rules or topics.rules.
 type rulesError struct{ error }
 
-// OnlyRulesInvalid reports whether err, an error of Load or of a RulesFile, concerns nothing but groups.rules.
+// OnlyRulesInvalid reports whether err, an error of Load or of a RulesFile, concerns nothing but the rules.
 func OnlyRulesInvalid(err error) bool {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return !slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return !OnlyRulesInvalid(e) })
@@ -262,7 +285,34 @@ func OnlyRulesInvalid(err error) bool {
 	return is
 }
 
-// RulesFile detects changes to groups.rules in a configuration file. It is not safe for concurrent use.
+// Rules holds the values of groups.rules and topics.rules.
+type Rules struct{ Groups, Topics []grouprules.Rule }
+
+// List returns the rules in the form that matches names, or nil if there are none.
+func (r Rules) List() *grouprules.List { return grouprules.NewWithTopics(r.Groups, r.Topics) }
+
+// Rules returns the rules for groups and topics.
+func (c *Config) Rules() Rules { return Rules{c.Groups.Rules, c.Topics.Rules} }
+
+// RuleHints describes the valid rules that probably do not do what their author meant.
+func (c *Config) RuleHints() []string {
+	hints := append(groupRules.hints(c.Groups.Rules), topicRules.hints(c.Topics.Rules)...)
+	if len(c.Topics.Rules) > 0 && !c.Topics.Traffic {
+		hints = append(hints, "topics.rules has no effect, because topics.traffic is false")
+	}
+	return hints
+}
+
+func (k *ruleKind) hints(rules []grouprules.Rule) (hints []string) {
+	for i, rule := range rules {
+		if hint := rule.Hint(); hint != "" {
+			hints = append(hints, fmt.Sprintf("%s: rule %d (%s): %s", k.settingKey(), i+1, rule.Match, hint))
+		}
+	}
+	return hints
+}
+
+// RulesFile detects changes to the rules in a configuration file. It is not safe for concurrent use.
 type RulesFile struct {
 	Path string
 
@@ -279,7 +329,7 @@ type fileContent struct {
 // Poll reads the file, and reports each version of it once, with its rules or its errors. It waits until two
 // consecutive calls have read the same content, because a file that is being written may be valid but incomplete. An
 // error anywhere in the file is reported, because a misspelled section would otherwise remove all rules.
-func (f *RulesFile) Poll() (rules []grouprules.Rule, isNew bool, err error) {
+func (f *RulesFile) Poll() (rules Rules, isNew bool, err error) {
 	b, err := textfile.Read(f.Path, maxFile)
 	now := fileContent{read: true, text: string(b)}
 	if err != nil {
@@ -287,24 +337,24 @@ func (f *RulesFile) Poll() (rules []grouprules.Rule, isNew bool, err error) {
 	}
 	if now != f.latest {
 		f.latest, f.settled = now, false
-		return nil, false, nil
+		return Rules{}, false, nil
 	}
 	if f.settled {
-		return nil, false, nil
+		return Rules{}, false, nil
 	}
 	f.settled = true
 	c := Default()
 	if err == nil {
 		err = newKeys(c.settings()).parseFile(f.Path, textfile.Plain(b))
 	}
-	return c.Groups.Rules, true, err
+	return c.Rules(), true, err
 }
 
-// RulesFromEnvironment returns the rules in KRAFTSIDE_GROUPS_RULES, for commands that read no configuration file.
-// getenv is os.Getenv.
+// RulesFromEnvironment returns the rules in KRAFTSIDE_GROUPS_RULES, for commands that read files. Those see no traffic, so
+// topic rules do not apply. getenv is os.Getenv.
 func RulesFromEnvironment(getenv func(string) string) (rules []grouprules.Rule, err error) {
-	name := variable(rulesKey)
-	if err := (&ruleList{&rules}).set([]string{unquoted(getenv(name))}); err != nil {
+	name := variable(groupRules.settingKey())
+	if err := (&ruleList{&rules, groupRules}).set([]string{unquoted(getenv(name))}); err != nil {
 		return nil, fmt.Errorf("%s %w", name, err)
 	}
 	return rules, nil

@@ -6,8 +6,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 )
 
 func TestRuleLimits(t *testing.T) {
@@ -46,7 +49,7 @@ func TestEffectiveRulesLoadAgain(t *testing.T) {
 	again, err := load(t, effective, nil)
 	require.NoError(t, err)
 	require.Equal(t, c.Groups.Rules, again.Groups.Rules)
-	again, err = load(t, "", nil, "--kafka.bootstrap=a:1", "--groups.rules="+shown(&ruleList{&c.Groups.Rules}))
+	again, err = load(t, "", nil, "--kafka.bootstrap=a:1", "--groups.rules="+shown(&ruleList{&c.Groups.Rules, groupRules}))
 	require.NoError(t, err)
 	require.Equal(t, c.Groups.Rules, again.Groups.Rules)
 }
@@ -75,7 +78,7 @@ func TestRulesFile(t *testing.T) {
 	rules, isNew, err := f.Poll()
 	require.NoError(t, err)
 	require.True(t, isNew)
-	require.Len(t, rules, 1)
+	require.Len(t, rules.Groups, 1)
 	_, isNew, _ = f.Poll()
 	require.False(t, isNew)
 
@@ -90,5 +93,38 @@ func TestRulesFile(t *testing.T) {
 		_, _, err = f.Poll()
 		require.Error(t, err, text)
 		require.Equal(t, onlyRules, OnlyRulesInvalid(err), text)
+	}
+}
+
+func TestTopicRules(t *testing.T) {
+	const file = "topics: {rules: [{match: ^pay, labels: {team: a}, max-silence: 10m}]}\ngroups: {rules: [{match: g, labels: {topic: t}}]}"
+	c, err := load(t, file, nil, "--kafka.bootstrap=a:1")
+	require.NoError(t, err, "only topic rules reserve the label topic")
+	require.Equal(t, grouprules.Settings{Labels: map[string]string{"team": "a"}, MaxSilence: 10 * time.Minute}, c.Rules().List().ForTopic("payments"))
+	require.Zero(t, c.Rules().List().For("payments"))
+	require.Empty(t, c.RuleHints())
+
+	again, err := load(t, file, nil, "--kafka.bootstrap=a:1", "--topics.rules="+shown(&ruleList{&c.Topics.Rules, topicRules}))
+	require.NoError(t, err)
+	require.Equal(t, c.Topics.Rules, again.Topics.Rules)
+	require.Empty(t, again.Topics.RulesFile)
+	require.NotEmpty(t, again.Groups.RulesFile)
+
+	c, err = load(t, "topics: {traffic: false, rules: [{match: pay*, ignore: true}]}", nil, "--kafka.bootstrap=a:1")
+	require.NoError(t, err)
+	require.Len(t, c.RuleHints(), 2)
+	require.Contains(t, c.RuleHints()[0], "topics.rules: rule 1 (pay*): match is a regular expression")
+
+	for rule, want := range map[string]string{
+		"{match: a, max-lag: 5m}":        "unknown key max-lag",
+		"{match: a, max-silence: 5ms}":   `max-silence is "5ms"; expected at least 1s`,
+		"{match: a, labels: {topic: b}}": "the label name topic is reserved",
+		"{match: a}":                     "set labels, max-silence or ignore",
+		"{ignore: true}":                 "use .* to match all topics",
+	} {
+		_, err := load(t, "topics: {rules: ["+rule+"]}", nil, "--kafka.bootstrap=a:1")
+		require.ErrorContains(t, err, want)
+		require.ErrorContains(t, err, "topics.rules: rule 1: ")
+		require.True(t, OnlyRulesInvalid(err))
 	}
 }

@@ -37,7 +37,7 @@ func (g *Groups) settings() []setting {
 				"local if there is a local broker, otherwise all"},
 		{"max-bytes-per-second", size(&g.MaxBytesPerSecond),
 			"combined read rate limit for all partitions that are catching up; 0 means no limit"},
-		{"rules", &ruleList{&g.Rules},
+		{"rules", &ruleList{&g.Rules, groupRules},
 			"YAML or JSON list of rules that give the groups whose ID matches an expression labels, a time lag " +
 				"objective or the ignore flag; changes in the configuration file apply without a restart"},
 	}

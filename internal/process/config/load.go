@@ -151,14 +151,23 @@ func (l *Loader) read(environ []string) (*Config, map[string]Origin, error) {
 		fileErr = k.loadFile(file)
 		// A pipe cannot be read twice.
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
-			c.Groups.RulesFile = file
+			c.Groups.RulesFile, c.Topics.RulesFile = file, file
 		}
 	}
 	err := errors.Join(fileErr, envErr, k.loadEnvironment(env), k.loadFlags(l.flags), k.loadCommandConfig(&c.Kafka))
-	if from := k.origins[rulesKey].From; from == FromEnvironment || from == FromFlag {
+	if k.overridesFile(groupRules.settingKey()) {
 		c.Groups.RulesFile = ""
 	}
+	if k.overridesFile(topicRules.settingKey()) {
+		c.Topics.RulesFile = ""
+	}
 	return c, k.origins, err
+}
+
+// overridesFile reports whether a flag or an environment variable has set a key.
+func (k *keys) overridesFile(key string) bool {
+	from := k.origins[key].From
+	return from == FromEnvironment || from == FromFlag
 }
 
 // keys indexes settings by key.

@@ -84,8 +84,16 @@ var samples = map[string][2]string{
 	"RULES": {"[{match: ^a, labels: {team: b}, max-lag: 5m}]", "[{match: b$, ignore: true}, {match: c, ignore: false}]"},
 }
 
+func samplesOf(v value) ([2]string, bool) {
+	some, ok := samples[v.form()]
+	if rules, isRules := v.(*ruleList); isRules {
+		some[0] = strings.Replace(some[0], "max-lag", rules.kind.objectiveKey, 1)
+	}
+	return some, ok
+}
+
 func sample(v value, n int) string {
-	if s, ok := samples[v.form()]; ok {
+	if s, ok := samplesOf(v); ok {
 		return s[n]
 	}
 	words := strings.Split(v.form(), "|")
@@ -196,7 +204,7 @@ func TestEffective(t *testing.T) {
 		require.NoError(t, err)
 		again, err := load(t, text, nil)
 		require.NoError(t, err, text)
-		again.Groups.RulesFile = "" // not a setting
+		again.Groups.RulesFile, again.Topics.RulesFile = "", "" // not settings
 		require.Equal(t, c, again, text)
 	}
 	require.Greater(t, valid, sampling.Pick(100, 20))

@@ -32,7 +32,7 @@ func TestSurfaceSettings(t *testing.T) {
 
 // taken returns the choices of an enumerated setting, or sample values for any other.
 func taken(v value) []string {
-	if some, ok := samples[v.form()]; ok {
+	if some, ok := samplesOf(v); ok {
 		return some[:]
 	}
 	return strings.Split(v.form(), "|")

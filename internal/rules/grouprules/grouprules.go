@@ -1,5 +1,5 @@
 // Package grouprules matches group names against the rules in the groups.rules setting, in which operators state what
-// kraftside cannot observe: who owns a group, how far behind it may fall, and whether it matters at all.
+// kraftside cannot observe: who owns a group, how far behind it may fall, and whether it matters at all. It does the same for topics.rules.
 package grouprules
 
 import (
@@ -27,7 +27,7 @@ type Settings struct {
 	Ignore bool
 }
 
-// Rule is one entry of groups.rules. A nil field, like an absent label, leaves the decision to later rules. A zero
+// Rule is one entry of groups.rules or topics.rules. A nil field, like an absent label, leaves the decision to later rules. A zero
 // value, like an empty label value, exempts the group from them.
 type Rule struct {
 	Match              *regexp.Regexp // unanchored; never nil

@@ -72,6 +72,9 @@ groups:
   scope:
   max-bytes-per-second: 10MiB
   rules: []
+topics:
+  traffic: true
+  rules: []
 offsets:
   source: kafka
   dirs: []

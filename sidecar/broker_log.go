@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
@@ -62,7 +63,7 @@ func (l *brokerLog) addTasks(tasks map[string]func(context.Context), view func()
 // logStatusInterval is how often the status from the broker's log is published. It is far below a broker's session timeout.
 const logStatusInterval = time.Second
 
-// publishLogStatus keeps the testimony about the local broker's log up to date.
+// publishLogStatus keeps the testimony about the broker's log up to date.
 func (s *Sidecar) publishLogStatus(ctx context.Context) {
 	published := -1
 	for pause.For(ctx, logStatusInterval) == nil {
@@ -72,6 +73,9 @@ func (s *Sidecar) publishLogStatus(ctx context.Context) {
 		}
 		published = notices
 		status := s.brokerLog.Status()
+		if s.node == kafka.NoNode { // the lines may be from any broker
+			status = testimony.Log{RefusedWrites: status.RefusedWrites}
+		}
 		s.testimony.Update(s.node, func(n *testimony.Node) { n.Log = &status })
 	}
 }

@@ -69,7 +69,7 @@ func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
 	if s.node != kafka.NoNode {
 		all["the OOM kill check"] = s.watchOOMKills
 	}
-	if s.node != kafka.NoNode && s.brokerLog != nil {
+	if s.brokerLog != nil {
 		all["the broker log status"] = s.publishLogStatus
 	}
 	return all

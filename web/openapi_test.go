@@ -264,10 +264,10 @@ var recordedRequests = map[int][]string{
 
 func TestOpenAPIResponses(t *testing.T) {
 	c, s := publishedContract(t), recordedServer(t)
-	// TestOpenAPIEvents, TestOpenAPIEnds, TestBackfillSurvivesRollingRestart and TestScenarios cover these routes.
+	// TestOpenAPIEvents, TestOpenAPIEnds, TestBackfillSurvivesRollingRestart, TestTrafficRoute and TestScenarios cover these routes.
 	succeeded := map[string]bool{
 		"/paths/~1v1~1events/get": true, "/paths/~1v1~1ends/post": true, "/paths/~1readyz/get": true,
-		"/paths/~1v1~1backfill/post": true,
+		"/paths/~1v1~1backfill/post": true, "/paths/~1v1~1traffic/post": true,
 	}
 	for status, requests := range recordedRequests {
 		for _, text := range requests {

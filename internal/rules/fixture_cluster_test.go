@@ -37,6 +37,7 @@ type testCluster struct {
 	// Traffic is read every 15 s while time passes, once a test has called produce.
 	Traffic   *traffic.Registry
 	producers map[string]*producer
+	hasACLs   bool // see changeHarmlessly
 	// GroupRules may be nil.
 	GroupRules *grouprules.List
 	// Revise, if set, changes the facts that the metadata records yield, for those that no record can express.

@@ -24,7 +24,8 @@ func (c *testCluster) produce(name string, rates ...float64) {
 		c.producers = make(map[string]*producer)
 	}
 	if c.producers[name] == nil {
-		c.producers[name] = &producer{id: fmt.Sprint("$", 20+len(c.producers)), ends: make([]float64, len(rates))}
+		n := 20 + len(c.producers) // the first has the ID $20
+		c.producers[name] = &producer{id: kafka.TopicID{14: byte(n >> 8), 15: byte(n)}.String(), ends: make([]float64, len(rates))}
 		c.createWrittenTopic(name)
 	}
 	c.producers[name].rates = rates
@@ -52,24 +53,24 @@ func (c *testCluster) write(d time.Duration) {
 
 func (c *testCluster) readTraffic() {
 	topics, now := c.View().Image.Topics(), c.Now().UnixMilli()
-	var w traffic.Watermarks
+	w, leaders := traffic.Watermarks{Topics: make([]traffic.TopicWatermarks, 0, len(c.producers))}, 0
 	for name, p := range c.producers {
 		topic, _ := topics.ByName(name)
 		read := traffic.TopicWatermarks{ID: topic.ID()}
 		for number, end := range p.ends {
 			read.Ends = append(read.Ends, int64(number), int64(end))
 		}
-		w.Topics = append(w.Topics, read)
+		w.Topics, leaders = append(w.Topics, read), max(leaders, len(p.ends))
 	}
-	for leader := range kafka.NodeID(3) {
+	for leader := range kafka.NodeID(min(leaders, 3)) {
 		c.Traffic.Add(topics, leader+1, &w, now)
 	}
+	var first image.Partition
 	c.Traffic.EndRound(traffic.Round{
 		Topics: topics, Now: now, Interval: readingInterval.Milliseconds(),
 		MaxSilence: func(topic string) int64 { return c.GroupRules.ForTopic(topic).MaxSilence.Milliseconds() },
 		IsBlocked: func(t image.Topic) bool {
-			var p image.Partition
-			return t.Partition(0, &p) && p.Leader == kafka.NoNode
+			return t.Partition(0, &first) && first.Leader == kafka.NoNode
 		},
 	})
 }

@@ -195,7 +195,7 @@ func (p *trafficProblem) describeLasted() string {
 
 // describeNormal says what a silent topic's baseline or objective expects.
 func (p *trafficProblem) describeNormal() string {
-	const day = 24 * hour
+	const week = 7 * 24 * hour
 	objective := p.settings.MaxSilence.Milliseconds()
 	switch {
 	case objective > 0 && p.Silence() >= objective:
@@ -206,7 +206,7 @@ func (p *trafficProblem) describeNormal() string {
 		return "The longest usual pause of " + humanize.Name(p.Topic) + " is " + humanize.Seconds(p.LongestPause) + "."
 	}
 	text := p.pronoun() + " had been getting " + wording.Rate(p.RateBefore) + " per second."
-	if watched := p.since - p.WatchedSince; watched < day && p.severity != Critical {
+	if watched := p.since - p.WatchedSince; watched < week && p.severity != Critical {
 		text += " kraftside had watched it for only " + humanize.Millis(roundForecast(watched)) + ", so this may be its schedule."
 	}
 	return text

@@ -26,6 +26,8 @@ const (
 	startFailed       Kind = "startFailed"
 	cleanerGaveUp     Kind = "cleanerGaveUp"
 	connectionRefused Kind = "connectionRefused"
+	writeDenied       Kind = "writeDenied"
+	appendFailed      Kind = "appendFailed"
 )
 
 // Notice is what one entry says about the broker, for Status.Add.
@@ -35,9 +37,10 @@ type Notice struct {
 	IsLocal bool
 
 	kind Kind
-	// name is a log directory, a partition or an address. done and total count a directory's logs, or total is a connection limit.
-	name        string
-	done, total int
+	// name is a log directory, a partition, a topic or an address. done and total count a directory's logs, or total is a connection
+	// limit.
+	name, principal string
+	done, total     int
 	// exception is the first line of the stack trace, or of one of its causes. An entry yields another notice for each of those.
 	exception string
 }
@@ -47,6 +50,8 @@ type source struct {
 	logger  string
 	formats []*template
 }
+
+const deniedProduce = " from host = {} on resource = Topic:LITERAL:{name} for request = Produce with resourceRefCount = {}"
 
 var sources = []source{
 	{"BrokerServer", slices.Concat(
@@ -63,7 +68,12 @@ var sources = []source{
 		compile(logsLoaded, "Loaded {total} logs in {}"),
 		compile(halted, "Shutdown broker because {}"))},
 	{"LogDirFailureChannel", compile(directoryFailed, "Error while {}", "Exception while {}", "Disk error while {}", "Failed to {}")},
-	{"ReplicaManager", compile(halted, "Shutdown broker because {}")},
+	{"ReplicaManager", slices.Concat(
+		compile(halted, "Shutdown broker because {}"),
+		compile(appendFailed, "Error processing append operation on partition {name}"))},
+	{"logger", compile(writeDenied, // kafka.authorizer.logger
+		"Principal = {principal} is Denied operation = WRITE"+deniedProduce,
+		"Principal = {principal} is Denied Operation = Write"+deniedProduce)},
 	{"Kafka$", compile(startFailed, "Exiting Kafka due to fatal exception{}")},
 	{"TerminatingFaultHandler", compile(halted, "Encountered fatal fault: {}")},
 	{"ExitingFaultHandler", compile(halted, "Encountered fatal fault: {}")},
@@ -167,7 +177,7 @@ func (p *noticeParser) parseEntry(line []byte, emit func(*Notice)) bool {
 }
 
 func (n *Notice) hasTrace() bool {
-	return slices.Contains([]Kind{directoryFailed, acceptFailed, halted, startFailed, cleanerGaveUp}, n.kind)
+	return slices.Contains([]Kind{directoryFailed, acceptFailed, halted, startFailed, cleanerGaveUp, appendFailed}, n.kind)
 }
 
 // findMessage returns an entry's message if it is from a logger, and starts with some text after an optional context. thrown is the
@@ -226,6 +236,13 @@ func newNotice(kind Kind, at logline.Time, message string, c *captures) (n Notic
 		isValid = isValid && err == nil
 	case cleanerGaveUp:
 		isValid = isValid && isPartition(n.name)
+	case appendFailed: // Kafka 4 puts the topic ID first
+		n.name = n.name[strings.IndexByte(n.name, ':')+1:]
+		isValid = isValid && isPartition(n.name)
+		n.name = n.name[:max(0, strings.LastIndexByte(n.name, '-'))]
+	case writeDenied:
+		n.principal = strings.Clone(c.of(principal, message))
+		isValid = isValid && n.principal != "" && len(n.principal) <= maxText
 	}
 	n.name = strings.Clone(n.name)
 	return n, isValid

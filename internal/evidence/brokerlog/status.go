@@ -17,8 +17,9 @@ type Status struct {
 }
 
 const (
-	maxUncleanable = 10
-	maxDirectories = 64
+	maxUncleanable   = 10
+	maxDirectories   = 64
+	maxRefusedWrites = 32
 	// sameFailure is the time within which the errors of one run count as one failure, which the first specific one explains. A broker
 	// waits for log.dir.failure.timeout.ms, 30 s by default, before it gives up on a failed directory.
 	sameFailure = 60_000
@@ -49,6 +50,8 @@ func (s *Status) Add(n *Notice) {
 			log.Rejected.Since = n.At
 		}
 		log.Rejected = testimony.Rejections{Since: log.Rejected.Since, At: n.At, Address: n.name, Limit: n.total}
+	case writeDenied, appendFailed:
+		s.addRefusedWrite(n)
 	case cleanerGaveUp:
 		others := slices.DeleteFunc(slices.Clone(log.Uncleanable), func(u testimony.Uncleanable) bool { return u.Partition == n.name })
 		if len(others) < maxUncleanable {
@@ -60,12 +63,38 @@ func (s *Status) Add(n *Notice) {
 }
 
 func (s *Status) beginRun(at int64) {
-	next := testimony.Log{StartedAt: at}
+	next := testimony.Log{StartedAt: at, RefusedWrites: s.log.RefusedWrites}
 	if s.log.Failure.At >= s.log.StartedAt {
 		next.Failure = s.log.Failure
 	}
 	next.Uncleanable = slices.DeleteFunc(slices.Clone(s.log.Uncleanable), func(u testimony.Uncleanable) bool { return u.At < at })
 	*s = Status{log: next}
+}
+
+// addRefusedWrite keeps one entry per topic and principal, and drops the one that was logged longest ago. A producer retries many
+// times per second, so an entry changes at most once in that time.
+func (s *Status) addRefusedWrite(n *Notice) {
+	all := s.log.RefusedWrites
+	next := testimony.RefusedWrite{Topic: n.name, Principal: n.principal, Since: n.At, At: n.At}
+	i := slices.IndexFunc(all, func(r testimony.RefusedWrite) bool { return r.Topic == n.name && r.Principal == n.principal })
+	if i >= 0 && n.At-all[i].At <= pauseBetweenRepeats {
+		addsReason := n.exception != "" && all[i].Exception == ""
+		if n.At-all[i].At < 1000 && !addsReason {
+			return
+		}
+		next.Since, next.Exception = all[i].Since, all[i].Exception
+	}
+	if n.exception != "" {
+		next.Exception = quote(n.exception)
+	}
+	all = slices.Clone(all)
+	switch {
+	case i >= 0:
+		all = slices.Delete(all, i, i+1)
+	case len(all) == maxRefusedWrites:
+		all = all[1:]
+	}
+	s.log.RefusedWrites = append(all, next)
 }
 
 // addProgress sums the directories that need recovery. A broker also logs its progress in the others, but loads them quickly.

@@ -105,6 +105,17 @@ func uncleanable(at int, logger string) logEntry {
 	return logEntry{at, "WARN", message, logger, []string{"kafka.log.LogCleaningException: x", corruptClass + ": Record is corrupt"}}
 }
 
+func denied(at int, operation, topic, request string) logEntry {
+	message := "Principal = User:checkout is Denied " + operation + " from host = 127.0.0.1 on resource = Topic:LITERAL:" + topic +
+		" for request = " + request + " with resourceRefCount = 1 based on rule DefaultDeny"
+	return logEntry{at, "INFO", message, "kafka.authorizer.logger", nil}
+}
+
+func rejected(at int, partition string, trace ...string) logEntry {
+	message := "[ReplicaManager broker=1] Error processing append operation on partition " + partition
+	return logEntry{at, "ERROR", message, "kafka.server.ReplicaManager", trace}
+}
+
 const noSpace = "java.io.IOException: No space left on device"
 
 func failure(kind testimony.FailureKind, at int, isFatal, isAtStartup bool, exception string) testimony.Failure {
@@ -118,6 +129,23 @@ var statusCases = map[string]struct {
 	"a full disk": {
 		[]logEntry{started(0), ready(5), failedAppend(100, noSpace), failedAppend(100, "java.nio.channels.ClosedChannelException"), allDirsFailed(101)},
 		testimony.Log{StartedAt: second(0), ReadyAt: second(5), Failure: failure(testimony.NoSpace, 101, true, false, "IOException: No space left on device")},
+	},
+	"denied writes": {
+		[]logEntry{
+			denied(1, "operation = WRITE", "payments", "Produce"), denied(2, "Operation = Write", "old", "Produce"),
+			denied(3, "operation = READ", "orders", "Fetch"), denied(4, "operation = WRITE", "payments", "Produce"),
+			denied(900, "Operation = Write", "old", "Produce"),
+		},
+		testimony.Log{RefusedWrites: []testimony.RefusedWrite{
+			{Topic: "payments", Principal: "User:checkout", Since: second(1), At: second(4)},
+			{Topic: "old", Principal: "User:checkout", Since: second(900), At: second(900)},
+		}},
+	},
+	"failed appends": {
+		[]logEntry{rejected(1, "2l1GA5aVR769ahaoJtomjw:my-topic-0", "org.apache.kafka.common.InvalidRecordException: no key"), rejected(3, "my-topic-1")},
+		testimony.Log{RefusedWrites: []testimony.RefusedWrite{
+			{Topic: "my-topic", Exception: "InvalidRecordException: no key", Since: second(1), At: second(3)},
+		}},
 	},
 	"one of several disks": {
 		[]logEntry{failedAppend(1, "java.io.IOException: Input/output error")},

@@ -1,5 +1,9 @@
 package baseline
 
+import (
+	"slices"
+)
+
 // This file learns when a topic is written, and decides whether a silence is unusual. traffic_rates.go does the same for its rate.
 
 const (
@@ -17,6 +21,8 @@ const (
 	// fadeFactor limits a warning to a multiple of the time for which the topic was written, because a one-off load ends too.
 	fadeFactor = 12
 	pauseDays  = 8
+	// enoughMessages is the number of expected messages from which chance hardly affects a count.
+	enoughMessages = 20
 )
 
 // Traffic is the baseline of one topic. It is stored and sent to peers as CBOR. The zero value is empty.
@@ -126,7 +132,7 @@ func (t *Traffic) write(at, elapsed, messages int64) {
 	t.Runs.commit(at, at, true, t.WatchedSince)
 
 	// At a steady rate, the number of messages shows when they stopped within the interval.
-	const enoughMessages, margin = 20, 2 * second
+	const margin = 2 * second
 	t.RateBefore, t.StopFrom, t.StopUntil = t.Smoothed, t.ReadAt, at
 	if elapsed <= maxReadingGap && t.Smoothed*float32(elapsed) >= enoughMessages*second {
 		t.StopUntil = min(at, t.ReadAt+2*int64(float32(messages)*second/t.Smoothed)+margin)
@@ -177,25 +183,39 @@ func (t *Traffic) Interruption() (from, until int64, isInterrupted bool) {
 
 func (t *Traffic) isUnusual() bool {
 	silence := t.Silence()
-	if t.WrittenAt == 0 || silence < MinSilence {
+	if t.WrittenAt == 0 || silence < MinSilence || t.isFading() {
 		return false
 	}
+	pause, watched := t.LongestPause(), t.WrittenAt-t.FilledSince
 	if due, isScheduled := t.overdueAfter(); isScheduled && silence > due {
 		return true
 	}
-	pause, watched := t.LongestPause(), t.WrittenAt-t.FilledSince
-	exceedsPauses := silence >= pauseFactor*pause && watched >= max(EstablishedAfter, pausesWatched*pause)
+	// Traffic that is tapering off has longer pauses than it had on any earlier day.
+	if missed := t.RateBefore * float32(silence) / second; missed < enoughMessages && silence < hour {
+		return false
+	}
+	limit := pauseFactor * pause
+	if pause >= minSilence { // the gaps between random bursts have a long tail
+		limit *= 2
+	}
+	exceedsPauses := silence >= limit && watched >= max(EstablishedAfter, pausesWatched*pause)
 	return exceedsPauses && !t.Rates.wasSilentLastWeek(t.ReadAt) || t.Rates.expectsMessages(t.ReadAt)
 }
 
-// LongestPause returns the longest usual pause. From the third day on, it ignores the day with the longest, which may be an outage.
+// isFading reports whether the last writes were much further apart than any on an earlier day. Producers that are retired one by one
+// leave that, whereas a fault stops them from their usual rate.
+func (t *Traffic) isFading() bool {
+	return slices.ContainsFunc(t.Pauses[1:], func(longest int32) bool { return longest > 0 && t.RecentPause > 2*max(longest, minute) })
+}
+
+// LongestPause returns the longest usual pause. From the fourth day on, it ignores the day with the longest, which may be an outage.
 func (t *Traffic) LongestPause() int64 {
 	var longest, next int32
 	for _, pause := range t.Pauses {
 		next = max(next, min(pause, longest))
 		longest = max(longest, pause)
 	}
-	if t.Pauses[2] == 0 {
+	if t.Pauses[3] == 0 {
 		return int64(longest)
 	}
 	return int64(next)
@@ -221,11 +241,16 @@ func (t *Traffic) Period() int64 {
 
 // overdueAfter returns the silence after which a scheduled job has missed a run.
 func (t *Traffic) overdueAfter() (silence int64, isScheduled bool) {
-	if t.Period() == 0 {
+	period := t.Period()
+	if period == 0 {
 		return 0, false
 	}
 	p := Profile{FirstSeen: t.WatchedSince, Activity: t.Runs}
-	return p.expectRun(t.WrittenAt).Critical, true
+	silence = p.expectRun(t.WrittenAt).Critical
+	if period < day/2 { // a frequent job writes nothing when it has no input, which its schedule does not show
+		silence = max(silence, t.LongestPause()+allowedDelay(period))
+	}
+	return silence, true
 }
 
 // IsValid reports whether a decoded baseline is within the limits on which the methods rely.

@@ -22,7 +22,7 @@ type Node struct {
 	ID kafka.NodeID `json:"id"`
 	// Witness is the broker whose sidecar has read this, or kafka.NoNode for a standalone process.
 	Witness kafka.NodeID `json:"-"`
-	// Log and OOMKills are read only by the broker's own sidecar.
+	// Log and OOMKills are read only by the broker's own sidecar. A standalone process has a Log for kafka.NoNode.
 	Log      *Log      `json:"log,omitempty"`
 	OOMKills *OOMKills `json:"oomKills,omitempty"`
 	// Replicas is the progress of the broker's replicas that are out of sync.

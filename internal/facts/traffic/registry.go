@@ -46,8 +46,9 @@ type Registry struct {
 	// maxAge is the age up to which a reading is current. It is 0 before the first round.
 	maxAge int64
 	// notable is the result of Notable as of the last round.
-	notable []Status
-	deleted []string // the topics whose rows must be deleted
+	notable   []Status
+	deleted   []string        // the topics whose rows must be deleted
+	partition image.Partition // reused by Add
 }
 
 // topic is the state of one topic name, which outlasts a re-creation.
@@ -85,7 +86,7 @@ func (r *Registry) Add(topics *image.TopicsImage, leader kafka.NodeID, w *Waterm
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	at := now - max(w.Age, 0)
-	var p image.Partition
+	p := &r.partition
 	for i := range w.Topics {
 		read := &w.Topics[i]
 		described, exists := topics.ByID(read.ID)
@@ -102,7 +103,7 @@ func (r *Registry) Add(topics *image.TopicsImage, leader kafka.NodeID, w *Waterm
 		for pair := read.Ends; len(pair) >= 2; pair = pair[2:] {
 			number, end := pair[0], pair[1]
 			isValid := 0 <= number && number < int64(len(t.ends)) && end >= 0
-			if isValid && described.Partition(int32(number), &p) && p.Leader == leader {
+			if isValid && described.Partition(int32(number), p) && p.Leader == leader {
 				t.take(number, end, at)
 			}
 		}

@@ -74,17 +74,17 @@ func (s *Status) beginRun(at int64) {
 // addRefusedWrite keeps one entry per topic and principal, and drops the one that was logged longest ago. A producer retries many
 // times per second, so an entry changes at most once in that time.
 func (s *Status) addRefusedWrite(n *Notice) {
-	all := s.log.RefusedWrites
+	all, hasException := s.log.RefusedWrites, strings.TrimSpace(n.exception) != ""
 	next := testimony.RefusedWrite{Topic: n.name, Principal: n.principal, Since: n.At, At: n.At}
 	i := slices.IndexFunc(all, func(r testimony.RefusedWrite) bool { return r.Topic == n.name && r.Principal == n.principal })
 	if i >= 0 && n.At-all[i].At <= pauseBetweenRepeats {
-		addsReason := n.exception != "" && all[i].Exception == ""
+		addsReason := hasException && all[i].Exception == ""
 		if n.At-all[i].At < 1000 && !addsReason {
 			return
 		}
 		next.Since, next.Exception = all[i].Since, all[i].Exception
 	}
-	if n.exception != "" {
+	if hasException {
 		next.Exception = quote(n.exception)
 	}
 	all = slices.Clone(all)

@@ -245,7 +245,8 @@ func (t *Traffic) overdueAfter() (silence int64, isScheduled bool) {
 	if period == 0 {
 		return 0, false
 	}
-	p := Profile{FirstSeen: t.WatchedSince, Activity: t.Runs}
+	// A weekend before the first run has shown nothing about the schedule.
+	p := Profile{FirstSeen: t.Runs.Cycles[len(t.Runs.Cycles)-1].Start, Activity: t.Runs}
 	silence = p.expectRun(t.WrittenAt).Critical
 	if period < day/2 { // a frequent job writes nothing when it has no input, which its schedule does not show
 		silence = max(silence, t.LongestPause()+allowedDelay(period))

@@ -278,7 +278,7 @@ race-all-threads:
 
 # The following tests are very slow under the race detector. The gate runs them without it, and make race with it.
 # These run on one goroutine.
-SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicsMatchModel)$$
+SEQUENTIAL = ^TestSimulation|^Test(BackfillSimulation|EverySplitGivesTheSameImage|Fortnight|TopicFortnight|TopicsMatchModel)$$
 # These replay recordings or released stores, through code that other tests also run concurrently.
 REPLAYS = ^Test(Gaps|Recorded|Stored)|^Test(PodFaults|PodProperties|DemoOnce|GroupsOrder|SurfaceCommands|InvisibleCharactersAreEscaped|NoClaimsWithoutData|Reports|Tutorial)$$
 # These check a limit or a format with large inputs.

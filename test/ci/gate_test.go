@@ -19,6 +19,7 @@ import (
 // sampling, whatever its time budget.
 var essentialTests = map[string]string{
 	"cmd/internal/command/pods_properties_test.go": "TestPodProperties",
+	"internal/rules/fortnight_traffic_test.go":     "TestTopicFortnight",
 	"sidecar/internal/alerts/fortnight_test.go":    "TestFortnight",
 	"test/e2e/admin_access_test.go":                "TestAdminAccess",
 	"test/e2e/admin_clients_test.go":               "TestAdminClients",

@@ -48,11 +48,27 @@ as ` + "`INFO`" + ` are case-insensitive.
 func TestDocs(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(docsHead)
+	ofBrokers := make(map[string]string) // the help of the kafka settings
 	for _, s := range Default().sections() {
 		b.WriteString("\n")
 		if s.name != "" {
 			fmt.Fprintf(&b, "## `%s`\n\n%s\n\n", s.name, s.about)
 			s.name += "."
+		}
+		for _, one := range s.settings {
+			isSecurity := strings.HasPrefix(one.key, "tls.") || strings.HasPrefix(one.key, "sasl.")
+			if s.name == "kafka." && isSecurity && !strings.HasPrefix(one.key, "sasl.aws.") {
+				ofBrokers[one.key] = one.help
+			}
+		}
+		if s.name == "controllers." {
+			require.Len(t, s.settings, len(ofBrokers))
+			for _, one := range s.settings {
+				require.Equal(t, ofBrokers[one.key], one.help, one.key)
+			}
+			b.WriteString("It has the `tls` and `sasl` settings of [`kafka`](#kafka), except for `sasl.aws`. Examples are\n" +
+				"`controllers.tls.ca-file` and `KRAFTSIDE_CONTROLLERS_SASL_PASSWORD`.\n")
+			continue
 		}
 		b.WriteString("| Setting | Format | Default | Description |\n|---|---|---|---|\n")
 		for _, one := range s.settings {

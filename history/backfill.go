@@ -39,7 +39,10 @@ func (l *Log) Adopt(next kafka.Offset, older []*Entry) []*Entry {
 	}
 	added := slices.Clone(older[:n])
 	slices.Reverse(added)
-	l.entries, l.size = slices.Concat(added, l.entries), l.size+size
+	l.entries = slices.Concat(added, l.entries)
+	for _, e := range added {
+		l.count(e, 1)
+	}
 	l.fresh = append(l.fresh, added...)
 	return added
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
-// Limits bounds what a Log retains. The oldest entries are dropped first.
+// Limits bounds what a Log retains. The oldest entries are dropped first, except that bulk changes of topics and replicas never
+// displace other entries from their half of a limit.
 type Limits struct {
 	Entries int
 	Changes int // changes per entry
@@ -28,11 +29,14 @@ type Log struct {
 	// snapshot or have been dropped. It is 0 if none is missing. The caller persists it.
 	Horizon int64
 	// Skipped is the time of the last snapshot that took the place of unread records, or 0. Changes that canceled each
-	// other out in those records are missing. The caller persists it.
+	// other out in those records are missing. It also advances past bulk entries that were dropped before older entries.
+	// The caller persists it.
 	Skipped int64
 	limits  Limits
 	entries []*Entry // sorted by Place
 	size    int
+	// bulkEntries and bulkSize count the entries for which isBulk is true, and their changes.
+	bulkEntries, bulkSize int
 	replaced
 	brokerConfigs *brokerconfig.Told
 	fresh         []*Entry       // additions that TakeRows has yet to yield
@@ -92,14 +96,29 @@ func (l *Log) Note(at image.Provenance, changes []delta.Change) *Entry {
 	return l.keep(e)
 }
 
-// keep adds an entry and drops the oldest entries until the limits are met.
+// keep adds an entry and drops old entries until the limits are met.
 func (l *Log) keep(e *Entry) *Entry {
 	l.add(e)
 	l.fresh = append(l.fresh, e)
 	for len(l.entries) > l.limits.Entries || l.size > l.limits.All && len(l.entries) > 1 {
-		l.dropOldest()
+		hasManyBulkEntries := len(l.entries) > l.limits.Entries && l.bulkEntries > max(1, l.limits.Entries/2)
+		hasManyBulkChanges := l.size > l.limits.All && l.bulkSize > l.limits.All/2 && l.bulkEntries > 1
+		if (hasManyBulkEntries || hasManyBulkChanges) && !l.entries[0].isBulk() {
+			l.dropOldestBulk()
+		} else {
+			l.dropOldest()
+		}
 	}
 	return e
+}
+
+// dropOldestBulk drops the oldest bulk entry, which must exist, so that a loop that creates topics cannot evict a deleted ACL.
+func (l *Log) dropOldestBulk() {
+	i := slices.IndexFunc(l.entries, (*Entry).isBulk)
+	l.Skipped = max(l.Skipped, l.entries[i].Time+1)
+	l.remove(l.entries[i])
+	copy(l.entries[1:], l.entries[:i])
+	l.entries = l.entries[1:]
 }
 
 func (l *Log) entry(d *delta.Delta, from kafka.Offset) *Entry {
@@ -113,16 +132,34 @@ func (l *Log) entry(d *delta.Delta, from kafka.Offset) *Entry {
 		}
 		if len(e.Changes) == l.limits.Changes {
 			e.More++
-			continue
+			if isBulk(&c) || c.Kind == delta.ConfigChanged && isNewOrDeleted(d, c.Topic) || !e.dropLastBulkChange() {
+				continue
+			}
 		}
 		e.Changes = append(e.Changes, c)
 	}
 	return e
 }
 
+// isNewOrDeleted reports whether a topic exists in only one of a delta's images.
+func isNewOrDeleted(d *delta.Delta, topic string) bool {
+	_, existed := d.Base().Topics().ByName(topic)
+	_, exists := d.Image().Topics().ByName(topic)
+	return existed != exists
+}
+
 func (l *Log) add(e *Entry) {
 	l.entries = append(l.entries, e)
-	l.size += len(e.Changes)
+	l.count(e, 1)
+}
+
+// count adds an entry to the totals if sign is 1, and subtracts it if sign is -1.
+func (l *Log) count(e *Entry, sign int) {
+	l.size += sign * len(e.Changes)
+	if e.isBulk() {
+		l.bulkEntries += sign
+		l.bulkSize += sign * len(e.Changes)
+	}
 }
 
 // truncate drops the entries whose Place is at least from, because that part of the metadata log has been rewritten.
@@ -140,7 +177,7 @@ func (l *Log) dropOldest() {
 }
 
 func (l *Log) remove(e *Entry) {
-	l.size -= len(e.Changes)
+	l.count(e, -1)
 	l.gone = append(l.gone, e.Place())
 }
 

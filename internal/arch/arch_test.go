@@ -55,6 +55,7 @@ var layers = map[string]layer{
 	"internal/answer/humanize":            {why: "formats names, counts, lists, durations and times for people, and parses durations and times", pure: true, imports: []string{"internal/wire"}},
 	"internal/facts/isrshrink":            {why: "when leaders removed running followers from their ISRs", imports: []string{"delta", "image"}, pure: true},
 	"internal/facts/traffic":              {why: "follows the high watermarks of all topics, and holds their baselines", imports: []string{"image", "internal/facts/baseline", "internal/process/rowvalue"}},
+	"internal/answer/namepattern":         {why: "describes generated names by their common pattern", pure: true},
 	"internal/facts/measure":              {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/facts/aclset":               {why: "matches requests against a set of ACLs"},
 	"internal/evidence/volume":            {why: "reads the free space and the partition sizes of a log directory", imports: []string{"internal/evidence/logdir"}},
@@ -115,7 +116,7 @@ var layers = map[string]layer{
 		imports: []string{"metadatalog/record", "internal/recordbatch", "internal/wire", "delta", "image"}},
 	"history": {
 		why:     "the single history of the metadata log, used for hashes, explanations and output",
-		imports: []string{"brokerconfig", "metadatalog/record", "image", "delta", "internal/process/rowvalue"}, pure: true},
+		imports: []string{"brokerconfig", "metadatalog/record", "image", "delta", "internal/process/rowvalue", "internal/answer/namepattern"}, pure: true},
 	"topichash": {
 		why:     "topic and group hashes, their cache, and a model of the coordinators' caches",
 		imports: []string{"history", "image", "delta"}, pure: true},

@@ -241,10 +241,14 @@ func (s *SetOffs) Topic(e *history.Entry, topic string) bool {
 }
 
 // Groups returns the number of groups with a rebalance attributed to metadata change e.
-func (s *SetOffs) Groups(e *history.Entry) int {
+func (s *SetOffs) Groups(e *history.Entry) int { return s.groupsOf(history.Burst{e}) }
+
+func (s *SetOffs) groupsOf(b history.Burst) int {
 	groups := make(map[string]bool)
-	for _, o := range s.of(e) {
-		groups[o.r.Group] = true
+	for _, e := range b {
+		for _, o := range s.of(e) {
+			groups[o.r.Group] = true
+		}
 	}
 	return len(groups)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/pipeline"
@@ -36,6 +37,19 @@ type RecentChange struct {
 	More int `json:"moreChanges"`
 	// Groups is the number of groups that rebalanced as a result.
 	Groups int `json:"groups"`
+	// Burst is present if the change stands for many similar ones. The other fields then describe the newest, except that
+	// [RecentChange.More] and [RecentChange.Groups] cover all of them.
+	Burst *ChangeBurst `json:"burst,omitempty"`
+}
+
+// ChangeBurst describes a series of similar metadata changes.
+type ChangeBurst struct {
+	// Kind is the kind of the changes, as in [MetadataChange.Kind].
+	Kind string `json:"kind"`
+	// Since is when the oldest change was written.
+	Since Time `json:"since"`
+	// TopicPattern is the pattern of most of the latest topic names, such as `tmp-<uuid>`. It is absent if there is none.
+	TopicPattern string `json:"topicPattern,omitempty"`
 }
 
 const (
@@ -89,19 +103,28 @@ func dedupeGroups[T any](all []T, group func(T) string) []T {
 	})
 }
 
-// NewRecentChanges returns the latest metadata changes. It counts only the groups that v is responsible for.
+// NewRecentChanges returns the latest metadata changes, with each burst that could fill the list as one change.
+// It counts only the groups that v is responsible for.
 func NewRecentChanges(v *pipeline.View) []RecentChange {
 	setOffs, list := NewSetOffs(v, func(r *rebalance.Rebalance) bool { return isResponsible(v, r) }), []RecentChange{}
-	for e := range v.Changes(math.MaxInt64) {
-		if len(list) == maxRecent {
-			break
-		}
-		list = append(list, RecentChange{
+	bursts := history.Bursts(v.Changes(math.MaxInt64), maxRecent)
+	for _, b := range bursts[:min(len(bursts), maxRecent)] {
+		e := b[0]
+		c := RecentChange{
 			Offset: kafka.LogOffset(e.Offset), Timestamp: Time(e.Time), Polled: polledChange(e), Summary: e.Summary(0),
-			More: len(e.Changes) + e.More - 1, Groups: setOffs.Groups(e),
-		})
+			More: b.NumChanges() - 1, Groups: setOffs.groupsOf(b),
+		}
+		if len(b) > 1 {
+			c.Burst = &ChangeBurst{Kind: string(e.Changes[0].Kind), Since: Time(b.Since()), TopicPattern: b.TopicPattern()}
+		}
+		list = append(list, c)
 	}
 	return list
+}
+
+// isSameBurst reports whether an older change is the same burst as c, as seen by a sidecar that had read less of it.
+func (c *RecentChange) isSameBurst(older *RecentChange) bool {
+	return c.Burst != nil && older.Burst != nil && c.Burst.Kind == older.Burst.Kind && c.Burst.Since <= older.Timestamp
 }
 
 // joinRecentChanges merges the lists of two sidecars, newest first. join combines the group counts of a change that
@@ -120,8 +143,9 @@ func joinRecentChanges(a, b []RecentChange, join func(a, b int) int) []RecentCha
 	}
 	out := all[:0]
 	for _, c := range all {
-		if last := len(out) - 1; last >= 0 && place(&out[last]) == place(&c) {
-			out[last].Groups = join(out[last].Groups, c.Groups)
+		isSame := func(newer RecentChange) bool { return place(&newer) == place(&c) || newer.isSameBurst(&c) }
+		if i := slices.IndexFunc(out, isSame); i >= 0 {
+			out[i].Groups = join(out[i].Groups, c.Groups)
 			continue
 		}
 		out = append(out, c)

@@ -369,6 +369,9 @@ func (a *Status) recent(t *display.Text) {
 		if c.More > 0 {
 			text += ", and " + humanize.Count(c.More, "more change")
 		}
+		if c.Burst != nil {
+			text = describeBurst(c)
+		}
 		if c.Groups > 0 {
 			text += "; " + t.Yellow("triggered rebalances in "+humanize.Count(c.Groups, "group"))
 		}
@@ -385,4 +388,13 @@ func (a *Status) recent(t *display.Text) {
 		t.Printf("recent metadata changes\n")
 		t.Fit("  ", rows)
 	}
+}
+
+// describeBurst begins with the totals, because a narrow terminal cuts off the end of the line.
+func describeBurst(c *api.RecentChange) string {
+	text := humanize.Count(c.More+1, "similar change") + " in " + humanize.Millis(int64(max(0, c.Timestamp-c.Burst.Since)))
+	if c.Burst.TopicPattern != "" {
+		text += ", mostly to " + humanize.Escape(c.Burst.TopicPattern)
+	}
+	return text + "; the last: " + humanize.Escape(c.Summary)
 }

@@ -105,13 +105,34 @@ func extent(r, next *rebalance.Rebalance) (from, until int64) {
 
 func (b *builder) addChanges(v *pipeline.View) {
 	setOffs := api.NewSetOffs(v, func(r *rebalance.Rebalance) bool { return b.lanes[r.Group] != nil })
+	var unlinked []*history.Entry
 	for e := range v.Changes(math.MaxInt64) {
 		id := api.ChangeID{Offset: kafka.LogOffset(e.Offset), Timestamp: api.Time(e.Time)}
 		b.FirstAt = earlier(b.FirstAt, &id.Timestamp)
-		if linked := b.link(id, setOffs.By(e)); len(e.Changes) > 0 && (linked || b.q.Since <= e.Time && e.Time <= b.q.Until) {
+		switch linked := b.link(id, setOffs.By(e)); {
+		case len(e.Changes) == 0:
+		case linked:
 			b.Changes = append(b.Changes, change(id, e))
+		case b.q.Since <= e.Time && e.Time <= b.q.Until:
+			unlinked = append(unlinked, e)
 		}
 	}
+	for _, burst := range history.Bursts(slices.Values(unlinked), minBurst) {
+		b.Changes = append(b.Changes, changeOfBurst(burst))
+	}
+}
+
+// minBurst is the number of similar changes from which the timeline shows only the newest. Zooming in shows the others.
+const minBurst = 50
+
+func changeOfBurst(b history.Burst) api.TimelineChange {
+	e := b[0]
+	c := change(api.ChangeID{Offset: kafka.LogOffset(e.Offset), Timestamp: api.Time(e.Time)}, e)
+	c.MoreChanges += b[1:].NumChanges()
+	if pattern := b.TopicPattern(); pattern != "" {
+		c.Summary += " (in a burst of changes to " + pattern + ")"
+	}
+	return c
 }
 
 // change summarizes the first two differences in metadata change e. One difference is not enough, because a broker that

@@ -156,6 +156,12 @@ export interface Change {
   plan?: unknown;
 }
 
+export interface ChangeBurst {
+  kind: string;
+  since: string;
+  topicPattern?: string;
+}
+
 export interface ChangeID {
   offset: number;
   timestamp: string;
@@ -1111,6 +1117,7 @@ export interface RecentChange {
   summary: string;
   moreChanges: number;
   groups: number;
+  burst?: ChangeBurst;
 }
 
 export interface Recovery {

@@ -5,6 +5,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/facts/isrshrink"
+	"github.com/kraftside/kraftside/internal/facts/storm"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -97,6 +98,7 @@ type metadataTail struct {
 	isrJoins    isrJoins
 	stalls      replicationLog
 	shrinks     isrshrink.Log
+	storms      storm.Meters
 	clock       clock // the controllers' clock
 }
 
@@ -123,6 +125,7 @@ func (s *state) OnMetadataUpdate(d *delta.Delta, m loader.Manifest) {
 	evicted := s.verdicts.cache.OnMetadataUpdate(d)
 	s.followOffsetsTopic(d, m.Provenance)
 	s.metadata.shrinks = s.metadata.shrinks.After(d)
+	s.metadata.storms.Follow(d)
 	s.followReleases(d)
 	s.markEvicted(evicted, d.RacksMoved())
 	s.notifier.followHistory(d)
@@ -130,6 +133,7 @@ func (s *state) OnMetadataUpdate(d *delta.Delta, m loader.Manifest) {
 	s.explainer.OnMetadataUpdate(d)
 	if s.Store != nil {
 		s.Store.Metadata(d)
+		s.metadata.storms.Save(false, s.Store.Model)
 	}
 	if s.OnMetadata != nil {
 		s.OnMetadata(d, m)

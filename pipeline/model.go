@@ -31,7 +31,7 @@ func (v *verdicts) topicRow(name string) []byte {
 }
 
 // modelRows yields the rows needed to rebuild the store's model section: the quorum voters, history horizons, skipped
-// record types, broker configurations, baselines, incidents, topic hashes and coordinators.
+// record types, broker configurations, storm meters, baselines, incidents, topic hashes and coordinators.
 func (s *state) modelRows(yield func(string, []byte) bool) {
 	if !yield(votersModel, rowvalue.Encode(&s.metadata.voters)) {
 		return
@@ -47,7 +47,9 @@ func (s *state) modelRows(yield func(string, []byte) bool) {
 			return
 		}
 	}
-	if s.memoryRows(yield) {
+	more := true
+	s.metadata.storms.Save(true, func(name string, row []byte) { more = more && yield(name, row) })
+	if more && s.memoryRows(yield) {
 		s.verdicts.modelRows(yield)
 	}
 }

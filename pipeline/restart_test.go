@@ -33,6 +33,7 @@ func TestRestart(t *testing.T) {
 			again.catchUp(n)
 			require.Empty(t, again.losses, where)
 			requireView(t, views[n-1], again.p.View(), where)
+			require.Equal(t, views[n-1].Storms.Topics, again.p.View().Storms.Topics, where)
 			require.Zero(t, again.p.Stats().GroupRecords, where)
 			if n == len(s.events) {
 				requireRebalances(t, last, again, where)

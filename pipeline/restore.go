@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/storm"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/rebalance"
@@ -47,6 +48,7 @@ func restoredState(o Options, q *quarantine) (*state, error) {
 	s := newState(o, base)
 	s.ends = endsIn(model)
 	s.restoreMemory(model)
+	s.metadata.storms = storm.Restore(model)
 	if err := errors.Join(
 		s.restoreVoters(model), s.restoreSkippedTypes(model),
 		s.restoreBrokerConfigs(model), s.verdicts.restoreCoordinators(model),

@@ -26,6 +26,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/isrshrink"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/facts/storm"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -48,6 +49,8 @@ type View struct {
 	Replication []metadatalog.Replication
 	// ISRShrinks says when leaders removed running followers from their ISRs.
 	ISRShrinks isrshrink.Log
+	// Storms says how fast producer IDs, topics and partitions are created, compared with the cluster's normal.
+	Storms storm.Meters
 	// SkippedTypes are the ids of the unknown record types that loader.SkipUnknownTypes left out of Image, ascending.
 	// The slice is shared and must not be modified.
 	SkippedTypes []record.Type
@@ -162,6 +165,7 @@ func (s *state) newView() *View {
 
 		Replication:   s.metadata.replication,
 		ISRShrinks:    s.metadata.shrinks,
+		Storms:        s.metadata.storms,
 		SkippedTypes:  s.metadata.skipped.published,
 		BrokerConfigs: s.verdicts.brokerConfigs,
 		Untold:        s.brokerConfigErr,

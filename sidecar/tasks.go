@@ -78,13 +78,14 @@ func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
 // periodicTasks returns the loops that measure what neither log has, and diagnose the groups.
 func (s *Sidecar) periodicTasks() tasks {
 	all := tasks{
-		"classic group polling":      s.pollCoordinators,
-		"share group offset polling": s.pollShareOffsets,
-		"quorum voter polling":       s.pollVoters,
-		"the group rules check":      s.watchRules,
-		"replica lag polling":        s.pollReplicaLag,
-		"the disk check":             s.newDiskWatcher().Run,
-		"the lag loop":               s.trackLag,
+		"classic group polling":       s.pollCoordinators,
+		"share group offset polling":  s.pollShareOffsets,
+		"quorum voter polling":        s.pollVoters,
+		"the group rules check":       s.watchRules,
+		"replica lag polling":         s.pollReplicaLag,
+		"the disk check":              s.newDiskWatcher().Run,
+		"the producer ID storm check": s.newStormWatcher().Run,
+		"the lag loop":                s.trackLag,
 	}
 	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {
 		all["topic offset polling"] = s.pollTopicOffsets

@@ -55,7 +55,9 @@ var layers = map[string]layer{
 	"internal/answer/humanize":            {why: "formats names, counts, lists, durations and times for people, and parses durations and times", pure: true, imports: []string{"internal/wire"}},
 	"internal/facts/isrshrink":            {why: "when leaders removed running followers from their ISRs", imports: []string{"delta", "image"}, pure: true},
 	"internal/facts/traffic":              {why: "follows the high watermarks of all topics, and holds their baselines", imports: []string{"image", "internal/facts/baseline", "internal/process/rowvalue"}},
+	"internal/facts/storm":                {why: "detects sustained creation of producer IDs, topics and partitions", imports: []string{"delta", "image", "internal/process/rowvalue"}, pure: true},
 	"internal/answer/namepattern":         {why: "describes generated names by their common pattern", pure: true},
+	"internal/evidence/newproducers":      {why: "finds short-lived producers in the last batch headers of a log", imports: []string{"internal/evidence/logdir", "internal/recordbatch"}},
 	"internal/facts/measure":              {why: "ages and counts that know whether they are exact or a bound", pure: true},
 	"internal/facts/aclset":               {why: "matches requests against a set of ACLs"},
 	"internal/evidence/volume":            {why: "reads the free space and the partition sizes of a log directory", imports: []string{"internal/evidence/logdir"}},
@@ -154,7 +156,7 @@ var layers = map[string]layer{
 	"store/storetest": {why: "failing disks, and stores written by a later release, for tests", testing: true},
 	"pipeline": {
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
-		imports: []string{"internal/facts/isrshrink", "internal/facts/lagarchive", "internal/evidence/connect", "brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/facts/baseline", "internal/answer/incident", "internal/process/rowvalue", "internal/evidence/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store"}},
+		imports: []string{"internal/facts/isrshrink", "internal/facts/lagarchive", "internal/evidence/connect", "brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/facts/baseline", "internal/answer/incident", "internal/process/rowvalue", "internal/evidence/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store", "internal/facts/storm"}},
 
 	"internal/answer/ownproblem": {
 		why:     "decides whether outdated data is kraftside's own problem",
@@ -172,7 +174,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/rules", "internal/rules/rootcause", "internal/answer/incident", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
 	"internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/facts/isrshrink", "internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
+		imports: []string{"internal/facts/isrshrink", "internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health", "internal/facts/storm", "internal/answer/namepattern"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -217,6 +219,9 @@ var layers = map[string]layer{
 	"sidecar/internal/trafficwatch": {
 		why:     "reads the high watermarks of all partitions, from the brokers and the peers",
 		imports: []string{"brokerconfig", "image", "internal/connection/inflight", "internal/connection/refusal", "internal/process/pause", "internal/process/rowvalue", "lag", "lag/logends", "pipeline"}},
+	"sidecar/internal/stormwatch": {
+		why:     "finds the topics that a storm of producer IDs writes to",
+		imports: []string{"image", "lag", "lag/logends", "pipeline", "internal/connection/backpressure", "internal/connection/inflight", "internal/evidence/logdir", "internal/evidence/newproducers", "internal/process/pause"}},
 	"sidecar/internal/replicalag": {
 		why: "measures how far out-of-sync replicas are behind their leaders", imports: []string{"health"}},
 	"sidecar/internal/alerts": {
@@ -224,7 +229,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/answer/ownproblem", "image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/trafficwatch", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry"}},
+		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/trafficwatch", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry", "sidecar/internal/stormwatch"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
 		imports: []string{"admin", "internal/recordbatch", "internal/evidence/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},
@@ -260,7 +265,7 @@ var layers = map[string]layer{
 		imports: []string{"cmd/internal/cli", "internal/process/textfile"}},
 	"cmd/internal/offline": {
 		why:     "serves queries from log files, using the sidecar's pipeline and server",
-		imports: []string{"cmd/internal/ask", "cmd/internal/cli", "cmd/internal/logfile", "internal/evidence/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "findings", "web", "web/api", "whatif", "internal/output/display"}},
+		imports: []string{"cmd/internal/ask", "cmd/internal/cli", "cmd/internal/logfile", "internal/evidence/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "findings", "web", "web/api", "whatif", "internal/output/display", "internal/evidence/newproducers"}},
 	"cmd/internal/dump": {
 		why:     "prints the records of log files, as JSON like Kafka's own dump tool",
 		imports: []string{"cmd/internal/cli", "cmd/internal/logfile", "internal/evidence/logdir", "internal/recordbatch", "internal/wire", "metadatalog/record", "groups/record", "internal/evidence/sharerecord", "internal/evidence/transactionrecord", "internal/output/display"}},
@@ -393,7 +398,7 @@ func TestNoUnusedImports(t *testing.T) {
 
 // readersOfState lists the packages under the top-level internal directory that examine the cluster's state, or its API form.
 var readersOfState = []string{
-	"internal/facts/isrshrink", "internal/facts/traffic", "internal/answer/ownproblem",
+	"internal/facts/storm", "internal/facts/isrshrink", "internal/facts/traffic", "internal/answer/ownproblem",
 	"internal/evidence/applog", "internal/evidence/serverlog", "internal/evidence/workload", "internal/rules", "internal/output/report",
 }
 

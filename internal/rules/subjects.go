@@ -94,7 +94,7 @@ func (cluster *clusterDiagnosis) aboutVoter(id kafka.NodeID) (r Report, exists b
 
 // isUnattributed reports whether any running broker may be at fault for a finding about the cluster.
 func isUnattributed(f Finding) bool {
-	return f.ExplainedBy.IsZero() && f.Brokers == nil && !f.rule.IsFirsthand
+	return f.ExplainedBy.IsZero() && f.Brokers == nil && !f.rule.IsFirsthand && f.rule.Place != inApplication
 }
 
 func (c *Checker) diagnoseCluster() *clusterDiagnosis {

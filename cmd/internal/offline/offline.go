@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
@@ -59,13 +60,16 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		return nil, err
 	}
 	// New cannot fail without a store.
-	p, _ := pipeline.New(pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All, ClusterID: found.clusterID})
+	p, _ := pipeline.New(pipeline.Options{
+		NodeID: kafka.NoNode, Scope: pipeline.All, ClusterID: found.clusterID, Testimony: testimony.NewRegistry(kafka.NoNode),
+	})
 	r := &replay{Pipeline: p, progress: out.NewProgress(found.bytes)}
 	unread, err := r.run(ctx, found)
 	r.progress.Clear()
 	if err != nil {
 		return nil, err
 	}
+	findNewProducers(r.View(), found, r.newest)
 	server, err := web.New(web.Options{
 		View:           r.View,
 		Version:        version,

@@ -27,6 +27,8 @@ type Node struct {
 	OOMKills *OOMKills `json:"oomKills,omitempty"`
 	// Replicas is the progress of the broker's replicas that are out of sync.
 	Replicas *Replicas `json:"replicas,omitempty"`
+	// NewProducers lists the partitions of the broker that short-lived producers write to, while there is a storm of producer IDs.
+	NewProducers []NewProducers `json:"newProducers,omitempty"`
 	// Disks is the state of the broker's log directories.
 	Disks *Disks `json:"disks,omitempty"`
 	// Contact concerns the node as a broker, and Controller as a controller.

@@ -31,7 +31,7 @@ const (
 type Lag struct {
 	Source   LagSource
 	Interval time.Duration
-	// FetchBatchHeaders allows fetching the record batch at a stalled offset.
+	// FetchBatchHeaders allows fetching the record batch at a stalled offset, and the newest batches during a producer ID storm.
 	FetchBatchHeaders bool
 	Metrics           LagMetrics
 }
@@ -59,8 +59,8 @@ func (l *Lag) settings() []setting {
 				"of up to 5 s. auto: dir if offsets.source is dir, otherwise kafka. none: disable lag monitoring"},
 		{"interval", duration(&l.Interval), "how often to read log end offsets, from 500ms to 1m. " +
 			"The effective interval is at least 1s per 2,000 groups up to 5s, and 1s per 20,000 groups"},
-		{"fetch-batch-headers", boolean(&l.FetchBatchHeaders), "with lag.source kafka, fetch the record batch at which a " +
-			"group has stalled, to find a new codec, or an oversized or corrupt batch. Its records are not decoded. Requires READ on the topics"},
+		{"fetch-batch-headers", boolean(&l.FetchBatchHeaders), "with lag.source kafka, fetch record batches to explain a " +
+			"stalled group or a producer ID storm. Their records are not decoded. Requires READ on the topics"},
 		{"metrics.worst", count(&l.Metrics.Worst, maxWorst),
 			"number of most-lagging groups that get their own time series"},
 		{"metrics.groups", expression(&l.Metrics.Groups),

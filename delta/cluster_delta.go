@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -87,8 +88,8 @@ func controllerOf(r *record.RegisterControllerRecord) *image.Controller {
 // sortByName sorts a node's endpoints and supported features into canonical order. Kafka stores both in hash maps, so
 // their order differs between a snapshot and the log.
 func sortByName(endPoints []image.EndPoint, features []image.SupportedFeature) {
-	slices.SortFunc(endPoints, func(a, b image.EndPoint) int { return strings.Compare(a.Name, b.Name) })
-	slices.SortFunc(features, func(a, b image.SupportedFeature) int { return strings.Compare(a.Name, b.Name) })
+	sorting.Func(endPoints, func(a, b image.EndPoint) int { return strings.Compare(a.Name, b.Name) })
+	sorting.Func(features, func(a, b image.SupportedFeature) int { return strings.Compare(a.Name, b.Name) })
 }
 
 func endPoint(name, host string, port uint16, protocol int16) image.EndPoint {

@@ -3,10 +3,10 @@ package delta
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -93,7 +93,7 @@ func (d *Delta) replayQuota(r *record.ClientQuotaRecord) {
 	for _, e := range r.Entity {
 		entity = append(entity, image.QuotaEntity{Type: strings.Clone(e.EntityType), Name: cloneNullable(e.EntityName)})
 	}
-	slices.SortStableFunc(entity, func(a, b image.QuotaEntity) int { return strings.Compare(a.Type, b.Type) })
+	sorting.StableFunc(entity, func(a, b image.QuotaEntity) int { return strings.Compare(a.Type, b.Type) })
 	if r.Remove {
 		d.builder.RemoveQuota(entity, r.Key)
 		return

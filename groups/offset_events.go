@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
@@ -287,7 +288,7 @@ func (s *Shard) setOffsetEvents(id string, events []OffsetEvent) {
 func (s *Shard) evictOffsetEvents() {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(s.offsetEvents)), func(id string) bool { return s.groups[id] != nil })
 	newest := func(id string) int64 { return s.offsetEvents[id][len(s.offsetEvents[id])-1].Last }
-	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(newest(a), newest(b)) })
+	sorting.StableFunc(ids, func(a, b string) int { return cmp.Compare(newest(a), newest(b)) })
 	for _, id := range ids[:max(0, len(ids)-maxRemovedGroups)] {
 		s.dropOffsetEvents(id)
 	}

@@ -1,10 +1,10 @@
 package groups
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // This file replays streams group records, types 17 and 19 to 23 (KIP-1071). A nil value is a tombstone.
@@ -38,7 +38,7 @@ func packConfigs(in []record.LastAssignmentConfig) []KeyValue {
 }
 
 func sortKeys(list []KeyValue) []KeyValue {
-	slices.SortStableFunc(list, func(a, b KeyValue) int { return strings.Compare(a.Key, b.Key) })
+	sorting.StableFunc(list, func(a, b KeyValue) int { return strings.Compare(a.Key, b.Key) })
 	return list
 }
 
@@ -201,7 +201,7 @@ func packTopics(in []record.TopicInfo) []InternalTopic {
 		}
 		out[i] = t
 	}
-	slices.SortStableFunc(out, func(a, b InternalTopic) int { return strings.Compare(a.Name, b.Name) })
+	sorting.StableFunc(out, func(a, b InternalTopic) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 

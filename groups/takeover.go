@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/wire"
 )
 
@@ -73,7 +74,7 @@ func addTakeover(list []Takeovers, instance string, at int64) []Takeovers {
 	}
 	next.Count, next.Last = next.Count+1, at
 	out = append(out, next)
-	slices.SortStableFunc(out, func(a, b Takeovers) int { return cmp.Compare(b.Count, a.Count) })
+	sorting.StableFunc(out, func(a, b Takeovers) int { return cmp.Compare(b.Count, a.Count) })
 	return out[:min(len(out), maxTakeovers)]
 }
 

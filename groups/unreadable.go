@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // rowUnreadable stores the latest record of a key if that record is from a newer Kafka version. A release that can decode the
@@ -159,7 +160,7 @@ func (s *Shard) restoreUnreadable(row *Row) error {
 // ReplaySkipped replays the records that an older release had to skip, and that this release can read, and passes each outcome to
 // visit. Call it once after Restore. As in a compacted log, each is the latest record of its key.
 func (s *Shard) ReplaySkipped(visit func(Outcome)) {
-	slices.SortFunc(s.readable, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
+	sorting.Func(s.readable, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
 	for i := range s.readable {
 		visit(s.Replay(&s.readable[i]))
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
@@ -92,7 +93,7 @@ func nodeKey(kind byte, id int32) PartKey {
 // quotaRecordKey returns the key of a quota. The key is independent of the order of the entity's components.
 func quotaRecordKey(r *record.ClientQuotaRecord) PartKey {
 	entity := slices.Clone(r.Entity)
-	slices.SortStableFunc(entity, func(a, b record.EntityData) int { return strings.Compare(a.EntityType, b.EntityType) })
+	sorting.StableFunc(entity, func(a, b record.EntityData) int { return strings.Compare(a.EntityType, b.EntityType) })
 	fields := []string{r.Key}
 	for _, e := range entity {
 		if e.EntityName == nil {

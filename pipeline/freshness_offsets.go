@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 const retryAdvice = "wait; kraftside keeps retrying"
@@ -142,7 +143,7 @@ func (v *View) partitionObstacles(partitions []Partition, now time.Time) (all Fr
 		}
 		all = append(all, o)
 	}
-	slices.SortFunc(all, func(a, b Obstacle) int { return cmp.Compare(a.What, b.What) })
+	sorting.Func(all, func(a, b Obstacle) int { return cmp.Compare(a.What, b.What) })
 	return all
 }
 

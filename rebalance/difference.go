@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/topichash"
 )
 
@@ -153,7 +154,7 @@ func (d *difference) add(c Cause, relevant func(*history.Source) bool) {
 	case touching == 0:
 		c.Trigger = d.trigger(c.Topic, &c.Evidence[len(c.Evidence)-1])
 	}
-	slices.SortFunc(c.Evidence, func(a, b Evidence) int { return int(a.Offset - b.Offset) })
+	sorting.Func(c.Evidence, func(a, b Evidence) int { return int(a.Offset - b.Offset) })
 	d.causes = append(d.causes, c)
 }
 

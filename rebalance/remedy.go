@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/rebalance/internal/advice"
 )
 
@@ -55,7 +56,7 @@ func Remedies(g *groups.Group, list []*Rebalance, session int64) (found []Remedy
 		}
 		found = append(found, r)
 	}
-	slices.SortStableFunc(found, func(a, b Remedy) int { return cmp.Compare(b.Cost.Total, a.Cost.Total) })
+	sorting.StableFunc(found, func(a, b Remedy) int { return cmp.Compare(b.Cost.Total, a.Cost.Total) })
 	return found
 }
 

@@ -2,11 +2,11 @@ package rebalance
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // eviction is a metadata record that made the coordinator drop its cached hash of a topic, either by changing the
@@ -46,7 +46,7 @@ func (s *settlement) evictions(topic string, from, until int64) (list []eviction
 	for i := range elections {
 		add(eviction{Record: &elections[i].Record, election: &elections[i]})
 	}
-	slices.SortStableFunc(list, func(a, b eviction) int { return cmp.Compare(a.Offset, b.Offset) })
+	sorting.StableFunc(list, func(a, b eviction) int { return cmp.Compare(a.Offset, b.Offset) })
 	return list
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // load fills the table with a group's members and subscribed topics.
@@ -72,7 +73,7 @@ func (a *Assignor) topic(name string) topic {
 
 // layOut sorts and deduplicates the topics, and assigns each topic a contiguous range of partition indexes.
 func (t *table) layOut() {
-	slices.SortFunc(t.topics, func(a, b topic) int { return a.compare(b.key) })
+	sorting.Func(t.topics, func(a, b topic) int { return a.compare(b.key) })
 	t.topics = slices.CompactFunc(t.topics, func(a, b topic) bool { return a.key == b.key })
 	var n int32
 	for i := range t.topics {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // Move is the transfer of a partition, or of a streams task, from one member to another.
@@ -54,7 +55,7 @@ func movesOf(members []*groups.Member, lists func(member int) (before, after []g
 			halves = append(halves, p)
 		}
 	}
-	slices.SortFunc(halves, func(a, b Move) int {
+	sorting.Func(halves, func(a, b Move) int {
 		if c := comparePartitions(a, b); c != 0 {
 			return c
 		}

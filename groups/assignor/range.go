@@ -2,8 +2,9 @@ package assignor
 
 import (
 	"cmp"
-	"slices"
 	"strings"
+
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // byRange assigns each subscriber of a topic a contiguous range of its partitions (RangeAssignor). It ignores the
@@ -76,7 +77,7 @@ func (r *ranges) note(subscriber, partitions int) {
 
 // sortMembers sorts static members first, by instance ID, followed by the others by member ID.
 func (t *table) sortMembers() {
-	slices.SortFunc(t.members, func(x, y member) int {
+	sorting.Func(t.members, func(x, y member) int {
 		return cmp.Or(staticFirst(x, y), strings.Compare(x.InstanceID, y.InstanceID), strings.Compare(x.ID, y.ID))
 	})
 }

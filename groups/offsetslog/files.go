@@ -9,12 +9,12 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/evidence/logdir"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
@@ -39,7 +39,7 @@ func ReadFiles(ctx context.Context, paths []string, sink Sink) error {
 		}
 		logs = append(logs, found...)
 	}
-	slices.SortStableFunc(logs, func(a, b offlineLog) int { return int(a.partition) - int(b.partition) })
+	sorting.StableFunc(logs, func(a, b offlineLog) int { return int(a.partition) - int(b.partition) })
 	f := files{reader: reader{sink: sink, budget: newBudget(-1)}}
 	a := Assignment{Known: unread == nil}
 	for _, l := range logs {

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/backpressure"
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -52,7 +53,7 @@ func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 	if len(lookups) == 0 || l.budget.Tokens() < 1 || ctx.Err() != nil {
 		return nil
 	}
-	slices.SortFunc(lookups, func(a, b lag.Lookup) int { return a.Compare(b.Partition) })
+	sorting.Func(lookups, func(a, b lag.Lookup) int { return a.Compare(b.Partition) })
 	lookups = slices.CompactFunc(lookups, func(a, b lag.Lookup) bool { return a.Partition == b.Partition })
 	found, cost := l.reader.look(ctx, lookups)
 	for ; cost > 0; cost -= lookupBurst { // the limiter ignores a charge that exceeds its burst size

@@ -18,6 +18,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/refusal"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -165,6 +166,6 @@ func (s *Shares) read(g *kmsg.DescribeShareGroupOffsetsResponseGroup, version in
 			o.list = append(o.list, one)
 		}
 	}
-	slices.SortFunc(o.list, func(a, b lag.ShareOffset) int { return a.Compare(b.Partition) })
+	sorting.Func(o.list, func(a, b lag.ShareOffset) int { return a.Compare(b.Partition) })
 	return o
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // These limit what a Log retains. Events that repeat have their own budget, so that a flood of denials evicts nothing else.
@@ -60,7 +62,7 @@ func (l *Log) Of(group string, topics ...string) []Event {
 	for _, name := range topics {
 		all = append(all, l.repeats.of(subject{topic: name})...)
 	}
-	slices.SortStableFunc(all, byTime)
+	sorting.StableFunc(all, byTime)
 	return all
 }
 
@@ -75,14 +77,14 @@ func (l *Log) OfHosts(hosts ...string) []Event {
 	for _, address := range hosts {
 		all = append(all, l.hosts.of(subject{host: address})...)
 	}
-	slices.SortStableFunc(all, byTime)
+	sorting.StableFunc(all, byTime)
 	return all
 }
 
 // Select returns the results of both Of and OfHosts, oldest first.
 func (l *Log) Select(group string, topics, hosts []string) []Event {
 	all := append(l.Of(group, topics...), l.OfHosts(hosts...)...)
-	slices.SortStableFunc(all, byTime)
+	sorting.StableFunc(all, byTime)
 	return all
 }
 
@@ -101,7 +103,7 @@ func (l *Log) DeniedGroups(from, until int64) []Event {
 			}
 		}
 	}
-	slices.SortStableFunc(all, byTime)
+	sorting.StableFunc(all, byTime)
 	return all
 }
 
@@ -195,7 +197,7 @@ func (h *history) extend(e *Event) bool {
 		if o.Kind == e.Kind && o.Operation == e.Operation && o.Reason == e.Reason && sameClient && isAdjacent {
 			o.Since, o.At = min(o.Since, cmp.Or(e.Since, e.At)), max(o.At, e.At)
 			if i+1 < len(h.events) {
-				slices.SortStableFunc(h.events, byTime)
+				sorting.StableFunc(h.events, byTime)
 			}
 			return true
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // modernGroup is a described consumer, share or streams group, in the form of record values.
@@ -306,7 +307,7 @@ func internalTopics(in []kmsg.TopicInfo) (list []record.TopicInfo) {
 	for _, t := range in {
 		list = append(list, record.TopicInfo{Name: t.Topic, ReplicationFactor: t.ReplicationFactor})
 	}
-	slices.SortFunc(list, func(a, b record.TopicInfo) int { return cmp.Compare(a.Name, b.Name) })
+	sorting.Func(list, func(a, b record.TopicInfo) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 
@@ -352,7 +353,7 @@ func targetTasks(in []kmsg.TaskIDs) (list []record.TargetTaskIDs) {
 	for _, t := range in {
 		list = append(list, record.TargetTaskIDs{SubtopologyID: t.SubtopologyID, Partitions: sorted(t.Partitions)})
 	}
-	slices.SortFunc(list, func(a, b record.TargetTaskIDs) int { return cmp.Compare(a.SubtopologyID, b.SubtopologyID) })
+	sorting.Func(list, func(a, b record.TargetTaskIDs) int { return cmp.Compare(a.SubtopologyID, b.SubtopologyID) })
 	return list
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/refusal"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
+	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/pipeline"
@@ -30,32 +31,71 @@ const (
 type leader struct {
 	reader logends.Reader
 
-	mu       sync.Mutex // held during a reading
-	deniedAt map[string]time.Time
-	topics   []traffic.TopicWatermarks
+	deniedAt map[string]time.Time // belongs to the reading that is under way
+
+	mu   sync.Mutex
+	last *reading
+}
+
+// reading is one read of the high watermarks. Its results are valid once done is closed.
+type reading struct {
+	done   chan struct{}
+	panics fault.Relay
+
+	topics []traffic.TopicWatermarks
 	// oldest is when the oldest watermark was sampled, and endedAt when the reading ended.
 	oldest, endedAt time.Time
 }
 
-// read returns the high watermarks of the partitions that it could read. The result must not be modified.
-func (l *leader) read(ctx context.Context, v *pipeline.View, partitions func() []lag.Partition) traffic.Watermarks {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if time.Since(l.endedAt) >= intervalFor(v)/3 {
-		l.refresh(ctx, v, partitions())
-		l.endedAt = time.Now()
+func (r *reading) isDone() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
 	}
-	w := traffic.Watermarks{Age: time.Since(l.oldest).Milliseconds(), Topics: l.topics}
-	if v.Scope == pipeline.All { // no peer will ask
-		l.topics, l.endedAt = nil, time.Time{}
-	}
-	return w
 }
 
-func (l *leader) refresh(ctx context.Context, v *pipeline.View, partitions []lag.Partition) {
-	l.topics, l.oldest = nil, time.Now()
+// read returns the high watermarks of the partitions that it could read. It returns none if that takes longer than the interval, as
+// on a hung volume. The result must not be modified.
+func (l *leader) read(ctx context.Context, v *pipeline.View, partitions func() []lag.Partition) traffic.Watermarks {
+	interval := intervalFor(v)
+	l.mu.Lock()
+	r := l.last
+	if r == nil || r.isDone() && time.Since(r.endedAt) >= interval/3 {
+		r = &reading{done: make(chan struct{})}
+		l.last = r
+		go l.refresh(ctx, r, v, partitions)
+	}
+	l.mu.Unlock()
+	waiting, cancel := context.WithTimeout(ctx, interval)
+	defer cancel()
+	select {
+	case <-r.done:
+	case <-waiting.Done():
+		return traffic.Watermarks{}
+	}
+	r.panics.Repanic()
+	if v.Scope == pipeline.All { // no peer will ask for it
+		l.forget()
+	}
+	return traffic.Watermarks{Age: time.Since(r.oldest).Milliseconds(), Topics: r.topics}
+}
+
+// forget releases a reading that has ended.
+func (l *leader) forget() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.last = nil
+}
+
+func (l *leader) refresh(ctx context.Context, r *reading, v *pipeline.View, list func() []lag.Partition) {
+	defer close(r.done)
+	defer r.panics.Recover()
+	defer func() { r.endedAt = time.Now() }()
+	r.oldest = time.Now()
 	maps.DeleteFunc(l.deniedAt, func(_ string, at time.Time) bool { return time.Since(at) >= deniedFor })
-	partitions = slices.DeleteFunc(partitions, func(p lag.Partition) bool { return !l.deniedAt[p.Topic].IsZero() })
+	partitions := slices.DeleteFunc(list(), func(p lag.Partition) bool { return !l.deniedAt[p.Topic].IsZero() })
 	last := ""
 	for some := range slices.Chunk(partitions, chunkPartitions) {
 		limited, cancel := inflight.WithTimeout(ctx, chunkTimeout)
@@ -74,18 +114,18 @@ func (l *leader) refresh(ctx context.Context, v *pipeline.View, partitions []lag
 			}
 			if p.Topic != last {
 				t, _ := v.Image.Topics().ByName(p.Topic)
-				l.topics, last = append(l.topics, traffic.TopicWatermarks{ID: t.ID()}), p.Topic
+				r.topics, last = append(r.topics, traffic.TopicWatermarks{ID: t.ID()}), p.Topic
 			}
-			t := &l.topics[len(l.topics)-1]
+			t := &r.topics[len(r.topics)-1]
 			t.Ends = append(t.Ends, int64(p.Number), end.Offset)
-			if end.At.Before(l.oldest) {
-				l.oldest = end.At
+			if end.At.Before(r.oldest) {
+				r.oldest = end.At
 			}
 		}
 	}
 	for name := range l.deniedAt {
 		if t, exists := v.Image.Topics().ByName(name); exists {
-			l.topics = append(l.topics, traffic.TopicWatermarks{ID: t.ID(), IsDenied: true})
+			r.topics = append(r.topics, traffic.TopicWatermarks{ID: t.ID(), IsDenied: true})
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/webtest"
@@ -232,6 +234,34 @@ func TestPartitionBelowMinISRIsNoSilence(t *testing.T) {
 	})
 }
 
+// hungVolume is a reader that ignores its context.
+type hungVolume struct {
+	logends.Reader
+	released chan struct{}
+	reads    *atomic.Int32
+}
+
+func (h hungVolume) Ends(context.Context, []lag.Partition) (map[lag.Partition]logends.Offset, error) {
+	h.reads.Add(1)
+	<-h.released
+	return nil, nil
+}
+
+func TestHungVolumeHoldsOneGoroutine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, volume := newWorld(t, 2, 2, 1), hungVolume{released: make(chan struct{}), reads: new(atomic.Int32)}
+		defer close(volume.released)
+		watcher, _ := w.add(1)
+		watcher.NewReader = func(kafka.NodeID) logends.Reader { return volume }
+		go watcher.Run(t.Context())
+		w.start(2)
+		pass(10 * time.Minute)
+		assert.EqualValues(t, 1, volume.reads.Load())
+		assert.Equal(t, traffic.NotRead, problemOf(watcher))
+		assert.InDelta(t, 1, watcher.Registry.Of("application.events.topic-1").Rate, 0.1)
+	})
+}
+
 func TestRequestsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, 1, 12_000)
@@ -258,7 +288,7 @@ func BenchmarkMillionPartitions(b *testing.B) {
 			round := func() {
 				w.began = w.began.Add(-time.Minute)
 				for _, l := range watcher.leaders {
-					l.endedAt = time.Time{}
+					l.forget()
 				}
 				watcher.round(b.Context(), c.View())
 			}

@@ -56,18 +56,20 @@ func TestDocs(t *testing.T) {
 			s.name += "."
 		}
 		for _, one := range s.settings {
-			isSecurity := strings.HasPrefix(one.key, "tls.") || strings.HasPrefix(one.key, "sasl.")
-			if s.name == "kafka." && isSecurity && !strings.HasPrefix(one.key, "sasl.aws.") {
+			if s.name == "kafka." {
 				ofBrokers[one.key] = one.help
 			}
 		}
 		if s.name == "controllers." {
-			require.Len(t, s.settings, len(ofBrokers))
+			b.WriteString("Each setting is described under [`kafka`](#kafka).\n\n| Setting |\n|---|\n")
 			for _, one := range s.settings {
 				require.Equal(t, ofBrokers[one.key], one.help, one.key)
+				name := s.name + one.key
+				if one.isSecret() {
+					name = variable(name)
+				}
+				fmt.Fprintf(&b, "| `%s` |\n", name)
 			}
-			b.WriteString("It has the `tls` and `sasl` settings of [`kafka`](#kafka), except for `sasl.aws`. Examples are\n" +
-				"`controllers.tls.ca-file` and `KRAFTSIDE_CONTROLLERS_SASL_PASSWORD`.\n")
 			continue
 		}
 		b.WriteString("| Setting | Format | Default | Description |\n|---|---|---|---|\n")

@@ -44,7 +44,7 @@ func CheckState(state *rules.ClusterState, now time.Time) Report {
 }
 
 func newReport(found rules.Report) Report {
-	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Idle: found.Idle}
+	r := Report{Findings: slices.Grow([]Finding(nil), len(found.Findings)), Idle: found.Idle, SilentTopics: found.SilentTopics}
 	for _, u := range found.Unchecked {
 		r.Unchecked, r.UncheckedConditions = append(r.Unchecked, u.String()), append(r.UncheckedConditions, u)
 	}

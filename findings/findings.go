@@ -128,4 +128,6 @@ type Report struct {
 	UncheckedConditions []shortanswer.Unchecked
 	// Idle is set if the group has not been seen to make progress recently, usually because its topics have no traffic.
 	Idle bool
+	// SilentTopics is nil unless the group is idle because its topics are silent, or one of them has a finding for that.
+	SilentTopics *rules.SilentTopics
 }

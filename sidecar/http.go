@@ -7,15 +7,18 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/internal/process/supervisor"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/sidecar/internal/topicprobe"
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/web"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // server is the HTTP server.
@@ -60,6 +63,15 @@ func (s *Sidecar) newServer() (*server, error) {
 	o.Tallies = func(since, until int64) iter.Seq2[*rebalance.Tally, error] { return s.pipeline.Tallies(since, until) } // the pipeline is opened later
 	o.Lag, o.Ends, o.Commits = s.Lag, s.answerPeer, s.commits
 	o.Traffic = s.serveTraffic
+	if s.readsEnds() {
+		o.TopicSizes = (&topicprobe.Sizer{NewReader: s.endsReader}).Sizes
+		o.SampleTraffic = func(ctx context.Context, v *pipeline.View, topics []image.Topic) []*api.TopicTraffic {
+			if s.sampleTraffic == nil {
+				return nil
+			}
+			return s.sampleTraffic(ctx, v, topics)
+		}
+	}
 	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
 		return s.pipeline.ServeBackfill(broker, request, now)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/sidecar/internal/metadatapoll"
 	"github.com/kraftside/kraftside/sidecar/internal/replicalag"
+	"github.com/kraftside/kraftside/sidecar/internal/topicprobe"
 )
 
 // focusBytesPerSecond limits the read rate of a query about one group, which reads one partition with one request at a time.
@@ -37,6 +38,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 		s.clients.shareConnections()
 		s.loadOrder = loadorder.New(func(count int32) int32 { return groups.PartitionFor(c.Focus, count) })
 	}
+	s.sampleTraffic = (&topicprobe.Sampler{NewReader: s.endsReader}).Traffic
 	if err := s.open(); err != nil {
 		return nil, err
 	}

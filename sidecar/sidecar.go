@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/answer/manualurl"
@@ -67,6 +68,8 @@ type Sidecar struct {
 	testimony    *testimony.Registry
 	contacts     *contact.Watcher      // nil without bootstrap brokers
 	traffic      *trafficwatch.Watcher // nil unless the topics' traffic is watched
+	// sampleTraffic is nil except in a one-shot query, which keeps its code out of kraftside-run.
+	sampleTraffic func(context.Context, *pipeline.View, []image.Topic) []*api.TopicTraffic
 
 	source    atomic.Pointer[string] // source of the metadata: quorum, dir or poll
 	clusterID atomic.Pointer[string]

@@ -12,8 +12,7 @@ import (
 
 // newTrafficWatcher returns nil if the topics' traffic is not watched. A one-shot query is too short to learn a baseline.
 func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
-	source := s.config.EndsSource()
-	if s.isOneShot() || !s.config.Topics.Traffic || source != config.LagDir && source != config.LagKafka {
+	if s.isOneShot() || !s.config.Topics.Traffic || !s.readsEnds() {
 		return nil
 	}
 	return trafficwatch.New(trafficwatch.Config{
@@ -22,6 +21,12 @@ func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
 			return s.server.handler.AskPeerForTraffic(ctx, broker, request)
 		},
 	})
+}
+
+// readsEnds reports whether endsReader has a source.
+func (s *Sidecar) readsEnds() bool {
+	source := s.config.EndsSource()
+	return source == config.LagDir || source == config.LagKafka
 }
 
 func (s *Sidecar) trafficRegistry() *traffic.Registry {

@@ -113,6 +113,7 @@ func allFamilies(t *testing.T, cluster string) map[string]*dto.MetricFamily {
 		}
 	}
 	maps.Copy(all, families(t, fillingMeter(t, cluster)))
+	maps.Copy(all, families(t, silentMeter(t, cluster)))
 	maps.Copy(all, families(t, idleMeter(t, cluster)))
 	maps.Copy(all, families(t, m))
 	return all

@@ -3,10 +3,15 @@ package telemetry
 import (
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/webtest"
 )
@@ -36,4 +41,33 @@ func TestBrokerSamples(t *testing.T) {
 		`kraftside_disk_size_bytes{broker="1",dir="/data"} 1000`,
 		`kraftside_disk_until_full_seconds{broker="1",dir="/data"} 90`,
 	}, regexp.MustCompile(`(?m)^kraftside_(disk|cluster_finding).*`).FindAllString(text, -1))
+}
+
+// silentMeter returns the meter of a process in whose cluster the topic orders has exceeded its max-silence.
+func silentMeter(t *testing.T, cluster string) *Meter {
+	registry, objective := traffic.NewRegistry(), time.Minute
+	c := webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Traffic: registry})
+	c.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`, `TopicRecord {"name":"orders","topicId":"$1"}`,
+		`PartitionRecord {"topicId":"$1","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`)
+	for range 3 {
+		c.Wait(objective)
+		topics, now := c.View().Image.Topics(), c.Now().UnixMilli()
+		orders, _ := topics.ByName("orders")
+		registry.Add(topics, 1, &traffic.Watermarks{Topics: []traffic.TopicWatermarks{{ID: orders.ID(), Ends: []int64{0, 7}}}}, now)
+		registry.EndRound(traffic.Round{
+			Topics: topics, Now: now, Interval: objective.Milliseconds(),
+			IsBlocked: func(image.Topic) bool { return false }, MaxSilence: func(string) int64 { return objective.Milliseconds() },
+		})
+	}
+	rules := grouprules.NewWithTopics(nil, []grouprules.Rule{{Match: regexp.MustCompile("orders"), MaxSilence: &objective}})
+	m, _ := newMeter(t, func(o *Options) {
+		o.ClusterName, o.View, o.Now, o.GroupRules = cluster, c.View, c.Now, func() *grouprules.List { return rules }
+	})
+	return m
+}
+
+func TestTopicSamples(t *testing.T) {
+	text, _ := scrape(t, silentMeter(t, ""), "")
+	require.Equal(t, []string{`kraftside_topic_finding{kind="topicSilent",severity="critical",topic="orders"} 1`},
+		regexp.MustCompile(`(?m)^kraftside_(topic|cluster)_finding.*`).FindAllString(text, -1))
 }

@@ -28,9 +28,10 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	return s.pageOfSelected(w, r, q, filter,
-		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis) (any, api.ReadAt) {
+		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
 			one, settings := api.NewSummary(v, g, l), s.o.GroupRules().For(g.ID)
 			one.Labels, one.Ignored, one.Problem = settings.Labels, settings.Ignore, d.Problem()
+			one.UsesTopic = usesTopic
 			one.Health = (&api.Group{Diagnosis: d, Ignored: one.Ignored, Lag: one.Lag}).Health()
 			if q.Get("keywords") == "true" {
 				one.Keywords = keywordsOf(g)
@@ -104,9 +105,9 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
 	return s.pageOfSelected(w, r, q, filter,
-		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis) (any, api.ReadAt) {
+		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
 			one := api.NewGroup(v, g)
-			one.Lag, one.Diagnosis = api.NewGroupLag(l), d
+			one.Lag, one.Diagnosis, one.UsesTopic = api.NewGroupLag(l), d, usesTopic
 			s.addSettings(one)
 			return one, one.ReadAt
 		})
@@ -114,32 +115,37 @@ func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values
 
 // pageOfSelected is like pageOfGroups, but describes only the groups that match the filter and the selector in q.
 func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter,
-	describe func(*pipeline.View, *pipeline.Group, *lag.Group, *api.Diagnosis) (any, api.ReadAt),
+	describe func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt),
 ) error {
 	selector, err := parseSelector(q)
 	if err != nil {
 		return err
 	}
-	checker := s.pageChecker()
-	return s.writePage(w, r, q, selector, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
-		if !filter.Selects(g) || selector.NeedsProblem() && !checker(v).HasProblem(g) {
+	checker, users, topic := s.pageChecker(), s.topicUsers(viewOf(r)), q.Get("topic")
+	return s.writePage(w, r, q, selection{selector, topic}, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		usesTopic := ""
+		if topic != "" {
+			usesTopic = users.Use(g, topic)
+		}
+		isSelected := filter.Selects(g) && (topic == "" || usesTopic != "")
+		if !isSelected || selector.NeedsProblem() && !checker(v).HasProblem(g) {
 			return nil, api.ReadAt{}
 		}
 		d := api.NewBriefDiagnosis(checker(v).Check(g))
 		if !selector.Selects(s.o.GroupRules().For(g.ID).Labels, d) {
 			return nil, api.ReadAt{}
 		}
-		return describe(v, g, checker(v).Lag(g), d)
+		return describe(v, g, checker(v).Lag(g), d, usesTopic)
 	})
 }
 
 // pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
 func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
-	return s.writePage(w, r, q, nil, describe)
+	return s.writePage(w, r, q, selection{}, describe)
 }
 
-// writePage is like pageOfGroups, but applies the selector, which may be nil, to the groups of the peers.
-func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values, selector *api.Selector,
+// writePage is like pageOfGroups, but applies the selection to the groups of the peers.
+func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values, selected selection,
 	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
 ) error {
 	requested, err := parsePage(q)
@@ -147,7 +153,7 @@ func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values,
 		return err
 	}
 	for p := requested; ; {
-		merged, err := s.mergePage(r, q, p, selector, describe)
+		merged, err := s.mergePage(r, q, p, selected, describe)
 		if err != nil {
 			return err
 		}
@@ -165,7 +171,7 @@ func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values,
 	}
 }
 
-func (s *Server) mergePage(r *http.Request, q url.Values, p page, selector *api.Selector,
+func (s *Server) mergePage(r *http.Request, q url.Values, p page, selected selection,
 	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
 ) (*groupList, error) {
 	v := viewOf(r)
@@ -179,7 +185,10 @@ func (s *Server) mergePage(r *http.Request, q url.Values, p page, selector *api.
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part, err := parseGroups(a, p)
 		if err == nil {
-			err = part.reselect(selector, a.peer)
+			err = part.reselect(selected.selector, a.peer)
+		}
+		if err == nil {
+			err = part.reselectByTopic(selected.topic, a.peer)
 		}
 		if err != nil {
 			return nil, err

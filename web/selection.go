@@ -10,6 +10,12 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
+// selection holds the parameters that peers of earlier releases ignore. The zero value selects all groups.
+type selection struct {
+	selector *api.Selector
+	topic    string
+}
+
 // parseSelector parses the parameters that select groups by their findings and labels. Each may be repeated.
 func parseSelector(q url.Values) (*api.Selector, error) {
 	list := func(name string) string { return strings.Join(q[name], ",") }
@@ -50,6 +56,29 @@ func (l *groupList) reselect(selector *api.Selector, from peer) error {
 	if mayLackGroups {
 		l.Missing = append(l.Missing, api.Missing{Broker: from.broker, Host: from.host,
 			Error: "its sidecar is too old to filter this list by every finding, so matching groups may be missing"})
+	}
+	return nil
+}
+
+// reselectByTopic is like reselect for the parameter topic. The entries of an earlier release do not show all of a group's topics.
+func (l *groupList) reselectByTopic(topic string, from peer) error {
+	mayLackGroups := false
+	for i := 0; topic != "" && i < len(l.groups); i++ {
+		var g struct { // the fields of an api.Group or an api.Summary
+			UsesTopic        string
+			SubscribedTopics []string
+			TopicLags        map[string]api.Lag
+		}
+		if err := json.Unmarshal(l.groups[i].json, &g); err != nil {
+			return err
+		}
+		_, hasLag := g.TopicLags[topic]
+		if g.UsesTopic == "" && !hasLag && !slices.Contains(g.SubscribedTopics, topic) {
+			l.groups[i].rejected, mayLackGroups = true, true
+		}
+	}
+	if mayLackGroups {
+		l.Missing = append(l.Missing, api.Missing{Broker: from.broker, Host: from.host, Error: api.TooOldForTopicFilter})
 	}
 	return nil
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
@@ -64,6 +65,11 @@ type Options struct {
 	Commits findings.Commits
 	// Traffic responds to a peer's request for the topics' high watermarks or baselines, in an internal format. It may be nil.
 	Traffic func(ctx context.Context, request []byte) ([]byte, error)
+	// TopicSizes measures some topics, sorted by name, on the leaders that this process is responsible for. It may be nil.
+	TopicSizes func(context.Context, *pipeline.View, []image.Topic) api.LeaderSizes
+	// SampleTraffic measures the traffic of some topics, sorted by name, in a process that does not watch it. Both the function
+	// and its result may be nil.
+	SampleTraffic func(context.Context, *pipeline.View, []image.Topic) []*api.TopicTraffic
 	// GroupRules returns the rules in groups.rules. Both the function and its result may be nil.
 	GroupRules func() *grouprules.List
 	// Ends serves peers' requests about the partitions that the local broker leads. It may be nil.

@@ -32,11 +32,11 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	topics, more := pageOfTopics(v.Image.Topics(), p, matches) // first, so that peers are queried for these topics only
-	users := s.usersOf(r, v, topics)
+	users, traffic := s.usersOf(r, v, topics), s.trafficOf(r, v, topics, wantsMeasures(r))
 	out := api.TopicList[json.RawMessage]{Topics: []json.RawMessage{}, Completeness: users.Completeness}
 	describe, bytes := api.NewTopics(v), 0
 	for i, t := range topics {
-		encoded, err := json.Marshal(withUsers(describe, t, users))
+		encoded, err := json.Marshal(withUsers(describe, t, users, traffic[i]))
 		if err != nil {
 			return err
 		}
@@ -65,14 +65,17 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusNotFound, codeNotFound,
 			"no topic %.300q at metadata offset %d", name, v.Image.Provenance().Offset)
 	}
-	users := s.usersOf(r, v, []image.Topic{t})
-	writeJSON(w, http.StatusOK, api.OneTopic{Topic: withUsers(api.NewTopics(v), t, users), Completeness: users.Completeness})
+	users, traffic := s.usersOf(r, v, []image.Topic{t}), s.trafficOf(r, v, []image.Topic{t}, wantsMeasures(r))
+	writeJSON(w, http.StatusOK, api.OneTopic{Topic: withUsers(api.NewTopics(v), t, users, traffic[0]), Completeness: users.Completeness})
 	return nil
 }
 
-func withUsers(describe *api.Topics, t image.Topic, users *api.SubscriptionList) *api.Topic {
+func withUsers(describe *api.Topics, t image.Topic, users *api.SubscriptionList, traffic *api.TopicTraffic) *api.Topic {
 	out := describe.Topic(t, users.Topics[t.Name()])
-	out.OffsetsOnlyGroups = users.OffsetsOnly[t.Name()]
+	out.OffsetsOnlyGroups, out.Traffic = users.OffsetsOnly[t.Name()], traffic
+	if users.Sizes != nil {
+		out.Size = users.Sizes.Of(t)
+	}
 	return out
 }
 
@@ -102,8 +105,8 @@ func pageOfTopics(all *image.TopicsImage, p page, matches func(string) bool) (to
 
 func byName(a, b image.Topic) int { return cmp.Compare(a.Name(), b.Name()) }
 
-// usersOf collects, from all sidecars, the groups that subscribe to the given topics or have offsets in them. The topics must be
-// sorted by name.
+// usersOf collects, from all sidecars, the groups that subscribe to the given topics or have offsets in them, and the topics'
+// sizes if they are requested. The topics must be sorted by name.
 func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic) *api.SubscriptionList {
 	all := &api.SubscriptionList{
 		Topics: make(api.Subscriptions), OffsetsOnly: make(api.Subscriptions), Completeness: api.NewCompleteness(v, s.o.Now()),
@@ -112,8 +115,15 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 		return all
 	}
 	first, last := topics[0].Name(), topics[len(topics)-1].Name()
-	asked := s.peers.get(r, v, "/v1/subscriptions", url.Values{"first": {first}, "last": {last}}, maxPageBytes)
-	parts := map[kafka.NodeID]*api.SubscriptionList{v.NodeID: s.ownUsers(v, first, last)}
+	q := url.Values{"first": {first}, "last": {last}}
+	own := s.ownUsers(v, first, last)
+	if wantsMeasures(r) && s.o.TopicSizes != nil {
+		q.Set("measure", "true")
+		q.Set("match", r.URL.Query().Get("match"))
+		all.Sizes, own.Sizes = make(api.LeaderSizes), s.ownSizes(r, v, topics, sizesPatience)
+	}
+	asked := s.peers.get(r, v, "/v1/subscriptions", q, maxPageBytes)
+	parts := map[kafka.NodeID]*api.SubscriptionList{v.NodeID: own}
 	roles := asked.parsed(all.OffsetsPartitions, func(a answer) ([]int32, error) {
 		parsed := new(api.SubscriptionList)
 		if err := json.Unmarshal(a.body, parsed); err != nil {
@@ -127,6 +137,9 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 	// The topics themselves come from this sidecar, whatever its role.
 	all.NotCurrent = api.JoinNotCurrent(api.MetadataNotCurrent(v, s.o.Now()), all.NotCurrent)
 	for broker, part := range parts {
+		if all.Sizes != nil {
+			all.Sizes.Add(part.Sizes)
+		}
 		if !roles.Superseded(broker) {
 			all.Topics.Add(part.Topics)
 			all.OffsetsOnly.Add(part.OffsetsOnly)
@@ -155,6 +168,17 @@ func (s *Server) subscriptions(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	writeJSON(w, http.StatusOK, s.ownUsers(viewOf(r), q.Get("first"), q.Get("last")))
+	matches, err := parseMatch(q)
+	if err != nil {
+		return err
+	}
+	v, first, last := viewOf(r), q.Get("first"), q.Get("last")
+	own := s.ownUsers(v, first, last)
+	if wantsMeasures(r) {
+		isWanted := func(name string) bool { return first <= name && name <= last && matches(name) }
+		topics, _ := pageOfTopics(v.Image.Topics(), page{limit: maxLimit}, isWanted)
+		own.Sizes = s.ownSizes(r, v, topics, peerSizesPatience)
+	}
+	writeJSON(w, http.StatusOK, own)
 	return nil
 }

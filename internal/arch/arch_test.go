@@ -222,6 +222,9 @@ var layers = map[string]layer{
 	"sidecar/internal/stormwatch": {
 		why:     "finds the topics that a storm of producer IDs writes to",
 		imports: []string{"image", "lag", "lag/logends", "pipeline", "internal/connection/backpressure", "internal/connection/inflight", "internal/evidence/logdir", "internal/evidence/newproducers", "internal/process/pause"}},
+	"sidecar/internal/topicprobe": {
+		why:     "measures the sizes and the write rates of topics on request",
+		imports: []string{"brokerconfig", "image", "internal/connection/backpressure", "internal/connection/inflight", "internal/connection/refusal", "internal/process/pause", "lag", "lag/logends", "pipeline", "sidecar/internal/trafficwatch", "web/api"}},
 	"sidecar/internal/replicalag": {
 		why: "measures how far out-of-sync replicas are behind their leaders", imports: []string{"health"}},
 	"sidecar/internal/alerts": {
@@ -229,7 +232,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/answer/ownproblem", "image", "internal/facts/lagarchive", "internal/process/config", "internal/rules/rootcause", "internal/answer/incident", "internal/output/notify", "delta", "findings", "pipeline", "rebalance", "web/api", "internal/facts/authority", "internal/rules"}},
 	"sidecar": {
 		why:     "the lifecycle of the run command: startup order, retries and shutdown order",
-		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/trafficwatch", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry", "sidecar/internal/stormwatch"}},
+		imports: []string{"internal/connection/backpressure", "internal/answer/incident", "internal/answer/manualurl", "internal/evidence/loadorder", "internal/connection/inflight", "sidecar/internal/contact", "sidecar/internal/trafficwatch", "sidecar/internal/topicprobe", "sidecar/internal/replicalag", "sidecar/internal/connectstatus", "sidecar/internal/diskwatch", "internal/evidence/volume", "sidecar/internal/logtail", "brokerconfig", "health", "lag", "lag/logends", "findings", "internal/output/notify", "sidecar/internal/alerts", "sidecar/internal/access", "sidecar/internal/grouppoll", "sidecar/internal/metadatapoll", "internal/evidence/pollreport", "internal/connection/refusal", "internal/process/pause", "internal/process/supervisor", "internal/process/config", "internal/connection/kafkaclient", "metadatalog", "groups", "groups/offsetslog", "image", "image/loader", "pipeline", "rebalance", "store", "admin", "web", "web/api", "telemetry", "sidecar/internal/stormwatch"}},
 	"demo/internal/replay": {
 		why:     "plays a recorded cluster through a pipeline and a lag tracker, and configures the servers for them",
 		imports: []string{"admin", "internal/recordbatch", "internal/evidence/recording", "brokerconfig", "metadatalog", "groups/offsetslog", "pipeline", "lag", "findings", "store", "web"}},

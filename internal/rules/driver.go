@@ -62,6 +62,8 @@ func (d *diagnosis) run() {
 		d.reviseForFrameworks()
 		d.escalateByOutcome()
 		d.Idle = d.isIdle()
+		d.SilentTopics = d.findSilentTopics()
+		d.Idle = d.Idle || d.SilentTopics != nil && d.SilentTopics.IsAll
 	}
 	d.findCauses()
 	for i := range d.Findings {

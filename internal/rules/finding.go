@@ -120,6 +120,8 @@ type Report struct {
 	Findings  []Finding // most severe first
 	Unchecked []shortanswer.Unchecked
 	Idle      bool // see findings.Report
+	// SilentTopics is nil unless a group's topics are silent. CheckBriefly omits it.
+	SilentTopics *SilentTopics
 }
 
 // byDuration returns the severity of a condition that has lasted for the given time. If the time is only a bound that

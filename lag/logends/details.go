@@ -2,6 +2,7 @@ package logends
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -146,31 +147,62 @@ func markers(producers []producer, f *lag.Found) (n int64) {
 
 // findSizes fills in the partition log sizes that the lookups request, and returns the cost in requests.
 func (b *Broker) findSizes(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
+	sizes, cost, _ := b.sizes(ctx, byTopic(lookups, func(i int) bool { return lookups[i].Size })) // a lookup can do without
+	for i := range lookups {
+		if size, isReported := sizes[lookups[i].Partition]; isReported {
+			found[i].Bytes = size
+		}
+	}
+	return cost
+}
+
+// Sizes implements Reader with one request. It needs DESCRIBE on the cluster.
+func (b *Broker) Sizes(ctx context.Context, partitions []lag.Partition) (map[lag.Partition]int64, error) {
+	topics := make(map[string][]int32)
+	for _, p := range partitions {
+		topics[p.Topic] = append(topics[p.Topic], p.Number)
+	}
+	sizes, _, err := b.sizes(ctx, topics)
+	return sizes, err
+}
+
+var (
+	errNoSizes     = errors.New("a leader did not respond to DescribeLogDirs")
+	errSizesDenied = errors.New("the principal lacks DESCRIBE on the cluster")
+)
+
+// sizes returns the log sizes of some partitions, and the cost in requests.
+func (b *Broker) sizes(ctx context.Context, topics map[string][]int32) (_ map[lag.Partition]int64, cost int, err error) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
-	for topic, partitions := range byTopic(lookups, func(i int) bool { return lookups[i].Size }) {
+	for topic, partitions := range topics {
 		req.Topics = append(req.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: partitions})
 	}
-	if len(req.Topics) == 0 || b.denied.of(kmsg.DescribeLogDirs, "") != nil {
-		return 0
+	switch err := b.denied.of(kmsg.DescribeLogDirs, ""); {
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return nil, 0, errSizesDenied
+	case err != nil || len(req.Topics) == 0:
+		return nil, 0, err
 	}
 	resp, load := askFor[*kmsg.DescribeLogDirsResponse](ctx, b, req)
 	if load.isLate {
 		b.denied.addFor(lateDetailPause, kmsg.DescribeLogDirs, "", errTooCostly)
 	}
 	if resp == nil {
-		return load.cost()
+		return nil, load.cost(), errNoSizes
 	}
 	if resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code {
-		_ = b.denied.add(kmsg.DescribeLogDirs, "", kerr.ClusterAuthorizationFailed) // the error is never shown
+		_ = b.denied.add(kmsg.DescribeLogDirs, "", kerr.ClusterAuthorizationFailed) // errSizesDenied is shown instead
+		return nil, load.cost(), errSizesDenied
 	}
+	sizes := make(map[lag.Partition]int64)
 	for _, dir := range resp.Dirs {
 		for _, t := range dir.Topics {
 			for _, p := range t.Partitions {
-				if i := index(lookups, t.Topic, p.Partition); i >= 0 && !p.IsFuture {
-					found[i].Bytes = p.Size
+				if !p.IsFuture {
+					sizes[lag.Partition{Topic: t.Topic, Number: p.Partition}] = p.Size
 				}
 			}
 		}
 	}
-	return load.cost()
+	return sizes, load.cost(), nil
 }

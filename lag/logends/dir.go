@@ -158,6 +158,20 @@ func uncheckpointedStart(dir string) (kafka.Offset, error) {
 	return start, nil
 }
 
+// Sizes implements Reader. It takes one system call per segment.
+func (d *Dir) Sizes(ctx context.Context, partitions []lag.Partition) (map[lag.Partition]int64, error) {
+	now, sizes := d.read(), make(map[lag.Partition]int64, len(partitions))
+	for i := 0; i < len(partitions) && ctx.Err() == nil; i++ {
+		p := partitions[i]
+		if on := now.of(p); on != nil {
+			if files, err := logdir.List(on.dir(p)); err == nil { // otherwise the partition has just moved
+				sizes[p] = size(&files)
+			}
+		}
+	}
+	return sizes, ctx.Err()
+}
+
 // look implements Reader by running timestamp lookups on disk. For rate limiting, four header scans (passes) count
 // as one request. A lookup takes one pass, unless it has to cross a long transaction. Each MiB of a verified batch also counts as a
 // request. Like limitInspections, look omits the lookups that would read too much.

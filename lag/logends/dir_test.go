@@ -133,3 +133,17 @@ func TestNewTieredReplica(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 100, starts[orders].Offset)
 }
+
+func TestSizesOnDisk(t *testing.T) {
+	d := newPartitionDir(t, 0)
+	d.write(-1, 0, 300)
+	var want int64
+	for i := range d.Segments() {
+		info, err := os.Stat(d.Path(i))
+		require.NoError(t, err)
+		want += info.Size()
+	}
+	sizes, err := d.reader.Sizes(t.Context(), []lag.Partition{{Topic: "lost"}, orders})
+	require.NoError(t, err)
+	require.Equal(t, map[lag.Partition]int64{orders: want}, sizes)
+}

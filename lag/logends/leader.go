@@ -31,6 +31,8 @@ type Reader interface {
 	// Ends returns high watermarks, and Starts returns log start offsets.
 	Ends(context.Context, []lag.Partition) (map[lag.Partition]Offset, error)
 	Starts(context.Context, []lag.Partition) (map[lag.Partition]Offset, error)
+	// Sizes returns the bytes of the local logs. It reads no segment.
+	Sizes(context.Context, []lag.Partition) (map[lag.Partition]int64, error)
 	// look runs lookups and also returns their cost, in requests.
 	look(context.Context, []lag.Lookup) (found []lag.Found, cost int)
 }

@@ -46,7 +46,7 @@ func TestRules(t *testing.T) {
 	}
 	require.Equal(t, []string{
 		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown",
-		"KraftsideDiskFilling", "KraftsideClusterCritical", "KraftsideClusterWarning",
+		"KraftsideDiskFilling", "KraftsideClusterCritical", "KraftsideClusterWarning", "KraftsideTopicCritical",
 		"KraftsideRebalanceStuck", "KraftsideRebalanceStorm", "KraftsideInstanceIdTwice",
 		"KraftsideGroupBehind", "KraftsideMessagesAtRisk", "KraftsideMessagesLost", "KraftsideLagUnknown",
 		"KraftsideNoSidecar", "KraftsideAbsent", "KraftsideWorkerDown", "KraftsideMetadataTailStopped", "KraftsideNotReady",

@@ -47,7 +47,7 @@ type Answer struct {
 	//   - critical, warning: the group has a problem.
 	//   - info: it has no problem yet, but something needs a remark.
 	//   - ok: it is healthy.
-	//   - idle: no problem was found, but it has not been seen to make progress.
+	//   - idle: no problem was found, but it has not been seen to make progress, or has nothing to consume.
 	//   - unknown: its state is not known, some checks could not run, or the application's log ends with errors.
 	//   - ignored: a group rule ignores it.
 	//   - deleted: it no longer exists.
@@ -181,7 +181,8 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 	d, name := g.Diagnosis, humanize.Name(g.Group)
 	a.Impact = describeImpact(g, true)
 	a.NotChecked, a.shortNotChecked = humanize.Escape(strings.Join(d.Unchecked, "; ")), d.describeUnchecked()
-	switch state, lead := g.standing(); {
+	state, lead := g.standing()
+	switch {
 	case state == isIgnored:
 		a.State, a.What, a.NotSent = "ignored", name+" is ignored by a group rule.", lead.WhyNotSent()
 	case state == isInDoubt:
@@ -189,6 +190,8 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 		return
 	case state == isPartlyChecked:
 		a.What = "No problem was found in " + name + ", but some checks could not run."
+	case state == isIdle && d.idleReason() != "":
+		a.State, a.What = "idle", name+" is idle"+d.idleReason()+"."
 	case state == isIdle:
 		a.State, a.What = "idle", "No problem was found in "+name+", but no recent progress shows that its consumers work."
 	case g.Lag != nil && g.Lag.State == lag.KeepsUp.String() && g.Lag.AgeMs != nil && len(g.Members) > 0:
@@ -206,6 +209,7 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 	} else if len(d.Findings) > 0 { // where the group began to consume
 		a.Also = []string{humanize.Escape(d.Findings[0].short().What) + "."}
 	}
+	a.describeSilentTopics(d.SilentTopics, state == isIdle)
 }
 
 // otherProblems describes the findings that are not symptoms of the leading one: a loss, and anything with a cause of its own.

@@ -54,6 +54,8 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 		if g.Lag != nil && g.Type != "share" {
 			add("not visible", wording.ProcessingIsInvisible)
 		}
+	case state == isIdle && d.idleReason() != "":
+		add("idle", "no problem was found; it has nothing to consume"+d.idleReason())
 	case state == isIdle:
 		add("idle", "no problem was found, but no recent progress shows that the consumers work")
 	}

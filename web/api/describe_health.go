@@ -87,6 +87,9 @@ func (h *headline) verdict(g *Group) string {
 	case isPartlyChecked: // the reasons are long, and are listed below the headline
 		return "No problem was found in " + h.group + ", but " + g.Diagnosis.describeUnchecked() + " could not be checked"
 	case isIdle:
+		if reason := g.Diagnosis.idleReason(); reason != "" {
+			return h.group + " is idle" + reason
+		}
 		return "No problem was found in " + h.group + ", but it is idle"
 	case isHealthy:
 		return h.group + " is healthy"

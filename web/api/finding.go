@@ -15,6 +15,8 @@ type Diagnosis struct {
 	UncheckedConditions []UncheckedCondition `json:"uncheckedConditions,omitempty"`
 	// Idle is true if the group has not been seen to make progress recently, usually because its topics have no traffic.
 	Idle bool `json:"idle,omitempty"`
+	// SilentTopics is present if the group is idle because its topics are silent, or if one of them has a finding for that.
+	SilentTopics *SilentTopics `json:"silentTopics,omitempty"`
 	// OpenIncidents lists the group's incidents that have not been seen to end, newest first. It is present only in the
 	// response for a single group.
 	OpenIncidents []Incident `json:"openIncidents,omitempty"`
@@ -111,6 +113,7 @@ func newMessageCount(f *findings.Finding) *MessageCount {
 // NewDiagnosis converts a report to its API form.
 func NewDiagnosis(r findings.Report) *Diagnosis {
 	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked), Idle: r.Idle}
+	d.SilentTopics = (*SilentTopics)(r.SilentTopics)
 	for _, u := range r.UncheckedConditions {
 		d.UncheckedConditions = append(d.UncheckedConditions, UncheckedCondition(u))
 	}

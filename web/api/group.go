@@ -49,6 +49,8 @@ type Group struct {
 	// SubscribedTopics lists the topics that members subscribe to by name or by regular expression, whether or not the
 	// topics exist.
 	SubscribedTopics []string `json:"subscribedTopics"`
+	// UsesTopic is present only in a list that is filtered by topic. It is "subscription", or "offsets" if the group only has offsets in it.
+	UsesTopic string `json:"usesTopic,omitempty"`
 	// Regexes lists the members' regular expressions and the topics that they match.
 	Regexes []Regex `json:"regexes,omitempty"`
 	// MissingTopics lists the subscribed topics that do not exist. It is absent in lists, and while the data is not

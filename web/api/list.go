@@ -132,6 +132,8 @@ type SubscriptionList struct {
 	Topics Subscriptions `json:"topics"`
 	// OffsetsOnly maps each topic to the IDs of this sidecar's groups that have offsets in it, but do not subscribe to it.
 	OffsetsOnly Subscriptions `json:"offsetsOnly,omitempty"`
+	// Sizes holds the sizes of the partitions that the local broker leads, if the request has the parameter measure.
+	Sizes LeaderSizes `json:"sizes,omitempty"`
 	Completeness
 }
 

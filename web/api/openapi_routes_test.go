@@ -90,6 +90,7 @@ var (
 		listParameter("type", Types(), "Include only groups of these types."),
 		listParameter("state", States(), "Include only groups in one of these states."),
 		matchParameter("group ID"),
+		stringParameter("topic", "Include only groups that subscribe to this topic or have offsets in it."),
 		listParameter("severity", Severities(), "Include only groups whose most severe finding has one of these severities."),
 		listParameter("kind", FindingKinds(), "Include only groups that have a finding of one of these kinds."),
 		stringParameter("label", "Include only groups with these comma-separated labels, each written as NAME=VALUE. "+
@@ -98,6 +99,9 @@ var (
 )
 
 func paged(own ...*openapi3.Parameter) parameters { return slices.Concat(own, pageParameters) }
+
+var measureParameter = queryParameter("measure", openapi3.NewBoolSchema(),
+	"Also return sizes. They are read from the leaders, for up to 10,000 partitions per broker and minute.")
 
 const badParameter = "`badRequest`: a parameter is invalid. The message names it."
 
@@ -117,12 +121,12 @@ func routes(s *schemas) []route {
 		{
 			pattern: "GET /v1/topics", id: "listTopics", tag: "Cluster", response: TopicList[Topic]{},
 			summary:    "List topics",
-			parameters: paged(matchParameter("topic name")), failures: invalid,
+			parameters: paged(matchParameter("topic name"), measureParameter), failures: invalid,
 		},
 		{
 			pattern: "GET /v1/topics/{topic}", id: "getTopic", tag: "Cluster", response: OneTopic{},
 			summary:    "Get a topic",
-			parameters: parameters{pathParameter("topic", "The topic name."), localParameter},
+			parameters: parameters{pathParameter("topic", "The topic name."), measureParameter, localParameter},
 			failures:   map[int]string{404: "`notFound`: the topic does not exist."},
 		},
 		{
@@ -318,6 +322,7 @@ func routes(s *schemas) []route {
 			parameters: parameters{
 				stringParameter("first", "The first topic name in the range, inclusive."),
 				stringParameter("last", "The last topic name in the range, inclusive. Without it, the range is empty."),
+				measureParameter, stringParameter("match", "Measure only the topics that match this regular expression."),
 			},
 			failures: invalid,
 		},

@@ -107,6 +107,8 @@ type SubjectDiagnosis struct {
 	Subject Subject `json:"subject"`
 	// Hosts lists the host names that a broker advertises. Older sidecars omit it.
 	Hosts []string `json:"hosts,omitempty"`
+	// Traffic is as in [Topic]. It is absent for other subjects.
+	Traffic *TopicTraffic `json:"traffic,omitempty"`
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
 	// Diagnosis holds the findings. For the cluster, it includes the findings about its brokers, but none that another one explains.
@@ -136,6 +138,9 @@ func (d *SubjectDiagnosis) SetAnswer(clock humanize.Clock) {
 		}
 	} else {
 		a.What = describeHealthy(id)
+		if id.Kind == subject.Topic {
+			a.What += " " + d.Traffic.describe()
+		}
 		for i := 0; i < min(len(d.Diagnosis.Findings), maxAlso); i++ {
 			a.Also = append(a.Also, humanize.Escape(d.Diagnosis.Findings[i].short().What)+".")
 		}

@@ -48,6 +48,8 @@ type Summary struct {
 	Lag *GroupLag `json:"lag,omitempty"`
 	// TopicLags is the group's consumer lag by topic.
 	TopicLags map[string]Lag `json:"topicLags,omitempty"`
+	// UsesTopic is as in [Group].
+	UsesTopic string `json:"usesTopic,omitempty"`
 	// ReadAt is the position in both logs that the entry reflects.
 	ReadAt ReadAt `json:"readAt"`
 	// Polled is the same as [Group.Polled].

@@ -25,6 +25,10 @@ type Topic struct {
 	// OffsetsOnlyGroups holds the sorted IDs of the groups that have offsets in the topic, but no member that subscribes to it.
 	// Their consumers may be stopped, or assign partitions manually. Releases up to 0.5.0 do not report these groups.
 	OffsetsOnlyGroups []string `json:"offsetsOnlyGroups,omitempty"`
+	// Traffic describes the writes. It is absent if the sidecar reads no log end offsets, and older sidecars omit it.
+	Traffic *TopicTraffic `json:"traffic,omitempty"`
+	// Size is present if the request has the parameter measure, and the sidecar can read logs or query brokers.
+	Size *TopicSize `json:"size,omitempty"`
 	// ChangedAt identifies the latest metadata record that referred to the topic. It is null if none of the queried
 	// sidecar's groups subscribes to the topic, or if there has been no such record since one did.
 	ChangedAt *ChangedAt `json:"changedAt"`

@@ -48,6 +48,20 @@ func (u *TopicUsers) OffsetsOnly(first, last string) Subscriptions {
 	return s
 }
 
+// Use returns the value of [Group.UsesTopic], or "" if the group does not use the topic.
+func (u *TopicUsers) Use(g *pipeline.Group, topic string) string {
+	switch {
+	case subscribes(g, topic):
+		return "subscription"
+	case len(u.topicsWithOffsets(g, func(name string) bool { return name == topic })) > 0:
+		return "offsets"
+	}
+	return ""
+}
+
+// TooOldForTopicFilter is the error of a [Missing] entry for a sidecar that has ignored the parameter topic.
+const TooOldForTopicFilter = "the sidecar is too old to filter by topic, so groups without a subscribed member may be missing"
+
 // Deleting is like NewDeletedTopics, with the groups that use each topic.
 func (u *TopicUsers) Deleting(changes []whatif.Change) []DeletedTopic {
 	all := NewDeletedTopics(changes)

@@ -46,6 +46,14 @@
   annotations:
     summary: "{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }} has the warning {{ $labels.kind }}"
     description: "The problem has lasted for 15 minutes. Run: kraftside status"
+# Topic names need no escaping. The finding has already outlasted a pause, or the topic's objective.
+- alert: KraftsideTopicCritical
+  expr: max by (kafka_cluster, topic, kind) (kraftside_topic_finding{severity="critical"})
+  for: 1m
+  labels: {severity: page}
+  annotations:
+    summary: "Topic {{ $labels.topic }} has the critical finding {{ $labels.kind }}"
+    description: "Its messages have stopped. Run: kraftside explain --topic={{ $labels.topic }}"
 - alert: KraftsideRebalanceStuck
   expr: |-
     max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600

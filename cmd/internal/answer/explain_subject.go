@@ -10,11 +10,12 @@ import (
 
 // SubjectExplanation is the output of `explain` for a broker, a topic or the cluster. Its fields are as in api.SubjectDiagnosis.
 type SubjectExplanation struct {
-	Subject   api.Subject    `json:"subject"`
-	Answer    api.Answer     `json:"answer"`
-	Diagnosis api.Diagnosis  `json:"diagnosis"`
-	Incidents []api.Incident `json:"incidents"`
-	Hosts     []string       `json:"hosts,omitempty"`
+	Subject   api.Subject       `json:"subject"`
+	Answer    api.Answer        `json:"answer"`
+	Diagnosis api.Diagnosis     `json:"diagnosis"`
+	Incidents []api.Incident    `json:"incidents"`
+	Hosts     []string          `json:"hosts,omitempty"`
+	Traffic   *api.TopicTraffic `json:"traffic,omitempty"`
 	// Pod is present for a broker with --pods.
 	Pod *workload.BrokerPod `json:"pod,omitempty"`
 	Scope
@@ -22,7 +23,9 @@ type SubjectExplanation struct {
 
 // NewSubjectExplanation wraps d for printing.
 func NewSubjectExplanation(d *api.SubjectDiagnosis, s Scope) *SubjectExplanation {
-	return &SubjectExplanation{Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Hosts: d.Hosts, Scope: s}
+	return &SubjectExplanation{
+		Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Hosts: d.Hosts, Traffic: d.Traffic, Scope: s,
+	}
 }
 
 // Warn implements Qualified, like Status.Warn.

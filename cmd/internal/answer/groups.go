@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -17,6 +18,8 @@ type Groups struct {
 	Scheme topichash.Scheme `json:"-"`
 	// ShowsVerdict adds the hash verdict to the table even without -o wide.
 	ShowsVerdict bool `json:"-"`
+	// Topic is the topic by which the list is filtered, or "".
+	Topic string `json:"-"`
 }
 
 // Text prints a table with one row per group.
@@ -56,6 +59,7 @@ func (a *Groups) columns(t *display.Text) []groupColumn {
 		{"TYPE", true, func(g *api.Group) string { return humanize.Name(g.Type) }},
 		{"STATE", true, func(g *api.Group) string { return t.Dim(humanize.Name(g.State)) }},
 		{"MEMBERS", true, memberCount},
+		{"USES TOPIC", a.Topic != "", func(g *api.Group) string { return humanize.Name(cmp.Or(g.UsesTopic, "subscription")) }},
 		{"EPOCH", t.Wide, func(g *api.Group) string { return knownNumber(g, g.Epoch) }},
 		{"COORDINATOR", t.Wide, func(g *api.Group) string { return broker(g.Coordinator) }},
 		{"VERDICT", t.Wide, func(g *api.Group) string { return verdictCell(t, &g.MetadataHash) }},

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -44,8 +45,26 @@ func (a *Status) faults(t *display.Text) {
 		}
 	}
 	paragraph(t)
-	t.Printf("%s\n", t.Yellow(humanize.Count(len(a.Findings), "cluster problem")))
+	t.Printf("%s\n", t.Yellow(countProblems(a.Findings)))
 	t.Fit("  ", rows)
+}
+
+// countProblems counts the problems of topics separately, because their producers are at fault more often than the cluster.
+func countProblems(all []api.Finding) string {
+	ofTopics := 0
+	for i := range all {
+		if s := all[i].Subject; s != nil && s.Kind == string(subject.Topic) {
+			ofTopics++
+		}
+	}
+	cluster, topics := humanize.Count(len(all)-ofTopics, "cluster problem"), humanize.Count(ofTopics, "topic problem")
+	switch ofTopics {
+	case 0:
+		return cluster
+	case len(all):
+		return topics
+	}
+	return cluster + " and " + topics
 }
 
 // cautions prints what is not broken, but matters before a restart or an upgrade, and the limits of the health check.

@@ -3,6 +3,7 @@ package answer
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,24 +19,48 @@ type Topics struct {
 	Scope
 	// Scheme selects the hashes in the text: only Kafka's, or also the one that KIP-1101 specifies.
 	Scheme topichash.Scheme `json:"-"`
+	// ShowsHash keeps the hash in a table that has the traffic, even without -o wide.
+	ShowsHash bool `json:"-"`
 }
 
-// Table prints one row per topic.
+// Table prints one row per topic. It has the hashes instead of the traffic if the source is files, or an older sidecar.
 func (a *Topics) Table(t *display.Text, topics iter.Seq[api.Topic]) {
-	head := append([]string{"TOPIC", "PARTITIONS"}, a.hashHead()...)
-	head = append(head, "GROUPS")
-	if t.Wide {
-		head = append(head, "LAST CHANGE", "ID")
-	}
-	rows := [][]string{bold(t, head)}
+	var rows [][]string
+	var notes topicNotes
+	showsTraffic := false
 	for topic := range topics {
-		rows = append(rows, a.row(t, &topic))
+		if rows == nil {
+			showsTraffic = topic.Traffic != nil
+			rows = append(rows, bold(t, a.head(t, showsTraffic)))
+		}
+		rows = append(rows, a.row(t, &topic, showsTraffic))
+		notes.add(&topic)
 	}
-	if len(rows) == 1 {
+	if rows == nil {
 		t.Printf("%s\n", a.none("topics", " are known"))
 		return
 	}
 	t.Fit("", rows)
+	notes.print(t)
+}
+
+func (a *Topics) head(t *display.Text, showsTraffic bool) []string {
+	head := []string{"TOPIC", "PARTITIONS"}
+	if showsTraffic {
+		head = append(head, "RATE", "LAST WRITE", "SIZE")
+	}
+	if a.hasHashColumns(t, showsTraffic) {
+		head = append(head, a.hashHead()...)
+	}
+	head = append(head, "GROUPS")
+	if t.Wide {
+		head = append(head, "LAST CHANGE", "ID")
+	}
+	return head
+}
+
+func (a *Topics) hasHashColumns(t *display.Text, showsTraffic bool) bool {
+	return t.Wide || a.ShowsHash || !showsTraffic
 }
 
 func (a *Topics) hashHead() []string {
@@ -52,12 +77,24 @@ func (a *Topics) hashes(h *api.TopicHash) []string {
 	return []string{number(h.Kafka)}
 }
 
-func (a *Topics) row(t *display.Text, topic *api.Topic) []string {
-	row := append([]string{humanize.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}, a.hashes(&topic.Hash)...)
-	if !t.Wide {
-		return append(row, strconv.Itoa(len(topic.Groups)+len(topic.OffsetsOnlyGroups)))
+func (a *Topics) row(t *display.Text, topic *api.Topic, showsTraffic bool) []string {
+	row := []string{humanize.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}
+	if showsTraffic {
+		row = append(row, writeRateText(topic.Traffic), topic.Traffic.DescribeLastWrite(), topicSizeText(topic.Size))
 	}
-	return append(row, groupsText(topic), changedAt(t, topic.ChangedAt), topic.TopicID.String())
+	if a.hasHashColumns(t, showsTraffic) {
+		row = append(row, a.hashes(&topic.Hash)...)
+	}
+	switch groups := slices.Concat(topic.Groups, topic.OffsetsOnlyGroups); {
+	case t.Wide:
+		return append(row, groupsText(topic), changedAt(t, topic.ChangedAt), topic.TopicID.String())
+	case showsTraffic && len(groups) > 1:
+		return append(row, fmt.Sprintf("%s +%d", humanize.Name(groups[0]), len(groups)-1))
+	case showsTraffic:
+		return append(row, orDash(names(groups)))
+	default:
+		return append(row, strconv.Itoa(len(groups)))
+	}
 }
 
 // groupsText lists the groups that subscribe to a topic, and then the groups that only have offsets in it.
@@ -84,7 +121,7 @@ func changedAt(t *display.Text, c *api.ChangedAt) string {
 	return fmt.Sprintf("%s, offset %s", t.Format(int64(*c.Timestamp)), number(c.Offset))
 }
 
-// Details prints each topic's hash, groups and partitions.
+// Details prints each topic's traffic, hash, groups and partitions.
 func (a *Topics) Details(t *display.Text) {
 	for i := range a.Topics {
 		a.details(t, &a.Topics[i])
@@ -94,7 +131,7 @@ func (a *Topics) Details(t *display.Text) {
 func (a *Topics) details(t *display.Text, topic *api.Topic) {
 	t.Printf("%s   %s   id %s\n\n", t.Bold(humanize.Name(topic.Name)), humanize.Count(len(topic.Partitions), "partition"),
 		topic.TopicID)
-	rows := [][]string{{"hash", a.hashes(&topic.Hash)[0]}}
+	rows := append(trafficRows(topic), []string{"hash", a.hashes(&topic.Hash)[0]})
 	if a.Scheme == topichash.KIP {
 		rows = append(rows, []string{"KIP hash", number(topic.Hash.KIP)})
 	}
@@ -108,6 +145,9 @@ func (a *Topics) details(t *display.Text, topic *api.Topic) {
 	t.Fit("", rows)
 	t.Printf("\n")
 	t.Table("", partitionRows(t, topic))
+	var notes topicNotes
+	notes.add(topic)
+	notes.print(t)
 }
 
 func partitionRows(t *display.Text, topic *api.Topic) [][]string {

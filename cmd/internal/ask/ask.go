@@ -56,6 +56,8 @@ type Config struct {
 
 // Client queries sidecars. It is safe for concurrent use.
 type Client struct {
+	measuresTopics bool // see MeasureTopics
+
 	evidence evidence
 	config   Config
 	servers  []*server

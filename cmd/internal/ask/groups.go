@@ -9,9 +9,9 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Query filters groups. Each field uses the syntax of api.ParseFilter or api.ParseSelector, and an empty field matches
-// all groups.
-type Query struct{ Verdict, Type, State, Match, Severity, Kind, Label string }
+// Query filters groups. Each field uses the syntax of api.ParseFilter or api.ParseSelector, except for Topic, which
+// is a name. An empty field matches all groups.
+type Query struct{ Verdict, Type, State, Match, Severity, Kind, Label, Topic string }
 
 // Groups returns the groups that match q, sorted by ID. All pages are fetched, so the result's Next field is not set.
 func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], error) {
@@ -22,7 +22,7 @@ func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], e
 	selected := url.Values{}
 	for name, value := range map[string]string{
 		"verdict": q.Verdict, "type": q.Type, "state": q.State, "match": q.Match,
-		"severity": q.Severity, "kind": q.Kind, "label": q.Label,
+		"severity": q.Severity, "kind": q.Kind, "label": q.Label, "topic": q.Topic,
 	} {
 		if value != "" {
 			selected.Set(name, value)
@@ -34,7 +34,21 @@ func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], e
 	}
 	// A server of an earlier release ignores the selector.
 	list.Groups = slices.DeleteFunc(list.Groups, func(g api.Group) bool { return !selector.Selects(g.Labels, g.Diagnosis) })
+	if q.Topic != "" {
+		keepUsersOf(q.Topic, list)
+	}
 	return list, nil
+}
+
+// keepUsersOf filters the groups from a server of an earlier release, whose list shows only their subscriptions.
+func keepUsersOf(topic string, list *api.Groups[api.Group]) {
+	before := len(list.Groups)
+	list.Groups = slices.DeleteFunc(list.Groups, func(g api.Group) bool {
+		return g.UsesTopic == "" && !slices.Contains(g.SubscribedTopics, topic)
+	})
+	if len(list.Groups) < before {
+		list.Missing = append(list.Missing, api.Missing{Broker: kafka.NoNode, Error: api.TooOldForTopicFilter})
+	}
 }
 
 // Verify returns the groups whose hash verdict is neither "match" nor "none", sorted by ID. The result's Next field is

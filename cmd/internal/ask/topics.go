@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"net/url"
 	"slices"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
@@ -13,11 +14,21 @@ import (
 
 // Topics returns all topics, sorted by name.
 func (c *Client) Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Completeness, error) {
-	l, err := fetch(ctx, c, "/topics", nil, nil, by(topicName), joinTopics)
+	l, err := fetch(ctx, c, "/topics", c.topicParameters(), nil, by(topicName), joinTopics)
 	if err != nil {
 		return nil, nil, err
 	}
 	return slices.Values(l.items), &l.Completeness, nil
+}
+
+// MeasureTopics adds sizes to the results of Topics and Topic, and sampled rates in a one-shot query. That takes requests to the brokers.
+func (c *Client) MeasureTopics() { c.measuresTopics = true }
+
+func (c *Client) topicParameters() url.Values {
+	if !c.measuresTopics {
+		return nil
+	}
+	return url.Values{"measure": {"true"}}
 }
 
 func topicName(t *api.Topic) string { return t.Name }
@@ -27,6 +38,14 @@ func joinTopics(a, b *api.Topic) api.Topic {
 	out := *a
 	if changedAt(b) > changedAt(a) {
 		out = *b
+	}
+	for _, t := range []*api.Topic{a, b} { // a server may be too old, or lack access
+		if t.Traffic != nil && (out.Traffic == nil || t.Traffic.Problem == "") {
+			out.Traffic = t.Traffic
+		}
+		if t.Size != nil && (out.Size == nil || t.Size.Problem == "") {
+			out.Size = t.Size
+		}
 	}
 	out.Groups = union(a.Groups, b.Groups)
 	out.OffsetsOnlyGroups = union(a.OffsetsOnlyGroups, b.OffsetsOnlyGroups)
@@ -55,7 +74,7 @@ func (c *Client) Topic(ctx context.Context, name string) (*api.OneTopic, error) 
 	}
 	results := each(ctx, c, func(ctx context.Context, s *server) (*list[api.Topic], error) {
 		var t api.OneTopic
-		if _, err := c.get(ctx, s, "/topics/"+api.PathElement(name), nil, &t); err != nil {
+		if _, err := c.get(ctx, s, "/topics/"+api.PathElement(name), c.topicParameters(), &t); err != nil {
 			return nil, err
 		}
 		if t.Topic == nil {

@@ -33,18 +33,17 @@ func groupsCommand(out *display.Output) *cobra.Command {
 		Short: "List groups with their health and lag, or describe one",
 		Long: `groups lists the cluster's classic, consumer, share and streams groups, worst first. Consumer lag is the age of the
 oldest message that the group has not committed, and is not available from files. -o wide adds the message count, the
-epoch, the coordinator and the hash verdict. The verdict is the result of comparing the metadata hash stored by the
-coordinator with the hash computed from the metadata log: match, pending, stale, unknown, none or drift.
+epoch, the coordinator and the hash verdict of kraftside verify: match, pending, stale, unknown, none or drift.
 
 Given a GROUP, it shows the members and their assignments, the lag of each partition, whether the group is catching up,
 both hashes, the hash of each topic, and what the verdict means.
 
 A group must match every filter. --severity selects by a group's most severe finding, and --kind by any of its findings.
-Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE_GROUPS_RULES.
+Labels come from groups.rules.
 
 ` + sourceHelp,
 		Example: `  kraftside groups --sort lag
-  kraftside groups --verdict stale,drift
+  kraftside groups --topic orders
   kraftside groups --severity critical,warning --label team=payments
   kraftside groups payments --server http://broker-1:9464`,
 		Args: takes(0, 1, "specify at most one group"),
@@ -52,7 +51,7 @@ Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE
 			q.Severity, q.Label = strings.Join(severities, ","), strings.Join(labels, ",")
 			q.Kind = strings.ReplaceAll(strings.Join(kinds, ","), "stalled", "stuck") // the list prints the former
 			if len(args) == 1 && q != (ask.Query{}) {
-				return cli.Errorf(cli.BadUsage, "groups: --verdict, --type, --state, --match, --severity, --kind and "+
+				return cli.Errorf(cli.BadUsage, "groups: --verdict, --type, --state, --match, --topic, --severity, --kind and "+
 					"--label filter the list and cannot be combined with a group ID")
 			}
 			if _, err := api.ParseFilter(q.Verdict, q.Type, q.State, q.Match); err != nil {
@@ -90,7 +89,13 @@ Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE
 			if err != nil {
 				return err
 			}
+			if q.Topic != "" && len(list.Groups) == 0 {
+				if _, err := a.Topic(c.Context(), q.Topic); cli.ExitCode(err) == cli.NotFound {
+					return err
+				}
+			}
 			groups := &answer.Groups{Groups: list.Groups, Scope: a.scope(&list.Completeness), ShowsVerdict: q.Verdict != ""}
+			groups.Topic = q.Topic
 			sort(groups)
 			return a.print(out, groups, groups.Text)
 		},
@@ -100,6 +105,7 @@ Labels come from the sidecar's groups.rules, or without a sidecar from KRAFTSIDE
 	f.StringVar(&q.Type, "type", "", "filter by these group `TYPES`: classic, consumer, share, streams")
 	f.StringVar(&q.State, "state", "", "filter by these group `STATES`, such as Stable or Empty")
 	f.StringVar(&q.Match, "match", "", "filter by a `REGEX` (RE2) that matches any part of the group ID")
+	f.StringVar(&q.Topic, "topic", "", "filter by a `TOPIC` that a group subscribes to or has offsets in")
 	f.StringArrayVar(&severities, "severity", nil, "filter by these `SEVERITIES`: critical, warning, info")
 	f.StringArrayVar(&kinds, "kind", nil, "filter by these `KINDS` of findings, such as stalled or crashLoop")
 	f.StringArrayVar(&labels, "label", nil,

@@ -25,8 +25,8 @@ func mcpCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "mcp",
 		Short: "Serve read-only tools to an AI assistant (Model Context Protocol)",
-		Long: `mcp serves the tools status, explain, incidents, report, history and whatif over standard input and output. They query the
-source that the flags select, as the other commands do. With several targets, status, explain and incidents cover all of them
+		Long: `mcp serves the tools status, explain, incidents, report, history, topics, groups and whatif over standard input and
+output. They query the source that the flags select. With several targets, status, explain and incidents cover all of them
 unless the assistant chooses one. It cannot reach any other target.
 
 A result has text and structured content of at most 32 KiB each. Both are marked as untrusted data, because Kafka's clients

@@ -64,12 +64,16 @@ func TestMCPSpansTargets(t *testing.T) {
 		{"explain", `{"group":"mailer"}`, `== prod ==\n.*mailer`, `"group":"mailer".*"target":"prod"`},
 		{"incidents", `{}`, `mailer +critical`, `"ongoing":true.*"target":"prod"`},
 		{"report", `{"target":"prod"}`, `mailer`, `^$`},
+		{"topics", `{"target":"prod"}`, `orders-eu`, `"name":"orders-eu"`},
+		{"topics", `{"target":"prod","topic":"orders"}`, `groups .*mailer`, `"name":"orders"`},
+		{"groups", `{"target":"prod","topic":"orders"}`, `mailer +critical`, `"usesTopic":"subscription"`},
 	} {
 		got := call(c.tool, c.arguments)
 		require.False(t, got.IsError, got.Content[0].Text)
 		require.Regexp(t, `(?s)The time zone is CET.*`+c.text, got.Content[0].Text)
 		require.Regexp(t, c.structured, string(got.StructuredContent))
 	}
+	require.Contains(t, call("topics", `{"target":"prod","topic":"--help"}`).Content[0].Text, `no topic "--help"`)
 	require.Contains(t, call("history", "{}").Content[0].Text, "target must be one of dev, down, prod")
 }
 

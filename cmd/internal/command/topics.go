@@ -1,9 +1,12 @@
 package command
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kraftside/kraftside/cmd/internal/answer"
+	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -13,10 +16,9 @@ func topicsCommand(out *display.Output) *cobra.Command {
 	var scheme *string
 	c := &cobra.Command{
 		Use:   "topics [TOPIC]",
-		Short: "List topics with their hashes, or describe one",
-		Long: `topics lists the cluster's topics, each with the hash that coordinators compute for it and the number of
-groups that subscribe to it or have offsets in it. Given a TOPIC, it shows those groups and each partition's replicas and
-racks. The racks are part of the hash.
+		Short: "List topics with their traffic and groups, or describe one",
+		Long: `topics lists each topic's write rate, last write, size on its leaders, and the groups that subscribe to it or have
+offsets in it. -o wide adds its hash. Given a TOPIC, it adds each partition's replicas and racks.
 
 ` + sourceHelp,
 		Example: `  kraftside topics orders
@@ -27,10 +29,13 @@ racks. The racks are part of the hash.
 			if err != nil {
 				return err
 			}
-			topics := &answer.Topics{Scheme: form}
+			topics := &answer.Topics{Scheme: form, ShowsHash: c.Flags().Changed("scheme")}
 			a, err := s.open(out)
 			if err != nil {
 				return err
+			}
+			if client, isLive := a.querier.(*ask.Client); isLive {
+				client.MeasureTopics()
 			}
 			if len(args) == 1 {
 				return showTopic(c, out, a, topics, args[0])
@@ -50,6 +55,10 @@ func listTopics(c *cobra.Command, out *display.Output, a *openSource, topics *an
 		return err
 	}
 	topics.Scope = a.scope(has)
+	if out.OnPrint != nil { // a nested command must return a value, so it cannot stream the list
+		topics.Topics = slices.AppendSeq([]api.Topic{}, all)
+		return a.print(out, topics, func(t *display.Text) { topics.Table(t, slices.Values(topics.Topics)) })
+	}
 	table := answer.WithWarning(topics, func(t *display.Text) { topics.Table(t, all) })
 	if err := display.PrintList(c.Context(), out, "topics", all, topics.Scope, table); err != nil {
 		return err

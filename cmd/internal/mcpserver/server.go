@@ -44,7 +44,9 @@ func (s *Server) Serve(ctx context.Context) error {
 type call struct {
 	target string
 	args   []string
-	input  string
+	// operand is the argument after all flags, or "".
+	operand string
+	input   string
 	// spansTargets is set if the command accepts several targets.
 	spansTargets bool
 	// isOldestFirst is set if the lists of the result end with their most important entries.
@@ -91,7 +93,11 @@ func (s *Server) run(ctx context.Context, c call) (*mcp.CallToolResult, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	result := s.Run(ctx, append(c.args, s.Flags...), c.input)
+	c.args = append(c.args, s.Flags...)
+	if c.operand != "" {
+		c.args = append(c.args, "--", c.operand) // so that it cannot become a flag
+	}
+	result := s.Run(ctx, c.args, c.input)
 	response := &mcp.CallToolResult{
 		Content: []mcp.Content{&mcp.TextContent{Text: result.framed()}},
 		IsError: !slices.Contains([]cli.Code{cli.OK, cli.Found, cli.Incomplete}, result.Code),

@@ -52,6 +52,16 @@ type explainInput struct {
 	At     string `json:"at,omitempty" jsonschema:"a past time to describe instead of the present, in the format of since"`
 }
 
+type topicsInput struct {
+	Cluster
+	Topic string `json:"topic,omitempty" jsonschema:"only this topic, with its partitions"`
+}
+
+type groupsInput struct {
+	Cluster
+	Topic string `json:"topic,omitempty" jsonschema:"only the groups that subscribe to this topic or have offsets in it"`
+}
+
 type periodInput struct {
 	Cluster
 	Period
@@ -124,6 +134,14 @@ func (s *Server) addTools(to *mcp.Server) {
 			c.isOldestFirst = true
 			return c
 		})
+	addTool(s, to, "topics", "List the topics with their write rate, last write, size and consumer groups.",
+		func(in topicsInput) call {
+			c := in.command("topics")
+			c.operand = in.Topic
+			return c
+		})
+	addTool(s, to, "groups", "List the consumer groups with their health and lag.",
+		func(in groupsInput) call { return in.command("groups").with("topic", in.Topic) })
 	addTool(s, to, "whatif", "Predict which partitions go offline, which unconsumed messages are deleted and which groups rebalance, "+
 		"without changing anything. "+
 		"Topic changes apply first, then the reassignment, then broker changes.", whatifInput.call)

@@ -28,6 +28,8 @@ type Status struct {
 	Rate, RateBefore float64
 	// WrittenAt is about the time of the last write. It is 0 if there was none since WatchedSince.
 	WrittenAt int64
+	// WrittenAfter is the reading before the last write, which is much earlier than WrittenAt if readings were missed.
+	WrittenAfter int64
 	// SilentSince is the time from which the topic has certainly received no message. WasBlocked is set if the writes stopped during
 	// an outage of its partitions, and SilentSince is then the end of that outage.
 	SilentSince int64
@@ -101,7 +103,7 @@ func (t *topic) status(name string, maxAge int64) Status {
 	b := &t.Baseline
 	s := Status{
 		Topic: name, ReadAt: b.ReadAt, problem: t.problem, WatchedSince: b.WatchedSince,
-		Rate: b.Rate(), RateBefore: float64(b.RateBefore), WrittenAt: b.StopUntil,
+		Rate: b.Rate(), RateBefore: float64(b.RateBefore), WrittenAt: b.StopUntil, WrittenAfter: b.StopFrom,
 		SilentSince: b.SilentSince(), WasBlocked: b.WasBlocked(), IsUnusual: b.IsUnusual && !b.IsRetired(),
 		LongestPause: b.LongestPause(), Period: b.Period(), Shift: b.Rates.Shift,
 	}

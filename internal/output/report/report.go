@@ -66,7 +66,7 @@ func (w *writer) item(label, content string) {
 
 // Markdown returns the report and, if it describes one incident, where it has that incident's place, cause and next step.
 func (f *Facts) Markdown() (markdown string, diagnosis *api.TextRange) {
-	w, about := new(writer), "all groups and brokers"
+	w, about := new(writer), "all groups, topics and brokers"
 	if f.Group != nil {
 		about = humanize.Name(f.Group[0])
 	} else if !f.Subject.IsGroup() {

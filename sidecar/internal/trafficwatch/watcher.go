@@ -113,7 +113,7 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View) {
 	minISR := brokerconfig.Configs{Log: latest.Image.Configs(), Told: latest.BrokerConfigs}.MinISR()
 	w.Registry.EndRound(traffic.Round{
 		Topics: latest.Image.Topics(), Now: time.Now().UnixMilli(), Interval: intervalFor(v).Milliseconds(),
-		IsBlocked:  func(t image.Topic) bool { return isBlocked(t, minISR) },
+		IsBlocked:  func(t image.Topic) bool { return IsBlocked(t, minISR) },
 		MaxSilence: func(topic string) int64 { return rules.ForTopic(topic).MaxSilence.Milliseconds() },
 	})
 }
@@ -135,8 +135,9 @@ func partitionsByLeader(topics *image.TopicsImage, selects func(kafka.NodeID) bo
 	return led
 }
 
-// isBlocked assumes the worst of an under-replicated partition whose min.insync.replicas is not known.
-func isBlocked(t image.Topic, minISR *brokerconfig.MinISR) bool {
+// IsBlocked reports whether a partition of the topic is offline or below min.insync.replicas, which stops its high watermark.
+// It assumes the worst of an under-replicated partition whose min.insync.replicas is not known.
+func IsBlocked(t image.Topic, minISR *brokerconfig.MinISR) bool {
 	for _, p := range t.Partitions() {
 		if p.Leader == kafka.NoNode {
 			return true

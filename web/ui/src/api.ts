@@ -238,6 +238,7 @@ export interface Diagnosis {
   unchecked: Array<string>;
   uncheckedConditions?: Array<UncheckedCondition>;
   idle?: boolean;
+  silentTopics?: SilentTopics;
   openIncidents?: Array<Incident>;
   usedClientFacts?: boolean;
   usedPodFacts?: boolean;
@@ -394,6 +395,7 @@ export interface Group {
   migrationBlockers?: Array<string>;
   members: Array<Member>;
   subscribedTopics: Array<string>;
+  usesTopic?: string;
   regexes?: Array<Regex>;
   missingTopics?: Array<MissingTopic>;
   unread?: Record<string, Array<number>>;
@@ -869,6 +871,8 @@ export interface OneTopic {
   hash: TopicHash;
   groups: Array<string>;
   offsetsOnlyGroups?: Array<string>;
+  traffic?: TopicTraffic;
+  size?: TopicSize;
   changedAt: ChangedAt | null;
   missing: Array<Missing>;
   loading?: Array<Loading>;
@@ -1156,6 +1160,14 @@ export interface Share {
   deleting: Array<string>;
 }
 
+export interface SilentTopics {
+  topics: Array<string>;
+  isAll?: boolean;
+  summary: string;
+  reported?: string;
+  why?: string;
+}
+
 export interface SnapshotProgress {
   id: string;
   bytes: number;
@@ -1235,6 +1247,7 @@ export interface Subject {
 export interface SubjectDiagnosis {
   subject: Subject;
   hosts?: Array<string>;
+  traffic?: TopicTraffic;
   answer: Answer;
   diagnosis: Diagnosis;
   incidents: Array<Incident>;
@@ -1271,6 +1284,7 @@ export interface Summary {
   findingKinds?: Array<string>;
   lag?: GroupLag;
   topicLags?: Record<string, Lag>;
+  usesTopic?: string;
   readAt: ReadAt;
   polled?: GroupPoll;
 }
@@ -1330,6 +1344,8 @@ export interface Topic {
   hash: TopicHash;
   groups: Array<string>;
   offsetsOnlyGroups?: Array<string>;
+  traffic?: TopicTraffic;
+  size?: TopicSize;
   changedAt: ChangedAt | null;
 }
 
@@ -1352,6 +1368,20 @@ export interface TopicList {
   notCurrent?: Array<NotCurrent>;
   polledMetadata?: Polled;
   next?: string;
+}
+
+export interface TopicSize {
+  bytes: number | null;
+  isBound?: boolean;
+  problem?: string;
+}
+
+export interface TopicTraffic {
+  messagesPerSecond: number | null;
+  sampleMs?: number;
+  lastWriteMinAgeMs: number | null;
+  lastWriteMaxAgeMs: number | null;
+  problem?: string;
 }
 
 export interface Trigger {

@@ -18,6 +18,7 @@ export function Group() {
   const [deeper, setDeeper] = useDeeper(response.value?.answer?.state);
   const [g, answer] = [response.value?.group, deeper?.answer ?? (response.value && answerIn(response.value))];
   const cause = g?.diagnosis?.findings.find((f) => f.explainedBy)?.explainedBy;
+  const silent = g?.diagnosis?.silentTopics?.reported;
   return (
     <>
       <Title text={named(id)}>
@@ -31,6 +32,7 @@ export function Group() {
               <AnswerPanel answer={answer} figures={g ? figuresOf(g) : []}>
                 {(answer.kind || deeper) && <Application group={id} deeper={deeper} onChange={setDeeper} />}
                 {cause && <a href={subjectHref(cause)}>View the cause</a>}
+                {silent && <a href={href("topic", { name: silent })}>View the silent topic</a>}
                 {e.rebalance && <a href={href("rebalance", { group: id, id: e.rebalance.id })}>Latest rebalance</a>}
               </AnswerPanel>
             )}

@@ -83,6 +83,17 @@ spec:
           labels:
             severity: ticket
         -
+          alert: KraftsideTopicCritical
+          annotations:
+            description: 'Its messages have stopped. Run: kraftside explain --topic={{ $labels.topic
+              }}'
+            runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideTopicCritical.md
+            summary: Topic {{ $labels.topic }} has the critical finding {{ $labels.kind }}
+          expr: max by (kafka_cluster, topic, kind) (kraftside_topic_finding{severity="critical"})
+          for: 1m
+          labels:
+            severity: page
+        -
           alert: KraftsideRebalanceStuck
           annotations:
             description: 'Some members have not reached their target assignment. Run: kraftside

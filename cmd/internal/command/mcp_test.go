@@ -65,8 +65,8 @@ func TestMCPSpansTargets(t *testing.T) {
 		{"incidents", `{}`, `mailer +critical`, `"ongoing":true.*"target":"prod"`},
 		{"report", `{"target":"prod"}`, `mailer`, `^$`},
 		{"topics", `{"target":"prod"}`, `orders-eu`, `"name":"orders-eu"`},
-		{"topics", `{"target":"prod","topic":"orders"}`, `groups .*mailer`, `"name":"orders"`},
-		{"groups", `{"target":"prod","topic":"orders"}`, `mailer +critical`, `"usesTopic":"subscription"`},
+		{"topics", `{"target":"prod","topic":"orders"}`, `groups +archive`, `"name":"orders"`},
+		{"groups", `{"target":"prod","topic":"orders"}`, `fulfilment .*subscription`, `"usesTopic":"subscription"`},
 	} {
 		got := call(c.tool, c.arguments)
 		require.False(t, got.IsError, got.Content[0].Text)

@@ -93,3 +93,14 @@ func FuzzNamesStayText(f *testing.F) {
 		}
 	})
 }
+
+func TestTopicIsALabel(t *testing.T) {
+	m := sampleMessage("")
+	m.Class, m.Topic, m.Labels = Cluster, "payments", map[string]string{"team": "a"}
+	require.Regexp(t, `"labels":\{[^}]*"team":"a","topic":"payments"`, encode(t, alertmanagerBody([]*message{m}, m.At)))
+	require.Contains(t, encode(t, jsonBody(m)), `"topic":"payments"`)
+
+	other := *m
+	other.Topic = "orders"
+	require.NotEqual(t, m.id(), other.id())
+}

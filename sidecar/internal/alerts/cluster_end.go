@@ -14,8 +14,13 @@ func (o *Observation) describeEnd(a *notify.Alert) {
 	if i := o.endedIncidentOf(a); i != nil {
 		a.Others = "" // the story counts the groups
 		tell(a, i)
-		if a.Evidence != "" { // a broker's causes are in the present tense
-			a.Evidence = "At the time: " + a.Evidence
+		const prefix = "At the time: " // a broker's causes are in the present tense
+		if a.Words()+shortanswer.Words(prefix) > notify.MaxWords {
+			a.Answer = a.Answer.UpTo(shortanswer.Essential)
+			a.Word(shortanswer.Absolute)
+		}
+		if a.Evidence != "" {
+			a.Evidence = prefix + a.Evidence
 		}
 		return
 	}

@@ -35,8 +35,8 @@ func groupsCommand(out *display.Output) *cobra.Command {
 oldest message that the group has not committed, and is not available from files. -o wide adds the message count, the
 epoch, the coordinator and the hash verdict of kraftside verify: match, pending, stale, unknown, none or drift.
 
-Given a GROUP, it shows the members and their assignments, the lag of each partition, whether the group is catching up,
-both hashes, the hash of each topic, and what the verdict means.
+Given a GROUP, it shows the members' assignments, each partition's lag, whether the group is catching up, the hashes,
+and the verdict's meaning.
 
 A group must match every filter. --severity selects by a group's most severe finding, and --kind by any of its findings.
 Labels come from groups.rules.

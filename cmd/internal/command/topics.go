@@ -17,8 +17,8 @@ func topicsCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "topics [TOPIC]",
 		Short: "List topics with their traffic and groups, or describe one",
-		Long: `topics lists each topic's write rate, last write, size on its leaders, and the groups that subscribe to it or have
-offsets in it. -o wide adds its hash. Given a TOPIC, it adds each partition's replicas and racks.
+		Long: `topics lists each topic's write rate, last write, size on its leaders, and groups.
+-o wide adds its hash. Given a TOPIC, it adds each partition's replicas and racks.
 
 ` + sourceHelp,
 		Example: `  kraftside topics orders

@@ -11,7 +11,7 @@ type Problem string
 
 // These are the problems.
 const (
-	NotWatched Problem = "it takes a running kraftside that reads the high watermarks"
+	NotWatched Problem = "it takes a running kraftside that reads the high watermarks (topics.traffic)"
 	NotRead    Problem = "kraftside has no current high watermarks for it"
 	Denied     Problem = "the principal lacks DESCRIBE on the topic"
 	Blocked    Problem = "a partition is offline or below min.insync.replicas"

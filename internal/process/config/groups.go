@@ -38,8 +38,7 @@ func (g *Groups) settings() []setting {
 		{"max-bytes-per-second", size(&g.MaxBytesPerSecond),
 			"combined read rate limit for all partitions that are catching up; 0 means no limit"},
 		{"rules", &ruleList{&g.Rules, groupRules},
-			"YAML or JSON list of rules that give the groups whose ID matches an expression labels, a time lag " +
-				"objective or the ignore flag; changes in the configuration file apply without a restart"},
+			"YAML or JSON list of rules; changes in the configuration file apply without a restart"},
 	}
 }
 

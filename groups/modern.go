@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // This file holds the logic shared by consumer, share and streams groups (Kafka's ModernGroup and StreamsGroup). Each
@@ -314,7 +315,7 @@ func (s *Shard) setSubscription(g *group, topics []record.TopicMetadata) {
 		t := &topics[i]
 		list[i] = SubscribedTopic{Name: t.TopicName, TopicID: t.TopicID, Partitions: t.NumPartitions, RacksDigest: racksDigest(t)}
 	}
-	slices.SortFunc(list, func(a, b SubscribedTopic) int { return strings.Compare(a.Name, b.Name) })
+	sorting.Func(list, func(a, b SubscribedTopic) int { return strings.Compare(a.Name, b.Name) })
 	g.modern.subscription = list
 	s.put()
 	s.changed(g)

@@ -26,7 +26,7 @@ type QuotaEntity struct {
 }
 
 func newQuotas() *ClientQuotasImage {
-	return &ClientQuotasImage{newTable(func(a, b ClientQuota) bool {
+	return &ClientQuotasImage{newBoxedTable(func(a, b ClientQuota) bool {
 		return cmp.Or(slices.CompareFunc(a.Entity, b.Entity, compareEntities), cmp.Compare(a.Key, b.Key)) < 0
 	})}
 }

@@ -60,7 +60,7 @@ type ScramCredential struct {
 }
 
 func newScram() *ScramImage {
-	return &ScramImage{newTable(func(a, b ScramCredential) bool {
+	return &ScramImage{newBoxedTable(func(a, b ScramCredential) bool {
 		return cmp.Or(cmp.Compare(a.Mechanism, b.Mechanism), cmp.Compare(a.User, b.User)) < 0
 	})}
 }
@@ -101,7 +101,7 @@ type DelegationToken struct {
 }
 
 func newTokens() *DelegationTokensImage {
-	return &DelegationTokensImage{newTable(func(a, b DelegationToken) bool { return a.ID < b.ID })}
+	return &DelegationTokensImage{newBoxedTable(func(a, b DelegationToken) bool { return a.ID < b.ID })}
 }
 
 func (d *DelegationTokensImage) copy() *DelegationTokensImage {

@@ -45,6 +45,35 @@ func newTable[T any](less func(a, b T) bool) table[T] {
 	return table[T]{cowTree[T]{btree.NewBTreeGOptions(less, btree.Options{NoLocks: true, Degree: 16})}}
 }
 
+// newBoxedTable is like newTable, for items that are few or rarely looked up. It allocates each item and each key, so that all such
+// tables share the code of one tree of pointers. A tree of its own adds about 50 kB to the sidecar's binary.
+func newBoxedTable[T any](less func(a, b T) bool) table[T] {
+	return table[T]{boxedTree[T]{newTable(func(a, b *T) bool { return less(*a, *b) }).tree}}
+}
+
+type boxedTree[T any] struct{ boxes tree[*T] }
+
+func unboxed[T any](box *T, exists bool) (item T, _ bool) {
+	if exists {
+		item = *box
+	}
+	return item, exists
+}
+
+func (b boxedTree[T]) Len() int               { return b.boxes.Len() }
+func (b boxedTree[T]) Get(key T) (T, bool)    { return unboxed(b.boxes.Get(&key)) }
+func (b boxedTree[T]) Set(item T) (T, bool)   { return unboxed(b.boxes.Set(&item)) }
+func (b boxedTree[T]) Delete(key T) (T, bool) { return unboxed(b.boxes.Delete(&key)) }
+func (b boxedTree[T]) fork() tree[T]          { return boxedTree[T]{b.boxes.fork()} }
+
+func (b boxedTree[T]) Scan(yield func(T) bool) {
+	b.boxes.Scan(func(box *T) bool { return yield(*box) })
+}
+
+func (b boxedTree[T]) Ascend(from T, yield func(T) bool) {
+	b.boxes.Ascend(&from, func(box *T) bool { return yield(*box) })
+}
+
 // copy returns a table that can be modified without affecting t.
 func (t table[T]) copy() table[T] { return table[T]{t.tree.fork()} }
 

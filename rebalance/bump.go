@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // bump is a group epoch bump whose causes are not yet final ("settled"), because they depend on the metadata log.
@@ -340,7 +341,7 @@ func diffMembers(before, after *groups.Group) (d memberDiff) {
 		d.changed = append(d.changed, [2]*groups.Member{d.left[i], m})
 		d.left = slices.Delete(d.left, i, i+1)
 	}
-	slices.SortStableFunc(d.changed, func(a, b [2]*groups.Member) int { return compare(a[1].ID, b[1].ID) })
+	sorting.StableFunc(d.changed, func(a, b [2]*groups.Member) int { return compare(a[1].ID, b[1].ID) })
 	return d
 }
 

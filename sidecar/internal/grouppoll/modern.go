@@ -136,7 +136,7 @@ func (g *modernGroup) removals(id string, before *groups.Group) *records {
 // Replaying a record that repeats the previous state changes nothing.
 func (g *modernGroup) records(id string) *records {
 	r := new(records)
-	slices.SortFunc(g.members, func(a, b modernMember) int { return cmp.Compare(a.id, b.id) })
+	sorting.Func(g.members, func(a, b modernMember) int { return cmp.Compare(a.id, b.id) })
 	for _, m := range g.members {
 		key, _, _ := memberKeys(g.kind, id, m.id)
 		r.add(key, m.metadata)
@@ -250,7 +250,7 @@ func partitionsOf(in []kmsg.AssignmentTopicPartition) (list []record.TopicPartit
 			set[partitionByID{t.TopicID, p}] = true
 		}
 	}
-	slices.SortFunc(list, func(a, b record.TopicPartitions) int { return slices.Compare(a.TopicID[:], b.TopicID[:]) })
+	sorting.Func(list, func(a, b record.TopicPartitions) int { return slices.Compare(a.TopicID[:], b.TopicID[:]) })
 	return list, set
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/internal/recordbatch"
 )
 
@@ -181,7 +182,7 @@ func (u *update) commits(dated bool) *records {
 			delete(changed, key)
 		}
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(changed), func(a, b topicPartition) int {
+	for _, key := range sorting.Collect(maps.Keys(changed), func(a, b topicPartition) int {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
 	}) {
 		c := changed[key]

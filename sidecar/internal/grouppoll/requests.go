@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/refusal"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // requestTimeout bounds one request.
@@ -84,7 +85,7 @@ func listGroups(ctx context.Context, broker kmsg.Requestor) (listed []listing, e
 		}
 		listed = append(listed, l)
 	}
-	slices.SortFunc(listed, listing.compare)
+	sorting.Func(listed, listing.compare)
 	return slices.CompactFunc(listed, func(a, b listing) bool { return a.id == b.id }), nil
 }
 

@@ -167,10 +167,13 @@ situations: ## check kraftside's output against Kafka's own tools in 30 operatio
 	$(TEST) -tags $(TAGS),e2e -count 1 -v ./test/situations $(if $(REPORT),-report $(abspath $(REPORT)))
 
 access: ## check the three access levels on real Kafka, and measure their traffic (9 minutes; REPORT=file for the output of every command)
-	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -skip '^TestStorms$$' ./test/access $(if $(REPORT),-report $(abspath $(REPORT)))
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -skip '^Test(Storms|Writes)$$' ./test/access $(if $(REPORT),-report $(abspath $(REPORT)))
 
 storms: ## check a producer ID storm and a topic storm on real Kafka, at each access level (18 minutes)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestStorms$$' ./test/access
+
+writes: ## break Java, librdkafka and franz-go producers on real Kafka, and watch at each access level (28 minutes; transcripts go to bin/writes)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestWrites$$' ./test/access $(FLAGS)
 
 many-producers: ## measure the write latency of a partition with 200,000 producer IDs next to a sidecar (5 minutes; FLAGS='-compare BINARY')
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run '^TestManyProducers$$' ./test/backpressure $(FLAGS)

@@ -1,6 +1,7 @@
-//go:build e2e && unix
+//go:build unix
 
-package e2e
+// Package kafkatools runs the command lines that kraftside prints, with Kafka's own tools.
+package kafkatools
 
 import (
 	"fmt"
@@ -27,17 +28,18 @@ var scriptClasses = map[string]string{
 	"kafka-transactions.sh":    "TransactionsCommand",
 }
 
-// toolShell runs command lines in a POSIX shell that has stand-ins for Kafka's scripts on its PATH. A stand-in saves its arguments, and
+// Shell runs command lines in a POSIX shell that has stand-ins for Kafka's scripts on its PATH. A stand-in saves its arguments, and
 // one JVM then passes them to the script's class, because each JVM start costs 2 s of CPU time. As under kubectl exec without -t, the
 // tools have no terminal. It is not safe for concurrent use.
-type toolShell struct {
+type Shell struct {
 	dir       string // the working directory of the shell and the JVM
 	bootstrap string // the value of $BOOTSTRAP
 	tools     *jvm.Process
 }
 
-func startToolShell(t *testing.T, version, bootstrap string) *toolShell {
-	s := &toolShell{dir: t.TempDir(), bootstrap: bootstrap}
+// Start returns a shell whose $BOOTSTRAP is bootstrap. Its JVM is killed when the test ends.
+func Start(t *testing.T, version, bootstrap string) *Shell {
+	s := &Shell{dir: t.TempDir(), bootstrap: bootstrap}
 	for script, class := range scriptClasses {
 		text := fmt.Sprintf("#!/bin/sh\nprintf '%%s\\0' %s \"$@\" > arguments\n", class)
 		require.NoError(t, os.WriteFile(filepath.Join(s.dir, script), []byte(text), 0o700))
@@ -51,8 +53,8 @@ func startToolShell(t *testing.T, version, bootstrap string) *toolShell {
 	return s
 }
 
-// try returns the tool's output, or an error if its exit status is not 0.
-func (s *toolShell) try(t *testing.T, line string) (string, error) {
+// Try returns the tool's output, or an error if its exit status is not 0.
+func (s *Shell) Try(t *testing.T, line string) (string, error) {
 	t.Helper()
 	require.NoError(t, os.RemoveAll(filepath.Join(s.dir, "arguments")))
 	sh := exec.CommandContext(t.Context(), "sh", "-c", line)
@@ -65,10 +67,10 @@ func (s *toolShell) try(t *testing.T, line string) (string, error) {
 	return output, err
 }
 
-// run is like try, but fails the test if the tool reports an error. Several tools exit with status 0 after printing one.
-func (s *toolShell) run(t *testing.T, line string) string {
+// Run is like Try, but fails the test if the tool reports an error. Several tools exit with status 0 after printing one.
+func (s *Shell) Run(t *testing.T, line string) string {
 	t.Helper()
-	output, err := s.try(t, line)
+	output, err := s.Try(t, line)
 	require.NoError(t, err)
 	require.NotRegexp(t, `(?i)error|exception|failed`, output)
 	return output

@@ -46,7 +46,7 @@ func (s *commandStage) testGroup(t *testing.T, kind groups.Type, id string) {
 			delete(want, "-retired/1")
 		} else { // no command is printed, so the tool must be unable to do it
 			require.Equal(t, groups.Share, kind)
-			output, err := s.try(t, fmt.Sprintf("kafka-share-groups.sh --bootstrap-server %s --delete-offsets --group=%s --topic=-retired",
+			output, err := s.Try(t, fmt.Sprintf("kafka-share-groups.sh --bootstrap-server %s --delete-offsets --group=%s --topic=-retired",
 				s.Bootstrap()[0], humanize.ShellWord(id)))
 			require.Regexp(t, `(?i)not empty`, fmt.Sprint(output, err))
 		}

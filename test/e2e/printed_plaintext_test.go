@@ -44,7 +44,7 @@ func (s *commandStage) testPlaintext(t *testing.T) {
 				return fmt.Errorf("the diagnosis is %+v", got.Diagnosis)
 			})
 			require.Contains(t, s.listGroups(t), id)
-			s.run(t, line)
+			s.Run(t, line)
 			require.NotContains(t, s.listGroups(t), id)
 		})
 	}

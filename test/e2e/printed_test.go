@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/test/kafkatools"
 	"github.com/kraftside/kraftside/test/realkafka"
 )
 
@@ -57,7 +58,7 @@ var commandTopics = []string{"orders", "-returns", "-retired"}
 // commandStage is a cluster with one broker, and a shell whose tools connect to it.
 type commandStage struct {
 	*realkafka.Cluster
-	*toolShell
+	*kafkatools.Shell
 	client *kgo.Client
 	admin  *kadm.Client
 	to     kafkacmd.Connection
@@ -74,8 +75,8 @@ func newCommandStage(t *testing.T) *commandStage {
 		Security: &realkafka.Security{Protocol: "SASL_PLAINTEXT", Users: map[string]string{"admin": "secret"}},
 	})}
 	s.to = kafkacmd.Connection{Bootstrap: s.SecuredBootstrap()[0], ConfigFile: "the admin's.properties"}
-	s.toolShell = startToolShell(t, s.Version(), s.to.Bootstrap)
-	require.NoError(t, os.WriteFile(filepath.Join(s.dir, s.to.ConfigFile), []byte(`security.protocol=SASL_PLAINTEXT
+	s.Shell = kafkatools.Start(t, s.Version(), s.to.Bootstrap)
+	require.NoError(t, os.WriteFile(filepath.Join(s.Dir, s.to.ConfigFile), []byte(`security.protocol=SASL_PLAINTEXT
 sasl.mechanism=PLAIN
 sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret";
 `), 0o600))
@@ -106,7 +107,7 @@ func (s *commandStage) newClient(t *testing.T, options ...kgo.Opt) *kgo.Client {
 func (s *commandStage) do(t *testing.T, c kafkacmd.Command) string {
 	t.Helper()
 	require.NotZero(t, c)
-	return s.run(t, c.Line(s.to))
+	return s.Run(t, c.Line(s.to))
 }
 
 // awaitEqual waits until the broker has applied a change that the controller has accepted.
@@ -316,7 +317,7 @@ func (s *commandStage) testListUnderMinISR(t *testing.T) {
 	line := kafkacmd.ListUnderMinISR().Line(kafkacmd.Connection{ConfigFile: s.to.ConfigFile})
 	var output string
 	eventually(t, "the partition is listed", func() error {
-		if output = s.run(t, line); output == "" {
+		if output = s.Run(t, line); output == "" {
 			return errors.New("the output is empty")
 		}
 		return nil
@@ -338,6 +339,6 @@ func (s *commandStage) testFeatureDowngrade(t *testing.T) {
 	require.Equal(t, "true true", levels())
 	advice := wording.PlanDowngradeFeatures([]string{"share.version 1", "streams.version 1"},
 		[]string{"--feature share.version=0", "--feature streams.version=0"})
-	s.run(t, strings.Replace(advice[strings.Index(advice, "kafka-features.sh"):], "HOST:PORT", s.Bootstrap()[0], 1))
+	s.Run(t, strings.Replace(advice[strings.Index(advice, "kafka-features.sh"):], "HOST:PORT", s.Bootstrap()[0], 1))
 	awaitEqual(t, "false false", levels)
 }

@@ -32,22 +32,23 @@ var scriptClasses = map[string]string{
 // one JVM then passes them to the script's class, because each JVM start costs 2 s of CPU time. As under kubectl exec without -t, the
 // tools have no terminal. It is not safe for concurrent use.
 type Shell struct {
-	dir       string // the working directory of the shell and the JVM
+	// Dir is the working directory of the shell and the JVM.
+	Dir       string
 	bootstrap string // the value of $BOOTSTRAP
 	tools     *jvm.Process
 }
 
 // Start returns a shell whose $BOOTSTRAP is bootstrap. Its JVM is killed when the test ends.
 func Start(t *testing.T, version, bootstrap string) *Shell {
-	s := &Shell{dir: t.TempDir(), bootstrap: bootstrap}
+	s := &Shell{Dir: t.TempDir(), bootstrap: bootstrap}
 	for script, class := range scriptClasses {
 		text := fmt.Sprintf("#!/bin/sh\nprintf '%%s\\0' %s \"$@\" > arguments\n", class)
-		require.NoError(t, os.WriteFile(filepath.Join(s.dir, script), []byte(text), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(s.Dir, script), []byte(text), 0o700))
 	}
 	cmd, err := jvm.Command(t.Context(), version, "Tools", []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx128m"})
 	require.NoError(t, err)
-	cmd.Dir = s.dir
-	s.tools, err = jvm.Converse(cmd, "Tools", filepath.Join(s.dir, "tools.log"))
+	cmd.Dir = s.Dir
+	s.tools, err = jvm.Converse(cmd, "Tools", filepath.Join(s.Dir, "tools.log"))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.tools.Kill()) })
 	return s
@@ -56,9 +57,9 @@ func Start(t *testing.T, version, bootstrap string) *Shell {
 // Try returns the tool's output, or an error if its exit status is not 0.
 func (s *Shell) Try(t *testing.T, line string) (string, error) {
 	t.Helper()
-	require.NoError(t, os.RemoveAll(filepath.Join(s.dir, "arguments")))
+	require.NoError(t, os.RemoveAll(filepath.Join(s.Dir, "arguments")))
 	sh := exec.CommandContext(t.Context(), "sh", "-c", line)
-	sh.Dir, sh.Env = s.dir, append(os.Environ(), "PATH="+s.dir+":"+os.Getenv("PATH"), "BOOTSTRAP="+s.bootstrap)
+	sh.Dir, sh.Env = s.Dir, append(os.Environ(), "PATH="+s.Dir+":"+os.Getenv("PATH"), "BOOTSTRAP="+s.bootstrap)
 	complaint, err := sh.CombinedOutput()
 	require.NoError(t, err, "%s: %s", line, complaint)
 	output, err := s.tools.Ask("@arguments")

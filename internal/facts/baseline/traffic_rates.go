@@ -9,7 +9,7 @@ const (
 	// window is the shortest time over which a rate is measured.
 	window = 2 * minute
 	// keptHours reaches the hours around the same time last week.
-	keptHours = 7*24 + 2
+	keptHours = 7*24 + 3
 	// minWindowMessages is the number of messages that a window must usually have for their absence not to be chance.
 	minWindowMessages = 50
 	// A drop is a rate below the lowest usual one divided by dropFactor, and a surge one above surgeFactor times the highest.
@@ -19,6 +19,9 @@ const (
 	minSurge = 10
 	// minWindows is the number of windows that must have been learned before any is unusual.
 	minWindows = 2
+	// spreadPeriod is the time over which a topic's usual number of written partitions is counted. Idle partitions are reported after
+	// two windows, which is pauseFactor times as long.
+	spreadPeriod = 2 * window / pauseFactor
 	// messagesPerPartition is the number of messages per partition at which random keys miss none of them.
 	messagesPerPartition = 20
 )
@@ -33,11 +36,11 @@ type Rates struct {
 	// Hours is a ring with the lowest and the highest level of each hour, up to Hour since 1970. It is empty until the first write.
 	Hours []byte `cbor:"4,keyasint,omitempty"`
 	Hour  int64  `cbor:"5,keyasint,omitempty"`
-	// Spread is the number of partitions that were written in each of the last SpreadHeld windows.
-	Spread     int32 `cbor:"6,keyasint,omitempty"`
-	SpreadHeld int32 `cbor:"7,keyasint,omitempty"`
-	Learned    int32 `cbor:"8,keyasint,omitempty"` // counts the windows, up to minWindows
-	Shift      Shift `cbor:"9,keyasint,omitempty"`
+	// LeastSpread is as in Window, for the open window. Spreads holds the lowest in the hour Hour and in the hour before it, or 0.
+	LeastSpread int32    `cbor:"6,keyasint,omitempty"`
+	Spreads     [2]int32 `cbor:"11,keyasint"`
+	Learned     int32    `cbor:"8,keyasint,omitempty"` // counts the windows, up to minWindows
+	Shift       Shift    `cbor:"9,keyasint,omitempty"`
 	// ShiftsEnded holds when the last two shifts that lasted ended, newest first.
 	ShiftsEnded [2]int64 `cbor:"10,keyasint"`
 }
@@ -48,6 +51,9 @@ type Window struct {
 	End    int64   `cbor:"2,keyasint,omitempty"`
 	Rate   float32 `cbor:"3,keyasint,omitempty"`
 	Spread int32   `cbor:"4,keyasint,omitempty"`
+	// LeastSpread is the lowest number of partitions that were written within spreadPeriod, or 0 if there were no messages. For
+	// messages without a key it varies, because producers stick to a random partition for a while (KIP-794).
+	LeastSpread int32 `cbor:"5,keyasint,omitempty"`
 }
 
 // ShiftKind says how a topic's traffic differs from its normal.
@@ -68,7 +74,7 @@ type Shift struct {
 	Since   int64 `cbor:"3,keyasint,omitempty"`
 	Until   int64 `cbor:"4,keyasint,omitempty"`
 	Windows int32 `cbor:"5,keyasint,omitempty"`
-	// Usual is the nearest usual rate or, for Narrowed, the usual number of partitions.
+	// Usual is the nearest usual rate or, for Narrowed, the lowest usual number of partitions.
 	Usual float32 `cbor:"6,keyasint,omitempty"`
 }
 
@@ -112,16 +118,28 @@ func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
 		r.Start = previous
 	}
 	r.Messages += reading.Messages
+	if reading.Messages > 0 && reading.At-r.Start >= spreadPeriod {
+		r.LeastSpread = lowerSpread(r.LeastSpread, reading.Spread(min(previous, reading.At-spreadPeriod)))
+	}
 	if reading.At-r.Start < window {
 		return
 	}
 	w := Window{Start: r.Start, End: reading.At, Rate: float32(r.Messages) * second / float32(reading.At-r.Start)}
+	w.LeastSpread = r.LeastSpread
 	if r.Messages > 0 {
 		w.Spread = reading.Spread(r.Start)
 	}
 	r.follow(w)
 	r.learn(r.Pending)
-	r.Pending, r.Start, r.Messages = w, reading.At, 0
+	r.Pending, r.Start, r.Messages, r.LeastSpread = w, reading.At, 0, 0
+}
+
+// lowerSpread returns the lower of two numbers of partitions, of which 0 is unknown.
+func lowerSpread(a, b int32) int32 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
 }
 
 // begin creates the hours at the first write. A topic that had older messages was silent until then.
@@ -134,7 +152,7 @@ func (r *Rates) begin(at, filledSince int64) {
 }
 
 // Skip discards the open window.
-func (r *Rates) Skip() { r.Start, r.Messages = 0, 0 }
+func (r *Rates) Skip() { r.Start, r.Messages, r.LeastSpread = 0, 0, 0 }
 
 func (r *Rates) slot(h int64) []byte { return r.Hours[2*(h%keptHours):][:2] }
 
@@ -154,16 +172,16 @@ func (r *Rates) learn(w Window) {
 	for next := max(r.Hour+1, h-keptHours+1); next <= h; next++ {
 		clear(r.slot(next))
 	}
+	if h > r.Hour {
+		r.Spreads = [2]int32{0, r.Spreads[0]}
+	}
+	r.Spreads[0] = lowerSpread(r.Spreads[0], w.LeastSpread)
 	r.Hour, r.Learned = h, min(r.Learned+1, minWindows)
 	slot, l := r.slot(h), levelOf(w.Rate)
 	if slot[0] == unknownLevel || l < slot[0] {
 		slot[0] = l
 	}
 	slot[1] = max(slot[1], l)
-	if w.Spread != r.Spread {
-		r.Spread, r.SpreadHeld = w.Spread, 0
-	}
-	r.SpreadHeld++
 }
 
 // lowestIn returns the lowest level in a range of hours, or unknownLevel.
@@ -216,10 +234,11 @@ func (r *Rates) expectsMessages(at int64) bool {
 	return hasDropped || days >= 2 && isSubstantial(rateOf(usual)) && (knowsLastWeek || !mayBeWeekend)
 }
 
-// wasSilentLastWeek reports whether the topic was silent for an hour around this time a week ago.
+// wasSilentLastWeek reports whether the topic was silent for an hour around this time a week ago. It looks back two hours, because
+// the hour in which the writes resumed was not silent, and they may be an hour later this week.
 func (r *Rates) wasSilentLastWeek(at int64) bool {
 	lastWeek := (at - week) / hour
-	for h := lastWeek - 1; h <= lastWeek+1; h++ {
+	for h := lastWeek - 2; h <= lastWeek+1; h++ {
 		if _, high := r.levels(h); high == silentLevel {
 			return true
 		}
@@ -258,15 +277,15 @@ func (r *Rates) classify(w Window) (kind ShiftKind, usual float32) {
 		earlier = rateOf(r.lowestIn(r.Hour-24, r.Hour))
 	}
 	low, high := min(recent, earlier), rateOf(slices.Max(r.Hours))
-	// A sticky partitioner at a low rate writes a varying number of partitions.
-	hasFixedSpread := r.SpreadHeld >= minWindows && w.Rate*window >= float32(messagesPerPartition*r.Spread)*second
+	spread := float32(lowerSpread(r.Spreads[0], r.Spreads[1]))
+	couldReachAll := w.Rate*window >= messagesPerPartition*spread*second
 	switch {
 	case isSubstantial(low) && w.Rate < low/dropFactor:
 		return Dropped, low
 	case w.Rate > max(minSurge, surgeFactor*high):
 		return Surged, high
-	case hasFixedSpread && w.Rate >= recent/2 && isNarrow(w.Spread, float32(r.Spread)):
-		return Narrowed, float32(r.Spread)
+	case couldReachAll && w.Rate >= recent/2 && isNarrow(w.Spread, spread):
+		return Narrowed, spread
 	}
 	return 0, 0
 }

@@ -151,7 +151,7 @@ func (t *topic) take(number, end, at int64) {
 		t.hasGaps = true
 	case end > previous: // a new leader's high watermark may be lower at first
 		t.messages += end - previous
-		t.writtenAt[number] = uint32((at + second - 1) / second)
+		t.writtenAt[number] = toSeconds(at)
 	}
 	t.ends[number] = end
 	if t.numRead == 0 || at < t.sampledAt {
@@ -179,7 +179,7 @@ func (r *Registry) EndRound(round Round) {
 	r.maxAge = 3*round.Interval + 15*second
 	r.notable = nil
 	var current *topic
-	spread := func(since int64) int32 { return int32(len(current.ends) - len(current.idleSince(since, nil))) }
+	spread := func(since int64) int32 { return current.spreadSince(since) }
 	for name, t := range r.topics {
 		described, exists := round.Topics.ByName(name)
 		if !exists {
@@ -234,10 +234,23 @@ func (r *Registry) forget(name string, t *topic, now int64) {
 	}
 }
 
-// idleSince appends the partitions that have not been written after a time.
-func (t *topic) idleSince(since int64, idle []int32) []int32 {
+// toSeconds rounds a time up to Unix seconds.
+func toSeconds(at int64) uint32 { return uint32((at + second - 1) / second) }
+
+// spreadSince counts the partitions that have been written after a time.
+func (t *topic) spreadSince(since int64) (count int32) {
+	for _, at := range t.writtenAt {
+		if at > toSeconds(since) {
+			count++
+		}
+	}
+	return count
+}
+
+// idleSince returns the partitions that have not been written after a time.
+func (t *topic) idleSince(since int64) (idle []int32) {
 	for number, at := range t.writtenAt {
-		if int64(at) <= (since+second-1)/second {
+		if at <= toSeconds(since) {
 			idle = append(idle, int32(number))
 		}
 	}

@@ -112,7 +112,7 @@ func (t *topic) status(name string, maxAge int64) Status {
 	}
 	s.CutFrom, s.CutUntil, _ = b.Interruption()
 	if s.Shift.Kind == baseline.Narrowed {
-		s.Idle = t.idleSince(b.Rates.Pending.Start, nil)
+		s.Idle = t.idleSince(b.Rates.Pending.Start)
 	}
 	return s
 }

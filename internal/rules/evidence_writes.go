@@ -22,8 +22,8 @@ import (
 
 // writeCause is a reason for which a topic's producers cannot write.
 type writeCause struct {
-	// name is a rootcause.Candidate.Cause, and sharedID is equal for the topics that one change has affected.
-	name, sharedID string
+	// name is a rootcause.Candidate.Cause. principal is set if a broker's log shows whose writes it denies.
+	name, principal string
 	// clause follows "because". evidence and fix are complete sentences.
 	clause, evidence, fix string
 	command               kafkacmd.Command
@@ -44,27 +44,66 @@ const (
 	appendFails       = "appendFails"
 )
 
-// maxChangesExamined limits the changes around one topic's onset, because it is expensive to rebuild the settings around each.
+// maxChangesExamined limits the changes around one topic's onset that concern that topic or its producers.
 const maxChangesExamined = 20
 
-func (d *diagnosis) changesForProducers() []change {
-	return d.changesBetween(0, never, delta.AclCreated, delta.AclDeleted, delta.CredentialChanged, delta.QuotaChanged,
-		delta.ConfigChanged, delta.TopicRecreated, delta.TopicCreated)
+// writeChange is a change that can stop some producer. user is the principal of a credential or a quota, or "" if it applies to all.
+type writeChange struct {
+	change
+	user string
+}
+
+// changesForProducers returns them newest first.
+func (d *diagnosis) changesForProducers() (all []writeChange) {
+	for _, c := range d.surroundings.changes() {
+		switch {
+		case c.Acl != nil, c.Kind == delta.TopicCreated, c.Kind == delta.TopicRecreated:
+			all = append(all, writeChange{change: c})
+		case c.Kind == delta.ConfigChanged && writeSettings[c.Name] != nil:
+			all = append(all, writeChange{change: c})
+		case c.Kind == delta.CredentialChanged && c.New == "": // operators rewrite an unchanged password with a new salt
+			all = append(all, writeChange{c, "User:" + c.Resource})
+		case c.Kind == delta.QuotaChanged && c.Name == "producer_byte_rate":
+			all = append(all, writeChange{c, quotaUser(c)})
+		}
+	}
+	return all
+}
+
+func quotaUser(c change) string {
+	for _, part := range quotaEntity.FindAllStringSubmatch(c.Resource, -1) {
+		if name := unquoted(part[2]); part[1] == "user" && name != nil {
+			return "User:" + *name
+		}
+	}
+	return ""
+}
+
+// aclsAt returns the ACLs that applied to a topic at a time. Unlike settingsAt, it stays cheap if thousands of ACLs were deleted.
+func (d *diagnosis) aclsAt(topic string, at int64) *aclset.Set {
+	all := d.cluster.traffic
+	if all.acls != nil {
+		return all.acls.At(topic, at)
+	}
+	all.acls = new(aclset.TopicHistory)
+	for a := range d.surroundings.image.Acls().All() {
+		all.acls.Add(aclset.ACL(a), never)
+	}
+	for _, c := range all.changes {
+		switch {
+		case c.Acl == nil:
+		case c.Kind == delta.AclDeleted:
+			all.acls.Add(aclset.ACL(*c.Acl), c.at)
+		default:
+			all.acls.SetCreated(c.Acl.ID, c.at)
+		}
+	}
+	return all.acls.At(topic, at)
 }
 
 // findWriteCause returns the change in a period that accounts for a problem of the given kind, or else what the brokers' logs say.
 func (d *diagnosis) findWriteCause(s *traffic.Status, onset period, kind Kind) *writeCause {
-	changes := d.cluster.traffic.changes
-	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].at <= onset.until }):]
-	examined := 0
-	for _, c := range changes {
-		if c.at < onset.from || examined == maxChangesExamined {
-			break
-		}
-		if !mayAffectWrites(c, s.Topic) {
-			continue
-		}
-		examined++
+	for _, c := range d.changesAffecting(s.Topic, onset) {
 		if cause := d.effectOnWrites(c, s, kind); cause != nil {
 			cause.isRecorded, cause.place = true, inCluster
 			cause.evidence = joinSentences("That was "+ago(c.at)+", when the writes "+verbFor(kind)+".", cause.evidence)
@@ -74,6 +113,25 @@ func (d *diagnosis) findWriteCause(s *traffic.Status, onset period, kind Kind) *
 	return d.refusedWrites(s.Topic, onset.from)
 }
 
+// changesAffecting returns the newest changes in a period that concern a topic, or a user that may write it.
+func (d *diagnosis) changesAffecting(topic string, during period) (found []change) {
+	changes := d.cluster.traffic.changes
+	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].at <= during.until }):]
+	if len(changes) == 0 || changes[0].at < during.from {
+		return nil
+	}
+	writers := append(d.aclsAt(topic, during.from-1).Writers(topic), d.aclsAt(topic, during.until).Writers(topic)...)
+	for _, c := range changes {
+		if c.at < during.from || len(found) == maxChangesExamined {
+			break
+		}
+		if c.mayAffect(topic, writers) {
+			found = append(found, c.change)
+		}
+	}
+	return found
+}
+
 func verbFor(kind Kind) string {
 	if kind == topicSilent {
 		return "stopped"
@@ -81,18 +139,20 @@ func verbFor(kind Kind) string {
 	return "dropped"
 }
 
-func mayAffectWrites(c change, topic string) bool {
+func (c writeChange) mayAffect(topic string, writers []string) bool {
 	switch c.Kind {
 	case delta.AclCreated, delta.AclDeleted:
-		return c.Acl != nil && aclset.Of(aclset.ACL(*c.Acl)).Covers(aclset.Topic, topic)
+		return aclset.ACL(*c.Acl).AppliesToTopic(topic)
 	case delta.ConfigChanged:
-		return writeSettings[c.Name] != nil && (c.Topic == topic || isBrokerResource(c.Resource))
+		return c.Topic == topic || isBrokerResource(c.Resource)
 	case delta.TopicCreated, delta.TopicRecreated:
 		return c.Topic == topic
 	case delta.QuotaChanged:
-		return c.Name == "producer_byte_rate"
+		if isOpen := len(writers) == 0 || slices.Contains(writers, aclset.Everyone); isOpen || c.user == "" {
+			return true
+		}
 	}
-	return c.New == "" // operators rewrite an unchanged password with a new salt
+	return slices.Contains(writers, c.user)
 }
 
 func isBrokerResource(resource string) bool {
@@ -104,7 +164,7 @@ func (d *diagnosis) effectOnWrites(c change, s *traffic.Status, kind Kind) *writ
 	case delta.AclCreated, delta.AclDeleted:
 		return d.writeRevokedBy(c, s.Topic)
 	case delta.CredentialChanged:
-		return d.writerDeletedBy(c, s.Topic)
+		return describeDeletedWriter(c)
 	case delta.QuotaChanged:
 		return d.writerThrottledBy(c, s, kind)
 	case delta.ConfigChanged:
@@ -121,12 +181,12 @@ func (d *diagnosis) effectOnWrites(c change, s *traffic.Status, kind Kind) *writ
 
 // writeRevokedBy returns nil unless an ACL change took WRITE from a principal that had it. Kafka's authorizer checks every request.
 func (d *diagnosis) writeRevokedBy(c change, topic string) *writeCause {
-	before, after := d.surroundings.around(c)
+	before, after := d.aclsAt(topic, c.at-1), d.aclsAt(topic, c.at+second) // changes within a second are one replacement
 	host := strings.TrimPrefix(c.Acl.Host, "*")
 	// A topic without ACLs is open only with allow.everyone.if.no.acl.found, which was set if it was written without them.
-	wasOpen := !before.acls().Covers(aclset.Topic, topic)
-	may := func(s settings, principal string) bool {
-		decision := s.acls().Permits(principal, host, aclset.Write, aclset.Topic, topic)
+	wasOpen := !before.Covers(aclset.Topic, topic)
+	may := func(acls *aclset.Set, principal string) bool {
+		decision := acls.Permits(principal, host, aclset.Write, aclset.Topic, topic)
 		return decision == aclset.Allowed || decision == aclset.NoACL && wasOpen
 	}
 	principal := c.Acl.Principal
@@ -135,20 +195,20 @@ func (d *diagnosis) writeRevokedBy(c change, topic string) *writeCause {
 	}
 	candidates := []string{principal}
 	if principal == aclset.Everyone {
-		candidates = append(candidates, before.acls().Writers(topic)...)
+		candidates = append(candidates, before.Writers(topic)...)
 	}
 	lost := slices.IndexFunc(candidates, func(name string) bool { return may(before, name) && !may(after, name) })
 	if lost < 0 {
 		return nil
 	}
 	needed := permission{aclset.Write, aclset.Topic, topic}
-	cause := &writeCause{name: writeDenied, sharedID: c.Acl.Principal}
+	cause := &writeCause{name: writeDenied}
 	cause.clause, cause.fix, cause.command = describeLoss(needed, c, principal, "producers")
 	if denial := d.refusedWrites(topic, c.at-skewOfLogs); denial != nil && denial.name == writeDenied {
 		cause.evidence = denial.evidence
-		cause.isProven = principal == "" || principal == aclset.Everyone || denial.sharedID == principal
+		cause.isProven = principal == "" || principal == aclset.Everyone || denial.principal == principal
 	}
-	if may(d.surroundings.settingsAt(d.now), candidates[lost]) {
+	if may(d.aclsAt(topic, never-1), candidates[lost]) {
 		cause.clause, cause.command = "its producers stopped while "+needed.String()+" was revoked", kafkacmd.Command{}
 		cause.fix = "Access has been restored, so restart the producers that have stopped."
 	}
@@ -158,14 +218,11 @@ func (d *diagnosis) writeRevokedBy(c change, topic string) *writeCause {
 // skewOfLogs is how much earlier than the controller's clock a broker's may be.
 const skewOfLogs = 10 * second
 
-// writerDeletedBy returns nil unless an ACL allows the user of a deleted credential to write the topic. Open connections keep working
-// until they must authenticate again, so most such changes take effect too late to be found here.
-func (d *diagnosis) writerDeletedBy(c change, topic string) *writeCause {
-	if !slices.Contains(d.surroundings.settingsAt(c.at-1).acls().Writers(topic), "User:"+c.Resource) {
-		return nil
-	}
+// describeDeletedWriter describes the deleted credential of a user that may write the topic. Open connections keep working until they
+// must authenticate again, so most such changes take effect too late to be found here.
+func describeDeletedWriter(c change) *writeCause {
 	return &writeCause{
-		name: credentialRevoked, sharedID: c.Resource, clause: describeCredential(c), evidence: "An ACL allows that user to write the topic.",
+		name: credentialRevoked, clause: describeCredential(c), evidence: "An ACL allowed that user to write the topic.",
 		fix: "If that was unintended, create the credential again, and restart the producers that have stopped.",
 	}
 }
@@ -180,18 +237,12 @@ func (d *diagnosis) writerThrottledBy(c change, s *traffic.Status, kind Kind) *w
 	if !isLowered || kind == topicSilent && rate*float64(s.Silence())/second > batchSize {
 		return nil
 	}
-	writers := d.surroundings.settingsAt(c.at).acls().Writers(s.Topic)
 	var of []kafkacmd.Entity
 	for _, part := range quotaEntity.FindAllStringSubmatch(c.Resource, -1) {
-		name := unquoted(part[2])
-		isRestricted := len(writers) > 0 && !slices.Contains(writers, aclset.Everyone)
-		if part[1] == "user" && name != nil && isRestricted && !slices.Contains(writers, "User:"+*name) {
-			return nil
-		}
-		of = append(of, quotaEntityOf(part[1], name))
+		of = append(of, quotaEntityOf(part[1], unquoted(part[2])))
 	}
 	return &writeCause{
-		name: producerQuota, sharedID: c.Resource,
+		name:   producerQuota,
 		clause: fmt.Sprintf("the producer quota of %s was set to %s per second", humanize.Escape(c.Resource), humanize.Size(int64(rate))),
 		fix:    "If that was unintended, undo the change.", command: kafkacmd.SetConfig(c.Name, c.Old, of...),
 	}
@@ -204,7 +255,7 @@ var writeSettings = map[string]func(before, after string) bool{
 	"message.timestamp.before.max.ms": isLowered, "message.timestamp.after.max.ms": isLowered,
 	"message.timestamp.difference.max.ms": isLowered,
 	"min.insync.replicas":                 func(before, after string) bool { return after != "" && !isLowered(cmp.Or(before, "0"), after) },
-	"cleanup.policy": func(before, after string) bool { // a compacted topic rejects messages without a key
+	"cleanup.policy": func(before, after string) bool {
 		return strings.Contains(after, "compact") && !strings.Contains(before, "compact")
 	},
 }
@@ -221,9 +272,29 @@ func (d *diagnosis) writesRejectedBy(c change, topic string) *writeCause {
 	if !writeSettings[c.Name](before, after) || !d.canRejectWrites(c, topic, after) {
 		return nil
 	}
-	return &writeCause{
-		name: topicSetting, sharedID: c.Name, clause: humanize.Escape(c.Summary()), command: d.restoreConfig(c),
+	cause := &writeCause{
+		name: topicSetting, clause: humanize.Escape(c.Summary()), command: d.restoreConfig(c),
 		fix: "If that was unintended, restore the setting, and restart the producers that have stopped.",
+	}
+	if c.Name == "cleanup.policy" {
+		cause.evidence = "A compacted topic rejects messages without a key."
+	}
+	d.checkIsInForce(c, cause)
+	return cause
+}
+
+// checkIsInForce withdraws the command that undoes a quota or a setting if that has changed again, which the command would overwrite.
+func (d *diagnosis) checkIsInForce(c change, cause *writeCause) {
+	all := d.cluster.traffic
+	if all.lastChanged == nil {
+		all.lastChanged = make(map[[2]string]int64)
+		for _, other := range slices.Backward(all.changes) {
+			all.lastChanged[[2]string{other.Resource, other.Name}] = other.at
+		}
+	}
+	if at := all.lastChanged[[2]string{c.Resource, c.Name}]; at > c.at {
+		cause.command = kafkacmd.Command{}
+		cause.fix = c.Name + " was changed again " + ago(at) + ". Check its value, and restart the producers that have stopped."
 	}
 }
 
@@ -256,7 +327,7 @@ func (d *diagnosis) refusedWrites(topic string, since int64) *writeCause {
 		all := testimony.LogOf(witnesses).RefusedWrites
 		for i := range all {
 			r := &all[i]
-			isAtOnset := r.Topic == topic && r.Since >= since-togetherWithin && r.At >= since
+			isAtOnset := r.Topic == topic && r.Since >= since-TogetherWithin && r.At >= since
 			if isAtOnset && (last == nil || cmp.Or(cmp.Compare(r.At, last.At), strings.Compare(r.Principal, last.Principal)) > 0) {
 				last = r
 			}
@@ -268,7 +339,7 @@ func (d *diagnosis) refusedWrites(topic string, since int64) *writeCause {
 	case last.Principal != "":
 		principal := humanize.Name(last.Principal)
 		return &writeCause{
-			name: writeDenied, sharedID: last.Principal, place: inCluster,
+			name: writeDenied, principal: last.Principal, place: inCluster,
 			clause:   "the brokers deny " + principal + " WRITE on topic " + humanize.Name(topic),
 			evidence: "A broker last denied " + principal + " a write " + ago(last.At) + ".",
 			fix:      "If its producers should use that principal, allow it to write the topic. Otherwise, correct their credentials.",
@@ -287,17 +358,13 @@ func (d *diagnosis) refusedWrites(topic string, since int64) *writeCause {
 
 // lastDeletedWriter returns a sentence about the latest deleted credential of a user that may write the topic, or "".
 func (d *diagnosis) lastDeletedWriter(topic string, before int64) string {
-	examined := 0
-	for _, c := range d.cluster.traffic.changes {
-		if c.Kind != delta.CredentialChanged || c.New != "" || c.at > before {
+	for _, c := range d.changesAffecting(topic, period{before - dormantChange, before}) {
+		if c.Kind != delta.CredentialChanged {
 			continue
-		}
-		if examined++; c.at < before-dormantChange || examined > maxChangesExamined {
-			break
 		}
 		_, hasSHA256 := d.surroundings.image.Scram().Get(1, c.Resource)
 		_, hasSHA512 := d.surroundings.image.Scram().Get(2, c.Resource)
-		if !hasSHA256 && !hasSHA512 && d.writerDeletedBy(c, topic) != nil {
+		if !hasSHA256 && !hasSHA512 {
 			return ago(c.at) + ", " + describeCredential(c) + ", which stops its producers when they reconnect."
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/process/sorting"
@@ -15,8 +16,8 @@ import (
 // This file decides which topics have a problem with their traffic, and which of them have the same one.
 
 const (
-	// togetherWithin is how far apart the problems of two topics may begin to be one. One producer's topics stop within a deployment.
-	togetherWithin = 2 * minute
+	// TogetherWithin is how far apart the problems of two topics may begin to be one. One producer's topics stop within a deployment.
+	TogetherWithin = 2 * minute
 	// maxTrafficProblems limits the separate problems that get a finding without a request for their topic.
 	maxTrafficProblems = 100
 )
@@ -34,6 +35,8 @@ type trafficProblem struct {
 	// first is the topic that stands for those with the same problem, and together lists them all if that is this one.
 	first    *trafficProblem
 	together []string
+	// hasOtherRepairs is set if this topic stands for others that its repair command does not fix.
+	hasOtherRepairs bool
 	// sharing is equal for the topics that may have the same problem.
 	sharing string
 }
@@ -44,7 +47,11 @@ type trafficProblems struct {
 	// firsts lists one topic for each problem, most severe first.
 	firsts []*trafficProblem
 	// changes holds the changes that can affect producers, newest first.
-	changes []change
+	changes []writeChange
+	// acls is nil until aclsAt has collected them.
+	acls *aclset.TopicHistory
+	// lastChanged holds the time of the latest change by resource and setting. It is nil until checkIsInForce needs it.
+	lastChanged map[[2]string]int64
 	// consumers is nil until consumersOf has listed them.
 	consumers map[string][]string
 }
@@ -112,7 +119,7 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 	}
 	p.sharing = fmt.Sprint(p.kind, p.severity, p.settings.Ignore, p.settings.Labels)
 	if p.cause != nil {
-		p.sharing += p.cause.name + p.cause.sharedID
+		p.sharing += p.cause.name
 	}
 	return new(p)
 }
@@ -125,7 +132,7 @@ func (d *diagnosis) judgeShift(p *trafficProblem) bool {
 	case baseline.Dropped:
 		p.kind = trafficDropped
 		p.cause = d.findWriteCause(p.Status, period{shift.From, shift.Until}, trafficDropped)
-		isFallingSilent := p.Rate == 0
+		isFallingSilent := p.Rate == 0 || p.CutUntil != 0 && !shift.Lasts()
 		return !isFallingSilent && (shift.Lasts() || p.cause != nil && p.cause.isRecorded)
 	case baseline.Surged:
 		p.kind = trafficSurged
@@ -143,13 +150,14 @@ func combineProblems(all []*trafficProblem) (firsts []*trafficProblem) {
 	})
 	for len(all) > 0 {
 		n, first := 1, all[0]
-		for ; n < len(all) && all[n].sharing == first.sharing && all[n].since-all[0].since <= togetherWithin; n++ {
+		for ; n < len(all) && all[n].sharing == first.sharing && all[n].since-all[0].since <= TogetherWithin; n++ {
 			if byDueTime(all[n], first) < 0 {
 				first = all[n]
 			}
 		}
 		for _, p := range all[:n] {
 			p.first, first.together = first, append(first.together, p.Topic)
+			first.hasOtherRepairs = first.hasOtherRepairs || p.cause != nil && p.cause.command != first.cause.command
 		}
 		slices.Sort(first.together)
 		firsts, all = append(firsts, first), all[n:]

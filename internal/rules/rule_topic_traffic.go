@@ -136,7 +136,7 @@ func (d *diagnosis) checkPartitionsIdle() {
 	}
 	text := findingText{
 		Summary: p.subjectWith("has", "have") + " received messages in only some partitions for " + p.describeLasted(),
-		Impact: fmt.Sprintf("%s gets %s messages per second in %d of its %d partitions (%s), and usually in %d.", p.pronoun(),
+		Impact: fmt.Sprintf("%s gets %s messages per second in %d of its %d partitions (%s), instead of %d or more.", p.pronoun(),
 			wording.Rate(p.Rate), len(written), topic.NumPartitions(), somePartitions(partitions{p.Topic: written}), int(p.Shift.Usual)),
 		Remedy: "Check whether a release has changed its producers' keys or partitioner. More consumers would not help.",
 	}
@@ -205,8 +205,8 @@ func (p *trafficProblem) describeNormal() string {
 	case p.CutUntil == 0 || p.RateBefore < 0.1:
 		return "The longest usual pause of " + humanize.Name(p.Topic) + " is " + humanize.Seconds(p.LongestPause) + "."
 	}
-	text := p.pronoun() + " had been getting " + wording.Rate(p.RateBefore) + " per second."
-	if watched := p.since - p.WatchedSince; watched < week && p.severity != Critical {
+	text := p.pronoun() + " had been getting " + wording.Rate(p.RateBefore) + " messages per second."
+	if watched := p.since - p.WatchedSince; watched < week && p.cause == nil {
 		text += " kraftside had watched it for only " + humanize.Millis(roundForecast(watched)) + ", so this may be its schedule."
 	}
 	return text
@@ -256,6 +256,9 @@ func (d *diagnosis) describeWriteCause(p *trafficProblem, f *Finding, text *find
 	f.why.Add(shortanswer.Why, shortanswer.Essential, because)
 	f.why.Add(shortanswer.Why, shortanswer.Evidence, c.evidence)
 	text.Evidence, text.Detail, text.Remedy, text.Command = because, c.evidence, c.fix, c.command
+	if p.hasOtherRepairs {
+		text.Remedy += " The other topics need their own repair, which `kraftside explain --topic` shows."
+	}
 	f.Differential.Candidates = []rootcause.Candidate{{
 		Cause: c.name, Title: c.clause, Verdict: rootcause.Supported, IsProven: c.isProven,
 		Evidence: shortanswer.Ago(d.now).Finish(joinSentences(because, c.evidence)), Confirm: "Search the producers' logs for the error.",
@@ -265,7 +268,7 @@ func (d *diagnosis) describeWriteCause(p *trafficProblem, f *Finding, text *find
 // unseenWriteCauses leave no trace in Kafka.
 var unseenWriteCauses = []rootcause.Candidate{{
 	Cause: "producerStopped", Title: "a stopped or idle producer", Verdict: rootcause.CannotTell, IsSuspect: true,
-	Evidence: "Kafka has no record of producers.", Confirm: "Check the producers' pods, and their input.",
+	Evidence: "Kafka does not record when a producer stops.", Confirm: "Check the producers' pods, and their input.",
 }, {
 	Cause: "messageTooLarge", Title: "oversized messages", Verdict: rootcause.CannotTell, IsSuspect: true,
 	Evidence: "Kafka does not log an oversized message.", Confirm: "Search the producers' logs for RecordTooLargeException or MSG_SIZE_TOO_LARGE.",
@@ -282,7 +285,7 @@ func (d *diagnosis) describeUnknownWriteCause(p *trafficProblem, f *Finding, tex
 	case hint != "":
 		evidence = hint
 	case d.polledMetadata:
-		evidence = "Polled metadata does not show whether an ACL or a quota changed."
+		evidence = "Polled metadata does not show whether an ACL, a quota or a setting changed."
 	case p.CutUntil == 0 && p.kind == topicSilent: // no writes were arriving, so no change was compared with their end
 	case d.surroundings.knowsChanges(p.since - minute):
 		evidence = "No ACL, quota or setting that can stop its producers changed at that time."

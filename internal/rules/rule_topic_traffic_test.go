@@ -2,7 +2,11 @@ package rules
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/test/sampling"
 )
 
 const (
@@ -85,16 +90,25 @@ func TestTopicSilent(t *testing.T) {
 	warns, pages := []string{"warning topicSilent: topic payments"}, []string{"critical topicSilent: topic payments"}
 	denial := logsRefusal(testimony.RefusedWrite{Principal: "User:checkout"})
 	testClusterRule(t, topicSilent, clusterCases{
-		"the producer continues":                 {afterSteadyTraffic(later(0, revokeWrite)), nil},
-		"the producer has stopped":               {stoppedBy(), warns},
-		"its ACL was deleted":                    {stoppedBy(revokeWrite), pages},
-		"its ACL was deleted, as the log shows":  {then(stoppedBy(revokeWrite), denial), pages},
-		"its ACL was restored":                   {then(stoppedBy(revokeWrite), later(time.Minute, grantWrite)), pages},
-		"its ACL was replaced":                   {stoppedBy(revokeWrite, grantWrite), warns},
-		"a consumer's ACL was deleted":           {stoppedBy(revokeRead), warns},
-		"it was retired before its ACL":          {then(stoppedBy(), later(16*time.Second, revokeWrite)), warns},
-		"only the log shows a denial":            {then(stoppedBy(), denial), warns},
-		"max.message.bytes was lowered":          {stoppedBy(topicConfig("max.message.bytes", "1000")), pages},
+		"the producer continues":                {afterSteadyTraffic(later(0, revokeWrite)), nil},
+		"the producer has stopped":              {stoppedBy(), warns},
+		"its ACL was deleted":                   {stoppedBy(revokeWrite), pages},
+		"its ACL was deleted, as the log shows": {then(stoppedBy(revokeWrite), denial), pages},
+		"its ACL was restored":                  {then(stoppedBy(revokeWrite), later(time.Minute, grantWrite)), pages},
+		"its ACL was replaced":                  {stoppedBy(revokeWrite, grantWrite), warns},
+		"a consumer's ACL was deleted":          {stoppedBy(revokeRead), warns},
+		"it was retired before its ACL":         {then(stoppedBy(), later(16*time.Second, revokeWrite)), warns},
+		"only the log shows a denial":           {then(stoppedBy(), denial), warns},
+		"max.message.bytes was lowered":         {stoppedBy(topicConfig("max.message.bytes", "1000")), pages},
+		"max.message.bytes was restored": {
+			then(stoppedBy(topicConfig("max.message.bytes", "1000")), later(time.Minute, topicConfig("max.message.bytes", "2000000"))), pages,
+		},
+		"two topics lose their own ACLs": {func(c *testCluster) {
+			c.produce("refunds", 5)
+			c.Metadata(strings.NewReplacer("$70", "$72", `"pay"`, `"refunds"`, "checkout", "support").Replace(grantWrite))
+			stoppedBy(revokeWrite, `RemoveAccessControlEntryRecord {"id":"$72"}`)(c)
+			c.produce("refunds")
+		}, pages},
 		"max.message.bytes was raised":           {stoppedBy(topicConfig("max.message.bytes", "9000000")), warns},
 		"the retention was changed":              {stoppedBy(topicConfig("retention.ms", "1000")), warns},
 		"the topic became compacted":             {stoppedBy(topicConfig("cleanup.policy", "compact")), pages},
@@ -180,6 +194,84 @@ func TestPartitionsIdle(t *testing.T) {
 			c.pass(time.Hour)
 		}, nil},
 	})
+}
+
+// The window in which the writes stop looks like a drop, and may contain a later change.
+func TestRetiredProducerIsNeverBlamedOnItsACL(t *testing.T) {
+	for phase := time.Duration(0); phase < 2*time.Minute; phase += readingInterval {
+		c := newTestCluster(t)
+		afterSteadyTraffic(then(later(phase), writes(), later(time.Minute, revokeWrite)))(c)
+		for range 20 {
+			c.pass(readingInterval)
+			for _, f := range c.checker().CheckCluster().Findings {
+				require.Equal(t, "warning topicSilent: topic payments", outline(&f), phase)
+				require.Nil(t, f.Differential.Leading(), phase)
+			}
+		}
+	}
+}
+
+// Without keys, a producer fills one random partition for a while, and then another (KIP-794).
+func TestStickyPartitionerLeavesNoPartitionIdle(t *testing.T) {
+	c, r := newTestCluster(t), rand.New(rand.NewPCG(1, 0))
+	type sticky struct{ partitions, seconds, current int }
+	all := make(map[string]*sticky)
+	for _, partitions := range []int{2, 4, 12} {
+		for _, seconds := range []int{2, 4, 8, 15, 30, 60, 160, 600} {
+			name := fmt.Sprint("sticky-", partitions, "-", seconds)
+			all[name] = &sticky{partitions: partitions, seconds: seconds}
+			c.produce(name, make([]float64, partitions)...)
+		}
+	}
+	names, warnings := slices.Sorted(maps.Keys(all)), make(map[string]int64)
+	for now := 1; now <= sampling.Pick(14, 2)*24*3600; now++ {
+		for _, name := range names {
+			s := all[name]
+			if now%s.seconds == 0 {
+				s.current = r.IntN(s.partitions)
+			}
+			c.producers[name].ends[s.current] += 20
+		}
+		if now%int(readingInterval.Seconds()) != 0 {
+			continue
+		}
+		c.Wait(readingInterval)
+		c.readTraffic()
+		for _, s := range c.Traffic.Notable() {
+			if s.Shift.Lasts() {
+				warnings[fmt.Sprint(s.Topic, " at ", s.Shift.Since)]++
+			}
+		}
+	}
+	assert.Zero(t, len(warnings), "%.300s", fmt.Sprint(warnings))
+}
+
+func TestManyRevokedProducersAreOneProblem(t *testing.T) {
+	const topics = 300
+	c := newTestCluster(t)
+	for n := range topics {
+		name := fmt.Sprint("app-", n)
+		c.produce(name, 10)
+		c.Metadata(credential(name, 4096), fmt.Sprintf(`AccessControlEntryRecord {"id":%q,"resourceType":2,"resourceName":%q,"patternType":3,`+
+			`"principal":"User:%[2]s","host":"*","operation":4,"permissionType":3}`, c.producers[name].id, name))
+	}
+	c.pass(10 * time.Minute)
+	for some := range slices.Chunk(slices.Sorted(maps.Keys(c.producers)), 50) {
+		var records []string
+		for _, name := range some {
+			records = append(records, fmt.Sprintf(`RemoveAccessControlEntryRecord {"id":%q}`, c.producers[name].id),
+				fmt.Sprintf(`RemoveUserScramCredentialRecord {"name":%q,"mechanism":1}`, name))
+			c.produce(name)
+		}
+		c.Metadata(records...)
+	}
+	c.pass(4 * time.Minute)
+	checker := c.checker()
+	found := checker.CheckCluster().Findings
+	require.Equal(t, 1, len(found))
+	assert.Equal(t, Critical, found[0].Severity)
+	assert.Contains(t, found[0].Text.Summary, "and 299 more topics")
+	assert.Empty(t, checker.commonFacts().surroundings.settings, "each rebuilds all ACLs of the cluster")
 }
 
 func TestSilenceIsOneIncidentForItsTopics(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/process/config"
@@ -35,6 +36,7 @@ type world struct {
 	sent       map[notify.Key]notify.Alert // the firing alerts, if a test needs more than their keys
 	presumed   []notify.Alert
 	testimony  *testimony.Registry
+	traffic    *traffic.Registry
 	groupRules *grouprules.List
 	ceded      bool // another sidecar has taken over the groups
 }
@@ -69,7 +71,7 @@ func (w *world) ProgressOf(*notify.Alert) notify.Progress { return notify.Progre
 
 func (w *world) observe() *Observation {
 	v := new(*w.View())
-	v.Testimony = w.testimony
+	v.Testimony, v.Traffic = w.testimony, w.traffic
 	if w.ceded {
 		local := *v
 		local.Scope, local.NodeID = pipeline.Local, 1

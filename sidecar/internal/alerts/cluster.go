@@ -45,6 +45,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			}
 		}
 	}
+	o.continueTopicAlerts(all)
 	if !hasOutage && !ownproblem.HadOutage(o.view, o.now) {
 		all = append(all, o.blindnessAlerts()...)
 	}
@@ -168,17 +169,11 @@ func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify
 	switch severity, exists := o.clusterProblems[a.Key]; {
 	case exists && severity.Compare(findings.Severity(a.Severity)) <= 0:
 		return notify.Continues
-	case !o.seesAllProblems, a.Topic != "" && !o.seesTraffic(a.Topic):
+	case !o.seesAllProblems, a.Topic != "" && !o.seesTraffic(a.Subject):
 		return notify.Unknown
 	}
 	o.describeEnd(a)
 	return notify.Ended
-}
-
-// seesTraffic reports whether the absence of a finding about a topic shows that its problem has ended.
-func (o *Observation) seesTraffic(topic string) bool {
-	report, exists := o.checker.CheckSubject(subject.OfTopic(topic))
-	return !exists || len(report.Unchecked) == 0
 }
 
 // expectedReporter returns the broker that the authority rule prefers, among this sidecar's and those whose sidecars have responded.

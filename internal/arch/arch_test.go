@@ -299,6 +299,7 @@ var layers = map[string]layer{
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},
 	"test/sampling":                     {why: "shortens slow tests under go test -short", testing: true},
 	"test/kraftsidebin":                 {why: "builds the kraftside binary for tests that run it", testing: true},
+	"test/kafkatools":                   {why: "runs the printed command lines with Kafka's own tools", imports: []string{"*"}, testing: true},
 	"test/launch":                       {why: "runs sidecars as child processes of tests and benchmarks", imports: []string{"*"}, testing: true},
 	"test/groupmember":                  {why: "runs a franz-go group member in the test process", testing: true},
 	"test/realkafka":                    {why: "starts real Kafka brokers on loopback", imports: []string{"*"}, testing: true},

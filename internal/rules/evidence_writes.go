@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/facts/aclset"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
@@ -32,6 +33,8 @@ type writeCause struct {
 	isRecorded bool
 	// isProven is set if both agree.
 	isProven bool
+	// onlySlows is set for a quota that lets messages through every few minutes, which does not cut off the writes.
+	onlySlows bool
 }
 
 // These are the names of the causes.
@@ -103,14 +106,20 @@ func (d *diagnosis) aclsAt(topic string, at int64) *aclset.Set {
 
 // findWriteCause returns the change in a period that accounts for a problem of the given kind, or else what the brokers' logs say.
 func (d *diagnosis) findWriteCause(s *traffic.Status, onset period, kind Kind) *writeCause {
+	var slowing *writeCause
 	for _, c := range d.changesAffecting(s.Topic, onset) {
-		if cause := d.effectOnWrites(c, s, kind); cause != nil {
-			cause.isRecorded, cause.place = true, inCluster
-			cause.evidence = joinSentences("That was "+ago(c.at)+", when the writes "+verbFor(kind)+".", cause.evidence)
+		cause := d.effectOnWrites(c, s, kind)
+		if cause == nil {
+			continue
+		}
+		cause.isRecorded, cause.place = true, inCluster
+		cause.evidence = joinSentences("That was "+ago(c.at)+", when the writes "+verbFor(kind)+".", cause.evidence)
+		if !cause.onlySlows {
 			return cause
 		}
+		slowing = cmp.Or(slowing, cause)
 	}
-	return d.refusedWrites(s.Topic, onset.from)
+	return cmp.Or(slowing, d.refusedWrites(s.Topic, onset.from))
 }
 
 // changesAffecting returns the newest changes in a period that concern a topic, or a user that may write it.
@@ -227,25 +236,28 @@ func describeDeletedWriter(c change) *writeCause {
 	}
 }
 
-// writerThrottledBy returns nil unless a producer quota was lowered for a user that may write the topic. A throttled producer still
-// writes, so a quota explains a silence only if it allows less than one batch in that time.
+// writerThrottledBy returns nil unless a producer quota was lowered for a user that may write the topic. A broker accepts each request,
+// and then delays the next until the quota has covered it. A quota therefore explains a silence for as long as one request can take, and
+// cuts off the writes only if one batch takes longer than the shortest unusual silence.
 func (d *diagnosis) writerThrottledBy(c change, s *traffic.Status, kind Kind) *writeCause {
-	const batchSize = 16 << 10 // the default batch.size of the Java client
+	const batchSize, maxRequestSize = 16 << 10, 1 << 20 // the defaults of the Java client
 	rate, err := strconv.ParseFloat(c.New, 64)
 	old, hadNone := strconv.ParseFloat(c.Old, 64)
 	isLowered := err == nil && (hadNone != nil || rate < old)
-	if !isLowered || kind == topicSilent && rate*float64(s.Silence())/second > batchSize {
+	if !isLowered || kind == topicSilent && rate*float64(s.Silence())/second > maxRequestSize {
 		return nil
 	}
 	var of []kafkacmd.Entity
 	for _, part := range quotaEntity.FindAllStringSubmatch(c.Resource, -1) {
 		of = append(of, quotaEntityOf(part[1], unquoted(part[2])))
 	}
-	return &writeCause{
-		name:   producerQuota,
+	cause := &writeCause{
+		name: producerQuota, onlySlows: rate*baseline.MinSilence/second > batchSize,
 		clause: fmt.Sprintf("the producer quota of %s was set to %s per second", humanize.Escape(c.Resource), humanize.Size(int64(rate))),
 		fix:    "If that was unintended, undo the change.", command: kafkacmd.SetConfig(c.Name, c.Old, of...),
 	}
+	d.checkIsInForce(c, cause)
+	return cause
 }
 
 // writeSettings holds, for each setting with which a broker rejects messages, whether a change makes it stricter. An empty value is

@@ -106,7 +106,7 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 	}
 	objective := p.settings.MaxSilence.Milliseconds()
 	switch {
-	case p.cause != nil && p.cause.isRecorded:
+	case p.cause != nil && p.cause.isRecorded && !p.cause.onlySlows:
 		p.severity, p.dueAt = Critical, p.since
 	case objective > 0 && s.Silence() >= objective:
 		p.severity, p.dueAt = Critical, p.since+objective

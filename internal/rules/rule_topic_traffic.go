@@ -86,7 +86,7 @@ func (d *diagnosis) checkTopicSilent() {
 	if p == nil {
 		return
 	}
-	silence := measure.Exact(p.Silence())
+	silence := measure.Exact(p.ReadAt - p.since)
 	if p.WrittenAt == 0 || p.WasBlocked {
 		silence = measure.AtLeast(p.Silence())
 	}
@@ -222,10 +222,13 @@ func (d *diagnosis) addTrafficFinding(p *trafficProblem, f Finding, text finding
 		d.describeWriteCause(p, &f, &text)
 	}
 	if p.isShared() {
-		together := humanize.And(humanize.Limit(humanize.Names(p.together), humanize.MaxListed))
-		text.Detail = joinSentences("It began together in "+together+", which may share a producer.", text.Detail)
-		if f.why != nil && p.cause == nil {
-			f.why.Add(shortanswer.Why, shortanswer.Evidence, "It began together in "+together+", which may share a producer.")
+		together := "It began together in " + humanize.And(humanize.Limit(humanize.Names(p.together), humanize.MaxListed))
+		if p.cause == nil {
+			together += ", which may share a producer"
+		}
+		text.Detail = joinSentences(text.Detail, together+".")
+		if f.why != nil {
+			f.why.Add(shortanswer.Why, shortanswer.Evidence, together+".")
 		}
 	}
 	if !d.skipsCauses && p.kind != partitionsIdle {

@@ -115,6 +115,8 @@ func TestTopicSilent(t *testing.T) {
 		"min.insync.replicas exceeds the copies": {stoppedBy(topicConfig("min.insync.replicas", "4")), pages},
 		"min.insync.replicas is met":             {stoppedBy(topicConfig("min.insync.replicas", "3")), warns},
 		"a quota allows nothing":                 {stoppedBy(producerQuotaOf("checkout", 1)), pages},
+		"a quota allows little":                  {stoppedBy(producerQuotaOf("checkout", 200)), warns},
+		"a quota comes with a denial":            {stoppedBy(producerQuotaOf("checkout", 200), revokeWrite), pages},
 		"a quota allows much":                    {stoppedBy(producerQuotaOf("checkout", 1<<20)), warns},
 		"its credential was deleted":             {stoppedBy(`RemoveUserScramCredentialRecord {"name":"checkout","mechanism":1}`), pages},
 		"its credential was deleted earlier": {afterSteadyTraffic(func(c *testCluster) {
@@ -194,6 +196,22 @@ func TestPartitionsIdle(t *testing.T) {
 			c.pass(time.Hour)
 		}, nil},
 	})
+}
+
+func TestSteadyTopicIsReportedWithinThreeMinutes(t *testing.T) {
+	for phase := time.Second; phase < readingInterval; phase += 4 * time.Second {
+		c := newTestCluster(t)
+		c.produce("payments", 20)
+		c.pass(10 * time.Minute)
+		c.write(phase)
+		c.produce("payments")
+		c.write(readingInterval - phase)
+		c.readTraffic()
+		c.pass(2 * time.Minute)
+		assert.Empty(t, c.outlines(subject.OfTopic("payments")), phase)
+		c.pass(30 * time.Second)
+		assert.Equal(t, []string{"warning topicSilent: topic payments"}, c.outlines(subject.OfTopic("payments")), phase)
+	}
 }
 
 // The window in which the writes stop looks like a drop, and may contain a later change.

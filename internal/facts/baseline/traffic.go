@@ -7,8 +7,9 @@ import (
 // This file learns when a topic is written, and decides whether a silence is unusual. traffic_rates.go does the same for its rate.
 
 const (
-	// MinSilence is the shortest silence that is unusual. It leaves time for a deployment that replaces all producers together.
-	MinSilence = 3 * minute
+	// MinSilence is the shortest silence that is unusual. It leaves two minutes for a deployment that replaces all producers together.
+	// It is measured between readings, which adds up to two of their intervals, and a silence must still be reported within 3 minutes.
+	MinSilence = 2*minute + 20*second
 	// minInterruption is the shortest silence that a recorded change can explain. It outlasts replica.lag.time.max.ms, for which a
 	// frozen follower holds the high watermark.
 	minInterruption = 45 * second

@@ -34,7 +34,8 @@ type writeCase struct {
 	undo action
 	// isPermanent is set if the writes never resume.
 	isPermanent bool
-	// want is the answer of an observer that may read ACLs, quotas and topic configs, and wantPolling of one that may not.
+	// want is the answer of an observer that reads the metadata log. wantPolling is for the two lower levels, which poll the metadata,
+	// and so have no record of when an ACL, a quota or a setting changed.
 	want, wantPolling answer
 }
 

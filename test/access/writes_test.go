@@ -185,7 +185,7 @@ func (w *writeTrial) checkAnswers(t *testing.T) {
 }
 
 func (o *observer) expects(c *writeCase) answer {
-	if o.name == polling {
+	if o.name == offsetsTopic || o.name == polling {
 		return c.wantPolling
 	}
 	return c.want

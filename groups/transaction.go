@@ -8,7 +8,6 @@ import (
 	"unique"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/process/sorting"
 )
 
 // A transaction is identified by its producer ID alone, because its end marker may have a different producer epoch than
@@ -150,7 +149,7 @@ func (s *Shard) removePending(g *group, k offsetKey) {
 // appendSorted appends the transaction's keys in sorted order, so that effects are deterministic.
 func (tx transaction) appendSorted(keys []pendingKey) []pendingKey {
 	keys = slices.AppendSeq(keys, maps.Keys(tx))
-	sorting.Func(keys, func(a, b pendingKey) int {
+	slices.SortFunc(keys, func(a, b pendingKey) int {
 		if a.group == b.group && a.topic == b.topic {
 			return cmp.Compare(a.partition, b.partition)
 		}

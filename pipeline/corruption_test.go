@@ -128,13 +128,14 @@ func TestCorruptRows(t *testing.T) {
 	}
 	t.Log(reported)
 	for family := range families {
-		if family == "Tbaseline" || family == "Tlearned-since" {
+		isLearned := family == "Tbaseline" || family == "Tlearned-since" || family == "Tstorms"
+		if isLearned {
 			require.Zero(t, reported[family], "%s: a baseline is learned again, and must not cost the history", family)
 		} else {
 			require.Positive(t, reported[family], "%s: the pipeline reads every kind of row", family)
 		}
 	}
-	require.Equal(t, 21, len(families), "the row kinds in store/FORMAT.md, except the group hashes of earlier versions")
+	require.Equal(t, 22, len(families), "the row kinds in store/FORMAT.md, except the group hashes of earlier versions")
 }
 
 // setRow writes a row. It returns false if an identical row already exists.

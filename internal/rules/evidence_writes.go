@@ -60,7 +60,7 @@ type writeChange struct {
 func (d *diagnosis) changesForProducers() (all []writeChange) {
 	for _, c := range d.surroundings.changes() {
 		switch {
-		case c.Acl != nil, c.Kind == delta.TopicCreated, c.Kind == delta.TopicRecreated:
+		case c.Acl != nil, c.Kind == delta.TopicCreated, c.Kind == delta.TopicDeleted, c.Kind == delta.TopicRecreated:
 			all = append(all, writeChange{change: c})
 		case c.Kind == delta.ConfigChanged && writeSettings[c.Name] != nil:
 			all = append(all, writeChange{change: c})
@@ -154,7 +154,7 @@ func (c writeChange) mayAffect(topic string, writers []string) bool {
 		return aclset.ACL(*c.Acl).AppliesToTopic(topic)
 	case delta.ConfigChanged:
 		return c.Topic == topic || isBrokerResource(c.Resource)
-	case delta.TopicCreated, delta.TopicRecreated:
+	case delta.TopicCreated, delta.TopicDeleted, delta.TopicRecreated:
 		return c.Topic == topic
 	case delta.QuotaChanged:
 		if isOpen := len(writers) == 0 || slices.Contains(writers, aclset.Everyone); isOpen || c.user == "" {

@@ -324,3 +324,27 @@ func TestSilenceIsOneIncidentForItsTopics(t *testing.T) {
 	require.Len(t, all, 1)
 	assert.Equal(t, incident.Recovered, all[0].Outcome)
 }
+
+// The messages between the last reading and the deletion are never read, so the writes seem to stop before it.
+func TestRecreatedTopicPagesWheneverItWasDeleted(t *testing.T) {
+	recreated := func(afterReading, absence time.Duration, before func(*testCluster)) []string {
+		c := newTestCluster(t)
+		c.produce("payments", 20)
+		c.pass(10 * time.Minute)
+		before(c)
+		c.write(afterReading)
+		c.Metadata(`RemoveTopicRecord {"topicId":"$20"}`)
+		c.producers["payments"] = &producer{id: "$30", ends: make([]float64, 1)}
+		c.pass(absence)
+		c.createWrittenTopic("payments")
+		c.pass(3 * time.Minute)
+		return c.outlines(subject.OfTopic("payments"))
+	}
+	for _, absence := range []time.Duration{0, 2 * time.Minute} {
+		for phase := time.Second; phase < readingInterval; phase += 4 * time.Second {
+			assert.Equal(t, []string{"critical topicSilent: topic payments"}, recreated(phase, absence, then()), "%v %v", phase, absence)
+			retired := then(writes(), later(readingInterval))
+			assert.Equal(t, []string{"warning topicSilent: topic payments"}, recreated(phase, absence, retired), "%v %v", phase, absence)
+		}
+	}
+}

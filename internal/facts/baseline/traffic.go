@@ -41,6 +41,8 @@ type Traffic struct {
 	// time since the last write.
 	BlockedFrom int64 `cbor:"15,keyasint,omitempty"`
 	BlockedAt   int64 `cbor:"7,keyasint,omitempty"`
+	// DeletedBy is when the topic was last found deleted while writes were arriving, or 0.
+	DeletedBy int64 `cbor:"16,keyasint,omitempty"`
 	// Smoothed is the messages per second over about a window, and RateBefore its value before WrittenAt.
 	Smoothed   float32 `cbor:"8,keyasint,omitempty"`
 	RateBefore float32 `cbor:"9,keyasint,omitempty"`
@@ -101,6 +103,14 @@ func (t *Traffic) Block(at int64) {
 	t.BlockedAt = at
 	t.Rates.Skip()
 	t.Rates.Shift = Shift{}
+}
+
+// Delete records that the topic was deleted between the last reading and a time. No reading shows the messages of that period, so
+// writes that were still arriving at the last reading count as cut off by the deletion.
+func (t *Traffic) Delete(by int64) {
+	if t.StopUntil == t.ReadAt {
+		t.DeletedBy = by
+	}
 }
 
 func (t *Traffic) smooth(elapsed, messages int64) {
@@ -179,7 +189,7 @@ func (t *Traffic) Interruption() (from, until int64, isInterrupted bool) {
 	if !wasArriving || !isDated || !hasStopped {
 		return 0, 0, false
 	}
-	return t.StopFrom - skew, t.StopUntil + pause + skew, true
+	return t.StopFrom - skew, max(t.StopUntil+pause, t.DeletedBy) + skew, true
 }
 
 func (t *Traffic) isUnusual() bool {

@@ -93,7 +93,7 @@ func (r *Registry) Add(topics *image.TopicsImage, leader kafka.NodeID, w *Waterm
 		if !exists {
 			continue
 		}
-		t := r.entry(described)
+		t := r.entry(described, now)
 		if t == nil {
 			continue
 		}
@@ -111,7 +111,7 @@ func (r *Registry) Add(topics *image.TopicsImage, leader kafka.NodeID, w *Waterm
 }
 
 // entry returns the state of a topic with room for all its partitions, or nil if that exceeds the limits.
-func (r *Registry) entry(described image.Topic) *topic {
+func (r *Registry) entry(described image.Topic, now int64) *topic {
 	t := r.topics[described.Name()]
 	if t == nil {
 		if len(r.topics) >= maxTopics {
@@ -121,8 +121,8 @@ func (r *Registry) entry(described image.Topic) *topic {
 		r.topics[strings.Clone(described.Name())] = t
 	}
 	if t.ID != described.ID() { // its offsets start over, and its producers are expected to continue
-		r.partitions -= len(t.ends)
-		t.ID, t.Sum, t.ends, t.writtenAt = described.ID(), 0, nil, nil
+		r.dropPartitions(t, now)
+		t.ID, t.Sum = described.ID(), 0
 	}
 	added := described.NumPartitions() - len(t.ends)
 	if added <= 0 {
@@ -226,12 +226,20 @@ func (t *topic) learn(spread func(int64) int32) {
 const keptAfterDeletion = 15 * minute
 
 func (r *Registry) forget(name string, t *topic, now int64) {
-	r.partitions -= len(t.ends)
-	t.ends, t.writtenAt, t.numRead = nil, nil, 0
+	r.dropPartitions(t, now)
 	if t.Baseline.WrittenAt == 0 || now-t.Baseline.ReadAt >= keptAfterDeletion {
 		delete(r.topics, name)
 		r.deleted = append(r.deleted, name)
 	}
+}
+
+// dropPartitions discards the readings of a topic that has been deleted.
+func (r *Registry) dropPartitions(t *topic, now int64) {
+	if t.ends != nil && now-t.Baseline.ReadAt <= r.maxAge {
+		t.Baseline.Delete(now)
+	}
+	r.partitions -= len(t.ends)
+	t.ends, t.writtenAt, t.numRead = nil, nil, 0
 }
 
 // toSeconds rounds a time up to Unix seconds.

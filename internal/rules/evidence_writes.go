@@ -382,3 +382,28 @@ func (d *diagnosis) lastDeletedWriter(topic string, before int64) string {
 	}
 	return ""
 }
+
+// lastTransactionalChange returns a sentence about the latest ACL change that may have taken a transactional ID from a user that may
+// write the topic, or "". No record says which IDs a topic's producers use, so it is only a hint.
+func (d *diagnosis) lastTransactionalChange(topic string, around int64) string {
+	changes := d.cluster.traffic.changes
+	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].at <= around+TogetherWithin }):]
+	var writers []string
+	for _, c := range changes {
+		if c.at < around-TogetherWithin {
+			break
+		}
+		if c.Acl == nil || c.Acl.ResourceType != aclset.TransactionalID {
+			continue
+		}
+		if writers == nil {
+			writers = append(d.aclsAt(topic, around).Writers(topic), aclset.Everyone)
+		}
+		isTaken := (c.Kind == delta.AclDeleted) != (c.Acl.PermissionType == aclset.Deny)
+		if isTaken && slices.Contains(writers, c.Acl.Principal) {
+			return ago(c.at) + ", " + humanize.Name(c.Acl.Principal) + " lost a permission on transactional ID " +
+				humanize.Name(c.Acl.ResourceName) + ", which can stop its producers."
+		}
+	}
+	return ""
+}

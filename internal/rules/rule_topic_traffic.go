@@ -282,7 +282,7 @@ func (d *diagnosis) describeUnknownWriteCause(p *trafficProblem, f *Finding, tex
 	f.why.Add(shortanswer.Suspect, shortanswer.BestGuess, unseenWriteCauses[0].Title)
 	f.why.Add(shortanswer.Suspect, shortanswer.OtherGuess, unseenWriteCauses[1].Title)
 	var evidence string
-	switch hint := d.lastDeletedWriter(p.Topic, p.since); {
+	switch hint := cmp.Or(d.lastTransactionalChange(p.Topic, p.since), d.lastDeletedWriter(p.Topic, p.since)); {
 	case p.WasBlocked:
 		evidence = "The writes stopped during an outage of its partitions, which ended " + ago(p.SilentSince) + "."
 	case hint != "":

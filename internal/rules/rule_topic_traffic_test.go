@@ -103,6 +103,10 @@ func TestTopicSilent(t *testing.T) {
 		"max.message.bytes was restored": {
 			then(stoppedBy(topicConfig("max.message.bytes", "1000")), later(time.Minute, topicConfig("max.message.bytes", "2000000"))), pages,
 		},
+		"its transactional ID lost its ACL": {then(
+			later(0, strings.NewReplacer("$70", "$73", `"resourceType":2`, `"resourceType":5`).Replace(grantWrite)),
+			stoppedBy(`RemoveAccessControlEntryRecord {"id":"$73"}`),
+		), warns},
 		"two topics lose their own ACLs": {func(c *testCluster) {
 			c.produce("refunds", 5)
 			c.Metadata(strings.NewReplacer("$70", "$72", `"pay"`, `"refunds"`, "checkout", "support").Replace(grantWrite))

@@ -20,10 +20,11 @@ type ACL struct {
 	PermissionType int8
 }
 
-// These are the codes of Kafka's ResourceType that consumers need.
+// These are the codes of Kafka's ResourceType that consumers and producers need.
 const (
-	Topic int8 = 2
-	Group int8 = 3
+	Topic           int8 = 2
+	Group           int8 = 3
+	TransactionalID int8 = 5
 )
 
 // These are the codes of Kafka's AclOperation that imply others, or are implied, and the highest known code.

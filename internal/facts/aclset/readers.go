@@ -81,7 +81,7 @@ func OperationName(op int8) string {
 
 // ResourceName returns the name of a resource type that a consumer or its producer uses.
 func ResourceName(kind int8) string {
-	return map[int8]string{Topic: "topic", Group: "group", 4: "cluster", 5: "transactional-id"}[kind]
+	return map[int8]string{Topic: "topic", Group: "group", 4: "cluster", TransactionalID: "transactional-id"}[kind]
 }
 
 // Covers reports whether the set has any ACL for a resource.

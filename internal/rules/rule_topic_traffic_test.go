@@ -352,3 +352,20 @@ func TestRecreatedTopicPagesWheneverItWasDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestObjectiveAppliesToAllButKafkasOwnTopics(t *testing.T) {
+	c := newTestCluster(t)
+	c.GroupRules = grouprules.NewWithTopics(nil, []grouprules.Rule{{Match: regexp.MustCompile("^__[dt]"), MaxSilence: new(time.Minute)}})
+	names := []string{"__transaction_state", "__debezium-heartbeat.shop", "__CruiseControlMetrics"}
+	for _, name := range names {
+		c.produce(name, 20)
+	}
+	c.pass(10 * time.Minute)
+	for _, name := range names {
+		c.produce(name)
+	}
+	c.pass(5 * time.Minute)
+	assert.Empty(t, c.outlines(subject.OfTopic(names[0])))
+	assert.Equal(t, []string{"critical topicSilent: topic " + names[1]}, c.outlines(subject.OfTopic(names[1])))
+	assert.Empty(t, c.outlines(subject.OfTopic(names[2])))
+}

@@ -1,9 +1,11 @@
 package traffic
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 // Problem says why a topic's traffic is not known. It completes a sentence.
@@ -82,10 +84,14 @@ func (r *Registry) Notable() []Status {
 	return r.notable
 }
 
-// mayHaveProblem is false for Kafka's internal topics, whose traffic follows the clients'.
+// kafkaTopics lists the internal topics that the brokers write. Their traffic follows the clients'.
+var kafkaTopics = []string{kafka.OffsetsTopic, kafka.TransactionsTopic, "__share_group_state", "__remote_log_metadata"}
+
+// mayHaveProblem is false for Kafka's internal topics. Any other topic whose name starts with __ is checked only if it has an objective.
 func (t *topic) mayHaveProblem(name string, maxSilence func(string) int64) bool {
 	b := &t.Baseline
-	if b.WatchedSince == 0 || strings.HasPrefix(name, "__") {
+	isInternal := strings.HasPrefix(name, "__") && (slices.Contains(kafkaTopics, name) || maxSilence(name) == 0)
+	if b.WatchedSince == 0 || isInternal {
 		return false
 	}
 	_, _, isInterrupted := b.Interruption()

@@ -129,3 +129,25 @@ func FuzzUntrustedInput(f *testing.F) {
 		require.Equal(t, "orders", s.Topic)
 	})
 }
+
+func TestRestartDoesNotMakeAllPartitionsIdle(t *testing.T) {
+	w := newWatched(t)
+	writeFirst := func(d time.Duration) {
+		for range d / (15 * time.Second) {
+			w.ends[0] += 300
+			w.run(15*time.Second, 0)
+		}
+	}
+	w.run(time.Hour, 10)
+	writeFirst(10 * time.Minute)
+	require.Equal(t, []int32{1}, w.Of("orders").Idle)
+
+	w.restart(t, w.rows(true))
+	writeFirst(15 * time.Second)
+	first := w.Of("orders")
+	assert.Equal(t, traffic.NotRead, first.Problem(w.Now().UnixMilli()))
+	writeFirst(15 * time.Second)
+	second := w.Of("orders")
+	assert.Empty(t, second.Problem(w.Now().UnixMilli()))
+	assert.Equal(t, []int32{1}, second.Idle)
+}

@@ -119,6 +119,9 @@ func (t *topic) status(name string, maxAge int64) Status {
 	s.CutFrom, s.CutUntil, _ = b.Interruption()
 	if s.Shift.Kind == baseline.Narrowed {
 		s.Idle = t.idleSince(b.Rates.Pending.Start)
+		if len(s.Idle) == len(t.ends) { // after a restart, it takes two readings to show which partitions are written
+			s.validUntil = 0
+		}
 	}
 	return s
 }

@@ -297,8 +297,12 @@ func (c *Config) Rules() Rules { return Rules{c.Groups.Rules, c.Topics.Rules} }
 // RuleHints describes the valid rules that probably do not do what their author meant.
 func (c *Config) RuleHints() []string {
 	hints := append(groupRules.hints(c.Groups.Rules), topicRules.hints(c.Topics.Rules)...)
-	if len(c.Topics.Rules) > 0 && !c.Topics.Traffic {
+	switch {
+	case len(c.Topics.Rules) == 0:
+	case !c.Topics.Traffic:
 		hints = append(hints, "topics.rules has no effect, because topics.traffic is false")
+	case c.Lag.Source == LagNone:
+		hints = append(hints, "topics.rules has no effect, because lag.source is none")
 	}
 	return hints
 }

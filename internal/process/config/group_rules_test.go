@@ -115,6 +115,10 @@ func TestTopicRules(t *testing.T) {
 	require.Len(t, c.RuleHints(), 2)
 	require.Contains(t, c.RuleHints()[0], "topics.rules: rule 1 (pay*): match is a regular expression")
 
+	c, err = load(t, "topics: {rules: [{match: pay, max-silence: 5m}]}", nil, "--kafka.bootstrap=a:1", "--lag.source=none")
+	require.NoError(t, err)
+	require.Equal(t, []string{"topics.rules has no effect, because lag.source is none"}, c.RuleHints())
+
 	for rule, want := range map[string]string{
 		"{match: a, max-lag: 5m}":        "unknown key max-lag",
 		"{match: a, max-silence: 5ms}":   `max-silence is "5ms"; expected at least 1s`,

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/connection/inflight"
 	"github.com/kraftside/kraftside/internal/connection/refusal"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
@@ -29,6 +30,7 @@ const (
 // leader reads the partitions that one broker leads. All callers share a reading for a third of the interval, so the load on the
 // broker does not grow with the number of sidecars.
 type leader struct {
+	id     kafka.NodeID
 	reader logends.Reader
 
 	deniedAt map[string]time.Time // belongs to the reading that is under way
@@ -76,7 +78,7 @@ func (l *leader) read(ctx context.Context, v *pipeline.View, partitions func() [
 		return traffic.Watermarks{}
 	}
 	r.panics.Repanic()
-	if v.Scope == pipeline.All { // no peer will ask for it
+	if l.id != v.NodeID { // no peer will ask for it
 		l.forget()
 	}
 	return traffic.Watermarks{Age: time.Since(r.oldest).Milliseconds(), Topics: r.topics}

@@ -156,7 +156,7 @@ func (w *Watcher) leader(id kafka.NodeID) *leader {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.leaders[id] == nil {
-		w.leaders[id] = &leader{reader: w.NewReader(id), deniedAt: make(map[string]time.Time)}
+		w.leaders[id] = &leader{id: id, reader: w.NewReader(id), deniedAt: make(map[string]time.Time)}
 	}
 	return w.leaders[id]
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/rowvalue"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/lag/logends"
@@ -161,6 +162,21 @@ func TestSidecarsShareOneReadingPerBroker(t *testing.T) {
 			assert.Len(t, watcher.Registry.Notable(), 2, "sidecar %d", id)
 			assert.True(t, watcher.Registry.Of(firstTopic).IsUnusual, "sidecar %d", id)
 		}
+	})
+}
+
+func TestSidecarOfAllGroupsSharesItsBrokersReading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, 1, 1)
+		watcher, c := w.add(1)
+		v := *c.View()
+		v.Scope = pipeline.All
+		watcher.View = func() *pipeline.View { return &v }
+		for range 10 {
+			_, err := w.askPeer(t.Context(), 1, rowvalue.Encode(request{}))
+			require.NoError(t, err)
+		}
+		assert.Equal(t, 1, w.requests[1])
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/facts/aclset"
@@ -313,8 +314,11 @@ func (d *diagnosis) checkIsInForce(c change, cause *writeCause) {
 // defaultMessageBytes is the default of message.max.bytes.
 const defaultMessageBytes = 1048588
 
-// canRejectWrites excludes the values that reject nothing that the default accepts, and a minimum ISR that the topic has.
+// canRejectWrites excludes a default that the topic overrides, a size limit that was not lowered, and a minimum ISR that the topic has.
 func (d *diagnosis) canRejectWrites(c change, topic, value string) bool {
+	if c.Topic == "" && d.overrides(topic, c.Name) {
+		return false
+	}
 	limit, err := strconv.ParseInt(value, 10, 64)
 	switch c.Name {
 	case "min.insync.replicas": // older brokers reject writes even if it exceeds the number of replicas
@@ -326,9 +330,25 @@ func (d *diagnosis) canRejectWrites(c change, topic, value string) bool {
 		}
 		return false
 	case "max.message.bytes", "message.max.bytes", "segment.bytes":
-		return c.Old != "" && c.Name != "segment.bytes" || err == nil && limit < defaultMessageBytes
+		if err != nil {
+			limit = defaultMessageBytes
+		}
+		old, err := strconv.ParseInt(*cmp.Or(unquoted(c.Old), new(string)), 10, 64)
+		if err != nil || c.Name == "segment.bytes" {
+			old = defaultMessageBytes
+		}
+		return limit < old
 	}
 	return value != ""
+}
+
+// overrides reports whether a topic has its own value for a setting of the brokers.
+func (d *diagnosis) overrides(topic, setting string) bool {
+	if setting == "message.max.bytes" {
+		setting = "max.message.bytes"
+	}
+	_, isSet := d.surroundings.image.Configs().Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, setting)
+	return isSet
 }
 
 // refusedWrites returns what the brokers have logged about a topic's produce requests since a time, or nil. Only a refusal that lasts

@@ -27,6 +27,10 @@ const (
 		`"principal":"User:ledger","host":"*","operation":3,"permissionType":3}`
 	revokeWrite = `RemoveAccessControlEntryRecord {"id":"$70"}`
 	revokeRead  = `RemoveAccessControlEntryRecord {"id":"$71"}`
+
+	lowerBrokerLimit = `ConfigRecord {"resourceType":4,"resourceName":"","name":"message.max.bytes","value":"1000"}`
+	loseLeader       = `PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":-1}`
+	regainLeader     = `PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":1}`
 )
 
 func topicConfig(name, value string) string {
@@ -113,6 +117,20 @@ func TestTopicSilent(t *testing.T) {
 			stoppedBy(revokeWrite, `RemoveAccessControlEntryRecord {"id":"$72"}`)(c)
 			c.produce("refunds")
 		}, pages},
+		"a low max.message.bytes was removed": {then(
+			later(0, topicConfig("max.message.bytes", "1000")),
+			stoppedBy(`ConfigRecord {"resourceType":2,"resourceName":"payments","name":"max.message.bytes","value":null}`),
+		), warns},
+		"the brokers' limit was lowered":  {stoppedBy(lowerBrokerLimit), pages},
+		"it overrides the brokers' limit": {then(later(0, topicConfig("max.message.bytes", "2000000")), stoppedBy(lowerBrokerLimit)), warns},
+		"its last transaction times out": {then(stoppedBy(revokeWrite), later(time.Minute), func(c *testCluster) {
+			c.producers["payments"].ends[0]++
+			c.producers["payments"].ends[2]++
+		}), pages},
+		"it misses its objective across two outages": {then(
+			withTopicRule(grouprules.Rule{MaxSilence: new(20 * time.Minute)}),
+			stoppedBy(loseLeader), later(time.Minute, regainLeader), later(30*time.Minute, loseLeader), later(time.Minute, regainLeader),
+		), pages},
 		"max.message.bytes was raised":           {stoppedBy(topicConfig("max.message.bytes", "9000000")), warns},
 		"the retention was changed":              {stoppedBy(topicConfig("retention.ms", "1000")), warns},
 		"the topic became compacted":             {stoppedBy(topicConfig("cleanup.policy", "compact")), pages},
@@ -152,11 +170,11 @@ func TestTopicSilent(t *testing.T) {
 			c.pass(time.Hour)
 			c.produce("clicks")
 		}, []string{"warning topicSilent: topic payments", "warning topicSilent: topic clicks"}},
-		"a partition is offline": {stoppedBy(revokeWrite, `PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":-1}`),
+		"a partition is offline": {stoppedBy(revokeWrite, loseLeader),
 			[]string{"critical offlinePartitions: the cluster"}},
 		"the producer has not survived an outage": {then(
-			stoppedBy(`PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":-1}`),
-			later(10*time.Minute, `PartitionChangeRecord {"topicId":"$20","partitionId":0,"leader":1}`),
+			stoppedBy(loseLeader),
+			later(10*time.Minute, regainLeader),
 		), warns},
 		"the metadata is not current": {then(stoppedBy(revokeWrite), (*testCluster).goBlind), nil},
 	})

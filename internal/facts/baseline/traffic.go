@@ -82,7 +82,9 @@ func (t *Traffic) Read(r Reading) {
 	}
 	elapsed = max(elapsed, 1)
 	r.At = t.ReadAt + elapsed
-	if r.Messages > 0 {
+	if t.mayBeMarkers(r) {
+		t.WrittenAt = r.At
+	} else if r.Messages > 0 {
 		t.write(r.At, elapsed, r.Messages)
 	}
 	if elapsed <= maxReadingGap {
@@ -95,12 +97,26 @@ func (t *Traffic) Read(r Reading) {
 	t.IsUnusual = t.IsUnusual || t.isUnusual()
 }
 
+// mayBeMarkers reports whether a reading may show only the end of the transactions that were open when steady writes stopped. The
+// coordinator aborts those after transaction.timeout.ms, with one offset in each partition. That does not change when the writes stopped.
+func (t *Traffic) mayBeMarkers(r Reading) bool {
+	isSoonAfterStop := t.RateBefore >= 1 && r.At-t.StopFrom <= maxReadingGap
+	if r.Messages == 0 || t.ReadAt == t.WrittenAt || !isSoonAfterStop {
+		return false
+	}
+	missed := t.RateBefore * float32(t.Silence()) / second
+	return missed >= enoughMessages && r.Messages == int64(r.Spread(t.ReadAt))
+}
+
 // Block records that a partition is unavailable. Its high watermark then stops whatever the producers do, so nothing is learned.
 func (t *Traffic) Block(at int64) {
 	if t.BlockedAt <= t.StopFrom {
 		t.BlockedFrom = at
 	}
-	t.BlockedAt = at
+	// Like any other silence, one that has outlasted its outage does not start over with the next.
+	if hasOutlastedOutage := t.WasBlocked() && t.Silence() >= minInterruption; !hasOutlastedOutage {
+		t.BlockedAt = at
+	}
 	t.Rates.Skip()
 	t.Rates.Shift = Shift{}
 }

@@ -175,10 +175,19 @@ func (a *Activity) addCycle(c Cycle) {
 	if !isCycle {
 		return
 	}
-	if period := a.Period(); period > 0 && int64(c.Period) > period+allowedDelay(period) {
-		a.Breaks = slices.Insert(a.Breaks[:min(len(a.Breaks), maxBreaks-1)], 0, c)
-	}
+	period := a.Period()
 	a.Cycles = slices.Insert(a.Cycles[:min(len(a.Cycles), maxCycles-1)], 0, c)
+	unjudged := a.Cycles[:1]
+	if period == 0 { // a weekend can come before the schedule is known
+		period, unjudged = a.Period(), a.Cycles
+	}
+	for _, c := range slices.Backward(unjudged) {
+		isBreak := period > 0 && int64(c.Period) > period+allowedDelay(period)
+		isNew := len(a.Breaks) == 0 || c.Start > a.Breaks[0].Start
+		if isBreak && isNew {
+			a.Breaks = slices.Insert(a.Breaks[:min(len(a.Breaks), maxBreaks-1)], 0, c)
+		}
+	}
 }
 
 // isService reports whether the group, which must have no members, is meant to run all the time. A job exits when it has

@@ -256,6 +256,19 @@ func TestJobOnMondayWednesdayAndFriday(t *testing.T) {
 	require.Less(t, h.run(4*week+2*hour, minute).limitAfter(), int64(2*day+12*hour))
 }
 
+func TestWeekendIsLearnedWhateverTheFirstDay(t *testing.T) {
+	const friday, saturday = 4, 5
+	for first := range int64(saturday) {
+		h := new(history)
+		for n := first; n <= 7+friday; n++ {
+			if n%7 < saturday {
+				h.run(n*day+9*hour, minute)
+			}
+		}
+		require.Greater(t, h.limitAfter(), int64(3*day), "first seen on day %d", first)
+	}
+}
+
 func TestRunsBetweenTwoPollsShowASchedule(t *testing.T) {
 	h := &history{now: monday, committedAt: monday}
 	h.SetMembers(h.now, 0, h.now)

@@ -221,12 +221,14 @@ func (n *node) bestListener(network Network) (best *listener) {
 	return best
 }
 
-func (n *node) isContactDue(now time.Time) bool {
+// isContactDue takes whether kraftside's own failing connections are the only reason for a check. A response then settles the question,
+// and frequent checks would only add to the load of a broker that drops connections.
+func (n *node) isContactDue(now time.Time, isOnlyLockedOut bool) bool {
 	c := &n.contact
 	isFailing := c.State != testimony.Responds
 	lasted := time.Duration(c.At-c.Since) * time.Millisecond
 	switch {
-	case n.isSuspect && isFailing && lasted >= listenerInterval:
+	case isOnlyLockedOut && !isFailing, n.isSuspect && isFailing && lasted >= listenerInterval:
 		return now.Sub(n.checkedAt) >= slowAfter
 	case n.isSuspect && lasted >= slowAfter:
 		return now.Sub(n.checkedAt) >= slowInterval

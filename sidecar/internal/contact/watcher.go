@@ -132,7 +132,8 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 		if !n.isSuspect && !isSentinel {
 			n.forgetContact()
 		}
-		p := plan{checksContact: (n.isSuspect || isSentinel) && n.isContactDue(now)}
+		isOnlyLockedOut := isLockedOut && !isInDoubt && !n.isFenced && !isSentinel
+		p := plan{checksContact: (n.isSuspect || isSentinel) && n.isContactDue(now, isOnlyLockedOut)}
 		p.triesDetours = p.checksContact && isInDoubt && !n.isController && !n.isFenced
 		p.asksQuorum = p.checksContact && w.inFlight < maxChecks && w.quorum.mayAsk(n, now)
 		if isResponsible && !n.isFenced && !w.IsHurried() {

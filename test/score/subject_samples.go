@@ -128,6 +128,12 @@ var recordedTerms = map[string]func(*state) bool{
 		return s.hasPartition(func(p simcluster.TroubledPartition) bool { return p.IsUnderMinISR })
 	},
 	"underReplicated": (*state).lacksReplica, "topicReplicasMissing": (*state).lacksReplica,
+	"topicSilent": func(s *state) bool {
+		// The last reading can be as old as the interval between two.
+		const silence, interval = 2 * time.Minute, 15 * time.Second
+		hasBeenWritten := s.recording.WasWritten(s.subject.Name, s.recording.Start(), s.at)
+		return hasBeenWritten && !s.recording.WasWritten(s.subject.Name, s.at.Add(-silence), s.at.Add(-interval))
+	},
 	"logDirectoryOffline": func(s *state) bool {
 		return s.hasPartition(func(p simcluster.TroubledPartition) bool { return p.HasFailedDisk })
 	},

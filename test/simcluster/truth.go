@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,4 +35,15 @@ func (r *Recording) WasRebalancing(group string, at time.Time) bool {
 func (r *Recording) HasGroup(group string, at time.Time) bool {
 	_, listed := valueAt[kmsg.ListGroupsResponseGroup](r, Subject{kmsg.ListGroups, anyBroker, group}, at.UnixMilli())
 	return listed
+}
+
+// WasWritten reports whether the high watermark of one of a topic's partitions advanced in a period.
+func (r *Recording) WasWritten(topic string, from, until time.Time) bool {
+	described, _ := get[kmsg.MetadataResponseTopic]((&broker{Recording: r, id: math.MaxInt32, now: until.UnixMilli()}).first(), kmsg.Metadata, topic)
+	return slices.ContainsFunc(described.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
+		s := Subject{kmsg.ListOffsets, anyBroker, PartitionName(described.TopicID, p.Partition)}
+		before, _ := valueAt[Offsets](r, s, from.UnixMilli())
+		after, _ := valueAt[Offsets](r, s, until.UnixMilli())
+		return after.End > before.End
+	})
 }

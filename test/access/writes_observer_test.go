@@ -27,6 +27,9 @@ import (
 // sidecars is the name of the observer that consists of one sidecar per broker. The other observers are named after their level.
 const sidecars = "sidecars"
 
+// machineKind is a finding that does not count. The brokers share their volume with everything else on the machine, which can fill it.
+const machineKind = "diskFilling"
+
 // observer is one deployment of kraftside, and everything that it has reported.
 type observer struct {
 	*sidecar
@@ -48,8 +51,8 @@ type sighting struct {
 
 // page is a message at the webhook.
 type page struct {
-	ID, Status, Topic, Summary string
-	at                         time.Time
+	ID, Kind, Status, Topic, Summary string
+	at                               time.Time
 }
 
 func (w *world) startObserver(t *testing.T, name, logDir string) *observer {
@@ -90,6 +93,9 @@ func (o *observer) receive(t *testing.T, r io.Reader) {
 	p := page{at: time.Now()}
 	assert.NoError(t, json.Unmarshal(body, &p))
 	o.log.Printf("PAGE %s", body)
+	if p.Kind == machineKind {
+		return
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.pages = append(o.pages, p)
@@ -113,6 +119,7 @@ func (o *observer) poll(t *testing.T) {
 	defer response.Body.Close()
 	var status api.Status
 	require.NoError(t, json.NewDecoder(response.Body).Decode(&status))
+	status.Findings = slices.DeleteFunc(status.Findings, func(f api.Finding) bool { return f.Kind == machineKind })
 	for _, f := range status.Findings {
 		if !slices.ContainsFunc(o.current, func(old api.Finding) bool { return identity(old) == identity(f) }) {
 			o.sightings = append(o.sightings, sighting{f, time.Now()})

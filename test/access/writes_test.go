@@ -239,17 +239,22 @@ func (w *writeTrial) repair(t *testing.T) {
 	}
 }
 
-// printedCommands returns the command that `explain --topic` prints for each of a case's topics.
+// printedCommands returns the command that `explain --topic` prints for each of a case's topics that has a problem. A quota need not
+// slow every producer, because a broker limits each delay, and so lets large requests exceed the quota.
 func (o *observer) printedCommands(t *testing.T, c *writeCase) (commands []string) {
 	for _, topic := range c.topics() {
 		out, err := o.text(t, "explain", "--topic", topic)
 		require.NoError(t, err)
+		if strings.HasPrefix(out, "OK") {
+			continue
+		}
 		_, rest, found := strings.Cut(strings.ReplaceAll(out, "\\\n", ""), "kafka-")
 		if assert.True(t, found, "no command for %s:\n%s", topic, out) {
 			line, _, _ := strings.Cut(rest, "\n")
 			commands = append(commands, "kafka-"+line)
 		}
 	}
+	assert.NotEmpty(t, commands, c.description)
 	return commands
 }
 

@@ -48,6 +48,7 @@ func chronic(_ *diagnosis, e *facts.Event)      { e.Since = now - 5*hour }
 func single(_ *diagnosis, e *facts.Event)       { e.Count, e.Last, e.Repeats = 1, e.Since, false }
 func fatal(_ *diagnosis, e *facts.Event)        { e.IsCrash = true }
 func lasting(_ *diagnosis, e *facts.Event)      { e.Repeats = true }
+func deadlocked(_ *diagnosis, e *facts.Event)   { e.Repeats, e.IsDeadlocked = true, true }
 func ofStranger(_ *diagnosis, e *facts.Event)   { e.Members = []string{"another"} }
 func ofRegistry(_ *diagnosis, e *facts.Event)   { e.Dependency = facts.SchemaRegistry }
 
@@ -89,6 +90,9 @@ var reportedCases = map[string]causeCase{
 	"a poll is late":                       {change: reporting(emptied, facts.PollTimeout, withJavaSettings), leads: "slowProcessing"},
 	"the process has crashed":              {change: reporting(emptied, facts.Failed, fatal, single, undated), leads: "crashed"},
 	"the thread is blocked":                {change: reporting(haltAll, facts.Blocked, lasting), leads: "application"},
+	"the thread is deadlocked":             {change: reporting(haltAll, facts.Blocked, deadlocked), leads: "application"},
+	"a deadlock makes a poll late":         {change: reporting(reporting(emptied, facts.PollTimeout, single), facts.Blocked, deadlocked), leads: "application"},
+	"a deadlock may be elsewhere":          {change: reporting(haltAll, facts.Busy, deadlocked), suspect: "application"},
 	"a working member is in a call":        {change: reporting(haltOneOfMember, facts.Blocked), suspect: "partitionPaused"},
 	"the thread is polling":                {change: reporting(haltAll, facts.Polling), suspect: "partitionPaused"},
 	"a response exhausts the heap":         {change: reporting(emptied, facts.ReceiveOutOfMemory, fatal, single, undated), leads: "crashed"},

@@ -188,6 +188,9 @@ func (q *inquiry) advisePolls(e clientEvent) string {
 		raise += fmt.Sprint(" from ", logged.PollIntervalMs)
 	}
 	advice := "If processing is only slow, " + lower + ", or " + raise + "."
+	if slices.ContainsFunc(q.clientEvents(clientfacts.Blocked, clientfacts.Busy), func(e clientEvent) bool { return e.IsDeadlocked }) {
+		return resolveDeadlock
+	}
 	if e.IsFinal && e.Count == 1 && len(q.clientEvents(clientfacts.Blocked)) == 0 {
 		return "Take a thread dump, because the handler may be blocked. " + advice
 	}

@@ -58,6 +58,9 @@ var handlerFailureReported = &question{clientLog, func(q *inquiry) fact {
 	if q.ask(badRecordReported).clientEvent != 0 {
 		return fact{}
 	}
+	if f := q.ask(threadIsBlocked); f.is == isTrue && f.isRoot { // a deadlocked thread no longer retries anything
+		return f
+	}
 	if f := q.ask(decodingFailureReported); f.clientEvent != 0 {
 		return f
 	}
@@ -90,12 +93,23 @@ var handlerFailureReported = &question{clientLog, func(q *inquiry) fact {
 		checkedBy("Check whether the logged error comes from the message handler.")
 }}
 
+const resolveDeadlock = "Keep the dump, and restart the process, because a deadlock does not end by itself. Then make those threads " +
+	"take their locks in the same order."
+
 var threadIsBlocked = &question{clientLog, func(q *inquiry) fact {
 	all := q.clientEvents(clientfacts.Blocked, clientfacts.Busy)
-	if len(all) == 0 || q.clientFails() { // the thread is then between two attempts
+	if len(all) == 0 {
 		return fact{}
 	}
 	e := all[0]
+	switch {
+	case e.IsDeadlocked && e.Kind == clientfacts.Blocked:
+		return q.reported(e, "a deadlock blocks the consumer's thread").leading().fixedBy(resolveDeadlock)
+	case e.IsDeadlocked:
+		return hinted("A deadlock may block the consumer's thread.").checkedBy(resolveDeadlock)
+	case q.clientFails(): // the thread is then between two attempts
+		return fact{}
+	}
 	if isWorking := q.ask(ownerMayBeDown).is == isFalse || q.pollsInTime(); isWorking && (!e.Repeats || e.Kind == clientfacts.Busy) {
 		return fact{}
 	}

@@ -3,6 +3,7 @@ package answer
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -45,12 +46,13 @@ func describeOlder(clock humanize.Clock, log *applog.Report) string {
 	return "No repeating error began with the problem. An older error was logged " + describeQuote(clock, log.Older, log)
 }
 
-// logConcerns holds a predicate for each concern about a log.
+// logConcerns holds a clause for each concern, which follows a possessive.
 var logConcerns = map[applog.Concern]string{
-	applog.RepeatedWarnings: "has repeated warnings",
-	applog.RepeatedDrops:    "reports dropped or skipped messages",
-	applog.SomeErrors:       "has errors",
-	applog.OngoingErrors:    "ends with errors",
+	applog.RepeatedWarnings: "log has repeated warnings",
+	applog.RepeatedDrops:    "log reports dropped or skipped messages",
+	applog.SomeErrors:       "log has errors",
+	applog.OngoingErrors:    "log ends with errors",
+	applog.Deadlock:         "thread dump has a deadlock",
 }
 
 // concernInLog returns words such as "log has errors" for a group in which the brokers show no problem, or "".
@@ -59,7 +61,7 @@ func (e *Explanation) concernInLog() string {
 	if e.ClientLog == nil || e.ClientLog.Concern == applog.NoConcern || e.Diagnosis.Problem() != nil {
 		return ""
 	}
-	return "log " + logConcerns[e.ClientLog.Concern]
+	return logConcerns[e.ClientLog.Concern]
 }
 
 // qualifyByLog keeps an answer from calling a group healthy while its log has errors. The log shows that something fails, but not
@@ -77,8 +79,11 @@ func (e *Explanation) qualifyByLog() {
 	if a.Kind != "" || a.State == "deleted" { // neither reads as healthy
 		return
 	}
-	if e.ClientLog.Concern == applog.OngoingErrors && (a.State == "info" || a.State == "idle") {
+	if e.ClientLog.Concern >= applog.OngoingErrors && (a.State == "info" || a.State == "idle") {
 		a.State = "unknown"
+	}
+	if e.ClientLog.Concern == applog.Deadlock {
+		a.Next = cmp.Or(a.Next, "Check whether that process is still running. A deadlock lasts until the process is restarted.")
 	}
 	a.Next = cmp.Or(a.Next, "Check whether those entries concern messages. The brokers cannot tell a dropped message from a processed one.")
 }
@@ -144,10 +149,34 @@ func describeThread(t *applog.Thread, namesSource bool) string {
 	if t.Similar > 0 {
 		text += fmt.Sprintf(" The same goes for %s.", humanize.Count(t.Similar, "other thread"))
 	}
-	if t.IsUncertain && t.State != clientfacts.Polling {
+	if t.IsUncertain && t.IsDeadlocked {
+		text += " It may not be the consumer's thread."
+	} else if t.IsUncertain && t.State != clientfacts.Polling {
 		text += " The dump does not show whether the consumer is polling."
 	}
-	return text
+	return text + describeDeadlock(t)
+}
+
+// describeDeadlock returns a sentence that follows the state of a thread, or "".
+func describeDeadlock(t *applog.Thread) string {
+	const maxNamed = 3
+	var names []string
+	for _, name := range t.Deadlock {
+		names = append(names, `"`+name+`"`)
+	}
+	deadlock := "a deadlock"
+	if len(names) > 1 {
+		deadlock += " between " + humanize.And(humanize.Limit(names, maxNamed))
+	}
+	switch {
+	case slices.Contains(t.Deadlock, t.Name), t.IsDeadlocked && len(names) == 0:
+		return " The JVM reports " + deadlock + "."
+	case t.IsDeadlocked:
+		return " It waits for a thread in " + deadlock + "."
+	case len(names) > 0:
+		return " Other threads are in " + deadlock + "."
+	}
+	return ""
 }
 
 // clientLog prints everything that the application's files say.

@@ -83,3 +83,12 @@ func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
 	assert.Contains(t, runLine("explain payments --at 1m"+server+failing).stdout, failure)
 	assertNoReassurance(t, runLine("explain payments -o wide"+server+failing).stdout)
 }
+
+func TestDeadlockIsNamed(t *testing.T) {
+	const dumps = " --client-log ../../../internal/evidence/applog/testdata/deadlocks/"
+	server := " --server " + recorded.Serve(t, recorded.SixGroups)
+	got := runJSON[answer.Explanation](t, "explain payments"+server+dumps+"main-25.txt").Answer
+	assert.Equal(t, "unknown", got.State)
+	assert.Equal(t, "The brokers show no problem in payments, but its thread dump has a deadlock.", got.What)
+	assert.Equal(t, `Thread "main" is blocked in App.main (App.java:24). The JVM reports a deadlock between "main" and "cache-refresh".`, got.Stack)
+}

@@ -27,6 +27,9 @@ type dump struct {
 	entriesBefore int64
 	// heartbeatGroups holds the groups for which the Java consumer has a heartbeat thread.
 	heartbeatGroups []string
+	// deadlocks holds the deadlocks that a JVM reports. currentDeadlock is the one whose lines are being read, or nil.
+	deadlocks       []*deadlock
+	currentDeadlock *deadlock
 }
 
 // maxThreads limits the threads that are kept, over all dumps. Further ones are kept only if a consumer runs in them.
@@ -45,8 +48,19 @@ func (s *stream) takeDumpLine(l *logline.Line) bool {
 	if s.current != nil && s.takeFrame(l) {
 		return true
 	}
+	if s.currentDeadlock != nil && l.Time.Form == logline.Absent && s.currentDeadlock.take(b) {
+		return true
+	}
 	switch b[0] {
 	case 'F', 'P':
+		if startsWith(b, "Found one Java-level deadlock") {
+			s.beginDeadlock()
+			return true
+		}
+		if s.currentDeadlock != nil && startsWith(b, "Found ") && bytes.Contains(b, []byte(" deadlock")) { // the total
+			s.currentDeadlock = nil
+			return true
+		}
 		if startsWith(b, "Full thread dump ", "Python v") {
 			s.beginDump()
 			if s.hasHeading = true; b[0] == 'F' && !s.entry.isBound {
@@ -56,6 +70,7 @@ func (s *stream) takeDumpLine(l *logline.Line) bool {
 		}
 	case 'J':
 		if startsWith(b, "JNI global ref") {
+			s.endThread()
 			s.hasEnd = true
 			return true
 		}
@@ -90,6 +105,7 @@ func (s *stream) beginDump() {
 func (s *stream) beginThread(t *thread) {
 	s.endThread()
 	s.endEntry()
+	s.currentDeadlock = nil
 	t.name, t.id, t.waitsFor = clip(t.name, maxName), clip(t.id, maxName), clip(t.waitsFor, maxName)
 	for _, id := range s.ids {
 		if id == t.id && t.waitsFor != "running" {
@@ -130,6 +146,10 @@ func (s *stream) takeFrame(l *logline.Line) bool {
 	case t.language == python:
 		if m := pythonFrame.FindSubmatch(text); m != nil {
 			t.addFrame(m[1], m[2])
+		}
+	case text[0] == '-':
+		if address, isHeld := parseLock(text); !isHeld && t.awaitedLock == "" {
+			t.awaitedLock = address
 		}
 	default:
 		function, file, isFrame := bytes.Cut(bytes.TrimPrefix(text, []byte("at ")), []byte("("))

@@ -2,6 +2,7 @@ package applog
 
 import (
 	"cmp"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -96,8 +97,13 @@ func (r *Result) Report(d *api.Diagnosis, clock humanize.Clock, withText bool) *
 		case o.Kind.IsThreadState():
 			o.thread.Source = sourceName(o.stream, withText)
 			// A working consumer is in its handler now and then too.
-			if f := d.Problem(); o.Kind == facts.Blocked && (f == nil || !f.Supports("application") && !o.thread.IsLasting) {
+			f := d.Problem()
+			mayBeWorking := f == nil || !f.Supports("application") && !o.thread.IsLasting
+			if o.Kind == facts.Blocked && mayBeWorking && !o.IsDeadlocked {
 				o.thread.State = facts.Busy
+			}
+			if o.IsDeadlocked && !report.HasProblem {
+				report.Concern = Deadlock
 			}
 			report.addThread(o.thread, withText)
 		case o.cluster != nil && (isUsed || o.score >= 0):
@@ -136,12 +142,20 @@ func sourceName(s *stream, withText bool) string {
 // uuid matches the process ID in the name of a Kafka Streams thread.
 var uuid = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
+func quoteThread(name string) string { return quote(uuid.ReplaceAllString(name, "...")) }
+
 func (report *Report) addThread(t Thread, withText bool) {
-	t.Name, t.Frame, t.Callee = quote(uuid.ReplaceAllString(t.Name, "...")), quote(t.Frame), quote(t.Callee)
-	if !withText {
+	cycle := t.Deadlock
+	t.Name, t.Frame, t.Callee, t.Deadlock = quoteThread(t.Name), quote(t.Frame), quote(t.Callee), nil
+	if withText {
+		for _, name := range cycle {
+			t.Deadlock = append(t.Deadlock, quoteThread(name))
+		}
+	} else {
 		t.Name, t.Frame, t.Callee = "", "", ""
 	}
-	if len(report.Threads) < maxThreadStates && !slices.Contains(report.Threads, t) {
+	isListed := slices.ContainsFunc(report.Threads, func(other Thread) bool { return reflect.DeepEqual(other, t) })
+	if len(report.Threads) < maxThreadStates && !isListed {
 		report.Threads = append(report.Threads, t)
 	}
 }

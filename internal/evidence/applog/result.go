@@ -121,6 +121,7 @@ func (r *Result) observeStream(s *stream) {
 	for _, t := range s.consumerStates() {
 		event := facts.Event{Kind: t.State, Count: 1, Repeats: t.IsLasting, IsFinal: !t.IsUncertain, IsAnonymous: !isIdentified, Offset: -1}
 		event.Last, _ = s.dumpTime()
+		event.IsDeadlocked = t.IsDeadlocked
 		r.observations = append(r.observations, observation{Event: event, stream: s, thread: t, score: math.MaxInt32})
 	}
 }

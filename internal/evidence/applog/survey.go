@@ -19,6 +19,8 @@ const (
 	SomeErrors
 	// OngoingErrors is an error that still recurs near the end of the log, or a crash there.
 	OngoingErrors
+	// Deadlock is a deadlock that holds up a thread which may be the consumer's.
+	Deadlock
 )
 
 // isNearEnd reports whether the last of the entries is among the log's latest.

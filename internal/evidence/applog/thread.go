@@ -22,6 +22,8 @@ type thread struct {
 	// waitsFor is the state of a goroutine, such as "select". isLasting is set if it has not changed for a minute.
 	waitsFor  string
 	isLasting bool
+	// awaitedLock is the address of the lock or the condition that a Java thread waits for, or "".
+	awaitedLock string
 
 	frames, appFrames int
 	// appFrame is the application's top frame, and callee the function that it has called, if there is one.

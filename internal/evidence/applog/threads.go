@@ -26,6 +26,10 @@ type Thread struct {
 	Similar int `json:"similar,omitempty"`
 	// IsUncertain is set if another thread may be the consumer's, or if the dump cannot show whether it is polling.
 	IsUncertain bool `json:"uncertain,omitempty"`
+	// Deadlock names the threads that wait for each other in a deadlock that the JVM reports. IsDeadlocked is set if this thread is
+	// one of them, or waits for one of them.
+	Deadlock     []string `json:"deadlock,omitempty"`
+	IsDeadlocked bool     `json:"deadlocked,omitempty"`
 }
 
 // isForeignDump reports whether the Java consumers in the dump all belong to other groups.
@@ -63,9 +67,12 @@ func (s *stream) consumers() (found []*thread, isCertain bool) {
 	if found = where(func(t *thread) bool { return t.soundsLikeConsumer || soundsLikeConsumer([]byte(t.name)) }); len(found) > 0 {
 		return found, len(found) == 1 && !hasOtherGroups
 	}
-	// Go programs have many goroutines that wait for something in a library.
-	if found = where(func(t *thread) bool { return !t.isIdle() }); len(found) > 0 {
-		return found, len(found) == 1 && !hasOtherGroups && found[0].language != golang
+	if found = where(func(t *thread) bool { return !t.isIdle() || s.deadlockOf(t) != nil }); len(found) > 0 {
+		// It does not matter which thread is the consumer's if none of them can continue.
+		areAllDeadlocked := !slices.ContainsFunc(found, func(t *thread) bool { return s.deadlockOf(t) == nil })
+		isOnlyChoice := len(found) == 1 || areAllDeadlocked && len(s.heartbeatGroups) > 0
+		// Go programs have many goroutines that wait for something in a library.
+		return found, isOnlyChoice && !hasOtherGroups && found[0].language != golang
 	}
 	// An idle thread may be a consumer that sleeps between polls, but not if the log names another thread, or if it only awaits the end.
 	return where(func(t *thread) bool {
@@ -90,7 +97,15 @@ func (s *stream) consumerStates() (all []Thread) {
 		hidesPoll := t.language == python && t.callee == "" && !t.isConsumer
 		// One of several consumers is likely to be processing a message at any time.
 		maySample := somePoll && !state.IsLasting
+		if d := s.deadlockOf(t); d != nil {
+			state.Deadlock, state.IsDeadlocked, state.IsLasting = d.cycle(), true, true
+		} else if len(s.deadlocks) > 0 {
+			state.Deadlock = s.deadlocks[0].cycle()
+		}
 		switch isInCall := t.appFrames > 0 && !t.isInConsumer && !t.isIdle(); {
+		case state.IsDeadlocked && isCertain:
+			state.State = facts.Blocked
+		case state.IsDeadlocked:
 		case t.polls():
 			state.State, state.IsLasting = facts.Polling, false
 		case hidesPoll:
@@ -98,15 +113,26 @@ func (s *stream) consumerStates() (all []Thread) {
 		case isInCall && isCertain && !maySample:
 			state.State = facts.Blocked
 		}
-		if i := slices.IndexFunc(all, func(other Thread) bool { return other.State == state.State && other.Frame == state.Frame }); i >= 0 {
+		if i := slices.IndexFunc(all, state.isSimilarTo); i >= 0 {
 			all[i].Similar++
 		} else if len(all) < maxNames {
 			all = append(all, state)
 		}
 	}
-	order := []facts.Kind{facts.Blocked, facts.Busy, facts.Polling}
-	slices.SortStableFunc(all, func(a, b Thread) int { return cmp.Compare(slices.Index(order, a.State), slices.Index(order, b.State)) })
+	slices.SortStableFunc(all, func(a, b Thread) int { return cmp.Compare(a.rank(), b.rank()) })
 	return all
+}
+
+func (t *Thread) isSimilarTo(other Thread) bool {
+	return other.State == t.State && other.Frame == t.Frame && other.IsDeadlocked == t.IsDeadlocked
+}
+
+// rank is lowest for the most telling state.
+func (t *Thread) rank() int {
+	if t.IsDeadlocked {
+		return -1
+	}
+	return slices.Index([]facts.Kind{facts.Blocked, facts.Busy, facts.Polling}, t.State)
 }
 
 // polls reports whether the thread waits for messages. With sarama, the application's ConsumeClaim receives them from a channel.

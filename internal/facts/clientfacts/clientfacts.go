@@ -95,6 +95,8 @@ type Event struct {
 	IsFinal bool
 	// IsCrash is set if the error ended the process or the consumer's thread.
 	IsCrash bool
+	// IsDeadlocked is set if the JVM reports a deadlock that holds up the thread. Kind is Busy if it may not be the consumer's thread.
+	IsDeadlocked bool
 	// IsAnonymous is set if nothing in the log or the dump identifies the group.
 	IsAnonymous bool
 	// Topic is set if the entries name one of the group's partitions. Offset is -1 if they name no offset that is waiting there.

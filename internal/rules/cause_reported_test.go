@@ -49,6 +49,7 @@ func single(_ *diagnosis, e *facts.Event)       { e.Count, e.Last, e.Repeats = 1
 func fatal(_ *diagnosis, e *facts.Event)        { e.IsCrash = true }
 func lasting(_ *diagnosis, e *facts.Event)      { e.Repeats = true }
 func deadlocked(_ *diagnosis, e *facts.Event)   { e.Repeats, e.IsDeadlocked = true, true }
+func ofThread(_ *diagnosis, e *facts.Event)     { e.IsCrash, e.SparesProcess = true, true }
 func ofStranger(_ *diagnosis, e *facts.Event)   { e.Members = []string{"another"} }
 func ofRegistry(_ *diagnosis, e *facts.Event)   { e.Dependency = facts.SchemaRegistry }
 
@@ -93,6 +94,9 @@ var reportedCases = map[string]causeCase{
 	"the thread is deadlocked":             {change: reporting(haltAll, facts.Blocked, deadlocked), leads: "application"},
 	"a deadlock makes a poll late":         {change: reporting(reporting(emptied, facts.PollTimeout, single), facts.Blocked, deadlocked), leads: "application"},
 	"a deadlock may be elsewhere":          {change: reporting(haltAll, facts.Busy, deadlocked), suspect: "application"},
+	"a framework stops the consumer":       {change: reporting(emptied, facts.Failed, ofThread, single), leads: "crashed"},
+	"a request version is unsupported":     {change: reporting(reporting(emptied, facts.Unreachable), facts.UnsupportedVersion), leads: "unsupportedVersion"},
+	"the group protocol is unsupported":    {change: reporting(emptied, facts.UnsupportedProtocol, fatal, single), leads: "unsupportedVersion"},
 	"a working member is in a call":        {change: reporting(haltOneOfMember, facts.Blocked), suspect: "partitionPaused"},
 	"the thread is polling":                {change: reporting(haltAll, facts.Polling), suspect: "partitionPaused"},
 	"a response exhausts the heap":         {change: reporting(emptied, facts.ReceiveOutOfMemory, fatal, single, undated), leads: "crashed"},

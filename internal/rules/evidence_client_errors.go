@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -42,15 +41,14 @@ func (q *inquiry) library() clients.Set {
 }
 
 var denialReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	resource := map[bool]string{true: "the group", false: "a topic"}[e.Code == kerr.GroupAuthorizationFailed.Code]
+	resource := deniedResource(e.Event)
 	if e.named != nil {
 		resource = "topic " + humanize.Name(e.named.Topic)
 	}
 	if q.ask(accessLost).is == isTrue { // that cause says which ACL it is
 		return fact{}
 	}
-	return q.proven(e, "the brokers deny its client access to "+resource).
-		fixedBy("Allow the application's principal to read " + resource + ". Then restart the members that have stopped.")
+	return q.proven(e, "the brokers deny its client access to "+resource).fixedBy(adviseOnDenial(resource))
 }, clientfacts.Denied)
 
 // denialConfirmed links a logged denial to the ACL change that caused it. It proves nothing by itself.
@@ -62,34 +60,33 @@ var denialConfirmed = whenStanding(func(q *inquiry, e clientEvent) (f fact) {
 }, clientfacts.Denied)
 
 var handshakeFailureReported = whenStanding(func(q *inquiry, e clientEvent) fact {
+	fix := adviseOnClientError(e.Event, 0)
 	switch e.Kind {
 	case clientfacts.TLSRequired:
-		return q.reported(e, "its client connects in plaintext to a port that expects TLS").at(rootcause.UnknownPlace).
-			fixedBy("Enable TLS in the client, or correct the port in its bootstrap servers or in advertised.listeners.")
+		return q.reported(e, "its client connects in plaintext to a port that expects TLS").at(rootcause.UnknownPlace).fixedBy(fix)
 	case clientfacts.TLSFailed:
 		// The brokers' certificate may have expired, which leaves no record.
-		return q.reported(e, "its client's TLS handshake with the brokers fails").at(rootcause.UnknownPlace).
-			fixedBy("Check that the client's security protocol matches the listener, and that the listener's certificate is valid and trusted.")
+		return q.reported(e, "its client's TLS handshake with the brokers fails").at(rootcause.UnknownPlace).fixedBy(fix)
 	}
-	return q.reported(e, "its client fails SASL authentication").fixedBy("Check the client's credentials and its SASL mechanism.")
+	return q.reported(e, "its client fails SASL authentication").fixedBy(fix)
 }, clientfacts.TLSFailed, clientfacts.TLSRequired, clientfacts.AuthenticationFailed)
 
 var connectionFailureReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	// A failed handshake ends the connection too, and a client keeps trying a broker that is down, even if it does not need it.
-	if q.ask(handshakeFailureReported).clientEvent != 0 {
+	// A broker also closes the connection after a request of an unsupported version.
+	if q.ask(handshakeFailureReported).clientEvent != 0 || q.ask(unsupportedVersionReported).clientEvent != 0 {
 		return fact{}
 	}
 	if wrongPort, found := q.standing(clientfacts.NotKafka); found {
 		return q.reported(wrongPort, "its client connects to a port that responds in another protocol than Kafka's").
-			at(rootcause.UnknownPlace).fixedBy("Check the client's bootstrap servers, advertised.listeners, and any proxy in between.")
+			at(rootcause.UnknownPlace).fixedBy(adviseOnClientError(wrongPort.Event, 0))
 	}
 	for b := range q.surroundings.image.Cluster().Brokers() {
 		if b.Fenced {
 			return fact{}
 		}
 	}
-	return q.reported(e, "its client cannot connect to a broker").
-		fixedBy("Test the connection from the application's host. Check DNS, firewalls, advertised.listeners and the security protocol.")
+	return q.reported(e, "its client cannot connect to a broker").fixedBy(adviseOnClientError(e.Event, 0))
 }, clientfacts.Unreachable, clientfacts.NotKafka)
 
 var throttlingReported = whenStanding(func(q *inquiry, e clientEvent) fact {
@@ -114,7 +111,7 @@ var missingCodecReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 
 var oversizedBatchReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	return q.proven(e, "a response or a batch is larger than its client accepts").leading().aboutData().
-		fixedBy("Raise the client's limit for that size, and check that it has enough memory.")
+		fixedBy(adviseOnClientError(e.Event, 0))
 }, clientfacts.TooLarge)
 
 var outOfRangeReported = whenStanding(func(q *inquiry, e clientEvent) fact {
@@ -125,29 +122,21 @@ var outOfRangeReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 }, clientfacts.OutOfRange)
 
 var commitRejectionReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	return q.proven(e, "the coordinator rejects its commits"+e.errorName()).leading().
-		fixedBy("Commit less metadata with each offset, or raise offset.metadata.max.bytes on the brokers. A restart repeats the messages " +
-			"since the last commit.")
+	return q.proven(e, "the coordinator rejects its commits"+e.errorName()).leading().fixedBy(adviseOnClientError(e.Event, 0))
 }, clientfacts.CommitRejected)
 
 var refusalReported = whenStanding(func(q *inquiry, e clientEvent) fact {
-	fix := "Compare the client's group.protocol and assignor with the members' settings, and with the assignors that the brokers offer."
-	switch e.Code {
-	case kerr.InvalidSessionTimeout.Code:
-		setting := "the client's session timeout"
-		if q.library().Name() != "" {
-			setting = q.library().Describe(clients.SessionTimeout)
-		}
-		fix = "Set " + setting + " between the brokers' group.min.session.timeout.ms and group.max.session.timeout.ms."
-	case kerr.GroupMaxSizeReached.Code:
-		fix = "Run fewer members, or raise the brokers' limit for the size of a group."
-	case kerr.FencedInstanceID.Code, kerr.UnreleasedInstanceID.Code:
-		fix = "Check whether two consumers have the same group.instance.id. A dead member holds its ID until its session expires."
-	case kerr.InvalidRegularExpression.Code, kerr.InvalidGroupID.Code:
-		fix = "Correct the application's topic pattern or its group ID."
-	}
-	return q.reported(e, "the coordinator refuses its client"+e.errorName()).leading().fixedBy(fix)
+	return q.reported(e, "the coordinator refuses its client"+e.errorName()).leading().fixedBy(adviseOnClientError(e.Event, q.library()))
 }, clientfacts.JoinRefused)
+
+// Either side may be the one that has changed, and no record shows the client's version.
+var unsupportedVersionReported = whenStanding(func(q *inquiry, e clientEvent) fact {
+	clause := "its client and the brokers have no version of a request in common"
+	if e.Kind == clientfacts.UnsupportedProtocol {
+		clause = "the cluster does not support its client's group protocol"
+	}
+	return q.reported(e, clause).leading().at(rootcause.UnknownPlace).fixedBy(adviseOnClientError(e.Event, 0))
+}, clientfacts.UnsupportedProtocol, clientfacts.UnsupportedVersion)
 
 var latePollsReported = &question{clientLog, func(q *inquiry) fact {
 	for _, e := range q.clientEvents(clientfacts.PollTimeout) {
@@ -172,22 +161,8 @@ var latePollsReported = &question{clientLog, func(q *inquiry) fact {
 	return fact{}
 }}
 
-// advisePolls names the settings in the client's own terms, with the values that it has logged.
 func (q *inquiry) advisePolls(e clientEvent) string {
-	names, logged := q.library().PollSettings(), q.clientFacts()
-	lower, raise := "process fewer messages between two polls", "raise "+cmp.Or(names.Interval, "the poll interval")
-	switch {
-	case logged.PollRecords == 1:
-		lower = "speed up the handler"
-	case logged.PollRecords > 1 && names.Records != "":
-		lower = fmt.Sprintf("lower %s from %d", names.Records, logged.PollRecords)
-	case names.Records != "" && names.RecordsLibrary == "":
-		lower = "lower " + names.Records
-	}
-	if logged.PollIntervalMs > 0 {
-		raise += fmt.Sprint(" from ", logged.PollIntervalMs)
-	}
-	advice := "If processing is only slow, " + lower + ", or " + raise + "."
+	advice := adviseOnPollSettings(q.clientFacts(), q.library())
 	if slices.ContainsFunc(q.clientEvents(clientfacts.Blocked, clientfacts.Busy), func(e clientEvent) bool { return e.IsDeadlocked }) {
 		return resolveDeadlock
 	}
@@ -213,7 +188,7 @@ var pauseReported = &question{clientLog, func(q *inquiry) fact {
 	for _, e := range q.clientEvents(clientfacts.Paused) {
 		if e.IsFinal && e.Since > 0 && q.onset.has(e.Last) {
 			return q.proven(e, "the application has paused consumption"+e.in()+", and has not resumed it").
-				fixedBy("Find out what the application waits for before it resumes, such as a full queue or an open circuit breaker.")
+				fixedBy(adviseOnClientError(e.Event, 0))
 		}
 	}
 	return q.ask(threadPolls)

@@ -125,7 +125,8 @@ var threadIsBlocked = &question{clientLog, func(q *inquiry) fact {
 func (q *inquiry) clientFails() bool {
 	_, found := q.standing(clientfacts.DeserializerFailed, clientfacts.CommitRejected, clientfacts.Denied, clientfacts.Corrupt,
 		clientfacts.OutOfRange, clientfacts.MissingCodec, clientfacts.TooLarge, clientfacts.JoinRefused, clientfacts.TLSFailed,
-		clientfacts.TLSRequired, clientfacts.NotKafka, clientfacts.AuthenticationFailed, clientfacts.Unreachable)
+		clientfacts.TLSRequired, clientfacts.NotKafka, clientfacts.AuthenticationFailed, clientfacts.Unreachable,
+		clientfacts.UnsupportedVersion, clientfacts.UnsupportedProtocol)
 	return found
 }
 
@@ -158,6 +159,8 @@ var slowHandlerReported = &question{clientLog, func(q *inquiry) fact {
 		fixedBy("Check the latency of that call, and of the system that it reaches.")
 }}
 
+const restartConsumer = "Fix that error, and then restart the consumer. Its process may still be running."
+
 var crashReported = &question{clientLog, func(q *inquiry) fact {
 	// The other kinds, and a position, say why the application crashed.
 	if q.ask(badRecordReported).clientEvent != 0 || q.ask(handlerFailureReported).isProof {
@@ -172,13 +175,18 @@ var crashReported = &question{clientLog, func(q *inquiry) fact {
 		if !isLastWord || !hasLeft && !mayStay {
 			continue
 		}
-		if e.Kind == clientfacts.ReceiveOutOfMemory { // the start of a TLS alert reads as a size of 336 MiB
-			return q.reported(e, "its client runs out of memory while it reads a response").leading().
-				fixedBy("Check security.protocol and the port first, because a plaintext client on a TLS or HTTP port fails like this. " +
-					"If both are correct, fetch less at a time.")
+		if e.Kind == clientfacts.ReceiveOutOfMemory {
+			return q.reported(e, "its client runs out of memory while it reads a response").leading().fixedBy(adviseOnClientError(e.Event, 0))
 		}
-		clause := map[bool]string{true: "the application keeps crashing", false: "an uncaught error has ended the consumer"}[e.Count > 1]
-		return q.reported(e, clause).leading()
+		clause := "an uncaught error has ended the consumer"
+		if e.Count > 1 && !e.SparesProcess { // several threads of one process may each fail once
+			clause = "the application keeps crashing"
+		}
+		f := q.reported(e, clause).leading()
+		if e.SparesProcess {
+			return f.fixedBy(restartConsumer)
+		}
+		return f
 	}
 	if len(gone) > 0 && q.ask(ownerMayBeDown).is != isFalse && !q.pollsInTime() {
 		if !gone[0].IsFinal {

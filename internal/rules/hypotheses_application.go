@@ -135,6 +135,10 @@ var applicationHypotheses = []hypothesis{{
 	Only: lacksMembers, Event: refusalLogged, Logs: "a refused JoinGroup or heartbeat request",
 	Reported: refusalReported,
 }, {
+	// The client has logged that it has no request version or group protocol in common with the cluster.
+	Name: "unsupportedVersion", Title: "an unsupported protocol version", Symptoms: disrupting,
+	Only: unsupportedVersionReported, Reported: unsupportedVersionReported, Logs: "UNSUPPORTED_VERSION",
+}, {
 	// The offsets moved while a group that has members was empty, which is the only time when Kafka accepts a reset.
 	Name: "offsetReset", Title: "an offset reset", Symptoms: symptoms{repeating, skipping}, Place: inApplication, Frequency: common,
 	Only: offsetMoved, Requires: questions{movedWhileStopped}, Event: movedWhileStopped,

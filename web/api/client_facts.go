@@ -63,6 +63,8 @@ type ClientEvent struct {
 	IsFinal bool `json:"final,omitempty"`
 	// IsCrash is true if the error ended the process or the consumer's thread.
 	IsCrash bool `json:"crash,omitempty"`
+	// SparesProcess is true if that error ended only the consumer's thread. Older sidecars ignore it.
+	SparesProcess bool `json:"sparesProcess,omitempty"`
 	// IsDeadlocked is true if the JVM reports a deadlock that holds up the thread. Older sidecars ignore it.
 	IsDeadlocked bool `json:"deadlocked,omitempty"`
 	// IsAnonymous is true if nothing in the log or the dump identifies the group.
@@ -84,7 +86,7 @@ func NewClientFacts(f *clientfacts.Facts) *ClientFacts {
 		c.Events = append(c.Events, ClientEvent{
 			Kind: string(e.Kind), Code: e.Code, Count: e.Count, Since: Time(e.Since), Last: Time(e.Last), Repeats: e.Repeats, IsFinal: e.IsFinal,
 			IsCrash: e.IsCrash, IsAnonymous: e.IsAnonymous, Topic: e.Topic, Partition: e.Partition, Offset: e.Offset, Members: e.Members,
-			Dependency: string(e.Dependency), IsDeadlocked: e.IsDeadlocked,
+			Dependency: string(e.Dependency), IsDeadlocked: e.IsDeadlocked, SparesProcess: e.SparesProcess,
 		})
 	}
 	return c
@@ -103,7 +105,7 @@ func (c *ClientFacts) about(group string) *clientfacts.Facts {
 		f.Events = append(f.Events, clientfacts.Event{
 			Kind: clientfacts.Kind(e.Kind), Code: e.Code, Count: e.Count, Since: int64(e.Since), Last: int64(e.Last), Repeats: e.Repeats,
 			IsFinal: e.IsFinal, IsCrash: e.IsCrash, IsAnonymous: e.IsAnonymous, Topic: e.Topic, Partition: e.Partition, Offset: e.Offset,
-			Members: e.Members, Dependency: clientfacts.Dependency(e.Dependency), IsDeadlocked: e.IsDeadlocked,
+			Members: e.Members, Dependency: clientfacts.Dependency(e.Dependency), IsDeadlocked: e.IsDeadlocked, SparesProcess: e.SparesProcess,
 		})
 	}
 	return f

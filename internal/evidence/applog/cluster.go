@@ -19,9 +19,10 @@ type clusterKey struct {
 	dependency facts.Dependency
 	form       logline.Form
 	isBound    bool
-	// isCrash and isFatal are as in entry and trace.
-	isCrash, isFatal bool
-	owner            owner
+	// isCrash, isFatal and endsThread are as in entry and trace.
+	isCrash, isFatal, endsThread bool
+	owner                        owner
+	consumer                     consumerKey
 	position
 	// class is a hash of the root exception's class and of the message's first word.
 	class uint64

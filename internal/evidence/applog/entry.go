@@ -19,6 +19,8 @@ type entry struct {
 	at        logline.Time
 	isBound   bool // at is only a lower bound
 	owner     owner
+	// consumer is set if the entry's consumer must be told apart from others with the same owner.
+	consumer consumerKey
 
 	best    *meaning // the phrase with the highest precedence, or nil
 	marks   mark

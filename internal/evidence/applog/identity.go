@@ -28,6 +28,8 @@ type identity struct {
 	lastOwn int64
 	// mentionsGroup is set if the group's ID occurs in any sense, or a partition with its committed offset.
 	mentionsGroup bool
+	// runsTasks is set for a Kafka Connect worker.
+	runsTasks bool
 	// others holds the first other groups, and otherClient the first client that is no member.
 	others      []otherGroup
 	otherClient string
@@ -76,7 +78,12 @@ func (s *stream) findOwner(line []byte) {
 		if s.noteGroup(valueAfter(line, "groupId=")); e.owner == ofGroup {
 			s.noteClient(valueAfter(line, "clientId="))
 			s.noteThread(line)
+			s.noteSinkClient(valueAfter(line, "clientId="))
 		}
+		return
+	}
+	if e.marks&namesTask != 0 {
+		s.noteTask(line)
 		return
 	}
 	if end := bytes.Index(line, []byte("#consumer-")); end > 0 { // librdkafka

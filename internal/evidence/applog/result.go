@@ -106,7 +106,8 @@ func (r *Result) observeStream(s *stream) {
 			r.library = strings.TrimSpace(r.library + " " + s.version)
 		}
 	}
-	if i := slices.IndexFunc(s.others, func(o otherGroup) bool { return o.entry > s.lastOwn }); i >= 0 && s.lastOwn > 0 {
+	// A Kafka Connect worker starts other connectors at any time.
+	if i := slices.IndexFunc(s.others, func(o otherGroup) bool { return o.entry > s.lastOwn }); i >= 0 && s.lastOwn > 0 && !s.runsTasks {
 		o := observation{Event: facts.Event{Kind: facts.OtherGroup, Count: 1, IsFinal: true, Offset: -1}, stream: s, other: s.others[i].id, score: 50}
 		if o.Last = s.actual(s.others[i].at.At, s.others[i].at.Form); !s.others[i].isBound {
 			o.Since = o.Last
@@ -162,10 +163,11 @@ func (c *cluster) observe() observation {
 	}
 	o := observation{stream: s, cluster: c, Event: facts.Event{
 		Kind: c.kind, Code: c.code, Count: run.count, Last: s.actual(run.last, c.form), Topic: c.topic, Partition: c.partition, Offset: c.offset,
-		IsFinal: c.lastEntry > max(s.lastJoin, s.lastResume), Dependency: c.dependency,
+		IsFinal: c.lastEntry > max(s.lastJoinOf(c.consumer), s.lastResume), Dependency: c.dependency, SparesProcess: c.endsThread,
 	}}
 	// In a process with several groups, an entry that names none may be about any of them.
-	mayBeOthers := len(s.others) > 0 && c.owner == ofStream && !c.isAtCommit() && !c.isCrash
+	endsAll := c.isCrash && !c.endsThread
+	mayBeOthers := len(s.others) > 0 && c.owner == ofStream && !c.isAtCommit() && !endsAll
 	o.IsAnonymous = !s.isIdentified() || c.owner == ofNewClient || mayBeOthers
 	endsLog := s.entries-c.lastEntry <= undatedTail && (c.isBound || s.covered().last-o.Last <= minute)
 	if o.IsCrash = c.isCrash || c.isFatal && endsLog; c.isBound {

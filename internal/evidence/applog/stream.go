@@ -17,6 +17,7 @@ type stream struct {
 	source string
 	clock
 	identity
+	consumerJoins
 	dump
 
 	entry entry
@@ -96,6 +97,7 @@ func versionLength(b []byte) (n int) {
 // noteJoin relates the stream to a member, and its clock to the cluster's.
 func (s *stream) noteJoin(line []byte) {
 	s.lastJoin = s.entries
+	s.noteJoinOf(s.entry.consumer)
 	s.findMember(line)
 	generation, found := numberAfter(s.lowercase(line), "generationid", "generation", "epoch")
 	at, isRecorded := s.joins[generation]
@@ -144,7 +146,11 @@ func (s *stream) endEntry() {
 		e.position = position{offset: -1}
 	}
 	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, position: position{offset: -1}}
+	if e.marks&(endsConsumer|whileStopping) == endsConsumer {
+		e.isCrash, e.endsThread = true, true
+	}
 	key.isCrash, key.isFatal = e.isCrash, e.isFatal || e.marks&endsProcess != 0
+	key.endsThread, key.consumer = e.isCrash && e.endsThread, e.consumer
 	if e.best != nil && kind == e.best.kind {
 		key.code = e.best.code
 	}

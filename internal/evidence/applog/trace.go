@@ -33,7 +33,7 @@ func (s *stream) beginTrace(l *logline.Line) {
 	switch rest, isUncaught := bytes.CutPrefix(l.Body, []byte("Exception in thread ")); {
 	case isUncaught:
 		name, exception, isJava := bytes.Cut(bytes.TrimPrefix(rest, []byte(`"`)), []byte(`" `))
-		e.endsThread, e.expectsTraceback = true, !isJava
+		e.endsThread, e.expectsTraceback = string(name) != "main", !isJava
 		e.isCrash = string(name) == "main" || s.isConsumerThread(string(name)) || isNamedLikeConsumer(string(name))
 		e.root = keep(e.root, exception)
 	case startsWith(l.Body, traceback):
@@ -62,6 +62,9 @@ func (s *stream) continues(l *logline.Line) bool {
 		}
 		e.mayCrash = e.level < logline.Error && !e.endsThread
 		e.isPython, e.inTraceback, e.expectsTraceback = true, true, false
+	case hasRoom && startsWith(b, "future: <Task finished "): // asyncio reports the uncaught exception of a task
+		task, _, _ := bytes.Cut(b, []byte("() done"))
+		e.endsThread, e.expectsTraceback, e.isCrash = true, true, isNamedLikeConsumer(string(task))
 	case e.inTraceback || startsWith(b, "Caused by: ") || hasRoom && isExceptionLine(b):
 		s.takeException(bytes.TrimPrefix(b, []byte("Caused by: ")))
 	case e.isPython && startsWith(b, "During handling of the above exception", "The above exception was the direct cause"):

@@ -38,6 +38,8 @@ const (
 	TooLarge               Kind = "tooLarge"
 	ReceiveOutOfMemory     Kind = "receiveOutOfMemory" // the Java client cannot allocate the size with which a response begins
 	UnknownTopic           Kind = "unknownTopic"
+	UnsupportedVersion     Kind = "unsupportedVersion"  // the client and a broker have no version of a request in common
+	UnsupportedProtocol    Kind = "unsupportedProtocol" // the cluster does not offer the client's group protocol
 	Paused                 Kind = "paused"
 	Restoring              Kind = "restoring"
 	// OtherGroup is the start of a consumer of another group, after the last line about this group.
@@ -93,8 +95,9 @@ type Event struct {
 	// IsFinal is set if nothing shows that the consumer has joined its group or resumed since the last entry. For a thread, it is set
 	// if the dump leaves no doubt about its state.
 	IsFinal bool
-	// IsCrash is set if the error ended the process or the consumer's thread.
-	IsCrash bool
+	// IsCrash is set if the error ended the process or the consumer's thread. SparesProcess is set if it ended only the thread, although
+	// the application may then exit by itself.
+	IsCrash, SparesProcess bool
 	// IsDeadlocked is set if the JVM reports a deadlock that holds up the thread. Kind is Busy if it may not be the consumer's thread.
 	IsDeadlocked bool
 	// IsAnonymous is set if nothing in the log or the dump identifies the group.

@@ -262,7 +262,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/facts/authority", "internal/process/pause", "cmd/internal/cli", "internal/process/textfile", "web/api", "whatif"}},
 	"cmd/internal/answer": {
 		why:     "output of the query commands and the web UI: human-readable text and JSON values",
-		imports: []string{"internal/rules", "cmd/internal/cli", "internal/evidence/applog", "internal/evidence/workload", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/rules/rootcause", "internal/output/display"}},
+		imports: []string{"internal/output/secrets", "internal/rules", "cmd/internal/cli", "internal/evidence/applog", "internal/evidence/workload", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/rules/rootcause", "internal/output/display"}},
 	"cmd/internal/target": {
 		why:     "stores the user's names for clusters",
 		imports: []string{"cmd/internal/cli", "internal/process/textfile"}},

@@ -10,7 +10,20 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
-// This file holds the remedies that follow from a client's error alone, whatever the brokers show.
+// This file holds the remedies that follow from an application's log alone, whatever the brokers show.
+
+const (
+	fixOrRollBack    = "Fix that error, or roll back the deployment that introduced it."
+	fixRetriedError  = "Fix the error that it retries. If none is logged, the error handler may log it only at DEBUG."
+	restartConsumer  = "Fix that error, and then restart the consumer. Its process may still be running."
+	findConsumersEnd = "Search the application's log for the error that ended the consumer, and then restart the application."
+	takeAnotherDump  = "Take another thread dump. If the thread is in the same call, find out what it waits for."
+	limitBlockedCall = "Find out what that call waits for, and give it a timeout."
+	resolveDeadlock  = "Keep the dump, and restart the process, because a deadlock does not end by itself. Then make those threads " +
+		"take their locks in the same order."
+	checkNextMessages = "Before you skip a message, check that the next ones can be decoded. If not, check the latest consumer and " +
+		"producer releases, and the systems that the consumer calls."
+)
 
 // adviseOnClientError returns "" if the remedy depends on more than the event. library may be 0.
 func adviseOnClientError(e *clientfacts.Event, library clients.Set) string {

@@ -53,13 +53,16 @@ func (q *inquiry) isChronic(e clientEvent) bool {
 	return e.Since > 0 && e.Since < q.onset.from-lateCommitLimit && !q.isOnsetRough
 }
 
-// standing returns the first event of some kinds that began with the problem and has not ended, or may not have. A client reports some
-// errors only once, and then stops or stays silent.
+// hasEnded reports whether the log shows that an error is over. A client reports some errors only once, and then stops or stays silent.
+func hasEnded(e *clientfacts.Event) bool {
+	isRetried := e.Kind == clientfacts.Unreachable || e.Kind == clientfacts.CoordinatorUnavailable || e.Kind == clientfacts.Throttled
+	return !e.Repeats && (!e.IsFinal || isRetried && !e.IsCrash)
+}
+
+// standing returns the first event of some kinds that began with the problem and has not ended, or may not have.
 func (q *inquiry) standing(kinds ...clientfacts.Kind) (_ clientEvent, found bool) {
 	all := slices.DeleteFunc(q.clientEvents(kinds...), func(e clientEvent) bool {
-		isRetried := e.Kind == clientfacts.Unreachable || e.Kind == clientfacts.CoordinatorUnavailable || e.Kind == clientfacts.Throttled
-		hasEnded := !e.Repeats && (!e.IsFinal || isRetried && !e.IsCrash)
-		return hasEnded || q.isChronic(e) || e.Since > 0 && !q.isSinceOnset(e)
+		return hasEnded(e.Event) || q.isChronic(e) || e.Since > 0 && !q.isSinceOnset(e)
 	})
 	if len(all) == 0 {
 		return clientEvent{}, false

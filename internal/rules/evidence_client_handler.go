@@ -45,7 +45,7 @@ func (q *inquiry) heldUpBy(e clientEvent) []partition {
 func (e clientEvent) describeFailure() (actor, fix string) {
 	switch {
 	case e.Kind != clientfacts.DependencyFailed:
-		return "the application", "Fix that error, or roll back the deployment that introduced it."
+		return "the application", fixOrRollBack
 	case e.Dependency == clientfacts.SchemaRegistry:
 		return "a call to the schema registry", "Check the schema registry, its certificate, and the application's credentials for it."
 	case e.Dependency == clientfacts.HTTPService:
@@ -72,7 +72,7 @@ var handlerFailureReported = &question{clientLog, func(q *inquiry) fact {
 	}
 	if e, found := q.failureAtOffset(clientfacts.Seek); found {
 		return q.reported(e, "the application keeps seeking back to "+e.position()+" to retry it").in(q.heldUpBy(e)).
-			leading().fixedBy("Fix the error that it retries. If none is logged, the error handler may log it only at DEBUG.")
+			leading().fixedBy(fixRetriedError)
 	}
 	for _, kind := range handlerErrors {
 		e, found := q.standing(kind)
@@ -93,9 +93,6 @@ var handlerFailureReported = &question{clientLog, func(q *inquiry) fact {
 		checkedBy("Check whether the logged error comes from the message handler.")
 }}
 
-const resolveDeadlock = "Keep the dump, and restart the process, because a deadlock does not end by itself. Then make those threads " +
-	"take their locks in the same order."
-
 var threadIsBlocked = &question{clientLog, func(q *inquiry) fact {
 	all := q.clientEvents(clientfacts.Blocked, clientfacts.Busy)
 	if len(all) == 0 {
@@ -114,11 +111,9 @@ var threadIsBlocked = &question{clientLog, func(q *inquiry) fact {
 		return fact{}
 	}
 	if e.Kind == clientfacts.Busy {
-		return hinted("The consumer's thread may not be polling.").
-			checkedBy("Take another thread dump. If the thread is in the same call, find out what it waits for.")
+		return hinted("The consumer's thread may not be polling.").checkedBy(takeAnotherDump)
 	}
-	return q.reported(e, "the consumer's thread is blocked in a call that the application makes").
-		fixedBy("Find out what that call waits for, and give it a timeout.")
+	return q.reported(e, "the consumer's thread is blocked in a call that the application makes").fixedBy(limitBlockedCall)
 }}
 
 // clientFails reports whether the Kafka client itself keeps failing.
@@ -159,8 +154,6 @@ var slowHandlerReported = &question{clientLog, func(q *inquiry) fact {
 		fixedBy("Check the latency of that call, and of the system that it reaches.")
 }}
 
-const restartConsumer = "Fix that error, and then restart the consumer. Its process may still be running."
-
 var crashReported = &question{clientLog, func(q *inquiry) fact {
 	// The other kinds, and a position, say why the application crashed.
 	if q.ask(badRecordReported).clientEvent != 0 || q.ask(handlerFailureReported).isProof {
@@ -178,11 +171,11 @@ var crashReported = &question{clientLog, func(q *inquiry) fact {
 		if e.Kind == clientfacts.ReceiveOutOfMemory {
 			return q.reported(e, "its client runs out of memory while it reads a response").leading().fixedBy(adviseOnClientError(e.Event, 0))
 		}
-		clause := "an uncaught error has ended the consumer"
-		if e.Count > 1 && !e.SparesProcess { // several threads of one process may each fail once
-			clause = "the application keeps crashing"
+		// Several threads of one process may each fail once.
+		if e.Count > 1 && (!e.SparesProcess || e.Since > 0 && e.Last-e.Since > minGrace) {
+			return q.reported(e, "the application keeps crashing").leading()
 		}
-		f := q.reported(e, clause).leading()
+		f := q.reported(e, "an uncaught error has ended the consumer").leading()
 		if e.SparesProcess {
 			return f.fixedBy(restartConsumer)
 		}
@@ -192,8 +185,7 @@ var crashReported = &question{clientLog, func(q *inquiry) fact {
 		if !gone[0].IsFinal {
 			return hinted("The consumer's thread may be gone.")
 		}
-		return q.reported(gone[0], "no thread of the application still runs a consumer").
-			fixedBy("Search the application's log for the error that ended the consumer, and then restart the application.")
+		return q.reported(gone[0], "no thread of the application still runs a consumer").fixedBy(findConsumersEnd)
 	}
 	return fact{}
 }}

@@ -104,6 +104,5 @@ var decodingFailureReported = &question{clientLog, func(q *inquiry) fact {
 	}
 	f := q.reportedDecoding(e, "decoding fails"+place)
 	f.text = "That may affect one message or all of them."
-	return f.fixedBy("Before you skip a message, check that the next ones can be decoded. If not, check the latest consumer and " +
-		"producer releases, and the systems that the consumer calls.")
+	return f.fixedBy(checkNextMessages)
 }}

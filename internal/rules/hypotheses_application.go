@@ -185,7 +185,7 @@ var applicationHypotheses = []hypothesis{{
 	// The application's log has an uncaught error that ended the consumer, its thread dump has no consumer, or its container has ended.
 	Name: "crashed", Title: "a crash", Symptoms: disrupting, Place: inApplication, Frequency: common,
 	Only: crashReported, Reported: crashReported, Logs: "an uncaught error",
-	Fix:         "Fix that error, or roll back the deployment that introduced it.",
+	Fix:         fixOrRollBack,
 	OnlyStopped: true, InPods: true,
 }, {
 	// Suspected if the members are alive and commit nothing. Commits in other partitions do not rule it out, because frameworks

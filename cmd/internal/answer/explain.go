@@ -34,6 +34,9 @@ type Explanation struct {
 	BrokerLog *api.BrokerLog `json:"brokerLog,omitempty"`
 	// ClientLog holds what the application's logs and thread dumps say. It is absent without --client-log.
 	ClientLog *applog.Report `json:"clientLog,omitempty"`
+	// LogOnly is set if no cluster could be queried, so that only Answer and ClientLog say anything. Group is then empty if neither the
+	// user nor the log names one.
+	LogOnly bool `json:"logOnly,omitempty"`
 	// Workload holds what Kubernetes says. It is absent without --pods.
 	Workload *workload.Report `json:"workload,omitempty"`
 	// Past is set instead of Diagnosis with --at or --until.
@@ -72,6 +75,11 @@ func (e *Explanation) Warn(t *display.Text) {
 
 // Text prints the answer, or the details if they were requested.
 func (e *Explanation) Text(t *display.Text) {
+	if e.LogOnly && t.Wide {
+		e.printParts(t, e.Answer)
+		e.clientLog(t)
+		return
+	}
 	if e.Answer == nil || e.Detailed || t.Wide {
 		e.details(t)
 		return

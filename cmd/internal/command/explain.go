@@ -54,6 +54,7 @@ refused. The broker's application log does. Pass it with --broker-log, unless th
 
 From the brokers, a poison pill, a hung handler and a rejected commit look alike. Pass the application's log or a thread dump
 with --client-log to tell them apart. They are read on this machine, and none of their text is sent to a sidecar.
+Without a source or a local sidecar, it reports only what the log shows, and exits with 6. The log may supply GROUP.
 
 On Kubernetes, --pods finds the group's workload, and adds its crashes, probes, rollouts and logs. It only reads.
 With --broker, it adds the restarts, OOM kills and last exception of that broker's pod.
@@ -82,6 +83,9 @@ or as unsettled until the metadata log has been read far enough.
 			}
 			if flags.all {
 				return takes(0, 0, "a group cannot be combined with --all")(c, args)
+			}
+			if len(flags.clientLog.paths) > 0 && len(args) == 0 { // the log may name the group
+				return nil
 			}
 			if (len(flags.brokerLog.paths) > 0) != (len(flags.clientLog.paths) > 0) && len(args) > 1 { // the shell has expanded a pattern
 				return nil
@@ -127,7 +131,7 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	if err := cmp.Or(f.pods.check(c), f.check(c, out, s.isFiles()), f.clientLog.check(c)); err != nil {
 		return err
 	}
-	if !f.all && !f.watch && other.IsGroup() {
+	if !f.all && !f.watch && other.IsGroup() && len(args) > 0 {
 		s.onlyGroup = args[0]
 	}
 	isAnswered := false
@@ -141,6 +145,16 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	a, err := s.openFor(out, other.IsGroup())
 	if err != nil {
 		return err
+	}
+	if f.hasOnlyLog(c, s, a) {
+		return f.explainLog(out, a, args)
+	}
+	if len(f.clientLog.paths) > 0 && len(args) == 0 {
+		group, err := f.groupInLog(out, a)
+		if err != nil {
+			return err
+		}
+		args = []string{group}
 	}
 	if len(f.brokerLog.paths) > 0 && other.IsGroup() {
 		f.brokerLog.paths = append(f.brokerLog.paths, args[1:]...)

@@ -17,6 +17,9 @@ import (
 	"github.com/kraftside/kraftside/internal/process/config"
 )
 
+// defaultServer is a variable so that tests do not query whatever listens at the real address.
+var defaultServer = ask.DefaultServer
+
 // sidecarFlags holds the flags that select which sidecars to query and how to connect to them.
 type sidecarFlags struct {
 	command    *cobra.Command
@@ -33,7 +36,7 @@ func (s *sidecarFlags) addFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.SortFlags = false
 	f.Var(&s.targets, "target", "`NAME` of a cluster saved with kraftside target add")
-	addServerFlags(f, &s.given, []string{ask.DefaultServer})
+	addServerFlags(f, &s.given, []string{defaultServer})
 	addDuration(c, &s.timeout, "timeout", ask.DefaultTimeout, "maximum `DURATION` to wait for a response")
 	for name, variable := range config.ClientVariables {
 		f.Lookup(name).Usage += " (" + variable + ")"

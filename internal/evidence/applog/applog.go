@@ -38,6 +38,8 @@ type Logs struct {
 	threadCount int
 	// consumerThreads holds the names of the threads that have logged as a consumer of the group.
 	consumerThreads []string
+	// namedGroups holds the groups that the files name, if the subject has none.
+	namedGroups []string
 
 	parser, nested        logline.Parser
 	folded, lower, fields []byte

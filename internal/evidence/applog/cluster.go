@@ -23,6 +23,7 @@ type clusterKey struct {
 	isCrash, isFatal, endsThread bool
 	owner                        owner
 	consumer                     consumerKey
+	group                        int
 	position
 	// class is a hash of the root exception's class and of the message's first word.
 	class uint64
@@ -127,7 +128,7 @@ func isAboutOffset(k facts.Kind) bool {
 
 // isAtCommit reports whether the cluster names the very offset that the group would consume next.
 func (c *cluster) isAtCommit() bool {
-	return isAboutOffset(c.kind) && c.offset >= 0 && c.offset == c.stream.waiting[partition{c.topic, c.partition}].from
+	return !c.stream.isAlone && isAboutOffset(c.kind) && c.offset >= 0 && c.offset == c.stream.waiting[partition{c.topic, c.partition}].from
 }
 
 func (set *clusterSet) evict(c *cluster) {

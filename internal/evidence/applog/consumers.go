@@ -11,6 +11,8 @@ import (
 // consumerKey is a hash of a consumer's name, or 0 for any consumer.
 type consumerKey uint64
 
+func keyOf(name []byte) consumerKey { return consumerKey(xxh3.Hash(name)) }
+
 // maxConsumers limits the consumers whose joins are remembered in one stream.
 const maxConsumers = 64
 
@@ -47,7 +49,7 @@ const sinkGroupPrefix, sinkClientPrefix = "connect-", "connector-consumer-"
 // noteSinkClient makes the entry a task's if the client ID is a sink's.
 func (s *stream) noteSinkClient(clientID []byte) {
 	if task, isSink := bytes.CutPrefix(clientID, []byte(sinkClientPrefix)); isSink {
-		s.entry.consumer, s.runsTasks = consumerKey(xxh3.Hash(task)), true
+		s.entry.consumer, s.runsTasks = keyOf(task), true
 	}
 }
 
@@ -59,12 +61,17 @@ func (s *stream) noteTask(line []byte) {
 	task, _, _ := bytes.Cut(rest[:min(len(rest), maxName)], []byte("}"))
 	end := bytes.LastIndexByte(task, '-')
 	switch {
-	case !isSink || end < 0: // a source has no consumer
+	case !isSink && s.hasMembers && len(s.topics) == 0: // a source has no consumer, and belongs to the workers' own group
+		return
+	case !isSink && s.isAnyGroup():
+		e.marks |= ofProducer | sparesConsumer
+		return
+	case !isSink || end < 0:
 		e.owner = ofOtherGroup
 	case s.byClientID[sinkClientPrefix+string(task)] != nil:
 		e.owner, s.lastOwn = ofGroup, s.entries
 	default:
 		s.noteGroup(append([]byte(sinkGroupPrefix), task[:end]...))
 	}
-	e.consumer = consumerKey(xxh3.Hash(task))
+	e.consumer = keyOf(task)
 }

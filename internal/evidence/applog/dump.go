@@ -123,6 +123,9 @@ func (s *stream) beginThread(t *thread) {
 	const heartbeat = "kafka-coordinator-heartbeat-thread | "
 	if startsWith([]byte(t.name), heartbeat) && len(s.heartbeatGroups) < maxNames {
 		s.heartbeatGroups = append(s.heartbeatGroups, t.name[len(heartbeat):])
+		if s.isAnyGroup() {
+			s.numberOfGroup([]byte(t.name[len(heartbeat):]))
+		}
 	} else if t.name == "consumer_background_thread" && len(s.heartbeatGroups) < maxNames { // it does not name its group
 		s.heartbeatGroups = append(s.heartbeatGroups, "")
 	}

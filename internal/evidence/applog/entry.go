@@ -21,6 +21,7 @@ type entry struct {
 	owner     owner
 	// consumer is set if the entry's consumer must be told apart from others with the same owner.
 	consumer consumerKey
+	group    int // see numberOfGroup
 
 	best    *meaning // the phrase with the highest precedence, or nil
 	marks   mark
@@ -108,7 +109,7 @@ func (s *stream) read(line, quoted []byte) {
 	if e.best != nil && e.marks&inKafkaContext == 0 && hasAny(s.folded, kafkaWords) {
 		e.marks |= inKafkaContext
 	}
-	if _, topics, found := bytes.Cut(line, []byte(" topics: [")); found && !startsWith(topics, "Topic authorization") && !s.namesTopic(topics) {
+	if _, topics, found := bytes.Cut(line, []byte(" topics: [")); found && !s.mayConsume(topics) {
 		e.marks |= ofProducer // the consumer does not read those
 	}
 	if e.offset < 0 {
@@ -119,6 +120,11 @@ func (s *stream) read(line, quoted []byte) {
 	if isTelling {
 		e.telling = keep(e.telling, quoted)
 	}
+}
+
+// mayConsume reports whether the group may read one of the topics in an authorization error.
+func (s *Subject) mayConsume(topics []byte) bool {
+	return s.isAlone || startsWith(topics, "Topic authorization") || s.namesTopic(topics)
 }
 
 var (

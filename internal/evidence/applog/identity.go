@@ -139,6 +139,8 @@ func (s *stream) noteGroup(id []byte) {
 	isCut := len(id) < len(s.group) && strings.HasPrefix(s.group, string(id)) && strings.ContainsAny(s.group[len(id):][:1], ` ,"]':`)
 	switch {
 	case len(id) == 0 || string(id) == "null":
+	case s.isAnyGroup():
+		s.adoptGroup(id)
 	case string(id) == s.group || isCut:
 		e.owner, s.lastOwn = ofGroup, s.entries
 	default:
@@ -155,6 +157,7 @@ func (s *stream) noteLibrdkafka(clientID []byte) {
 	case s.byClientID[string(clientID)] != nil:
 		e.owner, s.lastOwn = ofGroup, s.entries
 		s.noteClient(clientID)
+	case s.isAlone: // only the brokers know the members' client IDs
 	case string(clientID) == "rdkafka" && (s.hasDefaultClientID || len(s.members) == 0):
 	case s.hasMembers || s.lastOwn > 0:
 		if e.owner = ofOtherGroup; s.otherClient == "" {

@@ -21,7 +21,7 @@ const (
 	aboutRegistry                   // the entry names a schema registry, or a schema that comes from one
 	endsProcess                     // the error is fatal
 	endsConsumer                    // a framework stops the consumer because of the error, and leaves the process running
-	whileStopping                   // the consumer was already stopping when the error occurred
+	sparesConsumer                  // despite endsConsumer, the error is that of a source task or of a consumer that was already stopping
 	skipsMessage                    // the application continues with the next message
 	dropsAtInfo                     // a routine entry says that a message was dropped
 	inKafkaContext                  // the entry is about Kafka, and not about another system with similar words
@@ -143,7 +143,7 @@ var markings = []struct {
 		from(kafkaJS, "Crash: KafkaJSNonRetriableError", "Crash: KafkaJSProtocolError"),
 		from(aiokafka, "Unexpected error in coordinator routine"),
 	}},
-	{mark: whileStopping, phrases: []phrases{from(kafkaConnect, "unrecoverable exception during shutdown")}},
+	{mark: sparesConsumer, phrases: []phrases{from(kafkaConnect, "unrecoverable exception during shutdown")}},
 	{mark: skipsMessage, phrases: []phrases{from(kafkaStreams, "Skipping record")}},
 	{mark: isConfigNotice, phrases: []phrases{
 		from(javaClient, "was supplied but isn't a known config", "were supplied but are not used"),

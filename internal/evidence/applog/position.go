@@ -12,6 +12,9 @@ type position struct {
 
 // findPosition recognizes orders-0@64, orders/0/64 and orders [0], and the values after the words topic, partition and offset.
 func (s *stream) findPosition(line []byte) position {
+	if s.isAlone {
+		return s.anyPosition(line)
+	}
 	none, found := position{offset: -1}, position{partition: -1, offset: -1}
 	for i := 0; i < len(s.topics) && found.topic == ""; i++ {
 		found = positionIn(line, s.topics[i])
@@ -21,13 +24,7 @@ func (s *stream) findPosition(line []byte) position {
 		if found.topic == "" && (bytes.Contains(s.folded, []byte("topic")) || hasPartitionName(line)) {
 			return none
 		}
-		lower := s.lowercase(line)
-		if number, ok := numberAfter(lower, "partition"); ok && found.partition < 0 && number < 1<<31 {
-			found.partition = int32(number)
-		}
-		if offset, ok := numberAfter(lower, "offset"); ok {
-			found.offset = offset
-		}
+		s.addNumbers(&found, line)
 	}
 	// Parsers report offsets too.
 	if found.topic == "" && found.partition < 0 && !bytes.Contains(s.folded, []byte("message")) && !bytes.Contains(s.folded, []byte("record")) {
@@ -50,6 +47,17 @@ func (s *stream) findPosition(line []byte) position {
 		found.offset = -1
 	}
 	return found
+}
+
+// addNumbers adds what a position lacks from the values after the words partition and offset.
+func (l *Logs) addNumbers(p *position, line []byte) {
+	lower := l.lowercase(line)
+	if number, ok := numberAfter(lower, "partition"); ok && p.partition < 0 && number < 1<<31 {
+		p.partition = int32(number)
+	}
+	if offset, ok := numberAfter(lower, "offset"); ok && p.offset < 0 {
+		p.offset = offset
+	}
 }
 
 // complete returns the only affected partition whose committed offset fits a position that lacks its topic or its partition.

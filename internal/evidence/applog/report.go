@@ -78,15 +78,20 @@ const maxQuotes, maxThreadStates, maxNotes = 5, 3, 5
 
 // Report selects what to show beside a diagnosis, which may be nil. Without withText, the report has no text from the files.
 func (r *Result) Report(d *api.Diagnosis, clock humanize.Clock, withText bool) *Report {
-	report := &Report{
-		Library: r.library, PollRecords: r.Facts.PollRecords, PollIntervalMs: r.Facts.PollIntervalMs, Quotes: []Quote{}, Threads: []Thread{},
-		HasText: withText, HasProblem: r.logs.hasProblem,
-	}
 	var used []int
 	for _, f := range cmp.Or(d, new(api.Diagnosis)).Findings {
 		if 0 < f.ClientEvent && f.ClientEvent <= len(r.observations) {
 			used = append(used, f.ClientEvent)
 		}
+	}
+	return r.report(d, used, clock, withText)
+}
+
+// report leads with the events whose numbers are in used.
+func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, withText bool) *Report {
+	report := &Report{
+		Library: r.library, PollRecords: r.Facts.PollRecords, PollIntervalMs: r.Facts.PollIntervalMs, Quotes: []Quote{}, Threads: []Thread{},
+		HasText: withText, HasProblem: r.logs.hasProblem,
 	}
 	order := slices.Clone(used)
 	for i := range r.observations {
@@ -99,6 +104,9 @@ func (r *Result) Report(d *api.Diagnosis, clock humanize.Clock, withText bool) *
 			// A working consumer is in its handler now and then too.
 			f := d.Problem()
 			mayBeWorking := f == nil || !f.Supports("application") && !o.thread.IsLasting
+			if r.logs.isAlone {
+				mayBeWorking = !o.thread.IsLasting
+			}
 			if o.Kind == facts.Blocked && mayBeWorking && !o.IsDeadlocked {
 				o.thread.State = facts.Busy
 			}
@@ -180,7 +188,7 @@ func (report *Report) addQuote(o *observation, isUsed, withText bool) {
 		return
 	}
 	q := o.quote(withText)
-	q.IsLinked = isUsed || o.Topic != ""
+	q.IsLinked = isUsed || o.Topic != "" && !o.stream.isAlone
 	similar := slices.IndexFunc(report.Quotes, func(other Quote) bool {
 		return other.Kind == q.Kind && (!q.Kind.IsFromApplication() || !withText || resembles(other.Lines, q.Lines))
 	})

@@ -183,9 +183,12 @@ func (c *cluster) observe() observation {
 		isRetried := c.kind == facts.Unreachable || c.kind == facts.CoordinatorUnavailable || c.kind == facts.Throttled
 		o.Repeats = o.lastsToEnd && (!isRetried || min(s.file.savedAt, s.until)-o.Last <= run.pause)
 	}
-	if s.hasProblem {
+	switch {
+	case s.isAlone:
+		o.judgeAlone()
+	case s.hasProblem:
 		o.score = o.rate()
-	} else {
+	default:
 		o.score = o.rateWithoutProblem()
 	}
 	return o
@@ -229,5 +232,8 @@ func (o *observation) rate() (score int) {
 	return score
 }
 
+// maxShownName is the length at which a name from a log is cut.
+const maxShownName = 80
+
 // named returns a name from a log as the output shows it.
-func named(name string) string { return humanize.Name(clip(secrets.Mask(name), 80)) }
+func named(name string) string { return humanize.Name(clip(secrets.Mask(name), maxShownName)) }

@@ -146,11 +146,11 @@ func (s *stream) endEntry() {
 		e.position = position{offset: -1}
 	}
 	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, position: position{offset: -1}}
-	if e.marks&(endsConsumer|whileStopping) == endsConsumer {
+	if e.marks&(endsConsumer|sparesConsumer) == endsConsumer {
 		e.isCrash, e.endsThread = true, true
 	}
 	key.isCrash, key.isFatal = e.isCrash, e.isFatal || e.marks&endsProcess != 0
-	key.endsThread, key.consumer = e.isCrash && e.endsThread, e.consumer
+	key.endsThread, key.consumer, key.group = e.isCrash && e.endsThread, e.consumer, e.group
 	if e.best != nil && kind == e.best.kind {
 		key.code = e.best.code
 	}
@@ -161,7 +161,7 @@ func (s *stream) endEntry() {
 	if !isGeneral(kind) || e.offset < 0 {
 		key.topic, key.partition = e.topic, e.partition
 	}
-	if !isAboutOffset(kind) && e.offset >= 0 { // it only matters that the offset is still waiting, which dates the entry
+	if !isAboutOffset(kind) && e.offset >= 0 && !s.isAlone { // it only matters that the offset is still waiting, which dates the entry
 		key.offset = s.waiting[partition{e.topic, e.partition}].from
 	}
 	s.add(key, e)

@@ -15,7 +15,9 @@ import (
 // Subject is the cluster's side: the group that a log is read for, and where and when it has stopped.
 type Subject struct {
 	group string
-	now   int64
+	// isAlone is set if no cluster can be queried. Only group, which may then be empty, and the times are set.
+	isAlone bool
+	now     int64
 	// until is when the problem was last seen, which is now unless it is a past one.
 	until int64
 	// onset is when the problem was first visible from the brokers, or 0 if there is no problem. It is only a guess unless

@@ -54,13 +54,17 @@ func (o *observation) concern() Concern {
 	return NoConcern
 }
 
+const (
+	perConcern    = 1 << 10 // more than rate returns
+	aboveConcerns = int(Deadlock+1) * perConcern
+)
+
 // rateWithoutProblem is like rate. Entries of a higher concern come first, so the first quote is the reason for a report's concern.
 func (o *observation) rateWithoutProblem() int {
 	score := o.rate()
 	if !o.cluster.isErrorOrWarning() {
 		return score
 	}
-	const perConcern = 1 << 10 // more than rate returns
 	if o.cluster.root != "" {
 		score = max(score, 1)
 	}

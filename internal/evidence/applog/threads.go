@@ -35,7 +35,8 @@ type Thread struct {
 // isForeignDump reports whether the Java consumers in the dump all belong to other groups.
 func (s *stream) isForeignDump() bool {
 	mayBeOwn := func(group string) bool { return group == s.group || group == "" }
-	return len(s.heartbeatGroups) > 0 && !slices.ContainsFunc(s.heartbeatGroups, mayBeOwn) && s.hasMembers
+	mayHaveMembers := s.hasMembers || s.isAlone && s.group != ""
+	return len(s.heartbeatGroups) > 0 && !slices.ContainsFunc(s.heartbeatGroups, mayBeOwn) && mayHaveMembers
 }
 
 func (s *stream) dumpNamesGroup() bool {
@@ -44,7 +45,7 @@ func (s *stream) dumpNamesGroup() bool {
 
 func (s *stream) isNamedForGroup(t *thread) bool {
 	// Kafka Streams and Kafka Connect derive the names of threads and of clients from each other.
-	return t.name == s.group || s.byClientID[t.name] != nil || s.byClientID[t.name+"-consumer"] != nil ||
+	return t.name == s.group && s.group != "" || s.byClientID[t.name] != nil || s.byClientID[t.name+"-consumer"] != nil ||
 		s.byClientID[strings.Replace(t.name, "task-thread-", "connector-consumer-", 1)] != nil
 }
 
@@ -60,7 +61,7 @@ func (s *stream) consumers() (found []*thread, isCertain bool) {
 	if found = where(func(t *thread) bool { return s.isConsumerThread(t.name) }); len(found) > 0 {
 		return found, true
 	}
-	hasOtherGroups := slices.ContainsFunc(s.heartbeatGroups, func(group string) bool { return group != s.group && group != "" })
+	hasOtherGroups := !s.isAnyGroup() && slices.ContainsFunc(s.heartbeatGroups, func(group string) bool { return group != s.group && group != "" })
 	if found = where(func(t *thread) bool { return t.isConsumer }); len(found) > 0 {
 		return found, !hasOtherGroups
 	}

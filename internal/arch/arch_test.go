@@ -252,8 +252,9 @@ var layers = map[string]layer{
 		imports: []string{"docs", "internal/output/display"}},
 	"cmd/internal/mcpserver":      {why: "offers the queries as tools of the Model Context Protocol", imports: []string{"cmd/internal/cli"}},
 	"internal/evidence/textlog":   {why: "decodes saved or piped logs, and parses the name of their time zone"},
+	"internal/evidence/unwrap":    {why: "recovers an application's lines from archives, exports and prefixed text, oldest first", imports: []string{"internal/evidence/textlog"}},
 	"internal/evidence/serverlog": {why: "reads saved application logs of brokers, and determines their time zones", imports: []string{"web/api", "internal/evidence/textlog"}},
-	"internal/evidence/applog":    {why: "reads a consumer application's logs and thread dumps into facts and quotes", imports: []string{"web/api", "internal/output/secrets"}},
+	"internal/evidence/applog":    {why: "reads a consumer application's logs and thread dumps into facts and quotes", imports: []string{"web/api", "internal/evidence/unwrap", "internal/output/secrets"}},
 	"internal/evidence/workload": {
 		why:     "follows a group's members to their Kubernetes pods, turns those into facts, and names them in findings",
 		imports: []string{"internal/evidence/serverlog", "web/api", "internal/evidence/applog", "internal/rules", "internal/rules/rootcause"}},
@@ -297,6 +298,7 @@ var layers = map[string]layer{
 	"dist/image":    {why: "builds the container image as an OCI layout without Docker; a separate module"},
 
 	"test/await":                        {why: "polls real servers in tests, with a deadline", testing: true},
+	"test/logforms":                     {why: "writes a log again as the exports, prefixed texts and archives that people receive", testing: true},
 	"test/sampling":                     {why: "shortens slow tests under go test -short", testing: true},
 	"test/kraftsidebin":                 {why: "builds the kraftside binary for tests that run it", testing: true},
 	"test/kafkatools":                   {why: "runs the printed command lines with Kafka's own tools", imports: []string{"*"}, testing: true},

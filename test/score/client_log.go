@@ -96,6 +96,7 @@ func (m *replay) askWithClientLogs(t *testing.T, o *observation, client *http.Cl
 		}
 		o.withClientLog[variant.name] = with
 	}
+	m.checkLogForms(t, o, client, id)
 }
 
 // inMode returns the observation as it is in one of clientLogModes, which change only the answer.

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
 	"github.com/kraftside/kraftside/internal/evidence/textlog"
+	"github.com/kraftside/kraftside/internal/evidence/unwrap"
 	"github.com/kraftside/kraftside/internal/output/display"
 )
 
@@ -27,7 +28,7 @@ type clientLogFlags struct {
 
 func (l *clientLogFlags) addFlags(c *cobra.Command, quotesByDefault bool) {
 	c.Flags().StringArrayVar(&l.paths, "client-log", nil,
-		"also use the application's log or thread dump in `FILE`, which may be gzipped, or - for standard input; can be repeated")
+		"also use the application's log or thread dump in `FILE`, which may be an export or an archive, or - for standard input; can be repeated")
 	c.Flags().StringVar(&l.zoneName, "client-log-zone", "",
 		"time `ZONE` of --client-log, such as UTC, Europe/Berlin or +02:00 (default: derived from the members' joins)")
 	l.addQuotesFlag(c, quotesByDefault)
@@ -61,47 +62,63 @@ func (l *clientLogFlags) check(c *cobra.Command) (err error) {
 
 // read returns an error only if a file cannot be opened.
 func (l *clientLogFlags) read(out *display.Output, a *openSource, logs *applog.Logs, path string) error {
-	name, r, size, savedAt := "standard input", l.stdin, int64(0), time.Time{}
+	input := &progressReader{name: "standard input", r: l.stdin}
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		name, r = path, file
+		input.name, input.r = path, file
 	}
-	if file, isFile := r.(*os.File); isFile {
+	in := unwrap.Input{Name: input.name, Reader: input}
+	var savedAt time.Time
+	if file, isFile := input.r.(*os.File); isFile {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			size, savedAt = info.Size(), info.ModTime()
+			input.file, savedAt = file, info.ModTime()
+			in.At, in.Size = input, info.Size()
 		}
 	}
-	progress := out.NewProgress(size)
-	defer progress.Clear()
-	text, err := textlog.Decode(&progressReader{r: r, progress: progress, name: name, knowsSize: size > 0})
-	if err == nil {
-		err = logs.Read(name, text, savedAt)
-	}
+	input.progress = out.NewProgress(in.Size)
+	defer input.progress.Clear()
+	failure := "%s could not be read: %v"
+	err := unwrap.Walk(in, func(name string, text io.Reader) error {
+		failure = "only a part of %s could be read: %v"
+		return logs.Read(name, text, savedAt)
+	})
 	if err != nil {
-		a.notes = append(a.notes, fmt.Sprintf("only a part of %s could be read: %v", name, err))
+		a.notes = append(a.notes, fmt.Sprintf(failure, input.name, err))
 	}
 	return nil
 }
 
 // progressReader shows how much of an input has been read.
 type progressReader struct {
-	r         io.Reader
-	progress  *display.Progress
-	name      string
-	knowsSize bool
-	done      int64
+	name string
+	r    io.Reader
+	// file is set if the input is a regular file, whose size is known.
+	file     *os.File
+	progress *display.Progress
+	done     int64
 }
 
 func (p *progressReader) Read(b []byte) (int, error) {
 	n, err := p.r.Read(b)
-	if p.done += int64(n); p.knowsSize {
+	p.advance(n)
+	return n, err
+}
+
+func (p *progressReader) ReadAt(b []byte, offset int64) (int, error) {
+	n, err := p.file.ReadAt(b, offset)
+	p.advance(n)
+	return n, err
+}
+
+func (p *progressReader) advance(n int) {
+	p.done += int64(n)
+	if p.file != nil {
 		p.progress.Add(int64(n), p.name)
 	} else if p.progress != nil {
 		p.progress.Show(humanize.Size(p.done) + " of " + p.name)
 	}
-	return n, err
 }

@@ -6,16 +6,13 @@
 package applog
 
 import (
-	"bufio"
-	"bytes"
-	"errors"
 	"io"
 	"slices"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"github.com/kraftside/kraftside/internal/evidence/logline"
+	"github.com/kraftside/kraftside/internal/evidence/unwrap"
 )
 
 const (
@@ -23,11 +20,8 @@ const (
 	minute = 60 * second
 )
 
-// These limits bound the memory. A longer line is cut, and further sources share one stream.
-const (
-	maxLine    = 64 << 10
-	maxStreams = 1000
-)
+// maxStreams bounds the memory. Further sources share one stream.
+const maxStreams = 1000
 
 // Logs collects what some files say about a Subject.
 type Logs struct {
@@ -41,6 +35,7 @@ type Logs struct {
 	// namedGroups holds the groups that the files name, if the subject has none.
 	namedGroups []string
 
+	unwrapper             unwrap.Reader
 	parser, nested        logline.Parser
 	folded, lower, fields []byte
 }
@@ -56,7 +51,9 @@ type file struct {
 	votes map[int64]int
 	zone  *time.Location
 	// isZoneCertain is set if the zone is from joins or from the user.
-	isZoneCertain, isBinary bool
+	isZoneCertain bool
+	unwrap.Summary
+	wrapping
 	// isOfPod is set for a container's log. isOfConsumer says that the container runs the group's consumer, and members holds the
 	// current members in its pod.
 	isOfPod, isOfConsumer bool
@@ -71,7 +68,7 @@ func New(s *Subject) *Logs {
 	return &Logs{Subject: s}
 }
 
-// Read adds a text. savedAt is when it was last written, or the zero time if that is not known. After an error, the part that was read
+// Read adds a text, which may be the export of a log service. savedAt is when it was last written, or the zero time if that is not known. After an error, the part that was read
 // still counts.
 func (l *Logs) Read(name string, r io.Reader, savedAt time.Time) error {
 	f := l.newFile(name)
@@ -97,34 +94,14 @@ func (l *Logs) newFile(name string) *file {
 	return &file{name: name, savedAt: l.now, streams: make(map[string]*stream), votes: make(map[int64]int)}
 }
 
-func (l *Logs) read(f *file, r io.Reader) error {
+func (l *Logs) read(f *file, r io.Reader) (err error) {
 	l.files = append(l.files, f)
-	defer func() {
-		for _, s := range f.streams {
-			s.endThread()
-			s.endEntry()
-		}
-	}()
-	lines := bufio.NewReaderSize(r, maxLine)
-	// A log that was truncated while it was open starts with zeros, so those alone prove nothing.
-	start, _ := lines.Peek(512) // the next read returns the error
-	start = bytes.TrimLeft(start, "\x00")
-	if zeros := bytes.Count(start, []byte{0}); zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2])) {
-		f.isBinary = true
-		return nil
+	f.Summary, err = l.unwrapper.Read(r, func(line *unwrap.Line) { l.takeLine(f, line) })
+	for _, s := range f.streams {
+		s.endThread()
+		s.endEntry()
 	}
-	for isCut := false; ; {
-		line, err := lines.ReadSlice('\n')
-		if !isCut && len(line) > 0 {
-			parsed := l.parser.Parse(line)
-			l.streamOf(f, parsed.Source).take(parsed)
-		}
-		if isCut = errors.Is(err, bufio.ErrBufferFull); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil && !isCut {
-			return err
-		}
-	}
+	return err
 }
 
 func (l *Logs) streamOf(f *file, source []byte) *stream {

@@ -89,7 +89,7 @@ func TestWhatIsQuoted(t *testing.T) {
 		"all along":            {every(joinedAt, now, failure), 0},
 		"stopped before":       {every(joinedAt, onset.Add(-5*time.Minute), failure), 0},
 		"stopped since":        {every(onset, onset.Add(time.Minute), failure), 0},
-		"only once":            {once(now, failure), 0},
+		"only once":            {once(onset, failure), 0},
 		"routine":              {every(onset, now, "INFO no error occurred"), 0},
 		"in another partition": {every(onset, now, "WARN Not authorized to read from partition orders-0."), 0},
 		"of another group":     {every(onset, now, "WARN [Consumer clientId=c, groupId=audit] Not authorized to read from partition orders-1."), 0},
@@ -226,7 +226,7 @@ func TestNotes(t *testing.T) {
 	const wanted = "the log of billing-1 (10.0.0.1)."
 	for log, want := range map[string]string{
 		"":                                "app.log is empty.",
-		"PK\x03\x04\x00\x00\x00":          "app.log is not text. Pass a log or a thread dump, which may be gzipped.",
+		"PK\x03\x04\x00\x00\x00":          "app.log is not text. Pass a log or a thread dump, which may be gzipped or in a zip or tar archive.",
 		once(now, joinOf("1", "audit")):   "app.log was ignored, because it is from group audit. Pass " + wanted,
 		once(now, joinOf("2", "billing")): "app.log is from billing-2 (10.0.0.2), which owns none of the affected partitions. Pass " + wanted,
 		"%3|1798848000.000|FAIL|audit#consumer-1| x": "app.log was ignored, because it is from client audit, which is not a member. Pass " + wanted,

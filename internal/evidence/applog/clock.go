@@ -48,12 +48,17 @@ const joinTolerance = minute
 // vote notes the zone in which a logged time matches the actual time of the same event, such as a join.
 func (f *file) vote(logged logline.Time, recorded int64) {
 	if logged.Form == logline.TimeOfDay {
-		const half = logline.Day / 2
-		logged.At = recorded + ((logged.At-recorded)%logline.Day+logline.Day+half)%logline.Day - half
+		logged.At = nearestWithTimeOfDay(logged.At, recorded)
 	}
 	if offset, isZone := logline.OffsetWithin(logged.At, recorded, joinTolerance); isZone && logged.Form != logline.Zoned {
 		f.votes[offset]++
 	}
+}
+
+// nearestWithTimeOfDay returns the time within 12 hours of another that has a time of day.
+func nearestWithTimeOfDay(timeOfDay, near int64) int64 {
+	const half = logline.Day / 2
+	return near + ((timeOfDay-near)%logline.Day+logline.Day+half)%logline.Day - half
 }
 
 // zoneBasis says how a file's zone was determined.

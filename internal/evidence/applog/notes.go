@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/evidence/unwrap"
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
 )
 
@@ -28,7 +29,7 @@ func (n *notes) ownLogs() []*stream {
 func (n *notes) list() []string {
 	all := []string{}
 	for _, f := range n.logs.files {
-		all = append(all, n.aboutFile(f))
+		all = append(all, n.aboutFile(f), n.aboutUnread(f))
 	}
 	for _, s := range n.logs.streams {
 		all = append(all, n.aboutDump(s))
@@ -42,8 +43,8 @@ func (n *notes) aboutFile(f *file) string {
 	name, zone := humanize.Escape(f.name), time.UnixMilli(f.savedAt).In(f.zone).Format("UTC-07:00")
 	hasEntries := slices.ContainsFunc(n.ownLogs(), func(s *stream) bool { return s.file == f })
 	switch basis := n.zones[f]; {
-	case f.isBinary:
-		return name + " is not text. Pass a log or a thread dump, which may be gzipped."
+	case f.IsBinary:
+		return name + " is not text. Pass a log or a thread dump, which may be gzipped or in a zip or tar archive."
 	case !slices.ContainsFunc(n.logs.streams, func(s *stream) bool { return s.file == f && (s.entries > 0 || s.isReal) }):
 		return name + " is empty."
 	case hasEntries && basis == zoneOverridesFlag:
@@ -52,6 +53,25 @@ func (n *notes) aboutFile(f *file) string {
 		return fmt.Sprintf("The times in %s were read as %s. If that is wrong, add --client-log-zone.", name, strings.TrimSuffix(zone, "+00:00"))
 	}
 	return ""
+}
+
+// aboutUnread says if a file may hold evidence that was not used.
+func (n *notes) aboutUnread(f *file) string {
+	name, limit := humanize.Escape(f.name), humanize.Size(unwrap.MaxSorted)
+	switch {
+	case f.IsCut:
+		return fmt.Sprintf("%s starts with its newest line, so only its first %s of messages were read. Export a shorter period.", name, limit)
+	case f.IsUnsorted && f.stepsBack:
+		return fmt.Sprintf("%s is not in order of time, and only its first %s of messages could be sorted. Export a shorter period.", name, limit)
+	case n.namesCause || !f.isMostlyOpaque():
+		return ""
+	}
+	note := fmt.Sprintf("Errors in %s may have been missed: no timestamp or level was recognized in %d of its %s", name,
+		f.opaqueLines, humanize.Count(f.lines, "line"))
+	if n.withText {
+		return note + ", such as: " + quote(f.opaqueSample)
+	}
+	return note + "."
 }
 
 func (n *notes) aboutDump(s *stream) string {
@@ -121,6 +141,7 @@ func (n *notes) aboutCoverage() string {
 	name, onset := "The log", n.clock.Second(l.onset)
 	hasLaterEntry := slices.ContainsFunc(n.observations, func(o observation) bool { return o.Since == 0 && o.cluster != nil && o.score >= 0 })
 	switch {
+	case all.first == 0 && slices.ContainsFunc(l.files, (*file).isMostlyOpaque): // another note says more
 	case all.first == 0:
 		return name + " has no timestamps, so its errors may be old. kubectl logs --timestamps adds them."
 	case !l.knowsOnset:

@@ -144,6 +144,9 @@ func sourceName(s *stream, withText bool) string {
 	if s.source == "" || !withText {
 		return humanize.Escape(s.file.name)
 	}
+	if s.file.hasWrapperSources {
+		return named(s.source)
+	}
 	return named(strings.Split(strings.Fields(s.source + " ?")[0], "/")[0])
 }
 

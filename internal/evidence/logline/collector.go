@@ -2,6 +2,13 @@ package logline
 
 import "bytes"
 
+// CutCollector splits a line without colors into the prefixes that Parse knows, and the rest.
+func CutCollector(b []byte) (source []byte, collected Time, rest []byte) {
+	var l Line
+	rest = l.cutCollector(b)
+	return l.Source, l.Collected, rest
+}
+
 // cutCollector removes the prefixes of kubectl, stern, Compose, container runtimes and journald.
 func (l *Line) cutCollector(b []byte) []byte {
 	b = l.cutSource(b)
@@ -9,7 +16,7 @@ func (l *Line) cutCollector(b []byte) []byte {
 		return b
 	}
 	t, n := ParseTime(b)
-	if n == 0 || n < len(b) && b[n] != ' ' {
+	if n == 0 || n < len(b) && b[n] != ' ' && b[n] != '\t' {
 		return b
 	}
 	rest := b[min(n+1, len(b)):]

@@ -61,13 +61,14 @@ func (t Time) Complete(latest int64) Time {
 //	2027-01-02T15:04:05   also with slashes, or a space in place of the T
 //	02 Jan 2027 15:04:05  also with dashes or slashes
 //	Jan 02, 2027 3:04:05 PM
+//	Jan 2, 2027 @ 15:04:05
 //	Jan  2 15:04:05
 //	02/01/2027 15:04:05   also with periods or dashes, a short year, or in another order
 //	15:04:05
 func ParseTime(b []byte) (t Time, n int) {
 	year, month, day, form := 1970, 1, 1, Local
 	switch {
-	case len(b) < len("00:00:00") || !isDigit(b[1]) && (b[3] != ' ' || !isDigit(b[5])):
+	case len(b) < len("00:00:00") || !isDigit(b[1]) && (b[3] != ' ' || !isDigit(b[5]) && b[5] != ','):
 		return t, 0
 	case startsWithDate(b):
 		year, month, day, n = 100*twoDigits(b)+twoDigits(b[2:]), twoDigits(b[5:]), twoDigits(b[8:]), 11
@@ -77,6 +78,8 @@ func ParseTime(b []byte) (t Time, n int) {
 		year, month, day, n = number(b[7:11]), monthAt(b[3:]), number(b[:2]), 12
 	case hasShape(b, "??? 00, 0000 ") && monthAt(b) > 0:
 		year, month, day, n = number(b[8:12]), monthAt(b), number(b[4:6]), 13
+	case hasShape(b, "??? 0, 0000 ") && monthAt(b) > 0:
+		year, month, day, n = number(b[7:11]), monthAt(b), number(b[4:5]), 12
 	case (hasShape(b, "??? 00 ") || hasShape(b, "???  0 ")) && monthAt(b) > 0:
 		year, month, day, n, form = 1972, monthAt(b), number(bytes.TrimSpace(b[4:6])), 7, NoYear
 	case hasShape(b, "00?00?00") && b[2] == b[5] && (b[2] == '/' || b[2] == '.' || b[2] == '-'):
@@ -94,6 +97,9 @@ func ParseTime(b []byte) (t Time, n int) {
 		return t, n
 	default:
 		return t, 0
+	}
+	if hasShape(b[n:], "@ ") { // Kibana
+		n += len("@ ")
 	}
 	return parseClock(b, n, year, month, day, form)
 }

@@ -1,0 +1,125 @@
+// Package unwrap recovers an application's lines from the forms in which people have them: archives, the JSON and CSV exports of log
+// services, and text with a prefix on each line. It yields them oldest first, in one pass and with bounded memory, and never writes to disk.
+//
+// No service's layout is listed. Fields are found by their names (fields.go), and prefixes by their position (prefix.go).
+package unwrap
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"unicode/utf8"
+
+	"github.com/kraftside/kraftside/internal/evidence/logline"
+)
+
+// Line is a line of the application, with what its wrapper said about it. Its slices are valid only during the call that receives it.
+type Line struct {
+	// Source names the process, such as a pod and a container, or is empty.
+	Source []byte
+	// Time is when the line was collected. Its form is Absent if that is not known.
+	Time logline.Time
+	// Level is the level that a log service stores for the entry that this line begins. The service may have guessed it.
+	Level logline.Level
+	Text  []byte
+}
+
+// Summary says what Read could not do.
+type Summary struct {
+	// IsBinary is set if the input is not text, so that nothing was read.
+	IsBinary bool
+	// IsUnsorted is set if the input exceeds MaxSorted. The lines past that limit were yielded in the input's order.
+	IsUnsorted bool
+	// IsCut is set if the input exceeds MaxSorted and starts with its newest line. The lines past that limit were skipped.
+	IsCut bool
+}
+
+const (
+	// MaxLine is the length at which a line is cut.
+	MaxLine = 64 << 10
+	// sampleSize is how much of an input decides its format.
+	sampleSize = 256 << 10
+)
+
+// Reader unwraps texts. The zero value is ready to use. It is not safe for concurrent use.
+type Reader struct {
+	sorter sorter
+	input  bufio.Reader
+}
+
+// Read passes each line of a text to take. After an error, the lines before it have been passed.
+func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
+	if r.input.Size() == 0 {
+		r.input = *bufio.NewReaderSize(nil, sampleSize)
+	}
+	r.input.Reset(&stickyReader{r: text})
+	if start, _ := r.input.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
+		_, _ = r.input.Discard(len(byteOrderMark)) // the bytes are buffered
+	}
+	sample, _ := r.input.Peek(sampleSize) // the last read returns the error
+	if isBinary(sample) {
+		return Summary{IsBinary: true}, nil
+	}
+	r.sorter.reset(take)
+	var err error
+	if header := findHeader(sample); header != nil {
+		err = readCSV(&r.input, header, r.sorter.add)
+	} else if isJSONExport(sample) {
+		err = r.readJSON()
+	} else {
+		err = readText(&r.input, detectPrefix(sample), &r.sorter)
+	}
+	r.sorter.flush()
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return r.sorter.summary, err
+}
+
+// readJSON reads the input as text from its first syntax error on, because a file with one object per line can have other lines too.
+func (r *Reader) readJSON() error {
+	unread, err := readJSON(&r.input, r.sorter.add)
+	if unread == nil {
+		return err
+	}
+	rest := bufio.NewReaderSize(io.MultiReader(bytes.NewReader(unread), &r.input), MaxLine)
+	return readText(rest, nil, &r.sorter)
+}
+
+const byteOrderMark = "\ufeff"
+
+func isBinary(sample []byte) bool {
+	// A log that was truncated while it was open starts with zeros, so those alone prove nothing.
+	start := bytes.TrimLeft(sample[:min(len(sample), 512)], "\x00")
+	zeros := bytes.Count(start, []byte{0})
+	return zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2]))
+}
+
+// readText reads lines. p is nil if they have no prefix.
+func readText(input *bufio.Reader, p *prefix, s *sorter) error {
+	var line Line
+	for isCut := false; ; {
+		text, readErr := input.ReadSlice('\n')
+		if !isCut && len(text) > 0 {
+			line = Line{Text: bytes.TrimSuffix(text[:min(len(text), MaxLine)], []byte("\n"))}
+			isContinuation := p != nil && !p.cut(&line) && p.isCollectors
+			var err error
+			if isContinuation {
+				err = s.extend(&line)
+			} else {
+				err = s.add(&line)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		isCut = errors.Is(readErr, bufio.ErrBufferFull)
+		if errors.Is(readErr, io.EOF) {
+			return nil
+		}
+		if readErr != nil && !isCut {
+			return readErr
+		}
+	}
+}

@@ -53,6 +53,10 @@ func connectToPods(place target.Pods) (*workload.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	const signInTime = 2 * time.Minute
+	if err := cluster.AwaitCredentials(signInTime); err != nil {
+		return nil, err
+	}
 	c := &workload.Cluster{Kubeconfig: place.Kubeconfig, Namespaces: place.Namespaces}
 	c.Context, c.DefaultNamespace = cluster.Place()
 	c.Client, c.URL, err = cluster.HTTP()
